@@ -8,8 +8,8 @@ import { fork } from 'node:child_process';
 import { connect, type Socket } from 'node:net';
 import { silentLogger } from '../src/base/logger.ts';
 import { SystemRuntime } from '../src/base/runtime.ts';
-import { createFrontEnd, type FrontEnd } from '../src/server/client/front-end.ts';
-import type { Publication } from '../src/server/router/types.ts';
+import { createFrontEnd, type FrontEnd } from '../src/server/front-end.ts';
+import type { Publication } from '../src/router/types.ts';
 
 interface Case {
   readonly title: string;

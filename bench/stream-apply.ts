@@ -6,7 +6,7 @@ import type { NodeId, TimestampUs } from '../src/base/brand.ts';
 import { silentLogger } from '../src/base/logger.ts';
 import { SystemRuntime } from '../src/base/runtime.ts';
 import type { Entry, GroupHandle, GroupStatus, LogIndex, Term } from '../src/raft/index.ts';
-import { RECORD_HEADER_BYTES } from '../src/raft/index.ts';
+import { RECORD_HEADER_BYTES } from '../src/storage/format/index.ts';
 import { allocateBatch, RECORD_MESSAGES_START } from '../src/stream/entries/entry-format.ts';
 import {
   createStream,

@@ -6,7 +6,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { builtinModules, createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { build, type Plugin } from 'esbuild';
-import { ownVersion, versionLine } from '../src/server/cli/version.ts';
+import { ownVersion, versionLine } from '../src/node/cli/version.ts';
 import { bundledLicenses } from './bundled-licenses.ts';
 import { commitOf } from './commit.ts';
 import { BANNER, checkOrder, toCommonJs } from './common-js.ts';
@@ -90,8 +90,7 @@ const namedLatePackages: Plugin = {
 
 const { metafile } = await build({
   absWorkingDir: root,
-  entryPoints: ['src/server/main.ts', 'src/tool/main.ts'],
-  outbase: 'src',
+  entryPoints: { 'server/main': 'src/node/main.ts', 'tool/main': 'src/tool/main.ts' },
   outdir: output,
   chunkNames: 'shared/[name]-[hash]',
   bundle: true,

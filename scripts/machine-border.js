@@ -1,5 +1,5 @@
 /**
- * Owns the lint rules for the border between the server and its machine (src/server/assembly/machine.ts). Code within
+ * Owns the lint rules for the border between the server and its machine (src/node/assembly/machine.ts). Code within
  * the border gets clock, chance, sockets, links, files and the index as arguments, so that the simulator can run it.
  */
 
@@ -10,25 +10,23 @@ export const BEYOND_BORDER = [
   'base/runtime.ts',
   'storage/{system-devices,denied-access,log/level-disk}.ts',
   'cluster/transport/{grpc-endpoint,peer-credentials}.ts',
-  'server/assembly/machine.ts',
-  'server/client/{client-listener,client-urls,shared-reads}.ts',
-  'server/jetstream/upkeep/{process-memory,garbage-watch}.ts',
+  'node/assembly/machine.ts',
+  'server/{client-listener,client-urls,shared-reads}.ts',
+  'jetstream/upkeep/{process-memory,garbage-watch}.ts',
   // The process around a server, and reports about it.
-  'server/{main,run,signals,young-generation}.ts',
-  'server/cli/**',
-  'server/config/**',
-  'server/logging/{line-queue,log,log-file,log-pipe,sinks,syslog}.ts',
-  'server/monitoring/**',
-  'server/system/statsz.ts',
+  'node/{main,run,signals,young-generation}.ts',
+  'node/cli/**',
+  'config/**',
+  'logging/{line-queue,log,log-file,log-pipe,sinks,syslog}.ts',
+  'monitoring/**',
   // Transports and logins that the simulator does not have.
   'server/tls/**',
-  'server/client/websocket/websocket-listener.ts',
-  'server/leafnode/{dial,credentials}.ts',
-  'server/login/bcrypt-threads.ts',
-  'server/operator/{claims-directory,claims-download}.ts',
+  'server/websocket/websocket-listener.ts',
+  'leafnode/{dial,credentials}.ts',
+  'auth/login/bcrypt-threads.ts',
+  'auth/operator/{claims-directory,claims-download}.ts',
   // Clients.
   'console/**',
-  'redrive/**',
   'tool/**',
 ];
 

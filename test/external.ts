@@ -24,7 +24,7 @@ const NEEDING_TOOLS = [
   'monitoring/incidents',
   'monitoring/metrics',
   'routing/topologies',
-  'websocket/clients',
+  'server/websocket/clients',
 ];
 /** Files that test PEER instead of Millrace if it is set, which proves that they expect what the reference does. */
 const CHECKED_ON_REFERENCE = [

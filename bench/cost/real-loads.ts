@@ -14,7 +14,7 @@ import { entryKey } from '../../src/storage/keys.ts';
 import { describe } from '../../test/cluster-unit/link-harness.ts';
 import type { Load } from '../../test/cost/simulated-loads.ts';
 import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
-import { ManualRuntime } from '../../test/protocol/manual-runtime.ts';
+import { ManualRuntime } from '../../test/harness/manual-runtime.ts';
 
 /** A message of the simulated load, as a log entry or a frame. */
 const BODY = Buffer.alloc(640, 'x');

@@ -15,9 +15,8 @@ import type {
   PlacementWish,
   StreamAssignment,
 } from '../cluster/index.ts';
-import type { ConsumerSet } from '../consumer/index.ts';
+import type { ConsumerSet, RedrivePorts } from '../consumer/index.ts';
 import type { GroupId, LogIndex, Term } from '../raft/index.ts';
-import type { RedrivePorts } from '../redrive/index.ts';
 import type { OriginInfo } from '../sourcing/index.ts';
 import type { StreamInstance } from '../stream/index.ts';
 

@@ -24,3 +24,14 @@ export {
   type Unfilled,
 } from './pull/status-messages.ts';
 export { DEAD_REASONS } from './state/dead-messages.ts';
+export type {
+  LetterPage,
+  Range,
+  RedriveOrder,
+  RedrivePorts,
+  RedriveReport,
+  ReturningJob,
+  Selection,
+} from './dead/redrive-types.ts';
+export { redrive } from './dead/redrive.ts';
+export { StoredDeadLetter, type StreamMessage } from './dead/stored-dead-letter.ts';

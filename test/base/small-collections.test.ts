@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { Fifo } from '../../src/base/fifo.ts';
 import { SmallMap } from '../../src/base/small-map.ts';
 import { SmallSet } from '../../src/base/small-set.ts';
-import { OpenRequests } from '../../src/server/mqtt/store/open-requests.ts';
+import { OpenRequests } from '../../src/mqtt/store/open-requests.ts';
 
 const STEPS = fc.array(fc.record({ adds: fc.boolean(), value: fc.nat(3) }), { size: 'medium' });
 

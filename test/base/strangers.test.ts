@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { LimitedLog } from '../../src/base/limited-log.ts';
 import { type Logger, silentLogger } from '../../src/base/logger.ts';
 import { Strangers } from '../../src/base/strangers.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 class FakeSocket extends EventEmitter {
   destroyed = false;

@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { NodeId } from '../../src/base/brand.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
 import { FirstContact } from '../../src/cluster/first-contact.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const [n2, n3] = ['n2', 'n3'] as [NodeId, NodeId];
 

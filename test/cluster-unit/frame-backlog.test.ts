@@ -7,7 +7,7 @@ import { FrameBacklog } from '../../src/cluster/frame-backlog.ts';
 import { FRAME } from '../../src/cluster/links.ts';
 import { TRAFFIC } from '../../src/cluster/types.ts';
 import { encodeInterests } from '../../src/cluster/wire.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const INTERESTS = 2_000;
 const ROUTED = FRAME.traffic + TRAFFIC.routedMessages;

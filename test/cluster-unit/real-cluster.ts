@@ -13,7 +13,8 @@ import {
   type PeerOptions,
   type ClusterNode,
 } from '../../src/cluster/index.ts';
-import { createRaftHost, openNodeStorage } from '../../src/raft/index.ts';
+import { createRaftHost } from '../../src/raft/index.ts';
+import { openNodeStorage } from '../../src/storage/index.ts';
 import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { nodeId, until } from './link-harness.ts';

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parseFlags } from '../../src/server/cli/flags.ts';
-import { usage } from '../../src/server/cli/usage.ts';
-import { ConfigError, planReload, type ServerOptions } from '../../src/server/config/index.ts';
+import { parseFlags } from '../../src/node/cli/flags.ts';
+import { usage } from '../../src/node/cli/usage.ts';
+import { ConfigError, planReload, type ServerOptions } from '../../src/config/index.ts';
 import { load } from './fixture.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
-const SOURCES = join(ROOT, 'src', 'server', 'config');
+const SOURCES = join(ROOT, 'src', 'config');
 const PAGE = readFileSync(join(ROOT, 'docs', 'configuration.md'), 'utf8');
 
 /** One table of options, in the page or in the source, with the options that are listed under it without a row. */
@@ -92,7 +92,7 @@ function readSources(): readonly OptionTable[] {
   ];
   return files.flatMap(({ file, text }) =>
     [...text.matchAll(/= section(?:<.*?>)?\((.*\);\n|[^]*?\n\s*\]\);)/g)].map((match) => ({
-      title: `src/server/config/${file}`,
+      title: `src/config/${file}`,
       names: new Set(namesIn(match[1]!)),
     })),
   );
@@ -112,7 +112,7 @@ function closest(table: OptionTable, others: readonly OptionTable[]): OptionTabl
 test('docs/configuration.md names every option, and no other', () => {
   const { tables } = readPage();
   const sources = readSources();
-  assert.ok(sources.length > 20, 'the tables of options in src/server/config were found');
+  assert.ok(sources.length > 20, 'the tables of options in src/config were found');
   const wrong: string[] = [];
   for (const source of sources) {
     const table = closest(source, tables);
@@ -175,7 +175,7 @@ test('defaults in docs/configuration.md are those of the server', () => {
     checked++;
     const given = optionsWith(path, `${name}: ${value}`);
     if (given === undefined || !isSame(given, optionsWith(path, '')!)) {
-      wrong.push(`${path} ${name}: ${value} is not the default; see its table in src/server/config`);
+      wrong.push(`${path} ${name}: ${value} is not the default; see its table in src/config`);
     }
   }
   assert.deepEqual(wrong, []);
@@ -192,7 +192,7 @@ test('docs/configuration.md says which changes need a restart', () => {
     if (changed === undefined) continue;
     checked++;
     const right = planReload(running, changed).kind === 'apply' ? 'yes' : 'restart';
-    if (reload !== right) wrong.push(`${path} ${name}: "Reload" must say "${right}"; see src/server/config/reload.ts`);
+    if (reload !== right) wrong.push(`${path} ${name}: "Reload" must say "${right}"; see src/config/reload.ts`);
   }
   assert.deepEqual(wrong, []);
   assert.ok(checked > 50, `${checked} changes were tried`);

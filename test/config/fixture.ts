@@ -1,6 +1,6 @@
 /** Owns how the configuration's tests read a text: no disk, a given environment. */
 import { decodeText } from '../../src/base/text-encoding.ts';
-import { ConfigError, emptyOverrides, loadOptions, type LoadedOptions } from '../../src/server/config/index.ts';
+import { ConfigError, emptyOverrides, loadOptions, type LoadedOptions } from '../../src/config/index.ts';
 
 export interface World {
   readonly env?: Record<string, string>;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import { ConfigError } from '../../src/server/config/index.ts';
+import { ConfigError } from '../../src/config/index.ts';
 import { load, problemsOf, type World } from './fixture.ts';
 
 /** Returns the value of one option, for texts that set the server's name or port. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { planReload } from '../../src/server/config/index.ts';
+import { planReload } from '../../src/config/index.ts';
 import { load, problemsOf } from './fixture.ts';
 
 const leafNodes = (block: string, others = '') => load(`${others}\nleafnodes { ${block} }`).options.leafNodes;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mqttStartProblem, planReload } from '../../src/server/config/index.ts';
+import { mqttStartProblem, planReload } from '../../src/config/index.ts';
 import { load, problemsOf } from './fixture.ts';
 
 const optionsOf = (block: string, others = '') => load(`${others}\nmqtt { ${block} }`).options;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createAccount } from '@nats-io/nkeys';
-import { planReload } from '../../src/server/config/index.ts';
+import { planReload } from '../../src/config/index.ts';
 import { TestOperator } from '../harness/operator.ts';
 import { load, problemsOf } from './fixture.ts';
 

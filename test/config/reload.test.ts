@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { planReload, withRunningPorts } from '../../src/server/config/index.ts';
+import { planReload, withRunningPorts } from '../../src/config/index.ts';
 import { CLUSTER, load } from './fixture.ts';
 
 function plan(before: string, after: string) {

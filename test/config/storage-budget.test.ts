@@ -4,7 +4,7 @@ import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fragmentSize } from '../../src/base/platform/free-space.ts';
-import { storageBudget, usableMemoryBytes } from '../../src/server/config/storage-budget.ts';
+import { storageBudget, usableMemoryBytes } from '../../src/config/storage-budget.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { load } from './fixture.ts';
 

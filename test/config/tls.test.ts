@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { parseCommandLine } from '../../src/server/cli/index.ts';
-import { planReload } from '../../src/server/config/index.ts';
-import { Problems } from '../../src/server/config/problems.ts';
-import { parseConfig } from '../../src/server/config/parser.ts';
-import type { TlsOptions } from '../../src/server/config/tls-options.ts';
-import { mutualTls, tls } from '../../src/server/config/tls.ts';
+import { parseCommandLine } from '../../src/node/cli/index.ts';
+import { planReload } from '../../src/config/index.ts';
+import { Problems } from '../../src/config/problems.ts';
+import { parseConfig } from '../../src/config/parser.ts';
+import type { TlsOptions } from '../../src/config/tls-options.ts';
+import { mutualTls, tls } from '../../src/config/tls.ts';
 import { Authority, needsOpenssl } from '../harness/certificates.ts';
 
 const skip = needsOpenssl;

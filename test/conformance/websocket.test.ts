@@ -8,7 +8,7 @@ import { deflateRawSync, inflateRawSync, constants } from 'node:zlib';
 import { freePorts } from '../harness/free-ports.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { closing, frame, RawWebSocket } from '../websocket/raw-websocket.ts';
+import { closing, frame, RawWebSocket } from '../server/websocket/raw-websocket.ts';
 
 const binary = process.env['PEER'];
 const TAIL = Buffer.from([0, 0, 0xff, 0xff]);

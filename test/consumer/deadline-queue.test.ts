@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DeadlineQueue, type Due } from '../../src/consumer/leader/deadline-queue.ts';
 import fc from '../harness/properties.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const OWNERS = 12;
 

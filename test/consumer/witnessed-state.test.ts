@@ -6,7 +6,7 @@ import { decodeConsumer, encodeConsumer } from '../../src/consumer/state/consume
 import { ReplicatedClock } from '../../src/consumer/state/replicated-clock.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
 import { LEVEL_OF } from '../../src/stream/index.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 import { consumerConfig } from './configs.ts';
 import { attempts, groupWith } from './scenario.ts';
 

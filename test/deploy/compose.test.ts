@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { ROOT } from '../../scripts/manifest-inputs.ts';
-import { emptyOverrides, loadOptions } from '../../src/server/config/index.ts';
+import { emptyOverrides, loadOptions } from '../../src/config/index.ts';
 
 interface Service {
   readonly image: string;

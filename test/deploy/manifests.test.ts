@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { parse } from 'yaml';
 import { DIGEST_FILE, inputsDigest, ROOT } from '../../scripts/manifest-inputs.ts';
-import { emptyOverrides, loadOptions, type ServerOptions } from '../../src/server/config/index.ts';
+import { emptyOverrides, loadOptions, type ServerOptions } from '../../src/config/index.ts';
 import { Authority, needsOpenssl, type CertificateFiles } from '../harness/certificates.ts';
 import { allRendered, type Container, type Labels, type Rendered, type Resource } from './rendered.ts';
 import { schemaProblems } from './schemas.ts';

@@ -1,7 +1,7 @@
 /** Tests the configuration from the reference server's Helm chart: JSON with variables and units in it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { emptyOverrides, loadOptions } from '../../src/server/config/index.ts';
+import { emptyOverrides, loadOptions } from '../../src/config/index.ts';
 
 const CONFIGURATION = `{
   include users.conf

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { Duplex } from 'node:stream';
 import { silentLogger } from '../../src/base/logger.ts';
-import { createFrontEnd, type FrontEnd } from '../../src/server/client/front-end.ts';
-import { SERVER_INFO } from '../protocol/harness.ts';
+import { createFrontEnd, type FrontEnd } from '../../src/server/front-end.ts';
+import { SERVER_INFO } from '../server/harness.ts';
 import { clientInput, randomNumbers } from './client-inputs.ts';
 import { SteppedRuntime } from './stepped-runtime.ts';
 import { fuzzWebSocket } from './websocket-fuzzer.ts';

@@ -15,7 +15,7 @@ import {
   type PublishView,
   subjectOfTopic,
   topicOfSubject,
-} from '../../src/mqtt/index.ts';
+} from '../../src/mqtt/core/index.ts';
 import { randomNumbers } from './client-inputs.ts';
 
 type Below = (limit: number) => number;

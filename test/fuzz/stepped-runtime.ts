@@ -1,5 +1,5 @@
 /** Owns the fuzzers' runtime: time does not pass, random numbers are constant, and deferred tasks run on request. */
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 export class SteppedRuntime extends ManualRuntime {
   #deferred: (() => void)[] = [];

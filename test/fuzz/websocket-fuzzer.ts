@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { Duplex } from 'node:stream';
 import { inflateRawSync } from 'node:zlib';
-import type { FrontEnd } from '../../src/server/client/front-end.ts';
-import { WebSocketStream } from '../../src/server/client/websocket/websocket-stream.ts';
+import type { FrontEnd } from '../../src/server/front-end.ts';
+import { WebSocketStream } from '../../src/server/websocket/websocket-stream.ts';
 import { randomNumbers } from './client-inputs.ts';
 import type { SteppedRuntime } from './stepped-runtime.ts';
 import { webSocketInput } from './websocket-inputs.ts';

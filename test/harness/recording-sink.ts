@@ -1,5 +1,5 @@
 /** Owns a sink for the log that keeps its lines, which tests use in the place of stderr. */
-import type { LogLine, LogSink } from '../../src/server/logging/log-line.ts';
+import type { LogLine, LogSink } from '../../src/logging/log-line.ts';
 
 export class RecordingSink implements LogSink {
   text = '';

@@ -1,9 +1,10 @@
 /** Owns which test files share a process, and the order in which the processes start. */
+import { dirname } from 'node:path';
 
 /**
  * Folders whose files run in one process. They test the same code, which is then loaded and optimised once. Their tests
  * must leave the process as they found it. An uncaught error fails the folder; run one file to see which test caused it.
- * A file belongs to the first folder that has it.
+ * Their subfolders are not included.
  */
 const SHARED_FOLDERS = [
   'api',
@@ -15,8 +16,10 @@ const SHARED_FOLDERS = [
   'leafnode',
   'monitoring',
   'mqtt',
-  'protocol',
   'raft',
+  'router',
+  'server',
+  'sim/whole',
   'sim/whole/scenarios',
   'sim',
   'storage',
@@ -70,7 +73,8 @@ const LONGEST = [
   'leafnode',
   'monitoring',
   'conformance/',
-  'process/',
+  'auth/',
+  'node/',
 ];
 
 export interface TestProcess {
@@ -83,7 +87,7 @@ export interface TestProcess {
 export function planRun(files: readonly string[]): TestProcess[] {
   const byName = new Map<string, string[]>();
   for (const file of files.toSorted()) {
-    const shared = ALONE.includes(file) ? undefined : SHARED_FOLDERS.find((folder) => file.startsWith(`${folder}/`));
+    const shared = ALONE.includes(file) ? undefined : SHARED_FOLDERS.find((folder) => folder === dirname(file));
     const name = shared ?? file;
     byName.set(name, [...(byName.get(name) ?? []), file]);
   }

@@ -12,11 +12,11 @@ import { silentLogger } from '../../src/base/logger.ts';
 import type { ClusterNode } from '../../src/cluster/index.ts';
 import type { GroupId } from '../../src/raft/index.ts';
 import type { ApiResponse } from '../../src/api/index.ts';
-import { LeaderRoute } from '../../src/server/jetstream/leader-route.ts';
-import { ApiGateway } from '../../src/server/jetstream/requests/api-gateway.ts';
-import { encodeApiResponse } from '../../src/server/jetstream/requests/api-frames.ts';
-import type { Publication, Publisher } from '../../src/server/router/types.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { LeaderRoute } from '../../src/jetstream/leader-route.ts';
+import { ApiGateway } from '../../src/jetstream/requests/api-gateway.ts';
+import { encodeApiResponse } from '../../src/jetstream/requests/api-frames.ts';
+import type { Publication, Publisher } from '../../src/router/types.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 type Options = ConstructorParameters<typeof ApiGateway>[0];
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import { newestRulesAreKnown } from '../../src/server/jetstream/apply-rules.ts';
+import { newestRulesAreKnown } from '../../src/jetstream/apply-rules.ts';
 import { APPLY_LEVEL } from '../../src/stream/index.ts';
 
 const [n1, n2, n3, n4] = ['n1', 'n2', 'n3', 'n4'] as unknown as [NodeId, NodeId, NodeId, NodeId];

@@ -3,7 +3,7 @@ import test from 'node:test';
 import type { Runtime } from '../../src/base/runtime.ts';
 import type { ClusterNode } from '../../src/cluster/index.ts';
 import type { GroupId } from '../../src/raft/index.ts';
-import { AwaitedStreams } from '../../src/server/jetstream/awaited-streams.ts';
+import { AwaitedStreams } from '../../src/jetstream/awaited-streams.ts';
 
 type Listener = (from: string, frame: Buffer) => void;
 

@@ -5,17 +5,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import { ConsumerGateway } from '../../src/server/jetstream/consume/consumer-gateway.ts';
+import { ConsumerGateway } from '../../src/jetstream/consume/consumer-gateway.ts';
 import {
   ConsumerFrameWriter,
   type ForwardedParts,
   type MessageNote,
-} from '../../src/server/jetstream/consume/consumer-frames.ts';
-import { LeaderRoute } from '../../src/server/jetstream/leader-route.ts';
-import type { Publisher } from '../../src/server/router/types.ts';
+} from '../../src/jetstream/consume/consumer-frames.ts';
+import { LeaderRoute } from '../../src/jetstream/leader-route.ts';
+import type { Publisher } from '../../src/router/types.ts';
 import { TRAFFIC, type ClusterNode, type TrafficKind } from '../../src/cluster/index.ts';
 import type { GroupId } from '../../src/raft/index.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 type Options = ConstructorParameters<typeof ConsumerGateway>[0];
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import { DeliveryWitness } from '../../src/server/jetstream/consume/delivery-witness.ts';
+import { DeliveryWitness } from '../../src/jetstream/consume/delivery-witness.ts';
 
 const GROUP = 7;
 const SENDER = 'n2' as NodeId;

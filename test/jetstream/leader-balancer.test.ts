@@ -5,11 +5,7 @@ import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { StreamAssignment } from '../../src/cluster/index.ts';
 import type { Term } from '../../src/raft/index.ts';
-import {
-  LeaderBalancer,
-  PERIOD_MS,
-  type LeaderBalancerOptions,
-} from '../../src/server/jetstream/upkeep/leader-balancer.ts';
+import { LeaderBalancer, PERIOD_MS, type LeaderBalancerOptions } from '../../src/jetstream/upkeep/leader-balancer.ts';
 import { Random } from '../sim/random.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
 

@@ -11,8 +11,8 @@ import {
   type Lane,
   type RoutedCluster,
   type TaskResult,
-} from '../../src/server/jetstream/leader-route.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+} from '../../src/jetstream/leader-route.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const SELF = 'n1' as NodeId;
 const OTHER = 'n2' as NodeId;

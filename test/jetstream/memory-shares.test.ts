@@ -5,10 +5,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { decodeRequest, int, list, subjectText } from '../../src/base/api-decoder.ts';
 import { MemoryBudget } from '../../src/base/memory-budget.ts';
 import { pageOf } from '../../src/api/call.ts';
-import { AnswerTurns } from '../../src/server/jetstream/requests/answer-turns.ts';
-import { SenderQuota } from '../../src/server/jetstream/sender-quota.ts';
-import type { Publisher } from '../../src/server/router/types.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { AnswerTurns } from '../../src/jetstream/requests/answer-turns.ts';
+import { SenderQuota } from '../../src/jetstream/sender-quota.ts';
+import type { Publisher } from '../../src/router/types.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const MIB = 2 ** 20;
 

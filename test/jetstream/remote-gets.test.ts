@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import { MemoryBudget } from '../../src/base/memory-budget.ts';
-import { RemoteGets, type RemoteGetsOptions } from '../../src/server/jetstream/requests/remote-gets.ts';
+import { RemoteGets, type RemoteGetsOptions } from '../../src/jetstream/requests/remote-gets.ts';
 import type { StoredMessage } from '../../src/stream/index.ts';
 import { Random } from '../sim/random.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';

@@ -7,9 +7,9 @@ import {
   decodeApiResponse,
   encodeApiRequest,
   encodeApiResponse,
-} from '../../src/server/jetstream/requests/api-frames.ts';
-import { decodeOutcome, encodeOutcome } from '../../src/server/jetstream/publish/submission-frames.ts';
-import { SeenIndexes } from '../../src/server/jetstream/requests/seen-indexes.ts';
+} from '../../src/jetstream/requests/api-frames.ts';
+import { decodeOutcome, encodeOutcome } from '../../src/jetstream/publish/submission-frames.ts';
+import { SeenIndexes } from '../../src/jetstream/requests/seen-indexes.ts';
 
 const GROUP = 7 as GroupId;
 const index = (value: number): LogIndex => value as LogIndex;

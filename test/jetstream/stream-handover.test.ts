@@ -3,7 +3,7 @@ import test from 'node:test';
 import { setImmediate as promisesSettled } from 'node:timers/promises';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { GroupId } from '../../src/raft/index.ts';
-import { StreamHandover } from '../../src/server/jetstream/upkeep/stream-handover.ts';
+import { StreamHandover } from '../../src/jetstream/upkeep/stream-handover.ts';
 import { Random } from '../sim/random.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
 

@@ -5,9 +5,9 @@ import { MemoryBudget } from '../../src/base/memory-budget.ts';
 import type { NodeId, Seq } from '../../src/base/brand.ts';
 import type { ClusterNode, TrafficKind } from '../../src/cluster/index.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
-import type { OpenSubmission } from '../../src/server/jetstream/publish/open-submission.ts';
-import { SubmissionExchange } from '../../src/server/jetstream/publish/submission-exchange.ts';
-import { SeenIndexes } from '../../src/server/jetstream/requests/seen-indexes.ts';
+import type { OpenSubmission } from '../../src/jetstream/publish/open-submission.ts';
+import { SubmissionExchange } from '../../src/jetstream/publish/submission-exchange.ts';
+import { SeenIndexes } from '../../src/jetstream/requests/seen-indexes.ts';
 import type { StreamInstance, Submission, SubmissionOutcome } from '../../src/stream/index.ts';
 
 const GROUP = 7 as GroupId;

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
-import type { FrontEnd } from '../../src/server/client/front-end.ts';
-import type { ServerOptions } from '../../src/server/config/index.ts';
-import type { MonitoringSources } from '../../src/server/monitoring/index.ts';
-import { type ServerHeader, SystemEvents } from '../../src/server/system/index.ts';
-import { until } from '../protocol/harness.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import type { FrontEnd } from '../../src/server/front-end.ts';
+import type { ServerOptions } from '../../src/config/index.ts';
+import type { MonitoringSources } from '../../src/monitoring/index.ts';
+import { type ServerHeader, SystemEvents } from '../../src/monitoring/system/index.ts';
+import { until } from '../server/harness.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 import { linked, startLinked } from './harness.ts';
 
 const ACCOUNTS = `accounts {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '../protocol/harness.ts';
+import { until } from '../server/harness.ts';
 import { client, linked } from './harness.ts';
 import { Peer, withServer } from './peer.ts';
 

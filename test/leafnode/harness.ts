@@ -4,16 +4,16 @@ import type { NodeId } from '../../src/base/brand.ts';
 import { parseObject } from '../../src/base/json-fields.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { ClusterNode, NodeInfo, RequestHandler } from '../../src/cluster/index.ts';
-import { AccountRegistry } from '../../src/server/accounts/index.ts';
-import { createFrontEnd, type FrontEnd, type LoneFrontEndOptions } from '../../src/server/client/front-end.ts';
-import { reviewLogins } from '../../src/server/client/login-review.ts';
-import type { LeafUrl, ServerOptions } from '../../src/server/config/index.ts';
-import { readInfo } from '../../src/server/leafnode/far-server.ts';
-import { LeafNodes, type LinkWatcher } from '../../src/server/leafnode/leaf-nodes.ts';
-import { Doors } from '../../src/server/login/index.ts';
+import { AccountRegistry } from '../../src/auth/accounts/index.ts';
+import { createFrontEnd, type FrontEnd, type LoneFrontEndOptions } from '../../src/server/front-end.ts';
+import { reviewLogins } from '../../src/server/login-review.ts';
+import type { LeafUrl, ServerOptions } from '../../src/config/index.ts';
+import { readInfo } from '../../src/leafnode/far-server.ts';
+import { LeafNodes, type LinkWatcher } from '../../src/leafnode/leaf-nodes.ts';
+import { Doors } from '../../src/auth/login/index.ts';
 import { load } from '../config/fixture.ts';
-import { SERVER_INFO, TestClient, until } from '../protocol/harness.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { SERVER_INFO, TestClient, until } from '../server/harness.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 /** A cluster whose nodes exchange interest and frames without losses, at once or as late as a test wants. */
 export class TestCluster {

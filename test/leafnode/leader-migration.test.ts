@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { RequestHandler } from '../../src/cluster/index.ts';
 import { META_GROUP } from '../../src/raft/index.ts';
-import { LeaderMigration, type LeaderMigrationParts } from '../../src/server/leafnode/leader-migration.ts';
+import { LeaderMigration, type LeaderMigrationParts } from '../../src/leafnode/leader-migration.ts';
 import { load } from '../config/fixture.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const NODES = ['n1', 'n2', 'n3'] as NodeId[];
 /** The groups that n1 leads. */

@@ -1,9 +1,9 @@
 /** Tests how leaf links begin and end: failover, reloads, replacement, and slow links. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readInfo } from '../../src/server/leafnode/far-server.ts';
+import { readInfo } from '../../src/leafnode/far-server.ts';
 import { load } from '../config/fixture.ts';
-import { until } from '../protocol/harness.ts';
+import { until } from '../server/harness.ts';
 import { linked, startLinked, TestCluster, type LinkedServer } from './harness.ts';
 import { Peer, withServer } from './peer.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import { readInfo } from '../../src/server/leafnode/far-server.ts';
-import { LinkParser, type LinkOperations } from '../../src/server/leafnode/link-parser.ts';
+import { readInfo } from '../../src/leafnode/far-server.ts';
+import { LinkParser, type LinkOperations } from '../../src/leafnode/link-parser.ts';
 
 /** Parses the chunks, and returns the operations as text. */
 function operationsIn(

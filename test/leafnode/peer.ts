@@ -1,7 +1,7 @@
 /** Owns a minimal server for tests of leaf links, which sends and receives operations as text. */
 import type { Duplex } from 'node:stream';
 import { parseObject } from '../../src/base/json-fields.ts';
-import { until } from '../protocol/harness.ts';
+import { until } from '../server/harness.ts';
 import { reach, startLinked, type LinkedServer } from './harness.ts';
 
 export class Peer {

@@ -1,8 +1,8 @@
 /** Tests that the user of a leaf link has the limits of a client, and that the link outlives what only one message breaks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SubjectGate } from '../../src/server/leafnode/subject-gate.ts';
-import { until } from '../protocol/harness.ts';
+import { SubjectGate } from '../../src/leafnode/subject-gate.ts';
+import { until } from '../server/harness.ts';
 import { client, linked, startLinked, wanted, type LinkedServer } from './harness.ts';
 import { Peer, withServer } from './peer.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until, type TestClient } from '../protocol/harness.ts';
+import { until, type TestClient } from '../server/harness.ts';
 import { client, linked, type LinkedServer, startLinked, TestCluster, wanted } from './harness.ts';
 
 const HUB = 'leafnodes { port: -1 }';

@@ -1,7 +1,7 @@
 /** Traces of messages that cross leaf links. */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import { type TestClient, until } from '../protocol/harness.ts';
+import { type TestClient, until } from '../server/harness.ts';
 import { client, linked, type LinkedServer, reach, startLinked, wanted } from './harness.ts';
 
 const LISTENS = 'port: -1';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until, type TestClient } from '../protocol/harness.ts';
+import { until, type TestClient } from '../server/harness.ts';
 import { client, linked, startLinked, wanted, type LinkedServer } from './harness.ts';
 
 const HUB = 'leafnodes { port: -1 }';
@@ -197,7 +197,7 @@ test('the accounts on both sides of a link may have different names, and other a
       await linked(hub!);
       const login = (user: string): string =>
         `CONNECT {"verbose":false,"pedantic":false,"protocol":1,"user":"${user}","pass":"${user}"}\r\n`;
-      const { TestClient: Client } = await import('../protocol/harness.ts');
+      const { TestClient: Client } = await import('../server/harness.ts');
       const [a, b, c] = await Promise.all([
         Client.connected(hub!, login('a')),
         Client.connected(hub!, login('b')),

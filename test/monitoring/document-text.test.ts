@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemoryPressure } from '../../src/base/memory-pressure.ts';
-import { documentText, LazyList } from '../../src/server/monitoring/document-text.ts';
-import type { MonitoringSources } from '../../src/server/monitoring/index.ts';
+import { documentText, LazyList } from '../../src/monitoring/document-text.ts';
+import type { MonitoringSources } from '../../src/monitoring/index.ts';
 
 function under(memoryPressure: MemoryPressure): Pick<MonitoringSources, 'readiness'> {
   return {

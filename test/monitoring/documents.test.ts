@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatTime, formatUptime } from '../../src/server/monitoring/index.ts';
+import { formatTime, formatUptime } from '../../src/monitoring/index.ts';
 import { load } from '../config/fixture.ts';
 import { connection, jetStream, NOW_US, sources, withMonitoring } from './fixture.ts';
 

@@ -1,19 +1,19 @@
 /** Owns a simulated server that consists of facts, with real monitoring over HTTP. */
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import { emptyOverrides, loadOptions } from '../../src/server/config/index.ts';
-import { ServerMetrics } from '../../src/server/monitoring/metrics.ts';
-import { noTraffic } from '../../src/server/client/connection-report.ts';
-import { RefusalCounts } from '../../src/server/client/refusal-counts.ts';
-import { MonitoringServer } from '../../src/server/monitoring/http.ts';
-import type { ConsumerLoad, LoadSources, ReplicaLoad, StreamLoad } from '../../src/server/monitoring/loads.ts';
+import { emptyOverrides, loadOptions } from '../../src/config/index.ts';
+import { ServerMetrics } from '../../src/monitoring/metrics.ts';
+import { noTraffic } from '../../src/server/connection-report.ts';
+import { RefusalCounts } from '../../src/server/refusal-counts.ts';
+import { MonitoringServer } from '../../src/monitoring/http.ts';
+import type { ConsumerLoad, LoadSources, ReplicaLoad, StreamLoad } from '../../src/monitoring/loads.ts';
 import {
   MonitoringEndpoints,
   type ConnectionFacts,
   type JetStreamFacts,
   type MonitoringSources,
   type Readiness,
-} from '../../src/server/monitoring/index.ts';
+} from '../../src/monitoring/index.ts';
 
 export const START_US = Date.UTC(2026, 0, 2, 3, 4, 5) * 1000 + 120_000;
 /** One day, three minutes and seven seconds after the start. */

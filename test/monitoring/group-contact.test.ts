@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import { contactProblem } from '../../src/server/monitoring/group-contact.ts';
+import { contactProblem } from '../../src/monitoring/group-contact.ts';
 
 const [n1, n2, n3] = ['n1', 'n2', 'n3'] as NodeId[] as [NodeId, NodeId, NodeId];
 const voters = [n1, n2, n3];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Readiness } from '../../src/server/monitoring/index.ts';
+import type { Readiness } from '../../src/monitoring/index.ts';
 import { readiness, sources, withMonitoring } from './fixture.ts';
 
 async function probe(more: Partial<Readiness>, query = ''): Promise<[status: number, body: unknown]> {

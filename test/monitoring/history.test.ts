@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
-import { History, INTERVAL_MS } from '../../src/server/monitoring/history/index.ts';
-import type { ReplicaLoad } from '../../src/server/monitoring/loads.ts';
+import { History, INTERVAL_MS } from '../../src/monitoring/history/index.ts';
+import type { ReplicaLoad } from '../../src/monitoring/loads.ts';
 import { replicaLoad } from './fixture.ts';
 
 const START_US = 1e15;

@@ -4,13 +4,13 @@ import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
 import { test } from 'node:test';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import { parseCommandLine } from '../../src/server/cli/index.ts';
+import { parseCommandLine } from '../../src/node/cli/index.ts';
 import { TlsHandshakes } from '../../src/server/tls/index.ts';
 import { Authority, needsOpenssl } from '../harness/certificates.ts';
 import { silentLogger } from '../../src/base/logger.ts';
-import { ServerMetrics } from '../../src/server/monitoring/metrics.ts';
-import { MonitoringServer } from '../../src/server/monitoring/http.ts';
-import { MonitoringEndpoints } from '../../src/server/monitoring/index.ts';
+import { ServerMetrics } from '../../src/monitoring/metrics.ts';
+import { MonitoringServer } from '../../src/monitoring/http.ts';
+import { MonitoringEndpoints } from '../../src/monitoring/index.ts';
 import { sources, withMonitoring } from './fixture.ts';
 
 test('documents are pretty JSON that any origin may read', () =>

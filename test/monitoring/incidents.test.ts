@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test as plainTest } from 'node:test';
-import { FAMILIES } from '../../src/server/monitoring/prometheus/index.ts';
+import { FAMILIES } from '../../src/monitoring/prometheus/index.ts';
 import { test } from '../harness/computing-test.ts';
 import { assertNoViolation } from '../sim/whole/scenario.ts';
 import { Stage } from '../sim/whole/stage.ts';

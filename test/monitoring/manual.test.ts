@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { FAMILIES } from '../../src/server/monitoring/prometheus/index.ts';
+import { FAMILIES } from '../../src/monitoring/prometheus/index.ts';
 
 const page = join(import.meta.dirname, '..', '..', 'docs', 'monitoring.md');
 const TABLE = /^\| Metric \|.*\n(?:\|.*\n)+/m;

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { FAMILIES } from '../../src/server/monitoring/prometheus/index.ts';
-import { Surveyor } from '../../src/server/monitoring/prometheus/survey.ts';
-import { RefusalCounts } from '../../src/server/client/refusal-counts.ts';
+import { FAMILIES } from '../../src/monitoring/prometheus/index.ts';
+import { Surveyor } from '../../src/monitoring/prometheus/survey.ts';
+import { RefusalCounts } from '../../src/server/refusal-counts.ts';
 import { readExposition, type Exposed } from './exposition-rules.ts';
 import { consumerLoad, loads, readiness, replicaLoad, sources, streamLoad, withMonitoring } from './fixture.ts';
 import { needsPromtool } from './promtool.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
-import { FAMILIES } from '../../src/server/monitoring/prometheus/index.ts';
+import { FAMILIES } from '../../src/monitoring/prometheus/index.ts';
 import { ALERTS } from './alert-rules.ts';
 import { DASHBOARDS } from './dashboards.ts';
 import { readExposition } from './exposition-rules.ts';

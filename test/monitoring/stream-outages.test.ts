@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { GroupId } from '../../src/raft/index.ts';
-import { ELECTION_GRACE_MS, StreamOutages } from '../../src/server/monitoring/stream-outages.ts';
+import { ELECTION_GRACE_MS, StreamOutages } from '../../src/monitoring/stream-outages.ts';
 
 const members = ['n1', 'n2', 'n3'] as NodeId[];
 

@@ -1,8 +1,8 @@
 /** Tests the pure parts between bytes and messages: topics and subjects, the reader, records, and Sparkplug's time. */
 import assert from 'node:assert/strict';
-import { decodeRecord, parseFilter, subjectOfTopic, topicOfSubject } from '../../src/mqtt/index.ts';
-import { withDeathTime } from '../../src/mqtt/message/sparkplug.ts';
-import { widestSubjects } from '../../src/mqtt/message/topics.ts';
+import { decodeRecord, parseFilter, subjectOfTopic, topicOfSubject } from '../../src/mqtt/core/index.ts';
+import { withDeathTime } from '../../src/mqtt/core/message/sparkplug.ts';
+import { widestSubjects } from '../../src/mqtt/core/message/topics.ts';
 import { fuzzMqtt } from '../fuzz/mqtt-fuzzer.ts';
 import { test } from '../harness/computing-test.ts';
 

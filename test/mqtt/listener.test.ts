@@ -17,7 +17,7 @@ interface Connz {
 }
 
 test('a server loads no code of the broker before its configuration asks for it', () => {
-  const loaded = [...staticImports(join(import.meta.dirname, '../../src/server/run.ts'))];
+  const loaded = [...staticImports(join(import.meta.dirname, '../../src/node/run.ts'))];
   assert.ok(loaded.some((file) => file.endsWith('front-end.ts')));
   assert.deepEqual(
     loaded.filter((file) => /\/src\/(.*\/)?mqtt\/|assembly\/mqtt\.ts$|^mqtt/.test(file)),

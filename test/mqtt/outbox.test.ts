@@ -10,7 +10,7 @@ import {
   PUBCOMP,
   PUBREC,
   type Qos,
-} from '../../src/mqtt/index.ts';
+} from '../../src/mqtt/core/index.ts';
 import { test } from '../harness/computing-test.ts';
 
 /** Stored messages that are this far apart have the same packet id. */

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MemoryBudget } from '../../src/base/memory-budget.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import { PacedReads } from '../../src/server/mqtt/store/paced-reads.ts';
+import { PacedReads } from '../../src/mqtt/store/paced-reads.ts';
 
 const MIB = 2 ** 20;
 const context = { runtime: new SystemRuntime() };

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { constants, deflateRawSync } from 'node:zlib';
 import { generate } from 'mqtt-packet';
 import type { Random } from '../sim/random.ts';
-import { frame } from '../websocket/raw-websocket.ts';
+import { frame } from '../server/websocket/raw-websocket.ts';
 import { CONNECT, type ClientPlan, type Crowd, type Output, type Pace } from './crowd.ts';
 
 const KIB = 1024;

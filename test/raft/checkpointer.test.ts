@@ -5,7 +5,7 @@ import type { SnapshotPoint } from '../../src/storage/format/stored-state.ts';
 import type { GroupStorage } from '../../src/storage/group-storage.ts';
 import type { DiskBatch } from '../../src/storage/key-value-disk.ts';
 import type { LogIndex, StateMachine } from '../../src/raft/types.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const nothing = (): void => undefined;
 

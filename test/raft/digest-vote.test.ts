@@ -10,7 +10,7 @@ import { DigestVote } from '../../src/raft/group/repair/digest-vote.ts';
 import { DEFAULT_TIMING } from '../../src/raft/timing.ts';
 import type { GroupId, LogIndex } from '../../src/raft/types.ts';
 import type { DigestNotice } from '../../src/raft/wire/node-frame.ts';
-import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const GROUP = 7 as GroupId;
 const INDEX = 64 as LogIndex;

@@ -12,7 +12,7 @@ import { MetaKeeper } from '../../src/cluster/meta/meta-keeper.ts';
 import { MetaMember } from '../../src/cluster/meta/meta-member.ts';
 import { Reconfigurator } from '../../src/cluster/reconfigurator.ts';
 import type { RequestHandler, StreamAssignment } from '../../src/cluster/types.ts';
-import { Rehoming } from '../../src/server/jetstream/upkeep/rehoming.ts';
+import { Rehoming } from '../../src/jetstream/upkeep/rehoming.ts';
 import type { SimulatedRuntime } from './virtual-time.ts';
 import type { GroupHandle, GroupId, RaftHost, StateMachine } from '../../src/raft/index.ts';
 

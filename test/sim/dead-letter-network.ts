@@ -4,8 +4,8 @@ import { UnavailableError } from '../../src/base/errors.ts';
 import type { Runtime } from '../../src/base/runtime.ts';
 import type { CatalogueListener, RequestHandler, StreamAssignment } from '../../src/cluster/index.ts';
 import type { DeadLetterPort } from '../../src/consumer/index.ts';
-import { DeadLetterRoute } from '../../src/server/jetstream/consume/dead-letter-route.ts';
-import { LeaderRoute } from '../../src/server/jetstream/leader-route.ts';
+import { DeadLetterRoute } from '../../src/jetstream/consume/dead-letter-route.ts';
+import { LeaderRoute } from '../../src/jetstream/leader-route.ts';
 import type { SimulatedNetwork } from './network.ts';
 import type { SimulatedNode, StreamSpec } from './simulated-node.ts';
 

@@ -1,7 +1,8 @@
 /** Owns artificial bugs, which the simulation must find. Each has a plan that reveals it. */
 import type { ClientInbox } from './recording-outlet.ts';
 import type { ConsumerSet } from '../../src/consumer/index.ts';
-import type { DiskBatch, KeyRange, KeyValueDisk, StateMachine } from '../../src/raft/index.ts';
+import type { DiskBatch, KeyRange, KeyValueDisk } from '../../src/storage/index.ts';
+import type { StateMachine } from '../../src/raft/index.ts';
 import type { StreamInstance, Submission } from '../../src/stream/index.ts';
 import type { Plan } from './plan.ts';
 import type { Interference } from './simulated-node.ts';

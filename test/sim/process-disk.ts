@@ -3,7 +3,7 @@
  * disk, so that a crash can happen in between. Pending writes of a dead process never complete. Writes may overlap,
  * and take effect in their order, as the batch log guarantees.
  */
-import type { DiskBatch, KeyRange, KeyValueDisk } from '../../src/raft/index.ts';
+import type { DiskBatch, KeyRange, KeyValueDisk } from '../../src/storage/index.ts';
 import type { Random } from './random.ts';
 import type { VirtualTime } from './virtual-time.ts';
 

@@ -2,7 +2,7 @@
  * Owns the disk of a simulated node. Data written without sync survives the death of the process, but a power cut loses
  * all or, as on real disks, a part of it. Each batch is atomic, as in LevelDB.
  */
-import type { DiskBatch, KeyRange, KeyValueDisk } from '../../src/raft/index.ts';
+import type { DiskBatch, KeyRange, KeyValueDisk } from '../../src/storage/index.ts';
 
 /** `lose`: all unsynced batches are lost. `keep`: none are. A number: this many of them are kept. */
 export type PowerCut = 'lose' | 'keep' | number;

@@ -8,16 +8,15 @@ import type { Requests } from '../../src/cluster/requests.ts';
 import { createConsumers, type ConsumerSet, type DeadLetterPort } from '../../src/consumer/index.ts';
 import { decodeFrame } from '../../src/raft/wire/frame.ts';
 import {
-  createRaftHost,
-  NodeStorage,
   type CheckpointPolicy,
+  createRaftHost,
   type GroupHandle,
   type GroupId,
-  type KeyValueDisk,
   type RaftHost,
   type RaftTransport,
   type StateMachine,
 } from '../../src/raft/index.ts';
+import { type KeyValueDisk, NodeStorage } from '../../src/storage/index.ts';
 import { isNodeFrame } from '../../src/raft/wire/node-frame.ts';
 import { StreamSourcing, type UpstreamPort } from '../../src/sourcing/index.ts';
 import { createStream, ReadBudget, type StreamConfig, type StreamInstance } from '../../src/stream/index.ts';

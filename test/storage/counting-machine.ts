@@ -3,18 +3,17 @@
  * calls that it gets.
  */
 import { crc32c } from '../../src/base/bytes/checksum.ts';
-import {
-  allocateRecord,
-  IndexRanges,
-  RECORD_HEADER_BYTES,
-  type Entry,
-  type GroupHandle,
-  type GroupStatus,
-  type KeptRecords,
-  type PersistentPages,
-  type LogIndex,
-  type PageSink,
-  type StateMachine,
+import { allocateRecord, RECORD_HEADER_BYTES } from '../../src/storage/format/index.ts';
+import { IndexRanges } from '../../src/storage/index.ts';
+import type {
+  Entry,
+  GroupHandle,
+  GroupStatus,
+  KeptRecords,
+  LogIndex,
+  PageSink,
+  PersistentPages,
+  StateMachine,
 } from '../../src/raft/index.ts';
 
 const BODIES_PER_PAGE = 8;

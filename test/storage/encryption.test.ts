@@ -10,14 +10,8 @@ import test from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import {
-  openNodeStorage,
-  type CipherName,
-  type EncryptionOptions,
-  type GroupId,
-  type LogIndex,
-  type NodeStorage,
-} from '../../src/raft/index.ts';
+import { type CipherName, type EncryptionOptions, type NodeStorage, openNodeStorage } from '../../src/storage/index.ts';
+import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { EncryptedDisk } from '../../src/storage/encryption/encrypted-disk.ts';
 import { entryKey, hardStateKey, holdsRecords } from '../../src/storage/keys.ts';
 import { LoggedDisk } from '../../src/storage/log/logged-disk.ts';

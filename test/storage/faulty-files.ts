@@ -3,7 +3,7 @@
  * database may survive, even later ones without earlier ones.
  */
 import { MemoryDisk } from '../../src/storage/memory/memory-disk.ts';
-import type { DiskBatch, KeyRange } from '../../src/raft/index.ts';
+import type { DiskBatch, KeyRange } from '../../src/storage/index.ts';
 import type { SegmentFile, SegmentFiles } from '../../src/storage/log/segment-files.ts';
 import type { IndexDatabase } from '../../src/storage/log/value-index.ts';
 

@@ -1,5 +1,5 @@
 /** Checks one damaged directory after another for flips.ts. It is a separate process because LevelDB may abort it. */
-import type { EncryptionOptions } from '../../src/raft/index.ts';
+import type { EncryptionOptions } from '../../src/storage/index.ts';
 import { judge } from './flips.ts';
 
 interface Request {

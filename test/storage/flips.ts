@@ -11,14 +11,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger, type Logger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import {
-  createRaftHost,
-  openNodeStorage,
-  type EncryptionOptions,
-  type GroupId,
-  type LogIndex,
-  type RaftHost,
-} from '../../src/raft/index.ts';
+import { createRaftHost, type GroupId, type LogIndex, type RaftHost } from '../../src/raft/index.ts';
+import { type EncryptionOptions, openNodeStorage } from '../../src/storage/index.ts';
 import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { CountingMachine, recordOf } from './counting-machine.ts';
 

@@ -2,13 +2,13 @@
 import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger, type Logger } from '../../src/base/logger.ts';
 import {
-  createRaftHost,
-  NodeStorage,
   type CheckpointPolicy,
+  createRaftHost,
   type GroupHandle,
   type GroupId,
   type RaftHost,
 } from '../../src/raft/index.ts';
+import { NodeStorage } from '../../src/storage/index.ts';
 import { checkLogCall } from '../harness/logged-exceptions.ts';
 import { SimulatedNetwork } from '../sim/network.ts';
 import { Random } from '../sim/random.ts';

@@ -1,7 +1,7 @@
 /** Tests sets of log indexes against a plain set. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { IndexRanges } from '../../src/raft/index.ts';
+import { IndexRanges } from '../../src/storage/index.ts';
 import { Random } from '../sim/random.ts';
 
 test('ranges that are added and removed leave the same indexes as in a plain set', () => {

@@ -6,7 +6,8 @@ import test from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import { IndexRanges, openNodeStorage, type GroupId, type LogIndex, type NodeStorage } from '../../src/raft/index.ts';
+import { IndexRanges, type NodeStorage, openNodeStorage } from '../../src/storage/index.ts';
+import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { entryKey } from '../../src/storage/keys.ts';
 import { fastTemporaryFolder } from '../harness/store-folders.ts';
 

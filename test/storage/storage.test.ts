@@ -7,7 +7,7 @@ import test from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import { NodeStorage, openNodeStorage, type KeyValueDisk } from '../../src/raft/index.ts';
+import { type KeyValueDisk, NodeStorage, openNodeStorage } from '../../src/storage/index.ts';
 import { EncryptedDisk } from '../../src/storage/encryption/encrypted-disk.ts';
 import { holdsRecords, journalKey } from '../../src/storage/keys.ts';
 import { LevelDisk } from '../../src/storage/log/level-disk.ts';

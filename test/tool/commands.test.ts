@@ -228,7 +228,7 @@ test('neither the server nor the help of a command loads the client library', ()
     'bench',
     'mqtt',
   ];
-  const entries = ['server/main.ts', 'tool/main.ts', ...groups.map((name) => `tool/${name}/index.ts`)];
+  const entries = ['node/main.ts', 'tool/main.ts', ...groups.map((name) => `tool/${name}/index.ts`)];
   for (const entry of entries) {
     const loaded = [...staticImports(join(source, entry))];
     assert.ok(loaded.length > 3, entry);
@@ -238,5 +238,5 @@ test('neither the server nor the help of a command loads the client library', ()
       entry,
     );
   }
-  assert.ok(!staticImports(join(source, 'server/main.ts')).has(join(source, 'tool/index.ts')));
+  assert.ok(!staticImports(join(source, 'node/main.ts')).has(join(source, 'tool/index.ts')));
 });

@@ -14,7 +14,7 @@ import {
   type ApiError,
 } from '../../base/api-errors.ts';
 import { isLiteralSubject, isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/subjects.ts';
-import { redrive, type RedriveOrder, type RedriveReport } from '../../redrive/index.ts';
+import { redrive, type RedriveOrder, type RedriveReport } from '../../consumer/index.ts';
 import { LEVEL_OF, type StreamConfig } from '../../stream/index.ts';
 import { decodeOptionalBody, failure, success, type Answer, type Call, type Endpoint } from '../call.ts';
 import { assignedConfig } from '../streams/stream-info-json.ts';

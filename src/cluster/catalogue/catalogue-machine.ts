@@ -9,7 +9,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { crc32c } from '../../base/bytes/checksum.ts';
 import { StorageError } from '../../base/errors.ts';
-import { allocateRecord, RECORD_HEADER_BYTES } from '../../raft/index.ts';
+import { allocateRecord, RECORD_HEADER_BYTES } from '../../storage/format/index.ts';
 import type { Entry, GroupId, GroupStatus, LogIndex, PageSink, StateMachine } from '../../raft/index.ts';
 import { type CatalogueRecord, CatalogueState, type RecordResult } from './catalogue-state.ts';
 import type { StreamAssignment } from '../types.ts';

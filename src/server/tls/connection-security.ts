@@ -1,7 +1,7 @@
 /** Owns the facts that the server learns about a client from its TLS connection. */
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
-import type { TlsOptions } from '../config/index.ts';
+import type { TlsOptions } from '../../config/index.ts';
 import { describeCertificate, type ClientCertificate } from './client-certificate.ts';
 
 export interface ConnectionSecurity {

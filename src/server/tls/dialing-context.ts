@@ -1,5 +1,5 @@
 /** Owns the TLS options of connections that this server opens: to a leaf node's hub, or to a resolver. */
-import type { DialingTlsOptions } from '../config/index.ts';
+import type { DialingTlsOptions } from '../../config/index.ts';
 import { trustedAuthorities } from './authorities.ts';
 
 export function dialingContextOptions(tls: DialingTlsOptions | undefined) {

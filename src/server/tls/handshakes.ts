@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type { TlsOptions } from '../config/index.ts';
+import type { TlsOptions } from '../../config/index.ts';
 import { isKeyPinned } from './client-certificate.ts';
 import { refusalAlert, trafficSecretIn } from './refusal-alert.ts';
 import { serverContextOptions } from './server-context.ts';

@@ -10,7 +10,7 @@ import {
   type SecureContextOptions,
   type TlsOptions as NodeTlsOptions,
 } from 'node:tls';
-import type { TlsKeyPair, TlsOptions } from '../config/index.ts';
+import type { TlsKeyPair, TlsOptions } from '../../config/index.ts';
 import { chainToSend, trustedAuthorities } from './authorities.ts';
 
 /** Without this name, OpenSSL can't resume the sessions of clients with a certificate. */

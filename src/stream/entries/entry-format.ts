@@ -8,7 +8,7 @@
  * message ids are remembered (9): like a placed batch.
  */
 import type { TimestampUs } from '../../base/brand.ts';
-import { allocateRecord, RECORD_HEADER_BYTES } from '../../raft/index.ts';
+import { allocateRecord, RECORD_HEADER_BYTES } from '../../storage/format/index.ts';
 import { APPLY_LEVEL, FIRST_LEVEL } from '../apply-level.ts';
 
 export const ENTRY_BATCH = 1;

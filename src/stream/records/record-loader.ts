@@ -5,7 +5,8 @@
  */
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { pointAtBody, type BodySpan, type GroupHandle, type LogIndex, type PackSpan } from '../../raft/index.ts';
+import { pointAtBody } from '../../storage/format/index.ts';
+import type { BodySpan, GroupHandle, LogIndex, PackSpan } from '../../raft/index.ts';
 import type { Loaded, ReadBudget, Shelf } from './read-budget.ts';
 
 /** Number of attempts to read a damaged record while other replicas may repair it. */

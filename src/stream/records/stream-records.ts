@@ -3,13 +3,13 @@
  * Needs are read from the last durable checkpoint, never from the current state, which a restart could take back.
  */
 import { lowerBound } from '../../base/lower-bound.ts';
+import { IndexRanges } from '../../storage/index.ts';
 import {
-  IndexRanges,
-  nothingNeeded,
   type Erasure,
   type KeptRecords,
   type LogIndex,
   type NeededEntries,
+  nothingNeeded,
   type PageReader,
 } from '../../raft/index.ts';
 import type { ReplicatedState } from '../replicated-state.ts';

@@ -8,7 +8,8 @@
  * per block with removals, which is all that a removal changes.
  */
 import { lowerBound } from '../../base/lower-bound.ts';
-import { IndexRanges, type LogIndex } from '../../raft/index.ts';
+import { IndexRanges } from '../../storage/index.ts';
+import type { LogIndex } from '../../raft/index.ts';
 import { Block, Slot, type BlockHome } from './block.ts';
 import { PageTracker } from './page-tracker.ts';
 

@@ -4,10 +4,10 @@
  */
 import { errorWithClass } from '../../../src/base/error-text.ts';
 import { StorageError } from '../../../src/base/errors.ts';
-import { emptyOverrides, type LoadedOptions, loadOptions } from '../../../src/server/config/index.ts';
-import type { ServerLog, ServerLogger } from '../../../src/server/logging/log.ts';
-import { OwnMetrics } from '../../../src/server/monitoring/prometheus/index.ts';
-import { Server } from '../../../src/server/server.ts';
+import { emptyOverrides, type LoadedOptions, loadOptions } from '../../../src/config/index.ts';
+import type { ServerLog, ServerLogger } from '../../../src/logging/log.ts';
+import { OwnMetrics } from '../../../src/monitoring/prometheus/index.ts';
+import { Server } from '../../../src/node/server.ts';
 import { exceptionsInFields } from '../../harness/logged-exceptions.ts';
 import type { Random } from '../random.ts';
 import type { VirtualTime } from '../virtual-time.ts';

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../../../src/base/brand.ts';
 import { silentLogger } from '../../../../src/base/logger.ts';
-import { openNodeStorage } from '../../../../src/raft/index.ts';
+import { openNodeStorage } from '../../../../src/storage/index.ts';
 import { GROUPS_RANGE } from '../../../../src/storage/keys.ts';
 import type { Client } from '../clients/client.ts';
 import { ATTEMPT_MS, type ConsumerInfo, outcomeOf, type PubAck, readStream } from '../clients/jetstream.ts';

@@ -1,9 +1,9 @@
 /** Owns the simulator's twins of the TCP listeners, and of dialling a leaf link. They give each connection as a stream. */
 import { Duplex } from 'node:stream';
-import type { ClientDoor } from '../../../../src/server/client/front-end.ts';
-import type { dial } from '../../../../src/server/leafnode/dial.ts';
-import { readInfo } from '../../../../src/server/leafnode/far-server.ts';
-import { readFirstInfo } from '../../../../src/server/leafnode/first-line.ts';
+import type { ClientDoor } from '../../../../src/server/front-end.ts';
+import type { dial } from '../../../../src/leafnode/dial.ts';
+import { readInfo } from '../../../../src/leafnode/far-server.ts';
+import { readFirstInfo } from '../../../../src/leafnode/first-line.ts';
 import type { Network, Socket } from './network.ts';
 import type { Process } from './process.ts';
 

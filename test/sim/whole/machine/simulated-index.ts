@@ -1,7 +1,7 @@
 /** Owns the simulator's twin of LevelDB, as one process sees it. */
 import { exists } from '../../../../src/base/durable-files.ts';
 import { invariant, StorageError } from '../../../../src/base/errors.ts';
-import type { DiskBatch, IndexDatabases, KeyRange } from '../../../../src/raft/index.ts';
+import type { DiskBatch, IndexDatabases, KeyRange } from '../../../../src/storage/index.ts';
 import type { IndexDatabase } from '../../../../src/storage/log/value-index.ts';
 import { type IndexChange, IndexContent } from './index-content.ts';
 import type { SimulatedFiles } from './simulated-files.ts';

@@ -1,9 +1,9 @@
 /** Owns putting together the `Machine` on which one simulated server process runs. */
 import { encodeNkey, RAW_KEY_BYTES } from '../../../../src/base/nkey.ts';
 import { NodeLinks } from '../../../../src/cluster/transport/node-links.ts';
-import type { Machine } from '../../../../src/server/assembly/machine.ts';
-import type { ServerIdentity } from '../../../../src/server/client/server-identity.ts';
-import type { MemoryMeter } from '../../../../src/server/jetstream/upkeep/process-memory.ts';
+import type { Machine } from '../../../../src/node/assembly/machine.ts';
+import type { ServerIdentity } from '../../../../src/server/server-identity.ts';
+import type { MemoryMeter } from '../../../../src/jetstream/upkeep/process-memory.ts';
 import type { Network } from './network.ts';
 import type { Process } from './process.ts';
 import { simulatedDial, simulatedDoor } from './simulated-door.ts';

@@ -7,7 +7,7 @@ import { type Runtime, SystemRuntime } from '../../../../src/base/runtime.ts';
 import { type Endpoint, type Outlet, Refusal } from '../../../../src/cluster/transport/endpoint.ts';
 import { GrpcEndpoint } from '../../../../src/cluster/transport/grpc-endpoint.ts';
 import { encodeNodes, type Hello } from '../../../../src/cluster/wire.ts';
-import { type StoreDevices, systemDevices } from '../../../../src/raft/index.ts';
+import { type StoreDevices, systemDevices } from '../../../../src/storage/index.ts';
 import { describe, nodeId } from '../../../cluster-unit/link-harness.ts';
 import { test } from '../../../harness/computing-test.ts';
 import { temporaryDirectory } from '../../../harness/temporary-directory.ts';

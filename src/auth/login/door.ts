@@ -1,0 +1,181 @@
+/**
+ * Owns taking one login from its attempt to its outcome: it asks `decide`, fetches the slow proof that is still needed,
+ * and asks again. Each round uses the rules in force, so a reload also applies to logins that are under way.
+ */
+import type { Claims } from '../../base/nats-jwt.ts';
+import type { PastLogin } from '../../base/past-login.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import type { AccountClaims } from '../claims/index.ts';
+import {
+  type AuthenticationAttempt,
+  type AuthenticationOutcome,
+  type Authenticator,
+  createNonce,
+  type Identity,
+} from '../../server/index.ts';
+import { ERR } from '../../protocol/index.ts';
+import { decide, shownName } from './decide.ts';
+import type { Accepted, Need, Refused } from './decision.ts';
+import type { KnownLogins } from './known-logins.ts';
+import { presentRights } from './past-logins.ts';
+import { type CalloutAnswer, type CalloutTerms, type Proofs, proofsOf } from './proofs.ts';
+import type { LoginRules } from './rules.ts';
+
+/** The accounts that an operator has signed. */
+export interface SignedAccounts {
+  /** Returns the claims if they are at hand and need no renewal. */
+  current(account: string): AccountClaims | undefined;
+  /** Asks the resolver for the claims. */
+  lookup(account: string): Promise<AccountClaims | undefined>;
+}
+
+export interface CalloutService {
+  /** Calls `settle` once, later. The returned function cancels the request. */
+  ask(
+    attempt: AuthenticationAttempt & { readonly claims?: Claims | undefined },
+    terms: CalloutTerms,
+    settle: (answer: CalloutAnswer) => void,
+  ): () => void;
+  /** Tells the service in `account` that a client about which it was asked did not get in. */
+  refused(refusal: { account: string; attempt: AuthenticationAttempt; user: string; reason: string }): void;
+}
+
+export interface DoorParts {
+  readonly runtime: Runtime;
+  readonly known: KnownLogins;
+  /** Undefined if the configuration has no operator, or no callout service can be asked. */
+  readonly accounts?: SignedAccounts | undefined;
+  readonly callout?: CalloutService | undefined;
+  readonly accepted: (decision: Accepted, proofs: Proofs) => void;
+  readonly refused: (decision: Refused) => void;
+}
+
+type Cancel = () => void;
+
+/** Three parts in base64url, of which the first is a JSON object. */
+const JWT = /^eyJ[\w-]*\.[\w-]*\.[\w-]*$/;
+
+export class Door implements Authenticator {
+  rules: LoginRules;
+  readonly #parts: DoorParts;
+
+  constructor(rules: LoginRules, parts: DoorParts) {
+    this.rules = rules;
+    this.#parts = parts;
+  }
+
+  /** False with a `no_auth_user`: clients without credentials may refuse to connect if INFO asks for a login. */
+  get advertised(): boolean {
+    const { anybody, defaultUser, callout } = this.rules;
+    return anybody === undefined && (callout !== undefined || (defaultUser?.identity.user ?? '') === '');
+  }
+
+  get anonymous(): Identity | undefined {
+    return this.rules.anybody;
+  }
+
+  get hasDefaultUser(): boolean {
+    return this.rules.defaultUser !== undefined;
+  }
+
+  get expectsToken(): boolean {
+    return this.rules.token !== undefined;
+  }
+
+  rightsOf(account: string, login: PastLogin): Identity | undefined {
+    return presentRights(this.rules, login, { account, signed: this.#parts.accounts?.current(account) });
+  }
+
+  challenge(): string | undefined {
+    return this.rules.operator !== undefined || this.rules.byKey.size > 0 ? createNonce() : undefined;
+  }
+
+  authenticate(attempt: AuthenticationAttempt, settle: (outcome: AuthenticationOutcome) => void): Cancel {
+    /** Cancels the proof that is being fetched. */
+    const cancels: Cancel[] = [];
+    let calloutAccount: string | undefined;
+    const proceed = (proofs: Proofs): void => {
+      const decision = decide(this.rules, proofs, this.#parts.runtime.wallUs() / 1000);
+      if (decision.kind === 'accepted') {
+        this.#parts.accepted(decision, proofs);
+        settle({ kind: 'accepted', identity: decision.identity });
+      } else if (decision.kind === 'refused') {
+        this.#parts.refused(decision);
+        const user = this.#refusedName(proofs);
+        if (calloutAccount !== undefined) {
+          this.#parts.callout?.refused({ account: calloutAccount, attempt, user, reason: decision.why });
+        }
+        settle(refusal(decision, user));
+      } else {
+        if (decision.kind === 'needsCallout') calloutAccount = decision.terms.account;
+        cancels.push(this.#fetch(decision, attempt, proofs, proceed));
+      }
+    };
+    proceed(proofsOf(attempt, this.rules.operator));
+    return () => {
+      for (const cancel of cancels) cancel();
+    };
+  }
+
+  /** Calls `fetched` once with the completed proofs, at once or later. */
+  #fetch(need: Need, attempt: AuthenticationAttempt, proofs: Proofs, fetched: (proofs: Proofs) => void): Cancel {
+    const { known, accounts, callout } = this.#parts;
+    switch (need.kind) {
+      case 'needsSecret': {
+        const { user, pass, authToken } = attempt.options.credentials;
+        // Old clients send the token as the user name.
+        const given = need.of === 'password' ? pass : authToken || user;
+        const cancel = known.secret(need.secret).check(given, `${need.user} ${attempt.host}`, (matches) => {
+          fetched({ ...proofs, secrets: new Map(proofs.secrets).set(need.secret, matches) });
+        });
+        return cancel ?? (() => undefined);
+      }
+      case 'needsAccount': {
+        let isWanted = true;
+        const found = (claims: AccountClaims | undefined): void => {
+          if (isWanted) fetched(this.#withAccounts(proofs, [need.account, claims]));
+        };
+        const atHand = accounts?.current(need.account);
+        if (atHand !== undefined || accounts === undefined) found(atHand);
+        else void accounts.lookup(need.account).then(found);
+        return () => (isWanted = false);
+      }
+      case 'needsCallout': {
+        // Services find the JWT in its usual place, also if it is the sentinel's or came as a token.
+        const credentials = { ...attempt.options.credentials, jwt: proofs.signed?.jwt ?? offeredJwt(attempt) };
+        const asked = { ...attempt, options: { ...attempt.options, credentials }, claims: need.claims };
+        return callout!.ask(asked, need.terms, (answer) => {
+          fetched({ ...this.#withAccounts(proofs), answer });
+        });
+      }
+    }
+  }
+
+  /** Forgets claims that were replaced while the login waited, so that the decision asks for them again. */
+  #withAccounts(proofs: Proofs, ...added: (readonly [string, AccountClaims | undefined])[]): Proofs {
+    const unchanged = [...proofs.accounts].filter(([name, claims]) => this.#parts.accounts?.current(name) === claims);
+    return { ...proofs, accounts: new Map([...unchanged, ...added]) };
+  }
+
+  /** Returns who a refused client tried to be, as far as that may be shown. */
+  #refusedName(proofs: Proofs): string {
+    const { certificate, claimedKey, signed } = proofs;
+    if (typeof certificate === 'object') return this.rules.certificates.find(certificate) ?? certificate.subject;
+    // A client may have sent its seed by mistake.
+    const key = claimedKey.startsWith('U') ? claimedKey : '';
+    return shownName(this.rules, proofs) || key || (signed?.claims.subject ?? '');
+  }
+}
+
+function offeredJwt({ tokenMayBeJwt, options: { credentials } }: AuthenticationAttempt): string {
+  return tokenMayBeJwt === true && JWT.test(credentials.authToken) ? credentials.authToken : credentials.jwt;
+}
+
+function refusal({ why, cause }: Refused, user: string): AuthenticationOutcome {
+  // Clients try again after a timeout, but may give up after a refusal.
+  if (cause === 'undecided') {
+    return { kind: 'refused', error: ERR.authenticationTimeout, reason: 'Authentication Timeout', why, user };
+  }
+  const isUnknownUser = cause === 'unknownUser';
+  return { kind: 'refused', error: ERR.authorization, reason: 'Authentication Failure', why, user, isUnknownUser };
+}

@@ -1,0 +1,138 @@
+/** Owns the doors of a server: which logins count at each, and keeping that current when the configuration changes. */
+import type { Logger } from '../../base/logger.ts';
+import type { AccountClaims, Admission, UserLogin } from '../claims/index.ts';
+import type { Authenticator, Identity } from '../../server/index.ts';
+import type { ServerOptions } from '../../config/index.ts';
+import { Door, type DoorParts } from './door.ts';
+import { KnownLogins } from './known-logins.ts';
+import { type DoorTerms, loginRules } from './rules.ts';
+import { admitUnderOperator } from './signed-users.ts';
+
+type LoginOptions = Pick<ServerOptions, 'security' | 'tls' | 'webSocket' | 'mqtt' | 'leafNodes'>;
+
+const DOORS = {
+  client: ({ security }) => ({ security }),
+  websocket: ({ security, webSocket }) => ({ security: webSocket?.security ?? security }),
+  mqtt: ({ security, mqtt }) => ({ security: mqtt?.security ?? security }),
+  leafnode: leafTerms,
+  // As in the reference server, `no_auth_user` of the WebSocket listener counts for servers, but not its user or token.
+  leafnodeOverWebSocket: (options) => {
+    const own = options.webSocket?.security;
+    return leafTerms({ ...options, security: own?.anonymous.kind === 'user' ? own : options.security });
+  },
+  // The monitoring port shows the users' names, and doesn't ask for the certificate that the client port may demand.
+  console: ({ security, tls }) => ({ security, needsSecret: true, ...(tls?.verify === true && { takesNames: false }) }),
+} satisfies Record<string, (options: LoginOptions) => DoorTerms>;
+
+export type DoorName = keyof typeof DOORS;
+
+function leafTerms({ security, leafNodes }: LoginOptions): DoorTerms {
+  const login = leafNodes?.listener?.login;
+  return { security: login?.security ?? security, openAccount: login?.account };
+}
+
+function termsOf(door: DoorName, options: LoginOptions): DoorTerms {
+  return { takesNames: !mapsCertificates(options), ...DOORS[door](options) };
+}
+
+function mapsCertificates({ tls, webSocket, mqtt, leafNodes }: LoginOptions): boolean {
+  return [tls, webSocket?.tls, mqtt?.tls, leafNodes?.listener?.tls].some((each) => each?.mapUsers === true);
+}
+
+interface SignedLogin {
+  readonly login: UserLogin;
+  /** Scope of the key that signed the user, as text. */
+  readonly scope: string | undefined;
+}
+
+export class Doors {
+  /** Logins that were refused because of `resolver_pinned_accounts`. */
+  unpinnedLogins = 0;
+  readonly #parts: DoorParts;
+  readonly #logger: Logger;
+  /** A door is prepared when it is first used. */
+  readonly #doors = new Map<DoorName, Door>();
+  readonly #signedLogins = new WeakMap<Identity, SignedLogin>();
+  #options: LoginOptions;
+
+  constructor(
+    options: LoginOptions,
+    parts: Omit<DoorParts, 'known' | 'accepted' | 'refused'> & { readonly logger: Logger },
+  ) {
+    this.#options = options;
+    this.#logger = parts.logger;
+    this.#parts = {
+      ...parts,
+      known: new KnownLogins(parts.logger),
+      accepted: ({ identity, signed: login }, { accounts }) => {
+        if (login === undefined) return;
+        this.#signedLogins.set(identity, { login, scope: scopeOf(login, accounts.get(identity.account)!) });
+      },
+      refused: ({ cause }) => {
+        if (cause === 'notPinned') this.unpinnedLogins++;
+      },
+    };
+    this.#warnOfUsersWithoutProof();
+  }
+
+  /** Returns the same object for the life of the server. */
+  door(name: DoorName): Authenticator {
+    return this.#door(name);
+  }
+
+  /** Applies to all further logins, and to those that are still being decided. */
+  configure(options: LoginOptions): void {
+    this.#options = options;
+    this.#parts.known.begin();
+    for (const [name, door] of this.#doors) door.rules = loginRules(termsOf(name, options), this.#parts.known);
+    this.#warnOfUsersWithoutProof();
+  }
+
+  /**
+   * Checks a connected user against the present claims of its account. Undefined: it did not log in with claims that an
+   * operator vouches for.
+   */
+  review(identity: Identity, account: AccountClaims | undefined): Admission | undefined {
+    const past = this.#signedLogins.get(identity);
+    const { rules } = this.#door('client');
+    if (past === undefined || rules.operator === undefined) return undefined;
+    if (account === undefined) {
+      // Only a reload removes an account from a resolver in memory.
+      const cause = rules.operator.resolver.kind === 'memory' ? 'notConfigured' : 'accountExpired';
+      return { kind: 'refused', cause, why: 'the account was deleted' };
+    }
+    const nowMs = this.#parts.runtime.wallUs() / 1000;
+    const admission = admitUnderOperator({ ...rules, operator: rules.operator }, past.login, account, nowMs);
+    if (admission.kind === 'refused') return admission;
+    if (scopeOf(past.login, account) !== past.scope) {
+      return { kind: 'refused', cause: 'terms', why: 'the scope of its signing key has changed' };
+    }
+    this.#signedLogins.set(admission.identity, past);
+    return admission;
+  }
+
+  #door(name: DoorName): Door {
+    const door =
+      this.#doors.get(name) ?? new Door(loginRules(termsOf(name, this.#options), this.#parts.known), this.#parts);
+    this.#doors.set(name, door);
+    return door;
+  }
+
+  #warnOfUsersWithoutProof(): void {
+    if (mapsCertificates(this.#options)) return;
+    const securities = Object.values(DOORS).map((terms) => terms(this.#options).security);
+    const defaults = securities.map(({ anonymous }) => (anonymous.kind === 'user' ? anonymous.user : undefined));
+    const users = [...new Set(securities)]
+      .flatMap(({ accounts }) => accounts.flatMap((account) => account.users))
+      .filter(({ user, password, isNkey }) => password === '' && isNkey !== true && !defaults.includes(user));
+    if (users.length === 0) return;
+    this.#logger.warn(
+      { users: [...new Set(users.map(({ user }) => user))] },
+      'Users without a password log in by their name alone, because no listener has verify_and_map',
+    );
+  }
+}
+
+function scopeOf({ claims }: UserLogin, { signers }: AccountClaims): string | undefined {
+  return JSON.stringify(signers.get(claims.issuer));
+}

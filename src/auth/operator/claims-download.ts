@@ -1,0 +1,39 @@
+/** Owns fetching the claims of an account from the URL of a resolver. */
+import { once } from 'node:events';
+import { get as getHttp, type IncomingMessage } from 'node:http';
+import { get as getHttps } from 'node:https';
+import type { DialingTlsOptions } from '../../config/index.ts';
+import { dialingContextOptions } from '../../server/index.ts';
+
+const TIMEOUT_MS = 1900;
+const MAX_ANSWER_BYTES = 1024 * 1024;
+const MAX_REDIRECTS = 5;
+
+/** Resolves with undefined if the resolver does not know the account. @throws if there is no complete answer in time */
+export async function downloadClaims(address: string, tls: DialingTlsOptions | undefined): Promise<string | undefined> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  let url = new URL(address);
+  for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+    const terms = { signal, agent: false };
+    const request =
+      url.protocol === 'https:' ? getHttps(url, { ...terms, ...dialingContextOptions(tls) }) : getHttp(url, terms);
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    // From now on, errors of the request end the response as well.
+    request.on('error', () => undefined);
+    const { statusCode = 0, headers } = response;
+    if (statusCode === 200) return textOf(response);
+    response.destroy();
+    if (Math.floor(statusCode / 100) !== 3 || headers.location === undefined) return undefined;
+    url = new URL(headers.location, url);
+  }
+  throw new Error('too many redirects');
+}
+
+async function textOf(response: AsyncIterable<Buffer>): Promise<string> {
+  let text = '';
+  for await (const chunk of response) {
+    text += chunk.toString('latin1');
+    if (text.length > MAX_ANSWER_BYTES) throw new Error('the answer is too long');
+  }
+  return text.trim();
+}

@@ -1,0 +1,205 @@
+/**
+ * Owns requests about the claims of accounts in the system account: `nsc push` and `nsc pull`, and catching up with
+ * other servers after an absence.
+ */
+import { errorText } from '../../base/error-text.ts';
+import { textsIn } from '../../base/json-fields.ts';
+import { decodeClaims } from '../../base/nats-jwt.ts';
+import { isNkey } from '../../base/nkey.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import type { DirectoryResolverOptions, OperatorOptions } from '../../config/index.ts';
+import type { ReceivedMessage, Router } from '../../router/index.ts';
+import { readAccount } from '../claims/index.ts';
+import type { ClaimsDirectory } from './claims-directory.ts';
+import type { ClaimsInquiry } from './claims-inquiry.ts';
+import { type ClaimsStore, isNewer, subjectOf } from './claims-store.ts';
+import type { TrustedAccounts } from './trusted-accounts.ts';
+
+const PACK_SUBJECT = '$SYS.REQ.CLAIMS.PACK';
+/** Like `PACK_SUBJECT`, but every server answers, so that a server learns from all others what it missed. */
+const PACK_OF_ALL_SUBJECT = '$SYS._MILLRACE.CLAIMS.PACK';
+/**
+ * Delay of the first attempt to catch up: a starting server needs time to learn of the others. Each further delay is
+ * twice as long.
+ */
+const FIRST_SYNC_MS = 500;
+const SYNC_TIMEOUT_MS = 5_000;
+
+export interface ClaimsServicesOptions {
+  readonly operator: OperatorOptions;
+  readonly systemAccount: string;
+  readonly accounts: TrustedAccounts;
+  readonly store: ClaimsStore;
+  readonly inquiry: ClaimsInquiry;
+  readonly router: Router;
+  readonly runtime: Runtime;
+  /** Returns the data by which this server identifies itself in an answer. */
+  readonly header: () => object;
+}
+
+/** Result of a request. */
+type Outcome = { readonly account: string } & ({ readonly done: string } | { readonly failed: string });
+
+export class ClaimsServices {
+  readonly #options: ClaimsServicesOptions;
+  #timer: Timer | undefined;
+
+  constructor(options: ClaimsServicesOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    const { store, router, systemAccount, header } = this.#options;
+    const update = (message: ReceivedMessage): Promise<Outcome> => this.#update(message);
+    this.#serve('$SYS.REQ.ACCOUNT.*.CLAIMS.UPDATE', update);
+    this.#serve('$SYS.ACCOUNT.*.CLAIMS.UPDATE', update);
+    const { directory, directoryOptions: from } = store;
+    if (directory === undefined || from === undefined) return;
+    this.#serve('$SYS.REQ.CLAIMS.UPDATE', update);
+    this.#serve('$SYS.REQ.CLAIMS.DELETE', (message) => this.#delete(message, directory, from));
+    router.subscribe(systemAccount, '$SYS.REQ.CLAIMS.LIST', ({ reply }) => {
+      this.#answer(reply, JSON.stringify({ server: header(), data: directory.accounts() }));
+    });
+    if (from.kind === 'full') this.#serveDirectory(directory);
+    this.#syncLater(from, FIRST_SYNC_MS);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  #serveDirectory(directory: ClaimsDirectory): void {
+    const { router, systemAccount } = this.#options;
+    router.subscribe(systemAccount, '$SYS.REQ.ACCOUNT.*.CLAIMS.LOOKUP', ({ subject, reply }) => {
+      this.#answer(reply, directory.get(accountIn(subject)) ?? '');
+    });
+    const pack = ({ reply, payload }: ReceivedMessage): void => {
+      const isSame = payload.toString('latin1') === directory.digest().toString('latin1');
+      for (const [account, jwt] of isSame ? [] : directory.entries()) this.#answer(reply, `${account}|${jwt}`);
+      this.#answer(reply, '');
+    };
+    router.subscribe(systemAccount, PACK_SUBJECT, pack, 'responder');
+    router.subscribe(systemAccount, PACK_OF_ALL_SUBJECT, pack);
+  }
+
+  #serve(subject: string, handle: (message: ReceivedMessage) => Promise<Outcome>): void {
+    const { router, systemAccount, header } = this.#options;
+    router.subscribe(systemAccount, subject, (message) => {
+      void handle(message).then((outcome) => {
+        const { account } = outcome;
+        const answer =
+          'done' in outcome
+            ? { data: { account, code: 200, message: outcome.done } }
+            : { error: { account, code: 500, description: outcome.failed } };
+        this.#answer(message.reply, JSON.stringify({ server: header(), ...answer }));
+      });
+    });
+  }
+
+  #answer(reply: string, text: string): void {
+    const { router, systemAccount } = this.#options;
+    if (reply === '') return;
+    router.publish(systemAccount, { subject: reply, payload: Buffer.from(text) });
+    router.flushSoon();
+  }
+
+  async #update({ subject, payload }: ReceivedMessage): Promise<Outcome> {
+    const jwt = payload.toString('utf8').trim();
+    const named = subject.endsWith('REQ.CLAIMS.UPDATE') ? undefined : accountIn(subject);
+    const decoded = decodeClaims(jwt);
+    if (!decoded.ok) return { account: named ?? 'n/a', failed: `jwt update resulted in error - ${decoded.reason}` };
+    const account = decoded.claims.subject;
+    const failed = (reason: string): Outcome => ({ account, failed: `jwt update resulted in error - ${reason}` });
+    if (named !== undefined && named !== account) return failed('subject does not match jwt content');
+    const { accounts, store, operator, systemAccount } = this.#options;
+    // Differs from the reference server, which also stores claims that are not valid.
+    const read = readAccount(jwt, operator.trustedKeys);
+    if (!read.ok) return { account, failed: `jwt validation failed - ${read.reason}` };
+    const isNew = accounts.get(account) === undefined;
+    const kind = store.directoryOptions?.kind;
+    if (isNew && kind === 'cache' && account !== systemAccount)
+      return { account, done: 'jwt update skipped, the account is not in use here' };
+    if (isNew && kind === undefined) return failed('the account is not known here');
+    const refused = await store.keep(account, jwt);
+    if (refused !== undefined) return failed(refused);
+    accounts.put(jwt);
+    return { account, done: 'jwt updated' };
+  }
+
+  async #delete(
+    { payload }: ReceivedMessage,
+    directory: ClaimsDirectory,
+    { kind, allowDelete, hardDelete }: DirectoryResolverOptions,
+  ): Promise<Outcome> {
+    const failed = (reason: string): Outcome => ({
+      account: 'n/a',
+      failed: `delete accounts request failed - ${reason}`,
+    });
+    // A cache holds only copies. It must follow a deletion, or the account's users would still get in here.
+    const isCache = kind === 'cache';
+    if (!allowDelete && !isCache) return failed('delete must be enabled in server config');
+    const decoded = decodeClaims(payload.toString('utf8'));
+    if (!decoded.ok) return failed(decoded.reason);
+    const { issuer, subject, nats } = decoded.claims;
+    const { operator, systemAccount, accounts } = this.#options;
+    if (issuer !== subject || !operator.trustedKeys.includes(issuer)) return failed('not trusted');
+    const named = textsIn(nats, 'accounts');
+    const isList = Array.isArray(nats['accounts']) && named.every((account) => isNkey('account', account));
+    if (!isList) return failed('malformed request');
+    if (named.includes(systemAccount)) return failed('the system account can not be deleted');
+    const known = named.filter((account) => directory.get(account) !== undefined);
+    for (const account of known) {
+      try {
+        await directory.delete(account, { forever: hardDelete || isCache });
+      } catch (error) {
+        return failed(errorText(error));
+      }
+      accounts.remove(account);
+    }
+    // Accounts that are gone already count too, so a repeated request gets the same answer.
+    return { account: 'n/a', done: `deleted ${named.length} accounts` };
+  }
+
+  #syncLater(from: DirectoryResolverOptions, delayMs: number): void {
+    const mostMs = from.kind === 'full' ? from.syncMs : from.keepMs;
+    if (mostMs === undefined) return;
+    const ownDelayMs = from.kind === 'full' ? Math.min(delayMs, mostMs) : mostMs;
+    this.#timer = this.#options.runtime.after(ownDelayMs, () => {
+      if (from.kind === 'full') this.#learnFromOthers();
+      else void this.#askAgain();
+      this.#syncLater(from, delayMs * 2);
+    });
+  }
+
+  #learnFromOthers(): void {
+    const { store, accounts, inquiry } = this.#options;
+    const { directory } = store;
+    if (directory === undefined) return;
+    inquiry.gather(PACK_OF_ALL_SUBJECT, directory.digest(), {
+      forMs: SYNC_TIMEOUT_MS,
+      onAnswer: (payload) => {
+        const [account = '', jwt = ''] = payload.toString('utf8').split('|');
+        if (jwt === '' || subjectOf(jwt) !== account || !isNewer(jwt, directory.get(account))) return;
+        if (directory.wasDeleted(account, jwt) || accounts.put(jwt) !== undefined) return;
+        void store.keep(account, jwt);
+      },
+    });
+  }
+
+  /**
+   * Fetches the claims of all cached accounts again, because they are valid only for a limited time. If no server
+   * answers for an account, its claims are kept: the servers that know it may be down.
+   */
+  async #askAgain(): Promise<void> {
+    const { store, accounts } = this.#options;
+    for (const account of store.directory?.accounts() ?? []) {
+      const jwt = await store.find(account);
+      if (jwt !== undefined && accounts.put(jwt) === undefined) await store.keep(account, jwt);
+    }
+  }
+}
+
+/** Returns the account in `$SYS.REQ.ACCOUNT.<account>.…` or `$SYS.ACCOUNT.<account>.…`. */
+function accountIn(subject: string): string {
+  return /\.ACCOUNT\.([^.]+)\./.exec(subject)?.[1] ?? '';
+}

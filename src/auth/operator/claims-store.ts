@@ -1,0 +1,102 @@
+/** Owns finding and storing the claims of accounts as configured by `resolver`. */
+import type { Logger } from '../../base/logger.ts';
+import type { DirectoryResolverOptions, OperatorOptions } from '../../config/index.ts';
+import { decodeClaims } from '../../base/nats-jwt.ts';
+import { ClaimsDirectory } from './claims-directory.ts';
+import type { ClaimsInquiry } from './claims-inquiry.ts';
+
+export class ClaimsStore {
+  readonly #operator: OperatorOptions;
+  readonly #logger: Logger;
+  /** Undefined if claims are not stored on disk. */
+  readonly directory: ClaimsDirectory | undefined;
+  /** Undefined until other servers can be asked. */
+  inquiry: ClaimsInquiry | undefined;
+
+  /** @throws errors of the file system */
+  constructor(operator: OperatorOptions, logger: Logger) {
+    this.#operator = operator;
+    this.#logger = logger;
+    const from = this.directoryOptions;
+    this.directory = from && new ClaimsDirectory(from.directory, from.kind === 'full' ? from.limit : 0);
+  }
+
+  get directoryOptions(): DirectoryResolverOptions | undefined {
+    const { resolver } = this.#operator;
+    return resolver.kind === 'full' || resolver.kind === 'cache' ? resolver : undefined;
+  }
+
+  /**
+   * Returns all claims known without asking other servers. Claims from the configuration are stored, unless newer ones
+   * exist.
+   */
+  async known(): Promise<readonly string[]> {
+    const { directory } = this;
+    const { preload } = this.#operator;
+    if (directory === undefined) return preload.map(({ jwt }) => jwt);
+    for (const { account, jwt } of preload) {
+      if (isNewer(jwt, directory.get(account))) await directory.save(account, jwt);
+    }
+    return directory.entries().map(([, jwt]) => jwt);
+  }
+
+  /** Logs a warning if the configured URL does not answer. The server starts anyway, because it may do so later. */
+  async probe(): Promise<void> {
+    const { resolver } = this.#operator;
+    if (resolver.kind === 'url') await this.#download(resolver.url, '');
+  }
+
+  /** Asks the configured URL or the other servers for an account. Resolves with undefined if it is not found. */
+  async find(account: string): Promise<string | undefined> {
+    const { resolver } = this.#operator;
+    if (resolver.kind === 'url') return this.#download(resolver.url, account);
+    if (resolver.kind === 'memory') return undefined;
+    const jwt = await this.inquiry?.lookup(account, resolver.timeoutMs);
+    return jwt !== undefined && subjectOf(jwt) === account ? jwt : undefined;
+  }
+
+  /** Stores the claims if the configuration asks for that. Returns an error text, or undefined. */
+  async keep(account: string, jwt: string): Promise<string | undefined> {
+    const { directory, directoryOptions: options } = this;
+    if (directory === undefined || options === undefined) return undefined;
+    const isNew = directory.get(account) === undefined;
+    if (isNew && options.kind === 'full' && directory.isFull) return 'jwt store is full';
+    try {
+      await directory.save(account, jwt);
+      if (options.kind === 'cache') await makeRoom(directory, options.limit);
+      return undefined;
+    } catch (error) {
+      this.#logger.error({ account, error: String(error) }, 'account.claimsNotKept');
+      return 'the claims could not be written';
+    }
+  }
+
+  async #download(url: string, account: string): Promise<string | undefined> {
+    try {
+      const { downloadClaims } = await import('./claims-download.ts');
+      return await downloadClaims(url + account, this.#operator.resolverTls);
+    } catch (error) {
+      this.#logger.warn({ account: account || undefined, error: String(error) }, 'account.notResolved');
+      return undefined;
+    }
+  }
+}
+
+/** Deletes the accounts that were stored longest ago. */
+async function makeRoom(directory: ClaimsDirectory, limit: number): Promise<void> {
+  const accounts = directory.accounts();
+  const surplus = limit > 0 ? accounts.slice(0, Math.max(0, accounts.length - limit)) : [];
+  for (const account of surplus) await directory.delete(account, { forever: true });
+}
+
+/** True if the claims `jwt` must replace the `known` ones. */
+export function isNewer(jwt: string, known: string | undefined): boolean {
+  if (known === undefined) return true;
+  const [own, other] = [decodeClaims(jwt), decodeClaims(known)];
+  return own.ok && (!other.ok || own.claims.issuedAt > other.claims.issuedAt);
+}
+
+export function subjectOf(jwt: string): string | undefined {
+  const decoded = decodeClaims(jwt);
+  return decoded.ok ? decoded.claims.subject : undefined;
+}

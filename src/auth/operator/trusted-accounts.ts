@@ -1,0 +1,174 @@
+/**
+ * Owns the accounts with claims signed by the operator, as far as this server knows them. It accepts new claims,
+ * updates the registry of accounts, and informs the code that checks connected clients.
+ */
+import type { Logger } from '../../base/logger.ts';
+import { objectsIn, textIn } from '../../base/json-fields.ts';
+import { untimely } from '../../base/nats-jwt.ts';
+import { isNkey } from '../../base/nkey.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import type { AccountRegistry } from '../accounts/index.ts';
+import { type DefaultDomains, type OperatorOptions, withDefaultDomain } from '../../config/index.ts';
+import { type AccountClaims, type ReadAccount, readAccount, shareAccounts } from '../claims/index.ts';
+
+/** Longest delay for the next check: timers do not support much more. */
+const MAX_REVIEW_MS = 24 * 60 * 60 * 1000;
+/** Shortest time between two requests for an account whose claims have expired. */
+const RENEWAL_GAP_MS = 1000;
+
+export interface TrustedAccountsOptions {
+  readonly operator: OperatorOptions;
+  readonly registry: AccountRegistry;
+  /** They apply to accounts whose claims give them no JetStream. */
+  readonly defaultDomains: DefaultDomains;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  /** Finds the claims of an account that is not known yet, or whose claims have expired. */
+  readonly find: (account: string) => Promise<string | undefined>;
+}
+
+export class TrustedAccounts {
+  readonly #options: TrustedAccountsOptions;
+  readonly #accounts = new Map<string, AccountClaims>();
+  readonly #lookups = new Map<string, Promise<AccountClaims | undefined>>();
+  /** When new claims were last requested for expired ones. */
+  readonly #renewedMs = new WeakMap<AccountClaims, number>();
+  readonly #listeners: ((account: string) => void)[] = [];
+  #problems: readonly string[] = [];
+  #review: Timer | undefined;
+
+  constructor(options: TrustedAccountsOptions) {
+    this.#options = options;
+  }
+
+  /** Calls `listener` for each account whose claims have changed or were removed. */
+  onChange(listener: (account: string) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  get(account: string): AccountClaims | undefined {
+    return this.#accounts.get(account);
+  }
+
+  /** Like `get`, but undefined if the resolver may have claims that replace expired ones. */
+  current(account: string): AccountClaims | undefined {
+    const known = this.#accounts.get(account);
+    const { operator, runtime } = this.#options;
+    // Resolvers of other kinds are given all claims, and never ask.
+    const asks = operator.resolver.kind === 'url' || operator.resolver.kind === 'cache';
+    if (known === undefined || !asks || untimely(known.claims, runtime.wallUs() / 1e6) === undefined) return known;
+    return runtime.monotonicMs() - (this.#renewedMs.get(known) ?? -Infinity) < RENEWAL_GAP_MS ? known : undefined;
+  }
+
+  /**
+   * Like `get`, but requests unknown and expired accounts from the resolver. Callers that wait for the same account
+   * share one request.
+   */
+  async lookup(account: string): Promise<AccountClaims | undefined> {
+    const known = this.current(account);
+    if (known !== undefined) return known;
+    let lookup = this.#lookups.get(account);
+    if (lookup === undefined) {
+      lookup = this.#find(account).finally(() => this.#lookups.delete(account));
+      this.#lookups.set(account, lookup);
+    }
+    return lookup;
+  }
+
+  /** Accepts new claims. Returns the reason if they are not valid. */
+  put(jwt: string): string | undefined {
+    return this.putAll([jwt])[0];
+  }
+
+  /** Like `put`, for several claims. Returns the reasons for those that are not valid. */
+  putAll(jwts: readonly string[]): readonly string[] {
+    const changed: string[] = [];
+    const refused: string[] = [];
+    for (const jwt of jwts) {
+      const read = readAccount(jwt, this.#options.operator.trustedKeys);
+      if (!read.ok) {
+        refused.push(read.reason);
+      } else if (this.#accounts.get(read.account.key)?.jwt !== jwt) {
+        this.#accounts.set(read.account.key, read.account);
+        changed.push(read.account.key);
+      }
+    }
+    this.#changed(changed);
+    return refused;
+  }
+
+  /** Returns all accepted claims. */
+  claims(): readonly string[] {
+    return Array.from(this.#accounts.values(), ({ jwt }) => jwt);
+  }
+
+  /** Like `putAll`, but removes all other accounts. */
+  replace(jwts: readonly string[]): readonly string[] {
+    const refused = this.putAll(jwts);
+    const { trustedKeys } = this.#options.operator;
+    const believed = new Set(jwts.flatMap((jwt) => accountKey(readAccount(jwt, trustedKeys))));
+    for (const account of [...this.#accounts.keys()]) if (!believed.has(account)) this.remove(account);
+    return refused;
+  }
+
+  remove(account: string): void {
+    if (!this.#accounts.delete(account)) return;
+    this.#changed([account]);
+    this.#options.registry.remove(account);
+  }
+
+  stop(): void {
+    this.#review?.cancel();
+  }
+
+  async #find(account: string): Promise<AccountClaims | undefined> {
+    const jwt = await this.#options.find(account);
+    if (jwt !== undefined) {
+      const refused = this.put(jwt);
+      if (refused !== undefined) this.#options.logger.warn({ account, reason: refused }, 'account.claimsRefused');
+    }
+    const found = this.#accounts.get(account);
+    if (found === undefined) return undefined;
+    this.#renewedMs.set(found, this.#options.runtime.monotonicMs());
+    // Imports work only with the claims of the exporting account, whose clients may all be on other servers.
+    const exporters = objectsIn(found.claims.nats, 'imports').map((imported) => textIn(imported, 'account'));
+    const unknown = exporters.filter((exporter) => isNkey('account', exporter) && !this.#accounts.has(exporter));
+    await Promise.all(unknown.map((exporter) => this.lookup(exporter)));
+    return found;
+  }
+
+  #changed(accounts: readonly string[]): void {
+    if (accounts.length === 0) return;
+    this.#share();
+    for (const account of accounts) for (const listener of this.#listeners) listener(account);
+  }
+
+  #share(): void {
+    const { registry, runtime, logger, operator, defaultDomains } = this.#options;
+    const nowSeconds = Math.floor(runtime.wallUs() / 1e6);
+    const shared = shareAccounts(this.#accounts, { nowSeconds, systemAccount: operator.systemAccount });
+    for (const account of shared.accounts) {
+      registry.put(account.jetStream === undefined ? withDefaultDomain(account, defaultDomains) : account);
+    }
+    for (const problem of shared.problems) {
+      if (!this.#problems.includes(problem)) logger.warn({ problem }, 'account.notShared');
+    }
+    this.#problems = shared.problems;
+    this.#reviewWhenActivationsEnd(nowSeconds);
+  }
+
+  #reviewWhenActivationsEnd(nowSeconds: number): void {
+    this.#review?.cancel();
+    const activations = [...this.#accounts.values()].flatMap((account) => [...account.activations.values()]);
+    const ends = activations.map(({ expiresAt }) => expiresAt).filter((end) => end > nowSeconds);
+    if (ends.length === 0) return;
+    const delayMs = Math.min(MAX_REVIEW_MS, (Math.min(...ends) - nowSeconds) * 1000);
+    this.#review = this.#options.runtime.after(delayMs, () => {
+      this.#share();
+    });
+  }
+}
+
+function accountKey(read: ReadAccount): string[] {
+  return read.ok ? [read.account.key] : [];
+}

@@ -1,0 +1,62 @@
+/** Owns finding imports that would lead a message back to where it came from. */
+import { SubjectTree } from '../base/matching/subject-tree.ts';
+import type { ImportOptions } from './options.ts';
+import type { Position, Problems } from './problems.ts';
+
+export interface PlacedImport {
+  readonly importer: string;
+  readonly options: ImportOptions;
+  readonly position: Position;
+}
+
+/**
+ * Removes imports until no cycle is left, and reports each as an error. This differs from the reference server, where
+ * the order of accounts decides whether an import that only overlaps is refused.
+ */
+export function withoutCycles(placed: readonly PlacedImport[], problems: Problems): readonly PlacedImport[] {
+  const closing = importInCycle(placed);
+  if (closing === undefined) return placed;
+  const { kind, subject } = closing.options;
+  problems.error(closing.position, `Error adding ${kind} import "${subject}": import forms a cycle`);
+  return withoutCycles(
+    placed.filter((each) => each !== closing),
+    problems,
+  );
+}
+
+/** Returns the first import that is part of a cycle. */
+function importInCycle(placed: readonly PlacedImport[]): PlacedImport | undefined {
+  const byLocal = new SubjectTree(
+    placed.map((each) => [`${placeOf(each.importer, each)}.${each.options.local}`, each] as const),
+  );
+  /** Imports that also receive a message published to the origin's subject. */
+  const next = new Map(
+    placed.map((each) => [each, byLocal.colliding(`${placeOf(each.options.account, each)}.${each.options.subject}`)]),
+  );
+  for (const start of withoutDeadEnds(next)) {
+    const seen = new Set(next.get(start));
+    for (const at of seen) for (const each of next.get(at)!) seen.add(each);
+    if (seen.has(start)) return start;
+  }
+  return undefined;
+}
+
+/** Returns one subject token that stands for an account's imports of one kind. */
+function placeOf(account: string, { options }: PlacedImport): string {
+  return options.kind + Buffer.from(account).toString('hex');
+}
+
+/** Returns the imports from which a way leads to a cycle, in their order. Mostly there are none. */
+function withoutDeadEnds(next: ReadonlyMap<PlacedImport, readonly PlacedImport[]>): PlacedImport[] {
+  const waysOn = new Map([...next].map(([each, following]) => [each, following.length]));
+  const previous = new Map([...next.keys()].map((each) => [each, [] as PlacedImport[]]));
+  for (const [each, following] of next) for (const other of following) previous.get(other)!.push(each);
+  const deadEnds = [...next.keys()].filter((each) => waysOn.get(each) === 0);
+  for (const end of deadEnds) {
+    for (const each of previous.get(end)!) {
+      waysOn.set(each, waysOn.get(each)! - 1);
+      if (waysOn.get(each) === 0) deadEnds.push(each);
+    }
+  }
+  return [...next.keys()].filter((each) => waysOn.get(each)! > 0);
+}

@@ -1,0 +1,81 @@
+/**
+ * Owns loading the server's options, at start and at every reload: the configuration file with its includes, then the
+ * command line flags, which take precedence.
+ */
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { decodeText, EncodingError } from '../base/text-encoding.ts';
+import { assemble } from './assemble.ts';
+import { emptyDraft, type FlagOverrides, type OptionsDraft } from './draft.ts';
+import { parseConfig } from './parser.ts';
+import { ConfigError, Problems } from './problems.ts';
+import { topLevel } from './schema.ts';
+import { readSection } from './section.ts';
+import type { ServerOptions } from './server-options.ts';
+
+/** Environment variable with the storage directory, used if neither the file nor a flag sets one. */
+const STORE_DIR_VARIABLE = 'MILLRACE_STORE_DIR';
+
+export interface LoadInputs {
+  readonly file: string | undefined;
+  readonly flags: FlagOverrides;
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /** @throws errors of the file system, or {EncodingError} */
+  readonly readFile?: (path: string) => string;
+}
+
+export interface LoadedOptions {
+  readonly options: ServerOptions;
+  /** Settings that are valid, but probably not what was meant, each with its place in the file. */
+  readonly warnings: readonly string[];
+  /** Settings that work as meant, but are not recommended. */
+  readonly advice: readonly string[];
+}
+
+/** @throws {ConfigError} with all errors found */
+export function loadOptions(inputs: LoadInputs): LoadedOptions {
+  const problems = new Problems();
+  const draft = emptyDraft();
+  let digest = '';
+  if (inputs.file !== undefined) {
+    const readFile = inputs.readFile ?? ((path: string) => decodeText(readFileSync(path)));
+    const text = readMain(inputs.file, readFile);
+    digest = `sha256:${createHash('sha256').update(text).digest('hex')}`;
+    const root = parseConfig(text, inputs.file, { env: inputs.env, readFile }, problems);
+    // After a syntax error the rest of the file is unknown, so errors about options would be misleading.
+    problems.throwIfAny();
+    if (root.entries.size === 0) problems.warn(undefined, `${inputs.file}: config has no values or is empty`);
+    readSection(root, topLevel, draft, problems);
+  }
+  overlay(draft, inputs.flags);
+  // Container images set the variable to the directory of their volume.
+  const storeDir = draft.jetStream.storeDir ?? draft.storeDir ?? inputs.env[STORE_DIR_VARIABLE];
+  if (storeDir !== undefined && draft.jetStream.storeDir === undefined) draft.storeDir = storeDir;
+  const options = assemble(draft, { file: inputs.file, digest }, problems);
+  problems.throwIfAny();
+  return { options, warnings: problems.warnings, advice: problems.advice };
+}
+
+function readMain(file: string, readFile: (path: string) => string): string {
+  try {
+    return readFile(file);
+  } catch (error) {
+    if (error instanceof EncodingError) throw new ConfigError([`${file}:${error.line}:1: ${error.message}`]);
+    const reason =
+      (error as NodeJS.ErrnoException).code === 'ENOENT' ? 'no such file or directory' : (error as Error).message;
+    throw new ConfigError([`open ${file}: ${reason}`]);
+  }
+}
+
+/** Flags replace the file's options one by one. */
+function overlay(draft: OptionsDraft, flags: FlagOverrides): void {
+  const { log, jetStream, cluster, security, ...top } = flags;
+  Object.assign(draft, top);
+  Object.assign(draft.log, log);
+  // A storage directory from the command line replaces the file's, at whichever of its two places that was set.
+  if (top.storeDir !== undefined) delete draft.jetStream.storeDir;
+  Object.assign(draft.jetStream, jetStream);
+  Object.assign(draft.cluster, cluster);
+  const { user, password, token } = security;
+  Object.assign(draft.security, user !== undefined && { user, password }, token !== undefined && { token });
+}

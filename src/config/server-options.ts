@@ -1,0 +1,338 @@
+/**
+ * Owns the options of a server, after file, flags and defaults were combined, and the tables that describe them. The
+ * options are frozen, and read once. `websocket`, `mqtt` and `leafnodes` have their tables beside their checks.
+ */
+import { goDurationText } from '../base/time/go-duration.ts';
+import type { EncryptionOptions } from '../storage/index.ts';
+import type { LeafNodeOptions } from './leafnodes.ts';
+import type { MqttOptions } from './mqtt.ts';
+import type { SecurityOptions } from './options.ts';
+import {
+  DEFAULT_HOST,
+  domain,
+  duration,
+  flag,
+  integer,
+  nameText,
+  oneOf,
+  port,
+  routes,
+  storageSize,
+  text,
+  textMap,
+  texts,
+  timeout,
+  type Reading,
+} from './readers.ts';
+import { readMap, section, set, unsupported, type Draft } from './section.ts';
+import { option, optional, type ValuesOf } from './table.ts';
+import { syslogAddress } from './syslog-address.ts';
+import { describeTls, mutualTls, tls } from './tls.ts';
+import { kindName } from './values.ts';
+import type { WebSocketOptions } from './websocket.ts';
+
+const DEFAULT_PORT = 4222;
+const DEFAULT_MAX_CONNECTIONS = 65_536;
+const MAX_PAYLOAD_BYTES = 2 ** 31 - 1;
+/** Shortest interval of pings. More frequent ones would only waste time. */
+const MIN_PING_INTERVAL_MS = 10;
+const MAX_ROUTE_PING_INTERVAL_MS = 30_000;
+const WRITE_DEADLINE_MS = 10_000;
+const MIN_LAME_DUCK_MS = 30_000;
+export const CLUSTER_AUTH_TIMEOUT_MS = 2000;
+
+export const SERVER = {
+  /** Undefined: the server's id is also its name. */
+  serverName: optional('server_name', nameText('server name'), { fixedAs: 'ServerName', settle: unlessEmpty }),
+  host: option('host net', text, DEFAULT_HOST, { fixedAs: 'Host' }),
+  /** -1: any free port. As in the reference server, a configured 0 means the default. */
+  port: option('port', port, DEFAULT_PORT, { fixedAs: 'Port', settle: (given) => given || DEFAULT_PORT }),
+  /** `host:port` or `host` that clients and peers are told instead of the listener's. */
+  clientAdvertise: optional('client_advertise', text),
+  /** Undefined: clients connect without TLS. */
+  tls: optional('tls', tls, { show: describeTls }),
+  /** Whether clients may connect without TLS although `tls` is set. */
+  allowNonTls: option('allow_non_tls', flag, false),
+  /** See `default-domains.ts`. */
+  defaultDomains: option('default_js_domain', textMap, {}, { fixedAs: 'JsAccDefaultDomain' }),
+  pidFile: optional('pid_file pidfile', text),
+  portsFileDir: optional('ports_file_dir', text),
+  /** Tags such as `key:value`, for placement and filters. */
+  serverTags: option('server_tags', texts, [], { loggedAs: 'tags' }),
+  serverMetadata: option('server_metadata', textMap, {}, { loggedAs: 'metadata' }),
+  featureFlags: option('feature_flags', featureFlags, { js_ack_fc_v2: false }, { fixedAs: 'FeatureFlags' }),
+};
+
+/** Limits and timers of client connections. A reload checks and logs them in this order. */
+export const LIMITS = {
+  /** Per connection; 0: unlimited. */
+  maxSubscriptions: option('max_subscriptions max_subs', integer({ min: -1 }), 0, {
+    fixedAs: 'MaxSubs',
+    settle: atLeastZero,
+  }),
+  /** Tokens of a subscription's subject; 0: unlimited. */
+  maxSubscriptionTokens: option('max_sub_tokens max_subscription_tokens', integer({ min: 0, max: 255 }), 0, {
+    fixedAs: 'MaxSubTokens',
+  }),
+  /** Whether clients can neither send nor receive headers. */
+  noHeaders: option('no_header_support', flag, false, { fixedAs: 'NoHeaderSupport' }),
+  /** Most bytes that may be pending for a client before it counts as a slow consumer. */
+  maxPendingBytes: option('max_pending', integer({ min: 1 }), 64 * 1024 * 1024, { fixedAs: 'MaxPending' }),
+  /** How many closed connections are kept for `/connz?state=closed`. */
+  maxClosedClients: option('max_closed_clients', integer({}), 10_000, { fixedAs: 'MaxClosedClients' }),
+  lameDuckDurationMs: option('lame_duck_duration', lameDuckDuration, 120_000, {
+    fixedAs: 'LameDuckDuration',
+    show: goDurationText,
+  }),
+  lameDuckGraceMs: option('lame_duck_grace_period', duration({}), 10_000, {
+    fixedAs: 'LameDuckGracePeriod',
+    show: goDurationText,
+  }),
+  /** -1: unlimited. */
+  maxConnections: option('max_connections max_conn', integer({ min: -1 }), DEFAULT_MAX_CONNECTIONS, {
+    settle: (given) => given || DEFAULT_MAX_CONNECTIONS,
+  }),
+  maxPayloadBytes: option('max_payload', integer({ min: 1, max: MAX_PAYLOAD_BYTES }), 1024 * 1024),
+  maxControlLineBytes: option('max_control_line', integer({ min: 1, max: MAX_PAYLOAD_BYTES }), 4096),
+  pingIntervalMs: option('ping_interval', pingInterval, 120_000, { show: goDurationText }),
+  pingMax: option('ping_max', integer({ min: 1 }), 2),
+  writeDeadlineMs: option('write_deadline', duration({ seconds: 'allowed' }), WRITE_DEADLINE_MS, {
+    show: goDurationText,
+    settle: (given) => Math.ceil(given) || WRITE_DEADLINE_MS,
+  }),
+};
+
+export const LOG_FORMATS = ['text', 'json'] as const;
+
+/** A reload checks and logs these options in this order. */
+export const LOG = {
+  /** When the log file exceeds this size, it is renamed and a new one begins. 0: never. */
+  sizeLimitBytes: option('log_size_limit logfile_size_limit', integer({}), 0, { fixedAs: 'LogSizeLimit' }),
+  /** How many log files are kept, including the current one. 0: all. */
+  maxFiles: option('log_max_num logfile_max_num log_max_files', integer({}), 0, { fixedAs: 'LogMaxFiles' }),
+  debug: option('debug', flag, false),
+  /** Whether to log the protocol. The next two options imply it. */
+  trace: option('trace', onlyOn, false),
+  /** Whether to log messages of the server itself as well. */
+  traceVerbose: option('trace_verbose', onlyOn, false),
+  /** Whether to log only the headers of messages. */
+  traceHeaders: option('trace_headers', onlyOn, false),
+  /** How many bytes of each message are logged. 0: all. */
+  maxTracedBytes: option('max_traced_msg_len', integer({ min: Number.MIN_SAFE_INTEGER }), 0, { settle: atLeastZero }),
+  /** The log goes to the first of the next three that is set, or else to stderr. */
+  file: optional('log_file logfile', text, { settle: unlessEmpty }),
+  remoteSyslog: optional('remote_syslog', syslogAddress, { settle: unlessEmpty }),
+  syslog: option('syslog', flag, false),
+  format: option('log_format', oneOf(LOG_FORMATS), 'text'),
+  time: option('logtime', flag, true),
+  timeUtc: option('logtime_utc', flag, false),
+};
+
+/** A negative limit means none. The limit then depends on the machine. */
+const anySize = storageSize({ min: -Number.MAX_SAFE_INTEGER });
+const STORE_LIMIT = { reload: 'growing', settle: unlessNegative } as const;
+
+export const JETSTREAM = {
+  /** Undefined: a share of the machine's memory, or of the disk's free space at the start (see `storage-budget.ts`). */
+  maxMemoryBytes: optional('max_memory_store max_mem_store max_mem', anySize, {
+    ...STORE_LIMIT,
+    loggedAs: 'max_mem_store',
+  }),
+  maxFileBytes: optional('max_file_store max_file', anySize, STORE_LIMIT),
+  domain: optional('domain', domain, { fixedAs: 'JetStreamDomain', settle: unlessEmpty }),
+  /**
+   * `always`: an acknowledged message is on disk. A number allows one fsync per so many milliseconds instead. The
+   * default differs from the reference server, which syncs every two minutes.
+   */
+  sync: option('sync_interval sync', syncInterval, 'always', { fixedAs: 'SyncInterval' }),
+  /** Whether API requests with unknown fields are refused. */
+  strict: option('strict', flag, true, { fixedAs: 'JetStreamStrict' }),
+  /** Prefix of a server tag. The replicas of a stream must be on servers with different values of this tag. */
+  uniqueTag: optional('unique_tag', text, { fixedAs: 'JetStreamUniqueTag' }),
+  /** Whether this server gives and takes leaderships of streams, to even out the load. */
+  balanceLeaders: option('balance_leaders', flag, true),
+};
+
+/** 0: no limit. A reload treats this table and the next as a whole: see reload.ts. */
+export const JETSTREAM_LIMITS = {
+  maxAckPending: option('max_ack_pending', limit, 0),
+  maxHaAssets: option('max_ha_assets', limit, 0),
+  maxRequestBatch: option('max_request_batch', limit, 0),
+  /** Most consumers of a stream for which neither it nor its account has a limit. */
+  defaultMaxConsumers: option('default_max_consumers', limit, 0),
+  duplicateWindowMs: option('duplicate_window', duration({ max: Number.MAX_SAFE_INTEGER }), 0),
+};
+
+/** Limits for atomic batches. 0: the default. */
+export const BATCH_LIMITS = {
+  maxOpenPerStream: option('max_inflight_per_stream', integer({}), 0),
+  maxOpen: option('max_inflight_total', integer({}), 0),
+  maxMsgs: option('max_msgs', integer({}), 0),
+  timeoutMs: option('timeout', duration({}), 0),
+};
+
+export const CLUSTER = {
+  routes: option('routes', routes, [], { reload: 'secret' }),
+  /** TLS between nodes, where both sides need a certificate. Undefined: connections are not encrypted. */
+  tls: optional('tls', mutualTls, { show: describeTls }),
+  /** Credentials that other nodes must send. Undefined: none. */
+  authorization: optional('authorization', clusterCredentials, { reload: 'secret' }),
+  /** `host:port` that other servers are told instead of the listener's. */
+  advertise: optional('advertise cluster_advertise', text, { fixedAs: 'ClusterAdvertise' }),
+  /** Whether clients are not told about the other servers of the cluster. */
+  noAdvertise: option('no_advertise', flag, false),
+  pingIntervalMs: option('ping_interval', routePingInterval, MAX_ROUTE_PING_INTERVAL_MS, { show: goDurationText }),
+  pingMax: optional('ping_max', integer({ min: 1 })),
+};
+
+export type LimitOptions = ValuesOf<typeof LIMITS>;
+export type LogOptions = ValuesOf<typeof LOG>;
+
+export interface ServerOptions extends ValuesOf<typeof SERVER>, LimitOptions {
+  readonly monitoring: MonitoringOptions | undefined;
+  readonly jetStream: JetStreamOptions | undefined;
+  readonly cluster: ClusterOptions | undefined;
+  /** A server without a cluster may have one too: a hub passes no messages between leaf nodes of the same name. */
+  readonly clusterName: string | undefined;
+  readonly webSocket: WebSocketOptions | undefined;
+  readonly mqtt: MqttOptions | undefined;
+  readonly leafNodes: LeafNodeOptions | undefined;
+  readonly security: SecurityOptions;
+  readonly log: LogOptions;
+  readonly configFile: string | undefined;
+  /** `sha256:<hex>` of the file without its includes. Empty without a file. */
+  readonly configDigest: string;
+}
+
+/** Names are the same as in the file. */
+export interface FeatureFlags {
+  /** Whether the reply subjects for acks and flow control include domain and account. */
+  readonly js_ack_fc_v2: boolean;
+}
+
+export interface MonitoringOptions {
+  readonly host: string;
+  /** -1: any free port. */
+  readonly port: number;
+  /** Empty, or `/prefix` without a slash at its end. */
+  readonly basePath: string;
+  /** Whether to use HTTPS, with the same certificates as for clients. */
+  readonly secure: boolean;
+  readonly console: ConsoleOptions;
+}
+
+/** The web page for operators, served together with the monitoring documents. */
+export interface ConsoleOptions {
+  readonly enabled: boolean;
+  /** Whether logged-in users may read messages, within their permissions. */
+  readonly messages: boolean;
+  /** Whether logged-in users may change streams and consumers, within their permissions. */
+  readonly actions: boolean;
+}
+
+export interface JetStreamOptions extends ValuesOf<typeof JETSTREAM> {
+  /** Directory for everything durable: the configured one with `jetstream` appended. */
+  readonly storeDir: string;
+  /** Whether no directory was configured. Then the data may not survive a reboot. */
+  readonly storeDirIsTemporary: boolean;
+  /** Undefined: stored data is not encrypted. */
+  readonly encryption: EncryptionOptions | undefined;
+  readonly limits: ValuesOf<typeof JETSTREAM_LIMITS> & { readonly batch: ValuesOf<typeof BATCH_LIMITS> };
+}
+
+export interface ClusterOptions extends ValuesOf<typeof CLUSTER> {
+  readonly name: string;
+  readonly host: string;
+  /** -1: any free port. */
+  readonly port: number;
+  /** The server's `ping_max`, unless the block has its own. */
+  readonly pingMax: number;
+}
+
+export interface ClusterCredentials {
+  readonly user: string;
+  readonly password: string;
+  readonly timeoutMs: number;
+}
+
+function unlessEmpty(given: string | undefined): string | undefined {
+  return given === '' ? undefined : given;
+}
+
+function unlessNegative(given: number | undefined): number | undefined {
+  return given === undefined || given < 0 ? undefined : given;
+}
+
+function atLeastZero(given: number): number {
+  return Math.max(0, given);
+}
+
+/** Reads a flag whose `false` has no effect, so that no option switches off what another one has switched on. */
+function onlyOn(reading: Reading): boolean | undefined {
+  return flag(reading) === true ? true : undefined;
+}
+
+/** Reads feature flags. Unknown names belong to other versions and are ignored. */
+function featureFlags({ name, value, position, problems }: Reading): FeatureFlags | undefined {
+  if (value.kind !== 'map') {
+    problems.error(position, `${name}: expected a map, got ${kindName(value.kind)}`);
+    return undefined;
+  }
+  let flags: FeatureFlags | undefined;
+  for (const entry of value.entries.values()) {
+    const on = flag({ name: `${name}.${entry.key}`, value: entry.value, position: entry.position, problems });
+    if (entry.key === 'js_ack_fc_v2' && on !== undefined) flags = { js_ack_fc_v2: on };
+  }
+  return flags;
+}
+
+function lameDuckDuration(reading: Reading): number | undefined {
+  const value = duration({})(reading);
+  if (value !== undefined && value < MIN_LAME_DUCK_MS) {
+    const written = goDurationText(value);
+    reading.problems.error(reading.position, `invalid lame_duck_duration of ${written}, minimum is 30 seconds`);
+  }
+  return value;
+}
+
+/** Reads a limit for which both -1 and 0 mean none, and returns 0 for that. */
+function limit(reading: Reading): number | undefined {
+  const value = integer({ min: -1 })(reading);
+  return value === -1 ? 0 : value;
+}
+
+function syncInterval(reading: Reading): 'always' | number | undefined {
+  if (reading.value.kind === 'string' && reading.value.value.toLowerCase() === 'always') return 'always';
+  return duration({ min: 1, seconds: 'allowed' })(reading);
+}
+
+function pingInterval(reading: Reading): number | undefined {
+  return duration({ min: MIN_PING_INTERVAL_MS, seconds: 'allowed' })(reading);
+}
+
+function routePingInterval(reading: Reading): number | undefined {
+  const value = pingInterval(reading);
+  if (value === undefined || value <= MAX_ROUTE_PING_INTERVAL_MS) return value;
+  const most = goDurationText(MAX_ROUTE_PING_INTERVAL_MS);
+  reading.problems.warn(reading.position, `cluster ping_interval will be ${most}, which is the most for routes`);
+  return MAX_ROUTE_PING_INTERVAL_MS;
+}
+
+const clusterAuthorization = section<Draft<ClusterCredentials>>([
+  ['user username', set('user', text)],
+  ['password pass', set('password', text)],
+  ['timeout', set('timeoutMs', timeout)],
+  [
+    'users token nkey permissions default_permission default_permissions auth_callout auth_hook proxy_required',
+    unsupported(),
+  ],
+]);
+
+function clusterCredentials(reading: Reading): ClusterCredentials | undefined {
+  const { user, password, timeoutMs = CLUSTER_AUTH_TIMEOUT_MS } = readMap(clusterAuthorization, {}, reading);
+  if (user !== undefined && password !== undefined) return { user, password, timeoutMs };
+  if ((user ?? password) !== undefined) {
+    reading.problems.error(reading.position, 'cluster.authorization: both "user" and "password" are needed');
+  }
+  return undefined;
+}

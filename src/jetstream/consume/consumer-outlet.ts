@@ -1,0 +1,148 @@
+/**
+ * Owns delivering messages of a stream's consumers through this node's subject router. Implements `Outlet` of
+ * consumer/.
+ */
+import type { MemoryBudget } from '../../base/memory-budget.ts';
+import { type DeliveryTracking, NO_WITNESSES } from '../../base/delivery-stamp.ts';
+import { invariant } from '../../base/errors.ts';
+import type { DeliveryTarget, Outlet } from '../../consumer/index.ts';
+import type { StoredMessage } from '../../stream/index.ts';
+import type { RouteHandle, Router } from '../../router/index.ts';
+import type { Witnesses } from './witnesses.ts';
+
+/**
+ * If more output than this waits for a subscriber, its consumer pauses. A client is disconnected only at a much larger
+ * size.
+ */
+const CONGESTED_BYTES = 4 * 1024 * 1024;
+
+/** Part of the memory limit for each open target. A waiting pull request takes about 1 KiB of the heap. */
+const LIMIT_BYTES_PER_TARGET = 8 * 1024;
+
+/** The state that all outlets of a node share. */
+export interface OutletShare {
+  /** The number of open targets. One frame can bring 100,000 pull requests, too fast for any measuring. */
+  targets: number;
+  /** Undefined on a single server. */
+  readonly witnesses: Witnesses | undefined;
+}
+
+interface TargetOptions {
+  readonly queue: string | undefined;
+  readonly wildcards: boolean;
+}
+
+class RoutedTarget implements DeliveryTarget {
+  readonly subject: string;
+  readonly route: RouteHandle;
+  readonly #options: TargetOptions;
+  /** Undefined once the target is closed. */
+  #share: OutletShare | undefined;
+  #witnesses = NO_WITNESSES;
+  /** The receivers for which `#witnesses` holds. */
+  #match: object | undefined;
+
+  constructor(route: RouteHandle, options: TargetOptions, share: OutletShare) {
+    share.targets++;
+    this.#share = share;
+    this.subject = route.subject;
+    this.route = route;
+    this.#options = options;
+  }
+
+  get interested(): boolean {
+    if (this.#options.queue !== undefined) return this.route.exactQueue(this.#options.queue) > 0;
+    return this.#options.wildcards ? this.route.interested : this.route.exactPlain() > 0;
+  }
+
+  get witnesses(): string {
+    const { match } = this.route;
+    if (match !== this.#match) this.#witnesses = this.#share?.witnesses?.along(this.route) ?? NO_WITNESSES;
+    this.#match = match;
+    return this.#witnesses;
+  }
+
+  close(): void {
+    if (this.#share !== undefined) this.#share.targets--;
+    this.#share = undefined;
+    this.route.close();
+  }
+}
+
+export class RouterOutlet implements Outlet {
+  readonly #router: Router;
+  readonly #account: string;
+  readonly #budget: MemoryBudget;
+  readonly #share: OutletShare;
+
+  constructor(router: Router, account: string, budget: MemoryBudget, share: OutletShare) {
+    this.#share = share;
+    this.#budget = budget;
+    this.#router = router;
+    this.#account = account;
+  }
+
+  get isShortOfMemory(): boolean {
+    const { pressure, limitBytes } = this.#budget;
+    return pressure !== 'normal' || this.#share.targets * LIMIT_BYTES_PER_TARGET > limitBytes;
+  }
+
+  openTarget(subject: string, options: TargetOptions & { readonly onChange: () => void }): DeliveryTarget {
+    return new RoutedTarget(this.#router.openRoute(this.#account, subject, options.onChange), options, this.#share);
+  }
+
+  watchWorker(worker: string, onChange: () => void): DeliveryTarget {
+    return this.#router.watchWorker(worker, onChange);
+  }
+
+  deliver(
+    target: DeliveryTarget,
+    message: StoredMessage,
+    reply: Buffer,
+    replyBytes: number,
+    tracking: DeliveryTracking,
+  ): boolean {
+    return this.#router.deliver(routeOf(target), message, reply, replyBytes, tracking);
+  }
+
+  deliverParts(
+    target: DeliveryTarget,
+    parts: { readonly subject: Buffer; readonly headers: Buffer; readonly payload: Buffer; readonly reply: string },
+    tracking: DeliveryTracking,
+  ): boolean {
+    const { subject, headers, payload } = parts;
+    const reply = Buffer.from(parts.reply, 'latin1');
+    const message = {
+      buffer: Buffer.concat([subject, headers, payload]),
+      subjectStart: 0,
+      headersStart: subject.length,
+      payloadStart: subject.length + headers.length,
+      end: subject.length + headers.length + payload.length,
+    };
+    return this.#router.deliver(routeOf(target), message, reply, reply.length, tracking);
+  }
+
+  status(target: DeliveryTarget, headers: Buffer, reply?: string): boolean {
+    const message = { subject: target.subject, headers, payload: NO_PAYLOAD };
+    const sent = this.#router.publish(this.#account, reply === undefined ? message : { ...message, reply });
+    this.#router.flushSoon();
+    return sent;
+  }
+
+  publish(subject: string, payload: Buffer): void {
+    this.#router.publish(this.#account, { subject, payload });
+    this.#router.flushSoon();
+  }
+
+  congested(target: DeliveryTarget): boolean {
+    const pendingBytes = routeOf(target).pendingBytes();
+    return pendingBytes > CONGESTED_BYTES || this.#budget.outputMustWait(pendingBytes);
+  }
+}
+
+function routeOf(target: DeliveryTarget): RouteHandle {
+  invariant(target instanceof RoutedTarget, 'a delivery target comes from this outlet');
+  return target.route;
+}
+
+const NO_PAYLOAD = Buffer.alloc(0);

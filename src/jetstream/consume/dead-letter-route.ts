@@ -1,0 +1,125 @@
+/**
+ * Owns the way of dead letters from a consumer on this node to the leader of their target stream. They don't pass the
+ * router: the consumer's creator may lack the permission to publish them, so only a stream of the same account that
+ * accepts dead letters gets them. Subscribers, mappings, imports and leaf links don't.
+ */
+import { SubjectMatcher } from '../../base/subjects.ts';
+import type { Catalogue, ClusterNode, StreamAssignment } from '../../cluster/index.ts';
+import {
+  DeadLetterIntake,
+  type DeadLetter,
+  type DeadLetterBatch,
+  type DeadLetterPort,
+  type DeadLetterResult,
+} from '../../consumer/index.ts';
+import type { GroupId } from '../../raft/index.ts';
+import { emptyMessageView, readMessage, type StreamInstance } from '../../stream/index.ts';
+import { assignedConfig } from '../../api/index.ts';
+import { callLeader } from '../leader-call.ts';
+import type { LeaderRoute } from '../leader-route.ts';
+import { decodeBatch, decodeResults, encodeBatch, encodeResults } from './dead-letter-frames.ts';
+
+const SERVICE = 'deadLetters';
+const REQUEST_TIMEOUT_MS = 10_000;
+/** While so many bytes of dead letters are in flight from this node, further ones fail and are retried. */
+const MAX_BYTES_IN_FLIGHT = 64 * 1024 * 1024;
+
+export interface DeadLetterRouteOptions {
+  readonly cluster: Pick<ClusterNode, 'node' | 'onCatalogueChange' | 'request' | 'serve'> & {
+    readonly catalogue: Pick<Catalogue, 'streams'>;
+  };
+  readonly route: LeaderRoute;
+  readonly localStream: (group: GroupId) => StreamInstance | undefined;
+  readonly hasJetStream: (account: string) => boolean;
+}
+
+interface Target {
+  readonly assignment: StreamAssignment;
+  readonly subjects: SubjectMatcher;
+}
+
+export class DeadLetterRoute {
+  readonly #options: DeadLetterRouteOptions;
+  readonly #intake = new DeadLetterIntake();
+  /** By account: the streams that accept dead letters. Made when first needed, and dropped when a stream changes. */
+  readonly #targets = new Map<string, readonly Target[]>();
+  #bytesInFlight = 0;
+
+  constructor(options: DeadLetterRouteOptions) {
+    this.#options = options;
+    options.cluster.onCatalogueChange(({ previous, current }) => {
+      this.#targets.delete((current ?? previous)!.account);
+    });
+    options.cluster.serve(SERVICE, async (_from, frame) => {
+      const { group, batch } = decodeBatch(frame);
+      return encodeResults(await this.#storeHere(group, batch));
+    });
+  }
+
+  portFor(account: string): DeadLetterPort {
+    return { store: (batch) => this.#store(account, batch) };
+  }
+
+  /** The dead letters of one batch have different targets if the streams divide the subjects below the prefix. */
+  async #store(account: string, batch: DeadLetterBatch): Promise<DeadLetterResult[]> {
+    const targets = this.#targetsIn(account);
+    const results = new Map<DeadLetter, DeadLetterResult>();
+    const parts = new Map<Target, DeadLetter[]>();
+    const view = emptyMessageView();
+    for (const letter of batch.letters) {
+      const { message } = letter;
+      readMessage(message, 0, message.length, view);
+      const target = targets.find(({ subjects }) => subjects.matches(message, view.subjectStart, view.headersStart));
+      if (target === undefined) {
+        const subject = message.toString('utf8', view.subjectStart, view.headersStart);
+        results.set(letter, { kind: 'refused', problem: `no stream with millrace.accept_dead_letters has ${subject}` });
+      } else {
+        parts.set(target, [...(parts.get(target) ?? []), letter]);
+      }
+    }
+    const sending = Array.from(parts, async ([{ assignment }, letters]) => {
+      const answers = await this.#storeIn(assignment, { ...batch, letters });
+      for (const [at, letter] of letters.entries()) results.set(letter, answers[at]!);
+    });
+    await Promise.all(sending);
+    return batch.letters.map((letter) => results.get(letter)!);
+  }
+
+  #targetsIn(account: string): readonly Target[] {
+    if (!this.#options.hasJetStream(account)) return [];
+    let targets = this.#targets.get(account);
+    if (targets === undefined) {
+      targets = this.#options.cluster.catalogue.streams(account).flatMap((assignment) => {
+        const { acceptsDeadLetters, restoring, subjects } = assignedConfig(assignment);
+        const accepts = acceptsDeadLetters === true && restoring !== true;
+        return accepts ? [{ assignment, subjects: new SubjectMatcher(subjects) }] : [];
+      });
+      this.#targets.set(account, targets);
+    }
+    return targets;
+  }
+
+  async #storeIn({ group, name }: StreamAssignment, batch: DeadLetterBatch): Promise<readonly DeadLetterResult[]> {
+    const { cluster, route } = this.#options;
+    if (this.#bytesInFlight >= MAX_BYTES_IN_FLIGHT)
+      return batch.letters.map(() => ({ kind: 'refused', problem: 'too many dead letters are in flight' }));
+    const bytes = batch.letters.reduce((sum, { message }) => sum + message.length, 0);
+    this.#bytesInFlight += bytes;
+    const results = await callLeader(route.openLane(group), {
+      bytes,
+      // The sender repeats, and then tells the target to look for an earlier copy.
+      mayRepeat: false,
+      ask: async (leader) =>
+        leader === cluster.node
+          ? this.#storeHere(group, batch)
+          : decodeResults(await cluster.request(leader, SERVICE, encodeBatch(group, batch), REQUEST_TIMEOUT_MS)),
+    });
+    this.#bytesInFlight -= bytes;
+    return results ?? batch.letters.map(() => ({ kind: 'unknown', problem: `stream ${name}: no leader has answered` }));
+  }
+
+  async #storeHere(group: GroupId, batch: DeadLetterBatch): Promise<readonly DeadLetterResult[] | undefined> {
+    const target = this.#options.localStream(group);
+    return target && this.#intake.store(target, batch);
+  }
+}

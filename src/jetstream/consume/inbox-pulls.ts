@@ -1,0 +1,144 @@
+/**
+ * Owns what a client's node knows about the pull requests that one inbox has open at one consumer: their counts, the
+ * leader that has them, and the last message that the client has received.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import { type OpenPull, PullCounts, type ReceivedPosition } from '../../consumer/index.ts';
+import type { GroupId } from '../../raft/index.ts';
+import { type ForwardedParts, joinParts } from './consumer-frames.ts';
+
+const NS_PER_MS = 1e6;
+/** An ack subject has the time in nanoseconds, which a number can't hold exactly. */
+const NS_DIGITS = 3;
+const DOT = 0x2e;
+const ZERO = 0x30;
+
+/** Where pull requests go, and where their messages arrive. `subject` and `inbox` are byte strings. */
+export interface PullAddress {
+  readonly account: string;
+  readonly group: GroupId;
+  readonly stream: string;
+  readonly consumer: string;
+  readonly subject: string;
+  readonly inbox: string;
+}
+
+export class InboxPulls extends PullCounts {
+  readonly address: PullAddress;
+  /** The leader that has the sent requests, and its term. */
+  leader: NodeId | undefined;
+  term = 0;
+  /** The last leader that was silent when the requests were taken back from it. */
+  silentLeader: NodeId | undefined;
+  /** True if `leader` may have lost requests, although it still leads. */
+  isInDoubt = false;
+  /** True if the requests were taken back, and the next leader may have a copy of some. */
+  isRecalled = false;
+  /** True while requests wait for a leader, or for the last messages of the former one. */
+  isMoving = false;
+  /** True once a review has found that the stream is deleted. */
+  isOrphaned = false;
+  /** The pin that the client has learned from its messages; empty if none. */
+  pinId = '';
+  readonly #received = { seq: 0, consumerSeq: 0, timeUs: 0 };
+  /** The inbox has received each consumer sequence from this one to that of its last message. */
+  #gaplessFrom = 1;
+
+  constructor(address: PullAddress) {
+    super();
+    this.address = address;
+  }
+
+  get hasSent(): boolean {
+    return this.all.some(isSent);
+  }
+
+  /** True if a request belongs to a priority group, and so may be given a pin. */
+  get mayBePinned(): boolean {
+    return (this.all[0]?.body.group?.name ?? '') !== '';
+  }
+
+  /** The last message that has reached the inbox. */
+  get received(): ReceivedPosition | undefined {
+    return this.#received.seq > 0 ? this.#received : undefined;
+  }
+
+  /**
+   * Notes a message by its ack subject in `buffer[start, end)`, which ends with `.<seq>.<consumerSeq>.<time>.<pending>`.
+   * `isLate`: it comes from a former leader. Returns false if the inbox has had a message with that consumer sequence:
+   * the late one is then a duplicate, or was never recorded, so that the current leader delivers it as well.
+   */
+  noteReceived(buffer: Buffer, start: number, end: number, isLate: boolean): boolean {
+    const received = this.#received;
+    const timeEnd = dotBefore(buffer, start, end);
+    const consumerSeqEnd = dotBefore(buffer, start, timeEnd);
+    const seqEnd = dotBefore(buffer, start, consumerSeqEnd);
+    const consumerSeq = numberAt(buffer, seqEnd + 1, consumerSeqEnd);
+    if (isLate && consumerSeq >= this.#gaplessFrom && consumerSeq <= received.consumerSeq) return false;
+    if (consumerSeq !== received.consumerSeq + 1) this.#gaplessFrom = consumerSeq;
+    received.consumerSeq = consumerSeq;
+    received.timeUs = numberAt(buffer, consumerSeqEnd + 1, timeEnd - NS_DIGITS);
+    received.seq = numberAt(buffer, dotBefore(buffer, start, seqEnd) + 1, seqEnd);
+    return true;
+  }
+
+  unsent(): OpenPull[] {
+    return this.all.filter((pull) => !pull.isSent);
+  }
+
+  /** Takes all requests back from the leader. */
+  recall(): void {
+    for (const pull of this.all) pull.isSent = false;
+    this.leader = undefined;
+    this.isInDoubt = false;
+    this.isRecalled = true;
+  }
+
+  /** Returns a request for what is left of `pull`, which must not have expired. */
+  rest(pull: OpenPull, nowMs: number): ForwardedParts {
+    const { subject, inbox } = this.address;
+    const body = Buffer.from(restOfBody(pull, this.pinId, nowMs));
+    return joinParts({ subject, reply: inbox, headers: pull.headers }, body);
+  }
+}
+
+/** Returns a position before `start` if there is no dot. */
+function dotBefore(buffer: Buffer, start: number, end: number): number {
+  let at = end - 1;
+  while (at >= start && buffer[at] !== DOT) at--;
+  return at;
+}
+
+function numberAt(buffer: Buffer, start: number, end: number): number {
+  let value = 0;
+  for (let at = start; at < end; at++) value = value * 10 + (buffer[at]! - ZERO);
+  return value;
+}
+
+function isSent(pull: OpenPull): boolean {
+  return pull.isSent;
+}
+
+function restOfBody({ body, messages, bytes, expiresAtMs }: OpenPull, pinId: string, nowMs: number): string {
+  const { group } = body;
+  // A request that asks for more than the client did might exceed the consumer's limits.
+  const batch = Math.min(messages, body.batch);
+  // Priority groups don't apply to a plain number, but would to an object.
+  if (group === undefined) return String(batch);
+  // A request with `no_wait` only waits for its first message.
+  const waits = expiresAtMs !== Infinity && !(body.noWait && messages < body.batch);
+  const expiresMs = waits ? Math.min(expiresAtMs - nowMs, body.expiresMs) : 0;
+  return JSON.stringify({
+    batch,
+    max_bytes: Math.min(bytes, body.maxBytes),
+    no_wait: body.noWait,
+    expires: Math.ceil(expiresMs * NS_PER_MS),
+    // The client has been waiting for a heartbeat for some time already.
+    idle_heartbeat: Math.floor((Math.min(body.heartbeatMs, expiresMs) / 2) * NS_PER_MS),
+    group: group.name,
+    id: group.id || pinId,
+    min_pending: group.minPending,
+    min_ack_pending: group.minAckPending,
+    priority: group.priority,
+  });
+}

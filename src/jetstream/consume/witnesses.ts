@@ -1,0 +1,119 @@
+/**
+ * Owns the names of the cluster's witnesses, and the questions between leaders and them. A witness keeps its marks in
+ * memory (delivery-witness.ts), so its name is that of a process: a restarted node is another witness.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import { NO_WITNESSES, WITNESS_SEPARATOR } from '../../base/delivery-stamp.ts';
+import type { ClusterNode } from '../../cluster/index.ts';
+import type { WitnessPort } from '../../consumer/index.ts';
+import type { GroupId } from '../../raft/index.ts';
+import { LEVEL_OF } from '../../stream/index.ts';
+import type { RouteHandle, Router } from '../../router/index.ts';
+import type { LocalStreams } from '../local-streams.ts';
+import { DeliveryWitness } from './delivery-witness.ts';
+
+const WITNESS_SERVICE = 'consumer.witness';
+const ANSWER_TIMEOUT_MS = 1_000;
+/** Names stand in the log, so they have only the first characters of a process's random id. */
+const NAME_CHARS = 7;
+
+interface Question {
+  readonly witness: string;
+  readonly group: GroupId;
+  readonly term: number;
+  readonly consumerIds: readonly number[];
+}
+
+interface Options {
+  readonly cluster: ClusterNode;
+  readonly router: Pick<Router, 'watchStamps'>;
+  readonly streams: LocalStreams;
+}
+
+export class Witnesses {
+  readonly #cluster: ClusterNode;
+  readonly #own = new DeliveryWitness();
+  /** The nodes whose version can be a witness. */
+  readonly #names = new Map<NodeId, string>();
+  /** The nodes whose link has been up since it last broke. Every failed attempt to connect is reported as a loss too. */
+  readonly #linked = new Set<NodeId>();
+
+  constructor({ cluster, router, streams }: Options) {
+    this.#cluster = cluster;
+    router.watchStamps(this.#own);
+    this.#readNames();
+    let reachable = '';
+    cluster.onNodesChange(() => {
+      const before = reachable;
+      reachable = this.#readNames();
+      if (reachable !== before) for (const { consumers } of streams.all()) consumers.witnessesChanged();
+    });
+    cluster.onInterestLost((node) => {
+      const name = this.#names.get(node);
+      if (!this.#linked.delete(node) || name === undefined) return;
+      this.#own.linkBroke(node);
+      for (const { consumers } of streams.all()) consumers.witnessesChanged(name);
+    });
+    cluster.onCatalogueChange(({ previous, current }) => {
+      if (previous !== undefined && previous.group !== current?.group) this.#own.forget(previous.group);
+    });
+  }
+
+  /**
+   * Answers the questions of leaders. `acksSent` resolves when the acks that wait here for the stream have left: the
+   * leader must have them before it gives their messages to other workers.
+   */
+  serve(acksSent: (group: GroupId) => Promise<void>): void {
+    this.#cluster.serve(WITNESS_SERVICE, async (_from, body) => {
+      const { witness, group, term, consumerIds } = JSON.parse(body.toString()) as Question;
+      const isAsked = witness === this.#names.get(this.#cluster.node);
+      const marks = isAsked ? this.#own.testify(group, term, consumerIds) : [];
+      await acksSent(group);
+      return Buffer.from(JSON.stringify(marks));
+    });
+  }
+
+  /** The witnesses of a message that takes this route now. */
+  along(route: RouteHandle): string {
+    const names = route.lastNodes().map((node) => this.#names.get(node ?? this.#cluster.node));
+    return names.includes(undefined) ? NO_WITNESSES : names.sort().join(WITNESS_SEPARATOR);
+  }
+
+  portFor(group: GroupId): WitnessPort {
+    const cluster = this.#cluster;
+    return {
+      group,
+      presenceOf: (witness) => {
+        const node = this.#nodeOf(witness);
+        if (node === undefined || !cluster.isUp(node)) return 'away';
+        return cluster.isResponsive(node) ? 'responsive' : 'silent';
+      },
+      ask: async (witness, term, consumerIds) => {
+        const question = Buffer.from(JSON.stringify({ witness, group, term, consumerIds } satisfies Question));
+        const answer = await cluster.request(this.#nodeOf(witness)!, WITNESS_SERVICE, question, ANSWER_TIMEOUT_MS);
+        // JSON has written Infinity as null.
+        const marks = JSON.parse(answer.toString()) as (number | null)[];
+        return consumerIds.map((_id, at) => marks[at] ?? Infinity);
+      },
+    };
+  }
+
+  #nodeOf(witness: string): NodeId | undefined {
+    for (const [node, name] of this.#names) if (name === witness) return node;
+    return undefined;
+  }
+
+  /** Returns a text that changes whenever the reachable witnesses do. */
+  #readNames(): string {
+    const reachable: string[] = [];
+    this.#names.clear();
+    for (const { node, instance, applyLevel, up } of this.#cluster.nodes()) {
+      if (instance === undefined || applyLevel < LEVEL_OF.witnesses) continue;
+      this.#names.set(node, instance.slice(0, NAME_CHARS));
+      if (!up) continue;
+      reachable.push(instance);
+      this.#linked.add(node);
+    }
+    return reachable.join();
+  }
+}

@@ -1,0 +1,31 @@
+/** Owns naming the connection in each pull request, on the client's node (base/worker-header.ts). */
+import { randomToken } from '../../base/random-token.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import { withWorker } from '../../base/worker-header.ts';
+import { ImportedPublisher, type Publication, type Publisher } from '../../router/index.ts';
+import { copyParts } from './consumer-frames.ts';
+
+/** Length of the part of a name that differs between nodes, and between the runs of a node. */
+const RUN_TOKEN_LENGTH = 8;
+
+export class WorkerNames {
+  readonly #runToken: string;
+
+  constructor(runtime: Pick<Runtime, 'random'>) {
+    this.#runToken = randomToken(runtime, RUN_TOKEN_LENGTH);
+  }
+
+  /** Returns a copy of the pull request with the worker's header. */
+  named(pull: Publication, publisher: Publisher): Publication {
+    const headers = pull.buffer.toString('latin1', pull.headersStart, pull.headersEnd);
+    return copyParts(pull, withWorker(headers, this.#nameOf(publisher)));
+  }
+
+  /** Empty for a leaf link, which doesn't tell its clients apart. */
+  #nameOf(publisher: Publisher): string {
+    if (publisher instanceof ImportedPublisher) return this.#nameOf(publisher.origin);
+    return publisher.leaf === undefined && publisher.connectionId > 0
+      ? `${this.#runToken}${publisher.connectionId}`
+      : '';
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * Owns JetStream on this node. Joins the side that holds streams and the side that takes requests, and runs the repairs
+ * of the cluster, which need both. The server starts and stops all of that through this class.
+ */
+import { META_GROUP } from '../raft/index.ts';
+import { peersJson, replaceMember } from '../api/index.ts';
+import { AwaitedStreams } from './awaited-streams.ts';
+import { Witnesses } from './consume/witnesses.ts';
+import { RequestSide } from './request-side.ts';
+import type { JetStreamServiceOptions } from './service-parts.ts';
+import { StreamHolder } from './stream-holder.ts';
+import { Advisories } from './upkeep/advisories.ts';
+import { LeaderRoute } from './leader-route.ts';
+import { LocalStreams } from './local-streams.ts';
+import { Rehoming } from './upkeep/rehoming.ts';
+
+export class JetStreamService {
+  readonly streams: LocalStreams;
+  readonly holder: StreamHolder;
+  readonly requests: RequestSide;
+  readonly #options: JetStreamServiceOptions;
+  readonly #rehoming: Rehoming;
+  #started = false;
+
+  /** Connects to the cluster, which must not have been started yet. */
+  constructor(options: JetStreamServiceOptions) {
+    this.#options = options;
+    const { cluster, runtime } = options;
+    const { node, clusterName } = cluster;
+    const awaited = new AwaitedStreams(cluster, runtime);
+    const route = new LeaderRoute(cluster, runtime, {
+      memoryLimitBytes: options.memoryBudget.limitBytes,
+      awaited: (group) => {
+        awaited.announce(group);
+      },
+    });
+    const advisories = new Advisories({ ...options, node, clusterName: cluster.clustered ? clusterName : '' });
+    this.streams = new LocalStreams(cluster.catalogue, runtime);
+    const witnesses = cluster.clustered ? new Witnesses({ ...options, streams: this.streams }) : undefined;
+    const parts = { ...options, streams: this.streams, route, advisories, witnesses };
+    this.holder = new StreamHolder(parts);
+    awaited.onAwaited((group) => {
+      this.holder.prefer(group);
+    });
+    this.requests = new RequestSide(parts, this.holder);
+    cluster.rescue?.listen({
+      endOf: (group) => this.streams.get(group)?.instance.lastFork,
+      rescued: (report, isAutomatic) => {
+        advisories.rescued(report, isAutomatic);
+      },
+    });
+    this.#rehoming = this.#makeRehoming();
+    cluster.onLeaderChange((group, leader) => {
+      if (group !== META_GROUP) return;
+      this.#rehoming.review();
+      const status = cluster.metaStatus();
+      if (leader !== node || status === undefined || !cluster.clustered) return;
+      const voters = status.voters.filter((voter) => !cluster.catalogue.wasRemoved(voter));
+      advisories.domainLeaderElected(peersJson(cluster, voters, status));
+    });
+  }
+
+  /**
+   * Opens the streams that the catalogue assigns to this node, and starts capturing messages for streams on all nodes.
+   */
+  start(): void {
+    this.#started = true;
+    for (const account of this.#options.accounts.keys()) this.requests.serve(account);
+    this.holder.openStreams();
+    this.requests.startCapturing();
+    this.#rehoming.start();
+    this.holder.startUpkeep();
+    this.requests.backend.start();
+  }
+
+  /** Call this when `accounts` or `importsApi` have changed for this account. */
+  accountChanged(account: string): void {
+    this.holder.quotas.limitsChanged();
+    if (this.#started) this.requests.accountChanged(account);
+  }
+
+  /** Resolves once the acks that arrived for streams led here are recorded, or a time limit has passed. */
+  async acksRecorded(): Promise<void> {
+    await Promise.all([...this.streams.all()].flatMap(({ consumers }) => consumers.settled('progress') ?? []));
+  }
+
+  /**
+   * Tells the clients of consumers that no other node will take over. Call this while the node is still their leader.
+   */
+  announceStop(): void {
+    for (const { consumers } of this.streams.all()) consumers.serverStopping();
+  }
+
+  stop(): void {
+    this.#rehoming.stop();
+    this.holder.stopUpkeep();
+  }
+
+  #makeRehoming(): Rehoming {
+    const { cluster, runtime, logger } = this.#options;
+    const { backend } = this.requests;
+    return new Rehoming({
+      runtime,
+      catalogue: cluster.catalogue,
+      leadsMeta: () => cluster.metaStatus()?.ready === true,
+      replace: async (assignment, node) => {
+        const { account, name: stream } = assignment;
+        try {
+          const replaced = await replaceMember(backend, assignment, node);
+          const reason = replaced.ok ? undefined : replaced.error.description;
+          logger.info({ account, stream, node, reason }, replaced.ok ? 'stream.rehomed' : 'stream.notRehomed');
+        } catch (error) {
+          logger.debug({ account, stream, node, reason: String(error) }, 'stream.notRehomed');
+        }
+      },
+    });
+  }
+}

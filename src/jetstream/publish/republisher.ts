@@ -1,0 +1,81 @@
+/**
+ * Owns republishing: stored messages are published again to another subject, with headers that say where they are
+ * stored.
+ */
+import { AddedHeaders } from '../../base/headers/added-headers.ts';
+import { withHeader } from '../../base/headers/header-block.ts';
+import { formatRfc3339 } from '../../base/time/rfc3339.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import { isLiteralSubject } from '../../base/subjects.ts';
+import type { SubjectTransform } from '../../base/matching/subject-transform.ts';
+import { transformOf, type MessageView, type StoredWatcher, type StreamConfig } from '../../stream/index.ts';
+import type { Router } from '../../router/index.ts';
+
+const OF_MESSAGE = ['Nats-Stream', 'Nats-Subject', 'Nats-Sequence', 'Nats-Time-Stamp', 'Nats-Last-Sequence'];
+const ADDED = new AddedHeaders(OF_MESSAGE);
+const ADDED_WITH_SIZE = new AddedHeaders([...OF_MESSAGE, 'Nats-Msg-Size']);
+const NO_PAYLOAD = Buffer.alloc(0);
+
+export class Republisher implements StoredWatcher {
+  readonly #router: Router;
+  readonly #runtime: Runtime;
+  readonly #account: string;
+  readonly #getConfig: () => StreamConfig;
+  /** The configuration for which `#transform` was made. */
+  #republish: StreamConfig['republish'];
+  #transform: SubjectTransform | undefined;
+
+  constructor(options: {
+    readonly router: Router;
+    readonly runtime: Runtime;
+    readonly account: string;
+    readonly config: () => StreamConfig;
+  }) {
+    this.#router = options.router;
+    this.#runtime = options.runtime;
+    this.#account = options.account;
+    this.#getConfig = options.config;
+  }
+
+  stored(message: MessageView, at: Parameters<StoredWatcher['stored']>[1]): void {
+    const { name, republish } = this.#getConfig();
+    if (republish !== this.#republish) {
+      this.#republish = republish;
+      this.#transform = transformOf(republish, () => this.#runtime.random());
+    }
+    const { buffer, subjectStart, headersStart, payloadStart, end } = message;
+    const bytes = this.#transform?.apply(buffer, subjectStart, headersStart) ?? -1;
+    if (bytes < 0) return;
+    const subject = this.#transform!.output.toString('latin1', 0, bytes);
+    // The result of a transform may not be a valid subject.
+    if (!isLiteralSubject(subject)) return;
+    const headersOnly = republish?.headersOnly === true;
+    this.#router.publish(this.#account, {
+      subject,
+      headers: headersOf(name, message, { ...at, headersOnly }),
+      payload: headersOnly ? NO_PAYLOAD : buffer.subarray(payloadStart, end),
+    });
+    this.#router.flushSoon();
+  }
+}
+
+/** Returns the message's own headers, without those about another stream, followed by the ones about this stream. */
+function headersOf(
+  stream: string,
+  { buffer, subjectStart, headersStart, payloadStart, end }: MessageView,
+  at: Parameters<StoredWatcher['stored']>[1] & { readonly headersOnly: boolean },
+): Buffer {
+  const lines = [
+    `Nats-Stream: ${stream}`,
+    `Nats-Subject: ${buffer.toString('utf8', subjectStart, headersStart)}`,
+    `Nats-Sequence: ${at.seq}`,
+    `Nats-Time-Stamp: ${formatRfc3339(at.timestampUs)}`,
+    `Nats-Last-Sequence: ${at.previousSeq}`,
+    ...(at.headersOnly ? [`Nats-Msg-Size: ${end - payloadStart}`] : []),
+  ];
+  const added = at.headersOnly ? ADDED_WITH_SIZE : ADDED;
+  const own = added.mustChange(buffer, headersStart, payloadStart)
+    ? added.changed(buffer, headersStart, payloadStart)
+    : buffer.subarray(headersStart, payloadStart);
+  return withHeader(own, lines.join('\r\n'));
+}

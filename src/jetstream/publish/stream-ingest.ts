@@ -1,0 +1,301 @@
+/**
+ * Owns the publishes to a stream on the node where they arrive. Those of one turn are collected in a submission, which
+ * goes to the stream's leader on any node. The publishers then get their answers.
+ *
+ * All submissions to a stream share a lane (see leader-route.ts), so each connection's publishes keep their order.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import { renewedIfEmpty } from '../../base/collections.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import type { GroupId } from '../../raft/index.ts';
+import type { StreamConfig, SubmissionOutcome } from '../../stream/index.ts';
+import type { RefusalCounts } from '../../server/index.ts';
+import type { CaptureHandler, Publication, Publisher, Router } from '../../router/index.ts';
+import { LeaderTask, type Lane, type LeaderRoute } from '../leader-route.ts';
+import type { SenderQuota } from '../sender-quota.ts';
+import type { OpenSubmission, SubmissionPool } from './open-submission.ts';
+import type { PublishAckWriter } from './publish-ack.ts';
+import { allHaveIds, MIN_WINDOW_TO_REPEAT_MS, onlyStored } from './repeated-publishes.ts';
+
+/** A submission of this size is sent at once, so that the disk works while the rest of the socket is parsed. */
+const MAX_SUBMISSION_BYTES = 256 * 1024;
+/** If the stream's unanswered publishes on this node exceed this, its publishers are paused. */
+const PAUSE_AT_BYTES = 16 * 1024 * 1024;
+const RESUME_AT_BYTES = PAUSE_AT_BYTES / 2;
+
+type Settle = (outcome: SubmissionOutcome) => void;
+
+/** Sends submissions to one stream. `settle` is called exactly once, possibly immediately, in the order of sending. */
+export interface SubmissionPort {
+  /** This node leads the stream. */
+  submitHere(submission: OpenSubmission, settle: Settle): void;
+  /** `isFirst`: all earlier submissions to the stream were answered. */
+  submitTo(leader: NodeId, submission: OpenSubmission, options: { readonly isFirst: boolean; settle: Settle }): void;
+}
+
+/**
+ * A submission on its way to the leader. Its messages must not be stored twice, so it is only repeated if the stream
+ * can recognise all of them by their ids.
+ */
+class PendingSubmission extends LeaderTask {
+  readonly submission: OpenSubmission;
+  readonly #ingest: PendingSubmissions;
+
+  constructor(submission: OpenSubmission, ingest: PendingSubmissions) {
+    super();
+    this.submission = submission;
+    this.#ingest = ingest;
+  }
+
+  get mayRepeat(): boolean {
+    return this.#ingest.remembersIds() && allHaveIds(this.submission);
+  }
+
+  get bytes(): number {
+    return this.submission.memoryBytes;
+  }
+
+  runHere(lane: Lane): void {
+    this.#ingest.port.submitHere(this.submission, (outcome) => {
+      this.#settle(outcome, lane);
+    });
+  }
+
+  sendTo(leader: NodeId, lane: Lane): void {
+    const { attempt } = this;
+    this.#ingest.port.submitTo(leader, this.submission, {
+      isFirst: lane.hasOneUnderWay,
+      settle: (outcome) => {
+        if (attempt === this.attempt) this.#settle(outcome, lane);
+      },
+    });
+  }
+
+  refuse(): void {
+    if (this.attempt === 0) this.#ingest.refused(this);
+    else this.lose();
+  }
+
+  lose(): void {
+    this.#ingest.lost(this);
+  }
+
+  #settle(outcome: SubmissionOutcome, lane: Lane): void {
+    if (outcome.kind === 'applied') this.#ingest.applied(this, this.attempt === 0 ? outcome : onlyStored(outcome));
+    lane.settle(this, outcome.kind === 'applied' ? 'done' : outcome.kind);
+  }
+}
+
+/** The part of `StreamIngest` that a pending submission uses. */
+interface PendingSubmissions {
+  readonly port: SubmissionPort;
+  remembersIds(): boolean;
+  applied(pending: PendingSubmission, outcome: Extract<SubmissionOutcome, { readonly kind: 'applied' }>): void;
+  refused(pending: PendingSubmission): void;
+  lost(pending: PendingSubmission): void;
+}
+
+interface Barrier {
+  readonly left: Set<PendingSubmission>;
+  readonly passed: () => void;
+}
+
+export class StreamIngest implements CaptureHandler {
+  readonly stream: string | undefined;
+  /** For how long the stream recognises the id of a message. */
+  duplicateWindowMs = 0;
+  readonly #runtime: Runtime;
+  readonly #router: Router;
+  readonly #route: LeaderRoute;
+  readonly #lane: Lane;
+  readonly #acks: PublishAckWriter;
+  readonly #refusals: RefusalCounts;
+  #keepReplies: boolean;
+  maxMessageBytes = Infinity;
+  #open: OpenSubmission | undefined;
+  readonly #pool: SubmissionPool;
+  readonly #quota: SenderQuota;
+  #flushScheduled = false;
+  /**
+   * True if the latest answer was for a single message, and no other message waited. The next one probably comes alone
+   * as well, and neither it nor its answer waits for the end of the turn.
+   */
+  #isOneByOne = false;
+  /** Submissions that wait for the leader or for its answer. */
+  #pending = new Set<PendingSubmission>();
+  readonly #results: PendingSubmissions;
+  #unsettledBytes = 0;
+  readonly #paused = new Set<Publisher>();
+  /** Callers of `settled`, with the submissions that they wait for. */
+  readonly #barriers = new Set<Barrier>();
+  #closed = false;
+
+  constructor(options: {
+    readonly stream?: string;
+    readonly group: GroupId;
+    readonly runtime: Runtime;
+    readonly router: Router;
+    readonly route: LeaderRoute;
+    readonly port: SubmissionPort;
+    readonly acks: PublishAckWriter;
+    readonly refusals: RefusalCounts;
+    readonly pool: SubmissionPool;
+    readonly quota: SenderQuota;
+    readonly noAck: boolean;
+  }) {
+    this.stream = options.stream;
+    this.#runtime = options.runtime;
+    this.#router = options.router;
+    this.#route = options.route;
+    this.#lane = options.route.openLane(options.group);
+    this.#pool = options.pool;
+    this.#quota = options.quota;
+    this.#acks = options.acks;
+    this.#refusals = options.refusals;
+    this.#keepReplies = !options.noAck;
+    this.#results = {
+      port: options.port,
+      remembersIds: () => this.duplicateWindowMs >= MIN_WINDOW_TO_REPEAT_MS,
+      applied: (pending, outcome) => {
+        this.#isOneByOne = this.#isAwaitedAlone(pending.submission);
+        if (this.#isOneByOne) this.#router.flushPromptly();
+        this.#acks.write(pending.submission, outcome);
+        this.#release(pending);
+      },
+      refused: (pending) => {
+        this.#refuse(pending.submission);
+        this.#release(pending);
+      },
+      // The messages may be stored, so the publishers get no answer.
+      lost: (pending) => {
+        this.#release(pending);
+      },
+    };
+  }
+
+  get pendingBytes(): number {
+    return this.#unsettledBytes;
+  }
+
+  get acknowledges(): boolean {
+    return this.#keepReplies;
+  }
+
+  /** Takes the stream's present settings. */
+  follow({ noAck, duplicateWindowMs, maxMsgSize }: StreamConfig): void {
+    this.#keepReplies = !noAck;
+    this.duplicateWindowMs = duplicateWindowMs;
+    this.maxMessageBytes = maxMsgSize < 0 ? Infinity : maxMsgSize;
+  }
+
+  capture(publication: Publication, publisher: Publisher): boolean {
+    if (this.#closed) return false;
+    if (this.#quota.isOverdrawn) {
+      this.#refusals.publishes.no_room++;
+      return false;
+    }
+    const open = (this.#open ??= this.#pool.take());
+    const before = open.bytes;
+    this.#quota.charge(publisher, open.add(publication, publisher, this.#keepReplies));
+    this.#unsettledBytes += open.bytes - before;
+    if (this.#unsettledBytes > PAUSE_AT_BYTES) this.#pause(publisher);
+    if (open.bytes >= MAX_SUBMISSION_BYTES) {
+      this.#sendOpen();
+    } else if (!this.#flushScheduled) {
+      this.#flushScheduled = true;
+      if (this.#isOneByOne) this.#runtime.soon(this.#scheduledFlush);
+      else this.#runtime.defer(this.#scheduledFlush);
+      this.#isOneByOne = false;
+    }
+    return true;
+  }
+
+  /**
+   * Messages without a reply subject don't count: two streams may republish them to each other without end, and must
+   * let the event loop run in between.
+   */
+  #isAwaitedAlone(submission: OpenSubmission): boolean {
+    return submission.count === 1 && submission.replyEnd(0) > 0 && this.#pending.size === 1 && this.#open === undefined;
+  }
+
+  readonly #scheduledFlush = (): void => {
+    this.#flushScheduled = false;
+    this.#sendOpen();
+  };
+
+  /** True if the outcome of every captured message is known. */
+  get isSettled(): boolean {
+    return this.#open === undefined && this.#pending.size === 0;
+  }
+
+  /**
+   * Resolves once each message captured before the call is stored, or certainly not stored, or its outcome can't be
+   * learned.
+   */
+  settled(): Promise<void> {
+    this.#sendOpen();
+    const left = new Set(this.#pending);
+    if (left.size === 0) return Promise.resolve();
+    return new Promise((passed) => {
+      this.#barriers.add({ left, passed });
+    });
+  }
+
+  /** Call this when the stream was deleted. Publishers that still wait get the same answer as without a stream. */
+  close(): void {
+    this.#closed = true;
+    this.#sendOpen();
+    this.#lane.close();
+  }
+
+  #sendOpen(): void {
+    const submission = this.#open;
+    if (submission === undefined) return;
+    this.#open = undefined;
+    const pending = new PendingSubmission(submission, this.#results);
+    this.#pending.add(pending);
+    this.#lane.send(pending);
+    if (!this.#route.isCrowded || !this.#pending.has(pending)) return;
+    for (const publisher of submission.publishers) this.#pause(publisher);
+  }
+
+  #pause(publisher: Publisher): void {
+    if (this.#paused.has(publisher)) return;
+    this.#paused.add(publisher);
+    publisher.pause();
+  }
+
+  /** Tells publishers that want a reply that there was no responder. */
+  #refuse(submission: OpenSubmission): void {
+    this.#refusals.publishes.no_leader += submission.count;
+    for (let ordinal = 0; ordinal < submission.count; ordinal++) {
+      const start = submission.replyStart(ordinal);
+      const end = submission.replyEnd(ordinal);
+      if (end === start) continue;
+      const reply = submission.replies.toString('latin1', start, end);
+      this.#router.noResponders(submission.publisherOf(ordinal), submission.subjectOf(ordinal), reply);
+    }
+    this.#router.flushSoon();
+  }
+
+  #release(pending: PendingSubmission): void {
+    const { submission } = pending;
+    this.#pending.delete(pending);
+    this.#pending = renewedIfEmpty(this.#pending);
+    this.#unsettledBytes -= submission.bytes;
+    for (const barrier of this.#barriers) this.#passBarrier(barrier, pending);
+    const { publishers, charges } = submission;
+    for (let run = 0; run < publishers.length; run++) this.#quota.release(publishers[run]!, charges[run]!);
+    this.#pool.giveBack(submission);
+    if (this.#unsettledBytes > RESUME_AT_BYTES || this.#paused.size === 0) return;
+    const resuming = [...this.#paused];
+    this.#paused.clear();
+    for (const publisher of resuming) publisher.resume();
+  }
+
+  #passBarrier(barrier: Barrier, pending: PendingSubmission): void {
+    if (!barrier.left.delete(pending) || barrier.left.size > 0) return;
+    this.#barriers.delete(barrier);
+    barrier.passed();
+  }
+}

@@ -1,0 +1,160 @@
+/**
+ * Owns forwarding publishes to the leader of their stream on another node, receiving those for streams led by this
+ * node, and returning the outcomes.
+ *
+ * A leader that has refused a submission also refuses those that were sent after it, until the sender has had all
+ * answers and starts again. Otherwise publishes of one connection could be stored in another order.
+ */
+import type { MemoryShare } from '../../base/memory-budget.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { TRAFFIC, type ClusterNode } from '../../cluster/index.ts';
+import type { GroupId, LogIndex } from '../../raft/index.ts';
+import type { StreamInstance, SubmissionOutcome } from '../../stream/index.ts';
+import { type OpenSubmission, publishMemoryBytes } from './open-submission.ts';
+import type { SeenIndexes } from '../requests/seen-indexes.ts';
+import type { SubmissionPort } from './stream-ingest.ts';
+import {
+  decodeOutcome,
+  decodeSubmission,
+  encodeOutcome,
+  encodeSubmission,
+  FIRST_SUBMISSION,
+  LATER_SUBMISSION,
+  SUBMISSION_NUMBERS,
+} from './submission-frames.ts';
+
+/** If more than this waits on a link to another node, publishes wait on this side. */
+const MAX_LINK_BYTES = 32 * 1024 * 1024;
+const REFUSED: SubmissionOutcome = { kind: 'refused', reason: 'notLeader' };
+const OVERLOADED: SubmissionOutcome = { kind: 'refused', reason: 'overloaded' };
+const UNKNOWN: SubmissionOutcome = { kind: 'unknown' };
+
+type Settle = (outcome: SubmissionOutcome) => void;
+
+export class SubmissionExchange {
+  readonly #cluster: ClusterNode;
+  readonly #localStream: (group: GroupId) => StreamInstance | undefined;
+  readonly #seen: SeenIndexes;
+  readonly #share: MemoryShare;
+  readonly #outstanding = new Map<NodeId, Map<number, Settle>>();
+  /** By sending node: groups of which a submission was refused, and later ones may still arrive. */
+  readonly #refusing = new Map<NodeId, Set<GroupId>>();
+  #lastNumber = 0;
+
+  constructor(options: {
+    readonly cluster: ClusterNode;
+    readonly localStream: (group: GroupId) => StreamInstance | undefined;
+    readonly seen: SeenIndexes;
+    /** Forwarded publishes are charged to it. A refused one waits at its sender, which then pauses its clients. */
+    readonly share: MemoryShare;
+  }) {
+    const { cluster } = options;
+    this.#cluster = cluster;
+    this.#localStream = options.localStream;
+    this.#seen = options.seen;
+    this.#share = options.share;
+    cluster.onTraffic(TRAFFIC.submissions, (from, frame) => {
+      this.#receiveSubmission(from, frame);
+    });
+    cluster.onTraffic(TRAFFIC.submissionOutcomes, (from, frame) => {
+      this.#receiveOutcome(from, frame);
+    });
+    cluster.onInterestLost((node) => {
+      this.#linkBroke(node);
+    });
+  }
+
+  portFor(group: GroupId): SubmissionPort {
+    return {
+      submitHere: (submission, settle) => {
+        this.#submitHere(group, submission, settle);
+      },
+      submitTo: (leader, submission, { isFirst, settle }) => {
+        this.#submitTo(leader, { group, submission, isFirst, settle });
+      },
+    };
+  }
+
+  #submitHere(group: GroupId, submission: OpenSubmission, settle: Settle): void {
+    const stream = this.#localStream(group);
+    if (stream === undefined) settle(REFUSED);
+    else {
+      const { messages, count, batchReplies } = submission;
+      stream.submit({ messages, count, batchReplies, settle });
+    }
+  }
+
+  #submitTo(
+    leader: NodeId,
+    options: {
+      readonly group: GroupId;
+      readonly submission: OpenSubmission;
+      readonly isFirst: boolean;
+      readonly settle: Settle;
+    },
+  ): void {
+    const { group, submission, isFirst, settle } = options;
+    if (this.#cluster.pendingTraffic(leader) > MAX_LINK_BYTES) {
+      settle(OVERLOADED);
+      return;
+    }
+    this.#lastNumber = (this.#lastNumber + 1) % SUBMISSION_NUMBERS;
+    const id = this.#lastNumber + (isFirst ? FIRST_SUBMISSION : LATER_SUBMISSION);
+    const { count, messages, batchReplies = [] } = submission;
+    const frame = encodeSubmission({ group, id, count, messages, batchReplies });
+    if (!this.#cluster.send(leader, TRAFFIC.submissions, frame)) {
+      settle(REFUSED);
+      return;
+    }
+    let waiting = this.#outstanding.get(leader);
+    if (waiting === undefined) this.#outstanding.set(leader, (waiting = new Map<number, Settle>()));
+    waiting.set(id, settle);
+  }
+
+  #receiveSubmission(from: NodeId, frame: Buffer): void {
+    const submission = decodeSubmission(frame);
+    if (submission === undefined) return;
+    const { group, id, messages, count } = submission;
+    const batchReplies = submission.batchReplies.length === 0 ? undefined : submission.batchReplies;
+    const stream = this.#localStream(group);
+    const bytes = publishMemoryBytes(count, messages.length);
+    const hasRoom = !this.#share.isUsedUp;
+    this.#share.charge(bytes);
+    const settle = (outcome: SubmissionOutcome): void => {
+      this.#share.release(bytes);
+      if (outcome.kind === 'refused' && id >= LATER_SUBMISSION) this.#refuseLater(from, group);
+      const appliedIndex = stream?.appliedIndex ?? (0 as LogIndex);
+      this.#cluster.send(from, TRAFFIC.submissionOutcomes, encodeOutcome({ group, id, outcome, appliedIndex }));
+    };
+    if (id >= FIRST_SUBMISSION) this.#refusing.get(from)?.delete(group);
+    if (stream === undefined || this.#refusing.get(from)?.has(group) === true) settle(REFUSED);
+    else if (!hasRoom) settle(OVERLOADED);
+    else stream.submit({ messages, count, batchReplies, settle });
+  }
+
+  #refuseLater(from: NodeId, group: GroupId): void {
+    const groups = this.#refusing.get(from);
+    if (groups === undefined) this.#refusing.set(from, new Set([group]));
+    else groups.add(group);
+  }
+
+  #receiveOutcome(from: NodeId, frame: Buffer): void {
+    const decoded = decodeOutcome(frame);
+    if (decoded === undefined) return;
+    const waiting = this.#outstanding.get(from);
+    const settle = waiting?.get(decoded.id);
+    if (settle === undefined) return;
+    waiting?.delete(decoded.id);
+    if (decoded.outcome.kind === 'applied') this.#seen.note(decoded.group, decoded.appliedIndex);
+    settle(decoded.outcome);
+  }
+
+  /** The forwarded publishes may or may not have been stored, so their outcome is unknown. */
+  #linkBroke(node: NodeId): void {
+    this.#refusing.delete(node);
+    const waiting = this.#outstanding.get(node);
+    if (waiting === undefined) return;
+    this.#outstanding.delete(node);
+    for (const settle of waiting.values()) settle(UNKNOWN);
+  }
+}

@@ -1,0 +1,68 @@
+/** Owns reading and removing dead letters for a redrive, on the leader of the stream that holds them. */
+import type { Seq } from '../../base/brand.ts';
+import { waitAtMost, yieldToEventLoop } from '../../base/runtime.ts';
+import {
+  type LetterPage,
+  type Range,
+  type ReturningJob,
+  type Selection,
+  StoredDeadLetter,
+} from '../../consumer/index.ts';
+import type { StoredMessage, StreamInstance } from '../../stream/index.ts';
+
+const MAX_PAGE_JOBS = 256;
+/** A page ends with the job that reaches this size. */
+const MAX_PAGE_BYTES = 1024 * 1024;
+/** A page ends after so many steps of the cursor, because the stream may hold many dead letters of other consumers. */
+const MAX_STEPS = 8192;
+const STEPS_PER_TURN = 256;
+const LOAD_TIMEOUT_MS = 1000;
+
+/** Resolves with undefined if this node no longer leads. @throws {UnavailableError} */
+export async function readLetters(
+  holder: StreamInstance,
+  range: Range,
+  selection: Selection,
+  most: number,
+): Promise<LetterPage | undefined> {
+  await holder.readBarrier();
+  const upTo = Math.min(range.upTo || Infinity, holder.state().lastSeq);
+  const jobs: ReturningJob[] = [];
+  let wake: (() => void) | undefined;
+  const cursor = holder.openCursor({ position: range.seq as Seq, filter: undefined, onReady: () => wake?.() });
+  let next = range.seq;
+  for (let steps = 1, bytes = 0; steps < MAX_STEPS && bytes < MAX_PAGE_BYTES && holder.status.ready; steps++) {
+    if (next > upTo || jobs.length >= Math.min(most, MAX_PAGE_JOBS)) break;
+    const step = cursor.advance();
+    next = step === 'end' ? upTo + 1 : cursor.position;
+    const job = step === 'message' && cursor.view.seq <= upTo ? jobOf(cursor.view, selection) : undefined;
+    if (job !== undefined) jobs.push(job);
+    bytes += job === undefined ? 0 : job.headers.length + job.payload.length;
+    if (step === 'wait')
+      await waitAtMost(holder.runtime, LOAD_TIMEOUT_MS, new Promise<void>((resolve) => (wake = resolve)));
+    else if (steps % STEPS_PER_TURN === 0) await yieldToEventLoop(holder.runtime);
+  }
+  cursor.close();
+  return holder.status.ready ? { jobs, next, upTo } : undefined;
+}
+
+function jobOf(
+  { buffer, headersStart, payloadStart, end, seq, timestampUs }: StoredMessage,
+  selection: Selection,
+): ReturningJob | undefined {
+  const headers = buffer.subarray(headersStart, payloadStart);
+  const letter = StoredDeadLetter.from({ seq, timestampUs, headers, payload: buffer.subarray(payloadStart, end) });
+  if (letter?.isChosenBy(selection) !== true) return undefined;
+  const job = letter.toJob();
+  // A view would keep its whole record in memory.
+  return { ...job, payload: Buffer.from(job.payload) };
+}
+
+/** Removes the dead letters that are still there. The times tell them from messages of a stream that began again. */
+export async function removeLetters(
+  holder: StreamInstance,
+  letters: readonly Pick<ReturningJob, 'seq' | 'timestampUs'>[],
+): Promise<void> {
+  const present = letters.filter(({ seq, timestampUs }) => holder.timeOf(seq as Seq) === timestampUs);
+  await holder.execute({ op: 'expireMessages', runs: present.flatMap(({ seq }) => [seq, seq]) });
+}

@@ -1,0 +1,116 @@
+/**
+ * Owns the side of JetStream that takes the requests of clients, for streams on all nodes: publishes, acks and calls.
+ */
+import type { Timer } from '../base/runtime.ts';
+import type { Api, ApiMemory } from '../api/index.ts';
+import type { ServiceHandler } from '../router/index.ts';
+import type { SharedParts } from './service-parts.ts';
+import type { StreamHolder } from './stream-holder.ts';
+import { AnswerTurns } from './requests/answer-turns.ts';
+import { ApiGateway } from './requests/api-gateway.ts';
+import { ConsumerGateway } from './consume/consumer-gateway.ts';
+import { DomainGateway, domainPrefix } from './requests/domain-gateway.ts';
+import { LEADER_WAIT_MS } from './leader-route.ts';
+import { RemoteGets } from './requests/remote-gets.ts';
+import { NodeBackend } from './requests/node-backend.ts';
+import { StreamCaptures } from './publish/stream-captures.ts';
+import { SubmissionExchange } from './publish/submission-exchange.ts';
+import { SeenIndexes } from './requests/seen-indexes.ts';
+
+/** Within this time, a publish is answered, or refused because there is no leader. */
+const ANSWER_TIMEOUT_MS = LEADER_WAIT_MS + 500;
+export const WHOLE_API = '$JS.API.>';
+
+export class RequestSide {
+  readonly api: Api;
+  readonly backend: NodeBackend;
+  readonly #parts: SharedParts;
+  readonly #captures: StreamCaptures;
+  readonly #consumers: ConsumerGateway;
+  readonly #gateway: ApiGateway;
+  readonly #served = new Set<string>();
+  /** By filter and account: removes a service that depends on the account's settings. */
+  readonly #removers = new Map<string, () => void>();
+
+  constructor(parts: SharedParts, holder: StreamHolder) {
+    this.#parts = parts;
+    const { cluster, streams, accounts, memoryBudget } = parts;
+    const seen = new SeenIndexes();
+    const captures = new StreamCaptures({
+      ...parts,
+      exchange: new SubmissionExchange({
+        cluster,
+        localStream: (group) => streams.get(group)?.instance,
+        seen,
+        share: memoryBudget.shares.forwarded,
+      }),
+      hasJetStream: (account) => accounts.get(account) !== undefined,
+    });
+    const consumers = new ConsumerGateway({ ...parts, localConsumers: (group) => streams.get(group)?.consumers });
+    parts.witnesses?.serve((group) => consumers.passed(group));
+    const memory: ApiMemory = {
+      budget: memoryBudget,
+      pressureOf: (member) => holder.pressure.ofNode(member),
+      lend: (bytes, task, heapBytes) => holder.memory.lend(bytes, task, heapBytes),
+    };
+    const backend = new NodeBackend({ ...parts, memory, seen, usage: holder.usage, balancer: holder.balancer });
+    const { api } = backend;
+    holder.usage.callsHere = (account) => api.totals(account);
+    const turns = new AnswerTurns(memoryBudget.shares.answers, parts.runtime);
+    const remoteGets = new RemoteGets({ ...parts, turns, replicas: backend.replicas });
+    this.#gateway = new ApiGateway({ ...parts, api, backend, consumers, captures, seen, remoteGets, turns });
+    this.api = api;
+    this.backend = backend;
+    this.#captures = captures;
+    this.#consumers = consumers;
+    cluster.onCatalogueChange(({ previous, current }) => {
+      if (previous !== undefined && previous.group !== current?.group) consumers.forget(previous.group);
+    });
+  }
+
+  /** From now on, messages are captured for streams on all nodes. */
+  startCapturing(): void {
+    this.#captures.start();
+  }
+
+  /** Call this after the start, when the account's limits or imports have changed. */
+  accountChanged(account: string): void {
+    this.serve(account);
+    this.#captures.accountChanged(account);
+  }
+
+  /** Subscribes to the account's acks and calls. An account that imports another one's API loses its own. */
+  serve(account: string): void {
+    const { router, domain, importsApi, defaultDomains, accounts } = this.#parts;
+    if (!this.#served.has(account)) {
+      this.#served.add(account);
+      router.addService(account, '$JS.ACK.>', this.#consumers);
+      router.addService(account, '$JS.FC.>', this.#consumers);
+    }
+    // With `default_js_domain`, the far side of a leaf link answers, even if its domain has the same name as this one.
+    const farDomain = accounts.get(account) === undefined ? defaultDomains[account] : undefined;
+    const hasOwnDomain = domain !== '' && domain !== farDomain;
+    this.#offer(account, `${domainPrefix(domain)}>`, hasOwnDomain ? new DomainGateway(router, domain) : undefined);
+    this.#offer(account, WHOLE_API, importsApi.has(account) || farDomain === '' ? undefined : this.#gateway);
+  }
+
+  /** Adds the account's service on `filter` unless it has one. Without a `handler`, removes it. */
+  #offer(account: string, filter: string, handler: ServiceHandler | undefined): void {
+    const key = `${filter} ${account}`;
+    const remove = this.#removers.get(key);
+    if (handler === undefined) {
+      remove?.();
+      this.#removers.delete(key);
+    } else if (remove === undefined) {
+      this.#removers.set(key, this.#parts.router.addService(account, filter, handler));
+    }
+  }
+
+  /** Resolves once all publishes that arrived at this node are answered, or no answer can be expected any more. */
+  async publishesAnswered(): Promise<void> {
+    let timer: Timer | undefined;
+    const timeout = new Promise<void>((resolve) => (timer = this.#parts.runtime.after(ANSWER_TIMEOUT_MS, resolve)));
+    await Promise.race([this.#captures.allSettled(), timeout]);
+    timer?.cancel();
+  }
+}

@@ -1,0 +1,242 @@
+/**
+ * Owns handling API requests on the node where they arrive: determines which node has to answer, asks it, and publishes
+ * exactly one answer. Above a limit of open requests, further ones are dropped, as in the reference server.
+ */
+import type { MemoryBudget } from '../../base/memory-budget.ts';
+import type { NodeId } from '../../base/brand.ts';
+import type { ClusterNode } from '../../cluster/index.ts';
+import type { Logger } from '../../base/logger.ts';
+import { type Api, type ApiResponse, mayRepeat, routed, type RoutedRequest } from '../../api/index.ts';
+import type { Publication, Publisher, Router, ServiceHandler } from '../../router/index.ts';
+import type { Advisories } from '../upkeep/advisories.ts';
+import { SenderQuota } from '../sender-quota.ts';
+import { answerBytes, type AnswerTurns } from './answer-turns.ts';
+import { decodeApiResponse, encodeApiRequest } from './api-frames.ts';
+import type { ConsumerGateway } from '../consume/consumer-gateway.ts';
+import { callLeader } from '../leader-call.ts';
+import { LEADER_WAIT_MS, type LeaderRoute } from '../leader-route.ts';
+import { DirectGetGateway } from './direct-get-gateway.ts';
+import type { NodeBackend } from './node-backend.ts';
+import { API_SERVICE } from './node-backend.ts';
+import type { RemoteGets } from './remote-gets.ts';
+import type { StreamCaptures } from '../publish/stream-captures.ts';
+import type { SeenIndexes } from './seen-indexes.ts';
+
+/** The reference server's `request_queue_limit`. Requests that wait for a leader don't count. */
+const MAX_REQUESTS_UNDER_WAY = 10_000;
+/** Clients wait 5 s by default. An answer after this time would reach no one. */
+const ANSWER_TIMEOUT_MS = 10_000;
+/** How long a call waits for earlier publishes, which stay open while a stream has no quorum or no disk space. */
+const PUBLISH_TIMEOUT_MS = 1_000;
+const NEXT_PREFIX = Buffer.from('$JS.API.CONSUMER.MSG.NEXT.');
+const RESET_PREFIX = '$JS.API.CONSUMER.RESET.';
+const GET_PREFIX = '$JS.API.STREAM.MSG.GET.';
+const PURGE_PREFIX = '$JS.API.STREAM.PURGE.';
+/** Memory of an open request: its objects, and its bytes as buffer, text and parsed value. */
+const REQUEST_BYTES = 4 * 1024;
+const REQUEST_COPIES = 4;
+const NO_ENVELOPE = { group: 0, revision: 0, timeoutMs: 0 };
+
+export class ApiGateway implements ServiceHandler {
+  readonly #api: Api;
+  readonly #cluster: ClusterNode;
+  readonly #router: Router;
+  readonly #route: LeaderRoute;
+  readonly #logger: Logger;
+  readonly #advisories: Advisories;
+  readonly #consumers: ConsumerGateway;
+  readonly #directGets: DirectGetGateway;
+  readonly #captures: StreamCaptures;
+  readonly #seen: SeenIndexes;
+  readonly #budget: MemoryBudget;
+  readonly #quota: SenderQuota;
+  readonly #turns: AnswerTurns;
+  #underWay = 0;
+
+  constructor(options: {
+    readonly api: Api;
+    readonly backend: NodeBackend;
+    readonly cluster: ClusterNode;
+    readonly router: Router;
+    readonly route: LeaderRoute;
+    readonly logger: Logger;
+    readonly advisories: Advisories;
+    readonly consumers: ConsumerGateway;
+    readonly captures: StreamCaptures;
+    readonly seen: SeenIndexes;
+    readonly remoteGets: RemoteGets;
+    readonly memoryBudget: MemoryBudget;
+    readonly turns: AnswerTurns;
+  }) {
+    this.#api = options.api;
+    this.#cluster = options.cluster;
+    this.#router = options.router;
+    this.#route = options.route;
+    this.#logger = options.logger;
+    this.#advisories = options.advisories;
+    this.#consumers = options.consumers;
+    this.#captures = options.captures;
+    this.#seen = options.seen;
+    this.#budget = options.memoryBudget;
+    this.#quota = new SenderQuota(options.memoryBudget.shares.requests);
+    this.#turns = options.turns;
+    this.#directGets = new DirectGetGateway({
+      backend: options.backend,
+      router: options.router,
+      remote: options.remoteGets,
+      budget: options.memoryBudget,
+      callApi: (request, publisher) => this.#start(request, publisher),
+    });
+  }
+
+  handle(publication: Publication, publisher: Publisher): boolean {
+    const { buffer, subjectStart, subjectEnd } = publication;
+    if (hasPrefix(buffer, subjectStart, subjectEnd, NEXT_PREFIX)) return this.#consumers.pull(publication, publisher);
+    return this.#directGets.answer(publication, publisher) || this.#start(publication, publisher);
+  }
+
+  #start(publication: Publication, publisher: Publisher): boolean {
+    const { buffer, subjectStart, subjectEnd } = publication;
+    const subject = buffer.toString('utf8', subjectStart, subjectEnd);
+    // A subject with an empty token is invalid, so the client gets "no responders".
+    if (subject.includes('..') || subject.endsWith('.')) return false;
+    if (this.#underWay >= MAX_REQUESTS_UNDER_WAY || this.#quota.isOverdrawn) return true;
+    const call = routed({
+      account: publisher.account,
+      subject,
+      mayPublish: publisher.mayPublish?.bind(publisher),
+      headers: Buffer.from(buffer.subarray(publication.headersStart, publication.headersEnd)),
+      body: Buffer.from(buffer.subarray(publication.payloadStart, publication.payloadEnd)),
+    });
+    // A subject that matches no call gets no answer, not even "no responders", as the API is subscribed to all of them.
+    if (call === undefined) return true;
+    const notBefore = this.#api.notBefore(call);
+    const request = notBefore === undefined ? call : { ...call, notBefore };
+    const reply = buffer.toString('latin1', publication.replyStart, publication.replyEnd);
+    const bytes =
+      REQUEST_BYTES + REQUEST_COPIES * (subject.length + reply.length + request.headers.length + request.body.length);
+    this.#quota.charge(publisher, bytes);
+    this.#answer(request, publisher)
+      .catch((error: unknown) => this.#api.failed(request, error))
+      .then((response) => {
+        this.#quota.release(publisher, bytes);
+        if (response.kind === 'json' && response.progress !== undefined) {
+          this.#seen.note(response.progress.group, response.progress.appliedIndex);
+        }
+        this.#publish(response, request, reply, publisher);
+        if (response.kind === 'json' && isAudited(subject, response.body))
+          this.#advisories.apiCall(request, response.body, publisher);
+      })
+      .catch((error: unknown) => {
+        this.#logger.warn({ subject, error: String(error) }, 'api request failed');
+      });
+    return true;
+  }
+
+  async #answer(request: RoutedRequest, publisher: Publisher): Promise<ApiResponse> {
+    const { body, headers } = request;
+    const arrivedMs = this.#route.nowMs();
+    const earlier = this.#earlierMessages(request);
+    if (earlier.length > 0) await this.#counted(Promise.all(earlier));
+    // The node that answers need not lead a stream. It is looked for again before each attempt.
+    const lane = this.#route.openLane(this.#api.groupFor(request), () => this.#api.nodeFor(request));
+    const response = await callLeader(lane, {
+      bytes: body.length + headers.length,
+      mayRepeat: mayRepeat(request),
+      ask: (node) => this.#askInTurn(node, request, publisher),
+      maxWaitMs: Math.max(LEADER_WAIT_MS - (this.#route.nowMs() - arrivedMs), PUBLISH_TIMEOUT_MS),
+    });
+    return response ?? (await this.#answerWithoutLeader(request, publisher));
+  }
+
+  /**
+   * Returns what a call waits for, so that it overtakes nothing that arrived before it: the outcome of publishes to its
+   * stream, and the departure of acks and pull requests for other nodes, which take the same link as the call.
+   */
+  #earlierMessages({ account, subject, endpoint, args: [stream] }: RoutedRequest): Promise<void>[] {
+    // Any replica answers a direct get at once.
+    if (stream === undefined || endpoint.place === 'anyReplica') return [];
+    // A client that aborts the upload of an object purges its chunks without waiting for their acknowledgements, and
+    // none of them may stay.
+    const maxWaitMs = subject.startsWith(PURGE_PREFIX) ? undefined : PUBLISH_TIMEOUT_MS;
+    return [this.#captures.settled(account, stream, maxWaitMs), this.#consumers.sent()].filter(
+      (wait) => wait !== undefined,
+    );
+  }
+
+  async #counted<T>(work: Promise<T>): Promise<T> {
+    this.#underWay++;
+    try {
+      return await work;
+    } finally {
+      this.#underWay--;
+    }
+  }
+
+  async #answerWithoutLeader(request: RoutedRequest, publisher: Publisher): Promise<ApiResponse> {
+    const node = this.#api.nodeWithoutLeader(request);
+    // A forwarded request does not wait for the leader again.
+    const response =
+      node && (await this.#askInTurn(node, { ...request, forwarded: true }, publisher).catch(() => undefined));
+    return response ?? this.#api.unavailable(request);
+  }
+
+  /** Like `#ask`. A call that reads first waits until there is memory for its answer. */
+  #askInTurn(node: NodeId, request: RoutedRequest, publisher: Publisher): Promise<ApiResponse | undefined> {
+    if (request.endpoint.onlyReads !== true) return this.#ask(node, request);
+    const budget = this.#budget;
+    const receiver = { key: publisher.connectionId, mustWait: () => budget.outputMustWait(publisher.outputBytes ?? 0) };
+    return this.#turns.run<ApiResponse | undefined>(receiver, answerBytes(request, budget), (isLate) =>
+      isLate && publisher.closed === true ? Promise.resolve({ kind: 'none' }) : this.#ask(node, request),
+    );
+  }
+
+  /** Resolves with undefined if the node could not handle the request. Rejects with `UnavailableError` if it failed. */
+  async #ask(node: NodeId, request: RoutedRequest): Promise<ApiResponse | undefined> {
+    const isHere = node === this.#cluster.node;
+    const response = await this.#counted(isHere ? this.#api.handle(request) : this.#askPeer(node, request));
+    return response.kind === 'leaderless' ? undefined : response;
+  }
+
+  async #askPeer(node: NodeId, request: RoutedRequest): Promise<ApiResponse> {
+    const frame = encodeApiRequest(request, NO_ENVELOPE);
+    const answer = await this.#cluster.request(node, API_SERVICE, frame, ANSWER_TIMEOUT_MS);
+    return decodeApiResponse(answer) ?? { kind: 'none' };
+  }
+
+  #publish(response: ApiResponse, request: RoutedRequest, reply: string, publisher: Publisher): void {
+    if (reply === '') return;
+    switch (response.kind) {
+      case 'json':
+        this.#router.publish(request.account, {
+          subject: reply,
+          payload: response.body,
+          ...(response.headers && { headers: response.headers }),
+        });
+        break;
+      case 'messages':
+        this.#publishRuns(response.runs, request.account, Buffer.from(reply, 'latin1'));
+        break;
+      case 'noResponders':
+        this.#router.noResponders(publisher, request.subject, reply);
+        break;
+      case 'none':
+      case 'leaderless':
+        break;
+    }
+    this.#router.flushSoon();
+  }
+
+  #publishRuns(runs: readonly Buffer[], account: string, reply: Buffer): void {
+    for (const run of runs) this.#router.publishReplies(account, reply, 0, reply.length, run, run.length);
+  }
+}
+
+/** As in the reference server, audit advisories leave out resets, and the answers that contain a stored message. */
+function isAudited(subject: string, answer: Buffer): boolean {
+  return subject.startsWith(GET_PREFIX) ? answer.includes('"error":') : !subject.startsWith(RESET_PREFIX);
+}
+
+function hasPrefix(buffer: Buffer, start: number, end: number, prefix: Buffer): boolean {
+  return end - start > prefix.length && buffer.compare(prefix, 0, prefix.length, start, start + prefix.length) === 0;
+}

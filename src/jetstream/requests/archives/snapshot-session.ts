@@ -1,0 +1,333 @@
+/**
+ * Owns sending one backup. It reads the stream on its leader, and sends chunks as fast as the receiver acknowledges
+ * them. Messages that are removed meanwhile are left out, and new ones are not included.
+ *
+ * So an archive equals the stream's state at its start only if it has as many messages as that state. An increment
+ * repeats this for ever later states, until one is complete. That one is its cut, and nothing was pinned for it.
+ */
+import type { MemoryBudget } from '../../../base/memory-budget.ts';
+import { byteString } from '../../../base/byte-string.ts';
+import type { Seq } from '../../../base/brand.ts';
+import { type Runtime, type Timer, yieldToEventLoop } from '../../../base/runtime.ts';
+import { nextSlice } from '../../../base/slices.ts';
+import { ArchiveWriter, CONTENT_HEADER, S2Encoder, type CutDocument } from '../../../archive/index.ts';
+import { continuesCopy, lineageOfBackup, type StreamCursor } from '../../../stream/index.ts';
+import {
+  archivedConfigJson,
+  archivedConsumerJson,
+  streamStateJson,
+  type ApiStream,
+  type SnapshotRequest,
+} from '../../../api/index.ts';
+import type { RouteHandle, Router } from '../../../router/index.ts';
+
+/** Time limit for the receiver to subscribe. */
+const INTEREST_TIMEOUT_MS = 2_000;
+/** The backup fails if chunks wait and none is acknowledged for this long. */
+const ACK_TIMEOUT_MS = 5_000;
+/** How many bytes are compressed at once. */
+const BLOCK_BYTES = 128 * 1024;
+/** A block is read from disk, collected, compressed, joined with the rest of the last one, and published. */
+const BLOCK_COPIES = 5;
+/** Further chunks wait while this much is on its way to the receiver, or to the receiver's node. */
+const MAX_BACKLOG_BYTES = 2 * 1024 * 1024;
+/** While an increment catches up, it holds back at most this much, so as not to wait for a slow receiver. */
+const MAX_HELD_BYTES = 64 * 1024 * 1024;
+/** Held data is in a buffer that doubles as it grows, and is copied once more. */
+const HELD_COPIES = 3;
+/** How much is held back in one turn of the event loop. */
+const TURN_BYTES = 2 * 1024 * 1024;
+/** An increment fails after so many rounds in a row that came no closer: in all, and with waiting for the receiver. */
+const MAX_VAIN_ROUNDS = { all: 100, sent: 6 } as const;
+const NO_INTEREST = 'NATS/1.0 408 No Interest\r\n\r\n';
+const NO_FLOW_RESPONSE = 'NATS/1.0 408 No Flow Response\r\n\r\n';
+const INTERNAL_ERROR = 'NATS/1.0 500 internal error\r\n\r\n';
+const END_OF_CHUNKS = 'NATS/1.0 204\r\n\r\n';
+const NOTHING = Buffer.alloc(0);
+
+/** Ends a session early. `status` is for the receiver, the message for advisories. */
+class Aborted extends Error {
+  readonly status: string;
+
+  constructor(problem: string, status: string) {
+    super(problem);
+    this.status = status;
+  }
+}
+
+function failed(problem: string): Aborted {
+  return new Aborted(problem, `NATS/1.0 500 ${problem}\r\n\r\n`);
+}
+
+/** The stream at one moment, which becomes the cut if the archive gets all its messages. */
+interface Moment {
+  readonly lastSeq: Seq;
+  readonly document: Omit<CutDocument<object, object>, 'exact'>;
+}
+
+interface Cut extends Moment {
+  readonly exact: boolean;
+  readonly live: readonly Buffer[];
+}
+
+export interface SnapshotSessionOptions {
+  readonly router: Router;
+  readonly runtime: Runtime;
+  readonly budget: MemoryBudget;
+  readonly account: string;
+  readonly local: ApiStream;
+  readonly request: SnapshotRequest;
+  /** Unique id of the session, part of the subjects of its acks. */
+  readonly id: string;
+}
+
+export class SnapshotSession {
+  readonly #options: SnapshotSessionOptions;
+  readonly #encoder = new S2Encoder();
+  readonly #writer = new ArchiveWriter();
+  readonly #ackSubject: string;
+  readonly #route: RouteHandle;
+  /** Compressed bytes that do not fill a chunk yet. */
+  #framed: Buffer = NOTHING;
+  /** The writer collects this much before it is sent. */
+  #flushBytes = BLOCK_BYTES;
+  #flushes = 0;
+  /** Charged to the budget, beyond the fixed amount for each session. */
+  #chargedBytes = 0;
+  #chunks = 0;
+  #unacked = 0;
+  /** Wakes the session when an ack, a subscription or data from disk has arrived. */
+  #wake: () => void = () => undefined;
+
+  constructor(options: SnapshotSessionOptions) {
+    this.#options = options;
+    this.#ackSubject = byteString(`$JS.SNAPSHOT.ACK.${options.local.stream.config.name}.${options.id}`);
+    this.#route = options.router.openRoute(options.account, byteString(options.request.deliverSubject), () => {
+      this.#wake();
+    });
+  }
+
+  /** Resolves once the backup was sent, or the error instead of it. The result is the error, or undefined. */
+  async run(): Promise<string | undefined> {
+    const { router, account } = this.#options;
+    const unsubscribe = router.subscribe(account, `${this.#ackSubject}.>`, () => {
+      this.#unacked--;
+      this.#wake();
+    });
+    try {
+      await this.#awaitInterest();
+      await this.#sendArchive();
+      this.#publish(NOTHING, { headers: this.#chunks > 0 ? END_OF_CHUNKS : '' });
+      return undefined;
+    } catch (error) {
+      this.#publish(NOTHING, { headers: error instanceof Aborted ? error.status : INTERNAL_ERROR });
+      if (!(error instanceof Aborted)) throw error;
+      return error.message;
+    } finally {
+      this.#options.budget.shares.archives.release(this.#chargedBytes);
+      unsubscribe();
+      this.#route.close();
+    }
+  }
+
+  /**
+   * Waits for a subscription to exactly the deliver subject. The `nats` tool subscribes only when it has the answer, and
+   * drops the chunks that reach its wildcard inbox before that. Any other receiver counts once the time is over.
+   */
+  async #awaitInterest(): Promise<void> {
+    const route = this.#route;
+    const isSubscribed = await this.#until(() => route.exactPlain() > 0, INTEREST_TIMEOUT_MS);
+    if (!isSubscribed && !route.taken) throw new Aborted('no interest', NO_INTEREST);
+  }
+
+  async #sendArchive(): Promise<void> {
+    const { local, request } = this.#options;
+    const { stream, consumers } = local;
+    const identity = await stream.identity();
+    const names = request.withConsumers ? consumers.names() : [];
+    // Consumers are older than the cut, so after a restore they may repeat a message, but skip none.
+    const archived = names.map((name) => ({ name, consumer: consumers.archived(name) }));
+    const start = this.#moment(identity);
+    const { state, lineage } = start.document;
+    // The reference server ignores the lineage.
+    this.#writer.state({ ...state, consumer_count: archived.length, lineage });
+    for (const { name, consumer } of archived) {
+      if (consumer !== undefined) this.#writer.consumer(name, archivedConsumerJson(consumer));
+    }
+    const cursor = stream.openCursor({
+      position: Math.max(stream.state().firstSeq, request.startSeq) as Seq,
+      filter: undefined,
+      onReady: () => {
+        this.#wake();
+      },
+    });
+    let cut: Cut;
+    try {
+      cut =
+        request.cut === 'end'
+          ? await this.#catchUp(cursor, identity)
+          : { ...start, exact: await this.#readUpTo(cursor, start.lastSeq), live: [] };
+    } finally {
+      cursor.close();
+    }
+    this.#writer.end();
+    await this.#flush();
+    if (this.#framed.length > 0) this.#publish(this.#framed, {});
+    if (request.cut !== undefined) await this.#sendCut(cut);
+  }
+
+  #moment(identity: string): Moment {
+    const { stream } = this.#options.local;
+    const state = stream.state();
+    const lineage = lineageOfBackup(stream.lineage(), [stream.originIdentity, identity], state.lastSeq);
+    const document = {
+      identity,
+      config: archivedConfigJson(stream.config),
+      state: streamStateJson(state, {}),
+      lineage,
+    };
+    return { lastSeq: state.lastSeq, document };
+  }
+
+  /** Reads in rounds, each up to the stream's end at its start, until one has missed no message. */
+  async #catchUp(cursor: StreamCursor, identity: string): Promise<Cut> {
+    const { local, runtime } = this.#options;
+    const { stream } = local;
+    const sequences = stream.liveSequences();
+    const { lastSeq, lastTimestampUs } = stream.state();
+    let leastBehind = Infinity;
+    let vain = { all: 0, sent: 0 };
+    while (vain.all < MAX_VAIN_ROUNDS.all && vain.sent < MAX_VAIN_ROUNDS.sent) {
+      let live = sequences.now();
+      for (; live === undefined; live = sequences.now()) await nextSlice(runtime);
+      if (!continuesCopy(stream, { lastSeq, newestSeq: lastSeq, newestUs: lastTimestampUs }))
+        throw failed('the stream has started again');
+      const [moment, behind, flushes] = [this.#moment(identity), cursor.countPending(), this.#flushes];
+      if (await this.#readUpTo(cursor, moment.lastSeq)) return { ...moment, exact: true, live };
+      cursor.seek((moment.lastSeq + 1) as Seq);
+      const hasSent = this.#flushes > flushes;
+      vain = behind < leastBehind ? { all: 0, sent: 0 } : { all: vain.all + 1, sent: vain.sent + Number(hasSent) };
+      leastBehind = Math.min(leastBehind, behind);
+      if (hasSent) await this.#prepareToHoldBack();
+    }
+    throw failed('the stream replaces its messages faster than the backup receives them');
+  }
+
+  /** Makes room for as much of the next rounds as the memory budget allows. */
+  async #prepareToHoldBack(): Promise<void> {
+    await this.#flush();
+    if (this.#chargedBytes > 0) return;
+    const { limitBytes, heldBytes } = this.#options.budget.shares.archives;
+    const affordable = Math.floor((limitBytes - heldBytes) / (HELD_COPIES + 1));
+    this.#flushBytes = Math.max(BLOCK_BYTES, Math.min(affordable, MAX_HELD_BYTES));
+    this.#charge(this.#flushBytes * HELD_COPIES);
+  }
+
+  #charge(bytes: number): void {
+    this.#chargedBytes += bytes;
+    this.#options.budget.shares.archives.charge(bytes);
+  }
+
+  /** `lastSeq` is the stream's present end. Resolves with false if a message was removed before it was read. */
+  async #readUpTo(cursor: StreamCursor, lastSeq: Seq): Promise<boolean> {
+    let unread = cursor.countPending();
+    let turnEnd = this.#writer.bytes + TURN_BYTES;
+    while (cursor.position <= lastSeq) {
+      // Prepared before `advance`, because the event that ends the wait may happen immediately.
+      const ready = this.#nextWake();
+      const step = cursor.advance();
+      if (step === 'lost') throw failed('a message can not be read');
+      if (step === 'end' || (step === 'message' && cursor.view.seq > lastSeq)) break;
+      if (step === 'wait') {
+        await ready;
+        continue;
+      }
+      this.#writer.message(cursor.view);
+      unread--;
+      if (this.#writer.bytes < Math.min(turnEnd, this.#flushBytes)) continue;
+      await (this.#writer.bytes < this.#flushBytes ? yieldToEventLoop(this.#options.runtime) : this.#flush());
+      turnEnd = this.#writer.bytes + TURN_BYTES;
+    }
+    return unread === 0;
+  }
+
+  /** Compresses the collected data, and sends all full chunks. */
+  async #flush(): Promise<void> {
+    const { runtime, budget, request } = this.#options;
+    this.#flushes++;
+    const data = this.#writer.take();
+    // The last message of a block usually ends a little after BLOCK_BYTES, which is not worth another block.
+    const blockBytes = Math.ceil(data.length / Math.max(1, Math.floor(data.length / BLOCK_BYTES)));
+    for (let at = 0; at < data.length; at += blockBytes) {
+      await yieldToEventLoop(runtime);
+      budget.allocated(blockBytes * BLOCK_COPIES);
+      this.#framed = Buffer.concat([this.#framed, await this.#encoder.encode(data.subarray(at, at + blockBytes))]);
+      for (; this.#framed.length >= request.chunkBytes; this.#framed = this.#framed.subarray(request.chunkBytes)) {
+        await this.#sendChunk(this.#framed.subarray(0, request.chunkBytes), '');
+      }
+    }
+  }
+
+  async #sendCut({ document, exact, live }: Cut): Promise<void> {
+    const { chunkBytes } = this.#options.request;
+    const contents = { cut: Buffer.from(JSON.stringify({ ...document, exact })), live: Buffer.concat(live) };
+    this.#charge(2 * contents.live.length);
+    for (const [content, data] of Object.entries(contents)) {
+      const headers = `NATS/1.0\r\n${CONTENT_HEADER}: ${content}\r\n\r\n`;
+      for (let at = 0; at < data.length; at += chunkBytes)
+        await this.#sendChunk(data.subarray(at, at + chunkBytes), headers);
+    }
+  }
+
+  async #sendChunk(chunk: Buffer, headers: string): Promise<void> {
+    const { chunkBytes, windowBytes } = this.#options.request;
+    const room = (): boolean => (this.#unacked + 1) * chunkBytes <= windowBytes;
+    if (!(await this.#until(room, ACK_TIMEOUT_MS))) throw new Aborted('no flow response', NO_FLOW_RESPONSE);
+    await this.#awaitRoomForOutput();
+    this.#unacked++;
+    this.#publish(chunk, { headers, reply: `${this.#ackSubject}.${chunkBytes}.${++this.#chunks}` });
+  }
+
+  /** The window of one backup may be larger than the node's memory for all output, and than the queue of a link. */
+  async #awaitRoomForOutput(): Promise<void> {
+    const { budget } = this.#options;
+    const hasRoom = (): boolean =>
+      this.#unacked <= 0 || (!budget.shares.output.isLow && this.#route.pendingBytes() < MAX_BACKLOG_BYTES);
+    if (!(await this.#until(hasRoom, ACK_TIMEOUT_MS))) throw new Aborted('no flow response', NO_FLOW_RESPONSE);
+  }
+
+  #publish(
+    payload: Buffer,
+    { headers = '', reply = '' }: { readonly headers?: string; readonly reply?: string },
+  ): void {
+    const { router, account, request } = this.#options;
+    router.publish(account, {
+      subject: byteString(request.deliverSubject),
+      reply,
+      headers: Buffer.from(headers),
+      payload,
+    });
+    router.flushSoon();
+  }
+
+  #nextWake(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
+  }
+
+  /** Waits until the condition holds. Resolves with false if it does not within `timeoutMs`. */
+  async #until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
+    if (condition()) return true;
+    let timer: Timer | undefined;
+    const timeout = new Promise<boolean>((resolve) => {
+      timer = this.#options.runtime.after(timeoutMs, () => {
+        resolve(true);
+      });
+    });
+    let timedOut = false;
+    while (!timedOut && !condition()) timedOut = await Promise.race([this.#nextWake().then(() => false), timeout]);
+    timer?.cancel();
+    return condition();
+  }
+}

@@ -1,0 +1,99 @@
+/**
+ * Owns the fast paths of simple direct gets (simple-gets.ts). This node's replica answers them at once, or after a
+ * confirmation if the stream has linearizable reads (read-confirmations.ts). Without a replica here, they go to another
+ * node in batches (remote-gets.ts). All other requests take the normal path of API calls.
+ */
+import type { MemoryBudget } from '../../base/memory-budget.ts';
+import type { StreamReader } from '../../stream/index.ts';
+import type { Publication, Publisher, Router } from '../../router/index.ts';
+import type { NodeBackend } from './node-backend.ts';
+import type { RemoteGets } from './remote-gets.ts';
+import { endOfName, isDirectGet, isSimple, nameOf, SimpleAnswer } from './simple-gets.ts';
+import { WaitingGet, type GetSettler } from './waiting-get.ts';
+
+export interface DirectGetGatewayOptions {
+  readonly backend: NodeBackend;
+  readonly router: Router;
+  readonly remote: RemoteGets;
+  readonly budget: MemoryBudget;
+  /** Takes a request that has waited here, and now needs the normal path of API calls. */
+  readonly callApi: (request: Publication, publisher: Publisher) => void;
+}
+
+export class DirectGetGateway {
+  readonly #backend: NodeBackend;
+  readonly #router: Router;
+  readonly #remote: RemoteGets;
+  readonly #budget: MemoryBudget;
+  readonly #callApi: DirectGetGatewayOptions['callApi'];
+  readonly #answer = new SimpleAnswer();
+
+  constructor(options: DirectGetGatewayOptions) {
+    this.#backend = options.backend;
+    this.#router = options.router;
+    this.#remote = options.remote;
+    this.#budget = options.budget;
+    this.#callApi = options.callApi;
+  }
+
+  /** Answers the request, now or later, and returns true. Or returns false without any effect. */
+  answer(request: Publication, publisher: Publisher): boolean {
+    if (request.replyEnd === request.replyStart || request.headersEnd > request.headersStart) return false;
+    if (!isDirectGet(request) || !this.#takesAnswers(publisher)) return false;
+    const backend = this.#backend;
+    const { account } = publisher;
+    const nameEnd = endOfName(request);
+    if (backend.accountLimits(account) === undefined || !isSimple(request, nameEnd)) return false;
+    const name = nameOf(request, nameEnd);
+    const stream = backend.replicas.currentReplica(account, name);
+    if (stream !== undefined) return this.#answerFrom(stream, request, nameEnd, account);
+    const local = backend.replicas.linearizableReplica(account, name);
+    if (local?.instance.hasReadLease() === true) return this.#answerFrom(local.instance, request, nameEnd, account);
+    if (local !== undefined) {
+      backend.replicas.confirmations.add(local.assignment.group, new WaitingGet(request, publisher, this.#settle));
+      return true;
+    }
+    const assignment = backend.catalogue.stream(account, name);
+    if (assignment === undefined || !this.#remote.accepts(assignment)) return false;
+    this.#remote.add(assignment, new WaitingGet(request, publisher, this.#settle));
+    return true;
+  }
+
+  readonly #settle: GetSettler = (get, outcome) => {
+    const { buffer, subjectEnd, replyStart, replyEnd, publisher } = get;
+    if (outcome === 'refused') {
+      const subject = buffer.toString('utf8', 0, subjectEnd);
+      this.#router.noResponders(publisher, subject, buffer.toString('latin1', replyStart, replyEnd));
+      this.#router.flushSoon();
+      return;
+    }
+    const { account } = publisher;
+    const nameEnd = endOfName(get);
+    const local =
+      outcome === 'confirmed' && this.#takesAnswers(publisher)
+        ? this.#backend.replicas.linearizableReplica(account, nameOf(get, nameEnd))
+        : undefined;
+    if (local === undefined || !this.#answerFrom(local.instance, get, nameEnd, account)) this.#callApi(get, publisher);
+  };
+
+  /** False if the answer has to wait for memory, which the normal path does. */
+  #takesAnswers(publisher: Publisher): boolean {
+    return !this.#budget.outputMustWait(publisher.outputBytes ?? 0);
+  }
+
+  /** Answers from the replica as it is now. Returns false if the request needs the normal path. */
+  #answerFrom(stream: StreamReader, request: Publication, nameEnd: number, account: string): boolean {
+    const answer = this.#answer;
+    if (!answer.write(stream, request, nameEnd)) return false;
+    this.#router.publishReplies(
+      account,
+      request.buffer,
+      request.replyStart,
+      request.replyEnd,
+      answer.run,
+      answer.bytes,
+    );
+    this.#router.flushSoon();
+    return true;
+  }
+}

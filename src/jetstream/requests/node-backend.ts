@@ -1,0 +1,296 @@
+/** Owns the implementation of api/'s `ApiBackend` with the cluster and this node's streams. */
+import type { NodeId } from '../../base/brand.ts';
+import { invariant } from '../../base/errors.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import type {
+  Catalogue,
+  CatalogueChange,
+  CatalogueResult,
+  ClusterNode,
+  NodeInfo,
+  PlacementResult,
+  PlacementWish,
+  StreamAssignment,
+} from '../../cluster/index.ts';
+import { META_GROUP, type GroupId, type Term } from '../../raft/index.ts';
+import {
+  type AccountLimits,
+  type AccountUsage,
+  type ApiBackend,
+  type ApiMemory,
+  type ApiRequest,
+  type ApiResponse,
+  type JsonResponse,
+  type ApiStream,
+  type RedriveStreams,
+  type RestoreRequest,
+  type RoutedRequest,
+  type ServerLimits,
+  type SnapshotRequest,
+  type StreamAction,
+  Api,
+  mayRepeat,
+  routed,
+} from '../../api/index.ts';
+import { LEVEL_OF } from '../../stream/index.ts';
+import type { Router } from '../../router/index.ts';
+import type { Advisories } from '../upkeep/advisories.ts';
+import type { ClusterUsage } from '../upkeep/cluster-usage.ts';
+import {
+  decodeApiRequest,
+  decodeApiResponse,
+  encodeApiRequest,
+  encodeApiResponse,
+  type ApiEnvelope,
+} from './api-frames.ts';
+import { answerBytes, AnswerTurns } from './answer-turns.ts';
+import { ArchiveService } from './archives/archive-service.ts';
+import { callLeader } from '../leader-call.ts';
+import type { LeaderRoute } from '../leader-route.ts';
+import { newestRulesAreKnown } from '../apply-rules.ts';
+import type { LocalStreams } from '../local-streams.ts';
+import { RedriveRoute } from '../redrives/redrive-route.ts';
+import type { LeaderBalancer } from '../upkeep/leader-balancer.ts';
+import { ReadableReplicas } from './readable-replicas.ts';
+import type { SeenIndexes } from './seen-indexes.ts';
+import { VisibleCatalogue } from './visible-catalogue.ts';
+
+/** Name of the request between nodes. */
+export const API_SERVICE = 'api';
+/** How long a node waits for a stream to become ready before it reports that it can't answer. */
+const READY_TIMEOUT_MS = 1_000;
+
+const NO_ANSWER: ApiResponse = { kind: 'none' };
+
+/** A request for a stream's leader. */
+interface LeaderQuestion {
+  readonly request: RoutedRequest;
+  readonly envelope: ApiEnvelope;
+}
+
+export interface NodeBackendOptions {
+  readonly cluster: ClusterNode;
+  readonly route: LeaderRoute;
+  readonly streams: LocalStreams;
+  readonly advisories: Advisories;
+  readonly seen: SeenIndexes;
+  readonly usage: ClusterUsage;
+  readonly balancer: LeaderBalancer;
+  readonly runtime: Runtime;
+  readonly router: Router;
+  readonly logger: Logger;
+  readonly serverVersion: string;
+  readonly domain: string;
+  readonly systemAccount: string;
+  readonly accounts: ReadonlyMap<string, AccountLimits | undefined>;
+  /** See `ApiBackend.strict`. */
+  readonly strict: boolean;
+  readonly serverLimits: ServerLimits;
+  readonly memory: ApiMemory;
+}
+
+export class NodeBackend implements ApiBackend {
+  readonly runtime: Runtime;
+  readonly serverVersion: string;
+  readonly domain: string;
+  readonly systemAccount: string;
+  readonly strict: boolean;
+  readonly serverLimits: ServerLimits;
+  readonly memory: ApiMemory;
+  readonly catalogue: Catalogue;
+  readonly replicas: ReadableReplicas;
+  /** The API on this backend. It also answers the requests that other nodes forward. */
+  readonly api: Api;
+  readonly #archives: ArchiveService;
+  readonly #redrives: RedriveRoute;
+  readonly #accounts: ReadonlyMap<string, AccountLimits | undefined>;
+  readonly #cluster: ClusterNode;
+  readonly #route: LeaderRoute;
+  readonly #streams: LocalStreams;
+  readonly #advisories: Advisories;
+  readonly #usage: ClusterUsage;
+  readonly #balancer: LeaderBalancer;
+  readonly #peerTurns: AnswerTurns;
+
+  constructor(options: NodeBackendOptions) {
+    this.runtime = options.runtime;
+    this.serverVersion = options.serverVersion;
+    this.domain = options.domain;
+    this.systemAccount = options.systemAccount;
+    this.#accounts = options.accounts;
+    this.strict = options.strict;
+    this.serverLimits = options.serverLimits;
+    this.memory = options.memory;
+    this.#cluster = options.cluster;
+    this.#route = options.route;
+    this.#streams = options.streams;
+    this.#advisories = options.advisories;
+    this.#usage = options.usage;
+    this.#balancer = options.balancer;
+    this.#peerTurns = new AnswerTurns(options.memory.budget.shares.peerAnswers, options.runtime);
+    this.catalogue = new VisibleCatalogue(options.cluster.catalogue);
+    this.replicas = new ReadableReplicas({ ...options, catalogue: this.catalogue });
+    this.#archives = new ArchiveService({ ...options, backend: this });
+    this.#redrives = new RedriveRoute(options);
+    this.api = new Api(this, options.logger);
+    this.#cluster.serve(API_SERVICE, (from, body) => this.#answerPeer(from, body));
+  }
+
+  /** Call it when the cluster has started. */
+  start(): void {
+    this.replicas.start();
+    this.#archives.start();
+  }
+
+  get node(): NodeId {
+    return this.#cluster.node;
+  }
+
+  get clusterName(): string {
+    return this.#cluster.clusterName;
+  }
+
+  get clustered(): boolean {
+    return this.#cluster.clustered;
+  }
+
+  sendArchive(stream: ApiStream & { readonly account: string }, request: SnapshotRequest): void {
+    this.#archives.send(stream, request);
+  }
+
+  receiveArchive(assignment: StreamAssignment, restore: RestoreRequest): string {
+    return this.#archives.receive(assignment, restore);
+  }
+
+  /** Undefined if the account has no JetStream. */
+  accountLimits(account: string): AccountLimits | undefined {
+    return this.#accounts.get(account);
+  }
+
+  accountUsage(account: string): Promise<AccountUsage> {
+    return this.#usage.total(account);
+  }
+
+  isUp(node: NodeId): boolean {
+    return this.#cluster.nodes().some((info) => info.node === node && info.up);
+  }
+
+  isResponsive(node: NodeId): boolean {
+    return this.#cluster.isResponsive(node);
+  }
+
+  nodes(): readonly NodeInfo[] {
+    return this.#cluster.nodes();
+  }
+
+  redriveStreams(account: string): RedriveStreams {
+    return this.#redrives.streamsOf(account);
+  }
+
+  knowsSettings(level = LEVEL_OF.settingsInMetadata): boolean {
+    return !this.clustered || newestRulesAreKnown(this.catalogue.nodes(), this.#cluster.nodes(), level);
+  }
+
+  place(wish: PlacementWish): PlacementResult {
+    return this.#cluster.place(wish);
+  }
+
+  async removeNode(node: NodeId): Promise<boolean> {
+    const done = await this.#cluster.removeNode(node);
+    if (done) this.#advisories.serverRemoved(node);
+    return done;
+  }
+
+  change(change: CatalogueChange): Promise<CatalogueResult> {
+    return this.#cluster.change(change);
+  }
+
+  catalogueBarrier(): Promise<void> {
+    return this.#cluster.catalogueBarrier();
+  }
+
+  metaLeader(): NodeId | undefined {
+    return this.#cluster.metaStatus()?.leader;
+  }
+
+  transferMetaLeadership(to?: NodeId): Promise<boolean> {
+    return this.#cluster.host.group(META_GROUP)?.transferLeadership(to) ?? Promise.resolve(false);
+  }
+
+  operatorChoosesLeader(assignment: StreamAssignment, term: Term): void {
+    this.#balancer.operatorChooses(assignment, term);
+  }
+
+  announce(account: string, stream: string, action: StreamAction): void {
+    this.#advisories.streamAction(account, stream, action);
+  }
+
+  leaderOf(assignment: StreamAssignment): NodeId | undefined {
+    return this.#cluster.leaderOf(assignment.group);
+  }
+
+  async askStreamLeader(
+    { group, revision }: StreamAssignment,
+    request: ApiRequest,
+    timeoutMs: number,
+  ): Promise<JsonResponse | undefined> {
+    const deadlineMs = this.runtime.monotonicMs() + timeoutMs;
+    const call = routed({ ...request, forwarded: true });
+    invariant(call !== undefined, `${request.subject} is a call`);
+    const isRepeatable = mayRepeat(call);
+    const response = await callLeader(this.#route.openLane(group), {
+      bytes: request.body.length + request.headers.length,
+      mayRepeat: isRepeatable,
+      ask: async (leader) => {
+        const leftMs = Math.max(1, deadlineMs - this.runtime.monotonicMs());
+        const envelope = { group, revision, timeoutMs: Math.min(leftMs, READY_TIMEOUT_MS) };
+        const answer = await this.#askNode(leader, { request: call, envelope }, leftMs);
+        // A node of an earlier version also sends no answer if it is not ready yet.
+        return answer?.kind === 'none' && isRepeatable ? undefined : answer;
+      },
+      maxWaitMs: timeoutMs,
+    });
+    return response?.kind === 'json' ? response : undefined;
+  }
+
+  /** Resolves with undefined if the node does not lead the stream, or is not ready in time. */
+  async #askNode(node: NodeId, question: LeaderQuestion, timeoutMs: number): Promise<ApiResponse | undefined> {
+    if (node === this.node) return this.#answerWhenReady(question);
+    const frame = encodeApiRequest(question.request, question.envelope);
+    const response = decodeApiResponse(await this.#cluster.request(node, API_SERVICE, frame, timeoutMs));
+    return response?.kind === 'leaderless' ? undefined : (response ?? NO_ANSWER);
+  }
+
+  async #answerWhenReady({ request, envelope }: LeaderQuestion): Promise<ApiResponse | undefined> {
+    const { group, revision, timeoutMs } = envelope;
+    const local = await this.#streams.whenReady(group as GroupId, revision, timeoutMs);
+    const response = local && (await this.api.handle(request));
+    return response?.kind === 'leaderless' ? undefined : response;
+  }
+
+  async #answerPeer(from: NodeId, frame: Buffer): Promise<Buffer> {
+    const decoded = decodeApiRequest(frame);
+    const request = decoded && routed(decoded.request);
+    if (request === undefined) return encodeApiResponse(NO_ANSWER);
+    const { envelope } = decoded!;
+    if (envelope.group === 0) return encodeApiResponse(await this.#handleInTurn(from, request));
+    return encodeApiResponse((await this.#answerWhenReady({ request, envelope })) ?? { kind: 'leaderless' });
+  }
+
+  /**
+   * A call that reads waits until there is memory for its answer, and until the link has taken earlier ones. The
+   * questions that it asks a stream's leader take no turn, so two nodes never wait for each other's memory.
+   */
+  #handleInTurn(from: NodeId, request: RoutedRequest): Promise<ApiResponse> {
+    if (request.endpoint.onlyReads !== true) return this.api.handle(request);
+    const { budget } = this.memory;
+    const receiver = {
+      key: from,
+      mustWait: () => this.#cluster.pendingTraffic(from) > budget.shares.peerAnswers.limitBytes,
+    };
+    return this.#peerTurns.run<ApiResponse>(receiver, answerBytes(request, budget), (isLate) =>
+      isLate ? Promise.resolve({ kind: 'leaderless' }) : this.api.handle(request),
+    );
+  }
+}

@@ -1,0 +1,124 @@
+/** Owns choosing the replica on this node that may answer a read, and waiting until it is recent enough. */
+import type { Runtime } from '../../base/runtime.ts';
+import { type Catalogue, type ClusterNode, holdersOf, type StreamAssignment } from '../../cluster/index.ts';
+import type { LogIndex } from '../../raft/index.ts';
+import type { StreamInstance } from '../../stream/index.ts';
+import type { ApiReplicas, ApiRequest, ApiStream, ReadOutcome } from '../../api/index.ts';
+import { assignedConfig } from '../../api/index.ts';
+import { DirectMirrors } from './direct-mirrors.ts';
+import type { LeaderRoute } from '../leader-route.ts';
+import type { LocalStream, LocalStreams } from '../local-streams.ts';
+import { ReadConfirmations } from './read-confirmations.ts';
+import type { SeenIndexes } from './seen-indexes.ts';
+
+/**
+ * How long a read waits for a replica that is not up to date: longer than an election, and shorter than clients wait.
+ */
+const CATCH_UP_TIMEOUT_MS = 4_000;
+
+export interface ReadableReplicasOptions {
+  readonly cluster: ClusterNode;
+  /** The streams that clients can see. */
+  readonly catalogue: Catalogue;
+  readonly route: LeaderRoute;
+  readonly runtime: Runtime;
+  readonly streams: LocalStreams;
+  readonly seen: SeenIndexes;
+}
+
+export class ReadableReplicas implements ApiReplicas {
+  readonly confirmations: ReadConfirmations;
+  readonly #cluster: ClusterNode;
+  readonly #mirrors: DirectMirrors;
+  readonly #streams: LocalStreams;
+  readonly #seen: SeenIndexes;
+
+  constructor(options: ReadableReplicasOptions) {
+    const { streams } = options;
+    this.#cluster = options.cluster;
+    this.#streams = streams;
+    this.#seen = options.seen;
+    this.#mirrors = new DirectMirrors(options);
+    this.confirmations = new ReadConfirmations({
+      ...options,
+      replica: (group) => (streams.isReadable(group) ? streams.get(group)?.instance : undefined),
+    });
+  }
+
+  /** Call it when the cluster has started. */
+  start(): void {
+    this.#mirrors.start();
+    this.#cluster.onCatalogueChange(({ previous, current }) => {
+      if (previous !== undefined && previous.group !== current?.group) this.#seen.forget(previous.group);
+    });
+    let rescuedUs: number | undefined;
+    // Gets would wait in vain for an entry that was lost with a disk.
+    this.#cluster.onLeaderChange((group) => {
+      const { rescue, catalogue } = this.#cluster;
+      if (rescue?.lastRescueUs !== rescuedUs) this.#seen.clear();
+      rescuedUs = rescue?.lastRescueUs;
+      const stream = catalogue.streamOfGroup(group);
+      if (stream !== undefined && holdersOf(stream).length === 1) this.#seen.forget(group);
+    });
+  }
+
+  localStream(account: string, name: string): ApiStream | undefined {
+    const local = this.#streams.find(account, name);
+    if (local === undefined || !this.#streams.isReadable(local.assignment.group)) return undefined;
+    const { instance, consumers, sourcing, leaderSinceUs } = local;
+    return { stream: instance, consumers, origins: () => sourcing.info(), leaderSinceUs };
+  }
+
+  directGetReplica(account: string, name: string): StreamInstance | undefined {
+    const own = this.localStream(account, name)?.stream;
+    return own?.config.allowDirect === true ? own : this.#mirrors.local(account, name);
+  }
+
+  /**
+   * A replica on this node that is as recent as anything that clients of this node have seen of the stream; undefined
+   * if there is none, or if the stream has linearizable reads.
+   */
+  currentReplica(account: string, name: string): StreamInstance | undefined {
+    const local = this.#streams.find(account, name);
+    if (local === undefined) return this.#mirrors.local(account, name);
+    const { assignment, instance } = local;
+    const isCurrent = instance.hasApplied(this.#seen.of(assignment.group));
+    return isCurrent && this.#answersDirectGets(local) && !readsLinearizably(local) ? instance : undefined;
+  }
+
+  /** This node's replica, if it answers direct gets and these must be confirmed first. */
+  linearizableReplica(account: string, name: string): LocalStream | undefined {
+    const local = this.#streams.find(account, name);
+    return local !== undefined && readsLinearizably(local) && this.#answersDirectGets(local) ? local : undefined;
+  }
+
+  #answersDirectGets({ assignment, instance }: LocalStream): boolean {
+    return instance.config.allowDirect && this.#streams.isReadable(assignment.group);
+  }
+
+  confirmRead({ account, headers, body }: ApiRequest, name: string): Promise<ReadOutcome> | undefined {
+    const local = this.linearizableReplica(account, name);
+    if (local === undefined || local.instance.hasReadLease()) return undefined;
+    return new Promise((settle) => {
+      this.confirmations.add(local.assignment.group, { bytes: headers.length + body.length, settle });
+    });
+  }
+
+  caughtUp(account: string, name: string, index: LogIndex): Promise<boolean> {
+    const replica = this.localStream(account, name)?.stream;
+    return replica?.whenApplied(index, CATCH_UP_TIMEOUT_MS) ?? Promise.resolve(true);
+  }
+
+  seenIndex({ group }: StreamAssignment): LogIndex {
+    return this.#seen.of(group);
+  }
+
+  directMirrorsOf(account: string, name: string): readonly StreamAssignment[] {
+    return this.#mirrors.of(account, name);
+  }
+}
+
+/** An edit reaches the catalogue and the replica at different times. The earlier of the two switches the rule on. */
+function readsLinearizably({ assignment, instance }: LocalStream): boolean {
+  return instance.config.linearizableReads === true || assignedConfig(assignment).linearizableReads === true;
+}

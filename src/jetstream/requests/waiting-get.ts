@@ -1,0 +1,41 @@
+/** Owns the copy of a direct get that waits for its confirmation, or for another node. The connection reuses the original's memory. */
+import { copyBytes } from '../../base/bytes/byte-writing.ts';
+import type { ReadOutcome } from '../../api/index.ts';
+import type { Publication, Publisher } from '../../router/index.ts';
+import type { WaitingRead } from './read-confirmations.ts';
+
+export type GetSettler = (get: WaitingGet, outcome: ReadOutcome) => void;
+
+/** A request without headers. */
+export class WaitingGet implements Publication, WaitingRead {
+  readonly publisher: Publisher;
+  readonly buffer: Buffer;
+  readonly subjectStart = 0;
+  readonly subjectEnd: number;
+  readonly replyStart: number;
+  readonly replyEnd: number;
+  readonly headersStart: number;
+  readonly headersEnd: number;
+  readonly payloadStart: number;
+  readonly payloadEnd: number;
+  readonly #settler: GetSettler;
+
+  constructor(request: Publication, publisher: Publisher, settler: GetSettler) {
+    const { buffer, subjectStart, subjectEnd, replyStart, replyEnd, payloadStart, payloadEnd } = request;
+    this.publisher = publisher;
+    this.#settler = settler;
+    this.buffer = Buffer.allocUnsafe(subjectEnd - subjectStart + (replyEnd - replyStart) + (payloadEnd - payloadStart));
+    this.subjectEnd = this.replyStart = copyBytes(this.buffer, 0, buffer, subjectStart, subjectEnd);
+    this.replyEnd = copyBytes(this.buffer, this.replyStart, buffer, replyStart, replyEnd);
+    this.headersStart = this.headersEnd = this.payloadStart = this.replyEnd;
+    this.payloadEnd = copyBytes(this.buffer, this.payloadStart, buffer, payloadStart, payloadEnd);
+  }
+
+  get bytes(): number {
+    return this.buffer.length;
+  }
+
+  settle(outcome: ReadOutcome): void {
+    this.#settler(this, outcome);
+  }
+}

@@ -1,0 +1,60 @@
+/** Owns the options of JetStream on this node, and the parts that its two sides share. */
+import type { MemoryBudget } from '../base/memory-budget.ts';
+import type { Logger } from '../base/logger.ts';
+import type { Runtime } from '../base/runtime.ts';
+import type { ClusterNode } from '../cluster/index.ts';
+import type { BatchLimits } from '../stream/index.ts';
+import type { AccountLimits, ServerLimits } from '../api/index.ts';
+import type { RefusalCounts } from '../server/index.ts';
+import type { Router, TurnEnd } from '../router/index.ts';
+import type { Witnesses } from './consume/witnesses.ts';
+import type { Advisories } from './upkeep/advisories.ts';
+import type { LeaderRoute } from './leader-route.ts';
+import type { LocalStreams } from './local-streams.ts';
+import type { MemoryMeter } from './upkeep/process-memory.ts';
+
+export interface JetStreamServiceOptions {
+  readonly cluster: ClusterNode;
+  readonly router: Router;
+  readonly turnEnd: TurnEnd;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  /** JetStream domain. Empty: none. */
+  readonly domain: string;
+  /** Layout of the subjects on which clients answer consumers. */
+  readonly replyLayout: 'short' | 'long';
+  readonly serverVersion: string;
+  readonly systemAccount: string;
+  /**
+   * The current accounts with their limits. Undefined: the account has no JetStream. Call `accountChanged` after a
+   * change.
+   */
+  readonly accounts: ReadonlyMap<string, AccountLimits | undefined>;
+  /** The accounts that currently use the API of another account instead of their own. */
+  readonly importsApi: ReadonlySet<string>;
+  /** `default_js_domain`: the domain for each account that has no JetStream on this server. */
+  readonly defaultDomains: Readonly<Record<string, string>>;
+  /** See `ApiBackend.strict`. */
+  readonly strict: boolean;
+  readonly serverLimits: ServerLimits;
+  /** Whether leaders of streams are spread over the nodes by load. */
+  readonly balancesLeaders: () => boolean;
+  /** False: `maxFileBytes` is what was free on the disk at the start. */
+  readonly hasFileLimit: boolean;
+  /** Whether the disk is almost full. */
+  readonly lowOnSpace: () => boolean;
+  readonly memoryMeter: MemoryMeter;
+  readonly memoryBudget: MemoryBudget;
+  readonly batchLimits: Partial<BatchLimits>;
+  /** Counts refused publishes. */
+  readonly refusals: RefusalCounts;
+}
+
+/** The stream holder and the request side both use these. */
+export interface SharedParts extends JetStreamServiceOptions {
+  readonly streams: LocalStreams;
+  readonly route: LeaderRoute;
+  readonly advisories: Advisories;
+  /** Undefined on a single server. */
+  readonly witnesses: Witnesses | undefined;
+}

@@ -1,0 +1,225 @@
+/**
+ * Owns the life of the replicas on this node. Opens their groups according to the catalogue, passes configuration
+ * changes on to them, and removes streams that were deleted.
+ */
+import type { MemoryBudget } from '../base/memory-budget.ts';
+import type { Logger } from '../base/logger.ts';
+import type { Runtime } from '../base/runtime.ts';
+import { HeldGroups, type ClusterNode, type StreamAssignment } from '../cluster/index.ts';
+import { createConsumers, type ConsumerSet, type DeadLetterPort } from '../consumer/index.ts';
+import type { GroupId, GroupStatus, StateMachine, Term } from '../raft/index.ts';
+import {
+  BatchBudget,
+  ReadBudget,
+  createStream,
+  type BatchLimits,
+  type CreatedStream,
+  type StoreGate,
+} from '../stream/index.ts';
+import { StreamSourcing } from '../sourcing/index.ts';
+import { assignedConfig, replicasJson, replicasOf, type ReplicaJson } from '../api/index.ts';
+import type { Router } from '../router/index.ts';
+import { newestRulesAreKnown } from './apply-rules.ts';
+import { RouterOutlet, type OutletShare } from './consume/consumer-outlet.ts';
+import type { Witnesses } from './consume/witnesses.ts';
+import type { LocalStreams } from './local-streams.ts';
+import { Republisher } from './publish/republisher.ts';
+import type { Advisories } from './upkeep/advisories.ts';
+import type { UpstreamNetwork } from './upkeep/upstream-network.ts';
+
+/** Revision of the configuration with which a stream's log starts. */
+const FIRST_REVISION = 1;
+
+interface Options {
+  readonly cluster: ClusterNode;
+  readonly streams: LocalStreams;
+  readonly router: Router;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly domain: string;
+  /** Form of the reply subjects on which clients answer consumers. */
+  readonly replyLayout: 'short' | 'long';
+  /** Limits what the stream's leader may store on this node. */
+  readonly gate: (assignment: StreamAssignment) => StoreGate;
+  readonly upstream: UpstreamNetwork;
+  readonly deadLetters: (account: string) => DeadLetterPort;
+  readonly witnesses: Witnesses | undefined;
+  readonly batchLimits: Partial<BatchLimits>;
+  readonly memoryBudget: MemoryBudget;
+  readonly advisories: Advisories;
+  /** A group's status changed on this node. */
+  readonly statusChanged: (group: GroupId, status: GroupStatus) => void;
+}
+
+export class StreamOpener {
+  readonly #options: Options;
+  readonly #streams: LocalStreams;
+  readonly #groups: HeldGroups;
+  readonly #batches: BatchBudget;
+  readonly #reads = new ReadBudget();
+  readonly #outlets: OutletShare;
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.#streams = options.streams;
+    this.#outlets = { targets: 0, witnesses: options.witnesses };
+    const { cluster, logger } = options;
+    this.#groups = new HeldGroups({
+      node: cluster.node,
+      catalogue: cluster.catalogue,
+      host: cluster.host,
+      logger,
+      catalogueIsCurrent: () => cluster.catalogueIsCurrent(),
+      leaderOf: (group) => cluster.leaderOf(group),
+      machine: (assignment, group) => this.#createStream(assignment, group),
+      opened: ({ group }) => {
+        const current = cluster.catalogue.streamOfGroup(group);
+        if (current !== undefined) this.#changed(current);
+      },
+      leaving: (group) => {
+        this.#streams.forget(group);
+        cluster.groupClosed(group);
+      },
+    });
+    this.#batches = new BatchBudget(options.batchLimits, options.memoryBudget.shares.batches);
+  }
+
+  /** From now on, streams that the catalogue assigns to this node are opened. */
+  start(): void {
+    this.#options.cluster.onCatalogueChange(({ previous, current }) => {
+      if (previous !== undefined && previous.group !== current?.group) this.#deleted(previous);
+      if (current === undefined) return;
+      this.#changed(current);
+      this.#groups.review(current.group);
+    });
+    this.#options.cluster.onLeaderChange((group) => {
+      this.#groups.leaderChanged(group);
+    });
+    void this.#groups.start();
+  }
+
+  /** See `HeldGroups.prefer`. */
+  prefer(group: GroupId): void {
+    this.#groups.prefer(group);
+  }
+
+  #createStream(assignment: StreamAssignment, group: Parameters<typeof createStream>[0]['group']): StateMachine {
+    const { cluster, advisories, runtime, router, domain, replyLayout } = this.#options;
+    const logger = this.#options.logger.child({ account: assignment.account, stream: assignment.name });
+    const outlet = new RouterOutlet(router, assignment.account, this.#options.memoryBudget, this.#outlets);
+    const deadLetters = this.#options.deadLetters(assignment.account);
+    let consumers: ConsumerSet | undefined;
+    let sourcing: StreamSourcing | undefined = undefined;
+    let ledTerm: Term | undefined;
+    const current = (): StreamAssignment => this.#streams.get(assignment.group)?.assignment ?? assignment;
+    const consumerReplicas = (status: GroupStatus, count: number): ReplicaJson[] =>
+      replicasOf(cluster, current(), status, count);
+    const elected = (name: string, replicas: number): void => {
+      advisories.consumerLeaderElected(current(), name, consumerReplicas(instance.status, replicas));
+    };
+    const lost = (name: string, replicas: number): void => {
+      // The replicas include this node, which has been the leader until now.
+      const status = { ...instance.status, leader: cluster.node };
+      advisories.consumerQuorumLost(current(), name, consumerReplicas(status, replicas));
+    };
+    const { instance, machine }: CreatedStream = createStream({
+      account: assignment.account,
+      // Not the current configuration: the log starts with the first one, and contains all later changes.
+      config: assignedConfig({ config: assignment.firstConfig ?? assignment.config }),
+      revision: FIRST_REVISION,
+      createdUs: assignment.createdUs,
+      domain,
+      group,
+      runtime,
+      logger,
+      createConsumerMachine: (host) =>
+        (consumers = createConsumers(host, {
+          runtime,
+          outlet,
+          deadLetters,
+          witnesses: this.#options.witnesses?.portFor(assignment.group),
+          logger,
+          domain,
+          replyLayout,
+          elected,
+          lost,
+        })),
+      watcher: new Republisher({ router, runtime, account: assignment.account, config: () => instance.config }),
+      batches: this.#batches,
+      reads: this.#reads,
+      knowsRules: (members, level) => newestRulesAreKnown(members, cluster.nodes(), level),
+      gate: this.#options.gate(assignment),
+      events: {
+        configChanged: () => {
+          sourcing?.configChanged();
+        },
+        closed: () => {
+          sourcing?.close();
+        },
+        batchAbandoned: (batch, reason) => {
+          advisories.batchAbandoned(assignment, batch, reason);
+        },
+        statusChanged: (status) => {
+          sourcing?.statusChanged(status);
+          this.#streams.noteStatus(assignment.group, status);
+          this.#options.statusChanged(assignment.group, status);
+          if (status.ready) this.#configureIfOutdated(assignment.group);
+          if (status.ready && status.role === 'leader' && status.term !== ledTerm) {
+            ledTerm = status.term;
+            if (current().members.length !== 1)
+              advisories.leaderElected(current(), replicasJson(cluster, current(), status));
+          } else if (status.term === ledTerm && this.#gaveUp(status)) {
+            ledTerm = undefined;
+            advisories.quorumLost(current(), replicasJson(cluster, current(), status));
+            consumers?.quorumLost();
+          }
+          this.#streams.wake(assignment.group);
+        },
+      },
+    });
+    const port = this.#options.upstream.portFor(assignment.account);
+    sourcing = new StreamSourcing({ stream: instance, port, runtime, logger, domain });
+    this.#streams.add({ assignment, instance, consumers: consumers!, sourcing, leaderSinceUs: undefined });
+    return machine;
+  }
+
+  /**
+   * True if the leader stepped down because it had no majority: no other leader is known, and this node can still vote.
+   */
+  #gaveUp({ role, leader, repairing, voters }: GroupStatus): boolean {
+    return role !== 'leader' && leader === undefined && !repairing && voters.includes(this.#options.cluster.node);
+  }
+
+  #changed(assignment: StreamAssignment): void {
+    this.#streams.noteAssignment(assignment);
+    this.#configureIfOutdated(assignment.group);
+  }
+
+  /**
+   * The leader copies a new configuration from the catalogue to the stream's log. It takes effect when that entry is
+   * applied.
+   */
+  #configureIfOutdated(group: GroupId): void {
+    const local = this.#streams.get(group);
+    if (local === undefined || !local.instance.status.ready) return;
+    const { revision } = local.assignment;
+    if (local.instance.configRevision >= revision) return;
+    local.instance
+      .execute({ op: 'configure', config: assignedConfig(local.assignment), revision })
+      .then(() => {
+        this.#streams.wake(group);
+      })
+      .catch((error: unknown) => {
+        // The next leader will notice that the stream's configuration is out of date, and change it then.
+        this.#options.logger.debug({ group, error: String(error) }, 'stream configuration deferred');
+      });
+  }
+
+  #deleted({ group }: StreamAssignment): void {
+    const local = this.#streams.get(group);
+    local?.sourcing.deleted();
+    local?.consumers.streamDeleted();
+    this.#streams.unlist(group);
+    this.#groups.review(group);
+  }
+}

@@ -1,0 +1,90 @@
+/**
+ * Owns the garbage collections that keep memory in line with the load. The launcher lets the heap grow far before V8
+ * collects it, which suits a flood. A node with less to do would keep minutes of garbage, and a node that falls idle
+ * the buffers of its last messages.
+ */
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+
+/** Also the least time between two collections, which then take about a hundredth of a core. */
+const POLL_MS = 5000;
+/** A node is idle while it uses less than this share of a core. */
+const IDLE_SHARE = 0.05;
+/** Less processor time than this leaves too little garbage. */
+const WORK_MS = 500;
+/**
+ * A node that works collects when it has grown by this much since the last time. Each collection delays some messages.
+ */
+const GROWTH_BYTES = 24 * 2 ** 20;
+/** A node that holds more is left to V8, whose own limit then follows the heap. Its collections take longer, too. */
+const MOST_HELD_BYTES = 128 * 2 ** 20;
+
+export interface GarbageWatchOptions {
+  readonly runtime: Runtime;
+  readonly collect: () => Promise<unknown>;
+  /** Processor time that the process has used. */
+  readonly usedMs: () => number;
+  /** Bytes of objects and buffers, including garbage. */
+  readonly heldBytes: () => number;
+}
+
+export class GarbageWatch {
+  readonly #options: GarbageWatchOptions;
+  /** Processor time of the busy periods since the node was last idle. */
+  #workMs = 0;
+  /** The least that the node has held since the last collection began. */
+  #leastBytes = Infinity;
+  #timer: Timer | undefined;
+
+  constructor(options: GarbageWatchOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    const { runtime, usedMs } = this.#options;
+    const beforeMs = usedMs();
+    this.#noteBytes();
+    this.#timer = runtime.after(POLL_MS, () => {
+      if (this.#fellIdle(usedMs() - beforeMs) || this.#hasGrown()) this.#collect();
+      this.start();
+    });
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  #fellIdle(spentMs: number): boolean {
+    const isIdle = spentMs < POLL_MS * IDLE_SHARE;
+    if (!isIdle) this.#workMs += spentMs;
+    if (!isIdle || this.#workMs < WORK_MS) return false;
+    this.#workMs = 0;
+    return true;
+  }
+
+  #hasGrown(): boolean {
+    return this.#leastBytes <= MOST_HELD_BYTES && this.#options.heldBytes() - this.#leastBytes > GROWTH_BYTES;
+  }
+
+  #collect(): void {
+    this.#leastBytes = Infinity;
+    void this.#options.collect().then(() => {
+      this.#noteBytes();
+    });
+  }
+
+  #noteBytes(): void {
+    this.#leastBytes = Math.min(this.#leastBytes, this.#options.heldBytes());
+  }
+}
+
+export function processorMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
+/** Leaves out the young generation, which V8 empties many times between two looks. */
+export function heldBytes(): number {
+  const old = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith('new_'));
+  return old.reduce((sum, space) => sum + space.space_used_size, getHeapStatistics().external_memory);
+}

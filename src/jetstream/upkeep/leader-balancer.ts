@@ -1,0 +1,189 @@
+/**
+ * Owns spreading the leaders of streams over the nodes by load. Each node measures what it leads. If that has been much
+ * more than another member leads for two periods, it hands a few streams over, as it would before a planned stop.
+ *
+ * An operator's choice wins: a leader that a step-down has chosen stays for its term, and a node that was told to give
+ * up its leaderships is handed none until it restarts.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import { hasTag, TRAFFIC, type ClusterNode, type NodeInfo, type StreamAssignment } from '../../cluster/index.ts';
+import type { GroupId, Term } from '../../raft/index.ts';
+import type { LocalStream, LocalStreams } from '../local-streams.ts';
+import { chooseMoves, MIN_LOAD, type MovableStream } from './leader-moves.ts';
+
+/** Asks a node for its load. The answer is an `f64`, or empty if the node accepts no leaderships now. */
+const SERVICE = 'leaderLoad';
+const LOAD_BYTES = 8;
+/** `u32 group | f64 term`: an operator chooses the leader of this term. */
+const NOTICE_BYTES = 12;
+export const PERIOD_MS = 30_000;
+const ANSWER_TIMEOUT_MS = 1_000;
+/** A node gives a stream away once in this time at most, whatever brings it back. */
+const MOVE_AGAIN_MS = 60 * 60_000;
+const NOTHING = Buffer.alloc(0);
+
+export interface LeaderBalancerOptions {
+  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'request' | 'serve' | 'send' | 'onTraffic'>;
+  readonly streams: Pick<LocalStreams, 'all' | 'get'>;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  /** False: this node neither gives nor takes leaderships for the sake of load. A reload may change it. */
+  readonly isEnabled: () => boolean;
+}
+
+/** A stream that this node has led in one term since an earlier measurement. */
+interface Led {
+  readonly term: Term;
+  /** Messages stored and delivered, at the latest measurement. */
+  readonly messages: number;
+  /** Messages a second in the latest two periods at most, newest first. */
+  readonly loads: readonly number[];
+}
+
+export class LeaderBalancer {
+  readonly #options: LeaderBalancerOptions;
+  #led = new Map<GroupId, Led>();
+  readonly #chosenTerms = new Map<GroupId, Term>();
+  readonly #movedMs = new Map<GroupId, number>();
+  #measuredMs = 0;
+  /** Until this time the load is about to change, because another node has asked for it and may hand streams over. */
+  #askedUntilMs = 0;
+  #acceptsLeaderships = true;
+  #timer: Timer | undefined;
+
+  /** Connects to the cluster, which must not have been started yet. */
+  constructor(options: LeaderBalancerOptions) {
+    this.#options = options;
+    options.cluster.serve(SERVICE, () => Promise.resolve(this.#describeLoad()));
+    options.cluster.onTraffic(TRAFFIC.chosenLeader, (_from, notice) => {
+      const group = notice.length === NOTICE_BYTES ? (notice.readUInt32BE(0) as GroupId) : undefined;
+      if (group !== undefined) this.#chosenTerms.set(group, notice.readDoubleBE(4) as Term);
+    });
+  }
+
+  start(): void {
+    const { runtime } = this.#options;
+    this.#measure();
+    // Nodes that were started together must not ask each other at the same moment.
+    this.#timer = runtime.after(PERIOD_MS * (0.9 + runtime.random() / 5), () => {
+      this.start();
+      void this.#review();
+    });
+  }
+
+  stop(): void {
+    this.declineLeaderships();
+    this.#timer?.cancel();
+  }
+
+  /** This node is being emptied. */
+  declineLeaderships(): void {
+    this.#acceptsLeaderships = false;
+  }
+
+  /** An operator has this node, which leads the stream in `term`, step down. */
+  operatorChooses({ group, members }: StreamAssignment, term: Term): void {
+    const notice = Buffer.allocUnsafe(NOTICE_BYTES);
+    notice.writeDoubleBE(term + 1, notice.writeUInt32BE(group));
+    const { cluster } = this.#options;
+    for (const member of members) if (member !== cluster.node) cluster.send(member, TRAFFIC.chosenLeader, notice);
+  }
+
+  #measure(): void {
+    const { streams, runtime } = this.#options;
+    const nowMs = runtime.monotonicMs();
+    const seconds = (nowMs - this.#measuredMs) / 1000;
+    const led = new Map<GroupId, Led>();
+    for (const { assignment, instance, consumers } of streams.all()) {
+      const { ready, term } = instance.status;
+      if (!ready) continue;
+      const messages = instance.state().lastSeq + consumers.deliveriesInTerm;
+      const before = this.#led.get(assignment.group);
+      const loads = before?.term === term ? [Math.max(0, messages - before.messages) / seconds, ...before.loads] : [];
+      led.set(assignment.group, { term, messages, loads: loads.slice(0, 2) });
+    }
+    this.#led = led;
+    this.#measuredMs = nowMs;
+    for (const group of this.#chosenTerms.keys()) if (streams.get(group) === undefined) this.#chosenTerms.delete(group);
+    for (const [group, atMs] of this.#movedMs) if (nowMs - atMs >= MOVE_AGAIN_MS) this.#movedMs.delete(group);
+  }
+
+  /** Reports the higher of the latest loads, so that a pause is not taken for free capacity. */
+  #describeLoad(): Buffer {
+    const { streams, runtime, isEnabled } = this.#options;
+    const nowMs = runtime.monotonicMs();
+    if (!this.#acceptsLeaderships || !isEnabled() || nowMs < this.#askedUntilMs) return NOTHING;
+    let load = 0;
+    for (const { assignment, instance } of streams.all()) {
+      const led = this.#led.get(assignment.group);
+      const isMeasured = led?.term === instance.status.term && led.loads.length > 0;
+      // The load of a stream that was just handed over is not known yet. A new stream has none.
+      if (instance.status.role === 'leader' && !isMeasured && instance.status.term > 1) return NOTHING;
+      if (isMeasured) load += Math.max(...led.loads);
+    }
+    this.#askedUntilMs = nowMs + ANSWER_TIMEOUT_MS;
+    const answer = Buffer.allocUnsafe(LOAD_BYTES);
+    answer.writeDoubleBE(load);
+    return answer;
+  }
+
+  async #review(): Promise<void> {
+    const { streams, runtime, logger, isEnabled } = this.#options;
+    const ownLoad = [...this.#led.values()].reduce((sum, led) => sum + sustainedLoad(led), 0);
+    if (!isEnabled() || ownLoad < MIN_LOAD) return;
+    const loads = await this.#askLoads(new Set(this.#movableStreams().flatMap(({ heirs }) => heirs)));
+    for (const { group, to } of chooseMoves(ownLoad, this.#movableStreams(), loads)) {
+      const local = streams.get(group);
+      if (local === undefined) continue;
+      const { account, name: stream } = local.assignment;
+      this.#movedMs.set(group, runtime.monotonicMs());
+      const isMoved = await local.instance.transferLeadership(to).catch(() => false);
+      if (isMoved) logger.info({ account, stream, to }, 'stream.leaderBalanced');
+    }
+  }
+
+  async #askLoads(nodes: ReadonlySet<NodeId>): Promise<ReadonlyMap<NodeId, number>> {
+    const loads = new Map<NodeId, number>();
+    const questions = [...nodes].map(async (node) => {
+      const answer = await this.#options.cluster.request(node, SERVICE, NOTHING, ANSWER_TIMEOUT_MS);
+      if (answer.length === LOAD_BYTES) loads.set(node, answer.readDoubleBE());
+    });
+    // A node that is too busy to answer, or of an earlier version, gets nothing.
+    await Promise.allSettled(questions);
+    return loads;
+  }
+
+  #movableStreams(): MovableStream[] {
+    const { cluster, streams } = this.#options;
+    const nodes = new Map(cluster.nodes().map((info) => [info.node, info]));
+    return [...this.#led].flatMap(([group, led]) => {
+      const local = streams.get(group);
+      const isHeld = this.#chosenTerms.get(group) === led.term || this.#movedMs.has(group);
+      if (local?.instance.status.term !== led.term || isHeld || sustainedLoad(led) === 0 || !mayMove(local)) return [];
+      const { peers, voters } = local.instance.status;
+      const able = peers.filter(
+        ({ node, keepsUp }) => keepsUp && voters.includes(node) && fits(nodes.get(node), local),
+      );
+      return { group, load: sustainedLoad(led), heirs: able.map(({ node }) => node) };
+    });
+  }
+}
+
+/** The lower of the latest two loads, so that a burst moves nothing. */
+function sustainedLoad({ loads }: Led): number {
+  return loads.length < 2 ? 0 : Math.min(...loads);
+}
+
+/** A change of leader would abandon the open batches of publishers. */
+function mayMove({ assignment, instance: { config } }: LocalStream): boolean {
+  return assignment.reconfiguration === undefined && !config.allowAtomic && !config.allowBatched;
+}
+
+function fits(node: NodeInfo | undefined, { instance: { config } }: LocalStream): boolean {
+  if (node?.up !== true || node.full?.includes(config.storage) === true) return false;
+  return (
+    (node.memoryPressure ?? 'normal') === 'normal' && (config.placement?.tags ?? []).every((tag) => hasTag(node, tag))
+  );
+}

@@ -1,0 +1,86 @@
+/**
+ * Owns watching the free space of this node. Reports it to the other nodes, so that new replicas are placed where there
+ * is room. If it runs low, tells the operator and transfers leadership of the meta group.
+ */
+import type { MemoryPressure } from '../../base/memory-pressure.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import type { ClusterNode } from '../../cluster/index.ts';
+import { META_GROUP } from '../../raft/index.ts';
+import type { ServerLimits } from '../../api/index.ts';
+import type { LocalStreams } from '../local-streams.ts';
+import { summaryOf, sumByStorage } from '../stream-summary.ts';
+import type { Storage } from './store-totals.ts';
+
+const POLL_MS = 2_000;
+/** A change by less than this fraction of the last reported value is not reported. */
+const WORTH_TELLING = 1 / 32;
+
+export interface NodeSpaceOptions {
+  readonly cluster: ClusterNode;
+  readonly streams: LocalStreams;
+  readonly runtime: Runtime;
+  /** The current limits. A reload may raise them. */
+  readonly serverLimits: Pick<ServerLimits, 'maxFileBytes' | 'maxMemoryBytes'>;
+  readonly lowOnSpace: () => boolean;
+  /** True if this node stores no further data of this kind. */
+  readonly isFull: (storage: Storage) => boolean;
+  readonly memoryPressure: () => MemoryPressure;
+  /** Called once when space runs low. */
+  readonly outOfSpace: () => void;
+}
+
+export class NodeSpace {
+  readonly #options: NodeSpaceOptions;
+  #told = { fileBytes: -Infinity, memoryBytes: -Infinity, filesFull: false, memoryFull: false };
+  #toldPressure: MemoryPressure = 'normal';
+  #wasLow = false;
+  #timer: Timer | undefined;
+
+  constructor(options: NodeSpaceOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.review();
+    this.#timer = this.#options.runtime.after(POLL_MS, () => {
+      this.start();
+    });
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  /** Checks the space now, and reports changes to the other nodes. */
+  review(): void {
+    const { cluster, serverLimits, lowOnSpace, isFull, outOfSpace } = this.#options;
+    const { maxFileBytes, maxMemoryBytes } = serverLimits;
+    const isLow = lowOnSpace();
+    if (isLow && !this.#wasLow) outOfSpace();
+    this.#wasLow = isLow;
+    const meta = cluster.host.group(META_GROUP);
+    if (isLow && meta?.status.role === 'leader') void meta.transferLeadership();
+    // A stream takes what it stores or what it reserves, whichever is more.
+    const streams = Array.from(this.#options.streams.all(), summaryOf);
+    const taken = sumByStorage(streams, ({ bytes, maxBytes }) => Math.max(bytes, maxBytes));
+    const fileBytes = isLow ? 0 : Math.max(0, maxFileBytes - taken.file);
+    const memoryBytes = Math.max(0, maxMemoryBytes - taken.memory);
+    const [filesFull, memoryFull] = [isFull('file'), isFull('memory')];
+    const memoryPressure = this.#options.memoryPressure();
+    const isNews =
+      memoryPressure !== this.#toldPressure ||
+      filesFull !== this.#told.filesFull ||
+      memoryFull !== this.#told.memoryFull ||
+      Math.abs(fileBytes - this.#told.fileBytes) > maxFileBytes * WORTH_TELLING ||
+      Math.abs(memoryBytes - this.#told.memoryBytes) > maxMemoryBytes * WORTH_TELLING;
+    if (!isNews) return;
+    this.#told = { fileBytes, memoryBytes, filesFull, memoryFull };
+    this.#toldPressure = memoryPressure;
+    cluster.setAvailable({
+      ...this.#told,
+      memoryPressure,
+      fileLimitBytes: maxFileBytes,
+      memoryLimitBytes: maxMemoryBytes,
+    });
+  }
+}

@@ -1,0 +1,99 @@
+/** Owns measuring the memory of this process, and asking V8 to collect its garbage. */
+import { readFileSync } from 'node:fs';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { measureMemory, runInNewContext } from 'node:vm';
+import { memoryLimitBytes } from '../../base/platform/memory-limit.ts';
+import { memoryUsage } from '../../base/platform/memory-usage.ts';
+
+const MIB = 2 ** 20;
+/** Allowance for memory that V8 doesn't count: LevelDB, stacks, and gaps between allocations. */
+const UNCOUNTED_BYTES = 64 * MIB;
+const UNCOUNTED_SHARE = 0.25;
+/** If no option sets the limit of the old generation, V8 gives it at least this share of the whole heap's limit. */
+const OLD_SHARE = 0.95;
+
+/** Bytes of the whole process, and of the JavaScript heap. Each has a limit that ends the process. */
+export interface MemoryAmounts {
+  readonly process: number;
+  readonly heap: number;
+}
+
+export interface MemoryReading extends MemoryAmounts {
+  /** The process as the kernel counts it, which may be more than `process`. Undefined: not known. */
+  readonly resident?: number | undefined;
+}
+
+export interface MemoryMeter {
+  readonly limits: MemoryAmounts;
+  /** The memory in use now, including garbage. `slabBytes`: at least the memory that memory streams have mapped. */
+  read(slabBytes: number): MemoryReading;
+  /** Resolves after a full collection, most of which runs in small steps. */
+  collect(): Promise<unknown>;
+  /** Like `collect`, but also moves objects together, so that some half empty pages of the heap are returned. */
+  compact(): Promise<unknown>;
+  /** Stops the process for a full collection, and frees the buffers that it finds unused. */
+  collectNow?(): void;
+}
+
+export class ProcessMemory implements MemoryMeter {
+  readonly limits = { process: memoryLimitBytes(), heap: heapLimitBytes() };
+  #gc: ((options?: { readonly type: 'minor' }) => void) | undefined;
+
+  read(slabBytes: number): MemoryReading {
+    const { heapUsed, heapTotal, arrayBuffers, rss } = memoryUsage();
+    // V8 doesn't count the slabs of memory streams as array buffers.
+    const buffers = arrayBuffers + slabBytes;
+    // Memory that was freed may stay resident in the allocator, which uses it again. Counting all of that could keep a node
+    // refusing after a purge.
+    const most = (heapTotal + buffers) * (1 + UNCOUNTED_SHARE) + UNCOUNTED_BYTES;
+    const resident = anonymousBytes();
+    return { process: Math.min(resident ?? rss, most), heap: heapUsed, resident };
+  }
+
+  /** No other interface of Node.js starts an incremental collection. Its warning about being experimental is dropped. */
+  collect(): Promise<unknown> {
+    const emitWarning = process.emitWarning.bind(process);
+    process.emitWarning = () => undefined;
+    try {
+      return measureMemory({ execution: 'eager' });
+    } finally {
+      process.emitWarning = emitWarning;
+    }
+  }
+
+  compact(): Promise<unknown> {
+    setFlagsFromString('--optimize-for-size');
+    return this.collect().finally(() => {
+      setFlagsFromString('--no-optimize-for-size');
+    });
+  }
+
+  collectNow(): void {
+    if (this.#gc === undefined) {
+      setFlagsFromString('--expose-gc');
+      // V8 would end a process whose heap is four fifths full after four such collections in quick succession.
+      setFlagsFromString('--no-detect-ineffective-gcs-near-heap-limit');
+      this.#gc = runInNewContext('gc') as () => void;
+    }
+    this.#gc();
+    // Another thread frees the buffers. The next collection, even a small one, waits until it has finished.
+    this.#gc({ type: 'minor' });
+  }
+}
+
+/** Resident memory without the pages of files, which the kernel can take back. Undefined on systems other than Linux. */
+function anonymousBytes(): number | undefined {
+  try {
+    const kibibytes = /^RssAnon:\s+(\d+)/m.exec(readFileSync('/proc/self/status', 'latin1'))?.[1];
+    return kibibytes === undefined ? undefined : Number(kibibytes) * 1024;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The limit of the old generation. V8 reports only its sum with that of the young one. */
+function heapLimitBytes(): number {
+  const options = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ');
+  const mebibytes = [...options.matchAll(/--max[-_]old[-_]space[-_]size=([1-9]\d*)/g)].at(-1)?.[1];
+  return mebibytes === undefined ? getHeapStatistics().heap_size_limit * OLD_SHARE : Number(mebibytes) * MIB;
+}

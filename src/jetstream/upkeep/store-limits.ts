@@ -1,0 +1,105 @@
+/**
+ * Owns limiting what leaders of streams may store on this node: nothing if the disk is almost full, and otherwise up to
+ * the limits of server and account. Deletes, purges and acks are always possible. A stream without room is led by
+ * another member with room: publishes wait for that, and are refused only if there is no such member. Memory is
+ * different: every replica needs it, so the member with the highest pressure decides.
+ */
+import { INSUFFICIENT_RESOURCES } from '../../base/api-errors.ts';
+import type { MemoryPressure } from '../../base/memory-pressure.ts';
+import { MQTT_SESSIONS_STREAM } from '../../base/mqtt-session-api.ts';
+import type { GroupId } from '../../raft/index.ts';
+import type { Shortage, StoreGate } from '../../stream/index.ts';
+import type { ServerLimits } from '../../api/index.ts';
+import type { AccountQuotas } from './account-quotas.ts';
+import type { Storage, StoreTotals } from './store-totals.ts';
+
+const NO_MEMORY: Shortage = { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: 0 };
+/** An MQTT device must write its session's record before it can take the messages that fill the store. */
+const SESSIONS_GRACE_BYTES = 4 * 1024 * 1024;
+
+export interface StoreLimitsOptions {
+  readonly totals: StoreTotals;
+  readonly quotas: AccountQuotas;
+  /** The current limits. A reload may raise them. */
+  readonly serverLimits: Pick<ServerLimits, 'maxFileBytes' | 'maxMemoryBytes'>;
+  /** False if the free space of the disk is the limit, which changes over time. */
+  readonly hasFileLimit: boolean;
+  /** True if the disk is almost full. */
+  readonly lowOnSpace: () => boolean;
+  /** The highest memory pressure among the connected members of a stream. */
+  readonly pressureOf: (group: GroupId) => MemoryPressure;
+}
+
+export class StoreLimits {
+  readonly #options: StoreLimitsOptions;
+
+  constructor(options: StoreLimitsOptions) {
+    this.#options = options;
+  }
+
+  /** True if this node stores no further messages of this kind. */
+  isFull(storage: Storage): boolean {
+    return this.#isLow(storage) || this.#roomBytes(storage) <= 0;
+  }
+
+  /** The limits for one stream. They apply while this node leads it. */
+  gate(stream: {
+    readonly account: string;
+    readonly name: () => string | undefined;
+    readonly group: GroupId;
+    readonly storage: Storage;
+    readonly replicas: () => number;
+    readonly hasMaxBytes: () => boolean;
+    readonly isLedHere: () => boolean;
+    /** Returns true if another member with room is about to lead the stream. */
+    readonly seekRoom: () => boolean;
+  }): StoreGate {
+    const { account, group, storage } = stream;
+    const { pressureOf, quotas } = this.#options;
+    const noteTotal = this.#options.totals.stream(account, storage, stream.replicas);
+    const withGrace = (shortage: Shortage | undefined): Shortage | undefined =>
+      shortage?.kind === 'refused' && stream.name() === MQTT_SESSIONS_STREAM
+        ? { ...shortage, graceBytes: SESSIONS_GRACE_BYTES }
+        : shortage;
+    let heldBytes = 0;
+    return {
+      holds: (bytes) => {
+        noteTotal(bytes);
+        if (bytes !== heldBytes && quotas.isBounded(account) && stream.isLedHere()) {
+          quotas.ledStreamGrew(account, storage, bytes - heldBytes, stream.replicas());
+        }
+        heldBytes = bytes;
+      },
+      isShortOfMemory: () => pressureOf(group) !== 'normal',
+      shortage: (bytes) => {
+        const pressure = pressureOf(group);
+        if (bytes > 0 && (pressure === 'critical' || (pressure === 'high' && storage === 'memory'))) return NO_MEMORY;
+        const isLow = this.#isLow(storage);
+        const roomBytes = isLow ? 0 : this.#roomBytes(storage);
+        // A stream that removes as much as it stores needs no additional room.
+        if (isLow || (bytes > 0 && bytes > roomBytes)) {
+          return withGrace(
+            stream.seekRoom() ? { kind: 'moving' } : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes },
+          );
+        }
+        return withGrace(
+          quotas.shortage(account, storage, {
+            bytes,
+            replicas: stream.replicas(),
+            hasMaxBytes: stream.hasMaxBytes(),
+          }),
+        );
+      },
+    };
+  }
+
+  #isLow(storage: Storage): boolean {
+    return storage === 'file' && this.#options.lowOnSpace();
+  }
+
+  #roomBytes(storage: Storage): number {
+    const { totals, serverLimits, hasFileLimit } = this.#options;
+    const maxFileBytes = hasFileLimit ? serverLimits.maxFileBytes : Infinity;
+    return (storage === 'file' ? maxFileBytes : serverLimits.maxMemoryBytes) - totals.held(storage);
+  }
+}

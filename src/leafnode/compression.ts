@@ -1,0 +1,111 @@
+/**
+ * Owns negotiating the compression of a leaf connection, and compressing its bytes. The two sides may use different
+ * modes, because each can read all of them.
+ */
+import { Duplex } from 'node:stream';
+import { S2Decoder, S2Encoder } from '../archive/index.ts';
+import { translateSocket } from '../base/translating-stream.ts';
+import type { LeafCompression } from '../config/index.ts';
+
+/** Modes in which a side can offer to write. */
+const MODES: ReadonlySet<string> = new Set(['s2_auto', 's2_uncompressed', 's2_fast', 's2_better', 's2_best']);
+const WITHOUT: ReadonlySet<string> = new Set(['', 'off', 'not supported']);
+
+export type Agreement =
+  | { readonly kind: 'none' }
+  /** `mode`: how this side compresses. */
+  | { readonly kind: 'compressed'; readonly mode: string }
+  /** The other side names a mode that this server does not know. */
+  | { readonly kind: 'unknown' };
+
+const NONE: Agreement = { kind: 'none' };
+
+export function agree(own: LeafCompression, other: string): Agreement {
+  if (own === 'off' || WITHOUT.has(other) || (own === 'accept' && other === 'accept')) return NONE;
+  if (other !== 'accept' && !MODES.has(other)) return { kind: 'unknown' };
+  const chosen = own === 'accept' ? other : own;
+  return { kind: 'compressed', mode: own === 'accept' && chosen === 's2_auto' ? 's2_fast' : chosen };
+}
+
+/** On faster connections, `s2_auto` does not compress, because that would save no time. */
+const FAST_LINK_MS = 10;
+
+export type Compress = (data: Buffer) => Buffer;
+
+export class CompressedStream extends Duplex {
+  readonly mode: string;
+  /** Bytes from the socket, including those of a block that is not complete yet. */
+  receivedBytes = 0;
+  readonly #socket: Duplex;
+  readonly #compress: Compress;
+  readonly #encoder = new S2Encoder();
+  readonly #decoder = new S2Decoder();
+  #compresses: boolean;
+
+  constructor(socket: Duplex, mode: string, compress: Compress) {
+    super();
+    this.mode = mode;
+    this.#socket = socket;
+    this.#compress = compress;
+    this.#compresses = mode !== 's2_auto' && mode !== 's2_uncompressed';
+    translateSocket(socket, this, (chunk) => {
+      this.receivedBytes += chunk.length;
+      this.#decode(chunk);
+    });
+  }
+
+  /** Like `mode`, but says what `s2_auto` has chosen. */
+  get modeInUse(): string {
+    if (this.mode !== 's2_auto') return this.mode;
+    return this.#compresses ? 's2_fast' : 's2_uncompressed';
+  }
+
+  roundTripMeasured(milliseconds: number): void {
+    if (this.mode === 's2_auto') this.#compresses = milliseconds > FAST_LINK_MS;
+  }
+
+  #decode(chunk: Buffer): void {
+    try {
+      this.#decoder.decode(chunk, (data) => {
+        if (!this.push(data)) this.#socket.pause();
+      });
+    } catch (error) {
+      this.destroy(error as Error);
+    }
+  }
+
+  override _read(): void {
+    this.#socket.resume();
+  }
+
+  override _write(chunk: Buffer, _encoding: BufferEncoding, callback: (error?: Error | null) => void): void {
+    this.#socket.write(this.#encode(chunk), callback);
+  }
+
+  override _writev(writes: { readonly chunk: Buffer }[], callback: (error?: Error | null) => void): void {
+    this.#socket.write(Buffer.concat(writes.map(({ chunk }) => this.#encode(chunk))), callback);
+  }
+
+  override _final(callback: (error?: Error | null) => void): void {
+    this.#socket.end(() => {
+      callback();
+    });
+  }
+
+  override _destroy(error: Error | null, callback: (error?: Error | null) => void): void {
+    this.#socket.destroy();
+    callback(error);
+  }
+
+  #encode(data: Buffer): Buffer {
+    const pieces: Buffer[] = [];
+    for (let at = 0; at < data.length; at += MAX_PIECE_BYTES) {
+      const piece = data.subarray(at, at + MAX_PIECE_BYTES);
+      pieces.push(this.#encoder.encodeNow(piece, this.#compresses ? this.#compress : undefined));
+    }
+    return pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces);
+  }
+}
+
+/** Small enough that compressing one piece delays the event loop only briefly. */
+const MAX_PIECE_BYTES = 64 * 1024;

@@ -1,0 +1,112 @@
+/**
+ * Owns `jetstream_cluster_migrate`: while a remote of this node has no link, nodes that have theirs lead the streams of
+ * its account, and the catalogue. Only a node's own link leads to the hub, so a leader without one can neither copy from
+ * the hub nor answer it. If no node is linked, leaders stay where they are.
+ */
+import type { NodeId } from '../base/brand.ts';
+import { textsIn, parseObject } from '../base/json-fields.ts';
+import type { Runtime, Timer } from '../base/runtime.ts';
+import type { ClusterNode } from '../cluster/index.ts';
+import { META_GROUP, type GroupHandle } from '../raft/index.ts';
+import type { Remote } from './remote.ts';
+
+const SERVICE = 'leaf.accounts';
+const ANSWER_TIMEOUT_MS = 1_000;
+/** Elections and new streams may make this node a leader at any time. */
+const REVIEW_MS = 500;
+const NO_BODY = Buffer.alloc(0);
+
+export interface LeaderMigrationParts {
+  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'host' | 'catalogue' | 'request' | 'serve'>;
+  readonly runtime: Runtime;
+  readonly remotes: () => Iterable<Pick<Remote, 'options' | 'unlinkedMs'>>;
+}
+
+export class LeaderMigration {
+  readonly #parts: LeaderMigrationParts;
+  #timer: Timer | undefined;
+  #stopped = false;
+
+  constructor(parts: LeaderMigrationParts) {
+    this.#parts = parts;
+    parts.cluster.serve(SERVICE, () =>
+      Promise.resolve(Buffer.from(JSON.stringify({ linked: this.#linkedAccounts() }))),
+    );
+  }
+
+  /** Call it when the remotes have changed. */
+  watch(): void {
+    const { runtime, remotes } = this.#parts;
+    const isWanted = [...remotes()].some(({ options }) => options.migrateAfterMs !== undefined);
+    if (this.#stopped || this.#timer !== undefined || !isWanted) return;
+    this.#timer = runtime.after(REVIEW_MS, () => {
+      void this.#review().finally(() => {
+        this.#timer = undefined;
+        this.watch();
+      });
+    });
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#timer?.cancel();
+  }
+
+  async #review(): Promise<void> {
+    const { cluster, runtime } = this.#parts;
+    const cutOff = this.#cutOffAccounts();
+    if (cutOff.length === 0) return;
+    const misplaced = [...cluster.host.groups()].filter(
+      (group) => this.#accountsOf(group, cutOff).length > 0 && group.status.peers.length > 0,
+    );
+    if (misplaced.length === 0) return;
+    const linked = await this.#askOthers();
+    const transfers = misplaced.map(async (group) => {
+      const needed = this.#accountsOf(group, cutOff);
+      const fitting = group.status.voters.filter((node) => needed.every((name) => linked.get(node)?.includes(name)));
+      const to = fitting[Math.floor(runtime.random() * fitting.length)];
+      if (to !== undefined && !this.#stopped) await group.transferLeadership(to);
+    });
+    // The next review repeats a transfer that failed.
+    await Promise.allSettled(transfers);
+  }
+
+  /** Returns the accounts whose links the leader of `group` needs, if one of them is in `cutOff`. */
+  #accountsOf({ id }: GroupHandle, cutOff: readonly string[]): readonly string[] {
+    const { cluster, remotes } = this.#parts;
+    if (id !== META_GROUP) return cutOff.filter((name) => name === cluster.catalogue.streamOfGroup(id)?.account);
+    return [...remotes()].flatMap(({ options }) => (options.migrateAfterMs === undefined ? [] : options.account));
+  }
+
+  /** Returns the linked accounts of each node that answers. */
+  async #askOthers(): Promise<ReadonlyMap<NodeId, readonly string[]>> {
+    const { cluster } = this.#parts;
+    const linked = new Map<NodeId, readonly string[]>();
+    const others = cluster.nodes().filter(({ node, up }) => up && node !== cluster.node);
+    const answers = others.map(async ({ node }) => {
+      const answer = await cluster.request(node, SERVICE, NO_BODY, ANSWER_TIMEOUT_MS);
+      linked.set(node, textsIn(parseObject(answer) ?? {}, 'linked'));
+    });
+    await Promise.allSettled(answers);
+    return linked;
+  }
+
+  #cutOffAccounts(): readonly string[] {
+    const overdue = [...this.#parts.remotes()].filter(
+      ({ options, unlinkedMs }) => unlinkedMs !== undefined && unlinkedMs >= (options.migrateAfterMs ?? Infinity),
+    );
+    return [...new Set(overdue.map(({ options }) => options.account))];
+  }
+
+  /** Accounts that have a link, and that this node would not give up itself. */
+  #linkedAccounts(): readonly string[] {
+    const remotes = [...this.#parts.remotes()];
+    const lacking = remotes.filter(
+      ({ options, unlinkedMs }) => unlinkedMs !== undefined && options.migrateAfterMs !== undefined,
+    );
+    return remotes
+      .filter(({ unlinkedMs }) => unlinkedMs === undefined)
+      .map(({ options }) => options.account)
+      .filter((account) => !lacking.some(({ options }) => options.account === account));
+  }
+}

@@ -1,0 +1,85 @@
+/**
+ * Owns ending the old link of a server that has linked again, at any node of this cluster. The old link may have broken
+ * without a sign on this side. Until it ends, it takes its share of the messages for queue groups, and loses them.
+ */
+import { numberIn, textIn, parseObject } from '../base/json-fields.ts';
+import type { ClusterNode } from '../cluster/index.ts';
+import type { OpenLink } from './open-link.ts';
+
+const SERVICE = 'leaf.linked';
+const NOTICE_TIMEOUT_MS = 2_000;
+const DUPLICATE = 'Duplicate Remote LeafNode Connection';
+const NO_BODY = Buffer.alloc(0);
+
+/** The properties that distinguish an accepted link from others. */
+interface LinkKey {
+  /** The name and cluster of the other server, and the accounts on both sides. */
+  readonly route: string;
+  /** The process of the other server, and its remote that opened the link. Empty if the server does not name it. */
+  readonly remote: string;
+  /** Counts the links of that remote. */
+  readonly attempt: number;
+}
+
+export class LinkReplacement {
+  readonly #links: () => Iterable<OpenLink>;
+  readonly #cluster: ClusterNode | undefined;
+
+  constructor(links: () => Iterable<OpenLink>, cluster: ClusterNode | undefined) {
+    this.#links = links;
+    this.#cluster = cluster;
+    cluster?.serve(SERVICE, (_from, body) => {
+      const fields = parseObject(body) ?? {};
+      this.#linkedElsewhere({
+        route: textIn(fields, 'route'),
+        remote: textIn(fields, 'remote'),
+        attempt: numberIn(fields, 'attempt'),
+      });
+      return Promise.resolve(NO_BODY);
+    });
+  }
+
+  /** Call it before a link with these terms opens. Links on this node that it replaces are closed on return. */
+  replaceBy(terms: OpenLink['terms']): void {
+    if (terms.far.name === '') return;
+    const key = keyOf(terms);
+    for (const {
+      connection,
+      terms: { far },
+    } of this.#linksOn(key.route)) {
+      // Another remote of the same process is a spare for this one. If either were closed, they would evict each other.
+      const isTwin = far.serverId === terms.far.serverId && far.remote !== terms.far.remote;
+      if (isTwin) connection.closeUnlessAlive(DUPLICATE);
+      else connection.close(DUPLICATE, DUPLICATE);
+    }
+    const cluster = this.#cluster;
+    if (cluster === undefined) return;
+    const body = Buffer.from(JSON.stringify(key));
+    for (const { node, up } of cluster.nodes()) {
+      if (!up || node === cluster.node) continue;
+      // A node that misses the notice, or is too old for it, finds its link stale later.
+      cluster.request(node, SERVICE, body, NOTICE_TIMEOUT_MS).catch(() => undefined);
+    }
+  }
+
+  /** A server may have links to several nodes on purpose. If it does not say which link is replaced, each is tested. */
+  #linkedElsewhere({ route, remote, attempt }: LinkKey): void {
+    for (const { connection, terms } of this.#linksOn(route)) {
+      const own = keyOf(terms);
+      if (remote === '' || remote !== own.remote) connection.closeUnlessAlive(DUPLICATE);
+      else if (own.attempt < attempt) connection.close(DUPLICATE, DUPLICATE);
+    }
+  }
+
+  #linksOn(route: string): OpenLink[] {
+    return [...this.#links()].filter(({ terms }) => terms.identity !== undefined && keyOf(terms).route === route);
+  }
+}
+
+function keyOf({ account, far }: OpenLink['terms']): LinkKey {
+  return {
+    route: JSON.stringify([far.name, far.cluster, far.account, account]),
+    remote: far.remote === 0 ? '' : `${far.serverId} ${far.remote}`,
+    attempt: far.attempt,
+  };
+}

@@ -1,0 +1,394 @@
+/**
+ * Owns a leaf link after the handshake: messages and interest in both directions, between an account of this server and
+ * one of the other server.
+ */
+import type { TimestampUs } from '../base/brand.ts';
+import { byteString } from '../base/byte-string.ts';
+import { parseObject } from '../base/json-fields.ts';
+import { classifySubject, type Message, NO_BYTES, publishViolation } from '../protocol/index.ts';
+import {
+  type AccountSubjects,
+  AllowedAnswers,
+  type Choice,
+  LeafPeer,
+  type LeafPort,
+  mayPublish,
+  mayRelay,
+  type Publisher,
+  Source,
+  type SubjectRouter,
+  untraced,
+} from '../router/index.ts';
+import { type LeafInfo, readInfo } from './far-server.ts';
+import { HubPulls } from './hub-pulls.ts';
+import type { LinkConnection } from './link-connection.ts';
+import { LinkStage } from './link-stage.ts';
+import { commonRules, ownDomainRules, type LinkTerms, type SharedAccount } from './link-terms.ts';
+import { isAckReply, writeMessage } from './link-writer.ts';
+import { LOOP_SUBJECTS, type LoopGuard } from './loop-guard.ts';
+import type { OwnServices } from './own-services.ts';
+import { isCaptured, STORED_MARK, withStoredMark } from './stored-mark.ts';
+import { SubjectGate } from './subject-gate.ts';
+import { ToldInterest } from './told-interest.ts';
+
+/** If the pending output reaches this share of its limit, publishers are stalled, provided that the link is fast. */
+const STALL_SHARE = 0.5;
+/** When all links together are short of memory, those with more pending than this count as slow. */
+const BACKLOG_BYTES = 64 * 1024;
+/**
+ * A link that has accepted no data for this long is not fast. It then loses messages instead of stalling publishers.
+ */
+const FAST_WRITE_MS = 50;
+const DOT = 0x2e;
+const AT = 0x40;
+/** Number of dots in an ack reply. A stored message's own subject may follow it. */
+const DOTS_IN_ACK = 8;
+const NO_GROUPS: readonly string[] = [];
+
+export interface LinkTraffic {
+  inMessages: number;
+  inBytes: number;
+  outMessages: number;
+  outBytes: number;
+  /** Messages dropped because too much output was pending on the link. */
+  dropped: number;
+}
+
+/** The server at the other end, as requests, traces and events describe it. */
+interface LinkDescription {
+  readonly name: string;
+  readonly user: string;
+  readonly host: string;
+  readonly lang: string;
+  readonly version: string;
+  readonly startUs: TimestampUs;
+  readonly roundTripMs: number | undefined;
+}
+
+export interface LinkParts {
+  readonly router: SubjectRouter;
+  readonly shared: SharedAccount;
+  /** Whether messages that a stream has captured are marked as such: see stored-mark.ts. */
+  readonly marksStored: boolean;
+  readonly services: OwnServices;
+  readonly loops: LoopGuard;
+  /** Called with each further INFO of the other side. */
+  readonly onInfo: (info: LeafInfo) => void;
+}
+
+export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
+  /** A message over a link is always for subscribers without a queue group, too. */
+  readonly plain = true;
+  readonly terms: LinkTerms;
+  readonly leaf: LeafPeer;
+  readonly traffic: LinkTraffic = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0, dropped: 0 };
+  readonly loopMarks = new Set<string>();
+  readonly #parts: LinkParts;
+  readonly #account: AccountSubjects;
+  readonly #told: ToldInterest;
+  readonly #outgoing: SubjectGate;
+  readonly #incoming: SubjectGate;
+  /** Interest of the other side: number of members by `subject` or `subject queue`. */
+  readonly #wanted = new Map<string, number>();
+  readonly #answers: AllowedAnswers | undefined;
+  readonly #startUs: TimestampUs;
+  readonly #source: Source;
+  /** Undefined unless the other side is the hub. */
+  readonly #pulls: HubPulls | undefined;
+  /** False while the link is a spare for another one. */
+  #carries = false;
+  /** Whether the subject of the last message may pass the link. */
+  #taken = false;
+  /** Whether the router has seen a message with that subject. */
+  #isKnownSubject = false;
+  /** Queue groups for which the other side has sent the current message. */
+  #groups = NO_GROUPS;
+
+  constructor(connection: LinkConnection, terms: LinkTerms, parts: LinkParts) {
+    super(connection);
+    this.terms = terms;
+    this.#parts = parts;
+    const { runtime } = connection.context;
+    const { far, isHub, isolated, identity } = terms;
+    const common = commonRules(parts.shared);
+    this.#outgoing = new SubjectGate(common, ownDomainRules(parts.shared), ...terms.outgoing);
+    this.#incoming = new SubjectGate(common, ...terms.incoming);
+    this.#answers = identity?.responses && new AllowedAnswers(runtime, identity.responses);
+    this.#startUs = runtime.wallUs();
+    this.#account = parts.router.account(terms.account);
+    this.leaf = new LeafPeer(this, {
+      name: far.name,
+      cluster: far.cluster || connection.label,
+      isHub,
+      isolated,
+      traces: far.traces,
+    });
+    this.#source = new Source(isHub ? 'hub' : 'spoke', this.#account, this);
+    this.#source.choice = this;
+    this.#pulls = isHub ? new HubPulls({ router: parts.router, runtime, account: terms.account }) : undefined;
+    this.#told = new ToldInterest({
+      runtime,
+      account: this.#account,
+      peer: this.leaf,
+      gate: new SubjectGate(common, ...terms.told),
+      services: parts.services,
+      write: (line) => {
+        connection.line(line);
+      },
+    });
+  }
+
+  begin(): void {
+    this.connection.enter(this);
+    this.connection.opened(this.terms.far);
+    this.connection.onClosed(() => {
+      this.#told.end();
+      this.#account.dropPeer(this.leaf);
+      this.#pulls?.linkEnded();
+      this.#parts.router.flushSoon();
+    });
+  }
+
+  /** Starts the exchange of interest. Until then no message passes the link. */
+  carry(): void {
+    if (this.connection.closed) return;
+    this.#carries = true;
+    for (const [key, members] of this.#wanted) {
+      const [subject, queue] = key.split(' ');
+      this.#register(subject!, queue, members);
+    }
+    this.#told.begin();
+  }
+
+  get connectionId(): number {
+    return this.connection.address.connectionId;
+  }
+
+  get account(): string {
+    return this.terms.account;
+  }
+
+  get pendingBytes(): number {
+    return this.connection.writer.pendingBytes;
+  }
+
+  mayPublish(subject: string): boolean {
+    return this.terms.identity?.permissions?.mayPublish(byteString(subject)) !== false;
+  }
+
+  get description(): LinkDescription {
+    const { name, version } = this.terms.far;
+    const { host } = this.connection.address;
+    const { roundTripMs } = this.connection.liveness;
+    return {
+      name,
+      user: this.terms.identity?.user ?? '',
+      host,
+      lang: '',
+      version,
+      startUs: this.#startUs,
+      roundTripMs,
+    };
+  }
+
+  /** Subjects that the other side is interested in, with the queue group if there is one. */
+  get wanted(): ReadonlyMap<string, number> {
+    return this.#wanted;
+  }
+
+  pause(): void {
+    this.connection.pause();
+  }
+
+  resume(): void {
+    this.connection.resume();
+  }
+
+  mayLeave(message: Message): boolean {
+    return this.#outgoing.passes(message.addressBuffer, message.addressStart, message.addressEnd);
+  }
+
+  get isStored(): boolean {
+    return this.#groups.includes(STORED_MARK);
+  }
+
+  names({ name }: { readonly name: string }): boolean {
+    return this.#groups.includes(name);
+  }
+
+  send(message: Message, groups: readonly Buffer[], publisher: Publisher | undefined): boolean {
+    const { connection, traffic } = this;
+    if (connection.closed || !connection.fits(message)) return false;
+    const { writer, context } = connection;
+    const { maxPending } = connection.limits;
+    const pending = writer.pendingBytes;
+    const { share } = context.pool;
+    const hasBacklog = pending > BACKLOG_BYTES;
+    if (pending > maxPending || (hasBacklog && share.isUsedUp)) {
+      if (traffic.dropped++ === 0) {
+        context.logger.warn(connection.worded('leaf link is too slow, messages to it are dropped'), 'leaf.slow');
+      }
+      return false;
+    }
+    traffic.outMessages++;
+    const isMarked =
+      this.#parts.marksStored &&
+      (isCaptured(this.#account, message) || (publisher instanceof OpenLink && publisher.isStored));
+    traffic.outBytes += writeMessage(
+      writer,
+      message,
+      isMarked ? withStoredMark(groups) : groups,
+      this.terms.far.headers,
+    );
+    this.#requested(message);
+    this.#pulls?.sent(message);
+    connection.gathered();
+    const isNearlyFull = pending > maxPending * STALL_SHARE || (hasBacklog && share.isLow);
+    if (isNearlyFull && writer.stalledMs(context.runtime.monotonicMs()) < FAST_WRITE_MS) {
+      publisher?.stall?.();
+    }
+    return true;
+  }
+
+  override onMessage(message: Message, groups: readonly string[], sameSubject: boolean): void {
+    const { traffic } = this;
+    traffic.inMessages++;
+    traffic.inBytes += message.bodyBytes;
+    const { buffer, subjectStart, subjectEnd } = message;
+    if (!sameSubject) {
+      this.#isKnownSubject = false;
+      this.#taken = this.#incoming.passes(buffer, subjectStart, subjectEnd);
+    }
+    if (!this.#taken || !this.#mayPublish(message)) return;
+    this.#groups = groups;
+    this.#source.origin = this.leaf.origin;
+    const isDelivery = isAckReply(message);
+    // Stored messages keep the headers with which they once asked for a trace.
+    if (!isDelivery && message.payloadStart > message.headersStart && this.#publishIfTraced(message)) return;
+    const isStored = isDelivery && uncoverSubject(message);
+    if (this.#pulls?.admits(message) === false) return;
+    this.#parts.router.path.publish(this.#source, message, this.#isKnownSubject);
+    this.#isKnownSubject = true;
+    if (isStored) message.setRoute(NO_BYTES, 0, 0);
+  }
+
+  override onInterest(subject: string, queue: string | undefined, weight: number): void {
+    const { connection, terms } = this;
+    if (classifySubject(subject) === 'invalid') {
+      connection.line("-ERR 'Invalid Subscription'\r\n");
+      return;
+    }
+    if (this.#parts.loops.isOwn(subject)) {
+      connection.context.logger.error({ server: terms.far.name }, 'Loop detected for a leaf link');
+      const wait = 'Delaying attempt to reconnect for 30s';
+      connection.close('Loop Detected', `Loop detected for leafnode account="${terms.account}". ${wait}`);
+      return;
+    }
+    this.#want(subject, queue, weight);
+  }
+
+  override onInterestGone(subject: string, queue: string | undefined): void {
+    this.#want(subject, queue, 0);
+  }
+
+  override onInfo(json: Buffer): void {
+    const fields = parseObject(json);
+    if (fields !== undefined) this.#parts.onInfo(readInfo(fields));
+  }
+
+  /** A repeated CONNECT changes nothing. */
+  override onConnect(): void {
+    this.connection.context.logger.debug(
+      this.connection.worded('a leaf link said CONNECT twice'),
+      'leaf.connectRepeated',
+    );
+  }
+
+  override onError(text: string): void {
+    this.connection.complaint = text;
+    this.connection.context.logger.error(
+      { ...this.connection.worded('leaf link was refused something'), error: text },
+      'leaf.errorReceived',
+    );
+  }
+
+  /** Returns false if the message is not traced, and is still to be published. */
+  #publishIfTraced(given: Message): boolean {
+    const { traced, path } = this.#parts.router;
+    const trace = traced.requestOverLink(this.#account, given);
+    if (trace === undefined) return false;
+    // The trace is published in the name of the other server.
+    const destination = Buffer.from(trace.destination, 'latin1');
+    const { identity } = this.terms;
+    const isPermitted = identity === undefined || mayPublish(identity, destination);
+    const isAllowed = !trace.isOwn || (isPermitted && this.#incoming.passes(destination, 0, destination.length));
+    if (trace.destination === '') return trace.only;
+    this.#isKnownSubject = false;
+    if (isAllowed) traced.publish(this.#source, { given, message: path.map(this.#source, given, false), trace });
+    // A server beyond another link would publish the trace.
+    else if (!trace.only) path.publish(this.#source, given.copy(untraced(given)));
+    return true;
+  }
+
+  #want(subject: string, queue: string | undefined, members: number): void {
+    const key = queue === undefined ? subject : `${subject} ${queue}`;
+    const before = this.#wanted.get(key) ?? 0;
+    if (before === members) return;
+    if (before === 0 && !this.terms.rights.admitsInterest(subject, queue)) return;
+    if (members === 0) this.terms.rights.interestEnded();
+    if (members === 0) this.#wanted.delete(key);
+    else this.#wanted.set(key, members);
+    if (members === 0) this.loopMarks.delete(subject);
+    else if (subject.startsWith(LOOP_SUBJECTS)) this.loopMarks.add(subject);
+    if (this.#carries) this.#register(subject, queue, members);
+  }
+
+  #register(subject: string, queue: string | undefined, members: number): void {
+    if (!this.#outgoing.passesInterest(subject)) return;
+    this.#account.setPeerInterest(this.leaf, subject, queue, { members });
+  }
+
+  /**
+   * Whether the other side may publish the message. It was told its permissions, so the link is closed if it breaks
+   * them.
+   */
+  #mayPublish({ buffer, subjectStart, subjectEnd }: Message): boolean {
+    const { permissions } = this.terms.identity ?? {};
+    if (permissions === undefined) return true;
+    const subject = buffer.toString('latin1', subjectStart, subjectEnd);
+    const isAllowed = permissions.mayPublish(subject);
+    if ((isAllowed && mayRelay(permissions, subject)) || /^(\$JS\.ACK\.|_R_\.)/.test(subject)) return true;
+    if (this.#answers?.take(subject) === true) return true;
+    this.connection.logRefusal('error', 'Publish Violation', {
+      account: this.account,
+      user: this.description.user,
+      subject,
+    });
+    // The other server may not know what a relayed answer needs.
+    if (!isAllowed) this.connection.close('Permissions Violation', publishViolation(subject));
+    return false;
+  }
+
+  #requested({ replyBuffer, replyStart, replyEnd }: Message): void {
+    if (this.#answers === undefined || replyEnd === replyStart) return;
+    this.#answers.requested(replyBuffer.toString('latin1', replyStart, replyEnd));
+  }
+}
+
+/**
+ * Restores the subject of a stored message that was delivered to another subject: its own subject follows the reply.
+ * Returns false if the message is not of this kind.
+ */
+function uncoverSubject(message: Message): boolean {
+  const { buffer, subjectStart, subjectEnd, replyStart, replyEnd } = message;
+  let dots = 0;
+  for (let at = replyStart; at < replyEnd; at++) {
+    if (buffer[at] === DOT) dots++;
+    if (buffer[at] !== AT || dots < DOTS_IN_ACK) continue;
+    message.setRoute(buffer, subjectStart, subjectEnd);
+    message.setSubject(buffer, at + 1, replyEnd);
+    message.setReply(buffer, replyStart, at);
+    return true;
+  }
+  return false;
+}

@@ -1,0 +1,90 @@
+/**
+ * Owns deciding which of this server's streams, services, imports and mappings a server at the other end of a leaf
+ * connection is told about. Every node of a cluster answers for all streams. So if several nodes are connected to the
+ * same hub, only one of them reports them, and requests are answered once.
+ */
+import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';
+import { replySubjects } from '../consumer/index.ts';
+import { byteString } from '../base/byte-string.ts';
+import type { Interest, LeafPeer } from '../router/index.ts';
+import type { Delegates } from './delegates.ts';
+
+/**
+ * Subjects of acks and flow control are reported per stream, because other servers have consumers, too. Requests for
+ * server information are answered by the server to which the client is connected.
+ */
+const NOT_TOLD = ['$JS.ACK.', '$JS.FC.', '$SYS.'];
+
+function isTold(filter: string): boolean {
+  return !NOT_TOLD.some((prefix) => filter.startsWith(prefix));
+}
+
+export interface ServiceWatcher {
+  /** Additional subjects to report, as byte strings. */
+  changed(subject: string, wanted: boolean): void;
+  /** This node starts or stops reporting for the whole cluster. */
+  review(): void;
+}
+
+export interface OwnServicesOptions {
+  readonly account: string;
+  /** Undefined without JetStream. */
+  readonly cluster: ClusterNode | undefined;
+  /** Empty for none. */
+  readonly domain: string;
+  readonly delegates: Delegates;
+}
+
+export class OwnServices {
+  readonly #options: OwnServicesOptions;
+  readonly #watchers = new Map<ServiceWatcher, LeafPeer>();
+
+  constructor(options: OwnServicesOptions) {
+    this.#options = options;
+    const { account, cluster, delegates } = options;
+    cluster?.onCatalogueChange(({ previous, current }) => {
+      if (previous?.account === account && previous.group !== current?.group) this.#tell(previous, false);
+      if (current?.account === account && current.group !== previous?.group) this.#tell(current, true);
+    });
+    delegates.onChange(() => {
+      for (const [watcher, peer] of this.#watchers) {
+        peer.isDelegate = delegates.isDelegate(peer);
+        this.#tellAll(watcher, peer.origin.handlers);
+      }
+    });
+  }
+
+  /** True if `peer` is told about the handlers of this interest. */
+  tells(peer: LeafPeer, { filter, handlers }: Interest): boolean {
+    if (!peer.origin.handlers) return false;
+    return handlers.some(({ subscriber }) => subscriber.kind !== 'service' || isTold(filter));
+  }
+
+  /** Reports existing streams at once, and then every change. Returns a function that ends this. */
+  watch(peer: LeafPeer, watcher: ServiceWatcher): () => void {
+    this.#watchers.set(watcher, peer);
+    peer.isDelegate = this.#options.delegates.isDelegate(peer);
+    if (peer.origin.handlers) this.#tellAll(watcher, true);
+    return () => this.#watchers.delete(watcher);
+  }
+
+  #tellAll(watcher: ServiceWatcher, wanted: boolean): void {
+    const { cluster, account } = this.#options;
+    for (const stream of cluster?.catalogue.streams(account) ?? []) this.#tellOne(watcher, stream, wanted);
+    watcher.review();
+  }
+
+  #tell(stream: StreamAssignment, wanted: boolean): void {
+    for (const [watcher, peer] of this.#watchers) if (peer.origin.handlers) this.#tellOne(watcher, stream, wanted);
+  }
+
+  /** Reports the subjects on which clients answer the stream's consumers. */
+  #tellOne(watcher: ServiceWatcher, { account, name }: StreamAssignment, wanted: boolean): void {
+    const place = { domain: this.#options.domain, account, stream: name };
+    for (const layout of ['short', 'long'] as const) {
+      const { ack, flowControl } = replySubjects(layout, place);
+      watcher.changed(byteString(`${ack}>`), wanted);
+      watcher.changed(byteString(`${flowControl}>`), wanted);
+    }
+  }
+}

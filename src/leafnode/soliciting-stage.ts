@@ -1,0 +1,90 @@
+/** Owns handling the handshake of a leaf connection that this server opened, after the other side's first INFO. */
+import { type JsonObject, parseObject } from '../base/json-fields.ts';
+import type { LeafRemoteOptions } from '../config/index.ts';
+import { readInfo, type LeafInfo } from './far-server.ts';
+import type { LinkConnection } from './link-connection.ts';
+import { LinkRights } from './link-rights.ts';
+import { HandshakeStage } from './link-stage.ts';
+import type { LinkTerms } from './link-terms.ts';
+
+/** How long to wait for the other side's INFO with this side's permissions. */
+const TERMS_TIMEOUT_MS = 2_000;
+
+export interface SolicitingParts {
+  readonly remote: LeafRemoteOptions;
+  /** Whether linked servers are not told about the interest of one another. */
+  readonly isolates: boolean;
+  /** The first INFO, which was read before this stage. */
+  readonly info: LeafInfo;
+  /** The fields of CONNECT. */
+  readonly connect: JsonObject;
+  /** `info`: the other side's latest INFO. */
+  readonly opened: (terms: LinkTerms, info: LeafInfo) => void;
+}
+
+export class SolicitingStage extends HandshakeStage {
+  readonly #parts: SolicitingParts;
+  #termsCame: () => void = () => undefined;
+
+  constructor(connection: LinkConnection, parts: SolicitingParts) {
+    super(connection);
+    this.#parts = parts;
+  }
+
+  begin(): void {
+    const { info, connect } = this.#parts;
+    this.connection.bytes(Buffer.from(`CONNECT ${JSON.stringify(connect)}\r\n`));
+    if (!info.termsFollow) {
+      this.#open(info);
+      return;
+    }
+    const timer = this.connection.context.runtime.after(TERMS_TIMEOUT_MS, () => {
+      this.connection.close('Stale Connection', 'Stale Leaf Node Connection - Closing');
+    });
+    this.connection.onClosed(() => {
+      timer.cancel();
+    });
+    this.#termsCame = () => {
+      timer.cancel();
+    };
+  }
+
+  override onInfo(json: Buffer): void {
+    const fields = parseObject(json);
+    if (fields === undefined) {
+      this.unexpected();
+      return;
+    }
+    const info = readInfo(fields);
+    if (!info.isTerms) return;
+    this.#termsCame();
+    this.#open({ ...info, headers: info.headers || this.#parts.info.headers });
+  }
+
+  override onConnect(): void {
+    this.unexpected();
+  }
+
+  override onError(text: string): void {
+    this.connection.complaint = text;
+  }
+
+  #open(info: LeafInfo): void {
+    const { remote, isolates, opened } = this.#parts;
+    const { denyImports, denyExports } = remote;
+    opened(
+      {
+        account: remote.account,
+        far: info,
+        isHub: !remote.hub,
+        isolated: isolates || remote.isolate,
+        outgoing: [info.exports, { deny: denyExports }],
+        incoming: [{ deny: denyImports }],
+        told: [info.imports, { deny: denyImports }],
+        identity: undefined,
+        rights: new LinkRights(this.connection, undefined),
+      },
+      info,
+    );
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * Owns choosing one of several links that this server has opened into the same account of one cluster. Each of them
+ * would carry every message. So one is used, and the others stay open as spares until it closes.
+ */
+import type { Runtime } from '../base/runtime.ts';
+import type { LinkTerms } from './link-terms.ts';
+
+/** Time between two looks at links that may be twins. The interest of the other cluster arrives much sooner. */
+const REVIEW_MS = 2_000;
+const DOUBLED = 'Another link leads to the same cluster';
+
+export interface SpareLink {
+  readonly terms: LinkTerms;
+  /** The subjects for detecting loops that the other side has announced. */
+  readonly loopMarks: ReadonlySet<string>;
+  /** Starts the exchange of interest, and with it that of messages. */
+  carry(): void;
+  readonly connection: { close(reason: string): void };
+}
+
+export class SpareLinks {
+  readonly #runtime: Runtime;
+  /** Each link that this server has opened, with the link for which it is a spare, if it is not in use. */
+  readonly #links = new Map<SpareLink, { readonly key: string; readonly twin: SpareLink | undefined }>();
+  #isReviewDue = false;
+
+  constructor(runtime: Runtime) {
+    this.#runtime = runtime;
+  }
+
+  /** Uses the link now, or keeps it as a spare. */
+  add(link: SpareLink): void {
+    if (link.terms.identity === undefined) this.#place(link);
+    else link.carry();
+  }
+
+  /** Call this when the link has closed. */
+  remove(link: SpareLink): void {
+    this.#links.delete(link);
+    for (const [spare, { twin }] of this.#links) if (twin === link) this.#place(spare);
+  }
+
+  #place(link: SpareLink): void {
+    const key = keyOf(link.terms);
+    const similar = this.#usedWith(key);
+    const twin = similar.find((each) => compare(link, each) !== 'apart');
+    this.#links.set(link, { key, twin });
+    if (twin === undefined) link.carry();
+    if (similar.length > 0) this.#reviewLater();
+  }
+
+  #usedWith(key: string): SpareLink[] {
+    return [...this.#links].filter(([, each]) => each.key === key && each.twin === undefined).map(([link]) => link);
+  }
+
+  #reviewLater(): void {
+    if (this.#isReviewDue) return;
+    this.#isReviewDue = true;
+    this.#runtime.after(REVIEW_MS, () => {
+      this.#isReviewDue = false;
+      for (const [link, { key, twin }] of this.#links) {
+        const others = this.#usedWith(key).filter((each) => each !== link);
+        if (others.length > 0) this.#reviewLater();
+        if (twin !== undefined && compare(link, twin) === 'apart') this.#place(link);
+        // The other cluster was split, and is whole again. The link comes back as a spare.
+        if (twin === undefined && others.some((each) => compare(link, each) === 'same')) link.connection.close(DOUBLED);
+      }
+    });
+  }
+}
+
+/** Links with different rules carry different messages, so each of them is used. */
+function keyOf({ account, far, isHub, isolated, outgoing, incoming, told }: LinkTerms): string {
+  return JSON.stringify([account, far.cluster, far.account, far.domain, isHub, isolated, outgoing, incoming, told]);
+}
+
+/** Separate clusters may have the same name. Their subjects for detecting loops then have nothing in common. */
+function compare(one: SpareLink, other: SpareLink): 'same' | 'apart' | 'unknown' {
+  if (one.loopMarks.size === 0 || other.loopMarks.size === 0) return 'unknown';
+  return [...one.loopMarks].some((mark) => other.loopMarks.has(mark)) ? 'same' : 'apart';
+}

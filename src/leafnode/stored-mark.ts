@@ -1,0 +1,31 @@
+/**
+ * Owns keeping apart two JetStreams that are configured as if they were one: they have the same domain, or none, and a
+ * link joins their system accounts. The reference server would extend the hub's JetStream to the spoke. Here each side
+ * has its own, and both may have a stream for the same subject. So a message that a stream captures on one side crosses
+ * the link with a mark, and no stream on the other side stores it again.
+ *
+ * The mark is the name of a queue group, which servers that don't know it ignore.
+ */
+import type { Message } from '../protocol/index.ts';
+import type { AccountSubjects } from '../router/index.ts';
+
+export const STORED_MARK = '$MILLRACE.STORED';
+const MARK_BYTES = Buffer.from(STORED_MARK);
+
+export const EXTENSION_WARNING =
+  "The hub's JetStream is not extended to a leaf node: each side has its own streams, and a message that one side " +
+  'stores is not stored on the other. Give each side its own domain, as in jetstream { domain: hub }';
+export const SAME_DOMAIN_WARNING =
+  'Both sides of the leaf link have JetStream, but no different domains: streams with the same subject both store ' +
+  'a message. Give each side its own domain, as in jetstream { domain: hub }';
+
+export function isCaptured(account: AccountSubjects, { addressBuffer, addressStart, addressEnd }: Message): boolean {
+  for (const { subscriber, imported } of account.match(addressBuffer, addressStart, addressEnd).handlers) {
+    if (subscriber.kind === 'stream' && imported === undefined) return true;
+  }
+  return false;
+}
+
+export function withStoredMark(groups: readonly Buffer[]): readonly Buffer[] {
+  return [...groups, MARK_BYTES];
+}

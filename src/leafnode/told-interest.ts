@@ -1,0 +1,99 @@
+/**
+ * Owns telling the other side of a leaf connection which subjects are wanted on this side, here or beyond other
+ * connections, as far as the connection's rules allow. After the start it sends only changes.
+ */
+import type { Runtime } from '../base/runtime.ts';
+import type { AccountSubjects, Interest, InterestWatcher, LeafPeer } from '../router/index.ts';
+import { interestLine } from './link-writer.ts';
+import type { OwnServices } from './own-services.ts';
+import type { SubjectGate } from './subject-gate.ts';
+
+/** The number of subjects sent per turn at the start, so that a million of them don't block the event loop. */
+const TOLD_PER_TURN = 5_000;
+/** Above this amount of unsent data, the rest waits until the other side has read. */
+const MAX_PENDING_BYTES = 8 * 1024 * 1024;
+const PENDING_CHECK_MS = 5;
+
+export interface ToldInterestOptions {
+  readonly runtime: Runtime;
+  readonly account: AccountSubjects;
+  readonly peer: LeafPeer;
+  readonly gate: SubjectGate;
+  readonly services: OwnServices;
+  readonly write: (line: string) => void;
+}
+
+export class ToldInterest implements InterestWatcher {
+  readonly #options: ToldInterestOptions;
+  /** The number of members last sent, by `subject` or `subject queue`. */
+  readonly #told = new Map<string, number>();
+  readonly #endings: (() => void)[] = [];
+  #ended = false;
+
+  constructor(options: ToldInterestOptions) {
+    this.#options = options;
+  }
+
+  /** Sends all current interest, and from then on every change. */
+  begin(): void {
+    const { account, services, peer } = this.#options;
+    this.#endings.push(
+      account.watch(this),
+      services.watch(peer, {
+        changed: (subject, wanted) => {
+          this.#tell(subject, undefined, wanted ? 1 : 0);
+        },
+        review: () => {
+          for (const interest of account.interests()) if (interest.handlers.length > 0) this.interestChanged(interest);
+        },
+      }),
+    );
+    this.#tellFrom(
+      Array.from(account.interests(), ({ filter }) => filter),
+      0,
+    );
+  }
+
+  end(): void {
+    this.#ended = true;
+    for (const end of this.#endings) end();
+  }
+
+  interestChanged(interest: Interest): void {
+    const { filter } = interest;
+    this.#tell(filter, undefined, this.#isWanted(interest) ? 1 : 0);
+    for (const group of interest.queues.values()) this.#tell(filter, group.name, group.wantedBy(this.#options.peer));
+  }
+
+  #tellFrom(filters: readonly string[], from: number): void {
+    if (this.#ended) return;
+    const { account, peer, runtime } = this.#options;
+    const to = Math.min(filters.length, from + TOLD_PER_TURN);
+    for (const filter of filters.slice(from, to)) {
+      const interest = account.exact(filter);
+      if (interest !== undefined) this.interestChanged(interest);
+    }
+    if (to === filters.length) return;
+    const tellNext = (): void => {
+      if (peer.pendingBytes > MAX_PENDING_BYTES) runtime.after(PENDING_CHECK_MS, tellNext);
+      else this.#tellFrom(filters, to);
+    };
+    runtime.defer(tellNext);
+  }
+
+  #tell(subject: string, queue: string | undefined, members: number): void {
+    const key = queue === undefined ? subject : `${subject} ${queue}`;
+    const before = this.#told.get(key) ?? 0;
+    if (before === members) return;
+    if (members > 0 && !this.#options.gate.passesInterest(subject)) return;
+    if (members === 0) this.#told.delete(key);
+    else this.#told.set(key, members);
+    this.#options.write(interestLine(subject, queue, members));
+  }
+
+  /** True if a message from the other side would reach a receiver without a queue group. */
+  #isWanted(interest: Interest): boolean {
+    const { peer, services } = this.#options;
+    return interest.local.length > 0 || services.tells(peer, interest) || interest.wantedBy(peer) > 0;
+  }
+}

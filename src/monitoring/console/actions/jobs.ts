@@ -1,0 +1,68 @@
+/** Owns the actions on one unacknowledged job. They send the answer that its worker could have sent, unless the job has moved on. */
+import { ConsoleError } from '../console-error.ts';
+import type { ConsumerDetails, ConsumerInfoJson } from '../../../console/shapes.ts';
+import type { Gathering } from '../gathering.ts';
+import type { UserSession } from '../user-session.ts';
+import { viewRequest } from '../view-request.ts';
+import { INSPECTED } from '../views.ts';
+import { name, sequence, text, type ActionInput } from './input.ts';
+
+/** The shortest delay, which overrides the consumer's own. */
+const RETRY = '-NAK {"delay":1}';
+
+interface JobContext {
+  readonly gathering: Gathering;
+}
+
+export function retryJob(session: UserSession, input: ActionInput, context: JobContext): Promise<object> {
+  return answerJob(session, input, context, RETRY);
+}
+
+export function terminateJob(session: UserSession, input: ActionInput, context: JobContext): Promise<object> {
+  return answerJob(session, input, context, `+TERM ${text(input, 'reason') || 'terminated in the console'}`);
+}
+
+async function answerJob(
+  session: UserSession,
+  input: ActionInput,
+  { gathering }: JobContext,
+  answer: string,
+): Promise<object> {
+  const [stream, consumer] = [name(input, 'stream'), name(input, 'consumer')];
+  const place = `${stream}.${consumer}`;
+  const [seq, deliveries] = [sequence(input, 'seq'), sequence(input, 'deliveries')];
+  const { config, delivered } = await session.ask<ConsumerInfoJson>(`CONSUMER.INFO.${place}`);
+  const { ack_policy: policy, max_deliver: most = -1 } = config;
+  if (policy !== 'explicit') throw new ConsoleError(409, 'Single messages need the ack policy explicit');
+  if (answer === RETRY && most > 0 && deliveries >= most)
+    throw new ConsoleError(409, `Message ${seq} has no attempt left`);
+  const parameters = new URLSearchParams({ account: session.identity.account, stream, consumer });
+  const { rows } = await gathering.gather(viewRequest('consumer', (key) => parameters.get(key))!);
+  const details = rows[0] as ConsumerDetails | undefined;
+  if (details === undefined) throw new ConsoleError(503, `The leader of ${stream} does not answer`);
+  const change = changeSince({ seq, deliveries, termination: text(input, 'termination') }, details);
+  if (change !== undefined) throw new ConsoleError(409, change);
+  session.publish({
+    subject: `$JS.ACK.${place}.${deliveries}.${seq}.${delivered.consumer_seq}.0.0`,
+    payload: Buffer.from(answer),
+  });
+  // The leader answers this call after it has handled the ack, so the page's next refresh shows the effect.
+  await session.ask(`CONSUMER.INFO.${place}`);
+  return {};
+}
+
+/** Says how the job differs from what the user saw when choosing the action. Undefined: it doesn't. */
+function changeSince(
+  seen: { readonly seq: number; readonly deliveries: number; readonly termination: string },
+  { outstanding, termination }: ConsumerDetails,
+): string | undefined {
+  const { seq } = seen;
+  if (seen.termination !== '' && seen.termination !== termination)
+    return "The consumer's dead letters were changed meanwhile";
+  const job = outstanding.find((each) => each.seq === seq);
+  if (job !== undefined)
+    return job.deliveries === seen.deliveries ? undefined : `Message ${seq} was delivered again meanwhile`;
+  // The list has only the oldest jobs. The page offers no others, but a program may name one.
+  const isBeyondList = outstanding.length === INSPECTED && outstanding.every((each) => each.seq < seq);
+  return isBeyondList ? undefined : `Message ${seq} no longer waits for an ack`;
+}

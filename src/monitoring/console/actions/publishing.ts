@@ -1,0 +1,61 @@
+/** Owns the actions that write a message: a publish to a stream, and a value for a key. */
+import { byteString } from '../../../base/byte-string.ts';
+import { isLiteralSubject, isSubjectSubset } from '../../../base/subjects.ts';
+import { ConsoleError } from '../console-error.ts';
+import type { Answers, StreamInfo } from '../../../console/shapes.ts';
+import type { SessionRequest, UserSession } from '../user-session.ts';
+import { name, text, type ActionInput } from './input.ts';
+
+/** The characters that client libraries allow in a key. */
+const KEY = /^[-/_=.a-zA-Z0-9]+$/;
+const HEADER_LINE = /^[!-9;-~]+:\P{Cc}*$/u;
+
+/** Publishes `data` (base64) with `headers` (lines of `Name: value`) on a subject of the named stream. */
+export async function publish(session: UserSession, input: ActionInput): Promise<Answers['publish']> {
+  const stream = name(input, 'stream');
+  const message = messageOf(text(input, 'subject'), input);
+  const { config } = await streamWithSubject(session, { stream, subject: message.subject });
+  if (config.no_ack !== true) return session.store(message);
+  session.publish(message);
+  return {};
+}
+
+export async function putKey(session: UserSession, input: ActionInput): Promise<Answers['putKey']> {
+  const [bucket, key] = [name(input, 'bucket'), text(input, 'key')];
+  if (!KEY.test(key) || !isLiteralSubject(key)) {
+    throw new ConsoleError(400, 'A key consists of letters, digits and - / _ =, with single dots between its parts');
+  }
+  const message = messageOf(`$KV.${bucket}.${key}`, input);
+  await streamWithSubject(session, { stream: `KV_${bucket}`, subject: message.subject });
+  return session.store(message);
+}
+
+/** Returns a header block. `lines`: byte strings of the form `Name: value`. */
+export function headerBlock(lines: readonly string[]): Buffer {
+  return Buffer.from(lines.length === 0 ? '' : ['NATS/1.0', ...lines, '', ''].join('\r\n'), 'latin1');
+}
+
+function messageOf(subject: string, input: ActionInput): SessionRequest {
+  if (!isLiteralSubject(subject)) throw new ConsoleError(400, `"${subject}" is not a subject without wildcards`);
+  const lines = text(input, 'headers')
+    .split(/\r?\n/)
+    .filter((line) => line.trim() !== '');
+  const malformed = lines.find((line) => !HEADER_LINE.test(line));
+  if (malformed !== undefined) throw new ConsoleError(400, `The header "${malformed}" must have the form Name: value`);
+  const headers = headerBlock(lines.map(byteString));
+  const data = text(input, 'data');
+  const payload = Buffer.from(data, 'base64');
+  if (payload.toString('base64') !== data) throw new ConsoleError(400, '"data" must be base64');
+  return { subject, headers, payload };
+}
+
+/** Returns the stream. Refuses a subject that leads elsewhere, because the user acts on the page of this stream. */
+async function streamWithSubject(
+  session: UserSession,
+  { stream, subject }: { readonly stream: string; readonly subject: string },
+): Promise<StreamInfo> {
+  const info = await session.ask<StreamInfo>(`STREAM.INFO.${stream}`);
+  const { subjects = [] } = info.config;
+  if (subjects.some((each) => isSubjectSubset(subject, each))) return info;
+  throw new ConsoleError(400, `${stream} does not store ${subject}. Its subjects: ${subjects.join(', ') || 'none'}`);
+}

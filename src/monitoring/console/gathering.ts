@@ -1,0 +1,91 @@
+/** Owns views of the whole cluster: each server is asked for its part, and the parts are combined. */
+import { RANKS } from './conditions.ts';
+import type { RowState } from '../../console/shapes.ts';
+import type { Row, ViewPart, ViewRequest } from './view-request.ts';
+import { firstRows, viewRequest } from './view-request.ts';
+import type { Views } from './views.ts';
+
+/** How long a view is reused for other users who request the same. */
+const FRESH_MS = 900;
+const MAX_KEPT = 20;
+const EMPTY: ViewPart = { rows: [], total: 0 };
+
+/** The other servers of the cluster. */
+export interface ConsolePeers {
+  nodes(): readonly { readonly name: string; readonly version: string; readonly isUp: boolean }[];
+  /** Rejects if the server does not answer, or has a version without the console. */
+  ask(node: string, body: Buffer): Promise<Buffer>;
+}
+
+export interface GatheredView extends ViewPart {
+  /** Servers that did not answer. */
+  readonly silent: readonly string[];
+}
+
+export class Gathering {
+  readonly #self: string;
+  readonly #views: Views;
+  readonly #peers: ConsolePeers;
+  readonly #kept = new Map<string, { readonly atMs: number; readonly view: Promise<GatheredView> }>();
+
+  constructor(parts: { readonly self: string; readonly views: Views; readonly peers: ConsolePeers }) {
+    this.#self = parts.self;
+    this.#views = parts.views;
+    this.#peers = parts.peers;
+  }
+
+  view(request: ViewRequest): Promise<GatheredView> {
+    const key = JSON.stringify(request);
+    const nowMs = performance.now();
+    const kept = this.#kept.get(key);
+    if (kept !== undefined && nowMs - kept.atMs < FRESH_MS) return kept.view;
+    const view = this.gather(request);
+    this.#kept.delete(key);
+    this.#kept.set(key, { atMs: nowMs, view });
+    const [oldest] = this.#kept.keys();
+    if (this.#kept.size > MAX_KEPT && oldest !== undefined) this.#kept.delete(oldest);
+    return view;
+  }
+
+  /** Answers another server that collects a view. */
+  async answerPeer(body: Buffer): Promise<Buffer> {
+    const asked = JSON.parse(body.toString('utf8')) as Readonly<Record<string, unknown>>;
+    const text = (name: string): string => {
+      const value = asked[name];
+      return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
+    };
+    const request = viewRequest(text('view'), text);
+    return Buffer.from(JSON.stringify(request === undefined ? EMPTY : await this.#views.collect(request)));
+  }
+
+  /** Like `view`, but never reuses an earlier result. */
+  async gather(request: ViewRequest): Promise<GatheredView> {
+    const others = this.#peers.nodes().filter(({ name }) => name !== this.#self);
+    const body = Buffer.from(JSON.stringify(request));
+    const answers = await Promise.all(others.map(async ({ name, isUp }) => (isUp ? this.#ask(name, body) : undefined)));
+    const covered = new Set([this.#self, ...others.filter((_, i) => answers[i] !== undefined).map(({ name }) => name)]);
+    const own = await this.#views.collect(request, covered);
+    const parts = [own, ...answers.filter((part) => part !== undefined)];
+    const silent = others.filter(({ name }) => !covered.has(name));
+    const absent: Row[] =
+      request.view === 'servers'
+        ? silent.map(({ name, version, isUp }) => ({ name, version, isUp, reasons: [], rank: RANKS.bad }))
+        : [];
+    const countOf = (state: RowState): number => parts.reduce((sum, { counts }) => sum + (counts?.[state] ?? 0), 0);
+    return {
+      rows: firstRows([...parts.flatMap(({ rows }) => rows), ...absent], request).slice(request.offset),
+      total: parts.reduce((sum, { total }) => sum + total, absent.length),
+      counts: { stopped: countOf('stopped'), trouble: countOf('trouble'), healthy: countOf('healthy') },
+      silent: silent.map(({ name }) => name),
+    };
+  }
+
+  async #ask(node: string, body: Buffer): Promise<ViewPart | undefined> {
+    try {
+      return JSON.parse((await this.#peers.ask(node, body)).toString('utf8')) as ViewPart;
+    } catch {
+      // The server is down, too busy, or has a version without the console. The page says which servers are missing.
+      return undefined;
+    }
+  }
+}

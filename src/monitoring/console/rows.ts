@@ -1,0 +1,134 @@
+/** Owns the rows that describe a server, a stream, a consumer and a connection. */
+import { formatAddress } from '../../base/address.ts';
+import { memoryUsage } from '../../base/platform/memory-usage.ts';
+import type { ConnectionFacts } from '../connection-facts.ts';
+import { healthOfNode } from '../documents/healthz.ts';
+import type { ConsumerLoad, ReplicaLoad, StreamLoad } from '../loads.ts';
+import { Slice } from '../slice.ts';
+import type { MonitoringSources } from '../sources.ts';
+import { consumerCondition, RANKS, secondsWithoutProgress, streamConditions } from './conditions.ts';
+import type { ConnectionRow, ConsumerRow, ReplicaRow, ServerRow, StreamRow } from '../../console/shapes.ts';
+import type { Row } from './view-request.ts';
+
+const MAX_REASONS = 20;
+/** A client with so many bytes waiting for it reads too slowly. */
+const SLOW_PENDING_BYTES = 1024 * 1024;
+
+export async function serverRow(sources: MonitoringSources): Promise<Row> {
+  const { loads, identity } = sources;
+  const slice = new Slice();
+  const own = healthOfNode(sources.readiness());
+  const reasons = own === undefined ? [] : [own];
+  const counts = { streams: 0, led: 0, leaderless: 0, consumers: 0, fileBytes: 0, memoryBytes: 0 };
+  for (const { account, name, storage, isHere, leader, replica } of loads.streams()) {
+    if (slice.isOver()) await slice.next();
+    if (leader === undefined) counts.leaderless++;
+    if (!isHere) continue;
+    const problem = replica === undefined ? 'still recovering' : replica.problem;
+    if (problem !== undefined && reasons.length < MAX_REASONS) reasons.push(`${account} > ${name}: ${problem}`);
+    if (replica === undefined) continue;
+    counts.streams++;
+    if (replica.role === 'leader') {
+      counts.led++;
+      counts.consumers += replica.consumerCount;
+    }
+    counts[storage === 'file' ? 'fileBytes' : 'memoryBytes'] += replica.bytes;
+  }
+  const { inClientMsgs, outClientMsgs, inClientBytes, outClientBytes } = sources.traffic();
+  const storage = loads.storage();
+  const isFull = storage?.isFull.file === true || storage?.isFull.memory === true;
+  return {
+    name: identity.serverName,
+    version: loads.version,
+    isUp: true,
+    isMetaLeader: loads.metaLeader()?.name === identity.serverName,
+    reasons,
+    ...counts,
+    fileLimitBytes: storage?.limitBytes.file,
+    memoryLimitBytes: storage?.limitBytes.memory,
+    isFull,
+    diskFreeBytes: storage?.disk?.freeBytes,
+    diskTotalBytes: storage?.disk?.totalBytes,
+    connections: loads.connectionCount(),
+    inMessages: inClientMsgs,
+    outMessages: outClientMsgs,
+    inBytes: inClientBytes,
+    outBytes: outClientBytes,
+    residentBytes: memoryUsage().rss,
+    uptimeSeconds: Math.floor((sources.nowUs() - identity.startedUs) / 1e6),
+    atMs: Date.now(),
+    rank: reasons.length > 0 || isFull ? RANKS.bad : 0,
+  } satisfies ServerRow;
+}
+
+export function streamRow(stream: StreamLoad, rate: number): Row {
+  const { account, name, storage, members, leader, replica } = stream;
+  const conditions = streamConditions(stream);
+  return {
+    account,
+    name,
+    storage,
+    leader,
+    replicas: members.map((member) => replicaState(member, leader, replica)),
+    origins: replica?.origins ?? [],
+    conditions,
+    ...(replica && {
+      messages: replica.messages,
+      bytes: replica.bytes,
+      firstSeq: replica.firstSeq,
+      lastSeq: replica.lastSeq,
+      consumers: replica.consumerCount,
+      maxBytes: replica.maxBytes,
+      maxMessages: replica.maxMessages,
+      refusesWhenFull: replica.refusesWhenFull,
+    }),
+    atMs: Date.now(),
+    rank: leader === undefined ? RANKS.stopped : Math.max(...conditions.map(({ severity }) => RANKS[severity])) + rate,
+  } satisfies StreamRow;
+}
+
+function replicaState(name: string, leader: string | undefined, replica: ReplicaLoad | undefined): ReplicaRow {
+  const follower = replica?.followers.find((candidate) => candidate.name === name);
+  if (name === leader) return { name, state: 'leader', lag: 0 };
+  if (follower === undefined) return { name, state: 'unknown', lag: 0 };
+  const state = follower.keepsUp ? 'current' : 'behind';
+  return { name, state: follower.isOffline ? 'offline' : state, lag: follower.lag };
+}
+
+export function consumerRow(
+  { account, name: stream }: StreamLoad,
+  load: ConsumerLoad,
+  { rate, nowUs }: { readonly rate: number; readonly nowUs: number },
+): Row {
+  const stuckSeconds = secondsWithoutProgress(load, nowUs);
+  const condition = consumerCondition(load, stuckSeconds);
+  const rank = RANKS[condition.severity] + rate;
+  return { account, stream, ...load, stuckSeconds, condition, atMs: Date.now(), rank } satisfies ConsumerRow;
+}
+
+export function connectionRow(node: string, connection: ConnectionFacts): Row {
+  const { cid, account, user, name, lang, version, ip, port, startUs, pendingBytes, subscriptionCount } = connection;
+  const { inMsgs, outMsgs, inBytes, outBytes, security, rttUs } = connection;
+  const isSlow = pendingBytes >= SLOW_PENDING_BYTES;
+  return {
+    node,
+    id: cid,
+    account,
+    user,
+    name: connection.mqttClient ?? name,
+    program: `${lang} ${version}`.trim(),
+    address: formatAddress({ host: ip, port }),
+    isEncrypted: security !== undefined,
+    sinceMs: startUs / 1000,
+    roundTripMs: rttUs === undefined ? undefined : rttUs / 1000,
+    subscriptions: subscriptionCount,
+    pendingBytes,
+    inMessages: inMsgs,
+    outMessages: outMsgs,
+    inBytes,
+    outBytes,
+    atMs: Date.now(),
+    isSlow,
+    rank: (isSlow ? RANKS.warn : 0) + inMsgs + outMsgs,
+  } satisfies ConnectionRow;
+}

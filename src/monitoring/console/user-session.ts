@@ -1,0 +1,179 @@
+/**
+ * Owns what the console does for a user: it logs in like a client, with the credentials that the page sends, and sends
+ * messages and API requests in the user's account, within the user's permissions.
+ */
+import { byteString } from '../../base/byte-string.ts';
+import { parseObject } from '../../base/json-fields.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import { randomToken } from '../../base/random-token.ts';
+import type { Authenticator, Identity, Refusal } from '../../server/index.ts';
+import { DEFAULT_OPTIONS, type Credentials } from '../../protocol/index.ts';
+import { mayPublish, type Router } from '../../router/index.ts';
+import { ConsoleError } from './console-error.ts';
+
+/** Longer than the API's own time limit. */
+const ANSWER_TIMEOUT_MS = 8_000;
+const LOGIN_TIMEOUT_MS = 5_000;
+const API = '$JS.API.';
+const NO_RESPONDERS = 'NATS/1.0 503';
+const NO_ANSWER = 'JetStream does not answer';
+const INBOX = '_INBOX.console.';
+
+export interface SessionParts {
+  readonly router: Pick<Router, 'subscribe' | 'publishAsClient' | 'flushSoon'>;
+  /** Returns the server's limit. */
+  readonly maxPayloadBytes: () => number;
+  readonly authenticator: Authenticator;
+  readonly runtime: Runtime;
+}
+
+export type LoginRefusal = Pick<Refusal, 'user' | 'why'>;
+
+export interface SessionRequest {
+  readonly subject: string;
+  /** A header block including its blank line. */
+  readonly headers?: Buffer;
+  readonly payload: Buffer;
+}
+
+interface ApiAnswer {
+  readonly error?: { readonly code?: number; readonly err_code?: number; readonly description?: string };
+}
+
+export class UserSession {
+  readonly identity: Identity;
+  readonly #parts: SessionParts;
+
+  private constructor(identity: Identity, parts: SessionParts) {
+    this.identity = identity;
+    this.#parts = parts;
+  }
+
+  /** Logs in. `authorization`: this header of the request. */
+  static async open(
+    authorization: string | undefined,
+    host: string,
+    parts: SessionParts,
+  ): Promise<UserSession | LoginRefusal> {
+    const credentials = readCredentials(authorization);
+    if (credentials === undefined) return { user: '', why: 'the request has no credentials' };
+    const options = { ...DEFAULT_OPTIONS, name: 'Millrace console', credentials };
+    const attempt = { options, nonce: undefined, host, connectionType: 'STANDARD' as const, tokenMayBeJwt: true };
+    return new Promise((resolve) => {
+      const timer = parts.runtime.after(LOGIN_TIMEOUT_MS, () => {
+        withdraw?.();
+        resolve({ user: '', why: 'the login took too long' });
+      });
+      const withdraw = parts.authenticator.authenticate(attempt, (outcome) => {
+        timer.cancel();
+        if (outcome.kind === 'refused') resolve(outcome);
+        else if (outcome.identity.maxConnections !== 0) resolve(new UserSession(outcome.identity, parts));
+        else resolve({ user: outcome.identity.user, why: 'the account allows no connections' });
+      });
+    });
+  }
+
+  /**
+   * Sends a request to the JetStream API. `operation`: for example `STREAM.PURGE.ORDERS`; `T`: the documented type of
+   * the answer. @throws {ConsoleError} also if the API answers with an error
+   */
+  async ask<T extends object = object>(operation: string, body: object = {}): Promise<T> {
+    return (await this.askAt(API + operation, body, NO_ANSWER)) as T;
+  }
+
+  /** Like `ask`, for any API of the server. `noAnswer`: the error's text if there is no answer. */
+  askAt(subject: string, body: object, noAnswer: string): Promise<object> {
+    return this.#request({ subject, payload: Buffer.from(JSON.stringify(body)) }, () => true, noAnswer);
+  }
+
+  /** @throws {ConsoleError} if the user may not send this request to the JetStream API */
+  checkMayAsk(operation: string): void {
+    if (!mayPublish(this.identity, Buffer.from(API + operation))) throw notPermitted(API + operation);
+  }
+
+  /** Publishes a message, and resolves with its sequence when a stream has stored it. @throws {ConsoleError} */
+  async store(message: SessionRequest): Promise<{ readonly seq: number; readonly isDuplicate: boolean }> {
+    // Subscribers of the subject get the message too, and may answer before the stream does.
+    const ack = await this.#request(message, (answer) => 'stream' in answer || answer.error?.err_code !== undefined);
+    const { seq, duplicate = false } = ack as { readonly seq: number; readonly duplicate?: boolean };
+    return { seq, isDuplicate: duplicate };
+  }
+
+  /** Publishes a message that gets no answer. @throws {ConsoleError} */
+  publish(message: SessionRequest): void {
+    if (!this.#send(message, '')) throw new ConsoleError(503, NO_ANSWER);
+  }
+
+  /** Resolves with the first answer that is a JSON object and `isAwaited`. */
+  async #request(
+    message: SessionRequest,
+    isAwaited: (answer: ApiAnswer) => boolean,
+    noAnswer = NO_ANSWER,
+  ): Promise<ApiAnswer> {
+    const { account, permissions, maxSubscriptions } = this.identity;
+    const { router, runtime } = this.#parts;
+    const reply = INBOX + randomToken(runtime);
+    if (permissions?.maySubscribe(reply, undefined) === false || maxSubscriptions === 0) {
+      throw new ConsoleError(403, `The user may not subscribe to ${INBOX}>`);
+    }
+    const answer = await new Promise<ApiAnswer | undefined>((resolve) => {
+      const stopWaiting = (): void => {
+        unsubscribe();
+        timer.cancel();
+      };
+      const finish = (result: ApiAnswer | undefined): void => {
+        stopWaiting();
+        resolve(result);
+      };
+      const timer = runtime.after(ANSWER_TIMEOUT_MS, () => {
+        finish(undefined);
+      });
+      const unsubscribe = router.subscribe(account, reply, ({ headers, payload }) => {
+        const parsed = parseObject(payload);
+        if (parsed !== undefined && isAwaited(parsed)) finish(parsed);
+        else if (headers.toString('latin1').startsWith(NO_RESPONDERS)) finish(undefined);
+      });
+      let isSent = false;
+      try {
+        isSent = this.#send(message, reply);
+      } finally {
+        // A refusal rejects the promise, once the wait has ended.
+        if (!isSent) stopWaiting();
+      }
+      if (!isSent) resolve(undefined);
+    });
+    if (answer === undefined) throw new ConsoleError(503, noAnswer);
+    const { error } = answer;
+    if (error === undefined) return answer;
+    throw new ConsoleError(error.code ?? 500, error.description ?? 'JetStream refused', error.err_code);
+  }
+
+  /** Returns false if there was no receiver. @throws {ConsoleError} if a client of this user would be refused */
+  #send(message: SessionRequest, reply: string): boolean {
+    const { router, maxPayloadBytes } = this.#parts;
+    const { identity } = this;
+    const limit = Math.min(maxPayloadBytes(), identity.maxPayload ?? Infinity);
+    if (message.payload.length + (message.headers?.length ?? 0) > limit) {
+      throw new ConsoleError(413, `The message is larger than max_payload, which is ${limit} bytes`);
+    }
+    const given = { ...message, subject: byteString(message.subject), reply };
+    const outcome = router.publishAsClient(identity.account, given, identity);
+    if (outcome === 'refused') throw notPermitted(message.subject);
+    router.flushSoon();
+    return outcome === 'taken';
+  }
+}
+
+function notPermitted(subject: string): ConsoleError {
+  return new ConsoleError(403, `The user may not publish to ${subject}`);
+}
+
+/** Reads credentials from the header. Undefined: there are none. */
+function readCredentials(authorization = ''): Credentials | undefined {
+  const [scheme = '', value = ''] = authorization.split(' ');
+  if (value === '') return undefined;
+  const none = DEFAULT_OPTIONS.credentials;
+  if (scheme === 'Bearer') return { ...none, authToken: Buffer.from(value, 'base64').toString('utf8') };
+  const [user = '', ...rest] = Buffer.from(value, 'base64').toString('utf8').split(':');
+  return scheme === 'Basic' && user !== '' ? { ...none, user, pass: rest.join(':') } : undefined;
+}

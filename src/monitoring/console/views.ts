@@ -1,0 +1,192 @@
+/** Owns this server's part of the console's views. Only its leader reports on a stream or consumer. */
+import { isSubjectSubset } from '../../base/subjects.ts';
+import type { ConnectionFacts } from '../connection-facts.ts';
+import { INTERVAL_MS, type History } from '../history/index.ts';
+import { Slice } from '../slice.ts';
+import type { MonitoringSources } from '../sources.ts';
+import { Watch } from '../watch.ts';
+import { connectionRow, consumerRow, serverRow, streamRow } from './rows.ts';
+import type { ConnectionDetails, HistoryRow, OutstandingMessage } from '../../console/shapes.ts';
+import { partOf, type Row, type ViewPart, type ViewRequest } from './view-request.ts';
+
+/** Length of the lists of a consumer's messages, pull requests and keys. */
+export const INSPECTED = 20;
+const MAX_SUBSCRIPTIONS = 200;
+
+/**
+ * Servers that report on their own streams, including this one. For streams of other servers, this one reports what it
+ * knows.
+ */
+type Covered = ReadonlySet<string>;
+
+export class Views {
+  readonly #sources: MonitoringSources;
+  readonly #history: History;
+  /** Rates, by which the lists of all streams and consumers are sorted. */
+  readonly #watches = { streams: new Watch(), consumers: new Watch() } as const;
+
+  constructor(parts: { readonly sources: MonitoringSources; readonly history: History }) {
+    this.#sources = parts.sources;
+    this.#history = parts.history;
+  }
+
+  /**
+   * Returns this server's part of a view. `covered` undefined: another server asks, and needs only the streams that
+   * this one leads.
+   */
+  async collect(request: ViewRequest, covered?: Covered): Promise<ViewPart> {
+    return partOf(await this.#rows(request, covered), request);
+  }
+
+  async #rows(request: ViewRequest, covered: Covered | undefined): Promise<readonly Row[]> {
+    switch (request.view) {
+      case 'servers':
+        return [await serverRow(this.#sources)];
+      case 'streams':
+        return this.#streams(request, covered);
+      case 'consumers':
+        return this.#consumers(request);
+      case 'connections':
+        return this.#connections(request);
+      case 'stream':
+        return this.#stream(request);
+      case 'consumer':
+        return this.#consumer(request);
+      case 'connection':
+        return this.#connection(request);
+      case 'subscribers':
+        return this.#subscribers(request);
+      case 'blockedKeys':
+        return this.#inspect(request)?.blockedKeys ?? [];
+      case 'history':
+        return this.#lines(request);
+    }
+  }
+
+  async #streams(request: ViewRequest, covered: Covered | undefined): Promise<Row[]> {
+    const rows: Row[] = [];
+    const slice = new Slice();
+    const watch = this.#watches.streams;
+    watch.begin(performance.now());
+    for (const stream of this.#sources.loads.streams()) {
+      if (slice.isOver()) await slice.next();
+      const { account, name, replica, leader } = stream;
+      const isLedHere = replica?.role === 'leader';
+      const rate = isLedHere ? watch.stream(stream.id, replica.lastSeq).rate : 0;
+      const isOurs = isLedHere || (covered !== undefined && (leader === undefined || !covered.has(leader)));
+      const isAsked = request.stream === '' ? name.startsWith(request.prefix) : name === request.stream;
+      if (isOurs && isAsked && matches(request, account, [name])) rows.push(streamRow(stream, rate));
+    }
+    watch.end();
+    return rows;
+  }
+
+  async #consumers(request: ViewRequest): Promise<Row[]> {
+    const rows: Row[] = [];
+    const slice = new Slice();
+    const nowUs = this.#sources.nowUs();
+    // A watch forgets the consumers that a walk skips, so the page of one stream does without it.
+    const watch = request.stream === '' ? this.#watches.consumers : undefined;
+    watch?.begin(performance.now());
+    for (const stream of this.#sources.loads.streams()) {
+      if (slice.isOver()) await slice.next();
+      if (request.stream !== '' && request.stream !== stream.name) continue;
+      const track = watch?.stream(stream.id, 0);
+      for (const load of stream.replica?.consumers() ?? []) {
+        if (slice.isOver()) await slice.next();
+        const rate = (track && watch?.consumer(track, load).rate) ?? 0;
+        const isAsked = request.consumer === '' || request.consumer === load.name;
+        if (isAsked && matches(request, stream.account, [load.name, stream.name])) {
+          rows.push(consumerRow(stream, load, { rate, nowUs }));
+        }
+      }
+    }
+    watch?.end();
+    return rows;
+  }
+
+  #connections(request: ViewRequest): Promise<Row[]> {
+    return this.#eachConnection((connection, node) => {
+      const { name, user, ip, account, lang } = connection;
+      const isAsked = matches(request, account, [name, user, ip, account, lang, node]);
+      return isAsked ? connectionRow(node, connection) : undefined;
+    });
+  }
+
+  #stream({ account, stream }: ViewRequest): Row[] {
+    const info = this.#sources.loads.ledReplica(account, stream)?.info();
+    return info === undefined ? [] : [{ info }];
+  }
+
+  #consumer(request: ViewRequest): Row[] {
+    const inspection = this.#inspect(request);
+    if (inspection === undefined) return [];
+    const nowUs = this.#sources.nowUs();
+    const outstanding = inspection.outstanding.map(({ storedUs, ...message }): OutstandingMessage => ({
+      ...message,
+      ageSeconds: Math.max(0, (nowUs - storedUs) / 1e6),
+    }));
+    return [{ info: inspection.info, termination: inspection.termination, outstanding, pulls: inspection.pulls }];
+  }
+
+  #inspect({ account, stream, consumer }: ViewRequest) {
+    return this.#sources.loads.ledReplica(account, stream)?.inspect(consumer, INSPECTED);
+  }
+
+  /** Also finds a connection that was closed a short while ago, to show the reason. */
+  async #connection({ node, id }: ViewRequest): Promise<Row[]> {
+    if (node !== this.#sources.identity.serverName) return [];
+    const rowOf = (connection: ConnectionFacts): Row | undefined =>
+      String(connection.cid) === id ? { ...connectionRow(node, connection), ...detailsOf(connection) } : undefined;
+    const open = await this.#eachConnection(rowOf);
+    if (open.length > 0) return open;
+    return this.#sources
+      .closedConnections()
+      .map(rowOf)
+      .filter((row) => row !== undefined);
+  }
+
+  #subscribers(request: ViewRequest): Promise<Row[]> {
+    const asked = request.subjects.split(' ', INSPECTED);
+    return this.#eachConnection((connection, node) => {
+      if (connection.account !== request.account) return undefined;
+      const own = connection.subscriptions();
+      const subjects = asked.filter((each) => own.some(({ subject }) => isSubjectSubset(each, subject)));
+      return subjects.length > 0 ? { ...connectionRow(node, connection), subjects } : undefined;
+    });
+  }
+
+  async #eachConnection(rowOf: (connection: ConnectionFacts, node: string) => Row | undefined): Promise<Row[]> {
+    const rows: Row[] = [];
+    const slice = new Slice();
+    const node = this.#sources.identity.serverName;
+    for (const connection of this.#sources.loads.connections()) {
+      if (slice.isOver()) await slice.next();
+      const row = rowOf(connection, node);
+      if (row !== undefined) rows.push(row);
+    }
+    return rows;
+  }
+
+  #lines({ account, stream, consumer }: ViewRequest): Row[] {
+    const lines = stream === '' ? this.#history.ofNode() : this.#history.of({ account, stream, consumer });
+    return lines.length === 0 ? [] : [{ intervalMs: INTERVAL_MS, lines } satisfies HistoryRow];
+  }
+}
+
+function matches({ search, account }: ViewRequest, own: string, texts: readonly string[]): boolean {
+  if (account !== '' && account !== own) return false;
+  return search === '' || texts.some((text) => text.toLowerCase().includes(search));
+}
+
+function detailsOf({ type = 'nats', lastActivityUs, closed, subscriptions }: ConnectionFacts): ConnectionDetails {
+  return {
+    type,
+    activeMs: lastActivityUs / 1000,
+    closed: closed && { atMs: closed.atUs / 1000, reason: closed.reason },
+    busiest: subscriptions()
+      .toSorted((a, b) => b.msgs - a.msgs)
+      .slice(0, MAX_SUBSCRIPTIONS)
+      .map(({ sid, subject, queue, msgs }) => ({ sid, subject, queue, messages: msgs })),
+  };
+}

@@ -1,0 +1,174 @@
+/**
+ * Owns sampling this node, and the streams and consumers that it leads. Memory and work don't grow with their number:
+ * only the recently active ones have a series, and a sweep that finds them advances a bounded distance per interval.
+ */
+import type { Logger } from '../../base/logger.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import type { ConsumerProgress } from '../../consumer/index.ts';
+import type { LoadSources, ReplicaLoad } from '../loads.ts';
+import { Slice } from '../slice.ts';
+import type { TrafficTotals } from '../sources.ts';
+import { SeriesTable, type Charted, type SeriesPlace } from './series-table.ts';
+import { INTERVAL_MS, Series, type Line, type Sample } from './series.ts';
+
+const MAX_STREAMS = 128;
+const MAX_CONSUMERS = 256;
+/** Streams and consumers that the sweep visits in one interval. */
+const SWEPT_PER_INTERVAL = 1000;
+/** Sampling pauses so many times as long as it took, up to a limit. Counting a backlog can be slow. */
+const PAUSE_FACTOR = 20;
+const MAX_PAUSE_MS = 30_000;
+
+export interface HistoryParts {
+  readonly runtime: Pick<Runtime, 'after' | 'monotonicMs' | 'wallUs'>;
+  readonly logger: Logger;
+  readonly loads: Pick<LoadSources, 'replicas' | 'ledReplica'>;
+  readonly traffic: () => Pick<TrafficTotals, 'inClientMsgs' | 'outClientMsgs'>;
+  /** False while the console is switched off. */
+  readonly isWanted: () => boolean;
+}
+
+export class History {
+  readonly #parts: HistoryParts;
+  readonly #node = new Series();
+  readonly #streams = new SeriesTable(MAX_STREAMS);
+  readonly #consumers = new SeriesTable(MAX_CONSUMERS);
+  readonly #beganMs: number;
+  #state: 'new' | 'running' | 'stopped' = 'new';
+  #timer: Timer | undefined;
+  /** The slot being sampled, and the latest one that is complete. */
+  #slot = 0;
+  #completeSlot = 0;
+  #sweep: Iterator<void> | undefined;
+  /** Unprocessed messages and outstanding acks of all consumers, as the last complete sweep counted them. */
+  #backlog: readonly number[] = [NaN, NaN];
+
+  constructor(parts: HistoryParts) {
+    this.#parts = parts;
+    this.#beganMs = parts.runtime.monotonicMs();
+  }
+
+  /** Does nothing after the first call, and after `stop`. */
+  start(): void {
+    if (this.#state !== 'new') return;
+    this.#state = 'running';
+    this.#schedule(0);
+  }
+
+  stop(): void {
+    this.#state = 'stopped';
+    this.#timer?.cancel();
+  }
+
+  /** Returns the lines of messages in, messages out, unprocessed messages and outstanding acks. */
+  ofNode(): Line[] {
+    return this.#node.lines(this.#completeSlot);
+  }
+
+  /**
+   * Returns the lines of a stream (stored per second, messages) or a consumer (delivered per second, unprocessed,
+   * outstanding acks). If this node leads it and has no series for it, one begins now.
+   */
+  of(charted: Charted): Line[] {
+    const table = charted.consumer === '' ? this.#streams : this.#consumers;
+    const nowUs = this.#parts.runtime.wallUs();
+    const sample = this.#read(charted);
+    if (sample !== undefined) this.#record(table.demand(charted, nowUs), sample);
+    const place = table.get(charted);
+    if (place === undefined) return [];
+    place.usedUs = nowUs;
+    return place.series.lines(this.#completeSlot);
+  }
+
+  /** Samples at the first start of a slot that is at least `pauseMs` away. */
+  #schedule(pauseMs: number): void {
+    if (this.#state !== 'running') return;
+    const { runtime, logger, isWanted } = this.#parts;
+    const ageMs = runtime.monotonicMs() - this.#beganMs;
+    const slot = Math.max(this.#slot + 1, Math.ceil((ageMs + pauseMs) / INTERVAL_MS));
+    this.#timer = runtime.after(slot * INTERVAL_MS - ageMs, () => {
+      const startMs = runtime.monotonicMs();
+      this.#slot = Math.max(slot, Math.floor((startMs - this.#beganMs) / INTERVAL_MS));
+      void (isWanted() ? this.#sample() : Promise.resolve())
+        .catch((error: unknown) => {
+          this.#sweep = undefined;
+          logger.warn({ error }, 'console.historyFailed');
+        })
+        .then(() => {
+          this.#completeSlot = this.#slot;
+          this.#schedule(Math.min(MAX_PAUSE_MS, (runtime.monotonicMs() - startMs) * PAUSE_FACTOR));
+        });
+    });
+  }
+
+  async #sample(): Promise<void> {
+    const slice = new Slice();
+    for (const place of [...this.#streams.places(), ...this.#consumers.places()]) {
+      if (slice.isOver()) await slice.next();
+      this.#record(place, this.#read(place.charted));
+    }
+    for (let swept = 0; swept < SWEPT_PER_INTERVAL; swept++) {
+      if (slice.isOver()) await slice.next();
+      this.#sweep ??= this.#sweepAll();
+      if (this.#sweep.next().done !== true) continue;
+      this.#sweep = undefined;
+      break;
+    }
+    const { inClientMsgs, outClientMsgs } = this.#parts.traffic();
+    const sample = { counters: [inClientMsgs, outClientMsgs], gauges: this.#backlog };
+    this.#node.record(this.#slot, this.#parts.runtime.monotonicMs(), sample);
+  }
+
+  /** Offers a series to each stream and consumer, and adds up the backlog. Yields after each of them. */
+  *#sweepAll(): Generator<void> {
+    let [unprocessed, outstanding] = [0, 0];
+    for (const stream of this.#parts.loads.replicas()) {
+      if (stream.leads) {
+        const { account, name } = stream;
+        this.#offer(this.#streams, { account, stream: name, consumer: '' }, streamSample(stream));
+        for (const progress of stream.progress()) {
+          unprocessed += progress.numPending;
+          outstanding += progress.numAckPending;
+          this.#offer(this.#consumers, { account, stream: name, consumer: progress.name }, consumerSample(progress));
+          yield;
+        }
+      }
+      yield;
+    }
+    this.#backlog = [unprocessed, outstanding];
+  }
+
+  #offer(table: SeriesTable, charted: Charted, sample: ActiveSample): void {
+    this.#record(table.offer(charted, { activeUs: sample.activeUs, nowUs: this.#parts.runtime.wallUs() }), sample);
+  }
+
+  /** Undefined: the stream or consumer was deleted, or another node leads it. */
+  #read({ account, stream, consumer }: Charted): ActiveSample | undefined {
+    const led = this.#parts.loads.ledReplica(account, stream);
+    if (led === undefined || consumer === '') return led && streamSample(led);
+    const [progress] = led.progress(consumer);
+    return progress && consumerSample(progress);
+  }
+
+  #record(place: SeriesPlace | undefined, sample: ActiveSample | undefined): void {
+    if (place === undefined) return;
+    if (sample === undefined) {
+      place.series.interrupt();
+      return;
+    }
+    place.usedUs = Math.max(place.usedUs, sample.activeUs);
+    place.series.record(this.#slot, this.#parts.runtime.monotonicMs(), sample);
+  }
+}
+
+interface ActiveSample extends Sample {
+  readonly activeUs: number;
+}
+
+function streamSample({ lastSeq, messages, activeUs }: ReplicaLoad): ActiveSample {
+  return { counters: [lastSeq], gauges: [messages], activeUs };
+}
+
+function consumerSample({ deliveries, numPending, numAckPending, activeUs }: ConsumerProgress): ActiveSample {
+  return { counters: [deliveries], gauges: [numPending, numAckPending], activeUs };
+}

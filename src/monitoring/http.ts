@@ -1,0 +1,221 @@
+/** Owns the HTTP server for monitoring: paths, redirects and headers. The documents themselves are in endpoints.ts. */
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { listenOn } from '../base/platform/listen-host.ts';
+import type { Logger } from '../base/logger.ts';
+import type { Runtime } from '../base/runtime.ts';
+import { Strangers } from '../base/strangers.ts';
+import { LISTENERS } from '../config/index.ts';
+import type { TlsHandshakes } from '../server/index.ts';
+import type { ConsoleEntry } from './console-entry.ts';
+import { NOT_FOUND, type EndpointAnswer, type MonitoringEndpoints } from './endpoints.ts';
+import { Slice } from './slice.ts';
+
+/** How long idle connections stay open. Probes and exporters send a request every few seconds. */
+const KEEP_ALIVE_MS = 30_000;
+/** Limit for the body of a request. Only the console reads bodies. */
+const MAX_BODY_BYTES = 64 * 1024;
+const CHARS_PER_PART = 256 * 1024;
+/** Other paths wait for the end of the start, because launchers take an answer to them as the sign to connect. */
+const ANSWERED_DURING_START = new Set(['/healthz', '/metrics']);
+
+export interface MonitoringTerms {
+  readonly basePath: string;
+  /** Time for a connection to send its next request. Default: unlimited. */
+  readonly requestTimeoutMs?: number;
+  /** Undefined: plain HTTP, without TLS. */
+  readonly handshakes?: TlsHandshakes | undefined;
+  /** Undefined: there is no console. */
+  readonly console?: ConsoleEntry | undefined;
+  /** Resolves when the server accepts clients. Undefined: it does. */
+  readonly started?: Promise<void> | undefined;
+}
+
+export class MonitoringServer {
+  readonly #endpoints: MonitoringEndpoints;
+  readonly #basePath: string;
+  readonly #console: ConsoleEntry | undefined;
+  readonly #started: Promise<void> | undefined;
+  readonly #logger: Logger;
+  readonly #server: Server;
+  /** Connections between requests, and those that are being answered. Idle ones never evict one that is served. */
+  readonly #idle: Strangers;
+  readonly #served: Strangers;
+  #port = 0;
+
+  constructor(
+    endpoints: MonitoringEndpoints,
+    terms: MonitoringTerms,
+    parts: { readonly runtime: Runtime; readonly logger: Logger },
+  ) {
+    const { basePath, handshakes, console, started } = terms;
+    this.#started = started;
+    this.#endpoints = endpoints;
+    this.#basePath = basePath;
+    this.#console = console;
+    this.#logger = parts.logger;
+    const { strangers } = LISTENERS.monitoring;
+    this.#idle = new Strangers('monitoring', { ...strangers, limitMs: terms.requestTimeoutMs }, parts);
+    this.#served = new Strangers('monitoring', strangers, parts);
+    this.#server = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
+      this.#countAsServed(request.socket, response);
+      void this.#handle(request, response);
+    });
+    this.#server.on('connection', (socket: Socket) => {
+      this.#idle.add(socket);
+    });
+    if (handshakes !== undefined) secureConnections(this.#server, handshakes, this.#idle);
+  }
+
+  /** Rejects with the error of the system, for example EADDRINUSE. */
+  async listen({ host, port }: { readonly host: string; readonly port: number }): Promise<void> {
+    this.#port = await listenOn(this.#server, { host, port }, (error) => {
+      this.#logger.warn({ error }, 'monitoring listener');
+    });
+  }
+
+  get port(): number {
+    return this.#port;
+  }
+
+  close(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#server.close(() => {
+        resolve();
+      });
+      this.#server.closeAllConnections();
+      this.#idle.closeAll();
+    });
+  }
+
+  #countAsServed(socket: Socket, response: ServerResponse): void {
+    this.#idle.release(socket);
+    this.#served.release(socket);
+    this.#served.add(socket);
+    response.once('finish', () => {
+      this.#served.release(socket);
+      this.#idle.release(socket);
+      if (!socket.destroyed) this.#idle.add(socket);
+    });
+  }
+
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const [path, search] = splitOnce(request.url ?? '/');
+    try {
+      const clean = cleanPath(path);
+      if (clean !== path) {
+        redirect(response, search === '' ? clean : `${clean}?${search}`);
+        return;
+      }
+      const local = this.#withoutBase(path);
+      const answer = local === undefined ? undefined : await this.#answer(local, search, request);
+      await send(response, answer ?? NOT_FOUND, request.method === 'HEAD');
+    } catch (error) {
+      this.#logger.error({ path, error }, 'monitoring request failed');
+      response.writeHead(500).end();
+    }
+  }
+
+  async #answer(path: string, search: string, request: IncomingMessage): Promise<EndpointAnswer | undefined> {
+    if (!ANSWERED_DURING_START.has(path)) await this.#started;
+    const parameters = new URLSearchParams(search);
+    const { method = 'GET', headers, socket } = request;
+    const page = await this.#console?.answer({
+      method,
+      path,
+      parameters,
+      headers,
+      remoteAddress: socket.remoteAddress ?? '',
+      body: () => readBody(request),
+    });
+    return page ?? this.#endpoints.answer(path, parameters);
+  }
+
+  /** Returns the path after the base path. Undefined: the path is outside it. */
+  #withoutBase(path: string): string | undefined {
+    if (this.#basePath === '') return path;
+    if (path === this.#basePath) return '/';
+    return path.startsWith(`${this.#basePath}/`) ? path.slice(this.#basePath.length) : undefined;
+  }
+}
+
+/**
+ * Passes connections to the HTTP server after their TLS handshake. The HTTP server listens itself, so that it knows all
+ * connections and can close them.
+ */
+function secureConnections(server: Server, handshakes: TlsHandshakes, idle: Strangers): void {
+  const serve = server.listeners('connection');
+  server.removeAllListeners('connection');
+  server.on('connection', (socket: Socket) => {
+    socket.on('error', () => socket.destroy());
+    idle.add(socket);
+    handshakes.begin(socket, (stream) => {
+      idle.release(socket);
+      for (const listener of serve) listener.call(server, stream);
+    });
+  });
+}
+
+function splitOnce(url: string): [string, string] {
+  const mark = url.indexOf('?');
+  return mark < 0 ? [url, ''] : [url.slice(0, mark), url.slice(mark + 1)];
+}
+
+/** Simplifies a path: `//varz` and `/./varz` mean `/varz`. Base URLs of exporters often end in a slash. */
+function cleanPath(path: string): string {
+  const kept: string[] = [];
+  for (const part of path.split('/')) {
+    if (part === '..') kept.pop();
+    else if (part !== '' && part !== '.') kept.push(part);
+  }
+  const clean = `/${kept.join('/')}`;
+  return path.endsWith('/') && clean !== '/' ? `${clean}/` : clean;
+}
+
+function redirect(response: ServerResponse, location: string): void {
+  response.writeHead(301, { Location: location, 'Content-Type': 'text/html; charset=utf-8' });
+  response.end(
+    `<a href="${location.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`)}">Moved Permanently</a>.\n`,
+  );
+}
+
+/** Reads the request's body. Undefined: it is too long. */
+async function readBody(request: IncomingMessage): Promise<Buffer | undefined> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > MAX_BODY_BYTES) return undefined;
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+async function send(
+  response: ServerResponse,
+  { status, contentType, body, headers }: EndpointAnswer,
+  headOnly: boolean,
+): Promise<void> {
+  const parts = await encodeInSlices(body);
+  response.writeHead(status, {
+    'Content-Type': contentType,
+    'Content-Length': parts.reduce((sum, { length }) => sum + length, 0),
+    ...(headers ?? (contentType === 'application/json' ? { 'Access-Control-Allow-Origin': '*' } : {})),
+  });
+  if (!headOnly) for (const part of parts) response.write(part);
+  response.end();
+}
+
+/** A document with thousands of consumers has tens of megabytes. */
+async function encodeInSlices(text: string): Promise<Buffer[]> {
+  const parts: Buffer[] = [];
+  const slice = new Slice();
+  for (let start = 0, end: number; start < text.length; start = end) {
+    if (slice.isOver()) await slice.next();
+    end = start + CHARS_PER_PART;
+    // The halves of a surrogate pair must stay together.
+    if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end++;
+    parts.push(Buffer.from(text.slice(start, end)));
+  }
+  return parts;
+}

@@ -1,0 +1,253 @@
+/** Owns building the view of loads.ts from the front end, the cluster and JetStream of this node. */
+import { consumerGroupName } from '../api/index.ts';
+import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';
+import type { ConsumerInfo } from '../consumer/index.ts';
+import type { GroupId, GroupStatus, Role } from '../raft/index.ts';
+import { expiryOf, type FrontEnd } from '../server/index.ts';
+import { configuredListeners } from '../config/index.ts';
+import { type LocalStream, summaryOf } from '../jetstream/index.ts';
+import { contactProblem, replicaProblem } from './group-contact.ts';
+import { consumerDocument, streamDocument } from './info-documents.ts';
+import { jobLoad } from './job-load.ts';
+import type {
+  ConsumerLoad,
+  FollowerLoad,
+  InspectedConsumer,
+  LoadSources,
+  OriginLoad,
+  ReplicaLoad,
+  ReplicaRole,
+  StreamLoad,
+} from './loads.ts';
+import { openConnection } from './connection-facts.ts';
+import type { MonitoredParts, RunningJetStream } from './node-parts.ts';
+
+const ROLES: Readonly<Record<Role, ReplicaRole>> = {
+  leader: 'leader',
+  candidate: 'candidate',
+  preCandidate: 'candidate',
+  follower: 'follower',
+  learner: 'follower',
+};
+
+const MQTT_STREAM_PREFIX = '$MQTT_';
+const NO_ORIGINS: readonly OriginLoad[] = [];
+const NO_FOLLOWERS: readonly FollowerLoad[] = [];
+
+export function createLoadSources(parts: MonitoredParts): LoadSources {
+  const { frontEnd } = parts;
+  const running = parts.jetStream;
+  const nowUs = (): number => parts.runtime.wallUs();
+  return {
+    version: parts.version,
+    connectionCount: () => frontEnd.connectionCount,
+    *connections() {
+      for (const connection of frontEnd.connections()) yield openConnection(connection);
+    },
+    subscriptionCount: () => subscriptionCount(frontEnd),
+    refusedLogins: () => frontEnd.refusals.logins,
+    refusedPublishes: () => frontEnd.refusals.publishes,
+    storage: () => {
+      const { budget } = parts;
+      const jetStream = running();
+      if (budget === undefined || jetStream === undefined) return undefined;
+      const { service, storage, cluster } = jetStream;
+      return {
+        disk: storage.space,
+        usage: () => cluster.host.usage(),
+        limitBytes: { file: budget.maxFileBytes, memory: budget.maxMemoryBytes },
+        isFull: { file: service.holder.limits.isFull('file'), memory: service.holder.limits.isFull('memory') },
+      };
+    },
+    memory: () => {
+      const guard = running()?.service.holder.memory;
+      return guard && { used: guard.used(), limits: guard.limits };
+    },
+    heldMemory: () => parts.frontEnd.memoryBudget.held(),
+    certificateSecondsLeft: () =>
+      Object.fromEntries(
+        configuredListeners(parts.options()).flatMap(({ name, tls }) =>
+          tls === undefined || tls.pairs.length === 0 ? [] : [[name, expiryOf(tls).getTime() / 1000 - nowUs() / 1e6]],
+        ),
+      ),
+    mqtt: parts.mqtt,
+    accountQuotas: () => [...(running()?.service.holder.quotas.usage() ?? [])],
+    nodes: () => {
+      const cluster = running()?.cluster;
+      if (cluster?.clustered !== true) return [];
+      // A removed node is expected to be gone, and must not keep an alert firing.
+      const expected = cluster.nodes().filter(({ node, up }) => up || !cluster.catalogue.wasRemoved(node));
+      return expected.map(({ node, version, up, jetstream }) => ({
+        name: node,
+        version,
+        isUp: up,
+        jetStream: jetstream,
+      }));
+    },
+    metaLeader: () => {
+      if (parts.options().cluster === undefined || parts.options().jetStream === undefined) return undefined;
+      return { name: metaLeader(running()?.cluster) };
+    },
+    metaRole: () => {
+      const role = running()?.cluster.metaStatus()?.role;
+      return role && ROLES[role];
+    },
+    apiCalls: (account) => running()?.service.requests.api.totals(account) ?? { total: 0, errors: 0, inflight: 0 },
+    linearizableGets: () =>
+      running()?.service.requests.backend.replicas.confirmations.counts ?? { confirmed: 0, refused: 0, questions: 0 },
+    *streams() {
+      const node = running();
+      if (node === undefined) return;
+      const { catalogue } = node.cluster;
+      for (const account of catalogue.accounts()) {
+        for (const assignment of catalogue.streams(account)) yield streamLoad(node, assignment);
+      }
+    },
+    stream: (id) => {
+      const node = running();
+      const assignment = node?.cluster.catalogue.streamOfGroup(id as GroupId);
+      return node && assignment && streamLoad(node, assignment);
+    },
+    *replicas() {
+      const node = running();
+      if (node === undefined) return;
+      for (const local of node.service.streams.all()) yield replicaLoad(node, local);
+    },
+    ledReplica: (account, name) => {
+      const node = running();
+      const local = node?.service.streams.find(account, name);
+      return node && local?.instance.status.role === 'leader' ? replicaLoad(node, local) : undefined;
+    },
+  };
+}
+
+function subscriptionCount(frontEnd: FrontEnd): number {
+  let count = 0;
+  for (const { subscriptions } of frontEnd.router.accounts()) count += subscriptions;
+  return count;
+}
+
+function metaLeader(cluster: ClusterNode | undefined): string | undefined {
+  const status = cluster?.metaStatus();
+  if (cluster === undefined || status === undefined) return undefined;
+  return contactProblem(cluster, status) === undefined ? status.leader : undefined;
+}
+
+function streamLoad(node: RunningJetStream, { account, name, storage, members, group }: StreamAssignment): StreamLoad {
+  const { cluster, service } = node;
+  const local = service.streams.get(group);
+  const status = local?.instance.status;
+  const leader = status?.leader ?? cluster.leaderOf(group);
+  const hasLeader =
+    leader !== undefined &&
+    (status === undefined ? cluster.isUp(leader) : contactProblem(cluster, status) === undefined);
+  return {
+    id: group,
+    account,
+    name,
+    storage,
+    members,
+    leader: hasLeader ? leader : undefined,
+    isHere: members.includes(cluster.node),
+    replica: local && replicaLoad(node, local),
+  };
+}
+
+function replicaLoad(node: RunningJetStream, local: LocalStream): ReplicaLoad {
+  const { cluster } = node;
+  const { assignment, instance, consumers } = local;
+  const { status, config } = instance;
+  const leads = status.role === 'leader';
+  // Spreading the summary would take longer than everything else here.
+  return Object.assign(summaryOf(local), {
+    groupName: assignment.groupName,
+    isReplicated: assignment.members.length > 1,
+    role: ROLES[status.role],
+    problem: replicaProblem(cluster, status),
+    maxMessages: Math.max(0, config.maxMsgs),
+    refusesWhenFull: config.discard === 'new',
+    followers: leads && status.peers.length > 0 ? followerLoads(cluster, status) : NO_FOLLOWERS,
+    origins: leads ? originLoads(local) : NO_ORIGINS,
+    consumers: () => consumerLoads(node, local),
+    progress: (consumer?: string) => consumers.progress(consumer),
+    inspect: (consumer: string, limit: number) => inspected(node, local, consumer, limit),
+    info: () => streamDocument(node, local),
+    consumerDocuments: () => consumerDocuments(node, local),
+  });
+}
+
+function* consumerLoads({ service }: RunningJetStream, { assignment, consumers }: LocalStream): Iterable<ConsumerLoad> {
+  const isOfBroker = assignment.name.startsWith(MQTT_STREAM_PREFIX);
+  const { runtime } = service.requests.backend;
+  for (const info of consumers.led()) yield consumerLoad(info, isOfBroker, runtime.wallUs());
+}
+
+function* consumerDocuments(node: RunningJetStream, local: LocalStream): ReturnType<ReplicaLoad['consumerDocuments']> {
+  for (const name of local.consumers.names()) {
+    const info = local.consumers.info(name);
+    if (info === undefined) continue;
+    yield {
+      name,
+      groupName: consumerGroupName(local.assignment, info),
+      info: () => consumerDocument(node, local, info),
+    };
+  }
+}
+
+function inspected(
+  node: RunningJetStream,
+  local: LocalStream,
+  name: string,
+  limit: number,
+): InspectedConsumer | undefined {
+  const [info, inspection] = [local.consumers.info(name), local.consumers.inspect(name, limit)];
+  if (info === undefined || inspection === undefined) return undefined;
+  const termination = info.config.jobs?.deadLetter?.onTerm === true ? 'deadLetter' : local.instance.config.retention;
+  return { ...inspection, termination, info: consumerDocument(node, local, info) };
+}
+
+function followerLoads(cluster: ClusterNode, { peers }: GroupStatus): FollowerLoad[] {
+  return peers.map(({ node, keepsUp, lag }) => ({ name: node, isOffline: !cluster.isUp(node), keepsUp, lag }));
+}
+
+function originLoads({ instance, sourcing }: LocalStream): readonly OriginLoad[] {
+  const { mirror, sources } = instance.config;
+  if (mirror === undefined && sources.length === 0) return NO_ORIGINS;
+  return sourcing.info().map(({ source, lag, activeMs, error, isStopped }) => ({
+    kind: mirror === undefined ? 'source' : 'mirror',
+    name: source.name,
+    lag,
+    silentMs: activeMs,
+    error: error?.description,
+    isStopped,
+  }));
+}
+
+function consumerLoad(info: ConsumerInfo, isOfBroker: boolean, nowUs: number): ConsumerLoad {
+  const { config, workers } = info;
+  const isPush = config.deliverSubject !== '';
+  const hasPace = config.jobs?.rate !== undefined || config.replayPolicy === 'original';
+  const exempt = Math.min(info.jobs?.numDelayed ?? 0, config.jobs?.maxDelayed ?? 0);
+  return {
+    name: info.name,
+    isPaused: (config.pauseUntilUs ?? 0) > nowUs,
+    isPush,
+    isBound: info.pushBound,
+    isAbsentDevice: isOfBroker && isPush && !info.pushBound,
+    isPaced: hasPace && (info.pushBound || info.numWaiting > 0),
+    isAtAckLimit: config.maxAckPending > 0 && info.numAckPending - exempt >= config.maxAckPending,
+    deliveries: info.delivered.consumerSeq,
+    deliveredUs: info.delivered.lastActiveUs ?? info.createdUs,
+    ackedUs: Math.max(info.ackFloor.lastActiveUs ?? info.createdUs, workers?.inProgressUs ?? 0),
+    putOffUs: workers?.putOffUs ?? 0,
+    pending: info.numPending,
+    ackPending: info.numAckPending,
+    overdue: workers?.numOverdue ?? 0,
+    redelivered: info.numRedelivered,
+    waiting: info.numWaiting,
+    maxAckPending: config.maxAckPending,
+    deliveredSeq: info.delivered.streamSeq,
+    ackFloorSeq: info.ackFloor.streamSeq,
+    jobs: jobLoad(info),
+  };
+}

@@ -1,0 +1,75 @@
+/**
+ * Owns the metrics of consumers. Only the leader of their stream reports them, and a job queue only has the series of
+ * the features that it uses.
+ */
+import { WITHHELD } from '../../base/withheld.ts';
+import { type Family, perRow, perServer, type Scrape } from './family.ts';
+import type { Survey } from './survey.ts';
+
+const LABELS = ['account', 'stream', 'consumer'];
+
+export const CONSUMER_FAMILIES: readonly Family[] = [
+  ...perServer({
+    millrace_consumers: ['Consumers of the streams that this server leads.', ({ survey }) => survey.totals.consumers],
+    millrace_consumers_stuck: [
+      'Consumers with due messages that have made no progress for a minute.',
+      ({ survey }) => survey.totals.stuckConsumers,
+    ],
+    millrace_consumers_without_series: [
+      'Consumers without series of their own, because there are too many.',
+      ({ survey }) => survey.totals.consumersWithoutSeries,
+    ],
+  }),
+  ...perRow(LABELS, ({ survey }) => survey.consumers, {
+    millrace_consumer_pending_messages: ['Messages not delivered yet.', ({ load }) => load.pending],
+    millrace_consumer_ack_pending_messages: ['Messages delivered but not acknowledged.', ({ load }) => load.ackPending],
+    millrace_consumer_redelivered_messages: [
+      'Messages delivered more than once but not acknowledged.',
+      ({ load }) => load.redelivered,
+    ],
+    millrace_consumer_waiting_pulls: ['Pull requests that wait for messages.', ({ load }) => load.waiting],
+    millrace_consumer_stuck_seconds: [
+      'How long messages have been due while workers made no progress; 0 while they wait on purpose.',
+      ({ stuckSeconds }) => stuckSeconds,
+    ],
+    millrace_consumer_delayed_messages: [
+      'Messages that wait after a nak with a delay; only for consumers with job settings.',
+      ({ load }) => load.jobs?.delayed,
+    ],
+    millrace_consumer_passed_over_messages: [
+      'Messages that wait for an earlier one with the same key.',
+      ({ load }) => load.jobs?.order?.passedOver,
+    ],
+    millrace_consumer_blocked_keys: ['Keys for which messages wait.', ({ load }) => load.jobs?.order?.blockedKeys],
+    millrace_consumer_order_window_ratio: [
+      'Share of the order window that passed-over messages take. At 1, later messages of all keys wait.',
+      ({ load }) => load.jobs?.order?.windowShare,
+    ],
+    millrace_consumer_dead_messages: [
+      'Dead messages whose copy is not stored yet.',
+      ({ load }) => load.jobs?.deadLetters?.waiting,
+    ],
+    millrace_consumer_dead_letters_failing: [
+      '1 while no stream stores the dead letters of the consumer.',
+      ({ load }) => load.jobs?.deadLetters?.isFailing,
+    ],
+    millrace_consumer_dead_letters_total: [
+      'Dead letters that were stored since this server leads the consumer.',
+      ({ load }) => load.jobs?.deadLetters?.sent,
+    ],
+    millrace_consumer_dead_letter_failures_total: [
+      'Failed attempts to store a dead letter since this server leads the consumer.',
+      ({ load }) => load.jobs?.deadLetters?.failed,
+    ],
+  }),
+  ...perRow([...LABELS, 'key'], withKey, {
+    millrace_consumer_fullest_key_messages: [
+      'Passed-over messages of the key that has most; only while the order window is at least half full. The key itself is withheld.',
+      ({ load }) => load.jobs?.order?.fullestKeyMessages,
+    ],
+  }),
+];
+
+function withKey({ survey }: Scrape): Survey['consumers'] {
+  return survey.consumers.map(([labels, consumer]) => [{ ...labels, key: WITHHELD }, consumer]);
+}

@@ -1,0 +1,111 @@
+/**
+ * Owns what `/routez` says about the link to each node: its number, its start, the other server's id, and the time of a
+ * round trip. A request for the id measures that time, when a link comes up and at intervals. A second request asks
+ * which nodes the other one reaches, to tell a node that is down from a broken link.
+ */
+import type { NodeId } from '../base/brand.ts';
+import { UnavailableError } from '../base/errors.ts';
+import { type Runtime, type Timer, wallUsAt } from '../base/runtime.ts';
+import type { ClusterNode } from '../cluster/index.ts';
+
+const SERVICE = 'monitoring.serverId';
+const REACHED_SERVICE = 'monitoring.reached';
+/** The second measurement comes soon, because the first one shares the link with all that a new link carries. */
+const FIRST_DELAY_MS = 1_000;
+const DELAY_MS = 30_000;
+const TIMEOUT_MS = 10_000;
+const NO_BODY = Buffer.alloc(0);
+
+export interface RouteObservation {
+  readonly id: number;
+  readonly sinceUs: number;
+  /** Undefined until the node has answered. A node of the first version doesn't tell it. */
+  readonly serverId: string | undefined;
+  readonly rttUs: number | undefined;
+}
+
+interface Route {
+  readonly id: number;
+  readonly sinceMs: number;
+  serverId?: string;
+  rttUs?: number;
+  /** Nodes that the other one reached when it was last asked. */
+  reached?: readonly string[];
+  timer?: Timer;
+}
+
+type Cluster = Pick<ClusterNode, 'node' | 'nodes' | 'request' | 'serve' | 'onNodesChange'>;
+
+export class RouteWatch {
+  readonly #cluster: Cluster;
+  readonly #runtime: Runtime;
+  /** The links that are up. */
+  readonly #routes = new Map<NodeId, Route>();
+  #lastId = 0;
+  #stopped = false;
+
+  /** `cluster` must not have been started yet. */
+  constructor(cluster: Cluster, { runtime, serverId }: { readonly runtime: Runtime; readonly serverId: string }) {
+    this.#cluster = cluster;
+    this.#runtime = runtime;
+    cluster.serve(SERVICE, () => Promise.resolve(Buffer.from(serverId)));
+    cluster.serve(REACHED_SERVICE, () => Promise.resolve(Buffer.from([...this.#routes.keys()].join('\n'))));
+    cluster.onNodesChange(() => {
+      this.#review();
+    });
+  }
+
+  /** Undefined: the link to the node is not up. */
+  of(node: NodeId): RouteObservation | undefined {
+    const route = this.#routes.get(node);
+    if (route === undefined) return undefined;
+    const { id, sinceMs, serverId, rttUs } = route;
+    return { id, sinceUs: wallUsAt(this.#runtime, sinceMs), serverId, rttUs };
+  }
+
+  /** True if a connected node reached `node` when it was last asked, or has not been asked yet. */
+  mayBeUpForOthers(node: NodeId): boolean {
+    return [...this.#routes.values()].some(({ reached }) => reached?.includes(node) ?? true);
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#review();
+  }
+
+  #review(): void {
+    const others = this.#cluster.nodes().filter(({ node, up }) => up && node !== this.#cluster.node);
+    const watched = new Set(this.#stopped ? [] : others.map(({ node }) => node));
+    for (const [node, { timer }] of this.#routes) {
+      if (watched.delete(node)) continue;
+      timer?.cancel();
+      this.#routes.delete(node);
+    }
+    for (const node of watched) {
+      const route = { id: ++this.#lastId, sinceMs: this.#runtime.monotonicMs() };
+      this.#routes.set(node, route);
+      void this.#measure(node, route, FIRST_DELAY_MS);
+    }
+  }
+
+  async #measure(node: NodeId, route: Route, nextDelayMs: number): Promise<void> {
+    const sentMs = this.#runtime.monotonicMs();
+    const serverId = await this.#ask(node, SERVICE);
+    if (serverId !== undefined) route.serverId = serverId;
+    // A node of an earlier version answers that it has no such service, which takes a round trip as well.
+    route.rttUs = Math.round((this.#runtime.monotonicMs() - sentMs) * 1000);
+    route.reached = (await this.#ask(node, REACHED_SERVICE))?.split('\n') ?? [];
+    if (this.#routes.get(node) !== route) return;
+    route.timer = this.#runtime.after(nextDelayMs, () => void this.#measure(node, route, DELAY_MS));
+  }
+
+  /** Undefined: there was no answer. */
+  async #ask(node: NodeId, service: string): Promise<string | undefined> {
+    try {
+      return (await this.#cluster.request(node, service, NO_BODY, TIMEOUT_MS)).toString();
+    } catch (error) {
+      if (!(error instanceof UnavailableError)) throw error;
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,50 @@
+/**
+ * Owns telling a stream that is down on all nodes from a replica that has yet to find its leader. A starting node must
+ * wait for the second: if it reported ready, a rollout would stop the next node and take the stream's quorum away.
+ */
+import type { NodeId } from '../base/brand.ts';
+import type { Runtime } from '../base/runtime.ts';
+import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';
+import type { GroupId, GroupStatus } from '../raft/index.ts';
+import { contactProblem } from './group-contact.ts';
+
+/**
+ * Time for a majority that is online to elect a leader. A memory stream that restarts empty takes up to ten seconds.
+ */
+export const ELECTION_GRACE_MS = 20_000;
+
+type Judge = (
+  assignment: Pick<StreamAssignment, 'group' | 'members'>,
+  status: Pick<GroupStatus, 'leader' | 'voters'>,
+) => boolean;
+
+export class StreamOutages {
+  readonly #runtime: Pick<Runtime, 'monotonicMs'>;
+  /** Since when each stream has been seen without a leader although a majority was online, as of the last review. */
+  #electingSinceMs = new Map<GroupId, number>();
+
+  constructor(runtime: Pick<Runtime, 'monotonicMs'>) {
+    this.#runtime = runtime;
+  }
+
+  /** Returns a function that says whether a stream is down everywhere. Call it for every open replica of this node. */
+  review(cluster: Pick<ClusterNode, 'node' | 'isUp' | 'leaderOf'>, mayBeUpForOthers: (node: NodeId) => boolean): Judge {
+    const before = this.#electingSinceMs;
+    const electing = (this.#electingSinceMs = new Map<GroupId, number>());
+    const nowMs = this.#runtime.monotonicMs();
+    return ({ group, members }, status) => {
+      if (contactProblem(cluster, status) === undefined) return false;
+      const reported = cluster.leaderOf(group);
+      if (reported !== undefined && reported !== cluster.node && cluster.isUp(reported)) return false;
+      // A replica that lost its disk knows no voters, and during a move the voters differ from the members.
+      const voters = status.voters.length > 0 ? status.voters : members;
+      const unreached = voters.filter((voter) => !cluster.isUp(voter));
+      // The stream may be working behind a broken link.
+      if (unreached.some(mayBeUpForOthers)) return false;
+      if (unreached.length * 2 >= voters.length) return true;
+      const sinceMs = before.get(group) ?? nowMs;
+      electing.set(group, sinceMs);
+      return nowMs - sinceMs >= ELECTION_GRACE_MS;
+    };
+  }
+}

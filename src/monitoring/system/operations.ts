@@ -1,0 +1,113 @@
+/**
+ * Owns operators' requests that the reference server does not have: stopping a server gently, moving leaders away from
+ * it, comparing and checking replicas, following their moves, and continuing without lost nodes. They are sent to
+ * `$SYS.REQ.SERVER.<id>.MILLRACE.<request>` in the system account.
+ */
+import type { ClusterNode } from '../../cluster/index.ts';
+import { META_GROUP, type GroupHandle, type LogIndex } from '../../raft/index.ts';
+import { type LeaderBalancer, unsettledStreams } from '../../jetstream/index.ts';
+import { BadRequest, list, text } from './request.ts';
+
+/** The most groups in one answer. */
+const MOST_GROUPS = 500;
+/** The amount of data checked for one answer: takes at most a second or two, even on a slow disk. */
+const CHECKED_BYTES = 64 * 1024 * 1024;
+
+type Body = Readonly<Record<string, unknown>>;
+type Respond = (body: Body) => object | Promise<object>;
+
+interface RunningNode {
+  readonly cluster: ClusterNode;
+  readonly balancer: LeaderBalancer;
+}
+
+export interface OperationsOptions {
+  readonly prefix: string;
+  /** Answers requests on `subject` with the result of `respond`, or with its error. */
+  readonly answer: (subject: string, respond: Respond) => void;
+  readonly systemAccount: string;
+  /** Undefined if this server stores nothing. */
+  readonly running: () => RunningNode | undefined;
+  /** Disconnects clients gradually, then stops the server. */
+  readonly drain: () => void;
+}
+
+export function serveOperations(options: OperationsOptions): void {
+  const { prefix, answer, running, drain } = options;
+  const needed = (): RunningNode => {
+    const found = running();
+    if (found === undefined) throw new BadRequest('this server stores nothing');
+    return found;
+  };
+  answer(`${prefix}.DRAIN`, () => {
+    drain();
+    return { draining: true };
+  });
+  answer(`${prefix}.STEPDOWN`, () => stepDown(needed()));
+  answer(`${prefix}.DIGESTS`, (body) => digests(needed().cluster, options.systemAccount, body));
+  answer(`${prefix}.CHECK`, (body) => checkRecords(needed().cluster, body));
+  answer(`${prefix}.UNSETTLED`, (body) => {
+    const question = { node: text(body, 'node'), account: text(body, 'account'), stream: text(body, 'stream') };
+    return unsettledStreams(needed().cluster, question);
+  });
+  answer(`${prefix}.RESCUE`, async (body) => {
+    const { rescue, clustered } = needed().cluster;
+    if (rescue === undefined)
+      throw new BadRequest(`this server ${clustered ? 'stores nothing' : 'belongs to no cluster'}`);
+    try {
+      return body['confirm'] === undefined ? await rescue.plan() : await rescue.carryOut(list(body, 'confirm'));
+    } catch (error) {
+      throw error instanceof Error ? new BadRequest(error.message) : error;
+    }
+  });
+}
+
+/** Transfers the leadership of every group that has other members. */
+async function stepDown({ cluster: { host }, balancer }: RunningNode): Promise<object> {
+  balancer.declineLeaderships();
+  const led = [...host.groups()].filter(({ status }) => status.role === 'leader' && status.voters.length > 1);
+  const moved = await Promise.all(led.map((group) => group.transferLeadership()));
+  return { led: led.length, moved: moved.filter(Boolean).length };
+}
+
+function digests(cluster: ClusterNode, systemAccount: string, body: Body): object {
+  const [account, stream] = [text(body, 'account'), text(body, 'stream')];
+  const offset = count(body, 'offset');
+  const groups = [...cluster.host.groups()].sort((a, b) => a.id - b.id);
+  const described = groups
+    .map((group) => describe(cluster, systemAccount, group))
+    .filter((one) => (account === '' || one.account === account) && (stream === '' || one.stream === stream));
+  const shown = described.slice(offset, offset + MOST_GROUPS).map(({ id, ...about }) => ({
+    group: id,
+    ...about,
+    digests: (cluster.host.care(id)?.digests() ?? []).map(({ index, state, log }) => [index, state, log ?? null]),
+  }));
+  return { total: described.length, offset, groups: shown, foreignRoutes: cluster.foreignRoutes() };
+}
+
+function describe(cluster: ClusterNode, systemAccount: string, { id, status }: GroupHandle) {
+  const assignment = cluster.catalogue.streamOfGroup(id);
+  return {
+    id,
+    account: assignment?.account ?? systemAccount,
+    stream: id === META_GROUP ? '_meta_' : (assignment?.name ?? ''),
+    leader: status.leader ?? null,
+    members: status.voters,
+    current: status.current,
+    repairing: status.repairing,
+  };
+}
+
+async function checkRecords({ host }: ClusterNode, body: Body): Promise<object> {
+  const id = count(body, 'group');
+  const group = [...host.groups()].find((one) => one.id === id);
+  const care = group && host.care(group.id);
+  if (care === undefined) throw new BadRequest(`group ${id} is not open here`);
+  return care.checkRecords(Math.max(1, count(body, 'from')) as LogIndex, CHECKED_BYTES);
+}
+
+function count(body: Body, key: string): number {
+  const value = body[key] ?? 0;
+  if (Number.isSafeInteger(value) && (value as number) >= 0) return value as number;
+  throw new BadRequest(`"${key}" must be a whole number`);
+}

@@ -1,0 +1,387 @@
+/**
+ * Owns the publishes of one client: their checks, their way into the broker, and their acknowledgements.
+ *
+ * The publishes of QoS 1 and 2 from one read form a batch, and the next batch waits until that is acknowledged. So
+ * acknowledgements keep their order, and a message that a failing leader loses is never overtaken by a later one.
+ */
+import { fromByteString } from '../../base/byte-string.ts';
+import { copyBytes } from '../../base/bytes/byte-writing.ts';
+import {
+  type AckType,
+  BARE_HEADERS,
+  encodeHeaders,
+  type Envelope,
+  isText,
+  PacketError,
+  type Properties,
+  PUBACK,
+  PUBCOMP,
+  type PublishView,
+  PUBREC,
+  REASON,
+  subjectOfTopic,
+  type TopicMessage,
+  writeOrdinarySubject,
+} from '../core/index.ts';
+import { Message } from '../../protocol/index.ts';
+import type { Permitted, PublishGate } from '../../router/index.ts';
+import type { MqttAccount } from '../account.ts';
+import { type BrokerContext, delay } from '../context.ts';
+import { Receipts } from '../publish/dispatch.ts';
+import type { ReleaseOutcome } from '../publish/releases.ts';
+import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
+import { subscribingOf } from './deliveries.ts';
+import type { Device } from './device.ts';
+import { MAX_TOPIC_ALIASES } from './packet-output.ts';
+
+/** Most messages of QoS 2 that a client of version 5 may leave without PUBREL. Those of QoS 1 are only slowed down. */
+export const RECEIVE_MAXIMUM = 4096;
+const RELEASES_AT_ONCE = 32;
+const FULL_STORE_PAUSE_MS = 1000;
+const MAX_PLAIN_TOPIC_BYTES = 512;
+const MAX_PLAIN_PAYLOAD_BYTES = 64 * 1024;
+const [PLAIN_HEADERS] = BARE_HEADERS;
+
+/**
+ * The last plain publish of any client. The router needs subject, headers and payload in one buffer, and a further
+ * publish of that client to the same topic only replaces the payload.
+ */
+const plain = {
+  gate: undefined as PublishGate | undefined,
+  topic: Buffer.allocUnsafeSlow(MAX_PLAIN_TOPIC_BYTES),
+  topicBytes: 0,
+  buffer: Buffer.allocUnsafeSlow(MAX_PLAIN_TOPIC_BYTES + PLAIN_HEADERS.length + MAX_PLAIN_PAYLOAD_BYTES),
+  message: new Message(),
+};
+
+function isLastTopic(buffer: Buffer, start: number): boolean {
+  const { topic, topicBytes } = plain;
+  for (let at = topicBytes - 1; at >= 0; at--) if (topic[at] !== buffer[start + at]) return false;
+  return true;
+}
+
+/** The part of the client's session that the intake uses. */
+export interface IntakeSession {
+  /** The session's key, if it has a subscription with No Local. */
+  readonly from: string | undefined;
+  /** Unique for this connection. */
+  readonly claimId: string;
+  /** Undefined: it has never held a message. */
+  readonly heldAs: string | undefined;
+  /** Resolves with `heldAs` once the record has it. @throws {StoreError} */
+  prepareToHold(): Promise<string>;
+}
+
+interface Acknowledgement {
+  readonly type: typeof PUBACK | typeof PUBREC;
+  readonly id: number;
+  reason: number;
+  outcome: { readonly failure: StoreError | undefined } | undefined;
+}
+
+export class Intake {
+  /** True if a release has failed, so that its message may be both published and still held. */
+  hasDoubts = false;
+  readonly #context: BrokerContext;
+  readonly #account: MqttAccount;
+  readonly #device: Device;
+  readonly #session: IntakeSession;
+  #aliases: Map<number, string> | undefined;
+  #batch: Acknowledgement[] = [];
+  #unsettled = 0;
+  #isBatchClosed = false;
+  /** Packet ids between PUBLISH and PUBCOMP on this connection. */
+  #heldIds: Set<number> | undefined;
+  #holdCount = 0;
+  /** Packet ids of the PUBRELs that wait. The first ones are in progress. */
+  readonly #releases: number[] = [];
+  #isHolding = false;
+  /** A batch waits for subscribers only once, because there may be new ones all the time. */
+  #hasWaited = false;
+  #onIdle: (() => void)[] | undefined;
+
+  constructor(context: BrokerContext, account: MqttAccount, device: Device, session: IntakeSession) {
+    this.#context = context;
+    this.#account = account;
+    this.#device = device;
+    this.#session = session;
+  }
+
+  /** False: the packet must wait. @throws {PacketError} */
+  publish(packet: PublishView): boolean {
+    const { qos, payloadStart, payloadEnd } = packet;
+    if (qos > 0 && this.#isBatchClosed) return this.#wait();
+    if (qos > 0 && this.#account.subscribing > 0 && this.#waitsForSubscribers(packet)) return false;
+    if (qos > 0 || !this.#publishPlain(packet)) this.#publishAny(packet);
+    this.#context.counters.received[qos]++;
+    this.#device.traffic.inMessages++;
+    this.#device.traffic.inBytes += payloadEnd - payloadStart;
+    return true;
+  }
+
+  /** Takes a PUBREL. False: it must wait. */
+  release(id: number): boolean {
+    if (this.#releases.length >= RECEIVE_MAXIMUM || this.#batch.some((ack) => ack.id === id)) return this.#wait();
+    if (this.#releases.push(id) === 1) void this.#releaseAll();
+    return true;
+  }
+
+  /** Call it after each read. */
+  closeBatch(): void {
+    this.#isBatchClosed = this.#batch.length > 0;
+    if (this.#isBatchClosed && this.#unsettled === 0) this.#acknowledge();
+  }
+
+  /** Call it when the client has gone. */
+  forgetLastTopic(): void {
+    if (plain.gate === this.#device.author.gate) plain.gate = undefined;
+  }
+
+  /** Resolves when all that the client has sent is stored, or has failed. */
+  idle(): Promise<void> {
+    if (this.#batch.length + this.#releases.length === 0) return Promise.resolve();
+    return new Promise((resolve) => (this.#onIdle ??= []).push(resolve));
+  }
+
+  /** Quick way for QoS 0 with an ordinary topic, no flag and no properties. False: the packet needs the other one. */
+  #publishPlain({ buffer, topicStart, topicEnd, payloadStart, payloadEnd, retain, properties }: PublishView): boolean {
+    const topicBytes = topicEnd - topicStart;
+    const payloadBytes = payloadEnd - payloadStart;
+    if (retain || properties !== undefined || topicBytes > MAX_PLAIN_TOPIC_BYTES) return false;
+    if (payloadBytes > MAX_PLAIN_PAYLOAD_BYTES || payloadBytes + PLAIN_HEADERS.length > this.#device.maxPayload)
+      return false;
+    const { gate } = this.#device.author;
+    const { message } = plain;
+    const isSame = plain.gate === gate && plain.topicBytes === topicBytes && isLastTopic(buffer, topicStart);
+    if (!isSame) {
+      plain.gate = undefined;
+      if (writeOrdinarySubject(plain.buffer, 0, buffer, topicStart, topicEnd) < 0) return false;
+      if (topicBytes > this.#device.limits.maxControlLine) return false;
+      plain.topicBytes = copyBytes(plain.topic, 0, buffer, topicStart, topicEnd);
+      copyBytes(plain.buffer, topicBytes, PLAIN_HEADERS, 0, PLAIN_HEADERS.length);
+      message.setBuffer(plain.buffer);
+      message.subjectEnd = topicBytes;
+    }
+    // The gate need not read the headers, which are always the same.
+    message.setBody(plain.buffer, topicBytes, topicBytes, topicBytes);
+    const permitted = gate.admit(message, isSame);
+    if (permitted !== message) return false;
+    plain.gate = gate;
+    const bodyAt = topicBytes + PLAIN_HEADERS.length;
+    message.setBody(
+      plain.buffer,
+      topicBytes,
+      bodyAt,
+      copyBytes(plain.buffer, bodyAt, buffer, payloadStart, payloadEnd),
+    );
+    gate.publish(permitted, message);
+    return true;
+  }
+
+  #publishAny(packet: PublishView): void {
+    const { qos, retain, id } = packet;
+    if (qos === 2 && this.#context.options().rejectQos2Publish)
+      throw new PacketError(REASON.qosNotSupported, 'QoS 2 is refused by reject_qos2_publish');
+    const topic = this.#topicOf(packet);
+    const from = qos === 0 ? undefined : this.#session.from;
+    const envelope = { qos, retain, from, properties: forwarded(packet.properties) };
+    const payload = packet.buffer.subarray(packet.payloadStart, packet.payloadEnd);
+    this.forgetLastTopic();
+    const { message, reason } = admitted({ topic, envelope, payload }, this.#device, this.#context);
+    if (qos === 0) {
+      if (message !== undefined) this.#account.dispatch.publish(message, this.#device.author);
+      return;
+    }
+    // PUBREC can say more than PUBCOMP. Version 3.1.1 would be closed, and send the message again for ever.
+    const isRefusable = qos === 2 && message !== undefined && this.#device.output.version === 5;
+    const failure = isRefusable ? this.#account.dispatch.foreseenRefusal(message) : undefined;
+    if (qos === 2 && message !== undefined && failure === undefined) this.#countHeld(id);
+    const ack: Acknowledgement = { type: qos === 1 ? PUBACK : PUBREC, id, reason, outcome: failure && { failure } };
+    this.#batch.push(ack);
+    if (message === undefined || failure !== undefined) return;
+    this.#unsettled++;
+    if (qos === 2) {
+      void this.#hold({ ...message, payload: Buffer.from(payload) }, ack, packet.dup);
+      return;
+    }
+    const receipts = new Receipts(this.#settled);
+    ack.outcome = receipts;
+    this.#account.dispatch.publish(message, this.#device.author, receipts);
+  }
+
+  /**
+   * A subscription takes a few writes, whereas a broker without a store has it at once. Clients count on that: a message
+   * that arrives here after a matching SUBSCRIBE waits for it.
+   */
+  #waitsForSubscribers({ buffer, topicStart, topicEnd }: PublishView): boolean {
+    if (this.#hasWaited) return false;
+    const subject = Buffer.from(subjectOfTopic(buffer.toString('utf8', topicStart, topicEnd)) ?? '');
+    if (subject.length === 0) return false;
+    const { plain: matches } = this.#account.link.account.match(subject, 0, subject.length);
+    const waits = matches.flatMap(({ subscriber }) => subscribingOf(subscriber) ?? []);
+    if (waits.length === 0) return false;
+    this.#device.hold();
+    void Promise.all(waits).then(() => {
+      this.#hasWaited = true;
+      this.#device.resume();
+    });
+    return true;
+  }
+
+  #topicOf({ buffer, topicStart, topicEnd, properties }: PublishView): string {
+    const bytes = buffer.subarray(topicStart, topicEnd);
+    if (!isText(bytes)) throw new PacketError(REASON.malformed, 'a topic has invalid UTF-8 or NUL');
+    const alias = properties?.topicAlias;
+    if (alias === 0 || (alias ?? 0) > MAX_TOPIC_ALIASES)
+      throw new PacketError(REASON.invalidAlias, `topic alias ${alias!} is out of range`);
+    const topic = bytes.length > 0 ? bytes.toString() : this.#aliases?.get(alias ?? 0);
+    if (topic === undefined)
+      throw new PacketError(REASON.protocolError, 'a PUBLISH has neither a topic nor a known alias');
+    if (alias !== undefined && bytes.length > 0) this.#setAlias(alias, topic);
+    return topic;
+  }
+
+  #setAlias(alias: number, topic: string): void {
+    const aliases = (this.#aliases ??= new Map<number, string>());
+    if (!this.#device.data.keep(topic.length - (aliases.get(alias)?.length ?? 0)))
+      throw new PacketError(REASON.quotaExceeded, 'the server is short of memory for topic aliases');
+    aliases.set(alias, topic);
+  }
+
+  #countHeld(id: number): void {
+    const ids = (this.#heldIds ??= new Set());
+    if (this.#device.output.version === 5 && ids.size >= RECEIVE_MAXIMUM && !ids.has(id))
+      throw new PacketError(REASON.receiveMaximumExceeded, `more than ${RECEIVE_MAXIMUM} messages of QoS 2 are open`);
+    ids.add(id);
+  }
+
+  async #hold(message: TopicMessage, ack: Acknowledgement, dup: boolean): Promise<void> {
+    const { claimId: claim } = this.#session;
+    const holding = {
+      packetId: ack.id,
+      claim,
+      messageId: `${claim}-${++this.#holdCount}`,
+      dup,
+      isAnswer: !this.#device.mayPublish(message.subject),
+      publisher: this.#device,
+    };
+    // The first message of a session waits here for a write of its record.
+    const { publishes } = this.#context.memoryBudget.shares;
+    publishes.charge(message.payload.length);
+    try {
+      await this.#account.held.hold(message, { ...holding, heldAs: await this.#session.prepareToHold() });
+    } catch (error) {
+      ack.outcome = { failure: asStoreError(error) };
+      this.#heldIds?.delete(ack.id);
+    } finally {
+      publishes.release(message.payload.length);
+    }
+    this.#settled();
+  }
+
+  readonly #settled = (): void => {
+    if (--this.#unsettled === 0 && this.#isBatchClosed) this.#acknowledge();
+  };
+
+  #acknowledge(): void {
+    for (const { type, id, reason, outcome } of this.#batch) {
+      const failure = outcome?.failure;
+      const isFull = failure?.code === API_CODE.storeFailed || failure?.lacksRoom === true;
+      if (this.#device.closed) break;
+      if (failure === undefined) this.#device.output.ack(type, id, reason);
+      else this.#refuse(type, id, failure, isFull ? REASON.quotaExceeded : REASON.implementationSpecific);
+    }
+    this.#batch = [];
+    this.#isBatchClosed = this.#hasWaited = false;
+    this.#resumeInput();
+  }
+
+  /** PUBREC has promised the message to the client, so a release waits as long as the store is full. */
+  async #releaseAll(): Promise<void> {
+    const { heldAs } = this.#session;
+    for (let atOnce = RELEASES_AT_ONCE; this.#releases.length > 0;) {
+      const ids = this.#releases.slice(0, atOnce);
+      const outcomes = await this.#account.releases.release(heldAs, ids, this.#device.author);
+      const postponed = ids.filter((id, at) => !this.#completes(id, outcomes[at]));
+      this.#releases.splice(0, ids.length, ...postponed);
+      this.hasDoubts ||= postponed.length > 0;
+      // One at a time, a small message can't overtake a large one for which there is no room yet.
+      atOnce = postponed.length > 0 ? 1 : RELEASES_AT_ONCE;
+      if (postponed.length > 0 && this.#device.closed) this.#releases.length = 0;
+      this.#resumeInput();
+      if (this.#releases.length === 0) return;
+      if (postponed.length > 0) await delay(this.#context, FULL_STORE_PAUSE_MS);
+    }
+  }
+
+  /** Answers a PUBREL. False: its message is still held. */
+  #completes(id: number, outcome: ReleaseOutcome | undefined): boolean {
+    if (outcome === undefined || (outcome instanceof StoreError && outcome.lacksRoom)) return false;
+    // PUBCOMP has no other code for a failure.
+    if (outcome instanceof StoreError) this.#refuse(PUBCOMP, id, outcome, REASON.idNotFound);
+    else if (!this.#device.closed) this.#device.output.ack(PUBCOMP, id, outcome);
+    this.#heldIds?.delete(id);
+    return !(outcome instanceof StoreError && outcome.isPassing);
+  }
+
+  /** Version 3.1.1 has no way to refuse a message but to close. */
+  #refuse(type: AckType, id: number, failure: StoreError, reason: number): void {
+    const device = this.#device;
+    if (device.closed || failure.isPassing || device.output.version !== 5) {
+      device.storeFailed(failure);
+      return;
+    }
+    this.#context.counters.storeFailures++;
+    device.logRefusal('Publish Refused By A Stream', failure.message);
+    device.output.ack(type, id, reason);
+  }
+
+  #wait(): false {
+    if (!this.#isHolding) this.#device.hold();
+    this.#isHolding = true;
+    return false;
+  }
+
+  #resumeInput(): void {
+    if (this.#isHolding) this.#device.resume();
+    this.#isHolding = false;
+    if (this.#batch.length + this.#releases.length > 0) return;
+    for (const resolve of this.#onIdle?.splice(0) ?? []) resolve();
+  }
+}
+
+/** The properties of a PUBLISH or a will that subscribers get. @throws {PacketError} */
+export function forwarded(given: Properties | undefined): Properties | undefined {
+  if (given === undefined) return undefined;
+  const { payloadFormat, messageExpiryS, contentType, responseTopic, correlationData, user } = given;
+  if (responseTopic !== undefined && subjectOfTopic(responseTopic) === undefined)
+    throw new PacketError(REASON.protocolError, 'the response topic is empty or has a wildcard');
+  const properties = { payloadFormat, messageExpiryS, contentType, responseTopic, correlationData, user };
+  return Object.values(properties).some((value) => value !== undefined) ? properties : undefined;
+}
+
+/**
+ * Applies the account's mappings and the client's permissions to a publish or a will. `message` is undefined if it
+ * goes nowhere. @throws {PacketError}
+ */
+export function admitted(
+  { topic, envelope, payload }: { readonly topic: string; readonly envelope: Envelope; readonly payload: Buffer },
+  device: Device,
+  context: BrokerContext,
+): { readonly message?: Permitted<TopicMessage>; readonly reason: number } {
+  const own = subjectOfTopic(topic);
+  if (own === undefined) throw new PacketError(REASON.invalidTopic, 'a topic is empty or has a wildcard');
+  if (Buffer.byteLength(own) > device.limits.maxControlLine)
+    throw new PacketError(REASON.invalidTopic, 'a topic is longer than max_control_line');
+  const headers = encodeHeaders(envelope, 'live');
+  if (headers.length + payload.length > device.maxPayload)
+    throw new PacketError(REASON.tooLarge, 'maximum payload exceeded');
+  const { gate } = device.author;
+  const subject = gate.map(own);
+  if (subject === undefined) return { reason: REASON.success };
+  const message = gate.permit({ subject, envelope, payload }, headers);
+  if (message !== undefined) return { message, reason: REASON.success };
+  context.counters.dropped.permission++;
+  device.logRefusal('Publish Violation', fromByteString(gate.violation!.subject));
+  return { reason: REASON.notAuthorized };
+}

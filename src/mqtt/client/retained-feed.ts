@@ -1,0 +1,124 @@
+/**
+ * Owns sending the retained messages of a session's new subscriptions, for many filters at a time. A page is only read
+ * when the client has taken the one before, and goes to the outbox at once, where it counts against the memory budget.
+ */
+import { subjectsCollide } from '../../base/subjects.ts';
+import { candidatesAmong, type Filter, type Outgoing, outgoing, widestSubjects } from '../core/index.ts';
+import { type BrokerContext, delay, wallMs } from '../context.ts';
+import type { RetainedMessage, RetainedMessages } from '../store/retained.ts';
+import { asStoreError } from '../store/store-error.ts';
+import type { MessagePage } from '../store/streams.ts';
+import type { Deliveries } from './deliveries.ts';
+import type { Device } from './device.ts';
+
+/** The next page waits while the client has more than this to read. */
+const BACKLOG_BYTES = 256 * 1024;
+/** Or more than this to acknowledge, all of which its next connection would have to load at once. */
+const UNACKNOWLEDGED_BYTES = 1024 * 1024;
+const POLL_MS = 5;
+/** One read serves at most so many filters, with texts of this length together. */
+const READ = { filters: 500, textBytes: 32 * 1024 };
+
+export interface SubscriptionStart {
+  /** The newest retained message at that time. */
+  readonly lastSeq: number;
+  /** See `Outbox.hold`. */
+  readonly hold: number;
+}
+
+export interface FeedParts {
+  readonly retained: RetainedMessages;
+  readonly device: Device;
+  readonly deliveries: Deliveries;
+}
+
+export class RetainedFeed {
+  readonly #context: BrokerContext;
+  readonly #parts: FeedParts;
+  /** By the text of the filter, so that a subscription which is repeated while it waits is served once. */
+  readonly #waiting = new Map<string, { readonly filter: Filter; readonly start: SubscriptionStart }>();
+  #isRunning = false;
+
+  constructor(context: BrokerContext, parts: FeedParts) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  /** Keeps the session's other messages back until those of `filters` are in the outbox. */
+  add(filters: readonly Filter[], start: SubscriptionStart): void {
+    for (const filter of filters) this.#waiting.set(filter.filter, { filter, start });
+    if (this.#isRunning) return;
+    this.#run().catch((error: unknown) => {
+      this.#parts.device.storeFailed(asStoreError(error));
+    });
+  }
+
+  /** Drops the subscription with this filter, unless its messages are being read already. */
+  cancel(text: string): void {
+    this.#waiting.delete(text);
+  }
+
+  async #run(): Promise<void> {
+    const { device, deliveries } = this.#parts;
+    this.#isRunning = true;
+    deliveries.hold();
+    while (this.#waiting.size > 0 && (await this.#hasRoom())) await this.#send(this.#takeSome());
+    if (device.closed) return;
+    this.#isRunning = false;
+    deliveries.outbox.release(this.#context.runtime.monotonicMs());
+    device.transport.flushSoon();
+  }
+
+  #takeSome(): Map<Filter, SubscriptionStart> {
+    const taken = new Map<Filter, SubscriptionStart>();
+    let textBytes = 0;
+    for (const [text, { filter, start }] of this.#waiting) {
+      this.#waiting.delete(text);
+      taken.set(filter, start);
+      if ((textBytes += text.length) > READ.textBytes || taken.size === READ.filters) break;
+    }
+    return taken;
+  }
+
+  /** Each filter that matches a message gets a copy of its own. */
+  async #send(starts: ReadonlyMap<Filter, SubscriptionStart>): Promise<void> {
+    const { retained, device, deliveries } = this.#parts;
+    const filters = [...starts.keys()];
+    const subjects = widestSubjects(filters.flatMap((filter) => filter.subjects));
+    const candidates = candidatesAmong(filters);
+    const lastSeq = Math.max(...Array.from(starts.values(), (start) => start.lastSeq));
+    for (let fromSeq: number | undefined = 1; filters.length > 0 && fromSeq !== undefined && (await this.#hasRoom());) {
+      const { messages, nextSeq }: MessagePage<RetainedMessage> = await retained.page(subjects, { fromSeq, lastSeq });
+      for (const message of messages) {
+        const { subject, seq } = message;
+        for (const filter of candidates(subject)) {
+          const start = starts.get(filter)!;
+          const matches = seq <= start.lastSeq && filter.subjects.some((each) => subjectsCollide(each, subject));
+          if (device.closed || !matches || !deliveries.mayReceive(filter, subject)) continue;
+          const copy = retainedCopy(this.#context, message, [filter]);
+          deliveries.outbox.retained(seq, copy, this.#context.runtime.monotonicMs(), start.hold);
+          deliveries.outboxChanged();
+        }
+      }
+      fromSeq = nextSeq;
+    }
+  }
+
+  /** Waits until the client has taken the last page. False: it has gone. */
+  async #hasRoom(): Promise<boolean> {
+    const { device } = this.#parts;
+    while (!device.closed && this.#isBehind()) await delay(this.#context, POLL_MS);
+    return !device.closed;
+  }
+
+  #isBehind(): boolean {
+    const { device, deliveries } = this.#parts;
+    const { hasRetained, unacknowledgedRetainedBytes } = deliveries.outbox;
+    return hasRetained || unacknowledgedRetainedBytes > UNACKNOWLEDGED_BYTES || device.outputBytes > BACKLOG_BYTES;
+  }
+}
+
+export function retainedCopy(context: BrokerContext, message: RetainedMessage, matches: readonly Filter[]): Outgoing {
+  const times = { publishedMs: message.storedMs, nowMs: wallMs(context) };
+  return outgoing(message, matches, { maxQos: 2, ...times, isFromRetained: true });
+}

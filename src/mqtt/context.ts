@@ -1,0 +1,40 @@
+/** Owns what all parts of the broker have in common. */
+import type { LimitedLog } from '../base/limited-log.ts';
+import type { Logger } from '../base/logger.ts';
+import type { Runtime } from '../base/runtime.ts';
+import type { Authenticator, Routing } from '../server/index.ts';
+import type { MqttOptions } from '../config/index.ts';
+import type { MqttCounters } from './counters.ts';
+import type { Departures } from './sessions/departures.ts';
+
+export interface BrokerContext extends Routing {
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  /** New with each start of the process. */
+  readonly serverId: string;
+  readonly serverName: string;
+  readonly authenticator: Pick<Authenticator, 'rightsOf'>;
+  /** For messages that are dropped after their client was told that they are permitted. */
+  readonly denials: LimitedLog;
+  readonly counters: MqttCounters;
+  readonly departures: Departures;
+  /** Returns the settings in force, which a reload may change. */
+  options(): MqttOptions;
+}
+
+/** The time of day. */
+export function wallMs({ runtime }: Pick<BrokerContext, 'runtime'>): number {
+  return Math.floor(runtime.wallUs() / 1000);
+}
+
+/** The longest time for which a session outlives its connection. */
+export function maxExpiryMs(context: BrokerContext): number {
+  const { maxSessionExpiryMs, consumerInactiveThresholdMs = Infinity } = context.options();
+  return Math.min(maxSessionExpiryMs, consumerInactiveThresholdMs);
+}
+
+export function delay({ runtime }: Pick<BrokerContext, 'runtime'>, delayMs: number): Promise<void> {
+  return new Promise((resolve) => {
+    runtime.after(delayMs, resolve);
+  });
+}

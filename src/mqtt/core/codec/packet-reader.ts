@@ -1,0 +1,152 @@
+/**
+ * Owns cutting a client's bytes into packets. Packets that lie within one chunk are decoded in place. A packet's size is
+ * checked before any of its body is kept, and a large one is only read once there is memory for it.
+ */
+import { type InputRoom, NO_BYTES } from '../../../protocol/index.ts';
+import { PacketDecoder } from './decoder.ts';
+import { malformed, MAX_VARINT_BYTES } from './field-reader.ts';
+import { PacketError, type PacketHandler, REASON, type Version } from './packets.ts';
+
+/** Room for a will, a JWT and the other fields of CONNECT, each of which has at most 64 KiB. */
+const MAX_CONNECT_BYTES = 256 * 1024;
+/** An incomplete packet above this size needs room from `InputRoom`. */
+const LARGE_PACKET_BYTES = 16 * 1024;
+
+export class PacketReader {
+  /** Largest packet that is accepted, with its fixed header. */
+  maxPacketBytes = MAX_CONNECT_BYTES;
+  /** Number of packets that were read. */
+  packets = 0;
+  readonly #handler: PacketHandler;
+  readonly #decoder: PacketDecoder;
+  readonly #room: InputRoom | undefined;
+  /** Copies of the input that is not decoded yet. The first begins with a packet. */
+  #held: Buffer[] = [];
+  #heldBytes = 0;
+  /** Size of the first held packet, or a lower bound of it. */
+  #neededBytes = 0;
+  #hasRoom = false;
+  #state: 'reading' | 'paused' | 'stopped' = 'reading';
+
+  /** `room` undefined: there is always room. */
+  constructor(handler: PacketHandler, room?: InputRoom) {
+    this.#handler = handler;
+    this.#decoder = new PacketDecoder(handler);
+    this.#room = room;
+  }
+
+  get version(): Version | undefined {
+    return this.#decoder.version;
+  }
+
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  /** True if input waits for `resume` that may contain a whole packet. */
+  get hasUnread(): boolean {
+    return this.#heldBytes > 0 && this.#heldBytes >= this.#neededBytes;
+  }
+
+  /** `chunk` needs to be valid only during the call. */
+  feed(chunk: Buffer): void {
+    if (this.#state === 'stopped') return;
+    if (this.#state === 'paused' || this.#heldBytes + chunk.length < this.#neededBytes) this.#hold(chunk);
+    else this.#read(this.#heldBytes === 0 ? chunk : Buffer.concat([...this.#held, chunk]));
+  }
+
+  /** Takes effect after the current packet. */
+  pause(): void {
+    if (this.#state === 'reading') this.#state = 'paused';
+  }
+
+  resume(): void {
+    if (this.#state !== 'paused') return;
+    this.#state = 'reading';
+    if (this.hasUnread) this.#read(this.#held.length === 1 ? this.#held[0]! : Buffer.concat(this.#held));
+  }
+
+  /** Ignores all further input. */
+  stop(): void {
+    this.#state = 'stopped';
+    this.#forget();
+    this.#releaseRoom();
+  }
+
+  #read(input: Buffer): void {
+    this.#forget();
+    try {
+      const end = this.#readPackets(input);
+      if (this.#state === 'stopped') return;
+      if (end === 0 && this.#hasRoom) {
+        // A large packet that has to wait keeps its room. `input` was joined from its pieces, so it stays valid.
+        this.#held = [input];
+        this.#heldBytes = input.length;
+        return;
+      }
+      this.#releaseRoom();
+      if (end === input.length) return;
+      this.#hold(input.subarray(end));
+      if (this.#neededBytes <= LARGE_PACKET_BYTES) return;
+      this.#hasRoom = true;
+      this.#room?.reserve(this.#neededBytes);
+    } catch (error) {
+      if (!(error instanceof PacketError)) throw error;
+      this.stop();
+      this.#handler.onFailure(error);
+    } finally {
+      this.#decoder.release();
+    }
+  }
+
+  /** Returns the start of the first packet that was not read. */
+  #readPackets(input: Buffer): number {
+    let start = 0;
+    while (start < input.length && this.#state === 'reading') {
+      const first = input[start]!;
+      this.#decoder.begin(first);
+      let at = start + 1;
+      let length = 0;
+      for (let index = 0, byte = 0x80; byte >= 0x80; index++) {
+        if (index === MAX_VARINT_BYTES) throw malformed('the remaining length has more than four bytes');
+        if (at === input.length) return this.#lack(start, at + 1);
+        byte = input[at++]!;
+        length |= (byte & 0x7f) << (7 * index);
+      }
+      const end = at + length;
+      if (end - start > this.maxPacketBytes)
+        throw new PacketError(REASON.tooLarge, `a packet has ${end - start} bytes, more than ${this.maxPacketBytes}`);
+      if (end > input.length) return this.#lack(start, end);
+      if (!this.#decoder.decode(first, input, at, end)) break;
+      this.packets++;
+      start = end;
+    }
+    return start;
+  }
+
+  #lack(start: number, end: number): number {
+    this.#neededBytes = end - start;
+    return start;
+  }
+
+  /** Small pieces are joined, so that a client which sends byte by byte can't make the list long. */
+  #hold(bytes: Buffer): void {
+    const isShort = (this.#held.at(-1)?.length ?? Infinity) < LARGE_PACKET_BYTES / 16;
+    const before = isShort ? this.#held.pop()! : NO_BYTES;
+    const copy = Buffer.allocUnsafeSlow(before.length + bytes.length);
+    bytes.copy(copy, before.copy(copy));
+    this.#held.push(copy);
+    this.#heldBytes += bytes.length;
+  }
+
+  #forget(): void {
+    if (this.#heldBytes > 0) this.#held = [];
+    this.#heldBytes = this.#neededBytes = 0;
+  }
+
+  #releaseRoom(): void {
+    if (!this.#hasRoom) return;
+    this.#hasRoom = false;
+    this.#room?.release();
+  }
+}

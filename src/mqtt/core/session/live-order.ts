@@ -1,0 +1,202 @@
+/**
+ * Owns the place of a session's messages of QoS 0 among those of QoS 1 and 2. The former come live, the latter from a
+ * stream and so later. But each of those also has a live copy, which arrives in the right place and keeps that open. A
+ * message of QoS 0 waits for the open places before it, and goes before the stored message of any later one.
+ *
+ * A place may never be filled, because a stream has refused its message. So the caller asks the consumer whenever
+ * messages wait for a while, and reports with `caughtUp`. Like the outbox, this class has no clock or store.
+ */
+import { Fifo } from '../../../base/fifo.ts';
+import type { Outgoing } from './filters.ts';
+import { queuedBytesOf, withOwnPayload } from './outbox.ts';
+
+/** Beyond this number the oldest places are forgotten, and the session only knows that it is behind. */
+const MAX_PLACES = 2048;
+const PLACE_BYTES = 160;
+/** The live copy of a message of QoS 2 is sent after it is stored, and may come this much later. */
+const EARLY_MS = 1000;
+const HASHED_PAYLOAD_BYTES = 32;
+
+interface Place {
+  readonly mark: number;
+  /** Counts the live arrivals. */
+  readonly ticket: number;
+  readonly atMs: number;
+  isOpen: boolean;
+}
+
+/** Messages of which one copy has arrived, oldest first. */
+class Places {
+  open = 0;
+  readonly #line = new Fifo<Place>();
+  readonly #byMark = new Map<number, Fifo<Place>>();
+
+  get size(): number {
+    return this.#line.size;
+  }
+
+  get first(): Place | undefined {
+    return this.#line.first;
+  }
+
+  add(place: Place): void {
+    const same = this.#byMark.get(place.mark) ?? new Fifo<Place>();
+    same.push(place);
+    this.#byMark.set(place.mark, same);
+    this.#line.push(place);
+    this.open++;
+  }
+
+  /** Closes and returns the oldest place with this mark. */
+  close(mark: number): Place | undefined {
+    const same = this.#byMark.get(mark);
+    const place = same?.shift();
+    if (place === undefined) return undefined;
+    if (same!.size === 0) this.#byMark.delete(mark);
+    place.isOpen = false;
+    this.open--;
+    while (this.#line.first?.isOpen === false) this.#line.shift();
+    return place;
+  }
+
+  closeBefore(atMs: number): void {
+    for (let place = this.first; place !== undefined && place.atMs < atMs; place = this.first) this.close(place.mark);
+  }
+}
+
+export class LiveOrder {
+  readonly #send: (message: Outgoing) => void;
+  readonly #places = new Places();
+  /** Stored messages that have come before their live copies. */
+  readonly #early = new Places();
+  readonly #waiting = new Fifo<{ readonly ticket: number; readonly message: Outgoing }>();
+  #waitingBytes = 0;
+  #ticket = 0;
+  /** Defined if stored messages without a place may be on their way: they are older than this ticket. */
+  #behindAt: number | undefined;
+  /** Messages up to this ticket wait for nothing. */
+  #freeThrough = 0;
+
+  /** `isBehind`: the session's consumer may have messages from before its subscriptions were live. */
+  constructor(send: (message: Outgoing) => void, { isBehind }: { readonly isBehind: boolean }) {
+    this.#send = send;
+    this.#behindAt = isBehind ? 0 : undefined;
+  }
+
+  /** True if a message of QoS 0 need not wait. */
+  get isClear(): boolean {
+    return this.#behindAt === undefined && this.#places.first === undefined && !this.hasWaiting;
+  }
+
+  get hasWaiting(): boolean {
+    return this.#waiting.first !== undefined;
+  }
+
+  get bytes(): number {
+    return this.#waitingBytes + PLACE_BYTES * (this.#places.size + this.#early.size);
+  }
+
+  /** The ticket of the last arrival, for `caughtUp`. */
+  get ticket(): number {
+    return this.#ticket;
+  }
+
+  /** Takes a message of QoS 0. */
+  live(message: Outgoing): void {
+    if (this.isClear) {
+      this.#send(message);
+      return;
+    }
+    this.#waiting.push({ ticket: ++this.#ticket, message: withOwnPayload(message) });
+    this.#waitingBytes += queuedBytesOf(message);
+  }
+
+  /** Takes the live copy of a message that will come stored. `isShort`: the node has no memory for places. */
+  announced(mark: number, nowMs: number, isShort: boolean): void {
+    this.#early.closeBefore(nowMs - EARLY_MS);
+    if (this.#early.close(mark) !== undefined) return;
+    this.#places.add({ mark, ticket: ++this.#ticket, atMs: nowMs, isOpen: true });
+    this.#forget(isShort ? 0 : MAX_PLACES, -Infinity);
+  }
+
+  /** Frees the places from before `staleMs`, which may never be filled. */
+  tick(staleMs: number): void {
+    this.#early.closeBefore(staleMs);
+    this.#forget(MAX_PLACES, staleMs);
+  }
+
+  /** A place after a waiting message stays, or its stored message would go first. */
+  #forget(most: number, staleMs: number): void {
+    const places = this.#places;
+    for (let first = places.first; first !== undefined; first = places.first) {
+      if ((places.size <= most && first.atMs >= staleMs) || first.ticket > (this.#waiting.first?.ticket ?? Infinity))
+        return;
+      this.#behindAt = places.close(first.mark)!.ticket;
+    }
+  }
+
+  /** Call it before a stored message goes to the outbox. `behind`: the number of messages after it in the consumer. */
+  beforeStored(mark: number, behind: number, nowMs: number): void {
+    // In a backlog, an old message may look like one that has a place.
+    const mayHavePlace = this.#behindAt === undefined || behind < this.#places.open;
+    const place = mayHavePlace ? this.#places.close(mark) : undefined;
+    if (place !== undefined) {
+      this.#behindAt = undefined;
+      this.#sendBefore(place.ticket);
+    } else if (this.#behindAt === undefined) {
+      if (this.#early.size >= MAX_PLACES) this.#early.close(this.#early.first!.mark);
+      this.#early.add({ mark, ticket: 0, atMs: nowMs, isOpen: true });
+    }
+  }
+
+  /** Call it after each stored message, also one that the client doesn't get. `staleMs`: see `caughtUp`. */
+  afterStored(behind: number, staleMs: number): void {
+    if (behind === 0) this.caughtUp(0, staleMs);
+    else this.#sendFree();
+  }
+
+  /**
+   * The session has had all messages that were stored when `ticket` was read. The messages of places from before
+   * `staleMs` will never be stored.
+   */
+  caughtUp(ticket: number, staleMs: number): void {
+    if (ticket === 0 || ticket >= (this.#behindAt ?? 0)) this.#behindAt = undefined;
+    this.#places.closeBefore(staleMs);
+    this.giveUp(ticket);
+  }
+
+  /** Lets the messages up to `ticket` go, whatever is missing before them. */
+  giveUp(ticket: number): void {
+    this.#freeThrough = Math.max(this.#freeThrough, ticket);
+    this.#sendFree();
+  }
+
+  #sendFree(): void {
+    const firstBlocked = this.#behindAt === undefined ? (this.#places.first?.ticket ?? Infinity) : 0;
+    this.#sendBefore(Math.max(firstBlocked, this.#freeThrough + 1));
+  }
+
+  #sendBefore(ticket: number): void {
+    while ((this.#waiting.first?.ticket ?? Infinity) < ticket) {
+      const { message } = this.#waiting.shift()!;
+      this.#waitingBytes -= queuedBytesOf(message);
+      this.#send(message);
+    }
+  }
+}
+
+/** A number by which the live and the stored copy of a message find each other. Equal messages keep their order. */
+export function markOf(subject: Buffer, subjectStart: number, subjectEnd: number, body: Body): number {
+  const { buffer, payloadStart, payloadEnd } = body;
+  const hashedEnd = Math.min(payloadEnd, payloadStart + HASHED_PAYLOAD_BYTES);
+  let hash = payloadEnd - payloadStart;
+  for (let at = subjectStart; at < subjectEnd; at++) hash = Math.imul(hash ^ subject[at]!, 0x01000193);
+  for (let at = payloadStart; at < hashedEnd; at++) hash = Math.imul(hash ^ buffer[at]!, 0x01000193);
+  return hash >> 2;
+}
+
+interface Body {
+  readonly buffer: Buffer;
+  readonly payloadStart: number;
+  readonly payloadEnd: number;
+}

@@ -1,0 +1,111 @@
+/** Owns the ways in which MQTT clients reach the server: a port with or without TLS, and a path of the WebSocket port. */
+import { type Logger, worded } from '../base/logger.ts';
+import type { Runtime } from '../base/runtime.ts';
+import type { MqttOptions, ServerOptions } from '../config/index.ts';
+import {
+  type AcceptConnection,
+  type Authenticator,
+  type Client,
+  type ClientDoor,
+  ClientListener,
+  type ConnectionOrigin,
+  type CreateClient,
+  type FrontEnd,
+  TlsEntrance,
+  type TlsHandshakes,
+} from '../server/index.ts';
+
+export interface MqttListenerParts {
+  /** As at the start. A reload changes neither the address nor the time for the login. */
+  readonly options: MqttOptions;
+  readonly serverOptions: () => ServerOptions;
+  readonly frontEnd: FrontEnd;
+  readonly authenticator: Authenticator;
+  readonly tls: TlsHandshakes | undefined;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly createClient: CreateClient;
+  /** Replaces the TCP listener by another source of transports. */
+  readonly createDoor?: ((accept: AcceptConnection<Client>) => ClientDoor) | undefined;
+}
+
+type Origin = Omit<ConnectionOrigin, 'connectionId'>;
+
+export class MqttListener {
+  readonly #parts: MqttListenerParts;
+  readonly #door: ClientDoor;
+  readonly #acceptWebSocket: AcceptConnection<Client>;
+
+  constructor(parts: MqttListenerParts) {
+    this.#parts = parts;
+    const { options, frontEnd, authenticator, createClient, serverOptions } = parts;
+    const limits = options.loginTimeoutMs === undefined ? {} : { authTimeoutMs: options.loginTimeoutMs };
+    const accept = frontEnd.addProtocol({ connectionType: 'MQTT', authenticator, limits }, createClient);
+    const overWebSocket = frontEnd.addProtocol({ connectionType: 'MQTT_WS', authenticator, limits }, createClient);
+    this.#acceptWebSocket = (transport, origin, hasRoom) =>
+      overWebSocket(transport, withMqttMapping(origin, serverOptions()), hasRoom);
+    this.#door = parts.createDoor?.(accept) ?? this.#createListener(accept);
+  }
+
+  /** 0 while not listening. */
+  get port(): number {
+    return this.#door.port;
+  }
+
+  /** Takes over a client of the WebSocket listener. Undefined while not listening. */
+  get acceptWebSocket(): AcceptConnection<Client> | undefined {
+    return this.port === 0 ? undefined : this.#acceptWebSocket;
+  }
+
+  /** Resolves once clients can connect. @throws errors of `listen`, e.g. EADDRINUSE */
+  async listen(): Promise<void> {
+    const { options, logger } = this.#parts;
+    await this.#door.listen(options.host, options.port);
+    const scheme = options.tls === undefined ? 'mqtt' : 'tls';
+    const told = { listener: 'mqtt', host: options.host, port: this.port };
+    logger.info(
+      worded(`Listening for MQTT clients on ${scheme}://${options.host}:${this.port}`, told),
+      'listener.opened',
+    );
+  }
+
+  /** Accepts no more connections. Open ones stay. */
+  close(): void {
+    this.#door.close();
+  }
+
+  #createListener(accept: AcceptConnection<Client>): ClientDoor {
+    const { runtime, logger, frontEnd, tls, serverOptions } = this.#parts;
+    const entrance = new TlsEntrance({
+      runtime,
+      greet: () => ({}),
+      enter: (transport, origin) => {
+        // The listener was closed during the handshake.
+        if (this.port === 0) transport.destroy();
+        else accept(transport, origin);
+      },
+    });
+    return new ClientListener('mqtt', {
+      runtime,
+      logger,
+      gathers: true,
+      prepare: (socket) => (tls === undefined ? frontEnd.withSharedReads(socket) : socket),
+      onSocket: (socket, origin, hasRoom) => {
+        if (!hasRoom || tls === undefined) accept(socket, origin, hasRoom);
+        else entrance.admit(socket, origin, { handshakes: tls, allowNonTls: serverOptions().allowNonTls });
+      },
+    });
+  }
+}
+
+/**
+ * Applies `verify_and_map` of the MQTT block to a client whose TLS the WebSocket listener has handled. Its certificate
+ * names a user only if an authority that may name users has signed it.
+ */
+function withMqttMapping(origin: Origin, { mqtt, webSocket }: ServerOptions): Origin {
+  const { security } = origin;
+  if (mqtt?.tls?.mapUsers !== true)
+    return security ? { ...origin, security: { ...security, mapsUser: false } } : origin;
+  const isTrusted = security !== undefined && (security.mapsUser || webSocket?.tls?.ca === mqtt.tls.ca);
+  return isTrusted ? { ...origin, security: { ...security, mapsUser: true } } : { ...origin, needsCertificate: true };
+}

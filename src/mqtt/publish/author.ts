@@ -1,0 +1,39 @@
+/** Owns the author of a message: the client for which the broker publishes it, now or after its connection has ended. */
+import type { PastLogin } from '../../base/past-login.ts';
+import { encodeHeaders, OWN_PREFIX, type TopicMessage } from '../core/index.ts';
+import type { Ground, Permitted, Publisher, PublishGate, PublishRights } from '../../router/index.ts';
+import type { BrokerContext } from '../context.ts';
+
+export interface AuthorTerms {
+  readonly account: string;
+  readonly user: string;
+  /** Undefined: the rights of this client can't be looked up later. */
+  readonly login?: PastLogin | undefined;
+  /** Undefined: the client has no connection. */
+  readonly publisher?: Publisher | undefined;
+}
+
+export class Author {
+  readonly user: string;
+  readonly login: PastLogin | undefined;
+  readonly publisher: Publisher | undefined;
+  readonly gate: PublishGate;
+
+  constructor({ router }: BrokerContext, rights: PublishRights, { account, user, login, publisher }: AuthorTerms) {
+    this.user = user;
+    this.login = login;
+    this.publisher = publisher;
+    this.gate = router.gate(router.account(account), rights, { publisher, reserved: OWN_PREFIX });
+  }
+
+  /** Returns a former client with its present rights. Undefined: its user is gone. */
+  static absent(context: BrokerContext, account: string, login: PastLogin): Author | undefined {
+    const rights = context.authenticator.rightsOf?.(account, login);
+    return rights && new Author(context, rights, { account, user: login.user, login });
+  }
+
+  /** Undefined: the author may not publish the message now. */
+  permit<T extends TopicMessage>(message: T, ground?: Ground): Permitted<T> | undefined {
+    return this.gate.permit(message, encodeHeaders(message.envelope, 'live'), ground);
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * Owns one node's hold on a session's record. Every write expects the record as this node knows it, so of two nodes
+ * that take the same session, the one that writes second learns that it has lost.
+ */
+import { decodeRecord, encodeRecord, type SessionRecord } from '../core/index.ts';
+import { API_CODE, StoreError, tolerating } from '../store/store-error.ts';
+import type { Stored } from '../store/stream-link.ts';
+import { SESSIONS, type Streams } from '../store/streams.ts';
+import type { Directory } from './directory.ts';
+
+export interface Records {
+  readonly streams: Streams;
+  readonly directory: Directory;
+}
+
+export interface Loaded {
+  /** 0: there is no record. */
+  readonly seq: number;
+  /** Also undefined if the stored message is no record. */
+  readonly record: SessionRecord | undefined;
+}
+
+export const NO_RECORD: Loaded = { seq: 0, record: undefined };
+
+export class Superseded extends StoreError {
+  constructor() {
+    super(API_CODE.wrongLastSequence, 'another connection has taken the session');
+  }
+}
+
+export class HashTaken extends StoreError {
+  constructor() {
+    super(0, 'the session of another client id has the same hash');
+  }
+}
+
+export class ForeignSession extends StoreError {
+  constructor() {
+    super(0, 'connection refused: the session of this client id belongs to a user with other permissions');
+  }
+}
+
+/** @throws {StoreError} */
+export async function loadRecord({ streams, directory }: Records, hash: string): Promise<Loaded> {
+  const knownSeq = directory.entries.get(hash)?.seq ?? 0;
+  const stored = await streams.get(SESSIONS, { last_by_subj: streams.sessionPrefix + hash });
+  const record = stored && decodeRecord(stored.payload, stored.storedMs);
+  directory.forget(hash, knownSeq);
+  if (record !== undefined) directory.note(hash, stored!.seq, record);
+  return { seq: stored?.seq ?? 0, record };
+}
+
+export class Claim {
+  readonly hash: string;
+  /** Its owner changes it, and then calls `save`. */
+  record: SessionRecord;
+  seq: number;
+  /** True while the stored record says that the session ends with its connection, so that nobody will resume it. */
+  isStoredAsEnding: boolean;
+  /** True if the release of a message of QoS 2 may have been cut short, here or on the node that had the session. */
+  hasDoubts = false;
+  readonly #records: Records;
+
+  /** `record.claim` must be unique. `seq`: of the record that it replaces. */
+  constructor(records: Records, hash: string, seq: number, record: SessionRecord) {
+    this.#records = records;
+    this.hash = hash;
+    this.seq = seq;
+    this.record = record;
+    this.isStoredAsEnding = false;
+  }
+
+  /** Writes the record as it is at the call. Calls must not overlap. @throws {StoreError} or `Superseded` */
+  async save(): Promise<void> {
+    const { streams, directory } = this.#records;
+    const record = { ...this.record };
+    const [subject, payload] = [streams.sessionPrefix + this.hash, encodeRecord(record)];
+    for (;;) {
+      const headers = Buffer.from(`NATS/1.0\r\nNats-Expected-Last-Subject-Sequence:${this.seq}\r\n\r\n`);
+      const writing = streams.link.askInTurn<Stored>({ subject, headers, payload });
+      const stored = await tolerating(writing, API_CODE.wrongLastSequence);
+      if (stored !== undefined) {
+        this.seq = stored.seq;
+        this.isStoredAsEnding = record.expiryS === 0;
+        directory.noteWritten(this.hash, stored.seq, record);
+        return;
+      }
+      await this.#catchUp();
+    }
+  }
+
+  /** Deletes the record, unless another node has replaced it. @throws {StoreError} */
+  async remove(): Promise<void> {
+    await this.#records.streams.remove(SESSIONS, this.seq);
+    this.#records.directory.forget(this.hash, this.seq);
+  }
+
+  /** The record may have changed by a write of this claim whose answer was lost. */
+  async #catchUp(): Promise<void> {
+    const { seq, record } = await loadRecord(this.#records, this.hash);
+    if (record?.claim !== this.record.claim) throw new Superseded();
+    this.seq = seq;
+  }
+}

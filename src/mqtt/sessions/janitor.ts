@@ -1,0 +1,217 @@
+/**
+ * Owns the work on sessions that have no connection: delayed wills, expiry, the sessions of failed nodes, the limit of
+ * what waits, and consumers that a failure has left behind. It runs on every node, and the records' conditional writes
+ * let only one of them do each job.
+ */
+import type { Timer } from '../../base/runtime.ts';
+import { type Absence, endsAtMs, REASON, willDueAtMs } from '../core/index.ts';
+import { type BrokerContext, maxExpiryMs, wallMs } from '../context.ts';
+import type { ConsumerInfo } from '../store/consumers.ts';
+import { API_CODE, asStoreError } from '../store/store-error.ts';
+import { MESSAGES } from '../store/streams.ts';
+import { loadRecord } from './claim.ts';
+import { type Entry, entryOf } from './directory.ts';
+import { QueueLimits, type QueuePlace } from './queue-limits.ts';
+import type { Sessions, SessionStores } from './sessions.ts';
+
+const ROUND_MS = 1500;
+/** An owner has failed if it is out of reach in so many rounds in a row, while the records are within reach. */
+const ROUNDS_UNTIL_FAILED = 4;
+/** A node that is cut off, and has not read the records for so long, must expect that others have taken its sessions. */
+const DOUBT_MS = 5000;
+const ROUNDS_PER_SWEEP = 10;
+const SWEEPS_PER_SEARCH = 20;
+const SESSIONS_AT_ONCE = 64;
+/** A deadline that is this near gets a timer on the node that set it, which the rounds of other nodes leave time for. */
+const NEAR_MS = 60_000;
+
+export interface JanitorPlace extends QueuePlace {
+  /** True if no other node writes records. */
+  readonly isAlone: boolean;
+  /** Whether the stream of sessions is known to exist. */
+  readonly hasRecords: () => boolean;
+  /** Whether other nodes may be writing records while this one gets no answers. */
+  readonly mayBeCutOff: () => boolean;
+}
+
+export class Janitor {
+  readonly #context: BrokerContext;
+  readonly #stores: SessionStores;
+  readonly #sessions: Sessions;
+  readonly #place: JanitorPlace;
+  readonly #queues: QueueLimits;
+  /** For each owner that is out of reach: in how many rounds in a row. */
+  #missed = new Map<string, number>();
+  readonly #nearTimers = new Map<string, Timer>();
+  #timer: Timer | undefined;
+  #rounds = 0;
+  #syncedAtMs: number | undefined;
+  #isSweeping = false;
+  #isStopped = false;
+
+  constructor(context: BrokerContext, stores: SessionStores, sessions: Sessions, place: JanitorPlace) {
+    this.#context = context;
+    this.#stores = stores;
+    this.#sessions = sessions;
+    this.#place = place;
+    this.#queues = new QueueLimits(context, stores, sessions, place);
+    stores.dispatch.onStored = (bytes) => {
+      if (this.#queues.mayOverflowWith(bytes) && !this.#isSweeping) void this.#sweep(false);
+    };
+    sessions.onAbsent = (hash, record) => {
+      this.#watchDeadline(hash, entryOf(0, record));
+    };
+    this.#roundAfter(0);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    for (const timer of this.#nearTimers.values()) timer.cancel();
+  }
+
+  #roundAfter(delayMs: number): void {
+    if (this.#isStopped) return;
+    this.#timer = this.#context.runtime.after(delayMs, () => {
+      void this.#round()
+        .catch((error: unknown) => {
+          this.#missed.clear();
+          this.#failed(error);
+        })
+        .then(() => {
+          // The random part keeps the nodes from trying the same session at the same time.
+          this.#roundAfter(ROUND_MS * (0.75 + this.#context.runtime.random() / 2));
+        });
+    });
+  }
+
+  async #round(): Promise<void> {
+    const { directory, dispatch } = this.#stores;
+    dispatch.responses.expire();
+    if (!this.#place.hasRecords()) return;
+    const isSweep = this.#rounds % ROUNDS_PER_SWEEP === 0;
+    if (isSweep || !this.#place.isAlone) await this.#confirmOwnership();
+    if (isSweep) void this.#sweep((this.#rounds / ROUNDS_PER_SWEEP) % SWEEPS_PER_SEARCH === 1);
+    this.#rounds++;
+    this.#noteMissedOwners();
+    const dueByMs = wallMs(this.#context) - ROUND_MS / 2;
+    const due: string[] = [];
+    for (const [hash, entry] of directory.entries) if (this.#needsWork(hash, entry, dueByMs)) due.push(hash);
+    while (due.length > 0 && !this.#isStopped) {
+      const at = Math.floor(this.#context.runtime.random() * Math.ceil(due.length / SESSIONS_AT_ONCE));
+      await Promise.all(due.splice(at * SESSIONS_AT_ONCE, SESSIONS_AT_ONCE).map((hash) => this.#review(hash)));
+    }
+  }
+
+  /** A connection lives only as long as this node can tell that its session is still here. @throws {StoreError} */
+  async #confirmOwnership(): Promise<void> {
+    const { runtime } = this.#context;
+    const { directory, streams } = this.#stores;
+    const beganMs = runtime.monotonicMs();
+    const syncedAtMs = (this.#syncedAtMs ??= beganMs);
+    const wasAway = !this.#place.isAlone && beganMs - syncedAtMs > 2 * ROUND_MS;
+    const failure = await directory.sync({ isExact: wasAway }).catch(asStoreError);
+    if (failure === undefined) {
+      this.#syncedAtMs = beganMs;
+      this.#sessions.evictSuperseded();
+      return;
+    }
+    const isCutOff = runtime.monotonicMs() - syncedAtMs >= DOUBT_MS && this.#place.mayBeCutOff();
+    if (failure.code === API_CODE.streamNotFound) streams.forget();
+    if (isCutOff || failure.code === API_CODE.streamNotFound)
+      for (const { holder } of this.#sessions.holdings.all())
+        if (holder.claim !== undefined) holder.evict?.(REASON.busy);
+    throw failure;
+  }
+
+  #noteMissedOwners(): void {
+    const owners = new Set<string>();
+    for (const { owner } of this.#stores.directory.entries.values()) if (owner !== undefined) owners.add(owner);
+    const missed = [...owners].filter((owner) => !this.#sessions.owners.isReachable(owner));
+    this.#missed = new Map(missed.map((owner) => [owner, (this.#missed.get(owner) ?? 0) + 1]));
+  }
+
+  /** Records of the reference server are left alone: one behind a leaf link may be serving their clients. */
+  #needsWork(hash: string, entry: Entry, dueByMs: number): boolean {
+    const { key, owner } = entry;
+    if (key === '' && owner === undefined) return false;
+    if (owner === undefined) return this.#dueAtMs(entry) <= dueByMs && !this.#sessions.holdings.has(hash);
+    if (owner === this.#context.serverId) return !this.#sessions.holdings.has(hash);
+    const rounds = this.#place.isAlone ? 1 : ROUNDS_UNTIL_FAILED;
+    return (this.#missed.get(owner) ?? 0) >= rounds && !this.#sessions.holdings.has(hash);
+  }
+
+  #dueAtMs(absence: Absence): number {
+    const limitMs = maxExpiryMs(this.#context);
+    return Math.min(endsAtMs(absence, limitMs), willDueAtMs(absence, limitMs));
+  }
+
+  #watchDeadline(hash: string, absence: Absence): void {
+    const delayMs = this.#dueAtMs(absence) - wallMs(this.#context);
+    this.#nearTimers.get(hash)?.cancel();
+    this.#nearTimers.delete(hash);
+    if (delayMs > NEAR_MS || this.#isStopped) return;
+    const timer = this.#context.runtime.after(Math.max(0, delayMs) + 2, () => {
+      this.#nearTimers.delete(hash);
+      // The time of day may run more slowly than timers do.
+      if (this.#dueAtMs(absence) > wallMs(this.#context)) this.#watchDeadline(hash, absence);
+      else void this.#review(hash);
+    });
+    this.#nearTimers.set(hash, timer);
+  }
+
+  async #review(hash: string): Promise<void> {
+    try {
+      const { seq, record } = await loadRecord(this.#stores, hash);
+      if (record === undefined || !this.#needsWork(hash, entryOf(seq, record), wallMs(this.#context))) return;
+      const { owner = this.#context.serverId } = record;
+      if (owner !== this.#context.serverId && this.#sessions.owners.isReachable(owner)) return;
+      await this.#sessions.holdings.during(hash, REASON.takenOver, () => this.#sessions.settle(hash, seq, record));
+    } catch (error) {
+      this.#failed(error);
+    }
+  }
+
+  async #sweep(searchesOrphans: boolean): Promise<void> {
+    if (this.#isSweeping) return;
+    this.#isSweeping = true;
+    this.#queues.beginSweep();
+    try {
+      const { state } = await this.#stores.streams.info(MESSAGES);
+      if (state.consumer_count === 0) return;
+      if (searchesOrphans) await this.#removeOrphans();
+      await this.#queues.enforce(state);
+    } catch (error) {
+      this.#failed(error);
+    } finally {
+      this.#isSweeping = false;
+    }
+  }
+
+  /** The consumers are listed before the records are read, so the record of each one that is in use is among them. */
+  async #removeOrphans(): Promise<void> {
+    const { consumers, directory } = this.#stores;
+    const unused = await consumers.keys();
+    await directory.sync();
+    for (const { key, shares } of directory.entries.values()) for (const used of [key, ...shares]) unused.delete(used);
+    for (const key of unused) {
+      const info = await this.#infoIfUnbound(consumers.nameOf(key));
+      if (info === undefined) continue;
+      if (info.config.deliver_group !== undefined) await this.#stores.shares.dropIfUnused(key);
+      else if ((await loadRecord(this.#stores, key.split('-')[0]!)).record?.key !== key)
+        await consumers.remove(info.name);
+    }
+  }
+
+  /** Undefined: the consumer is gone or has a subscriber, or the janitor has stopped. */
+  async #infoIfUnbound(name: string): Promise<ConsumerInfo | undefined> {
+    const info = this.#isStopped ? undefined : await this.#stores.consumers.info(name);
+    return info?.push_bound === true ? undefined : info;
+  }
+
+  /** The next round tries again. */
+  #failed(error: unknown): void {
+    const fields = { account: this.#stores.streams.link.account.name, reason: asStoreError(error).message };
+    this.#context.logger.debug(fields, 'mqtt.upkeepDeferred');
+  }
+}

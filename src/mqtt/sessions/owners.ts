@@ -1,0 +1,56 @@
+/**
+ * Owns how the nodes that serve sessions find each other. Each subscribes to a subject with its id. That interest shows
+ * the others that it is alive, and on that subject they ask it to give up a session.
+ */
+import { NO_BYTES } from '../../protocol/index.ts';
+import { waitAtMost } from '../../base/runtime.ts';
+import type { BrokerContext } from '../context.ts';
+import { asStoreError } from '../store/store-error.ts';
+import type { StreamLink } from '../store/stream-link.ts';
+
+const PREFIX = '$MQTT.node.';
+/** After this time the session is taken without its last progress, and its client may get some messages again. */
+const RELEASE_WAIT_MS = 1000;
+
+export class Owners {
+  readonly #context: BrokerContext;
+  readonly #link: StreamLink;
+  readonly #unsubscribe: () => void;
+
+  /** `release` closes the session's connection with the reason, and resolves when its record is final. */
+  constructor(context: BrokerContext, link: StreamLink, release: (hash: string, reason: number) => Promise<void>) {
+    this.#context = context;
+    this.#link = link;
+    this.#unsubscribe = context.router.subscribe(link.account.name, PREFIX + context.serverId, ({ payload, reply }) => {
+      const [hash = '', reason] = payload.toString().split(' ');
+      void release(hash, Number(reason)).then(() => {
+        if (reply.startsWith('$MQTT.JSA.')) link.tell(reply);
+      });
+    });
+  }
+
+  isReachable(owner: string): boolean {
+    const route = this.#context.router.openRoute(this.#link.account.name, PREFIX + owner, () => undefined);
+    const isReachable = route.exactPlain() > 0;
+    route.close();
+    return isReachable;
+  }
+
+  /** Resolves when the owner has given up the session, or is not worth waiting for. */
+  async askToRelease(owner: string, hash: string, reason: number): Promise<void> {
+    const payload = Buffer.from(`${hash} ${reason}`);
+    const asked = this.#link.ask({
+      subject: PREFIX + owner,
+      headers: NO_BYTES,
+      payload,
+      isCall: true,
+      mayRepeat: false,
+    });
+    const answered = asked.catch(asStoreError).then(() => undefined);
+    await waitAtMost(this.#context.runtime, RELEASE_WAIT_MS, answered);
+  }
+
+  close(): void {
+    this.#unsubscribe();
+  }
+}

@@ -1,0 +1,214 @@
+/**
+ * Owns this node's part of one shared subscription of QoS 1: which of its members here gets each message.
+ *
+ * The consumer knows nothing of the members' windows or permissions. So a message waits here until a member that may read
+ * it has room, and a silent member keeps only what it was sent. If no member here may read it, the router tries another
+ * node. It is acknowledged unread only if no member at all may read it.
+ */
+import { type Delivery, type Filter, parseDelivery, type TopicMessage } from '../core/index.ts';
+import type { Message } from '../../protocol/index.ts';
+import { type Subscriber, Subscription } from '../../router/index.ts';
+import type { BrokerContext } from '../context.ts';
+import { storedMessageOf } from '../message-layout.ts';
+import { MAX_REPEAT_MS, SHARE_QUEUE } from '../store/consumers.ts';
+import { asStoreError } from '../store/store-error.ts';
+import type { StreamLink } from '../store/stream-link.ts';
+
+const TICK_MS = 50;
+/** If the oldest waiting message stays for so long, members on other nodes get the others. */
+const STALL_MS = 1000;
+/** So many messages for each member stay even then. They last until the consumer repeats those that were given back. */
+const KEPT_PER_MEMBER = 8;
+const MAX_WAITING_BYTES = 4 * 1024 * 1024;
+const JOB_BYTES = 400;
+
+export interface SharedJob {
+  readonly delivery: Delivery;
+  readonly reply: string;
+  readonly message: TopicMessage;
+}
+
+export interface ShareMember {
+  /** True if a message would be sent at once. */
+  readonly hasRoomForShared: boolean;
+  mayReceive(filter: Filter, subject: string): boolean;
+  hasShared(delivery: Delivery): boolean;
+  /** The job's payload is valid only during the call. */
+  takeShared(filter: Filter, job: SharedJob): void;
+}
+
+export interface ShareTerms {
+  /** The consumer delivers to this subject. */
+  readonly subject: string;
+  /** Returns a test whether any member on any node, connected or absent, may read a subject. @throws {StoreError} */
+  readonly readers: () => Promise<(subject: string) => boolean>;
+}
+
+/** Each member has a subscription of its own, so that the router weighs the nodes by their members. */
+class Membership extends Subscription {
+  readonly member: ShareMember;
+  readonly filter: Filter;
+
+  constructor(share: Share, subject: string, member: ShareMember, filter: Filter) {
+    super(share, { subject, queue: SHARE_QUEUE });
+    this.member = member;
+    this.filter = filter;
+  }
+
+  mayRead({ message }: SharedJob): boolean {
+    return this.member.mayReceive(this.filter, message.subject);
+  }
+}
+
+export class Share implements Subscriber {
+  readonly connectionId = -1;
+  readonly echo = true;
+  readonly wantsNoResponders = false;
+  /** Bytes of the messages that wait. */
+  pendingBytes = 0;
+  readonly #context: BrokerContext;
+  readonly #link: StreamLink;
+  readonly #terms: ShareTerms;
+  readonly #members = new Map<ShareMember, Membership>();
+  /** By sequence, in the order of arrival. */
+  readonly #waiting = new Map<number, SharedJob>();
+  /** The subjects of messages that no member here may read, by their ack subjects. */
+  #unread = new Map<string, string>();
+  #isJudging = false;
+  #oldest: { readonly seq: number | undefined; readonly sinceMs: number } = { seq: undefined, sinceMs: 0 };
+  #isStalled = false;
+  #keptAtMs = 0;
+  #isTicking = false;
+
+  constructor(context: BrokerContext, link: StreamLink, terms: ShareTerms) {
+    this.#context = context;
+    this.#link = link;
+    this.#terms = terms;
+  }
+
+  add(member: ShareMember, filter: Filter): void {
+    const membership = new Membership(this, this.#terms.subject, member, filter);
+    this.#members.set(member, membership);
+    this.#link.account.subscribe(membership);
+  }
+
+  /** Returns the number of members that are left. It may be called during a delivery. */
+  remove(member: ShareMember): number {
+    this.#link.account.unsubscribe(this.#members.get(member)!);
+    this.#members.delete(member);
+    return this.#members.size;
+  }
+
+  /** False lets the router try other members. */
+  deliver(chosen: Subscription, given: Message): boolean {
+    const reply = given.replyBuffer.toString('latin1', given.replyStart, given.replyEnd);
+    const delivery = parseDelivery(reply);
+    if (delivery === undefined || !(chosen instanceof Membership) || chosen.closed) return false;
+    if (delivery.attempts > 1 && this.#has(delivery)) return true;
+    const job = { delivery, reply, message: storedMessageOf(given) };
+    const taker = this.#takerOf(job, chosen);
+    if (taker !== undefined) {
+      taker.member.takeShared(taker.filter, job);
+      return true;
+    }
+    this.#tickLater();
+    if (this.#hasReader(job)) return this.#keep(job);
+    this.#unread.set(reply, job.message.subject);
+    return false;
+  }
+
+  /** Call it when the member may have room again. */
+  serve(member: ShareMember): void {
+    const membership = this.#members.get(member);
+    for (const job of this.#waiting.values()) {
+      if (membership === undefined || !member.hasRoomForShared) return;
+      if (!membership.mayRead(job)) continue;
+      this.#forget(job);
+      member.takeShared(membership.filter, job);
+    }
+  }
+
+  #has(delivery: Delivery): boolean {
+    return this.#waiting.has(delivery.seq) || [...this.#members.keys()].some((member) => member.hasShared(delivery));
+  }
+
+  #takerOf(job: SharedJob, chosen: Membership): Membership | undefined {
+    if (this.#takes(chosen, job)) return chosen;
+    for (const each of this.#members.values()) if (this.#takes(each, job)) return each;
+    return undefined;
+  }
+
+  /** A member takes older messages first. */
+  #takes(membership: Membership, job: SharedJob): boolean {
+    this.serve(membership.member);
+    return membership.member.hasRoomForShared && membership.mayRead(job);
+  }
+
+  #hasReader(job: SharedJob): boolean {
+    for (const each of this.#members.values()) if (each.mayRead(job)) return true;
+    return false;
+  }
+
+  #keep({ delivery, reply, message }: SharedJob): boolean {
+    const { memoryBudget } = this.#context;
+    const isFull = this.pendingBytes > MAX_WAITING_BYTES || memoryBudget.outputMustWait(this.pendingBytes);
+    if ((isFull && this.#waiting.size > 0) || (this.#isStalled && this.#waiting.size >= this.#keptInStall))
+      return false;
+    if (this.#waiting.has(delivery.seq)) return true;
+    const job = { delivery, reply, message: { ...message, payload: Buffer.from(message.payload) } };
+    this.#waiting.set(delivery.seq, job);
+    this.pendingBytes += bytesOf(job);
+    memoryBudget.shares.output.charge(bytesOf(job));
+    return true;
+  }
+
+  #forget(job: SharedJob): void {
+    this.#waiting.delete(job.delivery.seq);
+    this.pendingBytes -= bytesOf(job);
+    this.#context.memoryBudget.shares.output.release(bytesOf(job));
+  }
+
+  get #keptInStall(): number {
+    return KEPT_PER_MEMBER * this.#members.size;
+  }
+
+  #tickLater(): void {
+    if (!this.#isTicking) this.#context.runtime.after(TICK_MS, this.#tick);
+    this.#isTicking = true;
+  }
+
+  /** Runs while messages wait or are unread. All acks are sent from here, because a receiver must not publish. */
+  readonly #tick = (): void => {
+    const nowMs = this.#context.runtime.monotonicMs();
+    this.#isTicking = false;
+    for (const member of this.#members.keys()) this.serve(member);
+    const [seq] = this.#waiting.keys();
+    if (seq !== this.#oldest.seq) this.#oldest = { seq, sinceMs: nowMs };
+    const group = this.#link.account.exact(this.#terms.subject)?.queues.get(SHARE_QUEUE);
+    this.#isStalled = seq !== undefined && nowMs - this.#oldest.sinceMs >= STALL_MS && (group?.far.length ?? 0) > 0;
+    const mustKeep = nowMs - this.#keptAtMs >= MAX_REPEAT_MS / 3;
+    if (mustKeep) this.#keptAtMs = nowMs;
+    [...this.#waiting.values()].forEach((job, place) => {
+      const staysHere = this.#hasReader(job) && !(this.#isStalled && place >= this.#keptInStall);
+      if (!staysHere) this.#forget(job);
+      if (!staysHere || mustKeep) this.#link.tell(job.reply, staysHere ? '+WPI' : '-NAK');
+    });
+    if (this.#unread.size > 0 && !this.#isJudging) void this.#acknowledgeUnreadable();
+    if (this.#waiting.size + this.#unread.size > 0) this.#tickLater();
+  };
+
+  /** After a failure the consumer delivers the messages again. */
+  async #acknowledgeUnreadable(): Promise<void> {
+    const unread = this.#unread;
+    this.#unread = new Map();
+    this.#isJudging = true;
+    const hasReader = await this.#terms.readers().catch(asStoreError);
+    this.#isJudging = false;
+    if (typeof hasReader !== 'function') return;
+    for (const [reply, subject] of unread) if (!hasReader(subject)) this.#link.tell(reply);
+  }
+}
+
+function bytesOf({ message: { subject, payload } }: SharedJob): number {
+  return JOB_BYTES + subject.length + payload.length;
+}

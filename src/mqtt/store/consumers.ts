@@ -1,0 +1,155 @@
+/** Owns the consumers of `$MQTT_msgs`: one for each session with QoS 1 or 2, and one for each shared subscription. */
+import { type Filter, shareKey, storedSubjects, type SessionRecord } from '../core/index.ts';
+import type { BrokerContext } from '../context.ts';
+import { MESSAGE_PREFIX } from '../message-layout.ts';
+import { API_CODE, tolerating } from './store-error.ts';
+import { DELIVER_PREFIX, MESSAGES, NS_PER_MS, type Streams } from './streams.ts';
+
+/** A delivery that is lost between nodes, with none after it, is noticed when the consumer repeats it. */
+export const MAX_REPEAT_MS = 5000;
+/** With any such limit, a consumer records a delivery before it makes it. */
+const ENDLESS_ATTEMPTS = 2 ** 31 - 1;
+export const SHARE_QUEUE = 'members';
+
+interface ConsumerConfig extends Readonly<Record<string, unknown>> {
+  readonly durable_name: string;
+  readonly deliver_subject: string;
+  readonly deliver_group?: string;
+  readonly filter_subjects?: readonly string[];
+}
+
+export interface ConsumerInfo {
+  readonly name: string;
+  readonly config: ConsumerConfig;
+  readonly delivered: { readonly consumer_seq: number; readonly stream_seq: number };
+  readonly ack_floor: { readonly stream_seq: number };
+  readonly num_ack_pending: number;
+  readonly num_pending: number;
+  readonly push_bound?: boolean;
+}
+
+export class Consumers {
+  readonly #context: BrokerContext;
+  readonly #streams: Streams;
+  /** Begins the name of each consumer of this broker. The reference server's have other names. */
+  readonly #prefix: string;
+
+  constructor(context: BrokerContext, streams: Streams) {
+    this.#context = context;
+    this.#streams = streams;
+    this.#prefix = streams.domain === undefined ? 'mqtt_' : `mqtt-${streams.domain}_`;
+  }
+
+  /** `key` is that of a session or of a shared subscription. */
+  nameOf(key: string): string {
+    return this.#prefix + key;
+  }
+
+  keyOf(name: string): string {
+    return name.slice(this.#prefix.length);
+  }
+
+  deliverSubject(key: string): string {
+    return DELIVER_PREFIX + this.nameOf(key);
+  }
+
+  /** Time after which a consumer repeats a delivery: a whole fraction of `ack_wait`. */
+  get repeatMs(): number {
+    const { ackWaitMs } = this.#context.options();
+    return Math.ceil(ackWaitMs / Math.ceil(ackWaitMs / MAX_REPEAT_MS));
+  }
+
+  /** Creates or updates the consumer of a session. `window`: most messages in flight. @throws {StoreError} */
+  putSession(record: SessionRecord, window: number): Promise<ConsumerInfo> {
+    return this.#put(this.#sessionConfig(record, window));
+  }
+
+  /** Like `putSession` for a consumer that is probably in order, which then costs no write. @throws {StoreError} */
+  async confirmSession(record: SessionRecord, window: number): Promise<ConsumerInfo> {
+    const config = this.#sessionConfig(record, window);
+    const info = await this.info(config.durable_name);
+    const fits = ([name, value]: [string, unknown]): boolean => String(info?.config[name]) === String(value);
+    return info !== undefined && Object.entries(config).every(fits) ? info : this.#put(config);
+  }
+
+  #sessionConfig({ key, filters, startSeq, expiryS }: SessionRecord, window: number): ConsumerConfig {
+    return this.#config(key, storedSubjects(filters), {
+      ack_policy: 'all',
+      ...(startSeq === 0
+        ? { deliver_policy: 'new' }
+        : { deliver_policy: 'by_start_sequence', opt_start_seq: startSeq }),
+      ack_wait: this.repeatMs * NS_PER_MS,
+      max_ack_pending: window,
+      // After a crash, the next connection must know which messages the client may have got.
+      max_deliver: expiryS === 0 ? -1 : ENDLESS_ATTEMPTS,
+    });
+  }
+
+  /** @throws {StoreError} */
+  putShare(filter: Filter): Promise<ConsumerInfo> {
+    const config = this.#config(shareKey(filter), filter.subjects, {
+      deliver_policy: 'new',
+      deliver_group: SHARE_QUEUE,
+      ack_policy: 'explicit',
+      ack_wait: MAX_REPEAT_MS * NS_PER_MS,
+      max_ack_pending: this.#context.options().maxAckPending,
+    });
+    return this.#put(config);
+  }
+
+  /** Makes the consumer deliver again all that is not acknowledged, in order. @throws {StoreError} */
+  async restart(name: string): Promise<void> {
+    await this.#streams.link.call(`CONSUMER.RESET.${MESSAGES}.${name}`, {});
+  }
+
+  /** @throws {StoreError} */
+  info(name: string, stream = MESSAGES): Promise<ConsumerInfo | undefined> {
+    const call = this.#streams.link.call<ConsumerInfo>(`CONSUMER.INFO.${stream}.${name}`);
+    return tolerating(call, API_CODE.consumerNotFound, API_CODE.streamNotFound);
+  }
+
+  /** @throws {StoreError} */
+  async remove(name: string, stream = MESSAGES): Promise<void> {
+    const call = this.#streams.link.call(`CONSUMER.DELETE.${stream}.${name}`);
+    await tolerating(call, API_CODE.consumerNotFound, API_CODE.streamNotFound);
+  }
+
+  /** Yields this broker's consumers. @throws {StoreError} */
+  async *list(): AsyncGenerator<ConsumerInfo> {
+    for await (const page of this.#pages<ConsumerInfo>('LIST'))
+      yield* page.filter(({ name }) => name.startsWith(this.#prefix));
+  }
+
+  /** The keys of this broker's consumers, which cost far less than `list`. @throws {StoreError} */
+  async keys(): Promise<Set<string>> {
+    const keys = new Set<string>();
+    for await (const page of this.#pages<string>('NAMES'))
+      for (const name of page) if (name.startsWith(this.#prefix)) keys.add(this.keyOf(name));
+    return keys;
+  }
+
+  async *#pages<T>(call: 'LIST' | 'NAMES'): AsyncGenerator<T[]> {
+    for (let offset = 0; ;) {
+      type Listed = { readonly total: number; readonly consumers: T[] | null };
+      const { total, consumers } = await this.#streams.link.call<Listed>(`CONSUMER.${call}.${MESSAGES}`, { offset });
+      if (!consumers?.length) return;
+      yield consumers;
+      offset += consumers.length;
+      if (offset >= total) return;
+    }
+  }
+
+  #config(key: string, subjects: readonly string[], terms: object): ConsumerConfig {
+    return {
+      durable_name: this.nameOf(key),
+      deliver_subject: this.deliverSubject(key),
+      filter_subjects: subjects.map((subject) => MESSAGE_PREFIX + subject),
+      ...terms,
+    };
+  }
+
+  #put(config: ConsumerConfig): Promise<ConsumerInfo> {
+    const request = { stream_name: MESSAGES, config };
+    return this.#streams.link.call(`CONSUMER.CREATE.${MESSAGES}.${config.durable_name}`, request);
+  }
+}

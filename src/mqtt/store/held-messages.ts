@@ -1,0 +1,131 @@
+/**
+ * Owns the messages of QoS 2 between their PUBLISH and their PUBREL, in `$MQTT_qos2in`. Each has an id that no other
+ * message ever has, by which the streams recognise a release that is repeated after a failure.
+ */
+import { headerValue } from '../../base/headers/header-block.ts';
+import { HeaderCursor } from '../../base/headers/header-cursor.ts';
+import { isLiteralSubject } from '../../base/subjects.ts';
+import { NO_BYTES } from '../../protocol/index.ts';
+import { decodeHeaders, encodeHeaders, type TopicMessage } from '../core/index.ts';
+import type { Publisher } from '../../router/index.ts';
+import { MESSAGE_PREFIX } from '../message-layout.ts';
+import { API_CODE, asStoreError, StoreError, tolerating } from './store-error.ts';
+import { HELD, HELD_PREFIX, type StreamMessage, type Streams } from './streams.ts';
+
+const SUBJECT = 'Nmqtt-Subject';
+const MAPPED = 'Nmqtt-Mapped';
+const ANSWER = 'Nmqtt-Answer';
+const MESSAGE_ID = 'Nats-Msg-Id';
+
+export interface HeldMessage extends TopicMessage {
+  readonly seq: number;
+  readonly messageId: string;
+  readonly isAnswer: boolean;
+}
+
+export interface Holding {
+  /** `SessionRecord.heldAs`. */
+  readonly heldAs: string;
+  readonly packetId: number;
+  /** Begins with `claim`. */
+  readonly messageId: string;
+  /** Names the connection. */
+  readonly claim: string;
+  readonly dup: boolean;
+  /** True if only `allow_responses` has permitted the message. */
+  readonly isAnswer: boolean;
+  readonly publisher: Publisher;
+}
+
+export class HeldMessages {
+  readonly #streams: Streams;
+
+  constructor(streams: Streams) {
+    this.#streams = streams;
+  }
+
+  /** Stores the message, unless one with its packet id is held. `payload` must stay valid. @throws {StoreError} */
+  async hold({ subject, envelope, payload }: TopicMessage, holding: Holding): Promise<void> {
+    const { heldAs, packetId, messageId, publisher } = holding;
+    const lines = [`${SUBJECT}:${subject}`, `${MESSAGE_ID}:${messageId}`, 'Nats-Expected-Last-Subject-Sequence:0'];
+    const headers = encodeHeaders(envelope, 'stored', holding.isAnswer ? [...lines, `${ANSWER}:1`] : lines);
+    const request = { subject: subjectOf(heldAs, packetId), headers, payload, publisher };
+    if ((await tolerating(this.#streams.link.store(request), API_CODE.wrongLastSequence)) !== undefined) return;
+    const held = await this.find(heldAs, packetId);
+    if (held !== undefined && (holding.dup || held.messageId.startsWith(holding.claim))) return;
+    // The client has finished with that id. An earlier connection's write has arrived late, or the client lost its state.
+    if (held !== undefined) await this.remove(held);
+    await this.#streams.link.store(request);
+  }
+
+  /** @throws {StoreError} */
+  async find(heldAs: string, packetId: number): Promise<HeldMessage | undefined> {
+    const stored = await this.#streams.get(HELD, { last_by_subj: subjectOf(heldAs, packetId) });
+    const held = stored && heldOf(stored);
+    return isLiteralSubject(held?.subject ?? '') ? held : undefined;
+  }
+
+  /** @throws {StoreError} */
+  remove({ seq }: Pick<HeldMessage, 'seq'>): Promise<void> {
+    return this.#streams.remove(HELD, seq);
+  }
+
+  /** @throws {StoreError} */
+  async removeAll(heldAs: string): Promise<void> {
+    const purge = this.#streams.link.call(`STREAM.PURGE.${HELD}`, { filter: subjectOf(heldAs, '*') });
+    await tolerating(purge, API_CODE.streamNotFound);
+  }
+
+  /** Yields a session's messages, in pages. @throws {StoreError} */
+  async *all(heldAs: string): AsyncGenerator<HeldMessage[]> {
+    for await (const page of this.#streams.read(HELD, [subjectOf(heldAs, '*')]))
+      yield page.map(heldOf).filter(({ subject }) => isLiteralSubject(subject));
+  }
+
+  /**
+   * Yields the messages whose release was cut short after `$MQTT_msgs` had stored them. A stream reports a duplicate
+   * before it checks expectations, so asking stores nothing. @throws {StoreError}
+   */
+  async *halfReleased(heldAs: string): AsyncGenerator<HeldMessage> {
+    for await (const messages of this.all(heldAs)) {
+      const answers = await Promise.all(messages.map((held) => this.#isPublished(held)));
+      yield* messages.filter((_, at) => answers[at]);
+    }
+  }
+
+  async #isPublished({ subject, envelope, messageId }: HeldMessage): Promise<boolean> {
+    const lines = [`${MESSAGE_ID}:${messageId}`, `Nats-Expected-Last-Sequence:${Number.MAX_SAFE_INTEGER}`];
+    const request = {
+      subject: MESSAGE_PREFIX + subject,
+      headers: encodeHeaders(envelope, 'stored', lines),
+      payload: NO_BYTES,
+    };
+    const outcome = await this.#streams.link.store(request).catch(asStoreError);
+    if (outcome instanceof StoreError && outcome.isPassing) throw outcome;
+    return !(outcome instanceof StoreError);
+  }
+}
+
+function subjectOf(heldAs: string, packetId: number | '*'): string {
+  return `${HELD_PREFIX}${heldAs}.${packetId}`;
+}
+
+/** Unlike `headerValue`, it keeps control characters at either end, which are part of the subject. */
+function subjectIn(headers: Buffer, name: string): string | undefined {
+  const header = new HeaderCursor().open(headers);
+  return header.find(name) ? headers.toString('utf8', header.valueStart, header.valueEnd) : undefined;
+}
+
+/** The reference server writes the flags of the PUBLISH after its QoS, and no id. */
+function heldOf({ seq, storedMs, headers, payload }: StreamMessage): HeldMessage {
+  const envelope = decodeHeaders(headers, 'stored', 2);
+  const flags = Number.parseInt(headerValue(headers, 'Nmqtt-Pub')?.slice(1) ?? '', 16);
+  return {
+    seq,
+    messageId: headerValue(headers, MESSAGE_ID) ?? `held-${seq}-${storedMs}`,
+    subject: subjectIn(headers, MAPPED) ?? subjectIn(headers, SUBJECT) ?? '',
+    isAnswer: headerValue(headers, ANSWER) === '1',
+    envelope: { ...envelope, retain: envelope.retain || (flags & 1) === 1 },
+    payload,
+  };
+}

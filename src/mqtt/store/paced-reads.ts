@@ -1,0 +1,61 @@
+/**
+ * Owns the pace of reads whose results go on to a share of the memory budget. A few bytes from each of many devices can
+ * ask for a megabyte each. The size of a result is not known in advance, so the latest ones stand in for it.
+ */
+import type { MemoryShare } from '../../base/memory-budget.ts';
+import { Turns } from '../../base/turns.ts';
+import { type BrokerContext, delay } from '../context.ts';
+
+/** Part of the share that the reads in progress are expected to bring. */
+const AT_ONCE_PART = 1 / 8;
+const FIRST_EXPECTED_BYTES = 2 ** 20;
+/** After a large result, the expectation falls by this factor with each smaller one. */
+const DECAY = 7 / 8;
+const POLL_MS = 20;
+
+export interface ReadPace {
+  readonly share: MemoryShare;
+  readonly mostAtOnce: number;
+  /** True while the share has no room for further results of this size. */
+  readonly mustWait: (bytes: number) => boolean;
+}
+
+export class PacedReads {
+  readonly #context: Pick<BrokerContext, 'runtime'>;
+  readonly #pace: ReadPace;
+  readonly #turns: Turns;
+  #expectedBytes = FIRST_EXPECTED_BYTES;
+
+  constructor(context: Pick<BrokerContext, 'runtime'>, pace: ReadPace) {
+    this.#context = context;
+    this.#pace = pace;
+    this.#turns = new Turns(this.#atOnce());
+  }
+
+  /** The caller must charge or drop the result at once. */
+  run<T>(read: () => Promise<T>, bytesOf: (result: T) => number): Promise<T> {
+    return this.#turns.run(async () => {
+      while (this.#pace.mustWait(this.#expectedBytes)) await delay(this.#context, POLL_MS);
+      const result = await read();
+      this.#expectedBytes = Math.max(1, bytesOf(result), this.#expectedBytes * DECAY);
+      this.#turns.atOnce = this.#atOnce();
+      return result;
+    });
+  }
+
+  #atOnce(): number {
+    const { share, mostAtOnce } = this.#pace;
+    return Math.max(1, Math.min(mostAtOnce, (share.fullBytes * AT_ONCE_PART) / this.#expectedBytes));
+  }
+}
+
+/** Paces reads of messages for devices. */
+export function readsForOutput(context: BrokerContext, mostAtOnce: number): PacedReads {
+  const budget = context.memoryBudget;
+  const mustWait = (bytes: number): boolean => budget.outputMustWait(bytes);
+  return new PacedReads(context, { share: budget.shares.output, mostAtOnce, mustWait });
+}
+
+export function payloadBytes(messages: readonly ({ readonly payload: Buffer } | undefined)[]): number {
+  return messages.reduce((sum, message) => sum + (message?.payload.length ?? 0), 0);
+}

@@ -1,0 +1,46 @@
+/**
+ * Owns connecting the web console to the server: its logins, and its requests to other nodes for their part of a view.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import type { ClusterNode } from '../../cluster/index.ts';
+import type { Authenticator, RefusalCounts } from '../../server/index.ts';
+import type { ServerLogger } from '../../logging/index.ts';
+import { ConsoleEntry, type MonitoringSources } from '../../monitoring/index.ts';
+import type { SubjectRouter } from '../../router/index.ts';
+import type { ServerState } from './server-state.ts';
+
+const SERVICE = 'console.view';
+const TIMEOUT_MS = 2_000;
+const SWITCHED_OFF = { enabled: false, messages: false, actions: false };
+
+export function createConsole(
+  state: ServerState,
+  parts: {
+    readonly runtime: Runtime;
+    readonly logger: ServerLogger;
+    readonly router: SubjectRouter;
+    readonly sources: MonitoringSources;
+    readonly authenticator: Authenticator;
+    readonly refusals: RefusalCounts;
+    /** Undefined until the node has started. */
+    readonly cluster: () => ClusterNode | undefined;
+  },
+): ConsoleEntry {
+  const { sources, refusals, cluster } = parts;
+  return new ConsoleEntry({
+    ...parts,
+    options: () => state.options.monitoring?.console ?? SWITCHED_OFF,
+    loginRefused: () => refusals.logins.credentials++,
+    peers: {
+      nodes: () => sources.loads.nodes(),
+      ask: (node, body) =>
+        cluster()?.request(node as NodeId, SERVICE, body, TIMEOUT_MS) ?? Promise.reject(new Error('no cluster')),
+    },
+  });
+}
+
+/** Answers requests of other nodes' consoles. `cluster` must not have been started yet. */
+export function serveConsole(cluster: ClusterNode, console: ConsoleEntry): void {
+  cluster.serve(SERVICE, (_from, body) => console.answerPeer(body));
+}

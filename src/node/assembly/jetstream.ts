@@ -1,0 +1,128 @@
+/** Owns setting up JetStream on a node, from the server's options and its accounts. */
+import type { Runtime } from '../../base/runtime.ts';
+import { subjectsCollide } from '../../base/subjects.ts';
+import { type AccountRegistry, SharedSubjects } from '../../auth/index.ts';
+import { COMPATIBLE_VERSION } from '../cli/index.ts';
+import type { RefusalCounts, Routing } from '../../server/index.ts';
+import type {
+  AccountJetStreamOptions,
+  ImportOptions,
+  JetStreamOptions,
+  ServerOptions,
+  StorageBudget,
+} from '../../config/index.ts';
+import { JetStreamService, type MemoryMeter, WHOLE_API } from '../../jetstream/index.ts';
+import type { ServerLogger } from '../../logging/index.ts';
+import type { OpenNode } from './node.ts';
+import type { ServerState } from './server-state.ts';
+
+/** Limits for a node that stores no streams. */
+const NO_LIMITS: JetStreamOptions['limits'] = {
+  maxAckPending: 0,
+  maxHaAssets: 0,
+  maxRequestBatch: 0,
+  defaultMaxConsumers: 0,
+  duplicateWindowMs: 0,
+  batch: { maxOpenPerStream: 0, maxOpen: 0, maxMsgs: 0, timeoutMs: 0 },
+};
+const NO_BUDGET: StorageBudget = { maxMemoryBytes: 0, maxFileBytes: 0 };
+
+export interface JetStreamParts {
+  readonly state: ServerState;
+  readonly routing: Routing;
+  readonly runtime: Runtime;
+  readonly logger: ServerLogger;
+  readonly accounts: AccountRegistry;
+  readonly memoryMeter: MemoryMeter;
+  /** The current limits for storage, which a reload may raise. Undefined: JetStream is not configured. */
+  readonly budget: StorageBudget | undefined;
+  /** Counts refused publishes. */
+  readonly refusals: RefusalCounts;
+}
+
+/**
+ * Creates JetStream without starting it. A server without JetStream needs it as well: its clients can use the streams
+ * on other nodes.
+ */
+export function createJetStream(
+  options: ServerOptions,
+  { cluster, storage }: OpenNode,
+  parts: JetStreamParts,
+): JetStreamService {
+  const { jetStream } = options;
+  const { limits = NO_LIMITS, domain = '', strict = true } = jetStream ?? {};
+  const now = (): JetStreamOptions['limits'] => parts.state.options.jetStream?.limits ?? NO_LIMITS;
+  const { budget = NO_BUDGET } = parts;
+  const accounts = new Map<string, AccountJetStreamOptions | undefined>();
+  const importsApi = new Set<string>();
+  const service = new JetStreamService({
+    ...parts.routing,
+    runtime: parts.runtime,
+    logger: parts.logger,
+    cluster,
+    domain,
+    replyLayout: options.featureFlags.js_ack_fc_v2 ? 'long' : 'short',
+    serverVersion: COMPATIBLE_VERSION,
+    systemAccount: options.security.systemAccount,
+    accounts,
+    importsApi,
+    defaultDomains: options.defaultDomains,
+    strict,
+    balancesLeaders: () => parts.state.options.jetStream?.balanceLeaders ?? false,
+    serverLimits: {
+      // Getters, because a reload may change these limits.
+      get maxDuplicateWindowMs() {
+        return now().duplicateWindowMs;
+      },
+      get maxAckPending() {
+        return now().maxAckPending;
+      },
+      get maxRequestBatch() {
+        return now().maxRequestBatch;
+      },
+      get defaultMaxConsumers() {
+        return now().defaultMaxConsumers;
+      },
+      get maxFileBytes() {
+        return budget.maxFileBytes;
+      },
+      get maxMemoryBytes() {
+        return budget.maxMemoryBytes;
+      },
+    },
+    lowOnSpace: () => storage.lowOnSpace,
+    memoryMeter: parts.memoryMeter,
+    hasFileLimit: jetStream === undefined || jetStream.maxFileBytes !== undefined,
+    batchLimits: limits.batch,
+    refusals: parts.refusals,
+  });
+  parts.accounts.follow({
+    accountChanged: ({ name, jetStream: terms, imports }) => {
+      accounts.set(name, terms);
+      if (imports.some((each) => replacesApi(each, terms !== undefined))) importsApi.add(name);
+      else importsApi.delete(name);
+      service.accountChanged(name);
+    },
+    accountGone: (name) => {
+      accounts.set(name, undefined);
+      service.accountChanged(name);
+    },
+  });
+  return service;
+}
+
+/** Whether an import takes the place of the account's own API. Without JetStream, that API would only refuse. */
+function replacesApi({ kind, local }: ImportOptions, hasJetStream: boolean): boolean {
+  return kind === 'service' && (hasJetStream ? local === WHOLE_API : subjectsCollide(local, WHOLE_API));
+}
+
+/**
+ * Sets up exports and imports. Call it before anything subscribes; other nodes must be reachable by then to learn of
+ * them.
+ */
+export function shareSubjects(
+  options: ServerOptions,
+  { routing: { router }, runtime, accounts }: Pick<JetStreamParts, 'routing' | 'runtime' | 'accounts'>,
+): void {
+  accounts.follow(new SharedSubjects({ router, runtime, cluster: options.clusterName }));
+}

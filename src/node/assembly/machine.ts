@@ -1,0 +1,45 @@
+/**
+ * Owns the border between a server and the operating system. Clock, chance, sockets, links to peers, files and the
+ * index come from a `Machine`, so that the simulator can run whole servers and repeat a run from its seed.
+ */
+import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
+import { type PeerNetwork, systemNetwork } from '../../cluster/index.ts';
+import { type StoreDevices, systemDevices } from '../../storage/index.ts';
+import {
+  type AcceptConnection,
+  type Client,
+  type ClientDoor,
+  createServerIdentity,
+  type FrontEndOptions,
+  type ServerIdentity,
+} from '../../server/index.ts';
+import type { CreateWebSocketDoor } from '../../server/websocket/index.ts';
+import { type MemoryMeter, ProcessMemory } from '../../jetstream/index.ts';
+import type { LeafNetwork } from '../../leafnode/index.ts';
+
+export interface Machine {
+  readonly runtime: Runtime;
+  readonly store: StoreDevices;
+  readonly peers: PeerNetwork;
+  /** Undefined: clients connect over TCP. */
+  readonly createClientDoor?: FrontEndOptions['createDoor'];
+  /** Undefined: MQTT clients connect over TCP. */
+  readonly createMqttDoor?: ((accept: AcceptConnection<Client>) => ClientDoor) | undefined;
+  /** Undefined: WebSocket clients connect over TCP. */
+  readonly createWebSocketDoor?: CreateWebSocketDoor;
+  /** Undefined: leaf links use TCP. */
+  readonly leafLinks?: LeafNetwork;
+  readonly memory: MemoryMeter;
+  readonly createIdentity: () => ServerIdentity;
+}
+
+/** The machine on which this process runs. */
+export function systemMachine(): Machine {
+  return {
+    runtime: new SystemRuntime(),
+    store: systemDevices,
+    peers: systemNetwork,
+    memory: new ProcessMemory(),
+    createIdentity: createServerIdentity,
+  };
+}

@@ -1,0 +1,162 @@
+/**
+ * Owns a server's part in its cluster: the links to other nodes, the disk, the Raft groups and the catalogue. A single
+ * server with JetStream is a cluster of one node. A server without JetStream stores nothing.
+ */
+import { join } from 'node:path';
+import { type Logger, worded } from '../../base/logger.ts';
+import type { MemoryBudget } from '../../base/memory-budget.ts';
+import type { NodeId } from '../../base/brand.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import {
+  type ClusterNode,
+  createCluster,
+  fileState,
+  type NodeLinks,
+  UNNAMED_NODE,
+  volatileState,
+} from '../../cluster/index.ts';
+import { createRaftHost, type GroupId, type RaftHost, type RaftTransport } from '../../raft/index.ts';
+import { type NodeStorage, openNodeStorage, openVolatileStorage } from '../../storage/index.ts';
+import { APPLY_LEVEL } from '../../stream/index.ts';
+import { ownVersion } from '../cli/index.ts';
+import { type ClusterOptions, type JetStreamOptions, type ServerOptions, LISTENERS } from '../../config/index.ts';
+import { namingStreams, type ServerLogger } from '../../logging/index.ts';
+import type { ServerMetrics } from '../../monitoring/index.ts';
+import type { Machine } from './machine.ts';
+import { isOpenToStrangers, peerTls } from './peer-security.ts';
+
+/** File in the store's directory with the state of the cluster layer. */
+const NODE_STATE_FILE = 'cluster-state';
+/** A single server has no other nodes to send to. */
+const NO_TRANSPORT: RaftTransport = { send: () => undefined, pendingBytes: () => 0 };
+
+export interface OpenNode {
+  readonly cluster: ClusterNode;
+  readonly storage: NodeStorage;
+  /** Undefined: this server is in no cluster. */
+  readonly links: NodeLinks | undefined;
+}
+
+export interface NodeParts {
+  readonly machine: Machine;
+  readonly memoryBudget: MemoryBudget;
+  readonly logger: ServerLogger;
+  readonly metrics: ServerMetrics;
+  /** Differs from start to start. */
+  readonly serverId: string;
+  /** Called when the node must stop, because its state can't be trusted any more. */
+  readonly fatal: (error: Error) => void;
+}
+
+interface Named {
+  readonly node: NodeId;
+  readonly clusterName: string;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+}
+
+/** Opens the storage and the links of the node. Start its `cluster` once everything that listens to it is ready. */
+export async function openNode(options: ServerOptions, parts: NodeParts): Promise<OpenNode> {
+  const { machine, metrics, memoryBudget, fatal } = parts;
+  const late: { cluster?: ClusterNode } = {};
+  const logger = namingStreams(parts.logger, (group) => late.cluster?.catalogue.streamOfGroup(group as GroupId));
+  const { runtime } = machine;
+  const { jetStream, cluster: clusterOptions } = options;
+  // A node without a store needs no permanent name, but its name must be unique in the cluster.
+  const unnamed = jetStream === undefined ? parts.serverId : UNNAMED_NODE;
+  const node = (options.serverName ?? unnamed) as NodeId;
+  const named: Named = { node, clusterName: clusterOptions?.name ?? '', runtime, logger };
+  const links = clusterOptions && (await openLinks(options, named, parts));
+  const storage = await (jetStream === undefined ? openVolatileStorage(named) : openStorage(jetStream, named, machine));
+  const transport = links?.raft ?? NO_TRANSPORT;
+  const host = createRaftHost({ ...named, transport, storage, metrics, memoryBudget, onFatal: fatal });
+  late.cluster = await joinCluster(options, { named, machine, host, links, fatal });
+  return { cluster: late.cluster, storage, links };
+}
+
+function openLinks(options: ServerOptions, named: Named, { machine, memoryBudget }: NodeParts): Promise<NodeLinks> {
+  const cluster = options.cluster!;
+  if (isOpenToStrangers(cluster)) {
+    const text = 'Anybody who reaches the cluster port can join the cluster; set cluster.tls or cluster.authorization';
+    named.logger.warn({ ...worded(text), host: cluster.host }, 'cluster.unprotected');
+  }
+  const listen = { host: cluster.host, port: Math.max(0, cluster.port) };
+  const { tls, loginTimeoutMs } = LISTENERS.cluster.terms(options)!;
+  const strangers = { ...LISTENERS.cluster.strangers, limitMs: (tls?.timeoutMs ?? 0) + loginTimeoutMs };
+  return machine.peers.createLinks({
+    ...named,
+    listen,
+    strangers,
+    memoryBudget,
+    secret: secretOf(cluster),
+    tls: peerTls(cluster),
+  });
+}
+
+async function openStorage(jetStream: JetStreamOptions, named: Named, machine: Machine): Promise<NodeStorage> {
+  const { storeDir: directory, sync: syncInterval, encryption } = jetStream;
+  // The store of a single server may become that of a cluster's first node.
+  const formerNodes = named.clusterName === '' ? [] : [named.node, UNNAMED_NODE];
+  const storage = await openNodeStorage({
+    ...named,
+    directory,
+    formerNodes,
+    bootstrap: true,
+    syncInterval,
+    encryption,
+    devices: machine.store,
+  });
+  if (jetStream.storeDirIsTemporary) {
+    const text = 'Streams are stored in a temporary directory, which a reboot may empty; set store_dir';
+    named.logger.warn({ ...worded(text), directory }, 'store.temporary');
+  }
+  if (syncInterval !== 'always') {
+    named.logger.warn({ intervalMs: syncInterval }, 'Acknowledged messages may be lost on power failure');
+  }
+  return storage;
+}
+
+function joinCluster(
+  { cluster, jetStream, serverTags }: ServerOptions,
+  parts: {
+    readonly named: Named;
+    readonly machine: Machine;
+    readonly host: RaftHost;
+    readonly links: NodeLinks | undefined;
+    readonly fatal: (error: Error) => void;
+  },
+): Promise<ClusterNode> {
+  const { named, machine, host, links, fatal } = parts;
+  const placementRules = {
+    uniqueTag: jetStream?.uniqueTag ?? '',
+    maxReplicated: jetStream?.limits.maxHaAssets ?? 0,
+  };
+  const about = { version: ownVersion(), applyLevel: APPLY_LEVEL, clientUrls: [], tags: serverTags };
+  const common = { ...named, host, ...about, placementRules };
+  if (links === undefined || cluster === undefined) return createCluster(common);
+  return createCluster({
+    ...common,
+    peers: {
+      links,
+      routes: routesOf({ cluster }),
+      advertise: cluster.advertise,
+      listenHost: cluster.host,
+      jetstream: jetStream !== undefined,
+      state:
+        jetStream === undefined
+          ? volatileState()
+          : fileState(join(jetStream.storeDir, NODE_STATE_FILE), machine.store.files),
+      resolve: machine.peers.resolve,
+      fatal,
+    },
+  });
+}
+
+/** Returns the secret that nodes must know to join the cluster. Undefined: they need none. */
+export function secretOf({ authorization }: ClusterOptions): string | undefined {
+  return authorization && `${authorization.user}:${authorization.password}`;
+}
+
+export function routesOf({ cluster }: Pick<ServerOptions, 'cluster'>): readonly string[] {
+  return cluster?.routes.map(({ host, port }) => `${host}:${port}`) ?? [];
+}

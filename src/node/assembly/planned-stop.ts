@@ -1,0 +1,105 @@
+/**
+ * Owns the planned stop of a server, as one sequence. `stop` runs on SIGTERM, and `drain` may go before it, to give
+ * clients time to move. The aim is that no request fails and no election is needed, so a node first gives away its
+ * work, then its clients, and closes its links and its store last. Every step that waits has a time limit.
+ */
+import type { FrontEnd } from '../../server/index.ts';
+import type { ServerLogger } from '../../logging/index.ts';
+import type { JetStreamService } from '../../jetstream/index.ts';
+import type { SystemEvents } from '../../monitoring/index.ts';
+import type { Listeners } from './listeners.ts';
+import type { RunningMqtt } from './mqtt.ts';
+import type { OpenNode } from './node.ts';
+import type { ServerState } from './server-state.ts';
+
+export type RunningNode = OpenNode & { readonly service: JetStreamService };
+
+/** The parts of a server. Those behind a function may be missing, or still be starting when the stop begins. */
+export interface StoppingServer {
+  readonly state: ServerState;
+  readonly logger: ServerLogger;
+  readonly listeners: Listeners;
+  readonly frontEnd: FrontEnd;
+  readonly events: SystemEvents;
+  readonly node: () => RunningNode | undefined;
+  readonly mqtt: () => RunningMqtt | undefined;
+  /** Stops the work that runs on timers and concerns no client: events, charts, watches and the exchange of claims. */
+  readonly stopReporting: () => void;
+  readonly closeLeafLinks: () => void;
+  /** Closes the monitoring port, and removes the ports file. */
+  readonly closeMonitoring: () => Promise<void>;
+}
+
+/** Moves leaderships and clients to other nodes, within `lame_duck_duration`. `stop` must follow. */
+export async function drain(server: StoppingServer): Promise<void> {
+  const { state, logger, listeners, frontEnd, events } = server;
+
+  // 1. Attract no more clients. Other nodes stop advertising this one. MQTT clients know no other node, so only a
+  //    refusal sends them to one.
+  state.lameDuck = true;
+  state.listening = false;
+  logger.info({}, 'Entering lame duck mode, stop accepting new clients');
+  events.lameDuck();
+  server.mqtt()?.listener.close();
+  server.node()?.cluster.setClientUrls([], []);
+
+  // 2. Let other nodes lead.
+  await transferLeaderships(server.node());
+
+  // 3. Tell the clients, and close their connections one by one, so that they don't all reconnect at once.
+  const { lameDuckGraceMs, lameDuckDurationMs } = state.options;
+  await frontEnd.plannedClose.closeGradually({ graceMs: lameDuckGraceMs, durationMs: lameDuckDurationMs });
+  listeners.closeForClients();
+}
+
+/** Stops a server within seconds. After `drain`, the first steps find nothing left to do. */
+export async function stop(server: StoppingServer): Promise<void> {
+  const { state, logger, listeners, frontEnd } = server;
+  const node = server.node();
+  logger.info({}, 'Initiating Shutdown...');
+
+  // 1. Send new clients elsewhere, and begin to track the open requests of the others, which are still served.
+  state.listening = false;
+  server.mqtt()?.listener.close();
+  frontEnd.plannedClose.begin();
+
+  // 2. Let other nodes lead. Only a leader can notify the clients of consumers that no other node will take over.
+  node?.service.announceStop();
+  await transferLeaderships(node);
+  server.stopReporting();
+
+  // 3. Wait for the answers to publishes that are on their way to the new leaders, and end the upkeep of streams.
+  await node?.service.requests.publishesAnswered();
+  node?.service.stop();
+
+  // 4. Close each connection at a moment when it has no open request (client/planned-close.ts).
+  await frontEnd.plannedClose.closeAll();
+  await server.mqtt()?.broker.stop();
+  listeners.closeForClients();
+
+  // 5. Finish the work that clients sent before they noticed. The answers follow them to their new nodes
+  //    (router/stopping/late-replies.ts).
+  await node?.service.requests.publishesAnswered();
+  await node?.service.acksRecorded();
+  await frontEnd.router.lateReplies?.settled();
+
+  // 6. No client depends on this node any more. Close its links, its Raft groups and its store.
+  server.closeLeafLinks();
+  if (node !== undefined) {
+    await node.cluster.host.shutdown({ transferLeaderships: node.cluster.clustered });
+    await node.cluster.stop();
+    await node.storage.close();
+  }
+
+  // 7. Release the rest. Monitoring goes last, so that it answers throughout.
+  await frontEnd.close();
+  frontEnd.router.close();
+  await server.closeMonitoring();
+  logger.info({}, 'Server Exiting..');
+}
+
+async function transferLeaderships(node: RunningNode | undefined): Promise<void> {
+  node?.service.holder.balancer.declineLeaderships();
+  const groups = [...(node?.cluster.host.groups() ?? [])].filter(({ status }) => status.role === 'leader');
+  await Promise.all(groups.map((group) => group.transferLeadership()));
+}

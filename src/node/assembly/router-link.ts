@@ -1,0 +1,44 @@
+/**
+ * Owns passing interest and messages between the subject router and other nodes. Before the server joins its cluster,
+ * nothing is sent.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import { type ClusterNode, TRAFFIC } from '../../cluster/index.ts';
+import type { Routing } from '../../server/index.ts';
+import type { Announce, RoutedTraffic } from '../../router/index.ts';
+
+export class RouterLink implements RoutedTraffic {
+  #cluster: ClusterNode | undefined;
+
+  readonly announce: Announce = (interest) => {
+    this.#cluster?.setInterest(interest);
+  };
+
+  send(node: NodeId, frame: Buffer): boolean {
+    return this.#cluster?.send(node, TRAFFIC.routedMessages, frame) ?? false;
+  }
+
+  pendingTraffic(node: NodeId): number {
+    return this.#cluster?.pendingTraffic(node) ?? 0;
+  }
+
+  /** Starts the exchange of interest and messages. `cluster` must not have been started yet. */
+  connect(cluster: ClusterNode, { router, turnEnd }: Routing): void {
+    this.#cluster = cluster;
+    cluster.onInterestDue(() => {
+      turnEnd.flushFirst();
+    });
+    cluster.onInterest((node, interest) => {
+      router.remoteInterest(node, interest);
+    });
+    cluster.onInterestLost((node) => {
+      router.remoteInterestLost(node);
+    });
+    cluster.onStall((node, isStalled) => {
+      router.remoteStalled(node, isStalled);
+    });
+    cluster.onTraffic(TRAFFIC.routedMessages, (from, frame) => {
+      router.remoteMessages(from, frame);
+    });
+  }
+}

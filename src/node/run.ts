@@ -1,0 +1,57 @@
+/** Owns starting a server in this process, and connecting it with the process's signals. */
+import { errorText } from '../base/error-text.ts';
+import { worded } from '../base/logger.ts';
+import { SystemRuntime } from '../base/runtime.ts';
+import { writePidFile, type ServerCommand } from './cli/index.ts';
+import { createLogger } from '../logging/index.ts';
+import { Server } from './server.ts';
+import { exitOnUncaught, installSignalHandlers } from './signals.ts';
+import { sizeYoungGenerationByLoad } from './young-generation.ts';
+
+export async function run(command: ServerCommand & { readonly kind: 'run' }): Promise<void> {
+  const { options, program, warnings } = command;
+  const log = createLogger(options.log, program);
+  exitOnUncaught(log.logger);
+  sizeYoungGenerationByLoad(new SystemRuntime());
+  for (const warning of warnings) log.logger.warn(worded(warning), 'config.warning');
+  const exit = (code: number): never => {
+    log.close();
+    process.exit(code);
+  };
+  const server = new Server({
+    options,
+    program,
+    log,
+    readOptions: command.reload,
+    drained: () => exit(0),
+    fatal: (error) => {
+      log.logger.fatal({ reason: errorText(error) }, 'Storage failed, the server stops');
+      exit(1);
+    },
+  });
+  installSignalHandlers(
+    {
+      quit: (signal) => {
+        if (signal === 'SIGTERM' && server.inLameDuck) return;
+        void server.stop().then(() => exit(0));
+      },
+      reload: () => {
+        server.reload();
+      },
+      lameDuck: () => {
+        void server.lameDuck().then(() => exit(0));
+      },
+      reopenLog: () => {
+        log.reopen();
+      },
+    },
+    log.logger,
+  );
+  try {
+    if (options.pidFile !== undefined) writePidFile(options.pidFile);
+    await server.start();
+  } catch (error) {
+    log.logger.fatal(worded(errorText(error)), 'server.startFailed');
+    exit(1);
+  }
+}

@@ -1,0 +1,549 @@
+/**
+ * Owns one server from start to stop. Its parts are created in the order of their dependencies, started in the order in
+ * which others may use them, and stopped in reverse order (assembly/planned-stop.ts).
+ */
+import { worded } from '../base/logger.ts';
+import { MemoryBudget } from '../base/memory-budget.ts';
+import { wallUsAt, type Runtime } from '../base/runtime.ts';
+import type { ClusterNode } from '../cluster/index.ts';
+import { connectionLimits } from './assembly/connection-limits.ts';
+import { createConsole, serveConsole } from './assembly/console.ts';
+import { Introduction } from './assembly/introduction.ts';
+import { createJetStream, type JetStreamParts, shareSubjects } from './assembly/jetstream.ts';
+import { Listeners } from './assembly/listeners.ts';
+import { createLogins, type Logins } from './assembly/logins.ts';
+import { loadLeafNodes } from './assembly/leaf-loader.ts';
+import { type Machine, systemMachine } from './assembly/machine.ts';
+import { loadMqtt } from './assembly/mqtt-loader.ts';
+import type { RunningMqtt } from './assembly/mqtt.ts';
+import { openNode } from './assembly/node.ts';
+import { drain, type RunningNode, stop, type StoppingServer } from './assembly/planned-stop.ts';
+import { PortsFile } from './assembly/ports-file.ts';
+import { reload } from './assembly/reload.ts';
+import { loadWebSockets } from './assembly/websocket-loader.ts';
+import { RouterLink } from './assembly/router-link.ts';
+import { ServerState } from './assembly/server-state.ts';
+import { COMPATIBLE_VERSION, ownVersion } from './cli/index.ts';
+import { createRouting, FrontEnd, type Routing } from '../server/index.ts';
+import {
+  LISTENERS,
+  type LoadedOptions,
+  mqttStartProblem,
+  type ServerOptions,
+  storageBudget,
+  type StorageBudget,
+} from '../config/index.ts';
+import type { JetStreamService } from '../jetstream/index.ts';
+import type { LeafNodes } from '../leafnode/index.ts';
+import { ClockReport, protocolLog, type ServerLog, type ServerLogger } from '../logging/index.ts';
+import {
+  type ConsoleEntry,
+  createMonitoringSources,
+  loadMonitoringServer,
+  MonitoringEndpoints,
+  type MonitoringServer,
+  type MonitoringSources,
+  RouteWatch,
+  serveOperations,
+  ServerHeader,
+  ServerMetrics,
+  StoppedStreams,
+  SystemEvents,
+  SystemServices,
+} from '../monitoring/index.ts';
+
+export interface ServerParts {
+  readonly options: ServerOptions;
+  readonly program: string;
+  readonly log: ServerLog;
+  /** Default: the machine on which this process runs. */
+  readonly machine?: Machine;
+  /** Called when the process must end immediately, because the server's state can't be trusted any more. */
+  readonly fatal: (error: Error) => void;
+  /** Reads the flags and the configuration file again. @throws their errors */
+  readonly readOptions: () => LoadedOptions;
+  /** Called when the server has stopped because an operator drained it. The process must then end. */
+  readonly drained: () => void;
+}
+
+export class Server {
+  readonly #parts: ServerParts;
+  readonly #logger: ServerLogger;
+  readonly #machine: Machine;
+  readonly #runtime: Runtime;
+  readonly #metrics: ServerMetrics;
+  readonly #state: ServerState;
+  readonly #serverId: string;
+  readonly #introduction: Introduction;
+  readonly #listeners: Listeners;
+  /** Undefined: JetStream is not configured. */
+  readonly #budget: StorageBudget | undefined;
+  readonly #link = new RouterLink();
+  readonly #routing: Routing;
+  readonly #logins: Logins;
+  readonly #frontEnd: FrontEnd;
+  readonly #sources: MonitoringSources;
+  readonly #console: ConsoleEntry;
+  readonly #header: ServerHeader;
+  readonly #events: SystemEvents;
+  readonly #portsFile: PortsFile;
+
+  /** Undefined until it runs, and always on a server without streams and other nodes. */
+  #node: RunningNode | undefined;
+  #monitoring: MonitoringServer | undefined;
+  #mqtt: RunningMqtt | undefined;
+  #leafNodes: LeafNodes | undefined;
+  /** True from the moment at which the leaf links begin to load. */
+  #wantsLeafNodes = false;
+  #routeWatch: RouteWatch | undefined;
+  #stoppedStreams: StoppedStreams | undefined;
+  #clockReport: ClockReport | undefined;
+  #draining: Promise<void> | undefined;
+  #stopping: Promise<void> | undefined;
+
+  constructor(parts: ServerParts) {
+    const { options, log, machine = systemMachine() } = parts;
+    const { logger } = log;
+    const { runtime } = machine;
+    const common = { runtime, logger };
+    this.#machine = machine;
+    this.#runtime = runtime;
+    this.#metrics = new ServerMetrics({ isScraped: options.monitoring !== undefined });
+    this.#parts = parts;
+    this.#portsFile = new PortsFile(parts.program);
+    this.#logger = logger;
+    const state = new ServerState(options, runtime);
+    this.#state = state;
+    const identity = machine.createIdentity();
+    this.#serverId = identity.serverId;
+    this.#listeners = new Listeners(state, common);
+    const introduction = new Introduction(state, identity, this.#listeners);
+    this.#introduction = introduction;
+    this.#budget = options.jetStream && storageBudget(options.jetStream);
+    const clientLog = protocolLog(logger, runtime, () => state.options.log);
+    const serverInfo = () => introduction.info();
+    const { announce } = this.#link;
+    const memoryBudget = new MemoryBudget(machine.memory.limits.process);
+    this.#routing = createRouting({
+      runtime,
+      protocolLog: clientLog,
+      traffic: this.#link,
+      announce,
+      serverInfo,
+      memoryBudget,
+    });
+    const { router } = this.#routing;
+    this.#logins = createLogins(options, {
+      ...common,
+      identity,
+      router,
+      serverInfo,
+      serverTags: () => state.options.serverTags,
+      calloutRefused: (refusal) => {
+        this.#events.calloutRefused(refusal);
+      },
+    });
+    this.#frontEnd = new FrontEnd(
+      {
+        ...common,
+        limits: connectionLimits(options),
+        authenticator: this.#logins.doors.door('client'),
+        protocolLog: clientLog,
+        serverInfo,
+        tls: () => {
+          const handshakes = this.#listeners.handshakes('client');
+          return handshakes && { handshakes, allowNonTls: state.options.allowNonTls };
+        },
+        host: options.host,
+        port: Math.max(0, options.port),
+        createDoor: machine.createClientDoor,
+      },
+      this.#routing,
+    );
+    this.#sources = this.#monitoringSources();
+    this.#console = createConsole(state, {
+      ...common,
+      router,
+      sources: this.#sources,
+      authenticator: this.#logins.doors.door('console'),
+      refusals: this.#frontEnd.refusals,
+      cluster: () => this.#cluster,
+    });
+    this.#header = new ServerHeader(this.#sources);
+    this.#events = new SystemEvents({
+      sources: this.#sources,
+      header: this.#header,
+      frontEnd: this.#frontEnd,
+      runtime,
+    });
+  }
+
+  /** Resolves when all listeners are open. If one fails, everything is closed again and the promise rejects. */
+  async start(): Promise<void> {
+    const { options } = this.#state;
+    const [version, name, id] = [ownVersion(), this.#introduction.serverName, this.#serverId];
+    this.#logger.info(worded(`Starting ${this.#parts.program} ${version}`, { version }), 'server.starting');
+    this.#logger.info(
+      worded(`  Version:  ${version} (compatible with nats-server ${COMPATIBLE_VERSION})`, {
+        version,
+        compatible: COMPATIBLE_VERSION,
+      }),
+      'server.version',
+    );
+    this.#logger.info(worded(`  Name:     ${name}`, { name }), 'server.name');
+    this.#logger.info(worded(`  ID:       ${id}`, { id }), 'server.id');
+    const problem = mqttStartProblem(options);
+    if (problem !== undefined) throw new Error(problem);
+    await this.#logins.operator?.loadAccounts();
+    this.#clockReport = new ClockReport(this.#runtime, this.#logger);
+    const endpoints = new MonitoringEndpoints(this.#sources, this.#metrics);
+    let markStarted = (): void => undefined;
+    await this.#startMonitoring(endpoints, new Promise((resolve) => (markStarted = resolve)));
+    if (options.jetStream !== undefined || options.cluster !== undefined) await this.#startNode();
+    else shareSubjects(options, this.#jetStreamParts);
+    if (options.security.systemAccount !== '') this.#startSystemServices(endpoints);
+    this.#startOperator();
+    // A client that came earlier would miss the subscribers on other nodes, and would not be told their addresses.
+    await this.#cluster?.peersReached();
+    await this.#startMqtt();
+    await this.#startWebSocket();
+    await this.#frontEnd.listen();
+    this.#listeners.opened('client', { port: this.#frontEnd.port });
+    this.#cluster?.setClientUrls(this.#listeners.urls('client'), this.#listeners.urls('websocket'));
+    this.#introduction.noteUrls();
+    await this.#startLeafNodes();
+    this.#welcomeClients();
+    this.#writePortsFile();
+    this.#logger.info({}, 'Server is ready');
+    markStarted();
+  }
+
+  /** Stops everything in order. Leaderships move first, so that other nodes continue without an election. */
+  stop(): Promise<void> {
+    this.#stopping ??= stop(this.#partsToStop());
+    return this.#stopping;
+  }
+
+  /** See `MemoryBudget.held`. */
+  heldMemory(): Record<string, number> {
+    return this.#routing.memoryBudget.held();
+  }
+
+  /** The parts that a scrape reads. A simulated server has no monitoring port, and is scraped through these. */
+  get monitored(): { readonly sources: MonitoringSources; readonly metrics: ServerMetrics } {
+    return { sources: this.#sources, metrics: this.#metrics };
+  }
+
+  get inLameDuck(): boolean {
+    return this.#state.lameDuck;
+  }
+
+  /** Makes the clients move to other servers, then stops. A second call only waits for that. */
+  lameDuck(): Promise<void> {
+    this.#draining ??= this.#drain();
+    return this.#draining;
+  }
+
+  async #drain(): Promise<void> {
+    await drain(this.#partsToStop());
+    await this.stop();
+  }
+
+  /** Applies the changes in the configuration file, all of them or none. Returns the reason if it is none. */
+  reload(): string | undefined {
+    return reload(
+      {
+        state: this.#state,
+        runtime: this.#runtime,
+        log: this.#parts.log,
+        listeners: this.#listeners,
+        logins: this.#logins,
+        frontEnd: this.#frontEnd,
+        node: this.#node,
+        budget: this.#budget,
+        leafNodes: this.#leafNodes,
+        leafNodesWanted: () => {
+          if (this.#state.listening) this.#startLeafNodes().catch(this.#parts.fatal);
+        },
+        portsDirectoryChanged: () => {
+          this.#writePortsFile();
+        },
+      },
+      this.#parts.readOptions,
+    );
+  }
+
+  get #cluster(): ClusterNode | undefined {
+    return this.#node?.cluster;
+  }
+
+  get #jetStreamParts(): JetStreamParts {
+    return {
+      state: this.#state,
+      routing: this.#routing,
+      runtime: this.#runtime,
+      logger: this.#logger,
+      accounts: this.#logins.accounts,
+      memoryMeter: this.#machine.memory,
+      budget: this.#budget,
+      refusals: this.#frontEnd.refusals,
+    };
+  }
+
+  #monitoringSources(): MonitoringSources {
+    const state = this.#state;
+    const runtime = this.#runtime;
+    return createMonitoringSources({
+      logger: this.#logger,
+      runtime,
+      identity: {
+        serverId: this.#serverId,
+        serverName: this.#introduction.serverName,
+        version: COMPATIBLE_VERSION,
+        get startedUs() {
+          return wallUsAt(runtime, state.startedMs);
+        },
+      },
+      version: ownVersion(),
+      frontEnd: this.#frontEnd,
+      options: () => state.options,
+      accounts: () => this.#logins.accounts.all(),
+      configLoadedUs: () => wallUsAt(runtime, state.configLoadedMs),
+      port: (listener) => this.#listeners.port(listener),
+      leafNodes: () => this.#leafNodes,
+      mqtt: () => this.#mqtt?.broker,
+      routeWatch: () => this.#routeWatch,
+      unpinnedLogins: () => this.#logins.doors.unpinnedLogins,
+      listening: () => state.listening,
+      jetStream: () => this.#node,
+      budget: this.#budget,
+    });
+  }
+
+  async #startMonitoring(endpoints: MonitoringEndpoints, started: Promise<void>): Promise<void> {
+    const { monitoring } = this.#state.options;
+    if (monitoring === undefined) return;
+    this.#console.start();
+    const [HttpServer] = await Promise.all([loadMonitoringServer(), endpoints.loadExporter()]);
+    const { basePath, secure, host } = monitoring;
+    const requestTimeoutMs = LISTENERS.monitoring.terms(this.#state.options)!.loginTimeoutMs;
+    const terms = {
+      basePath,
+      requestTimeoutMs,
+      handshakes: this.#listeners.handshakes('monitoring'),
+      console: this.#console,
+      started,
+    };
+    this.#monitoring = new HttpServer(endpoints, terms, { runtime: this.#runtime, logger: this.#logger });
+    await this.#monitoring.listen(monitoring);
+    const { port } = this.#monitoring;
+    this.#listeners.opened('monitoring', { port });
+    const told = { listener: 'monitoring', host, port };
+    this.#logger.info(
+      worded(`Starting ${secure ? 'https' : 'http'} monitor on ${host}:${port}`, told),
+      'listener.opened',
+    );
+    if (monitoring.console.messages && !secure) {
+      this.#logger.warn({}, 'Passwords and messages on the console are not encrypted, unless a proxy does it');
+    }
+  }
+
+  async #startNode(): Promise<void> {
+    const { options } = this.#state;
+    const open = await openNode(options, {
+      machine: this.#machine,
+      memoryBudget: this.#routing.memoryBudget,
+      logger: this.#logger,
+      metrics: this.#metrics,
+      serverId: this.#serverId,
+      fatal: this.#parts.fatal,
+    });
+    const { cluster } = open;
+    this.#link.connect(cluster, this.#routing);
+    serveConsole(cluster, this.#console);
+    this.#logins.operator?.countClientsWith(cluster, this.#frontEnd);
+    if (cluster.clustered) {
+      this.#routeWatch = new RouteWatch(cluster, { runtime: this.#runtime, serverId: this.#serverId });
+      this.#stoppedStreams = new StoppedStreams(cluster, { runtime: this.#runtime, logger: this.#logger });
+    }
+    cluster.onNodesChange(() => {
+      if (this.#introduction.noteUrls() && this.#state.listening) this.#frontEnd.broadcastInfo();
+    });
+    shareSubjects(options, this.#jetStreamParts);
+    const service = createJetStream(options, open, this.#jetStreamParts);
+    this.#node = { ...open, service };
+    this.#introduction.cluster = cluster;
+    await cluster.start();
+    if (cluster.listenPort !== undefined) this.#listeners.opened('cluster', { port: cluster.listenPort });
+    if (options.jetStream !== undefined && options.cluster?.routes.length === 0 && cluster.metaStatus() === undefined) {
+      this.#logger.info({}, 'JetStream starts once other servers have connected whose routes lead to this one');
+    }
+    // Without JetStream on this server, its API has no responder here until another node turns out to have it.
+    if (options.jetStream !== undefined) service.start();
+    else void this.#serveOthersStreams(cluster, service);
+  }
+
+  async #serveOthersStreams(cluster: ClusterNode, service: JetStreamService): Promise<void> {
+    await cluster.catalogueIsCurrent();
+    if (this.#stopping === undefined) service.start();
+  }
+
+  #startSystemServices(endpoints: MonitoringEndpoints): void {
+    const services = new SystemServices({
+      sources: this.#sources,
+      endpoints,
+      header: this.#header,
+      frontEnd: this.#frontEnd,
+      accounts: this.#logins.accounts,
+      runtime: this.#runtime,
+      logger: this.#logger,
+      reload: () => this.reload(),
+      accountConnections: (account) => this.#events.accountConnections(account),
+    });
+    services.start();
+    serveOperations({
+      prefix: `$SYS.REQ.SERVER.${this.#serverId}.MILLRACE`,
+      answer: (subject, respond) => {
+        services.answerOwn(subject, respond);
+      },
+      systemAccount: this.#state.options.security.systemAccount,
+      running: () => {
+        const node = this.#node;
+        return node && { cluster: node.cluster, balancer: node.service.holder.balancer };
+      },
+      drain: () => {
+        if (!this.#state.lameDuck) void this.lameDuck().then(this.#parts.drained);
+      },
+    });
+    this.#events.start();
+  }
+
+  #startOperator(): void {
+    const hasHub = (): boolean => this.#leafNodes?.hasHub(this.#state.options.security.systemAccount) === true;
+    const { operator, doors } = this.#logins;
+    operator?.start({ frontEnd: this.#frontEnd, doors, header: () => this.#header.next(), hasHub });
+  }
+
+  async #startMqtt(): Promise<void> {
+    const { mqtt: options } = this.#state.options;
+    if (options === undefined) return;
+    const { startMqtt } = await loadMqtt();
+    this.#mqtt = await startMqtt({
+      ...this.#routing,
+      serverId: this.#serverId,
+      serverName: this.#introduction.serverName,
+      accounts: this.#logins.accounts,
+      cluster: this.#cluster,
+      budget: this.#budget,
+      options,
+      serverOptions: () => this.#state.options,
+      frontEnd: this.#frontEnd,
+      runtime: this.#runtime,
+      logger: this.#logger,
+      authenticator: this.#logins.doors.door('mqtt'),
+      tls: this.#listeners.handshakes('mqtt'),
+      createDoor: this.#machine.createMqttDoor,
+    });
+    this.#listeners.opened('mqtt', { port: this.#mqtt.listener.port });
+  }
+
+  async #startWebSocket(): Promise<void> {
+    const { webSocket: options } = this.#state.options;
+    if (options === undefined) return;
+    const { listenForWebSockets } = await loadWebSockets();
+    const listener = await listenForWebSockets({
+      options,
+      serverOptions: () => this.#state.options,
+      frontEnd: this.#frontEnd,
+      runtime: this.#runtime,
+      logger: this.#logger,
+      authenticator: this.#logins.doors.door('websocket'),
+      tls: this.#listeners.handshakes('websocket'),
+      serverInfo: () => this.#introduction.info('websocket'),
+      admitLeaf: () => this.#leafNodes?.admitWebSocket,
+      acceptMqtt: () => this.#mqtt?.listener.acceptWebSocket,
+      createDoor: this.#machine.createWebSocketDoor,
+    });
+    this.#listeners.opened('websocket', {
+      port: listener.port,
+      close: () => {
+        listener.close();
+      },
+    });
+  }
+
+  async #startLeafNodes(): Promise<void> {
+    const { leafNodes: options } = this.#state.options;
+    if (options === undefined || this.#wantsLeafNodes) return;
+    this.#wantsLeafNodes = true;
+    const { startLeafNodes } = await loadLeafNodes();
+    this.#leafNodes = await startLeafNodes({
+      options,
+      serverOptions: () => this.#state.options,
+      identity: {
+        serverId: this.#serverId,
+        serverName: this.#introduction.serverName,
+        version: COMPATIBLE_VERSION,
+      },
+      frontEnd: this.#frontEnd,
+      runtime: this.#runtime,
+      logger: this.#logger,
+      accounts: this.#logins.accounts,
+      doors: this.#logins.doors,
+      cluster: this.#cluster,
+      webSocketUrls: () => this.#introduction.info('websocket').connectUrls,
+      tls: this.#listeners.handshakes('leafnode'),
+      watcher: this.#events,
+      ...this.#machine.leafLinks,
+    });
+    if (options.listener !== undefined) this.#listeners.opened('leafnode', { port: this.#leafNodes.port });
+    // The server may have been reloaded or stopped in the meantime.
+    if (this.#state.options.leafNodes !== options) this.#leafNodes.reload(this.#state.options.leafNodes);
+    if (this.#stopping !== undefined) this.#leafNodes.close();
+  }
+
+  #welcomeClients(): void {
+    const { tls, allowNonTls, host } = this.#state.options;
+    this.#state.listening = true;
+    if (tls !== undefined)
+      this.#logger.info(
+        worded(`TLS ${allowNonTls ? 'available' : 'required'} for client connections`, { allowNonTls }),
+        'listener.tls',
+      );
+    const told = { listener: 'client', host, port: this.#frontEnd.port };
+    this.#logger.info(
+      worded(`Listening for client connections on ${host}:${this.#frontEnd.port}`, told),
+      'listener.opened',
+    );
+  }
+
+  #writePortsFile(): void {
+    this.#portsFile.write(this.#state.options, this.#listeners);
+  }
+
+  #partsToStop(): StoppingServer {
+    return {
+      state: this.#state,
+      logger: this.#logger,
+      listeners: this.#listeners,
+      frontEnd: this.#frontEnd,
+      events: this.#events,
+      node: () => this.#node,
+      mqtt: () => this.#mqtt,
+      stopReporting: () => {
+        this.#events.stop();
+        this.#routeWatch?.stop();
+        this.#stoppedStreams?.close();
+        this.#console.stop();
+        this.#logins.operator?.stop();
+      },
+      closeLeafLinks: () => this.#leafNodes?.close(),
+      closeMonitoring: async () => {
+        await this.#monitoring?.close();
+        this.#clockReport?.close();
+        this.#metrics.close();
+        this.#portsFile.remove();
+      },
+    };
+  }
+}

@@ -1,0 +1,50 @@
+/**
+ * Owns `allow_responses`: a connection may publish to the reply subject of a request that it received, for a limited
+ * number of answers and a limited time.
+ */
+import type { Runtime } from '../base/runtime.ts';
+
+/** The most open requests per connection. Beyond that, the oldest can no longer be answered. */
+const MAX_OPEN = 16_384;
+
+export interface AnswerTerms {
+  readonly max: number;
+  readonly expiresMs: number;
+}
+
+interface Open {
+  answers: number;
+  readonly untilMs: number;
+}
+
+export class AllowedAnswers {
+  readonly #runtime: Runtime;
+  readonly #terms: AnswerTerms;
+  /** Oldest first. All expire after the same time. */
+  readonly #open = new Map<string, Open>();
+
+  constructor(runtime: Runtime, terms: AnswerTerms) {
+    this.#runtime = runtime;
+    this.#terms = terms;
+  }
+
+  /** A message with this reply subject was delivered to the connection. */
+  requested(reply: string): void {
+    const nowMs = this.#runtime.monotonicMs();
+    this.#open.delete(reply);
+    this.#open.set(reply, { answers: this.#terms.max, untilMs: nowMs + this.#terms.expiresMs });
+    for (const [oldest, { untilMs }] of this.#open) {
+      if (untilMs > nowMs && this.#open.size <= MAX_OPEN) break;
+      this.#open.delete(oldest);
+    }
+  }
+
+  /** Returns whether the connection may publish another answer to `subject`, and counts it. */
+  take(subject: string): boolean {
+    const open = this.#open.get(subject);
+    if (open === undefined) return false;
+    const isInTime = this.#runtime.monotonicMs() < open.untilMs;
+    if (!isInTime || --open.answers === 0) this.#open.delete(subject);
+    return isInTime;
+  }
+}

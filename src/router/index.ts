@@ -1,0 +1,32 @@
+/** Public interface of router/, which decides who receives a message. message-path.ts shows the whole way. */
+export { AccountSubjects, type Announce, type InterestWatcher, type MatchStatistics } from './account-subjects.ts';
+export { AllowedAnswers } from './allowed-answers.ts';
+export { ImportedPublisher, type ServerNames } from './imports/request-info.ts';
+export type { Interest, QueueGroup } from './interest.ts';
+export { LeafPeer, type LeafPort } from './leaf-peer.ts';
+export type { MatchResult } from './match/match-result.ts';
+export type { PeerStatistics, RoutedTraffic, RoutePeer } from './nodes/route-peer.ts';
+export { streamsIn } from './own-receivers.ts';
+export { type Ground, mayPublish, mayRelay, type Permitted, type PublishGate, RELAY_MARK } from './publish-gate.ts';
+export { type AccountImport, SubjectRouter } from './router.ts';
+export { type Choice, Source } from './source.ts';
+export type { AbsentClient, StandIn } from './stopping/stand-in.ts';
+export { SubjectMappings } from './subject-mappings.ts';
+export { type Subscriber, Subscription } from './subscription.ts';
+export { untraced } from './trace/message-trace.ts';
+export { type Flushable, TurnEnd } from './turn-end.ts';
+export { countedBytes, statusIn } from './inbox-watch.ts';
+export type {
+  CaptureHandler,
+  InboxWatcher,
+  InPlaceReceiver,
+  MessageInPlace,
+  Publication,
+  Publisher,
+  PublishRights,
+  ReceivedMessage,
+  RouteHandle,
+  Router,
+  ServiceHandler,
+  StampWatcher,
+} from './types.ts';

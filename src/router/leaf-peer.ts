@@ -1,0 +1,66 @@
+/** Owns a server at the other end of a leaf link, as the router sees it. */
+import type { Message } from '../protocol/index.ts';
+import { type Origin, ORIGINS } from './origins.ts';
+import type { LinkPeer, Sender } from './subscription.ts';
+import type { Stallable } from './types.ts';
+
+/** The link to the server. */
+export interface LeafPort {
+  readonly pendingBytes: number;
+  /** Whether the permissions of the link allow sending the message. */
+  mayLeave(message: Message): boolean;
+  /**
+   * Copies and sends the message, for subscribers without a queue group and for one member of each group in `groups`.
+   * Returns false if it had to be dropped.
+   */
+  send(message: Message, groups: readonly Buffer[], publisher: Stallable | undefined): boolean;
+}
+
+export class LeafPeer implements LinkPeer {
+  readonly kind = 'link';
+  readonly name: string;
+  /** Whether the server at the other end is the hub. */
+  readonly isHub: boolean;
+  /** Cluster of the other server. If it is in no cluster, this is the server's name. */
+  readonly cluster: string;
+  /** Equals `cluster` if the other server is a spoke. Empty for a hub. */
+  readonly spokeCluster: string;
+  /** Whether the server must not learn of the interest of spokes. */
+  readonly isolated: boolean;
+  /** Whether the server continues the traces of messages. */
+  readonly traces: boolean;
+  /** Whether this node subscribes at the hub for the handlers of the whole cluster. */
+  isDelegate = false;
+  readonly #port: LeafPort;
+
+  constructor(port: LeafPort, terms: Pick<LeafPeer, 'name' | 'isHub' | 'cluster' | 'isolated' | 'traces'>) {
+    this.#port = port;
+    this.name = terms.name;
+    this.isHub = terms.isHub;
+    this.cluster = terms.cluster;
+    this.spokeCluster = terms.isHub ? '' : terms.cluster;
+    this.isolated = terms.isolated;
+    this.traces = terms.traces;
+  }
+
+  /** The origin of messages from this server. */
+  get origin(): Origin {
+    if (!this.isHub) return ORIGINS.spoke;
+    return this.isDelegate ? ORIGINS.hub : ORIGINS.hubOfOtherNode;
+  }
+
+  get pendingBytes(): number {
+    return this.#port.pendingBytes;
+  }
+
+  mayLeave(message: Message): boolean {
+    return this.#port.mayLeave(message);
+  }
+
+  send(message: Message, { account, publisher }: Sender, groups: readonly Buffer[]): boolean {
+    // The client may have subscribed to its reply inbox in this turn, and the other server must learn of that before
+    // the request.
+    account.flushChanges();
+    return this.#port.send(message, groups, publisher);
+  }
+}

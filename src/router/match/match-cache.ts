@@ -1,0 +1,159 @@
+/**
+ * Owns the cache of match results. It is a hash table with one entry per slot: a new entry replaces the old one in its
+ * slot. So memory is limited, and a look-up allocates nothing.
+ *
+ * Keys are whole subjects, or prefixes including the last dot. Replies go to inboxes whose last token is never used
+ * again. If no subscription distinguishes such tokens, one entry serves all subjects with the prefix.
+ */
+import { unpooledCopy } from '../../base/bytes/byte-writing.ts';
+import { equalBytes } from '../../protocol/index.ts';
+import type { MatchResult } from './match-result.ts';
+
+const INITIAL_SLOTS = 256;
+const MAX_SLOTS = 16 * 1024;
+/**
+ * The table stays sparse while it can grow: two busy subjects in one slot would evict each other with every message.
+ */
+const SLOTS_PER_ENTRY = 16;
+/**
+ * Most references held by all cached results together. Without a limit, messages to many receivers under many subjects
+ * would fill the memory.
+ */
+const MAX_TARGETS = 1_000_000;
+/** The cache is emptied when long subjects have added this many bytes, because its slots only limit their number. */
+const MAX_LONG_KEY_BYTES = 2 * 1024 * 1024;
+const LONG_KEY_BYTES = 256;
+/** Slots checked for each new entry. A result that is no longer valid may keep closed connections in memory. */
+const SWEPT_PER_STORE = 16;
+const DOT = 0x2e;
+/** As a signed 32-bit number, so that V8 keeps the hash in an integer register. */
+const FNV_OFFSET = 0x811c9dc5 | 0;
+const FNV_PRIME = 0x01000193;
+
+interface Entry {
+  readonly hash: number;
+  readonly key: Buffer;
+  readonly result: MatchResult;
+}
+
+export class MatchCache {
+  #slots: (Entry | undefined)[] = new Array<Entry | undefined>(INITIAL_SLOTS).fill(undefined);
+  #count = 0;
+  #targets = 0;
+  #longKeyBytes = 0;
+  #nextSwept = 0;
+  /** For the subject of the last look-up: its hash, the hash of its prefix, and the end of the prefix. */
+  #subjectHash = 0;
+  #prefixHash = 0;
+  #prefixEnd = 0;
+
+  get size(): number {
+    return this.#count;
+  }
+
+  /** Returns the number of receivers in the cached results: the largest, and the sum. */
+  fanOut(): { readonly most: number; readonly sum: number } {
+    let most = 0;
+    for (const entry of this.#slots) most = Math.max(most, entry?.result.targets ?? 0);
+    return { most, sum: this.#targets };
+  }
+
+  /** Returns the valid cached result for the subject in `buffer[start, end)`, if there is one. */
+  find(buffer: Buffer, start: number, end: number, generation: number): MatchResult | undefined {
+    this.#hash(buffer, start, end);
+    // A subject that ends in a dot is invalid, and would look like the prefix of others.
+    if (this.#prefixEnd === end) return undefined;
+    const result =
+      this.#at(this.#subjectHash, buffer, start, end) ?? this.#at(this.#prefixHash, buffer, start, this.#prefixEnd);
+    return result?.validAt(generation) === true ? result : undefined;
+  }
+
+  /** Stores the result for this subject, or for all subjects with its prefix. */
+  store(
+    buffer: Buffer,
+    start: number,
+    end: number,
+    entry: { readonly result: MatchResult; readonly byPrefix: boolean; readonly generation: number },
+  ): void {
+    this.#sweep(entry.generation);
+    if (this.#count * SLOTS_PER_ENTRY > this.#slots.length && this.#slots.length < MAX_SLOTS) this.#grow();
+    this.#hash(buffer, start, end);
+    if (this.#prefixEnd === end) return;
+    const hash = entry.byPrefix ? this.#prefixHash : this.#subjectHash;
+    const key = unpooledCopy(buffer, start, entry.byPrefix ? this.#prefixEnd : end);
+    if (key.length > LONG_KEY_BYTES) this.#longKeyBytes += key.length;
+    if (this.#targets + entry.result.targets > MAX_TARGETS || this.#longKeyBytes > MAX_LONG_KEY_BYTES) this.clear();
+    this.#place({ hash, key, result: entry.result });
+  }
+
+  /** Removes what a change of interest in exactly this subject makes invalid: its own entry, and that of its prefix. */
+  invalidate(buffer: Buffer): void {
+    this.#hash(buffer, 0, buffer.length);
+    this.#at(this.#subjectHash, buffer, 0, buffer.length)?.invalidate();
+    this.#at(this.#prefixHash, buffer, 0, this.#prefixEnd)?.invalidate();
+  }
+
+  clear(): void {
+    for (const entry of this.#slots) entry?.result.invalidate();
+    this.#slots.fill(undefined);
+    this.#longKeyBytes = 0;
+    this.#count = 0;
+    this.#targets = 0;
+  }
+
+  #sweep(generation: number): void {
+    const slots = this.#slots;
+    for (let left = SWEPT_PER_STORE; left > 0; left--) {
+      const slot = (this.#nextSwept = (this.#nextSwept + 1) & (slots.length - 1));
+      const result = slots[slot]?.result;
+      if (result === undefined || result.validAt(generation)) continue;
+      slots[slot] = undefined;
+      this.#count--;
+      this.#targets -= result.targets;
+    }
+  }
+
+  #at(hash: number, buffer: Buffer, start: number, end: number): MatchResult | undefined {
+    const entry = this.#slots[hash & (this.#slots.length - 1)];
+    if (entry === undefined || entry.hash !== hash || !equalBytes(buffer, start, end, entry.key)) return undefined;
+    return entry.result;
+  }
+
+  #place(entry: Entry): void {
+    const slot = entry.hash & (this.#slots.length - 1);
+    const previous = this.#slots[slot];
+    if (previous === undefined) this.#count++;
+    else {
+      // Callers that still hold the replaced result would not learn of later changes, so it must not stay valid.
+      previous.result.invalidate();
+      this.#targets -= previous.result.targets;
+    }
+    this.#targets += entry.result.targets;
+    this.#slots[slot] = entry;
+  }
+
+  #grow(): void {
+    const entries = this.#slots;
+    this.#slots = new Array<Entry | undefined>(entries.length * 2).fill(undefined);
+    this.#count = 0;
+    this.#targets = 0;
+    for (const entry of entries) if (entry !== undefined) this.#place(entry);
+  }
+
+  #hash(buffer: Buffer, start: number, end: number): void {
+    let hash = FNV_OFFSET;
+    let prefixHash = FNV_OFFSET;
+    let prefixEnd = start;
+    for (let at = start; at < end; at++) {
+      const byte = buffer[at]!;
+      hash = Math.imul(hash ^ byte, FNV_PRIME);
+      if (byte === DOT) {
+        prefixHash = hash;
+        prefixEnd = at + 1;
+      }
+    }
+    this.#subjectHash = hash;
+    this.#prefixHash = prefixHash;
+    this.#prefixEnd = prefixEnd;
+  }
+}

@@ -1,0 +1,216 @@
+/**
+ * Owns the way of a message, which is the same for all origins:
+ *
+ *     source ─▶ the account's mappings ─▶ match ─▶ handlers: streams, services, service imports
+ *                                               ─▶ subscribers without a queue group: each once
+ *                                               ─▶ queue groups, merged by name: one member each
+ *                                               ─▶ nodes and links: one copy each, naming the groups chosen for it
+ *
+ * Origins differ only by their row in origins.ts. A client's message has passed publish-gate.ts before. A service import
+ * sends the message along this way again, in the other account. Receivers in accounts that import the subject as a
+ * stream are part of the match, and get the message under the subject of their account.
+ */
+import type { Runtime } from '../base/runtime.ts';
+import { Message, SHARED_PAYLOAD_BYTES } from '../protocol/index.ts';
+import { mayReach } from './interest.ts';
+import type { FarMember, MatchedGroup, MatchResult } from './match/match-result.ts';
+import { refusalKey } from './nodes/routed-frame.ts';
+import { type Origin, ORIGINS } from './origins.ts';
+import type { Source } from './source.ts';
+import type { Handler, Hop, StreamImport, Subscription } from './subscription.ts';
+
+/** If the copies of one message for its subscribers would take more, they share one. */
+const MAX_COPIED_BYTES = 1024 * 1024;
+
+export class MessagePath {
+  /** Counts the messages, so that a receiver can tell a second subscription's copy from a second message. */
+  serial = 0;
+  readonly #runtime: Runtime;
+  /** The current message as an importing account sees it. Receivers copy it before they publish. */
+  readonly #imported = new Message();
+
+  constructor(runtime: Runtime) {
+    this.#runtime = runtime;
+  }
+
+  /** Takes a message the whole way. Returns false if there was no receiver. `sameSubject`: see `Source.begin`. */
+  publish(source: Source, given: Message, sameSubject = false): boolean {
+    const message = this.map(source, given, sameSubject);
+    return this.deliver(source, source.match(message), message);
+  }
+
+  /** First half of `publish`, for a client, whose permissions apply to the mapped subject. Returns the message. */
+  map(source: Source, given: Message, sameSubject: boolean): Message {
+    source.begin(given, sameSubject);
+    if (source.mapping === undefined) return given;
+    const mapped = source.mapping.apply(given);
+    source.isLost = mapped === undefined;
+    return mapped ?? given;
+  }
+
+  /** Second half of `publish`. */
+  deliver(source: Source, match: MatchResult, given: Message): boolean {
+    source.account.statistics.matches++;
+    if (match.empty) return false;
+    this.serial = (this.serial + 1) | 0;
+    let { origin } = source;
+    if (source.mapping !== undefined) {
+      if (origin.mapped === 'drop' || source.isLost) return false;
+      if (origin.mapped !== 'never') origin = ORIGINS[origin.mapped];
+    }
+    const { handlers, plain, queues, hops } = match;
+    const isHandled = handlers.length > 0 && origin.handlers && this.#toHandlers(handlers, given, source, origin);
+    const receivers = plain.length + queues.length;
+    const message = receivers > 1 && isWorthSharing(given, receivers) ? given.shareable() : given;
+    const isDelivered = plain.length > 0 && source.choice.plain && this.#toPlain(plain, message, source, origin);
+    const isShared = queues.length + hops.length > 0 && this.#toGroupsAndHops(match, message, source, origin);
+    return isHandled || isDelivered || isShared;
+  }
+
+  /** Most lists have one item, for which a loop with an index takes fewer instructions than `for…of`. */
+  #toHandlers(handlers: MatchResult['handlers'], message: Message, source: Source, origin: Origin): boolean {
+    let taken = false;
+    for (let at = 0; at < handlers.length; at++)
+      taken = this.#toHandler(handlers[at]!, message, source, origin) || taken;
+    return taken;
+  }
+
+  #toPlain(plain: MatchResult['plain'], message: Message, source: Source, origin: Origin): boolean {
+    let taken = false;
+    for (let at = 0; at < plain.length; at++) taken = this.#toLocal(plain[at]!, message, source, origin) || taken;
+    return taken;
+  }
+
+  /** None of these receivers publishes another message meanwhile, so the hops can collect their groups. */
+  #toGroupsAndHops({ queues, hops }: MatchResult, message: Message, source: Source, origin: Origin): boolean {
+    let taken = false;
+    for (const group of queues) {
+      if (origin.groups === 'named' && !source.choice.names(group)) continue;
+      if (this.#toGroup(group, message, source, origin)) taken = true;
+    }
+    for (const hop of hops) if (this.#toHop(hop, message, source, origin)) taken = true;
+    return taken;
+  }
+
+  #toHandler(
+    { subscriber, imported }: Subscription<Handler>,
+    message: Message,
+    source: Source,
+    origin: Origin,
+  ): boolean {
+    if (imported === undefined) {
+      const isRepeat = source.choice.isStored === true && subscriber.kind === 'stream' && source.mapping === undefined;
+      return isRepeat || subscriber.take(message, source, undefined);
+    }
+    if (!origin.importers) return false;
+    const renamed = this.#through(imported.via, message);
+    source.trace?.exported(imported.via, renamed);
+    return subscriber.take(renamed, source, imported.via);
+  }
+
+  #toLocal(subscription: Subscription, given: Message, source: Source, origin: Origin): boolean {
+    const { publisher, trace, receipts } = source;
+    const { subscriber, imported } = subscription;
+    if (imported !== undefined && !origin.importers) return false;
+    const message = imported === undefined ? given : this.#through(imported.via, given);
+    const isEcho = !subscriber.echo && subscriber.connectionId === publisher?.connectionId;
+    const taken =
+      !isEcho && (trace?.only === true || subscriber.deliver(imported?.original ?? subscription, message, publisher));
+    trace?.delivered(subscription, message, { isEcho, taken });
+    if (receipts !== undefined && taken) receipts.tookHere(subscriber);
+    return taken;
+  }
+
+  /**
+   * Chooses one member of the group. All members in this cluster have the same chance, and if one can't take the
+   * message, the next one is tried. Members beyond links come last.
+   */
+  #toGroup(group: MatchedGroup, message: Message, source: Source, origin: Origin): boolean {
+    const { local, onNodes, membersOnNodes } = group;
+    const count = local.length + (origin.nodes === 'yes' ? membersOnNodes : 0);
+    let at = Math.floor(this.#runtime.random() * count);
+    for (let tried = 0; tried < count; tried++) {
+      if (at >= local.length) return chooseNth(onNodes, at - local.length) !== undefined;
+      if (this.#toLocal(local[at]!, message, source, origin)) return true;
+      at = at + 1 === count ? 0 : at + 1;
+    }
+    if (this.#toFarMember(group.beyondLinks, message, source, origin)) return true;
+    // The sender has not yet learned that this node's members have left. The message can't go round: it follows this
+    // node's announcement that it has none.
+    if (origin.nodes === 'spare') return this.#toFarMember(onNodes, message, source, origin);
+    return origin.passesOn === true && this.#passOn(group, source);
+  }
+
+  /** This node's members have left, or have refused the message. No node that refuses gets it a second time. */
+  #passOn({ local, onNodes }: MatchedGroup, { choice: { refusedBy = [] } }: Source): boolean {
+    const others = onNodes.filter(({ hop: { peer } }) => peer.kind === 'node' && !refusedBy.includes(peer.node));
+    const members = others.reduce((sum, { subscription }) => sum + subscription.members, 0);
+    const hop = chooseNth(others, Math.floor(this.#runtime.random() * members));
+    hop?.groups.push(...(local.length > 0 ? ['', ...refusedBy] : refusedBy).map(refusalKey));
+    return hop !== undefined;
+  }
+
+  /** Chooses among the servers that may get the message, weighted by their numbers of members. */
+  #toFarMember(members: readonly FarMember[], message: Message, source: Source, origin: Origin): boolean {
+    let chosen: FarMember | undefined;
+    let total = 0;
+    for (const member of members) {
+      const { subscription, hop } = member;
+      if (!mayReach(subscription, origin, source.spokeCluster) || !this.#mayLeave(hop, message)) continue;
+      total += subscription.members;
+      if (this.#runtime.random() * total < subscription.members) chosen = member;
+    }
+    chosen?.hop.groups.push(chosen.key);
+    return chosen !== undefined;
+  }
+
+  #toHop(hop: Hop, given: Message, source: Source, origin: Origin): boolean {
+    const { peer, via, groups } = hop;
+    const plain = wantsPlain(hop, source, origin) && this.#mayLeave(hop, given);
+    if (!plain && groups.length === 0) return false;
+    const message = via === undefined ? given : this.#through(via, given);
+    const taken =
+      source.trace === undefined
+        ? peer.send(message, source, groups, plain)
+        : source.trace.forward(hop, message, source, plain);
+    if (groups.length > 0) groups.length = 0;
+    if (source.receipts !== undefined && taken && peer.kind === 'link') source.receipts.leftCluster();
+    return taken;
+  }
+
+  #mayLeave({ peer, via }: Hop, message: Message): boolean {
+    return peer.kind === 'node' || peer.mayLeave(via === undefined ? message : this.#through(via, message));
+  }
+
+  #through({ toLocal }: StreamImport, message: Message): Message {
+    if (toLocal === undefined) return message;
+    const length = toLocal.apply(message.addressBuffer, message.addressStart, message.addressEnd);
+    this.#imported.assign(message);
+    this.#imported.setAddress(toLocal.output, 0, length);
+    return this.#imported;
+  }
+}
+
+function isWorthSharing({ payloadStart, payloadEnd }: Message, subscribers: number): boolean {
+  const bytes = payloadEnd - payloadStart;
+  return bytes >= SHARED_PAYLOAD_BYTES && bytes * subscribers > MAX_COPIED_BYTES;
+}
+
+/** Whether the server gets the message for its subscribers without a queue group. */
+function wantsPlain({ peer, plain }: Hop, source: Source, origin: Origin): boolean {
+  if (!source.choice.plain || (peer.kind === 'node' && origin.nodes !== 'yes')) return false;
+  for (const subscription of plain) if (mayReach(subscription, origin, source.spokeCluster)) return true;
+  return false;
+}
+
+/** Chooses the server that has the n-th of all members. */
+function chooseNth(members: readonly FarMember[], n: number): Hop | undefined {
+  let rest = n;
+  for (const { subscription, hop, key } of members) {
+    rest -= subscription.members;
+    if (rest >= 0) continue;
+    hop.groups.push(key);
+    return hop;
+  }
+  return undefined;
+}

@@ -1,0 +1,194 @@
+/**
+ * Owns sending messages to another node: frames that are collected per turn, and pausing publishers while the link is
+ * congested or a subscriber there falls behind.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import type { Message } from '../../protocol/index.ts';
+import type { NodePeer, Sender } from '../subscription.ts';
+import type { Publisher } from '../types.ts';
+import type { MatchResult } from '../match/match-result.ts';
+import { CLIENT_KEY, FrameBuilder, slowReaderFrame, spokeKey } from './routed-frame.ts';
+import { SlowFilters, SlowReaderSearch } from './slow-readers.ts';
+import type { Flushable, TurnEnd } from '../turn-end.ts';
+
+/** A frame of this size is sent immediately, even within a turn. */
+const MAX_FRAME_BYTES = 256 * 1024;
+/** If more is pending, publishers whose messages go to this node are paused until only half is left. */
+const CONGESTED_BYTES = { least: 4 * 1024 * 1024, most: 16 * 1024 * 1024, shareOfMemory: 1 / 32 };
+/** At this multiple, messages whose publisher can't be paused are dropped, for example those of the server itself. */
+const MAX_PENDING_FACTOR = 4;
+const DRAIN_CHECK_MS = 5;
+
+/** The cluster's links for messages. */
+export interface RoutedTraffic {
+  /** Sends the frame without copying it. Returns false if the node is not connected. */
+  send(node: NodeId, frame: Buffer): boolean;
+  pendingTraffic(node: NodeId): number;
+}
+
+export interface PeerStatistics {
+  outMessages: number;
+  outBytes: number;
+  inMessages: number;
+  inBytes: number;
+  /** Messages dropped because the node was not connected, or too much was pending. */
+  dropped: number;
+}
+
+interface RoutePeerOptions {
+  readonly traffic: RoutedTraffic;
+  readonly runtime: Runtime;
+  readonly turnEnd: TurnEnd;
+  readonly memoryLimitBytes?: number;
+}
+
+export class RoutePeer implements NodePeer, Flushable {
+  readonly kind = 'node';
+  readonly node: NodeId;
+  readonly statistics: PeerStatistics;
+  readonly slowReaders: SlowReaderSearch;
+  readonly slowFilters: SlowFilters;
+  isStalled = false;
+  isLost = false;
+  readonly #traffic: RoutedTraffic;
+  readonly #runtime: Runtime;
+  readonly #turnEnd: TurnEnd;
+  readonly #congestedBytes: number;
+  readonly #builder = new FrameBuilder();
+  #account: Sender['account'] | undefined;
+  #gathered = 0;
+  /** The spoke's cluster that was last named in a frame, and its key. */
+  #spoke = { cluster: '', key: spokeKey('') };
+  readonly #held = new Set<Publisher>();
+
+  /** `former`: the peer for the node's previous link, whose statistics continue. */
+  constructor(node: NodeId, options: RoutePeerOptions, former?: RoutePeer) {
+    this.statistics = former?.statistics ?? { outMessages: 0, outBytes: 0, inMessages: 0, inBytes: 0, dropped: 0 };
+    const { least, most, shareOfMemory } = CONGESTED_BYTES;
+    this.#congestedBytes = Math.min(most, Math.max(least, (options.memoryLimitBytes ?? Infinity) * shareOfMemory));
+    this.node = node;
+    this.slowReaders = new SlowReaderSearch(options.runtime);
+    this.slowFilters = new SlowFilters(options.runtime);
+    this.#traffic = options.traffic;
+    this.#runtime = options.runtime;
+    this.#turnEnd = options.turnEnd;
+  }
+
+  get pendingBytes(): number {
+    return this.#traffic.pendingTraffic(this.node) + this.#builder.bytes;
+  }
+
+  /**
+   * Adds the message to the frame, for one member of each of `groups`, and with `plain` for subscribers without a queue
+   * group. It may add to `groups`. Returns false if the message had to be dropped.
+   */
+  send(message: Message, source: Sender, groups: Buffer[], plain: boolean): boolean {
+    const { account, publisher } = source;
+    if (this.pendingBytes > this.#congestedBytes * MAX_PENDING_FACTOR) {
+      this.statistics.dropped++;
+      return false;
+    }
+    if (this.#account !== account || this.#builder.bytes >= MAX_FRAME_BYTES) this.#sendFrame();
+    if (this.#account === undefined) this.#begin(account);
+    this.#add(message, source, groups, plain);
+    this.#gathered++;
+    this.statistics.outMessages++;
+    this.statistics.outBytes += message.bodyBytes;
+    account.routed.outMessages++;
+    account.routed.outBytes += message.bodyBytes;
+    if (publisher === undefined) return true;
+    if (this.pendingBytes > this.#congestedBytes) this.#hold(publisher);
+    else if (this.slowFilters.covers(account.name, message)) publisher.stall?.();
+    return true;
+  }
+
+  /** Tells the node which of the subscribers in `match` fall behind its messages. */
+  nameSlowReaders(account: string, match: MatchResult): void {
+    for (const filter of this.slowReaders.filtersIn(account, match)) {
+      this.#traffic.send(this.node, slowReaderFrame(account, filter));
+    }
+  }
+
+  /** Asks the node which of the chosen receivers would get the message, without delivering it. */
+  ask(message: Message, source: Sender, groups: Buffer[], plain: boolean): void {
+    // Earlier messages must arrive first, and so must the interest on which the answer depends.
+    this.#sendFrame();
+    source.account.flushChanges();
+    this.#builder.begin(source.account.name, { onlyTraces: true });
+    this.#add(message, source, groups, plain);
+    this.#traffic.send(this.node, this.#builder.take());
+  }
+
+  #add(message: Message, source: Sender, groups: Buffer[], plain: boolean): void {
+    const { spokeCluster: cluster, trace, receipts, stamp } = source;
+    if (message.isFromClient && message.headersEnd > message.headersStart) groups.push(CLIENT_KEY);
+    if (cluster !== '') {
+      if (cluster !== this.#spoke.cluster) this.#spoke = { cluster, key: spokeKey(cluster) };
+      groups.push(this.#spoke.key);
+    }
+    const { routeBuffer, routeStart, routeEnd } = message;
+    let subject: Buffer | undefined;
+    if (message.routedByOther) {
+      subject = routeEnd - routeStart === routeBuffer.length ? routeBuffer : routeBuffer.subarray(routeStart, routeEnd);
+    }
+    this.#builder.add(message, {
+      subject,
+      plain,
+      groups,
+      traced: trace !== undefined,
+      wantsReceipt: receipts !== undefined,
+      stamp,
+    });
+  }
+
+  flush(): void {
+    this.#sendFrame();
+  }
+
+  /** Call this when the node has disconnected. Its pending messages are lost, and paused publishers continue. */
+  lost(): void {
+    this.isStalled = this.isLost = true;
+    if (this.#account !== undefined) this.#builder.take();
+    this.#account = undefined;
+    this.#releaseHeld();
+  }
+
+  #begin(account: Sender['account']): void {
+    this.#account = account;
+    this.#gathered = 0;
+    this.#builder.begin(account.name);
+    this.#turnEnd.add(this);
+  }
+
+  #sendFrame(): void {
+    const account = this.#account;
+    if (account === undefined) return;
+    this.#account = undefined;
+    // The client may have subscribed to its reply inbox in this turn, and the other node must learn of that before the
+    // request.
+    account.flushChanges();
+    if (!this.#traffic.send(this.node, this.#builder.take())) this.statistics.dropped += this.#gathered;
+  }
+
+  #hold(publisher: Publisher): void {
+    if (this.#held.has(publisher)) return;
+    if (this.#held.size === 0) this.#awaitDrain();
+    this.#held.add(publisher);
+    publisher.pause();
+  }
+
+  #awaitDrain(): void {
+    this.#runtime.after(DRAIN_CHECK_MS, () => {
+      if (this.#held.size === 0) return;
+      if (this.pendingBytes > this.#congestedBytes / 2) this.#awaitDrain();
+      else this.#releaseHeld();
+    });
+  }
+
+  #releaseHeld(): void {
+    const held = [...this.#held];
+    this.#held.clear();
+    for (const publisher of held) publisher.resume();
+  }
+}

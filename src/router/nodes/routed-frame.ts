@@ -1,0 +1,321 @@
+/**
+ * Owns the frames in which messages travel to other nodes' subscribers.
+ *
+ * frame:  `u8 version | length account | record…`
+ * record: `u8 flags | length subject | [length wireSubject] | [length reply] | [length headers] | length payload |
+ *          [count | (length group)…] | [stamp] | subject | wireSubject | reply | groups | headers | payload`
+ *
+ * Lengths and counts are LEB128 varints. Parts in brackets are there if their flag is set. The message is
+ * routed by `subject`; its receivers see `wireSubject`, where that differs. A group is `filter name`; the sender has
+ * picked the receiving node to serve one member with that name, and PLAIN says that its plain subscribers are to be
+ * served as well. Only older versions look at the filter.
+ * A group that begins with a blank is not a queue group: it names the cluster of the server beyond a leaf link that the
+ * message came from. Receivers deliver to their own subscribers only, and to servers beyond their leaf links: a message
+ * only goes on to another node if no member of the queue group that it names takes it. If members have refused it, a
+ * group `!` says so, and `!name` names each earlier node that has refused. A group `?` marks the headers as a client's own.
+ *
+ * TRACED says that the message's sender has requested a trace of the message's path; nodes that don't know the flag
+ * deliver the message like any other. Trace-only messages, which must not be delivered, travel in frames with a
+ * separate version, which such nodes ignore. RECEIPT asks the node to tell the message's consumer which connection got it
+ * (workers.ts). A stamp is four varints (base/delivery-stamp.ts), and is sent only to nodes that know it.
+ *
+ * A frame of a third version holds a subject filter instead of records (slow-readers.ts).
+ */
+import { copyBytes, enlarged, writeVarint } from '../../base/bytes/byte-writing.ts';
+import { type DeliveryStamp, emptyStamp } from '../../base/delivery-stamp.ts';
+import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
+
+const VERSION = 1;
+/** Version of frames whose messages must not be delivered. */
+const TRACES_VERSION = 2;
+const SLOW_READER_VERSION = 3;
+const PLAIN = 1;
+const WIRE_SUBJECT = 2;
+const REPLY = 4;
+const HEADERS = 8;
+const GROUPS = 16;
+const TRACED = 32;
+const RECEIPT = 64;
+const STAMP = 128;
+
+const INITIAL_FRAME_BYTES = 4 * 1024;
+const MAX_VARINT_BYTES = 5;
+const MAX_STAMP_NUMBER_BYTES = 8;
+/** Flags, six lengths and a stamp. */
+const RECORD_FRAMING_BYTES = 1 + 6 * MAX_VARINT_BYTES + 4 * MAX_STAMP_NUMBER_BYTES;
+
+const BLANK = 0x20;
+const REFUSAL = 0x21;
+/** The entry in a record's groups that stands for `Message.isFromClient`. */
+export const CLIENT_KEY = Buffer.from('?');
+
+/** Returns the entry in a record's groups that names the cluster of a spoke. */
+export function spokeKey(cluster: string): Buffer {
+  return Buffer.from(` ${cluster}`);
+}
+
+/** Returns the entry in a record's groups that names a node whose members have refused. Empty: the sending node. */
+export function refusalKey(node: string): Buffer {
+  return Buffer.from(`!${node}`);
+}
+
+/** Returns the notice that a subscriber of `filter`, a byte string, falls behind. */
+export function slowReaderFrame(account: string, filter: string): Buffer {
+  const name = Buffer.from(account);
+  const frame = Buffer.allocUnsafe(1 + MAX_VARINT_BYTES + name.length + filter.length);
+  frame[0] = SLOW_READER_VERSION;
+  const at = copyBytes(frame, writeVarint(frame, 1, name.length), name, 0, name.length);
+  return frame.subarray(0, at + frame.write(filter, at, 'latin1'));
+}
+
+/** Collects messages for one node and one account. */
+export class FrameBuilder {
+  #frame: Buffer = NO_BYTES;
+  #used = 0;
+
+  get bytes(): number {
+    return this.#used;
+  }
+
+  /** Begins a frame. `onlyTraces`: its messages must not be delivered. */
+  begin(account: string, { onlyTraces = false } = {}): void {
+    const name = Buffer.from(account);
+    this.#frame = Buffer.allocUnsafeSlow(INITIAL_FRAME_BYTES + name.length);
+    this.#frame[0] = onlyTraces ? TRACES_VERSION : VERSION;
+    this.#used = copyBytes(this.#frame, writeVarint(this.#frame, 1, name.length), name, 0, name.length);
+  }
+
+  /** Adds a message. `route.subject`: subject for routing, if that is not the message's own. */
+  add(
+    message: Message,
+    route: {
+      readonly subject: Buffer | undefined;
+      readonly plain: boolean;
+      readonly groups: readonly Buffer[];
+      readonly traced: boolean;
+      readonly wantsReceipt: boolean;
+      readonly stamp?: DeliveryStamp | undefined;
+    },
+  ): void {
+    const wireBytes = message.subjectEnd - message.subjectStart;
+    const replyBytes = message.replyEnd - message.replyStart;
+    const headerBytes = message.headersEnd - message.headersStart;
+    const payloadBytes = message.payloadEnd - message.payloadStart;
+    let groupBytes = 0;
+    for (const group of route.groups) groupBytes += group.length + MAX_VARINT_BYTES;
+    const routeBytes = route.subject?.length ?? 0;
+    this.#reserve(RECORD_FRAMING_BYTES + routeBytes + wireBytes + replyBytes + groupBytes + headerBytes + payloadBytes);
+
+    const frame = this.#frame;
+    let at = this.#used + 1;
+    frame[this.#used] =
+      (route.plain ? PLAIN : 0) |
+      (route.subject === undefined ? 0 : WIRE_SUBJECT) |
+      (replyBytes > 0 ? REPLY : 0) |
+      (headerBytes > 0 ? HEADERS : 0) |
+      (route.groups.length > 0 ? GROUPS : 0) |
+      (route.traced ? TRACED : 0) |
+      (route.wantsReceipt ? RECEIPT : 0) |
+      (route.stamp === undefined ? 0 : STAMP);
+    if (route.subject !== undefined) at = writeVarint(frame, at, routeBytes);
+    at = writeVarint(frame, at, wireBytes);
+    if (replyBytes > 0) at = writeVarint(frame, at, replyBytes);
+    if (headerBytes > 0) at = writeVarint(frame, at, headerBytes);
+    at = writeVarint(frame, at, payloadBytes);
+    if (route.groups.length > 0) at = writeVarint(frame, at, route.groups.length);
+    for (const group of route.groups) at = writeVarint(frame, at, group.length);
+    if (route.stamp !== undefined) at = writeStamp(frame, at, route.stamp);
+
+    if (route.subject !== undefined) at = copyBytes(frame, at, route.subject, 0, routeBytes);
+    at = copyBytes(frame, at, message.subjectBuffer, message.subjectStart, message.subjectEnd);
+    at = copyBytes(frame, at, message.replyBuffer, message.replyStart, message.replyEnd);
+    for (const group of route.groups) at = copyBytes(frame, at, group, 0, group.length);
+    at = copyBytes(frame, at, message.buffer, message.headersStart, message.headersEnd);
+    this.#used = copyBytes(frame, at, message.buffer, message.payloadStart, message.payloadEnd);
+  }
+
+  /** Returns the finished frame, which then belongs to the caller. */
+  take(): Buffer {
+    const frame = this.#frame.subarray(0, this.#used);
+    this.#frame = NO_BYTES;
+    this.#used = 0;
+    return frame;
+  }
+
+  #reserve(bytes: number): void {
+    const needed = this.#used + bytes;
+    if (needed > this.#frame.length) this.#frame = enlarged(this.#frame, this.#used, needed);
+  }
+}
+
+function writeStamp(frame: Buffer, start: number, { group, term, consumerId, consumerSeq }: DeliveryStamp): number {
+  const at = writeVarint(frame, writeVarint(frame, start, group), term);
+  return writeVarint(frame, writeVarint(frame, at, consumerId), consumerSeq);
+}
+
+/** Reads the messages in a frame. It comes from another server, so every length is checked against the frame's end. */
+export class RoutedFrameReader {
+  /** The current frame and message, as the receiver sees them. */
+  sender = '';
+  account = '';
+  subjectStart = 0;
+  subjectEnd = 0;
+  plain = false;
+  traced = false;
+  wantsReceipt = false;
+  stamp: DeliveryStamp | undefined;
+  /** Whether the messages of this frame must not be delivered. */
+  onlyTraces = false;
+  /** Defined if the frame is a notice of a slow reader, and has no messages. */
+  slowFilter: string | undefined;
+  groupCount = 0;
+  groupStarts: number[] = [];
+  groupEnds: number[] = [];
+  readonly #stamp = emptyStamp();
+  #frame: Buffer = NO_BYTES;
+  #at = 0;
+  #broken = true;
+
+  /** Begins reading a frame. Returns false if its version is not supported. */
+  open(frame: Buffer): boolean {
+    this.#frame = frame;
+    this.#at = 1;
+    this.#broken = false;
+    const end = this.#end(this.#length());
+    this.onlyTraces = frame[0] === TRACES_VERSION;
+    const isNotice = frame[0] === SLOW_READER_VERSION;
+    if (end < 0 || (frame[0] !== VERSION && !this.onlyTraces && !isNotice)) {
+      this.#broken = true;
+      return false;
+    }
+    this.account = frame.toString('utf8', this.#at, end);
+    this.slowFilter = isNotice ? frame.toString('latin1', end) : undefined;
+    this.#at = isNotice ? frame.length : end;
+    return true;
+  }
+
+  /** Reads the next message, whose parts point into the frame. Returns false at the end, or if the frame is damaged. */
+  next(message: Message): boolean {
+    const frame = this.#frame;
+    if (this.#broken || this.#at >= frame.length) return false;
+    const flags = frame[this.#at++]!;
+    const subjectBytes = this.#length();
+    const wireBytes = (flags & WIRE_SUBJECT) === 0 ? 0 : this.#length();
+    const replyBytes = (flags & REPLY) === 0 ? 0 : this.#length();
+    const headerBytes = (flags & HEADERS) === 0 ? 0 : this.#length();
+    const payloadBytes = this.#length();
+    this.#readGroupLengths((flags & GROUPS) === 0 ? 0 : this.#length());
+    this.stamp = (flags & STAMP) === 0 ? undefined : this.#readStamp();
+    this.plain = (flags & PLAIN) !== 0;
+    this.traced = (flags & TRACED) !== 0;
+    this.wantsReceipt = (flags & RECEIPT) !== 0;
+
+    this.subjectStart = this.#at;
+    this.subjectEnd = this.#take(subjectBytes);
+    const wireStart = this.#at;
+    const wireEnd = this.#take(wireBytes);
+    const replyStart = this.#at;
+    const replyEnd = this.#take(replyBytes);
+    this.#placeGroups();
+    const headersStart = this.#at;
+    const payloadStart = this.#take(headerBytes);
+    const end = this.#take(payloadBytes);
+    if (end < 0) return false;
+    if (wireBytes > 0) message.setSubject(frame, wireStart, wireEnd);
+    else message.setSubject(frame, this.subjectStart, this.subjectEnd);
+    message.setRoute(frame, this.subjectStart, wireBytes > 0 ? this.subjectEnd : this.subjectStart);
+    message.setReply(frame, replyStart, replyEnd);
+    message.setBody(frame, headersStart, payloadStart, end);
+    message.isFromClient = this.groupCount > 0 && this.#hasClientKey();
+    return true;
+  }
+
+  /** Whether the sender has picked this node for a member of the queue group. */
+  names({ nameBytes }: { readonly nameBytes: Buffer }): boolean {
+    for (let i = 0; i < this.groupCount; i++) {
+      const end = this.groupEnds[i]!;
+      const blank = end - nameBytes.length - 1;
+      if (blank <= this.groupStarts[i]! || this.#frame[blank] !== BLANK) continue;
+      if (equalBytes(this.#frame, blank + 1, end, nameBytes)) return true;
+    }
+    return false;
+  }
+
+  /** The nodes whose members have refused the message. A queue group has a blank before its name. */
+  get refusedBy(): string[] {
+    const nodes: string[] = [];
+    for (let i = 0; i < this.groupCount; i++) {
+      const key = this.#frame.subarray(this.groupStarts[i], this.groupEnds[i]);
+      if (key[0] === REFUSAL && !key.includes(BLANK)) nodes.push(key.toString('utf8', 1) || this.sender);
+    }
+    return nodes;
+  }
+
+  /** Cluster of the spoke that the message came from. Empty: none. */
+  get spokeCluster(): string {
+    const last = this.groupCount - 1;
+    if (last < 0 || this.#frame[this.groupStarts[last]!] !== BLANK) return '';
+    return this.#frame.toString('utf8', this.groupStarts[last]! + 1, this.groupEnds[last]);
+  }
+
+  #hasClientKey(): boolean {
+    for (let i = 0; i < this.groupCount; i++) {
+      const start = this.groupStarts[i]!;
+      if (this.groupEnds[i] === start + 1 && this.#frame[start] === CLIENT_KEY[0]) return true;
+    }
+    return false;
+  }
+
+  #readGroupLengths(count: number): void {
+    this.groupCount = 0;
+    // Each group needs at least one byte, so a count beyond the frame's end must be wrong.
+    if (this.#end(count) < 0) return;
+    for (let i = 0; i < count && !this.#broken; i++) this.groupEnds[this.groupCount++] = this.#length();
+  }
+
+  #readStamp(): DeliveryStamp {
+    const stamp = this.#stamp;
+    stamp.group = this.#length(MAX_STAMP_NUMBER_BYTES);
+    stamp.term = this.#length(MAX_STAMP_NUMBER_BYTES);
+    stamp.consumerId = this.#length(MAX_STAMP_NUMBER_BYTES);
+    stamp.consumerSeq = this.#length(MAX_STAMP_NUMBER_BYTES);
+    return stamp;
+  }
+
+  #placeGroups(): void {
+    for (let i = 0; i < this.groupCount; i++) {
+      this.groupStarts[i] = this.#at;
+      this.groupEnds[i] = this.#take(this.groupEnds[i]!);
+    }
+  }
+
+  /**
+   * Returns the end of a part with `length` bytes that begins here. If that is outside the frame, the frame is marked
+   * as damaged.
+   */
+  #end(length: number): number {
+    const end = this.#at + length;
+    if (end > this.#frame.length) this.#broken = true;
+    return this.#broken ? -1 : end;
+  }
+
+  #take(length: number): number {
+    const end = this.#end(length);
+    if (end >= 0) this.#at = end;
+    return end;
+  }
+
+  #length(maxBytes = MAX_VARINT_BYTES): number {
+    let value = 0;
+    let factor = 1;
+    for (let i = 0; i < maxBytes; i++) {
+      const byte = this.#frame[this.#at++];
+      if (byte === undefined) break;
+      value += (byte & 0x7f) * factor;
+      if (byte < 0x80) return value;
+      factor *= 0x80;
+    }
+    this.#broken = true;
+    return 0;
+  }
+}

@@ -1,0 +1,492 @@
+/**
+ * Owns the subject router of a node: its accounts and peers, and the ways in which the server and other nodes hand it
+ * messages. All of them lead to message-path.ts. Subjects given as strings are byte strings (protocol/bytes.ts).
+ */
+import type { DeliveryStamp, DeliveryTracking } from '../base/delivery-stamp.ts';
+import { readUint32 } from '../base/bytes/big-endian.ts';
+import type { NodeId } from '../base/brand.ts';
+import { REPLY_PREFIX_BYTES } from '../base/reply-run.ts';
+import type { Runtime } from '../base/runtime.ts';
+import { runInSlices, type Sliced } from '../base/slices.ts';
+import { Message, NO_BYTES, noRespondersStatus } from '../protocol/index.ts';
+import { AccountSubjects, type Announce } from './account-subjects.ts';
+import { ImportedPublisher, type ServerNames } from './imports/request-info.ts';
+import { ServiceImports, type ServiceTerms } from './imports/service-imports.ts';
+import type { ImportedSubject } from './imports/stream-imports.ts';
+import { passesWatcher } from './inbox-watch.ts';
+import type { MatchResult } from './match/match-result.ts';
+import { MessagePath } from './message-path.ts';
+import { RoutePeer, type RoutedTraffic } from './nodes/route-peer.ts';
+import { RoutedFrameReader } from './nodes/routed-frame.ts';
+import { DeferredReceiver, OwnSubscriber, ServiceReceiver, StreamReceiver } from './own-receivers.ts';
+import { type GateTerms, mayPublish, PublishGate } from './publish-gate.ts';
+import { Route } from './route.ts';
+import { Source } from './source.ts';
+import { LateReplies } from './stopping/late-replies.ts';
+import type { Subscriber } from './subscription.ts';
+import { TracedMessages } from './trace/traced-messages.ts';
+import type { TurnEnd } from './turn-end.ts';
+import type {
+  AnnouncedInterest,
+  CaptureHandler,
+  InboxWatcher,
+  InPlaceReceiver,
+  Publication,
+  Publisher,
+  PublishRights,
+  ReceivedMessage,
+  RouteHandle,
+  Router,
+  ServiceHandler,
+  StampWatcher,
+  StoredParts,
+} from './types.ts';
+import { Workers } from './workers.ts';
+
+/** Subscriptions of a lost node that are removed in one turn. */
+const DROPPED_PER_SLICE = 512;
+const UNTRACKED: DeliveryTracking = { wantsReceipt: false, stamp: undefined };
+const NO_NAMES: ServerNames = { server: '', cluster: '' };
+
+/** One import of an account. `account` is the exporting one. */
+export type AccountImport = ImportedSubject & { readonly account: string } & (
+    { readonly kind: 'stream' } | ({ readonly kind: 'service' } & ServiceTerms)
+  );
+
+export interface RouterOptions {
+  readonly runtime: Runtime;
+  readonly turnEnd: TurnEnd;
+  readonly traffic: RoutedTraffic;
+  readonly announce: Announce;
+  /** The queues towards other nodes are sized by it. Default: no limit. */
+  readonly memoryLimitBytes?: number;
+  /** Returns this server's name and cluster, for services of other accounts that may know them. */
+  readonly names?: () => ServerNames;
+  /** Describes this server for traces. The result is ready for JSON. */
+  readonly describeServer?: () => object;
+  /** Called with the server's own messages, except plain replies. */
+  readonly onOwnMessage?: (message: Message) => void;
+}
+
+export class SubjectRouter implements Router {
+  /** Account of clients that have not logged in yet. It never has any subscriptions. */
+  readonly nobody: AccountSubjects;
+  readonly #options: RouterOptions;
+  /** The source of the server's own messages in each account. */
+  readonly #accounts = new Map<string, Source>();
+  #lateReplies: LateReplies | undefined;
+  #inboxWatcher: InboxWatcher | undefined;
+  #stampWatcher: StampWatcher | undefined;
+  readonly #peers = new Map<NodeId, RoutePeer>();
+  readonly #subscribers = new Map<number, Subscriber>();
+  /** Ids of internal subscribers count down from -1. Those of connections count up from 1. */
+  #lastInternalId = 0;
+  /** Reusable object for messages that the router creates. Undefined while it is in use: a receiver may publish. */
+  #spare: Message | undefined;
+  readonly #frames = new RoutedFrameReader();
+  readonly #serviceImports: ServiceImports;
+  readonly #workers: Workers;
+  readonly path: MessagePath;
+  /** Handles messages with a trace. */
+  readonly traced: TracedMessages;
+
+  constructor(options: RouterOptions) {
+    this.#options = options;
+    this.path = new MessagePath(options.runtime);
+    this.nobody = new AccountSubjects('', options);
+    this.#workers = new Workers(options, (subscriber) => this.#subscribers.get(subscriber.connectionId) === subscriber);
+    this.#serviceImports = new ServiceImports({
+      runtime: options.runtime,
+      path: this.path,
+      router: this,
+      nextInternalId: () => --this.#lastInternalId,
+      names: options.names ?? (() => NO_NAMES),
+    });
+    this.traced = new TracedMessages({
+      runtime: options.runtime,
+      path: this.path,
+      server: options.describeServer ?? (() => ({})),
+      account: (name) => this.account(name),
+      publish: (account, message) => this.publish(account, message),
+    });
+  }
+
+  /** Returns the account's interest, which is created on first use. */
+  account(name: string): AccountSubjects {
+    return this.#ownSource(name).account;
+  }
+
+  /** Adds an import to the account. The returned function removes it. */
+  addImport(account: string, imported: AccountImport): () => void {
+    const [importer, exporter] = [this.account(account), this.account(imported.account)];
+    if (imported.kind === 'stream') return importer.streamImports.add(exporter, imported);
+    return this.#serviceImports.add({ importer, exporter }, imported);
+  }
+
+  /** Returns all accounts that were ever used. */
+  *accounts(): Iterable<AccountSubjects> {
+    for (const { account } of this.#accounts.values()) yield account;
+  }
+
+  peers(): Iterable<RoutePeer> {
+    return this.#peers.values();
+  }
+
+  /** Undefined until `keepLateReplies` was called. */
+  get lateReplies(): LateReplies | undefined {
+    return this.#lateReplies;
+  }
+
+  /**
+   * Call this when the node stops. From then on, answers without a receiver are kept for clients that reconnect through
+   * other nodes.
+   */
+  keepLateReplies(): LateReplies {
+    return (this.#lateReplies ??= new LateReplies(this.#options, (account, message) => {
+      this.flushSoon();
+      return this.path.publish(new Source('lateReply', account), message);
+    }));
+  }
+
+  /** Call this when no connection is left. */
+  close(): void {
+    this.#serviceImports.close();
+  }
+
+  /** Registers a connection, so that `noResponders` finds it. */
+  attach(subscriber: Subscriber): void {
+    this.#subscribers.set(subscriber.connectionId, subscriber);
+  }
+
+  detach(subscriber: Subscriber): void {
+    this.#subscribers.delete(subscriber.connectionId);
+    this.#workers.closed(subscriber);
+  }
+
+  addService(account: string, subject: string, handler: ServiceHandler): () => void {
+    return this.account(account).add(new ServiceReceiver(handler), { subject });
+  }
+
+  addCapture(account: string, subjects: readonly string[], handler: CaptureHandler): () => void {
+    const receiver = new StreamReceiver(handler);
+    const removals = subjects.map((subject) => this.account(account).add(receiver, { subject }));
+    return () => {
+      for (const remove of removals) remove();
+    };
+  }
+
+  subscribe(account: string, subject: string, handler: (message: ReceivedMessage) => void, queue?: string): () => void {
+    const receiver = new DeferredReceiver(this.#options.runtime, handler);
+    const remove = this.account(account).add(new OwnSubscriber(--this.#lastInternalId, receiver), { subject, queue });
+    return () => {
+      receiver.closed = true;
+      remove();
+    };
+  }
+
+  subscribeInPlace(account: string, subject: string, receiver: InPlaceReceiver): () => void {
+    return this.account(account).add(new OwnSubscriber(--this.#lastInternalId, receiver), { subject });
+  }
+
+  openRoute(account: string, subject: string, onChange: () => void): RouteHandle {
+    const asked = this.#serviceImports.openedReply(account, subject);
+    // Whether there is interest in a temporary reply subject depends on the original one, possibly several accounts
+    // away.
+    const behind = asked && this.openRoute(asked.account, asked.reply.toString('latin1'), onChange);
+    return new Route(this.#ownSource(account), subject, onChange, behind);
+  }
+
+  watchWorker(worker: string, onChange: () => void): RouteHandle {
+    return this.#workers.watch(worker, onChange);
+  }
+
+  watchInboxes(watcher: InboxWatcher): void {
+    this.#inboxWatcher = watcher;
+  }
+
+  workerOf(publisher: Publisher): string | undefined {
+    if (publisher instanceof ImportedPublisher) return this.workerOf(publisher.origin);
+    const isClient = publisher.leaf === undefined && publisher.connectionId > 0;
+    const subscriber = isClient ? this.#subscribers.get(publisher.connectionId) : undefined;
+    return subscriber && this.#workers.nameOf(subscriber);
+  }
+
+  watchStamps(watcher: StampWatcher): void {
+    this.#stampWatcher = watcher;
+  }
+
+  receiverHere(account: string, subject: string): ReturnType<Router['receiverHere']> {
+    const asked = this.#serviceImports.openedReply(account, subject);
+    if (asked !== undefined) return this.receiverHere(asked.account, asked.reply.toString('latin1'));
+    return this.account(account).match(Buffer.from(subject, 'latin1'), 0, subject.length).receiverHere;
+  }
+
+  deliver(route: RouteHandle, stored: StoredParts, reply: Buffer, replyBytes: number, tracking = UNTRACKED): boolean {
+    if (!(route instanceof Route) || route.match.empty) return false;
+    const message = this.#takeMessage();
+    message.setSubject(stored.buffer, stored.subjectStart, stored.headersStart);
+    message.setReply(reply, 0, replyBytes);
+    message.setBody(stored.buffer, stored.headersStart, stored.payloadStart, stored.end);
+    message.setRoute(route.subjectBytes, 0, route.subjectBytes.length);
+    const { wantsReceipt, stamp } = tracking;
+    const source = wantsReceipt || stamp !== undefined ? route.deliverySource : route.source;
+    source.stamp = stamp;
+    let taken = this.#admits(route.account.name, message, stamp, undefined);
+    if (taken && wantsReceipt) taken = this.#deliverWithReceipt(source, route.match, message);
+    else if (taken) taken = this.path.deliver(source, route.match, message);
+    this.#giveBack(message);
+    return taken;
+  }
+
+  /** Shows a message to the watchers. Returns false if one withholds it. `sender` undefined: this node. */
+  #admits(account: string, message: Message, stamp: DeliveryStamp | undefined, sender: NodeId | undefined): boolean {
+    if (stamp !== undefined && this.#stampWatcher?.isCurrent(stamp, sender) === false) return false;
+    if (!passesWatcher(this.#inboxWatcher, account, message, sender)) return false;
+    if (stamp !== undefined) this.#stampWatcher?.passed(stamp);
+    return true;
+  }
+
+  #deliverWithReceipt(source: Source, match: MatchResult, message: Message): boolean {
+    source.receipts = this.#workers;
+    const taken = this.path.deliver(source, match, message);
+    source.receipts = undefined;
+    this.#workers.routed(this.#ownSource(source.account.name), message, taken);
+    return taken;
+  }
+
+  publish(account: string, given: Parameters<Router['publish']>[1]): boolean {
+    const message = messageOf(given);
+    if (!passesWatcher(this.#inboxWatcher, account, message, undefined)) return true;
+    this.#options.onOwnMessage?.(message);
+    return this.path.publish(this.#ownSource(account), message);
+  }
+
+  /** Returns the way into the account for one client's publishes. */
+  gate(account: AccountSubjects, rights: PublishRights, terms: GateTerms): PublishGate {
+    const { path, traced } = this;
+    return new PublishGate({ runtime: this.#options.runtime, path, traced, account }, rights, terms);
+  }
+
+  publishAsClient(
+    ...[account, parts, rights]: Parameters<Router['publishAsClient']>
+  ): ReturnType<Router['publishAsClient']> {
+    const subjects = this.account(account);
+    const publisher = {
+      ...subjects.ownPublisher,
+      mayPublish: (subject: string) => mayPublish(rights, Buffer.from(subject)),
+    };
+    const gate = this.gate(subjects, rights, { publisher });
+    const given = messageOf(parts);
+    const message = gate.admit(given, false);
+    if (message === undefined) return 'refused';
+    return gate.publish(message, given) ? 'taken' : 'unheard';
+  }
+
+  forward(publication: Publication, publisher: Publisher): boolean {
+    const { buffer, subjectStart, subjectEnd, replyStart, replyEnd } = publication;
+    const message = new Message();
+    message.setSubject(buffer, subjectStart, subjectEnd);
+    message.setReply(buffer, replyStart, replyEnd);
+    message.setBody(buffer, publication.headersStart, publication.payloadStart, publication.payloadEnd);
+    const origin = publisher.leaf?.isHub === true ? 'mappedFromHub' : 'server';
+    return this.path.publish(new Source(origin, this.account(publisher.account), publisher), message);
+  }
+
+  publishReply(
+    accountName: string,
+    buffer: Buffer,
+    subjectStart: number,
+    subjectEnd: number,
+    payload: Buffer,
+    payloadBytes: number,
+  ): boolean {
+    const source = this.#ownSource(accountName);
+    const message = this.#takeMessage();
+    message.setSubject(buffer, subjectStart, subjectEnd);
+    message.setBody(payload, 0, 0, payloadBytes);
+    const taken = this.#reply(source, source.account.match(buffer, subjectStart, subjectEnd), message);
+    this.#giveBack(message);
+    return taken;
+  }
+
+  publishReplies(
+    accountName: string,
+    buffer: Buffer,
+    subjectStart: number,
+    subjectEnd: number,
+    run: Buffer,
+    runBytes: number,
+  ): void {
+    const source = this.#ownSource(accountName);
+    const { account } = source;
+    let match = account.match(buffer, subjectStart, subjectEnd);
+    const message = this.#takeMessage();
+    message.setSubject(buffer, subjectStart, subjectEnd);
+    for (let at = 0; at < runBytes;) {
+      const start = at + REPLY_PREFIX_BYTES;
+      const end = start + readUint32(run, at + 4);
+      if (!account.isCurrent(match)) match = account.match(buffer, subjectStart, subjectEnd);
+      message.setBody(run, start, start + readUint32(run, at), end);
+      this.#reply(source, match, message);
+      at = end;
+    }
+    this.#giveBack(message);
+  }
+
+  #reply(source: Source, match: MatchResult, message: Message): boolean {
+    const taken = this.path.deliver(source, match, message);
+    if (!taken) this.#lateReplies?.keep(source.account, message);
+    return taken;
+  }
+
+  noResponders(publisher: Publisher, subject: string, reply: string): void {
+    if (publisher instanceof ImportedPublisher) {
+      const asked = publisher.replies?.takeBack(reply);
+      if (asked === undefined) return;
+      this.noResponders(publisher.origin, asked.subject.toString('latin1'), asked.reply.toString('latin1'));
+      return;
+    }
+    if (publisher.leaf !== undefined) {
+      this.publish(publisher.account, { subject: reply, headers: noRespondersStatus(subject), payload: NO_BYTES });
+      return;
+    }
+    const subscriber = this.#subscribers.get(publisher.connectionId);
+    if (subscriber?.wantsNoResponders !== true) return;
+    const replySubject = Buffer.from(reply, 'latin1');
+    const { plain } = this.account(publisher.account).match(replySubject, 0, replySubject.length);
+    const own = plain.find((subscription) => subscription.subscriber === subscriber && !subscription.closed);
+    if (own === undefined) return;
+    const status = noRespondersStatus(subject);
+    const message = new Message();
+    message.setSubject(replySubject, 0, replySubject.length);
+    message.setBody(status, 0, status.length, status.length);
+    subscriber.deliver(own.imported?.original ?? own, message, undefined);
+  }
+
+  flushSoon(): void {
+    this.#options.turnEnd.soon();
+  }
+
+  flushPromptly(): void {
+    this.#options.turnEnd.promptly();
+  }
+
+  remoteInterest(node: NodeId, interest: AnnouncedInterest): void {
+    const { presence } = this.#workers;
+    const account = interest.account === presence.name ? presence : this.account(interest.account);
+    account.setPeerInterest(this.#peer(node), interest.subject, interest.queue, interest);
+    this.#lateReplies?.interestChanged();
+  }
+
+  remoteInterestLost(node: NodeId): void {
+    const peer = this.#peers.get(node);
+    if (peer === undefined) return;
+    this.#peers.set(node, new RoutePeer(node, this.#options, peer));
+    peer.lost();
+    const accounts = [...this.accounts(), this.#workers.presence];
+    for (const account of accounts) account.peerChanged(peer);
+    void runInSlices(dropInterest(peer, accounts), this.#options.runtime);
+  }
+
+  remoteStalled(node: NodeId, isStalled: boolean): void {
+    const peer = this.#peer(node);
+    peer.isStalled = isStalled;
+    for (const account of this.accounts()) account.peerChanged(peer);
+    this.#workers.presence.peerChanged(peer);
+  }
+
+  remoteMessages(node: NodeId, frame: Buffer): void {
+    const frames = this.#frames;
+    if (!frames.open(frame)) return;
+    const peer = this.#peer(node);
+    if (frames.slowFilter !== undefined) {
+      peer.slowFilters.add(frames.account, frames.slowFilter);
+      return;
+    }
+    const { statistics } = peer;
+    const source = new Source(this.#lateReplies ? 'nodeWhileStopping' : 'node', this.account(frames.account));
+    const { routed } = source.account;
+    source.choice = frames;
+    frames.sender = node;
+    const responders = this.#serviceImports.respondersIn(source.account);
+    const message = this.#takeMessage();
+    while (frames.next(message)) {
+      statistics.inMessages++;
+      statistics.inBytes += message.bodyBytes;
+      routed.inMessages++;
+      routed.inBytes += message.bodyBytes;
+      if (frames.stamp !== undefined && source.match(this.path.map(source, message, false)).empty) {
+        this.#workers.unheard(this.#ownSource(frames.account), message);
+        continue;
+      }
+      if (!this.#admits(frames.account, message, frames.stamp, node)) continue;
+      source.spokeCluster = frames.spokeCluster;
+      responders?.arrived(message);
+      if (frames.traced || frames.onlyTraces) this.traced.arrived(node, source, message, frames.onlyTraces);
+      else if (frames.wantsReceipt)
+        this.#deliverWithReceipt(source, source.match(this.path.map(source, message, false)), message);
+      else this.path.publish(source, message, frames.stamp !== undefined);
+      if (peer.slowReaders.samples(message))
+        peer.nameSlowReaders(
+          frames.account,
+          source.account.match(message.addressBuffer, message.addressStart, message.addressEnd),
+        );
+    }
+    this.#giveBack(message);
+  }
+
+  /** Returns a message without a reply or a route. */
+  #takeMessage(): Message {
+    const message = this.#spare ?? new Message();
+    this.#spare = undefined;
+    return message;
+  }
+
+  /** Keeps the message for reuse, without references to buffers. */
+  #giveBack(message: Message): void {
+    message.setBuffer(NO_BYTES);
+    message.setReply(NO_BYTES, 0, 0);
+    message.setRoute(NO_BYTES, 0, 0);
+    message.isFromClient = false;
+    this.#spare = message;
+  }
+
+  #ownSource(account: string): Source {
+    let source = this.#accounts.get(account);
+    if (source === undefined) {
+      source = new Source('server', new AccountSubjects(account, this.#options));
+      this.#accounts.set(account, source);
+    }
+    return source;
+  }
+
+  #peer(node: NodeId): RoutePeer {
+    let peer = this.#peers.get(node);
+    if (peer === undefined) {
+      peer = new RoutePeer(node, this.#options);
+      this.#peers.set(node, peer);
+    }
+    return peer;
+  }
+}
+
+function messageOf(given: Parameters<Router['publish']>[1]): Message {
+  const subject = Buffer.from(given.subject, 'latin1');
+  const reply = Buffer.from(given.reply ?? '', 'latin1');
+  const headers = given.headers ?? NO_BYTES;
+  const whole = Buffer.concat([subject, reply, headers, given.payload]);
+  const headersStart = subject.length + reply.length;
+  const message = new Message();
+  message.setSubject(whole, 0, subject.length);
+  message.setReply(whole, subject.length, headersStart);
+  message.setBody(whole, headersStart, headersStart + headers.length, whole.length);
+  return message;
+}
+
+function* dropInterest(peer: RoutePeer, accounts: readonly AccountSubjects[]): Sliced<void> {
+  let dropped = 0;
+  for (const account of accounts) {
+    const steps = account.dropPeerStepwise(peer);
+    while (steps.next().done !== true) if (++dropped % DROPPED_PER_SLICE === 0) yield;
+  }
+}

@@ -1,0 +1,203 @@
+/**
+ * Owns the kinds of receivers, what each gets with a message, and the subscription with which any of them shows
+ * interest in a subject filter.
+ */
+import type { DeliveryStamp } from '../base/delivery-stamp.ts';
+import { unpooledCopy } from '../base/bytes/byte-writing.ts';
+import type { NodeId } from '../base/brand.ts';
+import type { SubjectTransform } from '../base/matching/subject-transform.ts';
+import { type Message, NO_BYTES } from '../protocol/index.ts';
+import type { Origin } from './origins.ts';
+import type { Publisher } from './types.ts';
+
+/**
+ * The table of receivers. `place`: `local` ones exist on this node only, `handlers` on every node, and `far` ones stand
+ * for receivers on other servers. `imports`: whether it gets the messages that its account imports as streams.
+ */
+// prettier-ignore
+export const RECEIVERS = {
+  subscriber:    { place: 'local',    imports: true },
+  // Takes answers in place of a client: one of another account, or one that has left a stopping node.
+  answers:       { place: 'local',    imports: false },
+  stream:        { place: 'handlers', imports: true },
+  service:       { place: 'handlers', imports: false },
+  serviceImport: { place: 'handlers', imports: false },
+  // Observes the answers to requests whose latency is measured.
+  responders:    { place: 'handlers', imports: false },
+  // Receives nothing. It makes linked servers send the messages that a subject mapping applies to.
+  mapping:       { place: 'handlers', imports: false },
+  // Other nodes have the same imports, and announce their interest in the exporting account themselves.
+  node:          { place: 'far',      imports: false },
+  link:          { place: 'far',      imports: true },
+} as const;
+
+/** A receiver on this node only, usually a connection. */
+export interface Subscriber {
+  /** Undefined: `subscriber`. */
+  readonly kind?: 'answers';
+  /** Unique on this node, never 0. */
+  readonly connectionId: number;
+  /** Whether the connection wants to receive its own messages. */
+  readonly echo: boolean;
+  /** Whether the client connected with `no_responders`. */
+  readonly wantsNoResponders: boolean;
+  readonly pendingBytes: number;
+  /** True if so much output is pending that other nodes should slow down their publishers. */
+  readonly isFallingBehind?: boolean;
+  /** The connection's account and description, for traces. Undefined: the server itself. */
+  readonly account?: string | undefined;
+  readonly description?: Publisher['description'] | undefined;
+  /**
+   * Copies the message to the connection's output. Returns false if the connection can't accept it, for example because
+   * it is closing. If too much output is pending, the publisher is paused for a moment.
+   */
+  deliver(subscription: Subscription, message: Message, publisher: Publisher | undefined): boolean;
+}
+
+/** A receiver that exists on every node, and gets a message on the node where it enters the cluster. */
+export interface Handler {
+  readonly kind: 'stream' | 'service' | 'serviceImport' | 'responders' | 'mapping';
+  readonly pendingBytes: number;
+  /** Returns false if there is no responder after all. It may publish. `via`: the import that led to this handler. */
+  take(message: Message, from: Sender, via: StreamImport | undefined): boolean;
+  /** For a service import: where it publishes a request to `subject`, before the mappings of that account. */
+  destinationOf?(subject: string): { readonly account: string; readonly subject: string };
+}
+
+/** Another node of this cluster: see `RoutePeer`. */
+export interface NodePeer {
+  readonly kind: 'node';
+  readonly node: NodeId;
+  /** True while the node is silent. Messages wait for it, unless they can go elsewhere or stay in a stream. */
+  readonly isStalled: boolean;
+  /** True once the link has broken: the node counts as stalled, and its remaining subscriptions get no messages. */
+  readonly isLost: boolean;
+  readonly pendingBytes: number;
+  send(message: Message, from: Sender, groups: Buffer[], plain: boolean): boolean;
+  ask(message: Message, from: Sender, groups: Buffer[], plain: boolean): void;
+}
+
+/** A server at the other end of a leaf link: see `LeafPeer`. */
+export interface LinkPeer {
+  readonly kind: 'link';
+  readonly name: string;
+  readonly isHub: boolean;
+  readonly spokeCluster: string;
+  readonly isolated: boolean;
+  readonly traces: boolean;
+  readonly origin: Origin;
+  readonly pendingBytes: number;
+  mayLeave(message: Message): boolean;
+  send(message: Message, from: Sender, groups: readonly Buffer[]): boolean;
+}
+
+export type Peer = NodePeer | LinkPeer;
+
+export function isStalled(peer: Peer): boolean {
+  return peer.kind === 'node' && peer.isStalled;
+}
+
+export function isLost(peer: Peer): boolean {
+  return peer.kind === 'node' && peer.isLost;
+}
+
+export type Receiver = Subscriber | Handler | Peer;
+
+/** The import through which a receiver gets messages of another account. */
+export interface StreamImport {
+  /** Name of the importing account. */
+  readonly importer: string;
+  /** Undefined: both accounts use the same subjects. */
+  readonly toLocal: SubjectTransform | undefined;
+  readonly allowTrace: boolean;
+}
+
+/** One copy of a message for another server, whatever the number of its subscriptions that match. */
+export interface Hop {
+  readonly peer: Peer;
+  /** The import that leads to a link of another account. */
+  readonly via: StreamImport | undefined;
+  /** The server's subscriptions without a queue group. */
+  readonly plain: Subscription<Peer>[];
+  /** The queue groups for which the server gets the current message, named as that server expects. */
+  readonly groups: Buffer[];
+}
+
+/** Where the current message comes from, as receivers see it: see `Source`. */
+export interface Sender {
+  readonly account: {
+    readonly name: string;
+    readonly ownPublisher: Publisher;
+    readonly routed: { outMessages: number; outBytes: number };
+    flushChanges(): void;
+  };
+  readonly publisher: Publisher | undefined;
+  readonly origin: Origin;
+  readonly spokeCluster: string;
+  readonly trace: Trace | undefined;
+  readonly receipts: Receipts | undefined;
+  readonly stamp?: DeliveryStamp | undefined;
+}
+
+/** Notes the receivers of a message whose consumer wants a receipt: see `Workers`. */
+export interface Receipts {
+  tookHere(subscriber: Subscriber): void;
+  /** The message was sent over a leaf link. */
+  leftCluster(): void;
+}
+
+/** Records the way of a message: see `MessageTrace`. */
+export interface Trace {
+  readonly only: boolean;
+  exported(via: StreamImport, message: Message): void;
+  requested(account: string, message: Message, request: Message): void;
+  stored(stream: string | undefined, message: Message, via: StreamImport | undefined): void;
+  delivered(to: Subscription, message: Message, outcome: { readonly isEcho: boolean; readonly taken: boolean }): void;
+  forward(hop: Hop, message: Message, from: Sender, plain: boolean): boolean;
+}
+
+export interface SubscriptionTerms {
+  /** A byte string. */
+  readonly subject: string;
+  readonly queue?: string | undefined;
+  readonly sid?: string;
+  readonly members?: number;
+  readonly leafs?: string | undefined;
+}
+
+export class Subscription<R extends Receiver = Subscriber> {
+  readonly subscriber: R;
+  /** Subject as a byte string. */
+  readonly subject: string;
+  readonly queue: string | undefined;
+  readonly sid: string;
+  readonly sidBytes: Buffer;
+  /** Number of receivers that it stands for. Only other servers have more than one. */
+  readonly members: number;
+  /** Defined for a node on which only spokes are interested: the name of their cluster, or empty for several. */
+  readonly leafs: string | undefined;
+  /** Defined if it stands in an exporting account for `original`, a subscription of the importing account. */
+  imported: { readonly via: StreamImport; readonly original: Subscription<R> } | undefined;
+  /** Messages delivered so far. */
+  delivered = 0;
+  /** The subscription is removed after this number of messages. 0: no limit. */
+  max = 0;
+  closed = false;
+  /** Index in the list that holds the subscription. The list keeps it up to date, so that removing needs no search. */
+  position = -1;
+
+  constructor(subscriber: R, { subject, queue, sid = '', members = 1, leafs }: SubscriptionTerms) {
+    this.subscriber = subscriber;
+    this.subject = subject;
+    this.queue = queue;
+    this.sid = sid;
+    this.sidBytes = sid === '' ? NO_BYTES : unpooledCopy(Buffer.from(sid, 'latin1'));
+    this.members = members;
+    this.leafs = leafs;
+  }
+
+  /** The row of its receiver in the table. */
+  get rules(): (typeof RECEIVERS)[keyof typeof RECEIVERS] {
+    return RECEIVERS[this.subscriber.kind ?? 'subscriber'];
+  }
+}

@@ -1,0 +1,34 @@
+/** Owns what the front end needs of a client's connection, whichever protocol that speaks. */
+import type { StrangerPlace } from '../base/strangers.ts';
+import type { CloseReason } from '../protocol/index.ts';
+import type { ConnectionReport, SubscriptionReport, TrafficCounters } from './connection-report.ts';
+import type { RightsHolder } from './rights/rights-holder.ts';
+
+export interface Client extends RightsHolder {
+  /** Empty until the client has logged in, if it must. */
+  readonly account: string;
+  readonly closed: boolean;
+  /** Undefined while the connection is open. */
+  readonly closeReason: CloseReason | undefined;
+  /** From the connection's origin. The front end releases it after the login. */
+  readonly place: StrangerPlace | undefined;
+  /** True if the other side has left without an operation, as a health probe does. */
+  readonly wasProbe: boolean;
+  readonly traffic: Readonly<TrafficCounters>;
+  /** Starts reading. */
+  open(): void;
+  /** Does what depends on time. It is called at least once a second. */
+  tick(nowMs: number): void;
+  /** A reload has changed the limits. */
+  termsChanged(): void;
+  /** A reload may have changed which lines about clients are logged. */
+  protocolLogChanged(): void;
+  report(): ConnectionReport;
+  subscriptionReports(): SubscriptionReport[];
+}
+
+/** A client that doesn't speak the NATS protocol. */
+export interface ForeignClient extends Client {
+  /** Closes the connection in a planned stop, after the client's open packets are answered. Resolves within seconds. */
+  leave(reason: CloseReason): Promise<void>;
+}

@@ -1,0 +1,127 @@
+/**
+ * Owns pausing a connection's input. Several receivers may pause it at once, for example when they can't keep up with
+ * its messages; it is read again when all of them have resumed it.
+ */
+import type { Readable } from 'node:stream';
+import type { Runtime } from '../base/runtime.ts';
+import type { ProtocolWriter } from '../protocol/index.ts';
+
+/** How long a publisher is paused when a receiver of its messages is about to be overrun. */
+const STALL_MS = 5;
+/**
+ * How much input is buffered while the connection is read but not parsed. Clients send very little before their login
+ * is accepted.
+ */
+const MAX_AHEAD_BYTES = 64 * 1024;
+
+interface Pausable {
+  pause(): void;
+}
+
+export class ConnectionReadGate {
+  /** How often `stall` has paused the connection. */
+  stalls = 0;
+  readonly #runtime: Runtime;
+  readonly #transport: Readable;
+  readonly #parser: Pausable;
+  readonly #writer: ProtocolWriter;
+  /** Continues parsing the buffered input. */
+  readonly #parseOn: () => void;
+  #pauses = 0;
+  /** Bytes that arrived since the parser was paused. */
+  #aheadBytes = 0;
+  /** Whether the connection was stalled since the last chunk arrived. That happens once per chunk, not per message. */
+  #stalled = false;
+  #held = false;
+  #closed = false;
+
+  constructor(options: {
+    readonly runtime: Runtime;
+    readonly transport: Readable;
+    readonly parser: Pausable;
+    readonly writer: ProtocolWriter;
+    readonly parseOn: () => void;
+  }) {
+    this.#runtime = options.runtime;
+    this.#transport = options.transport;
+    this.#parser = options.parser;
+    this.#writer = options.writer;
+    this.#parseOn = options.parseOn;
+  }
+
+  get isPaused(): boolean {
+    return this.#pauses > 0;
+  }
+
+  /**
+   * Pauses the input until `resume` was called as often as `pause`. Nothing is lost: the parser can stop in the middle
+   * of a chunk. With `listening` the transport is still read, up to a limit, because only reading shows that a client
+   * has disconnected.
+   */
+  pause({ listening = false } = {}): void {
+    if (this.#closed) return;
+    this.#pauses++;
+    if (this.#pauses > 1) return;
+    this.#aheadBytes = 0;
+    this.#parser.pause();
+    if (!listening) this.#transport.pause();
+  }
+
+  resume(): void {
+    this.#pauses--;
+    if (this.#pauses > 0) return;
+    // Deferred: the caller is in the middle of its own work, and there may be much buffered input.
+    this.#runtime.defer(() => {
+      if (this.#pauses > 0 || this.#closed) return;
+      this.#parseOn();
+      if (this.#pauses === 0) this.#transport.resume();
+    });
+  }
+
+  chunkArrived(bytes: number): void {
+    this.#stalled = false;
+    if (this.#pauses === 0 || this.#closed) return;
+    this.#aheadBytes += bytes;
+    if (this.#aheadBytes > MAX_AHEAD_BYTES) this.#transport.pause();
+  }
+
+  /**
+   * Pauses the input for a few milliseconds. Returns false if that was already done for this chunk. An urgent stall is
+   * repeated for each message of the chunk.
+   */
+  stall(isUrgent = false): boolean {
+    if ((this.#stalled && (!isUrgent || this.isPaused)) || this.#closed) return false;
+    this.#stalled = true;
+    this.stalls++;
+    this.pause();
+    this.#runtime.after(STALL_MS, () => {
+      this.resume();
+    });
+    return true;
+  }
+
+  /**
+   * Pauses the input until the client has read its pending output. The server's own messages are mostly answers, such
+   * as PubAcks to a client that publishes and does not read them. Pausing its publishes turns a slow consumer into a
+   * slow publisher, which loses nothing.
+   */
+  holdUntilDrained(): void {
+    if (this.#held) return;
+    this.#held = true;
+    this.pause();
+    this.#writer.whenDrained(this.endHold.bind(this));
+  }
+
+  /** Ends the pause of `holdUntilDrained`. Call it when the transport closes, because the output then never drains. */
+  endHold(): void {
+    if (!this.#held) return;
+    this.#held = false;
+    this.resume();
+  }
+
+  /** Reads the rest of the input because the connection ends, even if a receiver has paused it. */
+  open(): void {
+    this.#closed = true;
+    this.#transport.resume();
+  }
+}

@@ -1,0 +1,657 @@
+/**
+ * Owns one client connection: its transport, reading, writing and closing.
+ *
+ * It does not depend on the kind of transport, which may be a TCP socket, a TLS or WebSocket stream, or a pipe in a
+ * test.
+ */
+import type { Duplex } from 'node:stream';
+import type { TimestampUs } from '../base/brand.ts';
+import { worded } from '../base/logger.ts';
+import { wallUsAt } from '../base/runtime.ts';
+import type { StrangerPlace } from '../base/strangers.ts';
+import type { Client } from './client.ts';
+import type { ConnectionContext } from './connection-context.ts';
+import { type AuthenticationAttempt, type Identity, mappedCertificate } from './rights/connection-auth.ts';
+import { ConnectionLiveness } from './connection-liveness.ts';
+import { ConnectionReadGate } from './connection-read-gate.ts';
+import {
+  type ClientType,
+  clientTypeOf,
+  type ConnectionReport,
+  type SubscriptionReport,
+  type TrafficCounters,
+} from './connection-report.ts';
+import { ClientSession, type SessionConnection } from './connection-session.ts';
+import { LastPublishes } from './last-publishes.ts';
+import { ConnectionMemory } from './memory/connection-memory.ts';
+import { OpenQuestions } from './open-questions.ts';
+import {
+  type CloseReason,
+  type Credentials,
+  ERR,
+  formatInfo,
+  type Message,
+  type OperationHandler,
+  ProtocolParser,
+  ProtocolWriter,
+} from '../protocol/index.ts';
+import { clientLabel } from './trace/client-label.ts';
+import { ClientTrace } from './trace/client-trace.ts';
+import type { ConnectionSecurity } from './tls/index.ts';
+import { TracedOperations } from './trace/traced-operations.ts';
+import {
+  type Flushable,
+  mayPublish,
+  type Publisher,
+  type QueueGroup,
+  type StandIn,
+  type Subscription,
+} from '../router/index.ts';
+
+/** Longest time between two calls of `tick`. */
+export const MAX_TICK_MS = 1_000;
+/** If more output than this is collected, it is written immediately, not at the end of the turn. */
+const FLUSH_BYTES = 256 * 1024;
+/** If a client's pending output reaches this share of its limit, publishers to it are stalled. */
+const STALL_SHARE = 0.75;
+/** If a client does not read the server's answers and they reach this share of its limit, it is not read either. */
+const HOLD_SHARE = 0.5;
+/** Even when the node has no room for output, publishers to a client with less pending than this are not stalled. */
+const TRIFLING_BYTES = 1024;
+/** How long a client can still read its last line before its transport is destroyed. */
+const LINGER_MS = 500;
+/** Replaces `LINGER_MS` for a client whose last messages are still published. */
+export const HANDOVER_MS = 1_000;
+/** Most bytes accepted from such a client after the end of its connection. Nothing slows it down any more. */
+const MAX_LAST_BYTES = 16 * 1024 * 1024;
+/** For any other reason the server has thrown the client out, which the log tells. */
+const ORDINARY_ENDS: ReadonlySet<CloseReason> = new Set([
+  'Client Closed',
+  'Read Error',
+  'Write Error',
+  'Server Shutdown',
+]);
+
+export interface ConnectionOrigin {
+  readonly connectionId: number;
+  readonly host: string;
+  readonly port: number;
+  /** The client's address according to a proxy. Anybody can claim one, so it is only for the log. */
+  readonly forwardedFor?: string | undefined;
+  readonly place?: StrangerPlace | undefined;
+  /** Set if the client has already received its INFO, with this nonce. */
+  readonly greeted?: { readonly connectionId: number; readonly nonce: string | undefined };
+  /** Undefined: the connection is not encrypted. */
+  readonly security?: ConnectionSecurity;
+  /** Whether certificates name the users of this listener. It still accepts clients without one. */
+  readonly needsCertificate?: boolean;
+  /** Credentials from before CONNECT, used for those that CONNECT does not have. */
+  readonly credentials?: Partial<Credentials>;
+}
+
+export class ClientConnection implements Client, SessionConnection, Flushable {
+  readonly connectionId: number;
+  readonly host: string;
+  readonly liveness: ConnectionLiveness;
+  readonly nonce: string | undefined;
+  readonly security: ConnectionSecurity | undefined;
+  /** See `AuthenticationAttempt`. */
+  readonly certificate: AuthenticationAttempt['certificate'];
+  readonly #greeted: boolean;
+  readonly givenCredentials: Partial<Credentials> | undefined;
+  readonly place: StrangerPlace | undefined;
+  readonly #port: number;
+  readonly #forwardedFor: string | undefined;
+  readonly #context: ConnectionContext;
+  readonly #transport: Duplex;
+  readonly #parser: ProtocolParser;
+  readonly #writer: ProtocolWriter;
+  readonly #session: ClientSession;
+  /** Handles the operations from the parser. */
+  #operations: OperationHandler;
+  readonly #gate: ConnectionReadGate;
+  readonly #memory: ConnectionMemory;
+  readonly #acceptedMs: number;
+  #lastActivityMs: number;
+  #stoppedMs: number | undefined;
+  #closeReason: CloseReason | undefined;
+  /** Set if the client has ended the connection, perhaps before all of its input was parsed. */
+  #peerEnd: CloseReason | undefined;
+  #isTransportClosed = false;
+  #flushPending = false;
+  /** Requests without an answer so far. Undefined until the server prepares to stop. */
+  #questions: OpenQuestions | undefined;
+  /** After the end of the connection: receives answers for a client that will reconnect to another node. */
+  #standIn: StandIn | undefined;
+  #afterRead: (() => void) | undefined;
+  #lastBytes = 0;
+  /** Undefined if the log does not include lines about clients. */
+  #trace: ClientTrace | undefined;
+
+  constructor(transport: Duplex, origin: ConnectionOrigin, context: ConnectionContext) {
+    const { runtime, limits } = context;
+    this.connectionId = origin.connectionId;
+    this.host = origin.host;
+    this.givenCredentials = origin.credentials;
+    this.#port = origin.port;
+    this.#forwardedFor = origin.forwardedFor;
+    this.place = origin.place;
+    this.#context = context;
+    this.#transport = transport;
+    this.security = origin.security;
+    this.certificate = origin.needsCertificate === true ? 'missing' : mappedCertificate(origin.security);
+    this.#greeted = origin.greeted !== undefined;
+    this.nonce = origin.greeted === undefined ? context.authenticator.challenge() : origin.greeted.nonce;
+    this.liveness = new ConnectionLiveness(runtime, limits);
+    this.#session = new ClientSession(this, context);
+    this.#operations = this.#session;
+    this.#writer = new ProtocolWriter(transport, { pool: context.pool, nowMs: () => runtime.monotonicMs() });
+    this.#gate = new ConnectionReadGate({
+      runtime,
+      transport,
+      parser: {
+        pause: () => {
+          this.#parser.pause();
+        },
+      },
+      writer: this.#writer,
+      parseOn: () => {
+        this.#parse(undefined);
+        if (this.#peerEnd !== undefined) this.#peerEnded(this.#peerEnd);
+      },
+    });
+    this.#memory = new ConnectionMemory(context.memory, {
+      gate: this.#gate,
+      writer: this.#writer,
+      isEncrypted: origin.security !== undefined,
+      isWebSocket: context.connectionType === 'WEBSOCKET',
+      evict: (why) => {
+        this.#evict(why);
+      },
+    });
+    this.#parser = new ProtocolParser(this.#session, {
+      maxControlLine: limits.maxControlLine,
+      terms: this.#session.parserTerms,
+      room: this.#memory,
+    });
+    this.#acceptedMs = runtime.monotonicMs();
+    this.#lastActivityMs = this.#acceptedMs;
+    this.protocolLogChanged();
+  }
+
+  /** Call this when a reload changed which lines about clients are logged. */
+  protocolLogChanged(): void {
+    const { protocolLog, authenticator } = this.#context;
+    const { debugging, tracing } = protocolLog;
+    this.#trace = debugging || tracing ? new ClientTrace(protocolLog, () => this.label) : undefined;
+    const traced = tracing ? this.#trace : undefined;
+    const userIsSecret = authenticator.expectsToken === true;
+    this.#operations =
+      traced === undefined ? this.#session : new TracedOperations(this.#session, traced, { userIsSecret });
+    this.#parser.setHandler(this.#operations);
+  }
+
+  /** Name of the client in the log. */
+  get label(): string {
+    const { connectionType } = this.#context;
+    const address = { host: this.host, port: this.#port, connectionId: this.connectionId, connectionType };
+    return clientLabel({ ...address, forwardedFor: this.#forwardedFor }, this.#session);
+  }
+
+  worded(text: string, told: object): object {
+    const client = { host: this.host, port: this.#port, cid: this.connectionId, user: this.#session.user || undefined };
+    return worded(`${this.label} - ${text}`, { ...client, ...told });
+  }
+
+  /** Sends INFO and starts reading. */
+  open(): void {
+    this.#trace?.debug('Client connection created');
+    this.#context.router.attach(this);
+    if (!this.#greeted) this.sendInfo();
+    this.flush();
+    this.#transport.on('data', (chunk: Buffer) => {
+      this.#parse(chunk);
+    });
+    this.#transport.on('end', () => {
+      this.#peerEnded('Client Closed');
+    });
+    this.#transport.on('close', () => {
+      this.#isTransportClosed = true;
+      this.#gate.endHold();
+      if (this.closed) this.#release();
+      else this.#peerEnded('Client Closed');
+    });
+    this.#transport.on('error', (error: NodeJS.ErrnoException) => {
+      this.#peerEnded(error.syscall?.startsWith('write') === true ? 'Write Error' : 'Read Error');
+      this.#transport.destroy();
+    });
+  }
+
+  /** A client may close right after its last publish, while its login or a receiver of its messages makes it wait. */
+  #peerEnded(reason: CloseReason): void {
+    this.#peerEnd ??= reason;
+    if (!this.#parser.hasBacklog) this.close(this.#peerEnd);
+  }
+
+  /** Call this when both the connection and its transport have closed. */
+  #release(): void {
+    this.#memory.releaseAll();
+    this.#context.onGone();
+  }
+
+  get account(): string {
+    return this.#session.identity.account;
+  }
+
+  get echo(): boolean {
+    return this.#session.options.echo;
+  }
+
+  get wantsNoResponders(): boolean {
+    return this.#session.options.noResponders;
+  }
+
+  get pendingBytes(): number {
+    return this.#writer.pendingBytes;
+  }
+
+  get outputBytes(): number {
+    return this.#writer.pendingBytes;
+  }
+
+  /** True earlier than local publishers are stalled, because more messages from other nodes are on their way. */
+  get isFallingBehind(): boolean {
+    const { limits, memory } = this.#context;
+    const pending = this.#writer.pendingBytes;
+    return (
+      pending > limits.maxPending * HOLD_SHARE || (pending > TRIFLING_BYTES && memory.budget.outputMustWait(pending))
+    );
+  }
+
+  get closed(): boolean {
+    return this.#closeReason !== undefined;
+  }
+
+  /** Undefined while the connection is open. */
+  get closeReason(): CloseReason | undefined {
+    return this.#closeReason;
+  }
+
+  /** True if the other side has left without an operation, as a health probe does. */
+  get wasProbe(): boolean {
+    return this.#session.operations === 0 && ORDINARY_ENDS.has(this.#closeReason ?? 'Client Closed');
+  }
+
+  /** Whether the client has received its first PONG. */
+  get greeted(): boolean {
+    return this.#session.greeted;
+  }
+
+  get takesInfo(): boolean {
+    return this.#session.takesInfo && !this.closed;
+  }
+
+  mayPublish(subject: string): boolean {
+    return mayPublish(this.#session.identity, Buffer.from(subject));
+  }
+
+  get description(): Publisher['description'] {
+    const { name, lang, version } = this.#session.options;
+    const { user, signed } = this.#session.identity;
+    const { estimatedRoundTripMs: roundTripMs } = this.liveness;
+    const startUs = this.#timeOf(this.#acceptedMs);
+    return { name, user, signed, host: this.host, lang, version, clientType: this.#clientType(), startUs, roundTripMs };
+  }
+
+  #clientType(): ClientType {
+    return clientTypeOf(this.#context.connectionType);
+  }
+
+  deliver(subscription: Subscription, message: Message, publisher: Publisher | undefined): boolean {
+    if (subscription.closed || this.#closeReason !== undefined || this.#isTransportClosed) return false;
+    if (!this.#session.receives(message, subscription.queue)) return false;
+    const { traffic } = this.#session;
+    traffic.outMessages++;
+    traffic.outBytes += this.#writer.message(subscription.sidBytes, message, this.#session.options.headers);
+    this.#questions?.received(message);
+    this.#session.received(message);
+    subscription.delivered++;
+    const isLast = subscription.delivered === subscription.max;
+    if (isLast) this.#session.subscriptions.remove(subscription);
+    if (this.#trace !== undefined) {
+      this.#trace.delivered(subscription, message, { withHeaders: this.#session.options.headers, isLast });
+    }
+    this.#gathered();
+    const { limits, pool } = this.#context;
+    const pending = this.#writer.pendingBytes;
+    if (pending > TRIFLING_BYTES && (pending > limits.maxPending * HOLD_SHARE || pool.isTight))
+      this.#slowDown(publisher);
+    if (pending > limits.maxPending) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
+    return true;
+  }
+
+  /** Pauses the source of the last message, if this client's output or that of all clients nears its limit. */
+  #slowDown(publisher: Publisher | undefined): void {
+    const { limits, memory } = this.#context;
+    const pending = this.#writer.pendingBytes;
+    if (publisher === undefined) {
+      const maxPending = Math.min(limits.maxPending, memory.budget.shares.output.fullBytes);
+      if (pending > maxPending * HOLD_SHARE) this.#gate.holdUntilDrained();
+    } else if (pending > limits.maxPending * STALL_SHARE || memory.budget.outputMustWait(pending)) {
+      publisher.stall?.();
+    }
+  }
+
+  /** Call this when the client has published a message, before that is routed. */
+  published(message: Message): void {
+    if (this.#questions === undefined) return;
+    const reply = this.#questions.sent(message);
+    if (reply !== undefined) this.#standIn?.expect(reply);
+  }
+
+  /**
+   * Starts keeping track of the requests whose answers the client waits for. `isNew`: the client has not sent anything
+   * yet.
+   */
+  watchQuestions({ isNew = false } = {}): OpenQuestions {
+    return (this.#questions ??= new OpenQuestions(this.#context.runtime, { isNew }));
+  }
+
+  queueGroups(): QueueGroup[] {
+    return this.#session.queueGroups();
+  }
+
+  /** Calls `task` once, after the client's next input was processed. */
+  afterNextRead(task: () => void): void {
+    this.#afterRead = task;
+  }
+
+  pause(): void {
+    this.#gate.pause();
+  }
+
+  resume(): void {
+    this.#gate.resume();
+  }
+
+  /** Like `pause`, but the server still notices when the client disconnects. */
+  holdForLogin(): void {
+    this.#gate.pause({ listening: true });
+  }
+
+  stall(): void {
+    if (this.#gate.stall(this.#context.pool.share.isUsedUp)) this.#context.statistics.stalledClients++;
+  }
+
+  /** Undefined until the client has logged in. */
+  get identity(): Identity | undefined {
+    return this.#session.connected ? this.#session.identity : undefined;
+  }
+
+  /** Applies new permissions of the same user. */
+  changeIdentity(identity: Identity): void {
+    this.#session.changeIdentity(identity);
+  }
+
+  /** Checks the client's login again after users or accounts have changed. */
+  reviewLogin(): void {
+    this.#session.reviewLogin();
+  }
+
+  /** `lameDuck`: tells this client alone to use another server. */
+  sendInfo(changes: { readonly lameDuck?: boolean } = {}): void {
+    const { identity } = this.#session;
+    const known = this.#session.greeted;
+    this.#writer.bytes(
+      formatInfo(
+        { ...this.#context.serverInfo(), ...changes },
+        {
+          clientId: this.connectionId,
+          clientIp: this.host,
+          maxPayload: this.#session.maxPayload,
+          authRequired: this.#context.authenticator.advertised,
+          nonce: this.nonce,
+          account: known ? { name: identity.account, isSystem: identity.isSystemAccount } : undefined,
+        },
+      ),
+    );
+    this.#gathered();
+  }
+
+  sendError(text: string): void {
+    this.#send(`-ERR '${text}'\r\n`, `-ERR ${text}`);
+  }
+
+  sendOk(): void {
+    this.#send('+OK\r\n', 'OK');
+  }
+
+  sendPong(): void {
+    this.#send('PONG\r\n', 'PONG');
+  }
+
+  /** Logs that the client ended a subscription. */
+  unsubscribed(sid: string): void {
+    this.#trace?.unsubscribed(sid);
+  }
+
+  /** Call this when CONNECT was accepted or limits changed, because the parser's rules depend on them. */
+  termsChanged(): void {
+    this.#parser.setTerms(this.#session.parserTerms);
+  }
+
+  flush(): void {
+    this.#flushPending = false;
+    this.#writer.flush();
+  }
+
+  /** Does what depends on time: sends PINGs, and closes clients that do not answer, read or log in. */
+  tick(nowMs: number): void {
+    const { limits } = this.#context;
+    if (this.closed) return;
+    if (this.#writer.stalledMs(nowMs) >= limits.writeDeadlineMs) {
+      this.#closeSlowConsumer('Slow Consumer (Write Deadline)');
+      return;
+    }
+    if (this.#closeIfExpired()) return;
+    const { connected, loggingIn } = this.#session;
+    const unknown = this.#context.authenticator.anonymous === undefined && !connected && !loggingIn;
+    if (unknown && nowMs - this.#acceptedMs >= limits.authTimeoutMs) {
+      this.close('Authentication Timeout', ERR.authenticationTimeout);
+      return;
+    }
+    switch (this.liveness.check(nowMs, this.#session.greeted)) {
+      case 'none':
+        return;
+      case 'ping':
+        this.#send('PING\r\n', 'PING');
+        return;
+      case 'stale':
+        this.#context.statistics.staleConnections++;
+        this.close('Stale Connection', ERR.staleConnection);
+    }
+  }
+
+  /** Returns whether the login has expired. If it does so before the next tick, it is checked again at that moment. */
+  #closeIfExpired(): boolean {
+    const { runtime } = this.#context;
+    const { expiry } = this.#session.identity;
+    if (expiry === undefined) return false;
+    const leftMs = expiry.atMs - runtime.wallUs() / 1000;
+    if (leftMs <= 0) this.close('Authentication Expired', expiry.error);
+    else if (leftMs < MAX_TICK_MS) runtime.after(Math.ceil(leftMs), () => this.closed || this.#closeIfExpired());
+    return leftMs <= 0;
+  }
+
+  /**
+   * Closes the connection. The server removes it immediately; the client can still read its pending output, which ends
+   * with `error`. `why` is what the log says, in place of the reason. Further calls do nothing.
+   */
+  close(reason: CloseReason, error?: string, why?: string): void {
+    if (this.closed) return;
+    if (error !== undefined) this.#trace?.sent(`-ERR ${error}`);
+    this.#end(reason, why);
+    this.#parser.stop();
+    if (error !== undefined) this.#writer.line(`-ERR '${error}'\r\n`);
+    // Further input from the client is read and ignored. Closing with unread input would reset the connection, and the
+    // client would lose the error.
+    this.#gate.open();
+    // A silent client has left no such input.
+    this.#finish(reason === 'Stale Connection' ? 0 : LINGER_MS);
+  }
+
+  /**
+   * Closes the connection of a client that will continue at another node. Messages that it sent before it noticed are
+   * still published, and the other node delivers the answers.
+   */
+  handOver(reason: CloseReason): void {
+    if (this.identity === undefined) this.close(reason);
+    if (this.closed) return;
+    this.#end(reason);
+    this.#parser.setHandler(new LastPublishes(this.#operations));
+    this.#gate.open();
+    this.#parser.resume();
+    this.#finish(HANDOVER_MS);
+  }
+
+  /** Closes the connection immediately. Pending output is lost. */
+  kick(reason: CloseReason = 'Kicked'): void {
+    if (this.closed) return;
+    this.#end(reason);
+    this.#parser.stop();
+    this.#writer.discard();
+    this.#transport.destroy();
+  }
+
+  get traffic(): Readonly<TrafficCounters> {
+    return this.#session.traffic;
+  }
+
+  report(): ConnectionReport {
+    const { traffic, options, identity, subscriptions } = this.#session;
+    return {
+      connectionId: this.connectionId,
+      clientType: this.#clientType(),
+      ip: this.host,
+      port: this.#port,
+      startUs: this.#timeOf(this.#acceptedMs),
+      lastActivityUs: this.#timeOf(this.#lastActivityMs),
+      stopUs: this.#stoppedMs === undefined ? undefined : this.#timeOf(this.#stoppedMs),
+      reason: this.#closeReason,
+      roundTripMs: this.liveness.estimatedRoundTripMs,
+      pendingBytes: this.pendingBytes,
+      stalls: this.#gate.stalls,
+      subscriptionCount: subscriptions.count,
+      name: options.name,
+      lang: options.lang,
+      version: options.version,
+      account: identity.account,
+      user: this.#session.user,
+      signed: identity.signed,
+      security: this.security,
+      // Last, because V8 is slow to add members to a copy.
+      ...traffic,
+    };
+  }
+
+  subscriptionReports(): SubscriptionReport[] {
+    return Array.from(this.#session.subscriptions.all(), ({ subject, queue, sid, delivered, max }) => {
+      return { subject, queue, sid, delivered, max };
+    });
+  }
+
+  /** Parses a new chunk, or without one the input that was held back. */
+  #parse(chunk: Buffer | undefined): void {
+    const before = this.#session.operations;
+    if (chunk === undefined) {
+      this.#parser.resume();
+    } else {
+      this.#gate.chunkArrived(chunk.length);
+      this.#context.memory.budget.allocated(chunk.length);
+      if (this.closed) this.#lastBytes += chunk.length;
+      if (this.#lastBytes > MAX_LAST_BYTES) this.#parser.stop();
+      this.#parser.feed(chunk);
+    }
+    this.#memory.parsed(this.#parser.heldBytes);
+    if (this.#session.operations === before) return;
+    const task = this.#afterRead;
+    this.#afterRead = undefined;
+    task?.();
+    this.#lastActivityMs = this.#context.runtime.monotonicMs();
+    this.liveness.active(this.#lastActivityMs);
+  }
+
+  #timeOf(monotonicMs: number): TimestampUs {
+    return wallUsAt(this.#context.runtime, monotonicMs);
+  }
+
+  /** `operation`: the line as the log shows it. */
+  #send(line: string, operation: string): void {
+    if (this.closed) return;
+    this.#trace?.sent(operation);
+    this.#writer.line(line);
+    this.#gathered();
+  }
+
+  #gathered(): void {
+    if (this.#writer.gatheredBytes > FLUSH_BYTES) this.#writer.flush();
+    const { pool, memory } = this.#context;
+    if (pool.isTight && pool.share.isOverdrawn) memory.closeSlowestReaders();
+    if (this.#flushPending) return;
+    this.#flushPending = true;
+    this.#context.turnEnd.add(this);
+  }
+
+  /** Frees the connection's memory, also if it is closed already and only waits for the client to read. */
+  #evict(why: string | undefined): void {
+    if (why === undefined) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
+    else if (!this.closed) this.#end('Memory Limit Exceeded', why);
+    this.#parser.stop();
+    this.#writer.discard();
+    this.#transport.destroy();
+  }
+
+  #closeSlowConsumer(reason: CloseReason): void {
+    if (this.closed) return;
+    this.#context.statistics.slowConsumers++;
+    this.kick(reason);
+  }
+
+  /** Removes the connection from the router and from all counts, so that it gets no more messages. */
+  #end(reason: CloseReason, why?: string): void {
+    const { router, runtime, protocolLog } = this.#context;
+    if (why !== undefined || !ORDINARY_ENDS.has(reason)) {
+      const source = `${this.host} ${this.#session.user}`;
+      protocolLog.refusal(why === undefined ? 'warn' : 'error', { kind: reason, source }, 'client.closed', () =>
+        this.worded(why ?? `connection closed: ${reason}`, { reason }),
+      );
+    }
+    this.#closeReason = reason;
+    this.#stoppedMs = runtime.monotonicMs();
+    this.#context.onClosed(this.connectionId);
+    if (this.#trace !== undefined) {
+      this.#trace.debug(`Client connection closed: ${reason}`);
+      for (const { sid } of this.#session.subscriptions.all()) this.#trace.unsubscribed(sid);
+    }
+    // This must happen before its subscriptions end. Then the interest of this node does not change, and other nodes
+    // need not be told.
+    if (this.#questions !== undefined) this.#standIn = router.lateReplies?.standInFor(this.#session.absence());
+    for (const reply of this.#questions?.asked() ?? []) this.#standIn?.expect(reply);
+    this.#session.closed();
+    router.lateReplies?.clientLeft();
+    router.detach(this);
+    if (this.#standIn !== undefined) router.attach(this.#standIn);
+    if (this.#isTransportClosed) this.#release();
+  }
+
+  /** Writes the pending output, and destroys the transport if the client has not closed its side in time. */
+  #finish(lingerMs: number): void {
+    const transport = this.#transport;
+    this.#writer.whenDrained(() => transport.end());
+    this.#writer.flush();
+    const linger = this.#context.runtime.after(lingerMs, () => transport.destroy());
+    transport.once('close', () => {
+      linger.cancel();
+    });
+  }
+}

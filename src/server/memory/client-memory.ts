@@ -1,0 +1,81 @@
+/**
+ * Owns the decisions about memory that concern all clients of a node: how much one read may take, whether another client
+ * may connect, and which connections are closed when pausing them is not enough.
+ */
+import type { MemoryBudget } from '../../base/memory-budget.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import { LargeMessages } from './large-messages.ts';
+
+const MIN_READ_BYTES = 2 * 1024;
+/** While the share for output is used up, a client is closed if a write to it has made no progress for this long. */
+const SHORT_WRITE_DEADLINE_MS = 2_000;
+/** Slow readers are closed until this part of the share is left in use, so that the next message doesn't close another. */
+const RELIEVED = 3 / 4;
+/** This many clients may connect even under critical pressure, so that an operator can read and purge. */
+const ALWAYS_ADMITTED = 256;
+
+export interface MemoryHolder {
+  readonly outputBytes: number;
+  readonly unparsedBytes: number;
+  /** How long the client has read nothing although output was pending. */
+  stalledMs(nowMs: number): number;
+  /** Both close the connection, which frees its memory at once. */
+  evictSlowReader(): void;
+  evict(why: string): void;
+}
+
+export class ClientMemory {
+  readonly budget: MemoryBudget;
+  readonly largeMessages: LargeMessages;
+  readonly #holders = new Set<MemoryHolder>();
+
+  constructor(budget: MemoryBudget, runtime: Runtime) {
+    this.budget = budget;
+    this.largeMessages = new LargeMessages(budget, runtime);
+  }
+
+  add(holder: MemoryHolder): void {
+    this.#holders.add(holder);
+  }
+
+  remove(holder: MemoryHolder): void {
+    this.#holders.delete(holder);
+  }
+
+  get admitsConnection(): boolean {
+    const { kept, pressure } = this.budget;
+    return this.#holders.size < ALWAYS_ADMITTED || (!kept.isUsedUp && pressure !== 'critical');
+  }
+
+  /** Most bytes for one read. A connection that is paused keeps the rest of its read, and all may be paused at once. */
+  get readBytes(): number {
+    return Math.max(MIN_READ_BYTES, this.budget.shares.unparsed.fullBytes / (4 * this.#holders.size));
+  }
+
+  /** Call this when output has overdrawn its share. */
+  closeSlowestReaders(): void {
+    const { output } = this.budget.shares;
+    for (const holder of this.#largest(({ outputBytes }) => outputBytes)) {
+      if (output.heldBytes <= output.limitBytes * RELIEVED) return;
+      holder.evictSlowReader();
+    }
+  }
+
+  /** Call this when unparsed input has overdrawn its share. */
+  closeLargestSenders(): void {
+    for (const holder of this.#largest(({ unparsedBytes }) => unparsedBytes)) {
+      if (!this.budget.shares.unparsed.isUsedUp) return;
+      holder.evict('too many paused clients hold input');
+    }
+  }
+
+  /** Closes clients that read nothing, if their output keeps others from being served. Call it regularly. */
+  review(nowMs: number): void {
+    if (!this.budget.shares.output.isUsedUp) return;
+    for (const holder of this.#holders) if (holder.stalledMs(nowMs) > SHORT_WRITE_DEADLINE_MS) holder.evictSlowReader();
+  }
+
+  #largest(bytesOf: (holder: MemoryHolder) => number): MemoryHolder[] {
+    return [...this.#holders].filter((holder) => bytesOf(holder) > 0).sort((a, b) => bytesOf(b) - bytesOf(a));
+  }
+}

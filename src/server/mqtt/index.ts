@@ -1,6 +1,0 @@
-/**
- * Public interface of server/mqtt/, which joins MQTT to the router and to JetStream: `client/` serves a connection,
- * `publish/` takes its messages where they go, `sessions/` looks after sessions, and `store/` speaks to the streams.
- */
-export { Broker, type BrokerParts } from './broker.ts';
-export type { MqttCounters } from './counters.ts';

@@ -1,0 +1,202 @@
+/**
+ * Owns closing the clients' connections in a planned stop (assembly/planned-stop.ts), so that no request fails:
+ *
+ * 1. `begin` starts to track the open requests of each connection.
+ * 2. `closeAll` or `closeGradually` closes each connection at a moment when it has none.
+ * 3. Clients that come back are accepted and closed again (`sendOn`), until they have all found another node.
+ * 4. The listener closes, and the last bytes are written.
+ *
+ * A server without other nodes skips step 3, and refuses new clients from the beginning.
+ */
+import type { Runtime } from '../base/runtime.ts';
+import type { SubjectRouter } from '../router/index.ts';
+import type { ForeignClient } from './client.ts';
+import { ClientConnection } from './connection.ts';
+import { QUIET_MS } from './open-questions.ts';
+import { QueueDepartures } from './queue-departures.ts';
+
+const REASON = 'Server Shutdown';
+const POLL_MS = 10;
+
+/** Step 2: longest time between closing two connections gradually. It limits the time for few clients. */
+const MAX_GAP_MS = 1_000;
+/** Step 2: how long the server waits for a moment without open requests. A busy client may never have one. */
+const SERVING_MS = 1_000;
+/** Step 2: after `SERVING_MS`, the connection closes when the client next sends something, or after this time. */
+const NEXT_INPUT_WITHIN_MS = 250;
+/** Step 3: time to log in for a client that reconnects to a stopping node. */
+const LOGIN_MS = 3_000;
+/** Step 3: time to subscribe and to send buffered messages, after the login. */
+const SETTLING_MS = 50;
+/** Step 3: clients try to reconnect within this time, even busy ones. */
+const RETURN_MS = 500;
+/** Step 3: after this time, the server refuses clients that still reconnect to it. */
+const MAX_RETURNS_MS = 5_000;
+
+/** The parts of the front end that a planned close needs. */
+export interface OpenClients {
+  readonly runtime: Runtime;
+  readonly router: SubjectRouter;
+  readonly connections: ReadonlyMap<number, ClientConnection | ForeignClient>;
+  /** Its port is 0 while it is closed. */
+  readonly listener: { readonly port: number; close(): void };
+  readonly broadcastInfo: () => void;
+  /** Resolves once the closed connections have written their output, or after about a second. */
+  readonly outputWritten: () => Promise<void>;
+}
+
+export class PlannedClose {
+  readonly #clients: OpenClients;
+  readonly #runtime: Runtime;
+  readonly #departures: QueueDepartures;
+  /** True if new clients are accepted, and soon disconnected, so that they try another node. */
+  #sendsOn = false;
+
+  constructor(clients: OpenClients) {
+    this.#clients = clients;
+    this.#runtime = clients.runtime;
+    this.#departures = new QueueDepartures(clients.runtime);
+  }
+
+  /** From now on, the open requests of all clients are known. New clients are sent on to other nodes, or refused. */
+  begin(): void {
+    const { listener, connections, router } = this.#clients;
+    if (this.#isAlone || listener.port === 0) listener.close();
+    else this.#sendsOn = true;
+    for (const connection of connections.values())
+      if (connection instanceof ClientConnection) connection.watchQuestions();
+    if (!this.#isAlone) router.keepLateReplies();
+  }
+
+  /** Closes all connections at the same time. Resolves when they are closed, within a few seconds. */
+  async closeAll(): Promise<void> {
+    const connections = [...this.#clients.connections.values()];
+    await Promise.all(connections.map((connection) => this.#close(connection)));
+    if (this.#sendsOn && connections.length > 0) await this.#returnsOver();
+    this.#clients.listener.close();
+    await this.#clients.outputWritten();
+  }
+
+  /**
+   * Begins, and notifies all clients (INFO must already say `lameDuck`). After `graceMs` it closes one connection after
+   * another within the rest of `durationMs`. Resolves when all are closed.
+   */
+  async closeGradually({
+    graceMs,
+    durationMs,
+  }: {
+    readonly graceMs: number;
+    readonly durationMs: number;
+  }): Promise<void> {
+    const { connections } = this.#clients;
+    this.begin();
+    this.#clients.broadcastInfo();
+    if (connections.size === 0) return;
+    await this.#pause(graceMs);
+    const gapMs = Math.min((durationMs - graceMs) / Math.max(1, connections.size), MAX_GAP_MS);
+    const closed: Promise<void>[] = [];
+    for (const connection of [...connections.values()]) {
+      closed.push(this.#close(connection));
+      // The random part keeps clients from reconnecting in step.
+      if (connections.size > 0) await this.#pause((gapMs * (1 + this.#runtime.random())) / 2);
+    }
+    await Promise.all(closed);
+    if (this.#sendsOn) await this.#returnsOver();
+    this.#clients.listener.close();
+    await this.#clients.outputWritten();
+  }
+
+  #close(connection: ClientConnection | ForeignClient): Promise<void> {
+    if (!(connection instanceof ClientConnection)) return connection.leave(REASON);
+    return this.#closeOnceAnswered(connection, { isAlone: this.#isAlone, servingMs: SERVING_MS });
+  }
+
+  /**
+   * Closes the connection as soon as its client has all answers. If it still has an open request after `servingMs`, it
+   * gets its last answers through another node (`router/stopping/late-replies.ts`). If there is no other node, the
+   * server stops reading from the client, and closes the connection after the last answer.
+   */
+  #closeOnceAnswered(
+    connection: ClientConnection,
+    { isAlone, servingMs }: { readonly isAlone: boolean; readonly servingMs: number },
+  ): Promise<void> {
+    const runtime = this.#runtime;
+    const questions = connection.watchQuestions();
+    const servedUntilMs = runtime.monotonicMs() + servingMs;
+    let isRead = true;
+    return new Promise((resolve) => {
+      const close = (): void => {
+        if (isAlone) connection.close(REASON);
+        else if (this.#departures.tryLeave(connection.queueGroups())) connection.handOver(REASON);
+        if (connection.closed) resolve();
+      };
+      const closeIfAnswered = (): void => {
+        if (!connection.closed && questions.areAnswered()) close();
+      };
+      const poll = (): void => {
+        closeIfAnswered();
+        const overtimeMs = runtime.monotonicMs() - servedUntilMs;
+        if (connection.closed || (!isAlone && overtimeMs >= NEXT_INPUT_WITHIN_MS)) close();
+        if (connection.closed) return;
+        if (overtimeMs >= 0 && !isAlone) {
+          // A client loses messages that it writes just when it learns of the end, which is least likely right after
+          // it has sent something.
+          connection.afterNextRead(close);
+        } else if (overtimeMs >= 0 && isRead) {
+          isRead = false;
+          connection.pause();
+          questions.forgetOwed();
+        }
+        this.#afterReads(POLL_MS, poll);
+      };
+      questions.onAnswered(() => {
+        this.#afterReads(QUIET_MS, closeIfAnswered);
+      });
+      runtime.defer(poll);
+    });
+  }
+
+  /**
+   * Call this for each new connection. During a stop, it is closed soon after its login. Many clients first try the
+   * server that they know, and one that is refused there would lose the messages that it writes meanwhile.
+   */
+  accepted(connection: ClientConnection): void {
+    if (this.#sendsOn && !connection.closed) void this.#sendOn(connection);
+  }
+
+  async #sendOn(connection: ClientConnection): Promise<void> {
+    const runtime = this.#runtime;
+    connection.watchQuestions({ isNew: true });
+    const untilMs = runtime.monotonicMs() + LOGIN_MS;
+    while (!connection.closed && !connection.greeted && runtime.monotonicMs() < untilMs) await this.#pause(POLL_MS);
+    await this.#pause(SETTLING_MS);
+    await this.#closeOnceAnswered(connection, { isAlone: false, servingMs: 0 });
+  }
+
+  /** Resolves once no client has been connected for `RETURN_MS`. */
+  async #returnsOver(): Promise<void> {
+    const runtime = this.#runtime;
+    const untilMs = runtime.monotonicMs() + MAX_RETURNS_MS;
+    let lastSeenMs = runtime.monotonicMs();
+    while (runtime.monotonicMs() < Math.min(untilMs, lastSeenMs + RETURN_MS)) {
+      await this.#pause(POLL_MS);
+      if (this.#clients.connections.size > 0) lastSeenMs = runtime.monotonicMs();
+    }
+  }
+
+  /** True if clients can connect to no other node. */
+  get #isAlone(): boolean {
+    return [...this.#clients.router.peers()].length === 0;
+  }
+
+  /** Runs `task` after a delay, but not before the requests that have arrived by then are read. */
+  #afterReads(delayMs: number, task: () => void): void {
+    this.#runtime.after(delayMs, () => {
+      this.#runtime.defer(task);
+    });
+  }
+
+  #pause(delayMs: number): Promise<void> {
+    return new Promise((resolve) => void this.#runtime.after(delayMs, resolve));
+  }
+}

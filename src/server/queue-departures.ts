@@ -1,0 +1,29 @@
+/**
+ * Owns the order in which members of a queue group leave a stopping node. If all instances of a service left at once,
+ * requests would find no responder until the first of them has reconnected.
+ */
+import type { Runtime } from '../base/runtime.ts';
+import type { QueueGroup } from '../router/index.ts';
+
+/** How long the last member of a group waits for another one to come back. Clients retry after two seconds. */
+const RETURN_MS = 2_500;
+
+export class QueueDepartures {
+  readonly #runtime: Runtime;
+  /** When a member last left each group. */
+  readonly #leftMs = new WeakMap<QueueGroup, number>();
+
+  constructor(runtime: Runtime) {
+    this.#runtime = runtime;
+  }
+
+  /** Notes that a member of `groups` leaves. Returns false instead if it must wait for another member's return. */
+  tryLeave(groups: readonly QueueGroup[]): boolean {
+    const nowMs = this.#runtime.monotonicMs();
+    const needsMember = (group: QueueGroup): boolean =>
+      group.members === 1 && nowMs - (this.#leftMs.get(group) ?? -Infinity) < RETURN_MS;
+    if (groups.some(needsMember)) return false;
+    for (const group of groups) this.#leftMs.set(group, nowMs);
+    return true;
+  }
+}

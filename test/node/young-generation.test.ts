@@ -1,0 +1,41 @@
+/** Tests when the young generation may grow, and that V8 obeys. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { test } from 'node:test';
+import { sizeYoungGenerationByLoad } from '../../src/node/young-generation.ts';
+import { FakeRuntime } from '../stream/stream-fixture.ts';
+
+test('the young generation may grow only while collections are frequent', () => {
+  const runtime = new FakeRuntime();
+  const changes: boolean[] = [];
+  let collected = (): void => undefined;
+  sizeYoungGenerationByLoad(runtime, {
+    onCollection: (listener) => (collected = listener),
+    allowGrowth: (isAllowed) => changes.push(isAllowed),
+  });
+  const changesWith = (collections: number, pauseMs: number): boolean[] => {
+    for (let i = 0; i < collections; i++) {
+      runtime.advance(pauseMs);
+      collected();
+    }
+    return changes.splice(0);
+  };
+  assert.deepEqual(changesWith(40, 100), [], 'the start');
+  assert.deepEqual(changesWith(100, 100), [false]);
+  assert.deepEqual(changesWith(100, 10), [true]);
+  assert.deepEqual(changesWith(16, 1000), [false]);
+});
+
+test('V8 follows its option for the growth of the young generation while it runs', () => {
+  const program = `
+    const v8 = require('v8');
+    const size = () => v8.getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size;
+    const sizeAfterWork = (factor) => {
+      v8.setFlagsFromString('--semi-space-growth-factor=' + factor);
+      const kept = [];
+      for (let i = 0; i < 400_000; i++) kept.push({ i });
+      return size();
+    };
+    console.log(sizeAfterWork(1) * 4 <= sizeAfterWork(2));`;
+  assert.equal(execFileSync(process.execPath, ['-e', program], { encoding: 'utf8' }), 'true\n');
+});

@@ -1,0 +1,15 @@
+/** Owns what tests need from the servers on which many topologies run at the same time, each in its own accounts. */
+import type { RawClient } from '../../conformance/raw-client.ts';
+import type { Client } from './topology.ts';
+
+export interface Fleet {
+  /** Whether the servers have the whole JetStream API, and not only streams with push consumers. */
+  readonly hasWholeApi: boolean;
+  start(): Promise<void>;
+  /** Gives the servers the configuration and the links of each topology's world with this number. */
+  enter(step: number): Promise<void>;
+  connect(client: Client): Promise<RawClient>;
+  /** Lets the servers work for a moment. */
+  pause(): Promise<void>;
+  stop(): Promise<void>;
+}

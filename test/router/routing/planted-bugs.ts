@@ -1,0 +1,47 @@
+/** Owns artificial routing bugs, which the random topologies must find. They change the router in this process. */
+import { LeafPeer } from '../../../src/router/leaf-peer.ts';
+import { RoutedFrameReader } from '../../../src/router/nodes/routed-frame.ts';
+import { ORIGINS } from '../../../src/router/origins.ts';
+import { RECEIVERS } from '../../../src/router/subscription.ts';
+
+interface PlantedBug {
+  readonly what: string;
+  /** Seed of a topology that reveals it. `npm run routing -- --planted` lists these. */
+  readonly shownBy: number;
+  /** Returns a function that removes the bug. */
+  readonly plant: () => () => void;
+}
+
+export const PLANTED_BUGS: readonly PlantedBug[] = [
+  {
+    what: 'a stream gets nothing through an import',
+    shownBy: 1009,
+    plant: () => replace(RECEIVERS.stream, 'imports', false),
+  },
+  {
+    what: 'mappings do not apply to messages from a spoke',
+    shownBy: 1002,
+    plant: () => replace(ORIGINS.spoke, 'mapped', 'never'),
+  },
+  {
+    what: 'every node in a cluster of spokes handles a message from the hub',
+    shownBy: 1006,
+    plant: () => replace(ORIGINS.hubOfOtherNode, 'handlers', true),
+  },
+  {
+    what: 'a node serves queue groups for which it was not chosen',
+    shownBy: 1008,
+    plant: () => replace(RoutedFrameReader.prototype, 'names', () => true),
+  },
+  {
+    what: 'a link passes denied subjects to wildcard subscribers',
+    shownBy: 1017,
+    plant: () => replace(LeafPeer.prototype, 'mayLeave', () => true),
+  },
+];
+
+function replace<T extends object>(object: T, key: keyof T, value: unknown): () => void {
+  const before = object[key];
+  Reflect.set(object, key, value);
+  return () => Reflect.set(object, key, before);
+}

@@ -1,0 +1,233 @@
+/**
+ * Owns a fleet of complete servers, with sockets, gRPC and JetStream. Millrace runs in this process, the reference
+ * server in others.
+ */
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { emptyOverrides, type LoadedOptions, loadOptions } from '../../../src/config/index.ts';
+import { createLogger } from '../../../src/logging/log.ts';
+import { Server } from '../../../src/node/server.ts';
+import { fastTemporaryFolder } from '../../harness/store-folders.ts';
+import { RawClient } from '../../conformance/raw-client.ts';
+import { freePorts } from '../../harness/free-ports.ts';
+import { ServerProcess } from '../../harness/server-process.ts';
+import { waitFor } from '../../harness/wait-for.ts';
+import type { Fleet } from './fleet.ts';
+import { accountsOf, loginOf, remotesOf, TIMEOUT_S } from './site-config.ts';
+import type { Client, Link, Site, Topology } from './topology.ts';
+
+const LOOPBACK = '127.0.0.1';
+const PAUSE_MS = 25;
+const STORE_BYTES = 64 * 1024 * 1024;
+
+interface Node {
+  readonly site: Site;
+  readonly node: number;
+  readonly name: string;
+  readonly ports: Readonly<Record<'client' | 'monitor' | 'route' | 'leaf', number>>;
+}
+
+interface Running {
+  reload?(): void;
+  stop(): Promise<unknown>;
+}
+
+export class RealFleet implements Fleet {
+  readonly hasWholeApi = true;
+  readonly #sites: readonly Site[];
+  readonly #peer: string | undefined;
+  readonly #topologies: readonly Topology[];
+  readonly #nodes: Node[] = [];
+  readonly #running: Running[] = [];
+  /** For each link that is down at some time, a wire to each node of its hub. */
+  readonly #wires = new Map<Link, Wire[]>();
+  #directory = '';
+
+  /** `peer`: the executable of the reference server. */
+  constructor(sites: readonly Site[], topologies: readonly Topology[], peer: string | undefined) {
+    this.#sites = sites;
+    this.#topologies = topologies;
+    this.#peer = peer;
+  }
+
+  async start(): Promise<void> {
+    this.#directory = await mkdtemp(join(fastTemporaryFolder(), 'millrace-routing-'));
+    for (const site of this.#sites) {
+      for (let node = 0; node < site.nodes; node++) {
+        const [client, monitor, route, leaf] = (await freePorts(4)) as [number, number, number, number];
+        this.#nodes.push({ site, node, name: `${site.name}${node}`, ports: { client, monitor, route, leaf } });
+      }
+    }
+    for (const { worlds } of this.#topologies) {
+      for (const link of worlds[0]!.links.filter((each) => worlds.some(({ links }) => !links.includes(each)))) {
+        this.#wires.set(link, await Promise.all(this.#nodesOf(link.hub.site).map(({ ports }) => Wire.to(ports.leaf))));
+      }
+    }
+    await this.#configure(0);
+    await Promise.all(this.#nodes.map((node) => this.#run(node)));
+    for (const { name, ports } of this.#nodes) {
+      await waitFor(
+        `${name} being healthy`,
+        async () => (await fetch(`http://${LOOPBACK}:${ports.monitor}/healthz`).then(statusOf)) === 200,
+      );
+    }
+  }
+
+  async enter(step: number): Promise<void> {
+    if (this.#topologies[0]!.worlds[step]!.change === 'reload') {
+      await this.#configure(step);
+      for (const server of this.#running) server.reload?.();
+    }
+    const up = new Set(this.#topologies.flatMap(({ worlds }) => worlds[step]!.links));
+    for (const [link, wires] of this.#wires) for (const wire of wires) wire.setUp(up.has(link));
+  }
+
+  connect(client: Client): Promise<RawClient> {
+    const { ports } = this.#nodesOf(client.place.site)[client.node]!;
+    return RawClient.connect(`nats://${LOOPBACK}:${ports.client}`, loginOf(client));
+  }
+
+  pause(): Promise<void> {
+    return delay(PAUSE_MS);
+  }
+
+  async stop(): Promise<void> {
+    for (const wire of [...this.#wires.values()].flat()) wire.close();
+    await Promise.all(this.#running.map((server) => server.stop()));
+    await rm(this.#directory, { recursive: true, force: true });
+  }
+
+  #nodesOf(site: Site): Node[] {
+    return this.#nodes.filter((node) => node.site === site);
+  }
+
+  async #configure(step: number): Promise<void> {
+    const addressOf = (link: Link, node: number): string =>
+      `${LOOPBACK}:${this.#wires.get(link)?.[node]!.port ?? this.#nodesOf(link.hub.site)[node]!.ports.leaf}`;
+    for (const node of this.#nodes) {
+      const { site, name, ports } = node;
+      const routes = this.#nodesOf(site).map((each) => `nats://${LOOPBACK}:${each.ports.route}`);
+      const store = join(this.#directory, name);
+      await mkdir(store, { recursive: true });
+      const config = {
+        server_name: name,
+        listen: `${LOOPBACK}:${ports.client}`,
+        http: `${LOOPBACK}:${ports.monitor}`,
+        log_file: `${store}.log`,
+        jetstream: { store_dir: store, domain: site.name, max_mem: STORE_BYTES, max_file: STORE_BYTES },
+        cluster: site.nodes > 1 ? { name: site.name, listen: `${LOOPBACK}:${ports.route}`, routes } : undefined,
+        leafnodes: {
+          listen: `${LOOPBACK}:${ports.leaf}`,
+          no_advertise: true,
+          reconnect: '500ms',
+          authorization: { timeout: TIMEOUT_S },
+          remotes: remotesOf(node, this.#topologies, addressOf),
+        },
+        accounts: accountsOf(site, this.#topologies, step),
+        authorization: { timeout: TIMEOUT_S },
+        system_account: 'SYS',
+      };
+      await writeFile(`${store}.conf`, JSON.stringify(config, undefined, 1));
+    }
+  }
+
+  async #run({ site, name, ports }: Node): Promise<void> {
+    const directory = this.#directory;
+    if (site.isReference) {
+      const child = new ServerProcess({
+        name,
+        port: ports.client,
+        monitorPort: ports.monitor,
+        directory,
+        binary: this.#peer!,
+        env: {},
+      });
+      child.start();
+      this.#running.push({ stop: () => child.kill('SIGKILL') });
+      return;
+    }
+    const file = join(directory, `${name}.conf`);
+    const readOptions = (): LoadedOptions =>
+      loadOptions({ file, flags: emptyOverrides(), env: {}, readFile: (path) => readFileSync(path, 'utf8') });
+    const { options } = readOptions();
+    const log = createLogger(options.log);
+    const fatal = (error: Error): never => {
+      throw error;
+    };
+    const server = new Server({ options, program: 'millrace', log, readOptions, fatal, drained: () => undefined });
+    this.#running.push({
+      reload: () => {
+        const refusal = server.reload();
+        if (refusal !== undefined) throw new Error(`${name} refused a reload: ${refusal}`);
+      },
+      stop: async () => {
+        await server.stop();
+        log.close();
+      },
+    });
+    await server.start();
+  }
+}
+
+async function statusOf(response: Response): Promise<number> {
+  await response.arrayBuffer();
+  return response.status;
+}
+
+/** A way to a port that can be cut. While it is down, new connections wait. */
+class Wire {
+  readonly #listener = createServer();
+  readonly #sockets = new Set<Socket>();
+  readonly #target: number;
+  /** Undefined: the wire is up. */
+  #waiting: Socket[] | undefined;
+
+  static async to(port: number): Promise<Wire> {
+    const wire = new Wire(port);
+    await once(wire.#listener.listen(0, LOOPBACK), 'listening');
+    return wire;
+  }
+
+  private constructor(target: number) {
+    this.#target = target;
+    this.#listener.on('connection', (near) => {
+      this.#keep(near);
+      if (this.#waiting === undefined) this.#join(near);
+      else this.#waiting.push(near);
+    });
+  }
+
+  get port(): number {
+    return (this.#listener.address() as AddressInfo).port;
+  }
+
+  setUp(isUp: boolean): void {
+    if (isUp) for (const near of this.#waiting ?? []) this.#join(near);
+    else for (const socket of this.#sockets) socket.destroy();
+    this.#waiting = isUp ? undefined : [];
+  }
+
+  close(): void {
+    this.setUp(false);
+    this.#listener.close();
+  }
+
+  #join(near: Socket): void {
+    if (near.destroyed) return;
+    const far = this.#keep(connect(this.#target, LOOPBACK));
+    near.pipe(far).pipe(near);
+    near.on('close', () => far.destroy());
+    far.on('close', () => near.destroy());
+  }
+
+  #keep(socket: Socket): Socket {
+    this.#sockets.add(socket);
+    socket.on('error', () => socket.destroy());
+    socket.on('close', () => this.#sockets.delete(socket));
+    return socket.setNoDelay(true);
+  }
+}
