@@ -1,6 +1,7 @@
 /**
- * Runs the test files whose path contains one of the filters given on the command line (all without any). It ends with
- * the tests that were skipped, and with `--require-tools` fails if one of them lacked something.
+ * Runs the test files whose path contains one of the filters given on the command line. Without a filter it runs the
+ * first tier, and with `--all` also the second, whose files are named `*.long.test.ts`. It ends with the tests that were
+ * skipped, and with `--require-tools` fails if one of them lacked something.
  * Node 20's `node --test` knows no globs and exits 0 when it found nothing to run, so the files are listed here, and
  * finding none is a failure. Nor does it say what a file that timed out was doing, so that is added at the end, after the
  * slowest files. The files run as JavaScript; what is printed names the sources.
@@ -14,7 +15,7 @@ import { spec } from 'node:test/reporters';
 import { refuseUnsupportedSystem } from '../scripts/supported-system.ts';
 import { parseArgs } from 'node:util';
 import { withSourcePlaces } from '../src/base/platform/source-stack.ts';
-import { planRun } from './harness/run-plan.ts';
+import { isOfSecondTier, planRun } from './harness/run-plan.ts';
 import { RunningTests } from './harness/running-tests.ts';
 import { SkippedTests } from './harness/skipped-tests.ts';
 import { bundleTests, programOf } from './harness/test-bundle.ts';
@@ -25,16 +26,17 @@ const FILES_AT_ONCE = 2 * availableParallelism();
 const SLOWEST_SHOWN = 10;
 const root = import.meta.dirname;
 const { values, positionals } = parseArgs({
-  options: { 'require-tools': { type: 'boolean' } },
+  options: { all: { type: 'boolean' }, 'require-tools': { type: 'boolean' } },
   allowPositionals: true,
 });
 const filters = positionals.length > 0 ? positionals : [''];
 
 refuseUnsupportedSystem();
 
-const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(
-  (name) => name.endsWith('.test.ts') && filters.some((filter) => name.includes(filter)),
-);
+const runsSecondTier = values.all === true || positionals.length > 0;
+const files = readdirSync(root, { recursive: true, encoding: 'utf8' })
+  .filter((name) => name.endsWith('.test.ts') && filters.some((filter) => name.includes(filter)))
+  .filter((name) => runsSecondTier || !isOfSecondTier(name));
 
 const unmatched = filters.find((filter) => !files.some((name) => name.includes(filter)));
 if (unmatched !== undefined) {

@@ -83,11 +83,17 @@ export interface TestProcess {
   readonly files: readonly string[];
 }
 
+/** The second tier has long random runs, upgrades from old releases, and repeated kills. Each file gets a process. */
+export function isOfSecondTier(file: string): boolean {
+  return file.endsWith('.long.test.ts');
+}
+
 /** `files`: paths within the folder of all tests. */
 export function planRun(files: readonly string[]): TestProcess[] {
   const byName = new Map<string, string[]>();
   for (const file of files.toSorted()) {
-    const shared = ALONE.includes(file) ? undefined : SHARED_FOLDERS.find((folder) => folder === dirname(file));
+    const isAlone = ALONE.includes(file) || isOfSecondTier(file);
+    const shared = isAlone ? undefined : SHARED_FOLDERS.find((folder) => folder === dirname(file));
     const name = shared ?? file;
     byName.set(name, [...(byName.get(name) ?? []), file]);
   }
