@@ -13,7 +13,7 @@ import { WorkerLimits } from '../../src/consumer/pull/worker-limits.ts';
 import { Custody } from '../../src/consumer/state/custody.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
 import { test } from '../harness/computing-test.ts';
-import { faulty, withFaulty } from '../sim/bug-search.ts';
+import { faulty, withFaulty } from '../sim/faulty.ts';
 import { Random } from '../sim/random.ts';
 import { consumerConfig } from './configs.ts';
 import { FakeGroup } from './fake-group.ts';

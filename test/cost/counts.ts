@@ -3,9 +3,9 @@
  * calls, and are the same in every run, whatever V8 has optimised.
  */
 import { promiseHooks } from 'node:v8';
-import { Socket } from '../sim/whole/machine/network.ts';
-import { Process } from '../sim/whole/machine/process.ts';
-import { SimulatedFiles } from '../sim/whole/machine/simulated-files.ts';
+import { Socket } from '../sim/machine/network.ts';
+import { Process } from '../sim/machine/process.ts';
+import { SimulatedFiles } from '../sim/machine/simulated-files.ts';
 
 /** For each count, the methods whose calls add to it. */
 const COUNTED = {

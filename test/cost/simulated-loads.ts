@@ -1,9 +1,9 @@
 /** Owns repeatable loads on three simulated servers, whose cost can be counted. */
-import { Client } from '../sim/whole/clients/client.ts';
-import { api } from '../sim/whole/clients/jetstream.ts';
-import { assertNoViolation } from '../sim/whole/scenario.ts';
-import { Stage } from '../sim/whole/stage.ts';
-import { World } from '../sim/whole/world.ts';
+import { Client } from '../sim/clients/client.ts';
+import { api } from '../sim/clients/jetstream.ts';
+import { assertNoViolation } from '../sim/scenario.ts';
+import { Stage } from '../sim/stage.ts';
+import { World } from '../sim/world.ts';
 
 const STREAMS = 10;
 const SUBJECTS_PER_STREAM = 10_000;

@@ -1,5 +1,5 @@
 /** Owns a load that uses every feature with a metric, together with the small troubles that panels are there to show. */
-import { MqttWire } from '../sim/whole/clients/mqtt-wire.ts';
+import { MqttWire } from '../sim/clients/mqtt-wire.ts';
 import type { Incident, Scene } from './incidents.ts';
 
 export const BUSY_DAY: Omit<Incident, 'title' | 'fires'> = {

@@ -5,16 +5,16 @@
 import assert from 'node:assert/strict';
 import { StreamDigest } from '../../src/stream/stream-digest.ts';
 import { Authority } from '../harness/certificates.ts';
-import { faulty, withFaulty } from '../sim/bug-search.ts';
-import type { Client } from '../sim/whole/clients/client.ts';
-import { Device } from '../sim/whole/clients/device.ts';
-import { api, type Delivery, fetch, settledMembers, streamInfo } from '../sim/whole/clients/jetstream.ts';
-import { DutyOperator } from '../sim/whole/disasters/duty-operator.ts';
-import { Directory, type File } from '../sim/whole/machine/volume.ts';
-import { createStream, restartLeader } from '../sim/whole/scenario.ts';
-import type { ServerNode } from '../sim/whole/server-node.ts';
-import type { Stage } from '../sim/whole/stage.ts';
-import type { World, WorldOptions } from '../sim/whole/world.ts';
+import { faulty, withFaulty } from '../sim/faulty.ts';
+import type { Client } from '../sim/clients/client.ts';
+import { Device } from '../sim/clients/device.ts';
+import { api, type Delivery, fetch, settledMembers, streamInfo } from '../sim/clients/jetstream.ts';
+import { DutyOperator } from '../sim/disasters/duty-operator.ts';
+import { Directory, type File } from '../sim/machine/volume.ts';
+import { createStream, restartLeader } from '../sim/scenario.ts';
+import type { ServerNode } from '../sim/server-node.ts';
+import type { Stage } from '../sim/stage.ts';
+import type { World, WorldOptions } from '../sim/world.ts';
 import type { Recording } from './recording.ts';
 
 const NS_PER_S = 1e9;

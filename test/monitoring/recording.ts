@@ -1,6 +1,6 @@
 /** Owns scraping simulated servers as Prometheus would, and the series that result, in the notation of promtool. */
-import type { ServerNode } from '../sim/whole/server-node.ts';
-import type { World } from '../sim/whole/world.ts';
+import type { ServerNode } from '../sim/server-node.ts';
+import type { World } from '../sim/world.ts';
 import { readExposition, type Sample } from './exposition-rules.ts';
 
 export const SCRAPE_INTERVAL_S = 30;

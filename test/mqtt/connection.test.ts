@@ -1,7 +1,7 @@
 /** Tests a connection's bytes and their limits: refusals, bad packets, pipelining, and clients that read slowly. */
 import assert from 'node:assert/strict';
 import { shortHash } from '../../src/base/short-hash.ts';
-import { scenario } from '../sim/whole/scenario.ts';
+import { scenario } from '../sim/scenario.ts';
 import { connect, knock, login, Probe, type ProbeTerms, QUIET_MS } from './probe.ts';
 
 const ONE = { nodes: 1, mqtt: '' };

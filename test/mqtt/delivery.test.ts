@@ -1,7 +1,7 @@
 /** Tests who gets a message, and how: topics, QoS, retained messages, the features of version 5, and NATS clients. */
 import assert from 'node:assert/strict';
-import { api, streamInfo } from '../sim/whole/clients/jetstream.ts';
-import { createStream, scenario } from '../sim/whole/scenario.ts';
+import { api, streamInfo } from '../sim/clients/jetstream.ts';
+import { createStream, scenario } from '../sim/scenario.ts';
 import { connect, expectNothingLeft, LASTING, listen, login, QUIET_MS, textOf } from './probe.ts';
 
 const ONE = { nodes: 1, mqtt: '' };

@@ -1,9 +1,9 @@
 /** Tests what houses and fleets do to a broker: frozen nodes, full stores, silent workers, many filters, and bridges. */
 import assert from 'node:assert/strict';
-import { streamInfo } from '../sim/whole/clients/jetstream.ts';
-import { scenario } from '../sim/whole/scenario.ts';
-import type { ServerNode } from '../sim/whole/server-node.ts';
-import type { Stage } from '../sim/whole/stage.ts';
+import { streamInfo } from '../sim/clients/jetstream.ts';
+import { scenario } from '../sim/scenario.ts';
+import type { ServerNode } from '../sim/server-node.ts';
+import type { Stage } from '../sim/stage.ts';
 import { connect, knock, LASTING, listen, Probe, QUIET_MS, textOf } from './probe.ts';
 
 const ONE = { nodes: 1, mqtt: '' };

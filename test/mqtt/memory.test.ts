@@ -1,7 +1,7 @@
 /** Tests that what the broker holds for devices is charged to the memory budget, bounded, and released again. */
 import assert from 'node:assert/strict';
-import { scenario } from '../sim/whole/scenario.ts';
-import type { Stage } from '../sim/whole/stage.ts';
+import { scenario } from '../sim/scenario.ts';
+import type { Stage } from '../sim/stage.ts';
 import { connect, knock, LASTING, type Probe, QUIET_MS } from './probe.ts';
 
 const ONE = { nodes: 1, mqtt: '' };

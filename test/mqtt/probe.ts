@@ -1,12 +1,12 @@
 /** Owns an MQTT client for scenarios on simulated servers. It answers nothing by itself, so a test sees every packet. */
 import assert from 'node:assert/strict';
 import type { IConnackPacket, IPublishPacket, ISubscribePacket, ISubscription, Packet } from 'mqtt-packet';
-import type { Client } from '../sim/whole/clients/client.ts';
-import { streamInfo } from '../sim/whole/clients/jetstream.ts';
-import type { Message } from '../sim/whole/clients/message-reader.ts';
-import { type ConnectTerms, MqttWire } from '../sim/whole/clients/mqtt-wire.ts';
-import type { ServerNode } from '../sim/whole/server-node.ts';
-import type { Stage } from '../sim/whole/stage.ts';
+import type { Client } from '../sim/clients/client.ts';
+import { streamInfo } from '../sim/clients/jetstream.ts';
+import type { Message } from '../sim/clients/message-reader.ts';
+import { type ConnectTerms, MqttWire } from '../sim/clients/mqtt-wire.ts';
+import type { ServerNode } from '../sim/server-node.ts';
+import type { Stage } from '../sim/stage.ts';
 
 type Qos = 0 | 1 | 2;
 type Of<C extends Packet['cmd']> = Extract<Packet, { cmd: C }>;

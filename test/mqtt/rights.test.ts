@@ -1,8 +1,8 @@
 /** Tests what permissions mean for the publishes that the broker makes later, and for other users' sessions. */
 import assert from 'node:assert/strict';
-import { streamInfo } from '../sim/whole/clients/jetstream.ts';
-import { scenario } from '../sim/whole/scenario.ts';
-import type { Stage } from '../sim/whole/stage.ts';
+import { streamInfo } from '../sim/clients/jetstream.ts';
+import { scenario } from '../sim/scenario.ts';
+import type { Stage } from '../sim/stage.ts';
 import { connect, knock, LASTING, login } from './probe.ts';
 
 const user = (name: string, permissions = ''): string =>

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import type { IPublishPacket } from 'mqtt-packet';
 import { shortHash } from '../../src/base/short-hash.ts';
-import { addConsumer, api, streamInfo } from '../sim/whole/clients/jetstream.ts';
-import { createStream, restart, restartLeader, scenario } from '../sim/whole/scenario.ts';
-import type { Stage } from '../sim/whole/stage.ts';
+import { addConsumer, api, streamInfo } from '../sim/clients/jetstream.ts';
+import { createStream, restart, restartLeader, scenario } from '../sim/scenario.ts';
+import type { Stage } from '../sim/stage.ts';
 import { connect, expectNothingLeft, knock, LASTING, listen, type ProbeTerms, QUIET_MS, textOf } from './probe.ts';
 
 const ONE = { nodes: 1, mqtt: '' };

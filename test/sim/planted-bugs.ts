@@ -1,226 +1,197 @@
-/** Owns artificial bugs, which the simulation must find. Each has a plan that reveals it. */
-import type { ClientInbox } from './recording-outlet.ts';
-import type { ConsumerSet } from '../../src/consumer/index.ts';
-import type { DiskBatch, KeyRange, KeyValueDisk } from '../../src/storage/index.ts';
-import type { StateMachine } from '../../src/raft/index.ts';
-import type { StreamInstance, Submission } from '../../src/stream/index.ts';
-import type { Plan } from './plan.ts';
-import type { Interference } from './simulated-node.ts';
-
-const GROUP_SPACE = 1;
-const HARD_STATE_TAG = 2;
-const GROUP_TAG_AT = 5;
-/** One of this many writes is really synced, so that nodes can start again. */
-const HONEST_EVERY = 20;
-const SKIPPED_ENTRY = 7;
+/** Owns bugs that are put into the real server, to show that the simulation of whole servers finds them. */
+import { ClusteredNode } from '../../src/cluster/clustered-node.ts';
+import { CatalogueState } from '../../src/cluster/catalogue/catalogue-state.ts';
+import { Formation } from '../../src/cluster/meta/formation.ts';
+import { MetaMember } from '../../src/cluster/meta/meta-member.ts';
+import { GroupMaintainer } from '../../src/raft/host/group-maintainer.ts';
+import { RescueRun } from '../../src/cluster/rescue/rescue-run.ts';
+import { KeyQueues } from '../../src/consumer/order/key-queues.ts';
+import { ActiveSegment } from '../../src/storage/log/active-segment.ts';
+import { LoggedDisk } from '../../src/storage/log/logged-disk.ts';
+import { LostGroups } from '../../src/storage/lost-groups.ts';
+import { RouterOutlet } from '../../src/jetstream/consume/consumer-outlet.ts';
+import { PullCarrier } from '../../src/jetstream/consume/pull-carrier.ts';
+import { Lane } from '../../src/jetstream/leader-route.ts';
+import { ReadConfirmations } from '../../src/jetstream/requests/read-confirmations.ts';
+import { Dispatch } from '../../src/mqtt/publish/dispatch.ts';
+import { Consumers } from '../../src/mqtt/store/consumers.ts';
+import { HeldMessages } from '../../src/mqtt/store/held-messages.ts';
+import { DedupeWindow } from '../../src/stream/publish/dedupe-window.ts';
+import { faulty, type Faulty, withFaulty } from './faulty.ts';
 
 export interface PlantedBug {
   readonly what: string;
-  /** A seed that has revealed the bug, and with which the search starts. 1 by default. */
-  readonly seed?: number;
-  readonly interference: () => Interference;
-  readonly change: (plan: Plan) => Plan;
+  readonly changes: readonly Faulty[];
+  /** The violation that it causes. */
+  readonly symptom: RegExp;
+  /** A seed that is known to find it. */
+  readonly seed: number;
+  /** The kind of run that can find it. Default: an ordinary one. */
+  readonly needs?: 'devices' | 'disasters';
 }
 
-/** Forwards all calls. */
-class DiskWrapper implements KeyValueDisk {
-  readonly disk: KeyValueDisk;
+const append = Reflect.get(ActiveSegment.prototype, 'append');
+const carryOut = Reflect.get(RescueRun.prototype, 'carryOut');
+const participants = Reflect.get(Formation.prototype, 'participants');
+const standing = Reflect.get(GroupMaintainer.prototype, 'standing');
+const firstCatalogues = new WeakMap<MetaMember, CatalogueState>();
 
-  constructor(disk: KeyValueDisk) {
-    this.disk = disk;
-  }
-
-  get(key: Buffer): Promise<Buffer | undefined> {
-    return this.disk.get(key);
-  }
-
-  getNow(key: Buffer): Buffer | undefined {
-    return this.disk.getNow(key);
-  }
-
-  entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
-    return this.disk.entries(range);
-  }
-
-  keys(range: KeyRange): AsyncIterable<Buffer> {
-    return this.disk.keys(range);
-  }
-
-  batch(): DiskBatch {
-    return this.disk.batch();
-  }
-
-  write(batch: DiskBatch, sync: boolean): Promise<void> {
-    return this.disk.write(batch, sync);
-  }
-
-  close(): Promise<void> {
-    return this.disk.close();
-  }
-}
-
-/** Reports writes as synced that are only written. */
-export class HastyDisk extends DiskWrapper {
-  #writes = 0;
-
-  override write(batch: DiskBatch, sync: boolean): Promise<void> {
-    return super.write(batch, sync && this.#writes++ % HONEST_EVERY === 0);
-  }
-}
-
-/** Stores only the first term and vote of each group. */
-class ForgetfulDisk extends DiskWrapper {
-  readonly #known: Set<string>;
-
-  constructor(disk: KeyValueDisk, known: Set<string>) {
-    super(disk);
-    this.#known = known;
-  }
-
-  override async write(batch: DiskBatch, sync: boolean): Promise<void> {
-    if (!(batch instanceof FilteredBatch)) throw new Error('a batch goes to the disk that made it');
-    await super.write(batch.inner, sync);
-  }
-
-  override batch(): DiskBatch {
-    return new FilteredBatch(super.batch(), (key) => {
-      if (key[0] !== GROUP_SPACE || key[GROUP_TAG_AT] !== HARD_STATE_TAG) return true;
-      const isFirst = !this.#known.has(key.toString('hex'));
-      this.#known.add(key.toString('hex'));
-      return isFirst;
-    });
-  }
-}
-
-class FilteredBatch implements DiskBatch {
-  readonly inner: DiskBatch;
-  readonly #keeps: (key: Buffer) => boolean;
-
-  constructor(inner: DiskBatch, keeps: (key: Buffer) => boolean) {
-    this.inner = inner;
-    this.#keeps = keeps;
-  }
-
-  put(key: Buffer, value: Buffer): void {
-    if (this.#keeps(key)) this.inner.put(key, value);
-  }
-
-  delete(key: Buffer): void {
-    this.inner.delete(key);
-  }
-}
-
-/** Returns the object with these members replaced. */
-export function altered<T extends object>(target: T, members: Partial<T>): T {
-  return new Proxy(target, {
-    get(object, name) {
-      if (name in members) return Reflect.get(members, name) as unknown;
-      const value: unknown = Reflect.get(object, name, object);
-      return typeof value === 'function' ? (value.bind(object) as unknown) : value;
-    },
-  });
-}
-
-function skippingMachine(machine: StateMachine): StateMachine {
-  return altered(machine, {
-    apply: (entries) => {
-      machine.apply(entries.filter(({ index }) => index !== SKIPPED_ENTRY));
-    },
-  });
-}
-
-function guessingStream(instance: StreamInstance): StreamInstance {
-  return altered(instance, {
-    submit: (submission: Submission) => {
-      if (instance.status.role !== 'leader') {
-        instance.submit(submission);
-        return;
-      }
-      const firstSeq = instance.state().lastSeq + 1;
-      instance.submit({ ...submission, settle: () => undefined });
-      submission.settle({ kind: 'applied', firstSeq: firstSeq as never, exceptions: [] });
-    },
-  });
-}
-
-function hastyReplica(instance: StreamInstance): StreamInstance {
-  return altered(instance, {
-    get status() {
-      return { ...instance.status, current: true };
-    },
-  });
-}
-
-function rashConsumers(consumers: ConsumerSet, inbox: ClientInbox): ConsumerSet {
-  return altered(consumers, {
-    ack: (name, ack) => {
-      const isKnown = consumers.ack(name, { ...ack, reply: '' });
-      if (ack.reply !== '') inbox.published(ack.reply);
-      return isKnown;
-    },
-  });
-}
-
-const onFiles = (plan: Plan): Plan => ({
-  ...plan,
-  streams: plan.streams.map((stream) => ({ ...stream, config: { ...stream.config, storage: 'file' } })),
-});
-
-export const PLANTED_BUGS: readonly PlantedBug[] = [
-  {
-    what: 'a wall clock that is read at the start only',
-    interference: () => ({ readsClockOnce: true }),
-    change: (plan) => ({ ...onFiles(plan), faults: ['partition'], clocksBehindMs: 7_200_000 }),
-  },
-  {
-    what: 'an answer before the data is synced',
-    interference: () => ({ disk: (disk) => new HastyDisk(disk) }),
-    change: (plan) => ({ ...onFiles(plan), faults: ['powerCut'] }),
-  },
-  {
-    what: 'a vote that is not stored',
-    seed: 2,
-    interference: () => {
-      const known = new Map<string, Set<string>>();
-      return {
-        disk: (disk, node) => {
-          const ofNode = known.get(node) ?? new Set();
-          known.set(node, ofNode);
-          return new ForgetfulDisk(disk, ofNode);
+export const PLANTED_BUGS = {
+  silentLeader: {
+    what: 'publishes wait for a silent leader until its link breaks',
+    changes: [
+      faulty(Lane, { leaveIfReplaced: () => undefined }),
+      faulty(ClusteredNode, {
+        isResponsive(node) {
+          return this.isUp(node);
         },
-      };
-    },
-    // Slow disks leave time for a power cut between a vote and the first entry of its term.
-    change: (plan) => ({
-      ...onFiles(plan),
-      faults: ['powerCut'],
-      faultPauseMs: { min: 300, max: 900 },
-      diskPace: { minMs: 20, maxMs: 60 },
-    }),
+      }),
+    ],
+    symptom: /after the leader's (powerCut|freeze|blackHole), a publisher/,
+    seed: 1,
   },
-  {
-    what: 'an entry that one replica does not apply',
-    interference: () => ({ machine: (machine, node) => (node === 'n2' ? skippingMachine(machine) : machine) }),
-    change: (plan) => plan,
+  lastingAmnesia: {
+    what: 'a node that had a new disk doubts every later stream',
+    changes: [faulty(LostGroups, { newGroupsBeginAt: () => undefined })],
+    symptom: /NEW|PASSING|a rescue/,
+    seed: 3,
   },
-  {
-    what: 'a read without asking whether this is still the leader',
-    interference: () => ({ instance: (instance) => altered(instance, { readBarrier: () => Promise.resolve() }) }),
-    change: (plan) => ({ ...plan, faults: ['partition', 'oneWayCut', 'badNetwork'] }),
+  droppedPulls: {
+    what: 'a change of leader drops the open pull requests',
+    changes: [faulty(PullCarrier, { carry: () => undefined }), faulty(RouterOutlet, { status: () => true })],
+    symptom: /a default consume\(\) on .* has no delivery/,
+    seed: 1,
   },
-  {
-    what: 'a replica that answers before it knows what was committed while it was down',
-    interference: () => ({ instance: hastyReplica }),
-    change: (plan) => ({ ...onFiles(plan), faults: ['crash', 'powerCut'], checkpoints: {} }),
+  noSync: {
+    what: 'the log is not synced',
+    changes: [
+      faulty(ActiveSegment, {
+        append(batch) {
+          return append.call(this, batch, false);
+        },
+      }),
+    ],
+    symptom: /is lost|both have sequence|damaged/i,
+    seed: 7,
   },
-  {
-    what: 'a publish answered before it is committed',
-    interference: () => ({ instance: guessingStream }),
-    change: (plan) => plan,
+  noDeduplication: {
+    what: 'a repeated publish is stored again',
+    changes: [faulty(DedupeWindow, { find: () => 0 })],
+    symptom: /has the sequences|have a gap/,
+    seed: 1,
   },
-  {
-    what: 'a double ack answered before it is on record',
-    interference: () => ({ consumers: rashConsumers }),
-    change: (plan) => ({ ...onFiles(plan), faults: ['crash', 'powerCut', 'partition'] }),
+  staleReads: {
+    what: 'a follower answers a linearizable get without asking the leader',
+    changes: [
+      faulty(ReadConfirmations, {
+        add(_group, read) {
+          read.settle('confirmed');
+        },
+      }),
+    ],
+    symptom: /read revision/,
+    seed: 34,
   },
-];
+  sharedKey: {
+    what: 'a job is delivered while another one of its key is out',
+    changes: [faulty(KeyQueues, { isBusy: () => false })],
+    symptom: /of the same key/,
+    seed: 3,
+  },
+  noErasure: {
+    what: 'an erased message stays in the log',
+    changes: [faulty(LoggedDisk, { scrub: () => Promise.resolve() })],
+    symptom: /is erased from/,
+    seed: 10,
+  },
+  forgottenQueue: {
+    what: 'a resumed session starts at the newest message',
+    changes: [
+      faulty(Consumers, {
+        async confirmSession(record, window) {
+          await this.remove(this.nameOf(record.key));
+          return this.putSession(record, window);
+        },
+      }),
+    ],
+    symptom: /got message \d+ of \S+ after|messages of data/,
+    seed: 2,
+    needs: 'devices',
+  },
+  repeatedRelease: {
+    what: 'a released message of QoS 2 stays held, and is published again with the next use of its packet id',
+    changes: [
+      faulty(HeldMessages, { remove: () => Promise.resolve() }),
+      faulty(Dispatch, {
+        publishOnce(message, author) {
+          return this.published(message, author);
+        },
+      }),
+    ],
+    symptom: /got message \d+ of \S+ twice/,
+    seed: 1,
+    needs: 'devices',
+  },
+  downAfterPowerCut: {
+    what: 'with relaxed syncs, a cluster stays down after a power cut',
+    changes: [
+      faulty(RescueRun, {
+        carryOut(situation) {
+          const wasRelaxed = [...situation.surveys.values()].every(({ expectsLoss }) => expectsLoss);
+          return wasRelaxed ? Promise.resolve([]) : carryOut.call(this, situation);
+        },
+      }),
+    ],
+    symptom: /all nodes are healthy .*latest writes lost/,
+    seed: 7,
+    needs: 'disasters',
+  },
+  onlySilenceCounts: {
+    what: 'a rescue sees nothing to do while all nodes answer',
+    changes: [
+      faulty(GroupMaintainer, {
+        standing() {
+          return { ...standing.call(this), mayVote: true, mayCampaign: true };
+        },
+      }),
+    ],
+    symptom: /all nodes are healthy/,
+    seed: 6,
+    needs: 'disasters',
+  },
+  majorityFounds: {
+    what: 'a majority of empty nodes founds a second cluster',
+    changes: [
+      faulty(Formation, {
+        participants() {
+          const all = participants.call(this);
+          return all && all.nodes.length * 2 > all.size ? { ...all, size: all.nodes.length } : all;
+        },
+      }),
+    ],
+    symptom: /another cluster|which a present disk held/,
+    seed: 39,
+    needs: 'disasters',
+  },
+  checkpointedCatalogue: {
+    what: "a rescue knows only the streams in the survivor's checkpoint",
+    changes: [
+      faulty(MetaMember, {
+        catalogueAtEnd() {
+          const first = firstCatalogues.get(this) ?? new CatalogueState();
+          if (!firstCatalogues.has(this)) first.replace(this.catalogue.content());
+          firstCatalogues.set(this, first);
+          return Promise.resolve(first);
+        },
+      }),
+    ],
+    symptom: /all nodes are healthy .*JetStream stream/,
+    seed: 2,
+    needs: 'disasters',
+  },
+} satisfies Record<string, PlantedBug>;
+
+/** The server has the bug while `run` runs. */
+export function withBug({ changes }: PlantedBug, run: () => Promise<void>): Promise<void> {
+  return changes.reduce((inner, change) => () => withFaulty(change, inner), run)();
+}

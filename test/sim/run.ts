@@ -1,69 +1,95 @@
 /**
- * Runs many seeds of the simulation, and prints a command that replays each failure:
+ * Runs seeds of the simulation of whole servers, and prints a command that replays each failure:
  *
- *     npm run sim -- --seeds N [--from M] [--moving] [--taking] [--drifting] [--starved] [--timing] [--blackouts] [--survivors]
- *                    [--reading] [--jobs] [--replays]
+ *     npm run sim:servers -- [--seeds N] [--from M] [--verbose] [--traffic] [--devices] [--workers] [--disasters] [--plant BUG]
+ *
+ * With `--devices`, every seed has MQTT devices in place of its other workloads, and with `--workers` workers.
+ * With `--disasters`, every seed stands for a run in which disks are lost or rolled back (disasters/).
+ * With `--plant`, the servers have one of the bugs in planted-bugs.ts, and the run ends at the first failure.
  */
 import { parseArgs } from 'node:util';
-import type { PlanKind } from './plan.ts';
-import { simulate } from './simulation.ts';
+import { disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
+import type { History } from './history.ts';
+import { PLANTED_BUGS, type PlantedBug, withBug } from './planted-bugs.ts';
+import { devicesPlanOf, planOf, simulateServers, workersPlanOf } from './simulation.ts';
+import type { World } from './world.ts';
 
-const SHOWN_EVENTS = 60;
+const PROGRESS_SEEDS = 100;
+const SHOWN_TRAFFIC_CHARS = 400;
 
 const { values } = parseArgs({
   options: {
-    seeds: { type: 'string', default: '1000' },
+    seeds: { type: 'string', default: '200' },
     from: { type: 'string', default: '1' },
-    duration: { type: 'string' },
-    moving: { type: 'boolean', default: false },
-    taking: { type: 'boolean', default: false },
-    drifting: { type: 'boolean', default: false },
-    starved: { type: 'boolean', default: false },
-    timing: { type: 'boolean', default: false },
-    blackouts: { type: 'boolean', default: false },
-    survivors: { type: 'boolean', default: false },
-    reading: { type: 'boolean', default: false },
-    jobs: { type: 'boolean', default: false },
-    replays: { type: 'boolean', default: false },
     verbose: { type: 'boolean', default: false },
+    devices: { type: 'boolean', default: false },
+    workers: { type: 'boolean', default: false },
+    disasters: { type: 'boolean', default: false },
+    plant: { type: 'string' },
+    traffic: { type: 'boolean', default: false },
   },
 });
 const from = Number(values.from);
-const to = from + Number(values.seeds);
-const movingOr = (kind: PlanKind): PlanKind => (values.moving ? 'moving' : kind);
-const replaysOr = values.replays ? 'replays' : 'plain';
-const jobsOr = values.jobs ? 'jobs' : replaysOr;
-const readingOr = values.reading ? 'reading' : jobsOr;
-const survivorsOr = values.survivors ? 'survivors' : readingOr;
-const inMemoryOr = values.blackouts ? 'blackouts' : survivorsOr;
-const starvedOr = values.starved ? 'starved' : inMemoryOr;
-const rightOr = values.timing ? 'timing' : starvedOr;
-const still = values.drifting ? 'drifting' : rightOr;
-const kind = values.taking ? (values.moving ? 'takingMoving' : 'taking') : movingOr(still);
-const options = { kind, ...(values.duration !== undefined && { durationMs: Number(values.duration) }) } as const;
-const shownOptions = process.argv
-  .slice(2)
-  .filter((each) =>
-    /^--(moving|taking|drifting|starved|timing|blackouts|survivors|reading|jobs|replays|duration)/.test(each),
-  )
-  .join(' ');
+const bug = new Map<string | undefined, PlantedBug>(Object.entries(PLANTED_BUGS)).get(values.plant);
+if (values.plant !== undefined && bug === undefined)
+  throw new Error(`--plant: one of ${Object.keys(PLANTED_BUGS).join(', ')}`);
+const kind = bug?.needs ?? (['devices', 'workers', 'disasters'] as const).find((name) => values[name]);
+let seeds = 0;
 const failed: number[] = [];
-let acknowledgements = 0;
+const counts = new Map<string, number>();
+const durations = new Map<string, number[]>();
 
-for (let seed = from; seed < to; seed++) {
-  const result = await simulate({ seed, ...options });
-  acknowledgements += result.acknowledgements;
-  if (result.violations.length > 0) {
-    failed.push(seed);
-    console.log(`\nseed ${seed}: ${result.violations.slice(0, 5).join('\n  ')}`);
-    console.log(`  replay: npm run sim -- --seeds 1 --from ${seed} ${shownOptions} --verbose`);
+function prepare({ history }: World): void {
+  if (!values.traffic) return;
+  history.traffic = (client, direction, text) => {
+    history.note(client, `${direction} ${JSON.stringify(text.replace(/x{20,}/g, '…').slice(0, SHOWN_TRAFFIC_CHARS))}`);
+  };
+}
+
+async function simulate(seed: number): Promise<readonly [plan: object, History]> {
+  if (kind === 'disasters') {
+    const plan = disasterPlanOf(seed);
+    return [plan, await simulateDisasters(plan, prepare)];
   }
-  if (values.verbose) console.log(result.recent.slice(-SHOWN_EVENTS).join('\n'));
-  if (process.stdout.isTTY || seed % 50 === 0) {
-    process.stdout.write(
-      `\r${seed - from + 1} of ${to - from} seeds, ${failed.length} failed, ${acknowledgements} acks `,
+  const plan = (kind === 'devices' ? devicesPlanOf : kind === 'workers' ? workersPlanOf : planOf)(seed);
+  return [plan, await simulateServers(plan, prepare)];
+}
+
+async function runSeed(seed: number): Promise<void> {
+  const [plan, history] = await simulate(seed);
+  for (const [what, count] of history.counts) counts.set(what, (counts.get(what) ?? 0) + count);
+  for (const [what, each] of history.durations) durations.set(what, [...(durations.get(what) ?? []), ...each]);
+  if (values.verbose || values.traffic) console.log([JSON.stringify(plan), ...history.lines()].join('\n'));
+  if (values.verbose) console.log(`digest ${history.digest}`);
+  if (history.violations.length > 0) {
+    failed.push(seed);
+    console.log(`seed ${seed}: ${history.violations[0]}`);
+    console.log(
+      `  replay: npm run sim:servers -- --seeds 1 --from ${seed} --verbose${kind ? ` --${kind}` : ''}${bug ? ` --plant ${values.plant}` : ''}`,
     );
   }
 }
-console.log(`\n${to - from} seeds, ${failed.length} failed${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`);
+
+async function runSeeds(): Promise<void> {
+  while (seeds < Number(values.seeds) && (bug === undefined || failed.length === 0)) {
+    await runSeed(from + seeds++);
+    if (seeds % PROGRESS_SEEDS === 0) console.log(`${seeds} seeds, ${failed.length} failed`);
+  }
+}
+
+await (bug === undefined ? runSeeds() : withBug(bug, runSeeds));
+
+console.log(
+  [...counts]
+    .sort()
+    .map(([what, count]) => `${what}: ${count}`)
+    .join(', '),
+);
+for (const [what, each] of [...durations].sort()) {
+  const at = (share: number): string => each.sort((a, b) => a - b)[Math.ceil(share * each.length) - 1]!.toFixed(0);
+  console.log(`${what}: median ${at(0.5)} ms, longest ${at(1)} ms, of ${each.length}`);
+}
+const { user, system } = process.cpuUsage();
+const cost = `${((user + system) / 1000 / seeds).toFixed(0)} ms of processor time each`;
+console.log(`${seeds} seeds, ${cost}, ${failed.length} failed${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`);
 process.exitCode = failed.length > 0 ? 1 : 0;

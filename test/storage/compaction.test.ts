@@ -8,7 +8,7 @@ import type { LogIndex } from '../../src/raft/index.ts';
 import { ColdRecords } from '../../src/storage/cold-records.ts';
 import { packOfKey } from '../../src/storage/keys.ts';
 import { OpenPack } from '../../src/storage/packs/pack-format.ts';
-import { findErased } from '../sim/erasure-checker.ts';
+import { findErased } from '../sim/models/erasure-checker.ts';
 import { GROUP, type TestNode } from './host-cluster.ts';
 import { recordsOn, StreamCluster } from './stream-cluster.ts';
 

@@ -10,9 +10,9 @@ import {
 } from '../../src/raft/index.ts';
 import { NodeStorage } from '../../src/storage/index.ts';
 import { checkLogCall } from '../harness/logged-exceptions.ts';
-import { SimulatedNetwork } from '../sim/network.ts';
+import { SimulatedNetwork } from './simulated-network.ts';
 import { Random } from '../sim/random.ts';
-import { SimulatedDisk, type PowerCut } from '../sim/simulated-disk.ts';
+import { SimulatedDisk, type PowerCut } from './simulated-disk.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
 import { CountingMachine, recordOf } from './counting-machine.ts';
 

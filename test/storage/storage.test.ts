@@ -15,7 +15,7 @@ import { createLogDirectory, DirectoryFiles } from '../../src/storage/log/segmen
 import { LoggedDisk } from '../../src/storage/log/logged-disk.ts';
 import { newStoreKey } from '../../src/storage/encryption/store-lock.ts';
 import { ValueCipher } from '../../src/storage/encryption/value-cipher.ts';
-import { SimulatedDisk } from '../sim/simulated-disk.ts';
+import { SimulatedDisk } from './simulated-disk.ts';
 import { openStorage, storageSuite, type Place } from './suite.ts';
 
 storageSuite('simulated disk', () => {

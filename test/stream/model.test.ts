@@ -11,7 +11,7 @@ import { ReadBudget, type StreamConfig, type StreamOperation } from '../../src/s
 import { ENTRY_OPERATION, entryKind, entryPayload } from '../../src/stream/entries/entry-format.ts';
 import type { LoggedOperation } from '../../src/stream/entries/operation-applier.ts';
 import { Random } from '../sim/random.ts';
-import { StreamModel, type ModelMessage, type ModelOutcome } from '../sim/stream-model.ts';
+import { StreamModel, type ModelMessage, type ModelOutcome } from '../sim/models/stream-model.ts';
 import { baseConfig, checkpoint, describe, openFixture, readAll, sortedPages, type Fixture } from './stream-fixture.ts';
 
 const SEEDS = Number(process.env['SIM_SEEDS'] ?? 12);

@@ -1,6 +1,6 @@
 /** Owns judging what arrives in the permission tester: each message by its causer's rights, and by its reader's. */
 import assert from 'node:assert/strict';
-import type { Stage } from '../../sim/whole/stage.ts';
+import type { Stage } from '../../sim/stage.ts';
 import { LINK, SERVICE } from './generator.ts';
 import { type Deed, includes, type Users } from './model.ts';
 import { type Arrival, DeviceReader, type Reader } from './readers.ts';

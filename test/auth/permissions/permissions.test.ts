@@ -13,8 +13,8 @@ import { Share } from '../../../src/mqtt/sessions/share.ts';
 import { PublishGate } from '../../../src/router/publish-gate.ts';
 import type { Filter } from '../../../src/mqtt/core/index.ts';
 import { test } from '../../harness/computing-test.ts';
-import { faulty, type Faulty, withFaulty } from '../../sim/bug-search.ts';
-import { assertNoViolation } from '../../sim/whole/scenario.ts';
+import { faulty, type Faulty, withFaulty } from '../../sim/faulty.ts';
+import { assertNoViolation } from '../../sim/scenario.ts';
 import { ADMIN } from './generator.ts';
 import { runTrial } from './trial.ts';
 

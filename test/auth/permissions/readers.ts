@@ -1,7 +1,7 @@
 /** Owns the subscribers of the permission tester, on every kind of connection. */
 import { connect, LASTING, login, type Probe, type ProbeTerms } from '../../mqtt/probe.ts';
-import type { Client, ClientOptions } from '../../sim/whole/clients/client.ts';
-import type { Stage } from '../../sim/whole/stage.ts';
+import type { Client, ClientOptions } from '../../sim/clients/client.ts';
+import type { Stage } from '../../sim/stage.ts';
 import { subjectOf } from './generator.ts';
 
 export interface Arrival {

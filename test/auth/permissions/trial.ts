@@ -6,12 +6,12 @@ import assert from 'node:assert/strict';
 import type { IConnectPacket } from 'mqtt-packet';
 import { connect, knock, LASTING, login, type Probe, type ProbeTerms } from '../../mqtt/probe.ts';
 import { Random } from '../../sim/random.ts';
-import type { Client } from '../../sim/whole/clients/client.ts';
-import { addStream, streamInfo } from '../../sim/whole/clients/jetstream.ts';
-import type { History } from '../../sim/whole/history.ts';
-import type { ServerNode } from '../../sim/whole/server-node.ts';
-import { Stage } from '../../sim/whole/stage.ts';
-import { WEBSOCKET_PORT, World } from '../../sim/whole/world.ts';
+import type { Client } from '../../sim/clients/client.ts';
+import { addStream, streamInfo } from '../../sim/clients/jetstream.ts';
+import type { History } from '../../sim/history.ts';
+import type { ServerNode } from '../../sim/server-node.ts';
+import { Stage } from '../../sim/stage.ts';
+import { WEBSOCKET_PORT, World } from '../../sim/world.ts';
 import {
   accountOf,
   ADMIN,

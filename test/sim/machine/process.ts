@@ -1,0 +1,44 @@
+/** Owns a simulated process: its clocks and timers, which stop while it is frozen and end when it ends. */
+import type { Timer } from '../../../src/base/runtime.ts';
+import { SimulatedRuntime, type VirtualTime } from '../virtual-time.ts';
+import type { Random } from '../random.ts';
+
+export class Process extends SimulatedRuntime {
+  /** IP address of its machine. */
+  readonly host: string;
+  readonly #time: VirtualTime;
+  isAlive = true;
+  frozenUntilMs = 0;
+
+  /** `clockRate`: speed of the monotonic clock. */
+  constructor(host: string, time: VirtualTime, random: Random, clockRate = 1) {
+    super(time, random, clockRate);
+    this.host = host;
+    this.#time = time;
+  }
+
+  override stop(): void {
+    super.stop();
+    this.isAlive = false;
+    this.frozenUntilMs = 0;
+  }
+
+  override stall(durationMs: number): void {
+    super.stall(durationMs);
+    this.frozenUntilMs = this.#time.nowMs + durationMs;
+  }
+
+  /** As in Node.js, a timer takes at least a millisecond. */
+  override after(delayMs: number, task: () => void): Timer {
+    return super.after(Math.max(1, delayMs), task);
+  }
+
+  override defer(task: () => void): void {
+    super.after(0, task);
+  }
+
+  /** Takes exactly this long. Never resolves if the process ends first. */
+  sleep(durationMs: number): Promise<void> {
+    return new Promise((resolve) => super.after(durationMs, resolve));
+  }
+}

@@ -1,0 +1,153 @@
+/**
+ * Owns the simulator's twin of gRPC: each call is a connection, on which each message begins with a tag. As with
+ * HTTP/2, the caller sends its request only when the other process has said that it is ready.
+ */
+import type { Description } from '../../../src/cluster/links.ts';
+import {
+  type Endpoint,
+  type EndpointHandler,
+  GREET_TIMEOUT_MS,
+  type Intake,
+  type IntakeEvents,
+  Refusal,
+} from '../../../src/cluster/transport/endpoint.ts';
+import {
+  decodeDescription,
+  decodeHello,
+  decodeNodes,
+  encodeDescription,
+  encodeHello,
+  type Hello,
+} from '../../../src/cluster/wire.ts';
+import type { Network, Socket } from './network.ts';
+import type { Process } from './process.ts';
+
+const TAG = { ready: 0, greet: 1, attach: 2, answer: 3, packet: 4, status: 5 } as const;
+
+function tagged(tag: number, body: Buffer): Buffer {
+  const message = Buffer.allocUnsafe(1 + body.length);
+  message[0] = tag;
+  body.copy(message, 1);
+  return message;
+}
+
+export class SimulatedEndpoint implements Endpoint {
+  readonly #network: Network;
+  readonly #process: Process;
+  readonly #accepted = new Set<Socket>();
+  #stopListening: (() => void) | undefined;
+
+  constructor(network: Network, process: Process) {
+    this.#network = network;
+    this.#process = process;
+  }
+
+  listen(_host: string, port: number, handler: EndpointHandler): Promise<number> {
+    this.#stopListening = this.#network.listen(this.#process, port, (socket) => {
+      this.#accepted.add(socket);
+      socket.write(Buffer.of(TAG.ready));
+      socket.events = {
+        data: (request) => {
+          this.#serve(socket, request, handler);
+        },
+        ended: this.#close.bind(this, socket),
+      };
+    });
+    return Promise.resolve(port);
+  }
+
+  greet(address: string, hello: Hello): Promise<readonly Description[]> {
+    return new Promise((resolve, reject) => {
+      const timeout = this.#process.after(GREET_TIMEOUT_MS, () => {
+        call.cancel();
+        reject(new Error('Cancelled on client'));
+      });
+      const call = this.#call(address, tagged(TAG.greet, encodeHello(hello)), {
+        message: (_tag, body) => {
+          resolve(decodeNodes(body)!);
+        },
+        ended: (reason) => {
+          timeout.cancel();
+          reject(new Error(reason));
+        },
+      });
+    });
+  }
+
+  attach(address: string, hello: Hello, on: IntakeEvents): Intake {
+    return this.#call(address, tagged(TAG.attach, encodeHello(hello)), {
+      message: (tag, body) => {
+        if (tag === TAG.packet) on.packet(body);
+        else on.welcomed(decodeDescription(body)!);
+      },
+      ended: (reason) => {
+        on.ended(reason);
+      },
+    });
+  }
+
+  stop(): void {
+    this.#stopListening?.();
+    for (const socket of this.#accepted) this.#close(socket);
+  }
+
+  reloadTls(): void {
+    throw new Error('the simulated network has no TLS');
+  }
+
+  #call(
+    address: string,
+    request: Buffer,
+    on: { message(tag: number, body: Buffer): void; ended(reason: string): void },
+  ): Intake {
+    const socket = this.#network.connect(this.#process, address);
+    const ended = (reason = 'Connection dropped'): void => {
+      socket.close();
+      on.ended(reason);
+    };
+    socket.events = {
+      data: (message) => {
+        if (message[0] === TAG.ready) socket.write(request);
+        else if (message[0] === TAG.status) ended(message.toString('utf8', 1));
+        else on.message(message[0]!, message.subarray(1));
+      },
+      ended,
+    };
+    return { cancel: socket.close.bind(socket) };
+  }
+
+  #serve(socket: Socket, request: Buffer, handler: EndpointHandler): void {
+    const hello = decodeHello(request.subarray(1))!;
+    const end = (reason: string): void => {
+      socket.write(tagged(TAG.status, Buffer.from(reason)));
+      this.#close(socket);
+    };
+    try {
+      if (request[0] === TAG.greet) {
+        socket.write(tagged(TAG.answer, handler.greeted(hello, socket.peer.host)));
+        end('answered');
+        return;
+      }
+      const accepted = handler.attached(hello, socket.peer.host);
+      socket.events!.ended = () => {
+        this.#close(socket);
+        accepted.ended();
+      };
+      socket.write(tagged(TAG.answer, encodeDescription(accepted.welcome)));
+      accepted.open({
+        write: (packet, written) => {
+          socket.write(tagged(TAG.packet, packet), written);
+        },
+        end,
+      });
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      end(error.message);
+    }
+  }
+
+  #close(socket: Socket): void {
+    socket.close();
+    this.#accepted.delete(socket);
+  }
+}

@@ -1,0 +1,174 @@
+/** Owns the file system as one process sees it. Each call takes virtual time, and none ends after the process has. */
+import { basename, dirname } from 'node:path/posix';
+import type { FileSystem, OpenFile, OpenMode, VolumeSpace } from '../../../src/base/file-system.ts';
+import type { Process } from './process.ts';
+import { Directory, File, type Volume } from './volume.ts';
+
+/** Mean duration of a call that needs no sync. */
+const CALL_MS = 0.05;
+
+function failure(code: string, path: string): Error {
+  return Object.assign(new Error(`${code}: ${path}`), { code, path });
+}
+
+export class SimulatedFiles implements FileSystem {
+  readonly writesCanSync: boolean;
+  readonly #volume: Volume;
+  readonly #process: Process;
+
+  constructor(volume: Volume, process: Process, writesCanSync = true) {
+    this.#volume = volume;
+    this.#process = process;
+    this.writesCanSync = writesCanSync;
+  }
+
+  /** Resolves after the time of one call. */
+  call(): Promise<void> {
+    return this.#process.sleep(CALL_MS * 2 * this.#process.random());
+  }
+
+  /** Calls `done` after the time of one sync. */
+  async sync(done: () => void): Promise<void> {
+    await this.#process.sleep(this.#volume.syncMs * (0.5 + this.#process.random()));
+    done();
+  }
+
+  /** @throws ENOENT, ENOTDIR */
+  directory(path: string): Directory {
+    const found = this.#find(path);
+    if (found instanceof File) throw failure('ENOTDIR', path);
+    return found;
+  }
+
+  async open(path: string, mode: OpenMode): Promise<OpenFile> {
+    await this.call();
+    const { names } = this.directory(dirname(path));
+    const isThere = names.has(basename(path));
+    if (mode === 'create' && isThere) throw failure('EEXIST', path);
+    if ((mode === 'create' || mode === 'replace') && !isThere) names.set(basename(path), new File());
+    const file = this.#file(path);
+    if (mode === 'replace') file.truncate(0);
+    return this.#handle(file, path, mode);
+  }
+
+  async readFile(path: string): Promise<Buffer> {
+    await this.call();
+    return this.#file(path).content();
+  }
+
+  touchNow(path: string): void {
+    if (this.#process.isAlive) this.directory(dirname(path)).names.set(basename(path), new File());
+  }
+
+  async list(directory: string): Promise<string[]> {
+    await this.call();
+    return [...this.directory(directory).names.keys()];
+  }
+
+  async stat(path: string): ReturnType<FileSystem['stat']> {
+    await this.call();
+    const found = this.#find(path);
+    return { size: found instanceof File ? found.length : 0, isFile: () => found instanceof File };
+  }
+
+  async makeDirectory(path: string): Promise<void> {
+    if (path === '/') return;
+    await this.makeDirectory(dirname(path));
+    await this.call();
+    const { names } = this.directory(dirname(path));
+    if (!names.has(basename(path))) names.set(basename(path), new Directory());
+  }
+
+  async remove(path: string): Promise<void> {
+    await this.call();
+    const parent = this.#lookUp(dirname(path));
+    if (parent instanceof Directory) parent.names.delete(basename(path));
+  }
+
+  async rename(from: string, to: string): Promise<void> {
+    await this.call();
+    this.directory(dirname(to)).names.set(basename(to), this.#find(from));
+    this.directory(dirname(from)).names.delete(basename(from));
+  }
+
+  async link(from: string, to: string): Promise<void> {
+    await this.call();
+    this.directory(dirname(to)).names.set(basename(to), this.#file(from));
+  }
+
+  async syncDirectory(path: string): Promise<void> {
+    const directory = this.directory(path);
+    await this.sync(() => {
+      directory.sync();
+    });
+  }
+
+  async spaceOf(directory: string): Promise<VolumeSpace | undefined> {
+    await this.call();
+    const { freeBytes, totalBytes } = this.#volume;
+    return this.#lookUp(directory) && { freeBytes, totalBytes };
+  }
+
+  #lookUp(path: string): File | Directory | undefined {
+    if (path === '/') return this.#volume.root;
+    const parent = this.#lookUp(dirname(path));
+    return parent instanceof Directory ? parent.names.get(basename(path)) : undefined;
+  }
+
+  #find(path: string): File | Directory {
+    const found = this.#lookUp(path);
+    if (found === undefined) throw failure('ENOENT', path);
+    return found;
+  }
+
+  #file(path: string): File {
+    const found = this.#find(path);
+    if (found instanceof Directory) throw failure('EISDIR', path);
+    return found;
+  }
+
+  #handle(file: File, path: string, mode: OpenMode): OpenFile {
+    let isOpen = true;
+    const check = (isAllowed = true): void => {
+      if (!isOpen || !isAllowed) throw failure('EBADF', path);
+    };
+    const writeNow = (buffers: readonly Buffer[], offset: number): number => {
+      check(mode !== 'read');
+      const wanted = buffers.reduce((sum, { length }) => sum + length, 0);
+      const grows = offset + wanted > file.length;
+      const bytes = grows ? Math.min(wanted, file.length + this.#volume.freeBytes - offset) : wanted;
+      if (bytes <= 0 && wanted > 0) throw failure('ENOSPC', path);
+      if (this.#process.isAlive) file.write(buffers, offset, bytes);
+      return bytes;
+    };
+    const sync = async (): Promise<void> => {
+      check();
+      await this.sync(file.beginSync());
+    };
+    return {
+      writeNow,
+      write: async (buffers, offset) => {
+        const bytes = writeNow(buffers, offset);
+        await (mode === 'writeSynced' ? this.sync(file.beginSync(offset, offset + bytes)) : this.call());
+        return bytes;
+      },
+      read: async (buffer, offset) => {
+        check(mode === 'read' || mode === 'create');
+        await this.call();
+        return file.read(buffer, offset);
+      },
+      sync,
+      syncData: sync,
+      checkMounted: check,
+      truncate: async (bytes) => {
+        check(mode !== 'read');
+        await this.call();
+        file.truncate(bytes);
+      },
+      close: () => {
+        isOpen = false;
+        return this.call();
+      },
+    };
+  }
+}

@@ -1,0 +1,98 @@
+/** Owns the simulator's twin of LevelDB, as one process sees it. */
+import { exists } from '../../../src/base/durable-files.ts';
+import { invariant, StorageError } from '../../../src/base/errors.ts';
+import type { DiskBatch, IndexDatabases, KeyRange } from '../../../src/storage/index.ts';
+import type { IndexDatabase } from '../../../src/storage/log/value-index.ts';
+import { type IndexChange, IndexContent } from './index-content.ts';
+import type { SimulatedFiles } from './simulated-files.ts';
+
+export function simulatedIndexes(files: SimulatedFiles): IndexDatabases {
+  return {
+    async open(path, { create }) {
+      const found = (await exists(files, path)) ? files.directory(path).index : undefined;
+      if (found === undefined && !create) throw new StorageError('INDEX_DAMAGED', `database ${path} is missing`);
+      if (found !== undefined && create) throw new StorageError('INDEX_DAMAGED', `database ${path} exists`);
+      await files.makeDirectory(path);
+      const content = (files.directory(path).index ??= new IndexContent());
+      // LevelDB moves the batches that it finds in its own log to a table.
+      await files.sync(content.beginSync());
+      return new SimulatedIndex(content, files);
+    },
+    repair: () => Promise.reject(new Error('the simulated index has no tables that could be salvaged')),
+  };
+}
+
+class Batch implements DiskBatch {
+  readonly changes: IndexChange[] = [];
+
+  put(key: Buffer, value: Buffer): void {
+    this.changes.push([key.toString('latin1'), Buffer.from(value)]);
+  }
+
+  delete(key: Buffer): void {
+    this.changes.push([key.toString('latin1'), undefined]);
+  }
+}
+
+class SimulatedIndex implements IndexDatabase {
+  readonly #content: IndexContent;
+  readonly #files: SimulatedFiles;
+
+  constructor(content: IndexContent, files: SimulatedFiles) {
+    this.#content = content;
+    this.#files = files;
+  }
+
+  async get(key: Buffer): Promise<Buffer | undefined> {
+    await this.#files.call();
+    return this.#content.get(key);
+  }
+
+  getNow(key: Buffer): Buffer | undefined {
+    return this.#content.get(key);
+  }
+
+  async getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
+    const values = keys.map((key) => this.#content.get(key));
+    await this.#files.call();
+    return values;
+  }
+
+  async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
+    const entries = this.#content.entries(range);
+    await this.#files.call();
+    for (const [key, value] of entries) yield [Buffer.from(key, 'latin1'), Buffer.from(value)];
+  }
+
+  async *keys(range: KeyRange): AsyncIterable<Buffer> {
+    for await (const [key] of this.entries(range)) yield key;
+  }
+
+  batch(): DiskBatch {
+    return new Batch();
+  }
+
+  async write(batch: DiskBatch, sync: boolean): Promise<void> {
+    invariant(batch instanceof Batch, 'a batch goes to the database that made it');
+    await this.#files.call();
+    this.#content.write(batch.changes);
+    await (sync ? this.flush() : this.#files.call());
+  }
+
+  flush(): Promise<void> {
+    return this.#files.sync(this.#content.beginSync());
+  }
+
+  async compact(range?: KeyRange): Promise<void> {
+    await this.flush();
+    this.#content.compact(range);
+  }
+
+  size(): Promise<number> {
+    return Promise.resolve(this.#content.bytes);
+  }
+
+  close(): Promise<void> {
+    return this.#files.call();
+  }
+}

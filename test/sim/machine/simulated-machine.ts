@@ -1,0 +1,66 @@
+/** Owns putting together the `Machine` on which one simulated server process runs. */
+import { encodeNkey, RAW_KEY_BYTES } from '../../../src/base/nkey.ts';
+import { NodeLinks } from '../../../src/cluster/transport/node-links.ts';
+import type { Machine } from '../../../src/node/assembly/machine.ts';
+import type { ServerIdentity } from '../../../src/server/server-identity.ts';
+import type { MemoryMeter } from '../../../src/jetstream/upkeep/process-memory.ts';
+import type { Network } from './network.ts';
+import type { Process } from './process.ts';
+import { simulatedDial, simulatedDoor } from './simulated-door.ts';
+import { SimulatedEndpoint } from './simulated-endpoint.ts';
+import { SimulatedFiles } from './simulated-files.ts';
+import { simulatedIndexes } from './simulated-index.ts';
+import type { Volume } from './volume.ts';
+
+const MIB = 2 ** 20;
+
+export interface MachineParts {
+  readonly process: Process;
+  readonly network: Network;
+  readonly volume: Volume;
+  /** See `FileSystem.writesCanSync`. */
+  readonly writesCanSync: boolean;
+  readonly processMiB: () => number;
+}
+
+export function simulatedMachine({ process, network, volume, writesCanSync, processMiB }: MachineParts): Machine {
+  const files = new SimulatedFiles(volume, process, writesCanSync);
+  return {
+    runtime: process,
+    store: { files, indexes: simulatedIndexes(files) },
+    peers: {
+      createLinks: (options) => Promise.resolve(new NodeLinks(options, new SimulatedEndpoint(network, process))),
+      resolve: (host) => Promise.resolve([host]),
+    },
+    createClientDoor: (accept) => simulatedDoor(network, process, accept),
+    createMqttDoor: (accept) => simulatedDoor(network, process, accept),
+    createWebSocketDoor: (accept) => simulatedDoor(network, process, accept),
+    leafLinks: { createDoor: (admit) => simulatedDoor(network, process, admit), dial: simulatedDial(network, process) },
+    memory: memoryMeter(processMiB),
+    createIdentity: () => identityOf(process),
+  };
+}
+
+/** The real process holds all nodes, so its size says nothing about one of them. */
+function memoryMeter(processMiB: () => number): MemoryMeter {
+  return {
+    limits: { process: 1024 * MIB, heap: 512 * MIB },
+    read: () => ({ process: processMiB() * MIB, heap: 32 * MIB }),
+    collect: () => Promise.resolve(),
+    compact: () => Promise.resolve(),
+  };
+}
+
+/** Only auth callouts use the private keys, and no simulated server has one. */
+function identityOf(process: Process): ServerIdentity {
+  const key = (): Buffer => Buffer.from(Array.from({ length: RAW_KEY_BYTES }, () => process.random() * 256));
+  const missing = (): never => {
+    throw new Error('a simulated server has no private keys');
+  };
+  return {
+    serverId: encodeNkey('server', key()),
+    curveKey: encodeNkey('curve', key()),
+    sign: missing,
+    curveSecret: missing,
+  };
+}

@@ -1,0 +1,167 @@
+/** Runs one suite on each adapter to the operating system and on its simulated twin, so that they can't drift apart. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { exists, replaceDurably } from '../../../src/base/durable-files.ts';
+import { silentLogger } from '../../../src/base/logger.ts';
+import { type Runtime, SystemRuntime } from '../../../src/base/runtime.ts';
+import { type Endpoint, type Outlet, Refusal } from '../../../src/cluster/transport/endpoint.ts';
+import { GrpcEndpoint } from '../../../src/cluster/transport/grpc-endpoint.ts';
+import { encodeNodes, type Hello } from '../../../src/cluster/wire.ts';
+import { type StoreDevices, systemDevices } from '../../../src/storage/index.ts';
+import { describe, nodeId } from '../../cluster-unit/link-harness.ts';
+import { test } from '../../harness/computing-test.ts';
+import { temporaryDirectory } from '../../harness/temporary-directory.ts';
+import { Random } from '../random.ts';
+import { assertNoViolation } from '../scenario.ts';
+import { World } from '../world.ts';
+import { SimulatedEndpoint } from './simulated-endpoint.ts';
+import { SimulatedFiles } from './simulated-files.ts';
+import { simulatedIndexes } from './simulated-index.ts';
+import { File, Volume } from './volume.ts';
+
+interface Adapters extends StoreDevices {
+  /** An empty directory. */
+  readonly directory: string;
+  readonly runtime: Runtime;
+  readonly host: string;
+  readonly port: number;
+  readonly newEndpoint: () => Endpoint;
+}
+
+function onBoth(title: string, suite: (adapters: Adapters) => Promise<void>): void {
+  test(`${title} (real)`, async () => {
+    const [directory, runtime] = [temporaryDirectory('twins'), new SystemRuntime()];
+    const names = { node: nodeId('n1'), clusterName: '', listen: { host: '127.0.0.1', port: 0 } };
+    const newEndpoint = (): Endpoint => new GrpcEndpoint({ ...names, runtime, logger: silentLogger });
+    await suite({ ...systemDevices, directory, runtime, ...names.listen, newEndpoint });
+  });
+  test(`${title} (simulated)`, async () => {
+    const world = new World({ seed: 1, nodes: 0 });
+    const { clients: runtime, network } = world;
+    const files = new SimulatedFiles(new Volume(), runtime);
+    const newEndpoint = (): Endpoint => new SimulatedEndpoint(network, runtime);
+    const devices = { files, indexes: simulatedIndexes(files) };
+    await world.run(() => suite({ ...devices, directory: '/', runtime, host: runtime.host, port: 1, newEndpoint }));
+    assertNoViolation(world.history);
+  });
+}
+
+onBoth('files are written, cut and read across pages', async ({ files, directory }) => {
+  const path = join(directory, 'file');
+  const file = await files.open(path, 'create');
+  assert.equal(await file.write([Buffer.alloc(3000, 'a'), Buffer.alloc(3000, 'b')], 100), 6000);
+  assert.equal(file.writeNow([Buffer.from('end')], 9000), 3);
+  await file.truncate(5000);
+  await file.truncate(5002);
+  await file.syncData();
+  const read = Buffer.alloc(10, '?');
+  assert.equal(await file.read(read, 4998), 4);
+  assert.equal(read.toString(), 'bb\0\0??????');
+  await file.close();
+  assert.equal(
+    (await files.readFile(path)).toString(),
+    `${'\0'.repeat(100)}${'a'.repeat(3000)}${'b'.repeat(1900)}\0\0`,
+  );
+  await assert.rejects(files.open(path, 'create'), { code: 'EEXIST' });
+  const reader = await files.open(path, 'read');
+  await assert.rejects(reader.write([read], 0), { code: 'EBADF' });
+  await reader.close();
+});
+
+onBoth('names are made, replaced, linked and removed', async ({ files, directory }) => {
+  const inner = join(directory, 'a', 'b');
+  await files.makeDirectory(inner);
+  await replaceDurably(files, join(inner, 'one'), 'a longer text');
+  await files.link(join(inner, 'one'), join(inner, 'two'));
+  await replaceDurably(files, join(inner, 'one'), 'short');
+  files.touchNow(join(inner, 'three'));
+  assert.deepEqual((await files.list(inner)).sort(), ['one', 'three', 'two']);
+  const sizes = await Promise.all(['one', 'two'].map(async (name) => (await files.stat(join(inner, name))).size));
+  assert.deepEqual(sizes, [5, 13]);
+  await assert.rejects(files.list(join(inner, 'one')), { code: 'ENOTDIR' });
+  await files.remove(join(directory, 'a'));
+  await files.remove(inner);
+  assert.equal(await exists(files, inner), false);
+  await assert.rejects(files.open(join(inner, 'one'), 'read'), { code: 'ENOENT' });
+  assert.equal(await files.spaceOf(inner), undefined);
+});
+
+onBoth('an index keeps its keys in order, and a listing does not see later writes', async ({ indexes, directory }) => {
+  const path = join(directory, 'db');
+  await assert.rejects(indexes.open(path, { create: false }), { code: 'INDEX_DAMAGED' });
+  const index = await indexes.open(path, { create: true });
+  const batch = index.batch();
+  for (const key of [0x90, 3, 1, 2, 0xf0]) batch.put(Buffer.of(key), Buffer.from(`${key}`));
+  batch.delete(Buffer.of(2));
+  await index.write(batch, false);
+  const listed: string[] = [];
+  for await (const [, value] of index.entries({ from: Buffer.of(1), to: Buffer.of(0xf0) })) {
+    const removal = index.batch();
+    removal.delete(Buffer.of(0x90));
+    await index.write(removal, true);
+    listed.push(value.toString());
+  }
+  assert.deepEqual(listed, ['1', '3', '144']);
+  await index.compact();
+  await index.close();
+  await assert.rejects(indexes.open(path, { create: true }), { code: 'INDEX_DAMAGED' });
+  const again = await indexes.open(path, { create: false });
+  assert.deepEqual(await again.getMany([Buffer.of(3), Buffer.of(0x90)]), [Buffer.from('3'), undefined]);
+  await again.close();
+});
+
+onBoth('an endpoint answers, refuses, and carries packets in order until one side ends', async (adapters) => {
+  const { newEndpoint, runtime, host } = adapters;
+  const [called, caller] = [newEndpoint(), newEndpoint()];
+  const events: string[] = [];
+  const heard = async (...expected: string[]): Promise<void> => {
+    while (events.length < expected.length) await new Promise<void>((resolve) => runtime.after(1, resolve));
+    assert.deepEqual(events.splice(0), expected);
+  };
+  let outlet: Outlet | undefined;
+  const port = await called.listen(host, adapters.port, {
+    greeted: () => encodeNodes([describe('n1', '')]),
+    attached: ({ secret }) => {
+      if (secret !== 'right') throw new Refusal('refused');
+      return { welcome: describe('n1', ''), open: (opened) => (outlet = opened), ended: () => events.push('left') };
+    },
+  });
+  const terms = { protocol: 1, oldestProtocol: 1, cluster: '', from: describe('n2', ''), to: '', link: 0, session: 1 };
+  const hello = (secret: string): Hello => ({ ...terms, secret });
+  const attach = (secret: string) =>
+    caller.attach(`${host}:${port}`, hello(secret), {
+      welcomed: ({ node }) => events.push(`welcomed by ${node}`),
+      packet: (packet) => events.push(packet.toString()),
+      ended: (reason) => events.push(`ended: ${reason}`),
+    });
+  try {
+    assert.equal((await caller.greet(`${host}:${port}`, hello('')))[0]?.node, 'n1');
+    attach('wrong');
+    await heard('ended: refused');
+    attach('right');
+    await heard('welcomed by n1');
+    for (const text of ['one', 'two']) outlet!.write(Buffer.from(text), () => undefined);
+    outlet!.end('enough');
+    await heard('one', 'two', 'ended: enough');
+    const intake = attach('right');
+    await heard('welcomed by n1');
+    intake.cancel();
+    await heard('left');
+  } finally {
+    called.stop();
+  }
+});
+
+test('a power cut keeps what was synced, and any pages of the rest', () => {
+  const outcomes = new Set<string>();
+  for (let seed = 1; seed <= 50; seed++) {
+    const file = new File();
+    file.write([Buffer.alloc(3 * 4096, 'a')], 0, 3 * 4096);
+    const synced = file.beginSync();
+    file.write([Buffer.alloc(2 * 4096, 'b')], 4096, 2 * 4096);
+    synced();
+    file.losePower(new Random(seed));
+    outcomes.add([0, 1, 2].map((page) => file.content().toString('latin1', page * 4096, page * 4096 + 1)).join(''));
+  }
+  assert.deepEqual([...outcomes].sort(), ['aaa', 'aab', 'aba', 'abb']);
+});

@@ -1,0 +1,171 @@
+/**
+ * Owns the content of a simulated disk, and what a power cut leaves of it. Of a file's unsynced pages, any may survive.
+ * The unsynced names of a directory survive together or not at all.
+ */
+import type { Random } from '../random.ts';
+import type { IndexContent } from './index-content.ts';
+
+const PAGE = 4096;
+const ZEROS = Buffer.alloc(1024 * 1024);
+
+/** Pages never change, so that the cache and the disk can share them. Undefined: a page of zeros. */
+type Pages = (Buffer | undefined)[];
+
+export class File {
+  length = 0;
+  #pages: Pages = [];
+  #durableLength = 0;
+  readonly #durablePages: Pages = [];
+  readonly #dirty = new Set<number>();
+
+  /** Writes the first `length` bytes of `parts`. */
+  write(parts: readonly Buffer[], offset: number, length: number): void {
+    const isZeros = parts.length === 1 && parts[0]!.equals(ZEROS.subarray(0, length));
+    const bytes = isZeros ? ZEROS.subarray(0, length) : Buffer.concat(parts, length);
+    const end = offset + bytes.length;
+    for (let page = Math.floor(offset / PAGE); page * PAGE < end; page++) {
+      const [start, former] = [page * PAGE, this.#pages[page]];
+      if (isZeros && former === undefined) continue;
+      this.#dirty.add(page);
+      if (start >= offset && start + PAGE <= end) {
+        this.#pages[page] = bytes.subarray(start - offset, start - offset + PAGE);
+      } else {
+        const merged = Buffer.from(former ?? ZEROS.subarray(0, PAGE));
+        bytes.copy(merged, Math.max(0, offset - start), Math.max(0, start - offset));
+        this.#pages[page] = merged;
+      }
+    }
+    this.length = Math.max(this.length, end);
+  }
+
+  /** Returns the number of bytes read. */
+  read(into: Buffer, offset: number): number {
+    const bytes = Math.max(0, Math.min(into.length, this.length - offset));
+    for (let done = 0; done < bytes;) {
+      const within = (offset + done) % PAGE;
+      const page = this.#pages[Math.floor((offset + done) / PAGE)] ?? ZEROS;
+      done += page.copy(into, done, within, Math.min(PAGE, within + bytes - done));
+    }
+    return bytes;
+  }
+
+  content(): Buffer {
+    const content = Buffer.allocUnsafe(this.length);
+    this.read(content, 0);
+    return content;
+  }
+
+  includes(text: string): boolean {
+    return this.#pages.some((page) => page !== undefined) && this.content().includes(text);
+  }
+
+  truncate(length: number): void {
+    if (length < this.length) {
+      const pages = Math.ceil(length / PAGE);
+      const rest = ZEROS.subarray(0, pages * PAGE - length);
+      this.write([rest], length, rest.length);
+      for (let page = pages; page < this.#pages.length; page++) this.#dirty.add(page);
+      this.#pages.length = Math.min(this.#pages.length, pages);
+    }
+    this.length = length;
+  }
+
+  /** Begins a sync of the bytes [from, to) as they are now. They are durable when the returned function is called. */
+  beginSync(from = 0, to = Infinity): () => void {
+    const length = to === Infinity ? this.length : undefined;
+    const dirty = [...this.#dirty].filter((page) => (page + 1) * PAGE > from && page * PAGE < to);
+    const pages = dirty.map((page) => this.#pages[page]);
+    return () => {
+      for (const [at, page] of dirty.entries()) {
+        // A later sync may have ended first.
+        if (!this.#dirty.has(page)) continue;
+        this.#durablePages[page] = pages[at];
+        if (this.#pages[page] === pages[at]) this.#dirty.delete(page);
+      }
+      this.#durableLength = Math.min(this.length, Math.max(this.#durableLength, length ?? to));
+    };
+  }
+
+  copy(): File {
+    const copy = new File();
+    copy.length = this.length;
+    copy.#pages = [...this.#pages];
+    copy.#durableLength = this.length;
+    copy.#durablePages.push(...this.#pages);
+    return copy;
+  }
+
+  losePower(random: Random): void {
+    for (const page of this.#dirty) if (random.chance(0.5)) this.#durablePages[page] = this.#pages[page];
+    const length = random.chance(0.5) ? this.length : this.#durableLength;
+    this.#pages = [...this.#durablePages];
+    this.length = Math.max(length, this.#pages.length * PAGE);
+    this.truncate(length);
+    this.beginSync()();
+  }
+}
+
+export class Directory {
+  names = new Map<string, File | Directory>();
+  #durableNames = new Map<string, File | Directory>();
+  /** The database that lives in this directory. */
+  index: IndexContent | undefined;
+
+  get bytes(): number {
+    let bytes = this.index?.bytes ?? 0;
+    for (const each of this.names.values()) bytes += each instanceof File ? each.length : each.bytes;
+    return bytes;
+  }
+
+  sync(): void {
+    this.#durableNames = new Map(this.names);
+  }
+
+  /** The paths below this directory whose content includes `text`. */
+  search(text: string, path = ''): string[] {
+    const found = this.index?.includes(text) === true ? [path] : [];
+    for (const [name, each] of this.names) {
+      if (each instanceof Directory) found.push(...each.search(text, `${path}/${name}`));
+      else if (each.includes(text)) found.push(`${path}/${name}`);
+    }
+    return found;
+  }
+
+  copy(): Directory {
+    const copy = new Directory();
+    copy.index = this.index?.copy();
+    for (const [name, each] of this.names) copy.names.set(name, each.copy());
+    copy.sync();
+    return copy;
+  }
+
+  losePower(random: Random): void {
+    if (random.chance(0.5)) this.names = this.#durableNames;
+    this.sync();
+    this.index?.losePower(random);
+    for (const each of this.names.values()) each.losePower(random);
+  }
+}
+
+export class Volume {
+  readonly root: Directory;
+  /** So small that the log's segments are small too, and are cleaned within a run. */
+  totalBytes = 96 * 1024 * 1024;
+  /** Space that other programs have taken. */
+  foreignBytes = 0;
+  /** Mean duration of a sync. */
+  syncMs = 1;
+
+  constructor(root = new Directory()) {
+    this.root = root;
+  }
+
+  /** A snapshot of everything written so far, as if the process had been killed at this moment. */
+  copy(): Volume {
+    return Object.assign(new Volume(this.root.copy()), { syncMs: this.syncMs });
+  }
+
+  get freeBytes(): number {
+    return Math.max(0, this.totalBytes - this.foreignBytes - this.root.bytes);
+  }
+}

@@ -1,0 +1,92 @@
+/** Owns tests that play one written sequence of events on simulated servers, and the steps that they share. */
+import assert from 'node:assert/strict';
+import { test } from '../harness/computing-test.ts';
+import { addStream, readStream, streamInfo } from './clients/jetstream.ts';
+import type { History } from './history.ts';
+import type { ServerNode } from './server-node.ts';
+import { Stage } from './stage.ts';
+import type { PublishHistory } from './workloads/publish-history.ts';
+import { World, type WorldOptions } from './world.ts';
+
+const SHOWN_LINES = 60;
+
+export function assertNoViolation(history: History): void {
+  if (history.violations.length === 0) return;
+  assert.fail([...history.lines().slice(-SHOWN_LINES), '', ...history.violations].join('\n'));
+}
+
+/** Declares a test whose `script` runs on a healthy cluster. `SIM_SEED` chooses other timings for it. */
+export function scenario(
+  title: string,
+  options: Omit<WorldOptions, 'seed'>,
+  script: (stage: Stage) => Promise<void>,
+): void {
+  test(title, async () => {
+    const world = new World({ ...options, seed: Number(process.env['SIM_SEED'] ?? 1) });
+    await world.run(async () => {
+      const stage = new Stage(world);
+      for (const node of world.nodes) node.start();
+      await stage.healthy();
+      await script(stage);
+    });
+    assertNoViolation(world.history);
+  });
+}
+
+export async function createStream(
+  stage: Stage,
+  name: string,
+  config: object = {},
+  client = stage.operator.admin,
+): Promise<void> {
+  await stage.eventually(`${name} is created`, () => addStream(client, name, config));
+}
+
+/** Kills the nodes at once. Resolves when they run again and all nodes are healthy. */
+export async function restart(stage: Stage, nodes: readonly ServerNode[]): Promise<void> {
+  for (const node of nodes) node.kill();
+  await stage.world.sleep(200);
+  for (const node of nodes) node.start();
+  await stage.healthy();
+}
+
+export async function restartLeader(stage: Stage, stream: string): Promise<void> {
+  const leader = await stage.eventually(`${stream} has a leader`, async () => {
+    return (await streamInfo(stage.operator.admin, stream))?.cluster?.leader;
+  });
+  await restart(stage, [stage.world.node(leader)]);
+}
+
+export interface PublishRun {
+  readonly messages: number;
+  readonly inFlight: number;
+  /** Called after each acknowledgement with the number so far. */
+  readonly onAck?: (count: number) => void;
+}
+
+/** Publishes to the subject that has the name of the publishes's stream, until that many messages are acknowledged. */
+export async function publishAll(stage: Stage, publishes: PublishHistory, run: PublishRun): Promise<void> {
+  let [begun, acknowledged] = [0, 0];
+  const publish = async (): Promise<void> => {
+    while (begun++ < run.messages) {
+      await stage.eventually(
+        'a publish',
+        async () => (await publishes.publish(stage.operator.admin, publishes.stream)).seq,
+      );
+      run.onAck?.(++acknowledged);
+    }
+  };
+  await Promise.all(Array.from({ length: run.inFlight }, publish));
+}
+
+/** Waits until the stream has this many messages, and returns their sequences and payloads. */
+export async function contentOf(stage: Stage, stream: string, messages: number): Promise<[number, string][]> {
+  const { world, operator } = stage;
+  await stage.eventually(`${stream} holds ${messages} messages`, async () => {
+    const held = (await streamInfo(operator.admin, stream))?.state.messages ?? -1;
+    assert.ok(held <= messages, `${stream} holds ${held} messages`);
+    return held === messages;
+  });
+  const content = await stage.eventually(`${stream} is read`, () => readStream(world, operator.admin, stream));
+  return content.map(({ seq, payload }) => [seq, payload]);
+}

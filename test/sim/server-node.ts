@@ -1,0 +1,210 @@
+/**
+ * Owns one machine that runs the product's `Server`, and what can happen to its process: start, stop, kill, freeze and
+ * power cut.
+ */
+import { errorWithClass } from '../../src/base/error-text.ts';
+import { StorageError } from '../../src/base/errors.ts';
+import { emptyOverrides, type LoadedOptions, loadOptions } from '../../src/config/index.ts';
+import type { ServerLog, ServerLogger } from '../../src/logging/log.ts';
+import { OwnMetrics } from '../../src/monitoring/prometheus/index.ts';
+import { Server } from '../../src/node/server.ts';
+import { exceptionsInFields } from '../harness/logged-exceptions.ts';
+import type { Random } from './random.ts';
+import type { VirtualTime } from './virtual-time.ts';
+import type { History } from './history.ts';
+import type { Network } from './machine/network.ts';
+import { Process } from './machine/process.ts';
+import { simulatedMachine } from './machine/simulated-machine.ts';
+import { Volume } from './machine/volume.ts';
+
+/** The store lies directly below the root, which is the only directory of a new volume. */
+export const STORE_DIRECTORY = '/';
+/** Clocks of machines differ in speed by up to twice this share. */
+const MAX_DRIFT = 0.01;
+/** Events that report damage. No simulated fault damages data, so a repair would hide a bug. */
+const DAMAGE = /damaged|digest|brokenChain|unreadable|readFailed|group\.failed|(frame|record)\.refused/i;
+
+export interface NodeSurroundings {
+  readonly time: VirtualTime;
+  readonly network: Network;
+  readonly history: History;
+}
+
+export class ServerNode {
+  readonly name: string;
+  readonly host: string;
+  volume = new Volume();
+  isShortOfMemory = false;
+  /** The size of the process while it is short of memory, of a limit of 1024. */
+  shortageMiB = 880;
+  /** True if the script has damaged the node's data, so that the log may say so. */
+  isDamaged = false;
+  /** The events that its processes have logged, and the wordings of those that have one. */
+  readonly logged = new Set<string>();
+  /** Called with each line of the log. */
+  onLog: ((event: string, fields: Readonly<Record<string, unknown>>) => void) | undefined;
+  /** If set, a process may refuse to run on its store. This is called with its last words. */
+  onRefusal: ((reason: string) => void) | undefined;
+  readonly #around: NodeSurroundings;
+  readonly #random: Random;
+  #config: string;
+  #running: { readonly process: Process; readonly server: Server; readonly started: Promise<void> } | undefined;
+  readonly #metrics = new WeakMap<Server, OwnMetrics>();
+  #wallOffsetUs = 0;
+
+  constructor(place: { name: string; host: string; config: string }, around: NodeSurroundings, random: Random) {
+    this.name = place.name;
+    this.host = place.host;
+    this.#around = around;
+    this.#random = random;
+    this.#config = place.config;
+  }
+
+  get isRunning(): boolean {
+    return this.#running !== undefined;
+  }
+
+  /** The server's own part of `/metrics`. Undefined: no process runs. Never resolves if the process ends meanwhile. */
+  scrape(): Promise<string> | undefined {
+    if (this.#running === undefined) return undefined;
+    const { server, process } = this.#running;
+    if (!this.#metrics.has(server)) this.#metrics.set(server, new OwnMetrics(server.monitored, process));
+    return this.#metrics.get(server)!.text();
+  }
+
+  /** The bytes that each share of the memory budget holds. */
+  heldMemory(): Readonly<Record<string, number>> {
+    return this.#running?.server.heldMemory() ?? {};
+  }
+
+  /** The shares of the memory budget that hold bytes on their way through the node, with their sizes. */
+  bytesInTransit(): string[] {
+    const held = Object.entries(this.heldMemory());
+    return held.filter(([share, bytes]) => share !== 'kept' && bytes !== 0).map((entry) => entry.join(' '));
+  }
+
+  /** Switches the machine on if it is off, and starts a process. */
+  start(): void {
+    const { time, network } = this.#around;
+    const random = this.#random;
+    this.#note('starts');
+    network.powerOn(this.host);
+    const process = new Process(this.host, time, random.fork(), 1 + MAX_DRIFT * (2 * random.next() - 1));
+    process.wallOffsetUs = this.#wallOffsetUs;
+    const server = new Server({
+      options: this.#readOptions().options,
+      program: 'millrace',
+      log: this.#log(process),
+      machine: simulatedMachine({
+        process,
+        network,
+        volume: this.volume,
+        writesCanSync: random.chance(0.8),
+        processMiB: () => (this.isShortOfMemory ? this.shortageMiB : 64),
+      }),
+      readOptions: this.#readOptions.bind(this),
+      drained: this.#exit.bind(this, process),
+      fatal: this.#fail.bind(this, process),
+    });
+    this.#running = { process, server, started: server.start().catch(this.#fail.bind(this, process)) };
+  }
+
+  /** Edits the configuration file, and then acts like SIGHUP. */
+  reload(edit: (config: string) => string): void {
+    this.#note('reloads');
+    this.#config = edit(this.#config);
+    const problem = this.#running?.server.reload();
+    if (problem !== undefined) this.#around.history.violation(`${this.name} can't reload: ${problem}`);
+  }
+
+  /** Like SIGKILL. */
+  kill(): void {
+    this.#note('is killed');
+    if (this.#running !== undefined) this.#exit(this.#running.process);
+  }
+
+  cutPower(): void {
+    this.#note('loses power');
+    this.#around.network.powerOff(this.host);
+    if (this.#running !== undefined) this.#exit(this.#running.process);
+    this.volume.root.losePower(this.#random);
+  }
+
+  /** No process may be running. */
+  replaceDisk(): void {
+    this.#note('gets a new disk');
+    this.volume = Object.assign(new Volume(), { syncMs: this.volume.syncMs });
+  }
+
+  freeze(durationMs: number): void {
+    this.#note('freezes', { durationMs });
+    this.#running?.process.stall(durationMs);
+  }
+
+  /** Like SIGTERM, or like SIGUSR2 with `lameDuck`. `isRunning` becomes false when the process has ended. */
+  beginStop(how: 'stop' | 'lameDuck'): void {
+    if (this.#running === undefined) return;
+    const { process, server, started } = this.#running;
+    this.#note(`is told to ${how === 'stop' ? 'stop' : 'drain'}`);
+    void started.then(async () => {
+      await process.sleep(0);
+      await server[how]();
+      this.#exit(process);
+    });
+  }
+
+  /** Sets the system clock to the correct time plus `offsetMs`. */
+  setClock(offsetMs: number): void {
+    this.#note('has its clock set', { offsetMs });
+    this.#wallOffsetUs = offsetMs * 1000;
+    if (this.#running !== undefined) this.#running.process.wallOffsetUs = this.#wallOffsetUs;
+  }
+
+  #readOptions(): LoadedOptions {
+    return loadOptions({ file: 'server.conf', flags: emptyOverrides(), env: {}, readFile: () => this.#config });
+  }
+
+  #exit(process: Process): void {
+    if (!process.isAlive) return;
+    process.stop();
+    this.#around.network.processEnded(process);
+    this.#running = undefined;
+  }
+
+  #fail(process: Process, error: Error): void {
+    if (!process.isAlive) return;
+    const reason = errorWithClass(error);
+    // A node may give up on a disk that has no room for its small files.
+    if (reason.includes('ENOSPC')) this.#note('gives up', { reason });
+    else if (this.onRefusal !== undefined && error instanceof StorageError && error.code === 'STORAGE_IDENTITY') {
+      this.#note('refuses its store', { reason });
+      this.onRefusal(reason);
+    } else this.#around.history.violation(`${this.name} gave up: ${reason}`);
+    this.#exit(process);
+  }
+
+  #note(event: string, fields?: object): void {
+    this.#around.history.note(this.name.toUpperCase(), event, fields);
+  }
+
+  #log(process: Process): ServerLog {
+    const { history } = this.#around;
+    const nothing = (): void => undefined;
+    const loggerWith = (bound: object): ServerLogger => {
+      const write = (fields: object, event: string): void => {
+        if (!process.isAlive) return;
+        this.logged.add(event);
+        if ('msg' in fields) this.logged.add(String(fields.msg));
+        history.note(this.name, event, { ...bound, ...fields });
+        for (const bug of exceptionsInFields(fields)) history.violation(`${this.name} logged ${event}: ${bug}`);
+        // A replica that has given up its history finds its log without a beginning.
+        const isExpected = this.isDamaged || (event === 'group.damaged' && this.logged.has('group.discarded'));
+        if (DAMAGE.test(event) && !isExpected) history.violation(`${this.name} logged ${event}`);
+        this.onLog?.(event, { ...bound, ...fields });
+      };
+      const child = (fields: object): ServerLogger => loggerWith({ ...bound, ...fields });
+      return { trace: nothing, debug: nothing, info: write, warn: write, error: write, fatal: write, child };
+    };
+    return { logger: loggerWith({}), reopen: nothing, configure: nothing, close: nothing };
+  }
+}

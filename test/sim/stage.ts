@@ -1,0 +1,90 @@
+/** Owns what the workloads and the faults of a run share: the phase of the run, and the deadline for its recovery. */
+import type { Random } from './random.ts';
+import { Client, type ClientOptions } from './clients/client.ts';
+import { addConsumer, addStream } from './clients/jetstream.ts';
+import { Operator } from './clients/operator.ts';
+import type { History } from './history.ts';
+import type { World } from './world.ts';
+
+/** After the last fault has ended, all old and new work must be done within this time. */
+export const RECOVERY_MS = 20_000;
+
+/** Starts clients. It resolves with the checks for the end of the run, when the faults and the load have ended. */
+export type Workload = (stage: Stage) => Promise<() => Promise<void>>;
+
+export class Stage {
+  readonly world: World;
+  readonly history: History;
+  readonly random: Random;
+  readonly operator: Operator;
+  /** Replicated file streams that last for the whole run. Faults may change their members. */
+  readonly streams: string[] = [];
+  /** True once a node has lost its disk or was removed, and with it any stream that has one replica. */
+  hasLostNode = false;
+  #deadlineMs: number | undefined;
+  #clients = 0;
+
+  constructor(world: World) {
+    this.world = world;
+    this.history = world.history;
+    this.random = world.random;
+    this.operator = new Operator(world);
+  }
+
+  get faultsAreOver(): boolean {
+    return this.#deadlineMs !== undefined;
+  }
+
+  endFaults(): void {
+    this.history.note('FAULTS', 'are over');
+    this.#deadlineMs = this.world.nowMs + RECOVERY_MS;
+  }
+
+  client(role: string, options?: ClientOptions): Client {
+    return new Client(this.world, `${role}${++this.#clients}`, options);
+  }
+
+  /** Like `World.within`, until the deadline of the recovery. Before the faults, the same time counts from now. */
+  eventually<T>(
+    what: string | (() => string),
+    attempt: () => Promise<T | undefined | false> | T | undefined | false,
+  ): Promise<T> {
+    return this.world.within((this.#deadlineMs ?? this.world.nowMs + RECOVERY_MS) - this.world.nowMs, what, attempt);
+  }
+
+  healthy(): Promise<boolean> {
+    const { operator } = this;
+    return this.eventually(
+      () => `all nodes are healthy (${operator.problem})`,
+      () => operator.areHealthy(),
+    );
+  }
+
+  /** Creates a lasting stream with three replicas. */
+  async addStream(name: string, config: object): Promise<void> {
+    const whole = { num_replicas: 3, duplicate_window: 3600e9, ...config };
+    await this.eventually(`${name} is created`, () => addStream(this.operator.admin, name, whole));
+    this.streams.push(name);
+  }
+
+  async addConsumer(consumer: string, config: object): Promise<void> {
+    await this.eventually(`${consumer} is created`, () => addConsumer(this.operator.admin, consumer, config));
+  }
+
+  /**
+   * Repeats `step` until the faults are over, with pauses of `meanPauseMs` on average. Returns a function that waits for
+   * the last step.
+   */
+  repeat(what: string, meanPauseMs: number, step: () => Promise<unknown>): () => Promise<unknown> {
+    let isOver = false;
+    void (async () => {
+      for (;;) {
+        await this.world.sleep(2 * meanPauseMs * this.random.next());
+        if (this.faultsAreOver) break;
+        await step();
+      }
+      isOver = true;
+    })();
+    return () => this.eventually(`${what} is done`, () => isOver);
+  }
+}
