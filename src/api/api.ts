@@ -159,7 +159,7 @@ export class Api {
   }
 
   /**
-   * Many subjects or tokens become large trees, so such a request is refused unless this node can spare their memory.
+   * Many subjects or tokens become large trees, so such a request is refused unless this node can afford their memory.
    * No other node may be short of memory either: each keeps the subjects of all streams.
    */
   #dispatchIfRoom(request: RoutedRequest): Promise<ApiResponse> | ApiResponse {

@@ -157,7 +157,7 @@ export interface ApiMemory {
   readonly budget: MemoryBudget;
   /** `normal` for a node that is down. */
   pressureOf(node: NodeId): MemoryPressure;
-  /** Runs `task`, which needs about `bytes`, with `heapBytes` of them on the heap. Undefined: the node can't spare them. */
+  /** Runs `task`, which needs about `bytes`, with `heapBytes` of them on the heap. Undefined: the node can't afford them. */
   lend<T>(bytes: number, task: () => Promise<T>, heapBytes?: number): Promise<T> | undefined;
 }
 

@@ -48,7 +48,7 @@ const TRANSIT = { most: 1 / 4, least: 1 / 16 };
 /** Memory that a busy process needs for its code, its caches and its garbage. */
 const PROCESS_BYTES = 112 * MIB;
 /** Memory that memory streams leave free for the indexes of streams, and for consumers. */
-const SPARE_BYTES = 32 * MIB;
+const INDEX_BYTES = 32 * MIB;
 /** Part of the memory limit that connections may keep beyond the point at which memory streams are refused. */
 const KEPT_FOR_CONNECTIONS = 3 / 32;
 /** Size of the shares under each measured pressure. */
@@ -152,7 +152,7 @@ export class KeptMemory implements Charges {
   readonly limitBytes: number;
 
   constructor(account: Account, memoryLimitBytes: number) {
-    const leftBytes = memoryLimitBytes * (1 - 2 * TRANSIT.least) - PROCESS_BYTES - SPARE_BYTES;
+    const leftBytes = memoryLimitBytes * (1 - 2 * TRANSIT.least) - PROCESS_BYTES - INDEX_BYTES;
     this.#account = account;
     this.#streamLimitBytes = Math.max(memoryLimitBytes / 4, leftBytes);
     this.limitBytes = this.#streamLimitBytes + memoryLimitBytes * KEPT_FOR_CONNECTIONS;

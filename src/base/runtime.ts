@@ -55,7 +55,7 @@ export function waitAtMost(runtime: Runtime, limitMs: number, work: Promise<void
 /** A change of the system clock by less than this is not applied to moments in the past. */
 const CLOCK_STEP_US = 1e6;
 /** The time of day at which each runtime's monotonic clock showed zero. */
-const originsUs = new WeakMap<Runtime, number>();
+const offsetsUs = new WeakMap<Runtime, number>();
 
 /**
  * The time of day at which the monotonic clock showed `monotonicMs`, according to the system clock's current setting.
@@ -63,9 +63,9 @@ const originsUs = new WeakMap<Runtime, number>();
  */
 export function wallUsAt(runtime: Runtime, monotonicMs: number): TimestampUs {
   const measuredUs = runtime.wallUs() - Math.round(runtime.monotonicMs() * 1000);
-  let originUs = originsUs.get(runtime) ?? Infinity;
-  if (Math.abs(measuredUs - originUs) >= CLOCK_STEP_US) originsUs.set(runtime, (originUs = measuredUs));
-  return (originUs + Math.round(monotonicMs * 1000)) as TimestampUs;
+  let offsetUs = offsetsUs.get(runtime) ?? Infinity;
+  if (Math.abs(measuredUs - offsetUs) >= CLOCK_STEP_US) offsetsUs.set(runtime, (offsetUs = measuredUs));
+  return (offsetUs + Math.round(monotonicMs * 1000)) as TimestampUs;
 }
 
 /**

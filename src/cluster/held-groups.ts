@@ -46,7 +46,7 @@ export class HeldGroups {
   /** Groups for which clients wait, until they are open and current. */
   readonly #preferred = new Set<GroupId>();
   /** Groups that must wait for a current catalogue. */
-  readonly #doubtful = new Set<GroupId>();
+  readonly #awaitingCatalogue = new Set<GroupId>();
   /** Groups that have left this node, and are kept until they have a leader elsewhere. */
   readonly #unclaimed = new Set<GroupId>();
   #catalogueIsCurrent = false;
@@ -84,8 +84,8 @@ export class HeldGroups {
     this.#reviewAll();
     await catalogueIsCurrent();
     this.#catalogueIsCurrent = true;
-    for (const group of this.#doubtful) this.#due.add(group);
-    this.#doubtful.clear();
+    for (const group of this.#awaitingCatalogue) this.#due.add(group);
+    this.#awaitingCatalogue.clear();
     this.#reviewAll();
     for (const group of await host.storedGroups()) {
       // Groups that the catalogue doesn't know are never deleted automatically.
@@ -161,7 +161,7 @@ export class HeldGroups {
     // With an outdated catalogue a group must not continue alone either, because it may have other members.
     const others = this.#othersOf(assignment);
     if (!this.#catalogueIsCurrent && (!host.isStored(group) || others.nodes.length === 0)) {
-      this.#doubtful.add(group);
+      this.#awaitingCatalogue.add(group);
       return;
     }
     await host.openGroup({
@@ -191,7 +191,7 @@ export class HeldGroups {
     const { host, catalogue, node, leaderOf, leaving } = this.#options;
     // Nothing is deleted because of an outdated catalogue.
     if (!this.#catalogueIsCurrent) {
-      this.#doubtful.add(group);
+      this.#awaitingCatalogue.add(group);
       return;
     }
     if (host.group(group) === undefined && !host.isStored(group)) return;

@@ -73,13 +73,13 @@ export function fileState(path: string, files = systemFiles): DurableState {
   return {
     async load(isWhole) {
       const bytes = await readIfThere(files, path);
-      const spare = await readIfThere(files, copy);
+      const second = await readIfThere(files, copy);
       if (bytes !== undefined && isWhole(bytes)) {
         // An earlier version, which knows no copy, may have written the file since.
-        if (spare?.equals(bytes) !== true) await replaceDurably(files, copy, bytes);
+        if (second?.equals(bytes) !== true) await replaceDurably(files, copy, bytes);
         return bytes;
       }
-      return spare !== undefined && isWhole(spare) ? spare : bytes;
+      return second !== undefined && isWhole(second) ? second : bytes;
     },
     async save(bytes) {
       try {

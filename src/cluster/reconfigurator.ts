@@ -113,9 +113,9 @@ export class Reconfigurator {
     const everybody = [...new Set([...handle.status.voters, ...members])];
     await handle.changeMembership({ voters: everybody, learners: [], generation });
     const { peers } = handle.status;
-    const heirs = peers
+    const successors = peers
       .filter((peer) => members.includes(peer.node) && !peer.catchingUp)
       .sort((a, b) => a.lag - b.lag || (a.lastContactMs ?? Infinity) - (b.lastContactMs ?? Infinity));
-    if (heirs[0] !== undefined) await handle.transferLeadership(heirs[0].node);
+    if (successors[0] !== undefined) await handle.transferLeadership(successors[0].node);
   }
 }

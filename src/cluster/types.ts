@@ -158,7 +158,7 @@ export const TRAFFIC = {
   /** An operator chooses the next leader of a stream. */
   chosenLeader: 7,
   /** The sender may have ended pull requests of the receiver's clients while it did not hear the receiver. */
-  pullsInDoubt: 8,
+  pullsMayBeLost: 8,
 } as const;
 export type TrafficKind = (typeof TRAFFIC)[keyof typeof TRAFFIC];
 

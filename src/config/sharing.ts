@@ -81,12 +81,12 @@ const exportSection = section<ExportDraft>([
 ]);
 
 /** Reads `{ account, subject }` of an import. */
-const originSection = section<ImportDraft>([
+const exporterSection = section<ImportDraft>([
   ['account', set('account', text)],
   ['subject', set('subject', text)],
 ]);
 
-function origin(kind: SharedKind): OptionHandler<ImportDraft> {
+function exporter(kind: SharedKind): OptionHandler<ImportDraft> {
   return (draft, { name, value, position, problems }) => {
     if (draft.kind !== undefined) {
       problems.error(position, `Detected ${kind} but already saw a ${draft.kind}`);
@@ -98,14 +98,14 @@ function origin(kind: SharedKind): OptionHandler<ImportDraft> {
       return;
     }
     draft.kind = kind;
-    readSection(value, originSection, draft, problems, `${name}.`);
+    readSection(value, exporterSection, draft, problems, `${name}.`);
     if (!draft.account || !draft.subject) problems.error(position, 'Expect an account name and a subject');
   };
 }
 
 const importSection = section<ImportDraft>([
-  ['stream', origin('stream')],
-  ['service', origin('service')],
+  ['stream', exporter('stream')],
+  ['service', exporter('service')],
   ['prefix', set('prefix', text)],
   ['to', set('to', text)],
   ['share', set('share', flag)],

@@ -238,8 +238,8 @@ export interface DeadLetter {
 
 /** Dead letters of one consumer. */
 export interface DeadLetterBatch {
-  /** Names the stream, its identity and the consumer. The message id of each copy is `<origin>.<seq>`. */
-  readonly origin: string;
+  /** Names the stream, its identity and the consumer. The message id of each copy is `<idPrefix>.<seq>`. */
+  readonly idPrefix: string;
   /** No copy of these messages was stored before this time. 0 if an earlier attempt or leader may have stored one. */
   readonly sinceUs: TimestampUs;
   readonly letters: readonly DeadLetter[];

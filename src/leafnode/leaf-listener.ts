@@ -4,7 +4,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { StrangerPlace } from '../base/strangers.ts';
 import {
-  type ClientDoor,
+  type Acceptor,
   ClientListener,
   type ConnectionSecurity,
   createNonce,
@@ -38,16 +38,16 @@ export interface LeafListenerParts {
   readonly greeting: (to: { readonly connectionId: number; readonly nonce: string }) => Buffer;
   readonly accept: (arrival: Arrival) => void;
   /** Replaces the TCP listener by another source of transports, which have no TLS. */
-  readonly createDoor?: ((admit: AdmitPlain) => ClientDoor) | undefined;
+  readonly createAcceptor?: ((admit: AdmitPlain) => Acceptor) | undefined;
 }
 
 export class LeafListener {
   readonly #parts: LeafListenerParts;
-  readonly #listener: ClientDoor;
+  readonly #listener: Acceptor;
 
   constructor(parts: LeafListenerParts) {
     this.#parts = parts;
-    this.#listener = parts.createDoor?.(this.#admitPlain) ?? this.#createListener();
+    this.#listener = parts.createAcceptor?.(this.#admitPlain) ?? this.#createListener();
   }
 
   readonly #admitPlain: AdmitPlain = (transport, address) => {

@@ -37,7 +37,7 @@ import { OwnServices } from './own-services.ts';
 import type { Remote } from './remote.ts';
 import { Remotes } from './remotes.ts';
 import { SolicitingStage } from './soliciting-stage.ts';
-import { SpareLinks } from './spare-links.ts';
+import { StandbyLinks } from './standby-links.ts';
 import { Delegates } from './delegates.ts';
 import { EXTENSION_WARNING, SAME_DOMAIN_WARNING } from './stored-mark.ts';
 
@@ -55,7 +55,7 @@ export interface LinkWatcher {
 export interface LeafNetwork {
   /** Opens a connection to another server. */
   readonly dial?: typeof dial;
-  readonly createDoor?: LeafListenerParts['createDoor'];
+  readonly createAcceptor?: LeafListenerParts['createAcceptor'];
 }
 
 export interface LeafNodesParts extends LeafNetwork {
@@ -80,7 +80,7 @@ export interface LeafNodesParts extends LeafNetwork {
 }
 
 type ConnectionType = Arrival['connectionType'];
-type LinkOrigin = Pick<Arrival, 'host' | 'port'> & Partial<Pick<Arrival, 'security' | 'place'>>;
+type IncomingLink = Pick<Arrival, 'host' | 'port'> & Partial<Pick<Arrival, 'security' | 'place'>>;
 
 /** State shared by the links of one account. */
 interface AccountLinks {
@@ -100,7 +100,7 @@ export class LeafNodes {
   readonly #accounts = new Map<string, AccountLinks>();
   readonly #connections = new Set<LinkConnection>();
   readonly #links = new Set<OpenLink>();
-  readonly #spares: SpareLinks;
+  readonly #standbys: StandbyLinks;
   readonly traffic = new AccountTraffic(() => this.#links);
   #tickTimer: Timer | undefined;
   #closed = false;
@@ -111,7 +111,7 @@ export class LeafNodes {
   /** @throws OpenSSL's error if a certificate is invalid */
   constructor(parts: LeafNodesParts) {
     this.#parts = parts;
-    this.#spares = new SpareLinks(parts.runtime);
+    this.#standbys = new StandbyLinks(parts.runtime);
     const { runtime, logger, frontEnd, options, cluster } = parts;
     this.#options = options;
     const pool = new ChunkPool(frontEnd.memoryBudget.shares.leafOutput);
@@ -123,7 +123,7 @@ export class LeafNodes {
       new LeafListener({
         options: listener,
         tls: parts.tls,
-        createDoor: parts.createDoor,
+        createAcceptor: parts.createAcceptor,
         runtime,
         logger,
         nextConnectionId: () => frontEnd.nextConnectionId(),
@@ -151,14 +151,14 @@ export class LeafNodes {
   }
 
   /** Takes over a transport on which another server awaits INFO. */
-  admit(transport: Duplex, origin: LinkOrigin): void {
-    void this.#compressIfWanted(this.#greet(transport, origin, 'LEAFNODE'));
+  admit(transport: Duplex, incoming: IncomingLink): void {
+    void this.#compressIfWanted(this.#greet(transport, incoming, 'LEAFNODE'));
   }
 
   /** The function that admits leaf links over WebSocket; undefined if this server accepts no leaf links. */
   get admitWebSocket(): AdmitLeaf | undefined {
     if (this.#listener === undefined) return undefined;
-    return (transport, origin) => this.#accept(this.#greet(transport, origin, 'LEAFNODE_WS'));
+    return (transport, incoming) => this.#accept(this.#greet(transport, incoming, 'LEAFNODE_WS'));
   }
 
   /** Port of the leaf listener; 0 if there is none. */
@@ -219,10 +219,10 @@ export class LeafNodes {
     for (const connection of [...this.#connections]) connection.close('Server Shutdown');
   }
 
-  #greet(transport: Duplex, origin: LinkOrigin, connectionType: ConnectionType): Arrival {
+  #greet(transport: Duplex, incoming: IncomingLink, connectionType: ConnectionType): Arrival {
     const greeted = { connectionId: this.#parts.frontEnd.nextConnectionId(), nonce: createNonce() };
     transport.write(this.#firstInfo(greeted, connectionType));
-    return { transport, connectionType, security: undefined, ...origin, ...greeted };
+    return { transport, connectionType, security: undefined, ...incoming, ...greeted };
   }
 
   #firstInfo({ connectionId, nonce }: Pick<Arrival, 'connectionId' | 'nonce'>, type: ConnectionType): Buffer {
@@ -366,7 +366,7 @@ export class LeafNodes {
     connection.onClosed((reason) => {
       this.#links.delete(link);
       this.traffic.closed(link, reason);
-      if (!this.#closed) this.#spares.remove(link);
+      if (!this.#closed) this.#standbys.remove(link);
       unwatch();
       unlink?.();
       logger.info(
@@ -385,7 +385,7 @@ export class LeafNodes {
     if (hasSameDomain)
       logger.warn({ account, server: far.name }, isExtension ? EXTENSION_WARNING : SAME_DOMAIN_WARNING);
     link.begin();
-    this.#spares.add(link);
+    this.#standbys.add(link);
     watcher?.linked(link);
   }
 

@@ -47,7 +47,7 @@ export class LinkReplacement {
       connection,
       terms: { far },
     } of this.#linksOn(key.route)) {
-      // Another remote of the same process is a spare for this one. If either were closed, they would evict each other.
+      // Another remote of the same process is a standby for this one. If either were closed, they would evict each other.
       const isTwin = far.serverId === terms.far.serverId && far.remote !== terms.far.remote;
       if (isTwin) connection.closeUnlessAlive(DUPLICATE);
       else connection.close(DUPLICATE, DUPLICATE);

@@ -95,7 +95,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   readonly #source: Source;
   /** Undefined unless the other side is the hub. */
   readonly #pulls: HubPulls | undefined;
-  /** False while the link is a spare for another one. */
+  /** False while the link is a standby for another one. */
   #carries = false;
   /** Whether the subject of the last message may pass the link. */
   #taken = false;
@@ -261,7 +261,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     }
     if (!this.#taken || !this.#mayPublish(message)) return;
     this.#groups = groups;
-    this.#source.origin = this.leaf.origin;
+    this.#source.reach = this.leaf.reach;
     const isDelivery = isAckReply(message);
     // Stored messages keep the headers with which they once asked for a trace.
     if (!isDelivery && message.payloadStart > message.headersStart && this.#publishIfTraced(message)) return;

@@ -49,14 +49,14 @@ export class OwnServices {
     delegates.onChange(() => {
       for (const [watcher, peer] of this.#watchers) {
         peer.isDelegate = delegates.isDelegate(peer);
-        this.#tellAll(watcher, peer.origin.handlers);
+        this.#tellAll(watcher, peer.reach.handlers);
       }
     });
   }
 
   /** True if `peer` is told about the handlers of this interest. */
   tells(peer: LeafPeer, { filter, handlers }: Interest): boolean {
-    if (!peer.origin.handlers) return false;
+    if (!peer.reach.handlers) return false;
     return handlers.some(({ subscriber }) => subscriber.kind !== 'service' || isTold(filter));
   }
 
@@ -64,7 +64,7 @@ export class OwnServices {
   watch(peer: LeafPeer, watcher: ServiceWatcher): () => void {
     this.#watchers.set(watcher, peer);
     peer.isDelegate = this.#options.delegates.isDelegate(peer);
-    if (peer.origin.handlers) this.#tellAll(watcher, true);
+    if (peer.reach.handlers) this.#tellAll(watcher, true);
     return () => this.#watchers.delete(watcher);
   }
 
@@ -75,7 +75,7 @@ export class OwnServices {
   }
 
   #tell(stream: StreamAssignment, wanted: boolean): void {
-    for (const [watcher, peer] of this.#watchers) if (peer.origin.handlers) this.#tellOne(watcher, stream, wanted);
+    for (const [watcher, peer] of this.#watchers) if (peer.reach.handlers) this.#tellOne(watcher, stream, wanted);
   }
 
   /** Reports the subjects on which clients answer the stream's consumers. */

@@ -21,7 +21,7 @@ const MAX_PENDING_BYTES = 1024 * 1024;
 const MAX_LINE_BYTES = 60_000;
 const RECONNECT_MS = 1_000;
 /** A daemon confirms nothing. A line counts as delivered if the network reports no failure within this time. */
-const DOUBT_MS = 1_000;
+const FAILURE_REPORT_MS = 1_000;
 
 /** One connection to the daemon. */
 interface Channel {
@@ -54,8 +54,8 @@ export function remoteSyslog(address: SyslogAddress, tag: string, fallback: Sink
     },
     frame: (severity, text) => {
       const now = new Date();
-      const origin = address.kind === 'unix' ? localStamp(now) : `${now.toISOString().slice(0, 19)}Z ${host}`;
-      return `<${severity}>${origin} ${tag}[${process.pid}]: ${text}\n`;
+      const stamp = address.kind === 'unix' ? localStamp(now) : `${now.toISOString().slice(0, 19)}Z ${host}`;
+      return `<${severity}>${stamp} ${tag}[${process.pid}]: ${text}\n`;
     },
   });
 }
@@ -127,9 +127,9 @@ class Syslog implements LogSink {
 
   #forgetDelivered(): void {
     if (!this.#isOpen) return;
-    const doubtedSinceMs = performance.now() - DOUBT_MS;
+    const unconfirmedSinceMs = performance.now() - FAILURE_REPORT_MS;
     for (let oldest = this.#undelivered[0]; oldest !== undefined; oldest = this.#undelivered[0]) {
-      if (oldest.sentMs >= doubtedSinceMs && this.#undeliveredBytes <= MAX_PENDING_BYTES) return;
+      if (oldest.sentMs >= unconfirmedSinceMs && this.#undeliveredBytes <= MAX_PENDING_BYTES) return;
       this.#undelivered.shift();
       this.#undeliveredBytes -= oldest.line.body.length;
       this.#isAway = false;

@@ -4,7 +4,7 @@ import { LimitedLog } from '../base/limited-log.ts';
 import { waitAtMost } from '../base/runtime.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { AccountRegistry } from '../auth/index.ts';
-import type { ConnectionContext, ConnectionOrigin, ForeignClient } from '../server/index.ts';
+import type { ConnectionContext, Incoming, ForeignClient } from '../server/index.ts';
 import type { AccountOptions, ServerOptions, StorageBudget } from '../config/index.ts';
 import { MqttAccount } from './account.ts';
 import { MqttConnection } from './client/connection.ts';
@@ -65,8 +65,8 @@ export class Broker {
     });
   }
 
-  connect(transport: Duplex, origin: ConnectionOrigin, context: ConnectionContext): ForeignClient {
-    return new MqttConnection(transport, origin, context, { context: this.#context, accountOf: this.#accountOf });
+  connect(transport: Duplex, incoming: Incoming, context: ConnectionContext): ForeignClient {
+    return new MqttConnection(transport, incoming, context, { context: this.#context, accountOf: this.#accountOf });
   }
 
   /** The sessions of the whole cluster, as this node knows them. */

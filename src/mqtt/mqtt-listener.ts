@@ -6,9 +6,9 @@ import {
   type AcceptConnection,
   type Authenticator,
   type Client,
-  type ClientDoor,
+  type Acceptor,
   ClientListener,
-  type ConnectionOrigin,
+  type Incoming,
   type CreateClient,
   type FrontEnd,
   TlsEntrance,
@@ -26,14 +26,14 @@ export interface MqttListenerParts {
   readonly logger: Logger;
   readonly createClient: CreateClient;
   /** Replaces the TCP listener by another source of transports. */
-  readonly createDoor?: ((accept: AcceptConnection<Client>) => ClientDoor) | undefined;
+  readonly createAcceptor?: ((accept: AcceptConnection<Client>) => Acceptor) | undefined;
 }
 
-type Origin = Omit<ConnectionOrigin, 'connectionId'>;
+type Unnumbered = Omit<Incoming, 'connectionId'>;
 
 export class MqttListener {
   readonly #parts: MqttListenerParts;
-  readonly #door: ClientDoor;
+  readonly #acceptor: Acceptor;
   readonly #acceptWebSocket: AcceptConnection<Client>;
 
   constructor(parts: MqttListenerParts) {
@@ -42,14 +42,14 @@ export class MqttListener {
     const limits = options.loginTimeoutMs === undefined ? {} : { authTimeoutMs: options.loginTimeoutMs };
     const accept = frontEnd.addProtocol({ connectionType: 'MQTT', authenticator, limits }, createClient);
     const overWebSocket = frontEnd.addProtocol({ connectionType: 'MQTT_WS', authenticator, limits }, createClient);
-    this.#acceptWebSocket = (transport, origin, hasRoom) =>
-      overWebSocket(transport, withMqttMapping(origin, serverOptions()), hasRoom);
-    this.#door = parts.createDoor?.(accept) ?? this.#createListener(accept);
+    this.#acceptWebSocket = (transport, incoming, hasRoom) =>
+      overWebSocket(transport, withMqttMapping(incoming, serverOptions()), hasRoom);
+    this.#acceptor = parts.createAcceptor?.(accept) ?? this.#createListener(accept);
   }
 
   /** 0 while not listening. */
   get port(): number {
-    return this.#door.port;
+    return this.#acceptor.port;
   }
 
   /** Takes over a client of the WebSocket listener. Undefined while not listening. */
@@ -60,7 +60,7 @@ export class MqttListener {
   /** Resolves once clients can connect. @throws errors of `listen`, e.g. EADDRINUSE */
   async listen(): Promise<void> {
     const { options, logger } = this.#parts;
-    await this.#door.listen(options.host, options.port);
+    await this.#acceptor.listen(options.host, options.port);
     const scheme = options.tls === undefined ? 'mqtt' : 'tls';
     const told = { listener: 'mqtt', host: options.host, port: this.port };
     logger.info(
@@ -71,18 +71,18 @@ export class MqttListener {
 
   /** Accepts no more connections. Open ones stay. */
   close(): void {
-    this.#door.close();
+    this.#acceptor.close();
   }
 
-  #createListener(accept: AcceptConnection<Client>): ClientDoor {
+  #createListener(accept: AcceptConnection<Client>): Acceptor {
     const { runtime, logger, frontEnd, tls, serverOptions } = this.#parts;
     const entrance = new TlsEntrance({
       runtime,
       greet: () => ({}),
-      enter: (transport, origin) => {
+      enter: (transport, incoming) => {
         // The listener was closed during the handshake.
         if (this.port === 0) transport.destroy();
-        else accept(transport, origin);
+        else accept(transport, incoming);
       },
     });
     return new ClientListener('mqtt', {
@@ -90,9 +90,9 @@ export class MqttListener {
       logger,
       gathers: true,
       prepare: (socket) => (tls === undefined ? frontEnd.withSharedReads(socket) : socket),
-      onSocket: (socket, origin, hasRoom) => {
-        if (!hasRoom || tls === undefined) accept(socket, origin, hasRoom);
-        else entrance.admit(socket, origin, { handshakes: tls, allowNonTls: serverOptions().allowNonTls });
+      onSocket: (socket, incoming, hasRoom) => {
+        if (!hasRoom || tls === undefined) accept(socket, incoming, hasRoom);
+        else entrance.admit(socket, incoming, { handshakes: tls, allowNonTls: serverOptions().allowNonTls });
       },
     });
   }
@@ -102,10 +102,12 @@ export class MqttListener {
  * Applies `verify_and_map` of the MQTT block to a client whose TLS the WebSocket listener has handled. Its certificate
  * names a user only if an authority that may name users has signed it.
  */
-function withMqttMapping(origin: Origin, { mqtt, webSocket }: ServerOptions): Origin {
-  const { security } = origin;
+function withMqttMapping(incoming: Unnumbered, { mqtt, webSocket }: ServerOptions): Unnumbered {
+  const { security } = incoming;
   if (mqtt?.tls?.mapUsers !== true)
-    return security ? { ...origin, security: { ...security, mapsUser: false } } : origin;
+    return security ? { ...incoming, security: { ...security, mapsUser: false } } : incoming;
   const isTrusted = security !== undefined && (security.mapsUser || webSocket?.tls?.ca === mqtt.tls.ca);
-  return isTrusted ? { ...origin, security: { ...security, mapsUser: true } } : { ...origin, needsCertificate: true };
+  return isTrusted
+    ? { ...incoming, security: { ...security, mapsUser: true } }
+    : { ...incoming, needsCertificate: true };
 }

@@ -1,7 +1,7 @@
 /** Owns turning the CONNECT of an MQTT client into an attempt to log in. */
 import type { ConnectionType } from '../config/index.ts';
 import { DEFAULT_OPTIONS } from '../protocol/index.ts';
-import { type AuthenticationAttempt, type ConnectionOrigin, mappedCertificate } from '../server/index.ts';
+import { type AuthenticationAttempt, type Incoming, mappedCertificate } from '../server/index.ts';
 
 /** Empty strings mean that the client did not send the field. */
 export interface MqttLogin {
@@ -13,7 +13,7 @@ export interface MqttLogin {
 /** The password also counts as a token, and as a JWT under an operator. There is no nonce, so no key can log in. */
 export function mqttAttempt(
   { clientId, user, password }: MqttLogin,
-  { connectionId, host, security, needsCertificate }: ConnectionOrigin,
+  { connectionId, host, security, needsCertificate }: Incoming,
   connectionType: ConnectionType,
 ): AuthenticationAttempt {
   const credentials = { ...DEFAULT_OPTIONS.credentials, user, pass: password, authToken: password };

@@ -156,7 +156,7 @@ export class Server {
         },
         host: options.host,
         port: Math.max(0, options.port),
-        createDoor: machine.createClientDoor,
+        createAcceptor: machine.createClientAcceptor,
       },
       this.#routing,
     );
@@ -442,7 +442,7 @@ export class Server {
       logger: this.#logger,
       authenticator: this.#logins.doors.door('mqtt'),
       tls: this.#listeners.handshakes('mqtt'),
-      createDoor: this.#machine.createMqttDoor,
+      createAcceptor: this.#machine.createMqttAcceptor,
     });
     this.#listeners.opened('mqtt', { port: this.#mqtt.listener.port });
   }
@@ -462,7 +462,7 @@ export class Server {
       serverInfo: () => this.#introduction.info('websocket'),
       admitLeaf: () => this.#leafNodes?.admitWebSocket,
       acceptMqtt: () => this.#mqtt?.listener.acceptWebSocket,
-      createDoor: this.#machine.createWebSocketDoor,
+      createAcceptor: this.#machine.createWebSocketAcceptor,
     });
     this.#listeners.opened('websocket', {
       port: listener.port,

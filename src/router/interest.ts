@@ -1,6 +1,6 @@
 /** Owns the subscriptions to one subject filter of an account, and what other servers are told about them. */
 import { NO_ITEMS } from '../base/collections.ts';
-import { type Origin, ORIGINS } from './origins.ts';
+import { type Reach, REACH_FROM } from './reach.ts';
 import type { Handler, LinkPeer, NodePeer, Peer, Receiver, Subscription } from './subscription.ts';
 
 /** Interest as a node announces it. If only spokes are interested, `leafs` names their cluster: see `Subscription`. */
@@ -10,11 +10,11 @@ export interface ToldMembers {
 }
 
 /** Whether a message may go on to the node or link of `to`. `spokeCluster`: see `Source`. */
-export function mayReach(to: Subscription<Peer>, origin: Origin, spokeCluster: string): boolean {
+export function mayReach(to: Subscription<Peer>, reach: Reach, spokeCluster: string): boolean {
   const { subscriber: peer, imported } = to;
-  if (peer.kind === 'node') return origin.nodes !== 'no' && (spokeCluster === '' || to.leafs !== spokeCluster);
-  if (imported !== undefined && !origin.importers) return false;
-  if (peer.isHub) return origin.hubs;
+  if (peer.kind === 'node') return reach.nodes !== 'no' && (spokeCluster === '' || to.leafs !== spokeCluster);
+  if (imported !== undefined && !reach.importers) return false;
+  if (peer.isHub) return reach.hubs;
   // The spoke's cluster has delivered the message itself, but only in the account in which it was published.
   return imported !== undefined || peer.spokeCluster !== spokeCluster;
 }
@@ -80,7 +80,7 @@ export class Members {
   forNodes(): ToldMembers {
     if (this.local.length > 0) return { members: this.local.length };
     if (this.far.every(isNode)) return NO_MEMBERS;
-    const spokes = this.far.filter((to) => mayReach(to, ORIGINS.node, ''));
+    const spokes = this.far.filter((to) => mayReach(to, REACH_FROM.node, ''));
     const clusters = new Set(spokes.map(spokeClusterOf));
     return { members: membersOf(spokes), leafs: clusters.size > 1 ? '' : [...clusters][0] };
   }
@@ -89,7 +89,7 @@ export class Members {
   wantedBy(link: LinkPeer): number {
     let members = this.local.length;
     for (const to of this.far) {
-      if (!mayReach(to, link.origin, link.spokeCluster)) continue;
+      if (!mayReach(to, link.reach, link.spokeCluster)) continue;
       if (!link.isolated || spokeClusterOf(to) === undefined) members += to.members;
     }
     return members;

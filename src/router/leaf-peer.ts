@@ -1,6 +1,6 @@
 /** Owns a server at the other end of a leaf link, as the router sees it. */
 import type { Message } from '../protocol/index.ts';
-import { type Origin, ORIGINS } from './origins.ts';
+import { type Reach, REACH_FROM } from './reach.ts';
 import type { LinkPeer, Sender } from './subscription.ts';
 import type { Stallable } from './types.ts';
 
@@ -43,10 +43,10 @@ export class LeafPeer implements LinkPeer {
     this.traces = terms.traces;
   }
 
-  /** The origin of messages from this server. */
-  get origin(): Origin {
-    if (!this.isHub) return ORIGINS.spoke;
-    return this.isDelegate ? ORIGINS.hub : ORIGINS.hubOfOtherNode;
+  /** The reach of messages from this server. */
+  get reach(): Reach {
+    if (!this.isHub) return REACH_FROM.spoke;
+    return this.isDelegate ? REACH_FROM.hub : REACH_FROM.hubOfOtherNode;
   }
 
   get pendingBytes(): number {

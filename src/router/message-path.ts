@@ -1,12 +1,12 @@
 /**
- * Owns the way of a message, which is the same for all origins:
+ * Owns the way of a message, which is the same for all senders:
  *
  *     source ─▶ the account's mappings ─▶ match ─▶ handlers: streams, services, service imports
  *                                               ─▶ subscribers without a queue group: each once
  *                                               ─▶ queue groups, merged by name: one member each
  *                                               ─▶ nodes and links: one copy each, naming the groups chosen for it
  *
- * Origins differ only by their row in origins.ts. A client's message has passed publish-gate.ts before. A service import
+ * Senders differ only by their row in reach.ts. A client's message has passed publish-gate.ts before. A service import
  * sends the message along this way again, in the other account. Receivers in accounts that import the subject as a
  * stream are part of the match, and get the message under the subject of their account.
  */
@@ -15,7 +15,7 @@ import { Message, SHARED_PAYLOAD_BYTES } from '../protocol/index.ts';
 import { mayReach } from './interest.ts';
 import type { FarMember, MatchedGroup, MatchResult } from './match/match-result.ts';
 import { refusalKey } from './nodes/routed-frame.ts';
-import { type Origin, ORIGINS } from './origins.ts';
+import { type Reach, REACH_FROM } from './reach.ts';
 import type { Source } from './source.ts';
 import type { Handler, Hop, StreamImport, Subscription } from './subscription.ts';
 
@@ -53,65 +53,60 @@ export class MessagePath {
     source.account.statistics.matches++;
     if (match.empty) return false;
     this.serial = (this.serial + 1) | 0;
-    let { origin } = source;
+    let { reach } = source;
     if (source.mapping !== undefined) {
-      if (origin.mapped === 'drop' || source.isLost) return false;
-      if (origin.mapped !== 'never') origin = ORIGINS[origin.mapped];
+      if (reach.mapped === 'drop' || source.isLost) return false;
+      if (reach.mapped !== 'never') reach = REACH_FROM[reach.mapped];
     }
     const { handlers, plain, queues, hops } = match;
-    const isHandled = handlers.length > 0 && origin.handlers && this.#toHandlers(handlers, given, source, origin);
+    const isHandled = handlers.length > 0 && reach.handlers && this.#toHandlers(handlers, given, source, reach);
     const receivers = plain.length + queues.length;
     const message = receivers > 1 && isWorthSharing(given, receivers) ? given.shareable() : given;
-    const isDelivered = plain.length > 0 && source.choice.plain && this.#toPlain(plain, message, source, origin);
-    const isShared = queues.length + hops.length > 0 && this.#toGroupsAndHops(match, message, source, origin);
+    const isDelivered = plain.length > 0 && source.choice.plain && this.#toPlain(plain, message, source, reach);
+    const isShared = queues.length + hops.length > 0 && this.#toGroupsAndHops(match, message, source, reach);
     return isHandled || isDelivered || isShared;
   }
 
   /** Most lists have one item, for which a loop with an index takes fewer instructions than `for…of`. */
-  #toHandlers(handlers: MatchResult['handlers'], message: Message, source: Source, origin: Origin): boolean {
+  #toHandlers(handlers: MatchResult['handlers'], message: Message, source: Source, reach: Reach): boolean {
     let taken = false;
     for (let at = 0; at < handlers.length; at++)
-      taken = this.#toHandler(handlers[at]!, message, source, origin) || taken;
+      taken = this.#toHandler(handlers[at]!, message, source, reach) || taken;
     return taken;
   }
 
-  #toPlain(plain: MatchResult['plain'], message: Message, source: Source, origin: Origin): boolean {
+  #toPlain(plain: MatchResult['plain'], message: Message, source: Source, reach: Reach): boolean {
     let taken = false;
-    for (let at = 0; at < plain.length; at++) taken = this.#toLocal(plain[at]!, message, source, origin) || taken;
+    for (let at = 0; at < plain.length; at++) taken = this.#toLocal(plain[at]!, message, source, reach) || taken;
     return taken;
   }
 
   /** None of these receivers publishes another message meanwhile, so the hops can collect their groups. */
-  #toGroupsAndHops({ queues, hops }: MatchResult, message: Message, source: Source, origin: Origin): boolean {
+  #toGroupsAndHops({ queues, hops }: MatchResult, message: Message, source: Source, reach: Reach): boolean {
     let taken = false;
     for (const group of queues) {
-      if (origin.groups === 'named' && !source.choice.names(group)) continue;
-      if (this.#toGroup(group, message, source, origin)) taken = true;
+      if (reach.groups === 'named' && !source.choice.names(group)) continue;
+      if (this.#toGroup(group, message, source, reach)) taken = true;
     }
-    for (const hop of hops) if (this.#toHop(hop, message, source, origin)) taken = true;
+    for (const hop of hops) if (this.#toHop(hop, message, source, reach)) taken = true;
     return taken;
   }
 
-  #toHandler(
-    { subscriber, imported }: Subscription<Handler>,
-    message: Message,
-    source: Source,
-    origin: Origin,
-  ): boolean {
+  #toHandler({ subscriber, imported }: Subscription<Handler>, message: Message, source: Source, reach: Reach): boolean {
     if (imported === undefined) {
       const isRepeat = source.choice.isStored === true && subscriber.kind === 'stream' && source.mapping === undefined;
       return isRepeat || subscriber.take(message, source, undefined);
     }
-    if (!origin.importers) return false;
+    if (!reach.importers) return false;
     const renamed = this.#through(imported.via, message);
     source.trace?.exported(imported.via, renamed);
     return subscriber.take(renamed, source, imported.via);
   }
 
-  #toLocal(subscription: Subscription, given: Message, source: Source, origin: Origin): boolean {
+  #toLocal(subscription: Subscription, given: Message, source: Source, reach: Reach): boolean {
     const { publisher, trace, receipts } = source;
     const { subscriber, imported } = subscription;
-    if (imported !== undefined && !origin.importers) return false;
+    if (imported !== undefined && !reach.importers) return false;
     const message = imported === undefined ? given : this.#through(imported.via, given);
     const isEcho = !subscriber.echo && subscriber.connectionId === publisher?.connectionId;
     const taken =
@@ -125,20 +120,20 @@ export class MessagePath {
    * Chooses one member of the group. All members in this cluster have the same chance, and if one can't take the
    * message, the next one is tried. Members beyond links come last.
    */
-  #toGroup(group: MatchedGroup, message: Message, source: Source, origin: Origin): boolean {
+  #toGroup(group: MatchedGroup, message: Message, source: Source, reach: Reach): boolean {
     const { local, onNodes, membersOnNodes } = group;
-    const count = local.length + (origin.nodes === 'yes' ? membersOnNodes : 0);
+    const count = local.length + (reach.nodes === 'yes' ? membersOnNodes : 0);
     let at = Math.floor(this.#runtime.random() * count);
     for (let tried = 0; tried < count; tried++) {
       if (at >= local.length) return chooseNth(onNodes, at - local.length) !== undefined;
-      if (this.#toLocal(local[at]!, message, source, origin)) return true;
+      if (this.#toLocal(local[at]!, message, source, reach)) return true;
       at = at + 1 === count ? 0 : at + 1;
     }
-    if (this.#toFarMember(group.beyondLinks, message, source, origin)) return true;
+    if (this.#toFarMember(group.beyondLinks, message, source, reach)) return true;
     // The sender has not yet learned that this node's members have left. The message can't go round: it follows this
     // node's announcement that it has none.
-    if (origin.nodes === 'spare') return this.#toFarMember(onNodes, message, source, origin);
-    return origin.passesOn === true && this.#passOn(group, source);
+    if (reach.nodes === 'lastResort') return this.#toFarMember(onNodes, message, source, reach);
+    return reach.passesOn === true && this.#passOn(group, source);
   }
 
   /** This node's members have left, or have refused the message. No node that refuses gets it a second time. */
@@ -151,12 +146,12 @@ export class MessagePath {
   }
 
   /** Chooses among the servers that may get the message, weighted by their numbers of members. */
-  #toFarMember(members: readonly FarMember[], message: Message, source: Source, origin: Origin): boolean {
+  #toFarMember(members: readonly FarMember[], message: Message, source: Source, reach: Reach): boolean {
     let chosen: FarMember | undefined;
     let total = 0;
     for (const member of members) {
       const { subscription, hop } = member;
-      if (!mayReach(subscription, origin, source.spokeCluster) || !this.#mayLeave(hop, message)) continue;
+      if (!mayReach(subscription, reach, source.spokeCluster) || !this.#mayLeave(hop, message)) continue;
       total += subscription.members;
       if (this.#runtime.random() * total < subscription.members) chosen = member;
     }
@@ -164,9 +159,9 @@ export class MessagePath {
     return chosen !== undefined;
   }
 
-  #toHop(hop: Hop, given: Message, source: Source, origin: Origin): boolean {
+  #toHop(hop: Hop, given: Message, source: Source, reach: Reach): boolean {
     const { peer, via, groups } = hop;
-    const plain = wantsPlain(hop, source, origin) && this.#mayLeave(hop, given);
+    const plain = wantsPlain(hop, source, reach) && this.#mayLeave(hop, given);
     if (!plain && groups.length === 0) return false;
     const message = via === undefined ? given : this.#through(via, given);
     const taken =
@@ -197,9 +192,9 @@ function isWorthSharing({ payloadStart, payloadEnd }: Message, subscribers: numb
 }
 
 /** Whether the server gets the message for its subscribers without a queue group. */
-function wantsPlain({ peer, plain }: Hop, source: Source, origin: Origin): boolean {
-  if (!source.choice.plain || (peer.kind === 'node' && origin.nodes !== 'yes')) return false;
-  for (const subscription of plain) if (mayReach(subscription, origin, source.spokeCluster)) return true;
+function wantsPlain({ peer, plain }: Hop, source: Source, reach: Reach): boolean {
+  if (!source.choice.plain || (peer.kind === 'node' && reach.nodes !== 'yes')) return false;
+  for (const subscription of plain) if (mayReach(subscription, reach, source.spokeCluster)) return true;
   return false;
 }
 

@@ -3,14 +3,14 @@
  * makes for it later, such as a will. The gate judges the subject after the account's mappings, and the destination of
  * a trace, by the rights of that moment.
  *
- * Only the gate has a source with the origin `client`, and only the gate makes the type `Permitted`.
+ * Only the gate has a source with the reach of a `client`, and only the gate makes the type `Permitted`.
  */
 import type { Runtime } from '../base/runtime.ts';
 import { isServerReply, isServerSubject, Message } from '../protocol/index.ts';
 import type { AccountSubjects } from './account-subjects.ts';
 import { AllowedAnswers } from './allowed-answers.ts';
 import type { MessagePath } from './message-path.ts';
-import { ORIGINS } from './origins.ts';
+import { REACH_FROM } from './reach.ts';
 import { Source } from './source.ts';
 import { type TraceRequest, traceRequest } from './trace/trace-headers.ts';
 import type { TracedMessages } from './trace/traced-messages.ts';
@@ -69,7 +69,7 @@ export class PublishGate {
   constructor(parts: GateParts, rights: PublishRights, { publisher, reserved }: GateTerms) {
     this.#parts = parts;
     this.#source = new Source('server', parts.account, publisher);
-    this.#source.origin = ORIGINS.client;
+    this.#source.reach = REACH_FROM.client;
     this.#reserved = reserved;
     this.#rights = rights;
     this.changeRights(rights);

@@ -82,7 +82,7 @@ export class SubjectRouter implements Router {
   /** Ids of internal subscribers count down from -1. Those of connections count up from 1. */
   #lastInternalId = 0;
   /** Reusable object for messages that the router creates. Undefined while it is in use: a receiver may publish. */
-  #spare: Message | undefined;
+  #idleMessage: Message | undefined;
   readonly #frames = new RoutedFrameReader();
   readonly #serviceImports: ServiceImports;
   readonly #workers: Workers;
@@ -205,7 +205,7 @@ export class SubjectRouter implements Router {
   }
 
   workerOf(publisher: Publisher): string | undefined {
-    if (publisher instanceof ImportedPublisher) return this.workerOf(publisher.origin);
+    if (publisher instanceof ImportedPublisher) return this.workerOf(publisher.original);
     const isClient = publisher.leaf === undefined && publisher.connectionId > 0;
     const subscriber = isClient ? this.#subscribers.get(publisher.connectionId) : undefined;
     return subscriber && this.#workers.nameOf(subscriber);
@@ -288,8 +288,8 @@ export class SubjectRouter implements Router {
     message.setSubject(buffer, subjectStart, subjectEnd);
     message.setReply(buffer, replyStart, replyEnd);
     message.setBody(buffer, publication.headersStart, publication.payloadStart, publication.payloadEnd);
-    const origin = publisher.leaf?.isHub === true ? 'mappedFromHub' : 'server';
-    return this.path.publish(new Source(origin, this.account(publisher.account), publisher), message);
+    const sender = publisher.leaf?.isHub === true ? 'mappedFromHub' : 'server';
+    return this.path.publish(new Source(sender, this.account(publisher.account), publisher), message);
   }
 
   publishReply(
@@ -343,7 +343,7 @@ export class SubjectRouter implements Router {
     if (publisher instanceof ImportedPublisher) {
       const asked = publisher.replies?.takeBack(reply);
       if (asked === undefined) return;
-      this.noResponders(publisher.origin, asked.subject.toString('latin1'), asked.reply.toString('latin1'));
+      this.noResponders(publisher.original, asked.subject.toString('latin1'), asked.reply.toString('latin1'));
       return;
     }
     if (publisher.leaf !== undefined) {
@@ -437,8 +437,8 @@ export class SubjectRouter implements Router {
 
   /** Returns a message without a reply or a route. */
   #takeMessage(): Message {
-    const message = this.#spare ?? new Message();
-    this.#spare = undefined;
+    const message = this.#idleMessage ?? new Message();
+    this.#idleMessage = undefined;
     return message;
   }
 
@@ -448,7 +448,7 @@ export class SubjectRouter implements Router {
     message.setReply(NO_BYTES, 0, 0);
     message.setRoute(NO_BYTES, 0, 0);
     message.isFromClient = false;
-    this.#spare = message;
+    this.#idleMessage = message;
   }
 
   #ownSource(account: string): Source {

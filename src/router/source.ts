@@ -3,7 +3,7 @@ import type { DeliveryStamp } from '../base/delivery-stamp.ts';
 import type { Message } from '../protocol/index.ts';
 import type { AccountSubjects } from './account-subjects.ts';
 import type { MatchedGroup, MatchResult } from './match/match-result.ts';
-import { type Origin, type OriginName, ORIGINS } from './origins.ts';
+import { type Reach, type SenderKind, REACH_FROM } from './reach.ts';
 import type { CompiledMapping, SubjectMappings } from './subject-mappings.ts';
 import type { Receipts, Sender, Trace } from './subscription.ts';
 import type { Publisher } from './types.ts';
@@ -26,7 +26,7 @@ export class Source implements Sender {
   readonly account: AccountSubjects;
   /** Undefined: another node, or the server itself. */
   readonly publisher: Publisher | undefined;
-  origin: Origin;
+  reach: Reach;
   /** Cluster of the spoke that sent the current message, over a link of any node. Empty: it came from no spoke. */
   spokeCluster: string;
   choice = NO_GROUPS;
@@ -44,8 +44,8 @@ export class Source implements Sender {
   #match: MatchResult | undefined;
 
   /** A client's messages need a `PublishGate`. */
-  constructor(origin: Exclude<OriginName, 'client'>, account: AccountSubjects, publisher?: Publisher) {
-    this.origin = ORIGINS[origin];
+  constructor(sender: Exclude<SenderKind, 'client'>, account: AccountSubjects, publisher?: Publisher) {
+    this.reach = REACH_FROM[sender];
     this.account = account;
     this.publisher = publisher;
     this.spokeCluster = publisher?.leaf?.spokeCluster ?? '';
@@ -64,7 +64,7 @@ export class Source implements Sender {
     this.#match = undefined;
     if (sameSubject && mappings === this.#mappings) return;
     this.#mappings = mappings;
-    this.mapping = this.origin.mapped === 'never' ? undefined : mappings?.find(message);
+    this.mapping = this.reach.mapped === 'never' ? undefined : mappings?.find(message);
   }
 
   /** Returns the receivers of the current message, which `message` is after the mapping. */

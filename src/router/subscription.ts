@@ -7,7 +7,7 @@ import { unpooledCopy } from '../base/bytes/byte-writing.ts';
 import type { NodeId } from '../base/brand.ts';
 import type { SubjectTransform } from '../base/matching/subject-transform.ts';
 import { type Message, NO_BYTES } from '../protocol/index.ts';
-import type { Origin } from './origins.ts';
+import type { Reach } from './reach.ts';
 import type { Publisher } from './types.ts';
 
 /**
@@ -85,7 +85,7 @@ export interface LinkPeer {
   readonly spokeCluster: string;
   readonly isolated: boolean;
   readonly traces: boolean;
-  readonly origin: Origin;
+  readonly reach: Reach;
   readonly pendingBytes: number;
   mayLeave(message: Message): boolean;
   send(message: Message, from: Sender, groups: readonly Buffer[]): boolean;
@@ -132,7 +132,7 @@ export interface Sender {
     flushChanges(): void;
   };
   readonly publisher: Publisher | undefined;
-  readonly origin: Origin;
+  readonly reach: Reach;
   readonly spokeCluster: string;
   readonly trace: Trace | undefined;
   readonly receipts: Receipts | undefined;

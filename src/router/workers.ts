@@ -35,7 +35,7 @@ export class Workers implements Receipts, Flushable {
   /** This node's workers. `leave` ends the interest in the name. */
   readonly #local = new Map<Subscriber, { readonly name: string; readonly leave: () => void }>();
   /** The receiver of the current message so far. */
-  #taker = NO_WORKER;
+  #receiver = NO_WORKER;
   /** Receipts of this turn, each with the source of the server's own messages in its account. */
   #unsent: { readonly source: Source; readonly receipt: Message }[] = [];
 
@@ -59,11 +59,11 @@ export class Workers implements Receipts, Flushable {
   }
 
   tookHere(subscriber: Subscriber): void {
-    this.#taker = combinedWorker(this.#taker, this.nameOf(subscriber));
+    this.#receiver = combinedWorker(this.#receiver, this.nameOf(subscriber));
   }
 
   leftCluster(): void {
-    this.#taker = UNKNOWN_WORKER;
+    this.#receiver = UNKNOWN_WORKER;
   }
 
   /**
@@ -71,8 +71,8 @@ export class Workers implements Receipts, Flushable {
    * its own receipt. `source`: that of the server's own messages in the message's account.
    */
   routed(source: Source, message: Message, taken: boolean): void {
-    const worker = this.#taker;
-    this.#taker = NO_WORKER;
+    const worker = this.#receiver;
+    this.#receiver = NO_WORKER;
     if (!taken || worker !== NO_WORKER) this.#tellConsumer(source, message, RECEIPT_PREFIX + worker);
   }
 

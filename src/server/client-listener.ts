@@ -8,7 +8,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { Strangers } from '../base/strangers.ts';
 import { type ListenerName, LISTENERS } from '../config/index.ts';
-import type { ConnectionOrigin } from './connection.ts';
+import type { Incoming } from './connection.ts';
 import { DescriptorGuard } from './descriptor-guard.ts';
 
 /** Number of connections that the system may keep waiting. Thousands of clients reconnect at once after a restart. */
@@ -25,7 +25,7 @@ const GREETED_PER_TURN = 64;
 const MAX_GATHER_MS = 100;
 
 /** `hasRoom`: false if the client must be told that there are too many connections. */
-type SocketHandler = (socket: Socket, origin: Omit<ConnectionOrigin, 'connectionId'>, hasRoom: boolean) => void;
+type SocketHandler = (socket: Socket, incoming: Omit<Incoming, 'connectionId'>, hasRoom: boolean) => void;
 
 export interface ClientListenerOptions {
   readonly runtime: Runtime;

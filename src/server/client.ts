@@ -10,7 +10,7 @@ export interface Client extends RightsHolder {
   readonly closed: boolean;
   /** Undefined while the connection is open. */
   readonly closeReason: CloseReason | undefined;
-  /** From the connection's origin. The front end releases it after the login. */
+  /** From the listener. The front end releases it after the login. */
   readonly place: StrangerPlace | undefined;
   /** True if the other side has left without an operation, as a health probe does. */
   readonly wasProbe: boolean;

@@ -72,7 +72,8 @@ const ORDINARY_ENDS: ReadonlySet<CloseReason> = new Set([
   'Server Shutdown',
 ]);
 
-export interface ConnectionOrigin {
+/** The facts about a connection that its listener has found: where it comes from, and how it is secured. */
+export interface Incoming {
   readonly connectionId: number;
   readonly host: string;
   readonly port: number;
@@ -128,20 +129,20 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
   /** Undefined if the log does not include lines about clients. */
   #trace: ClientTrace | undefined;
 
-  constructor(transport: Duplex, origin: ConnectionOrigin, context: ConnectionContext) {
+  constructor(transport: Duplex, incoming: Incoming, context: ConnectionContext) {
     const { runtime, limits } = context;
-    this.connectionId = origin.connectionId;
-    this.host = origin.host;
-    this.givenCredentials = origin.credentials;
-    this.#port = origin.port;
-    this.#forwardedFor = origin.forwardedFor;
-    this.place = origin.place;
+    this.connectionId = incoming.connectionId;
+    this.host = incoming.host;
+    this.givenCredentials = incoming.credentials;
+    this.#port = incoming.port;
+    this.#forwardedFor = incoming.forwardedFor;
+    this.place = incoming.place;
     this.#context = context;
     this.#transport = transport;
-    this.security = origin.security;
-    this.certificate = origin.needsCertificate === true ? 'missing' : mappedCertificate(origin.security);
-    this.#greeted = origin.greeted !== undefined;
-    this.nonce = origin.greeted === undefined ? context.authenticator.challenge() : origin.greeted.nonce;
+    this.security = incoming.security;
+    this.certificate = incoming.needsCertificate === true ? 'missing' : mappedCertificate(incoming.security);
+    this.#greeted = incoming.greeted !== undefined;
+    this.nonce = incoming.greeted === undefined ? context.authenticator.challenge() : incoming.greeted.nonce;
     this.liveness = new ConnectionLiveness(runtime, limits);
     this.#session = new ClientSession(this, context);
     this.#operations = this.#session;
@@ -163,7 +164,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     this.#memory = new ConnectionMemory(context.memory, {
       gate: this.#gate,
       writer: this.#writer,
-      isEncrypted: origin.security !== undefined,
+      isEncrypted: incoming.security !== undefined,
       isWebSocket: context.connectionType === 'WEBSOCKET',
       evict: (why) => {
         this.#evict(why);

@@ -25,7 +25,7 @@ import { ConnectionHistory, MAX_REMEMBERED_SUBSCRIPTIONS } from './connection-hi
 import { ClientMemory } from './memory/client-memory.ts';
 import { PlannedClose } from './planned-close.ts';
 import { type ConnectionReport, failedHandshake } from './connection-report.ts';
-import { ClientConnection, type ConnectionOrigin, HANDOVER_MS, MAX_TICK_MS } from './connection.ts';
+import { ClientConnection, type Incoming, HANDOVER_MS, MAX_TICK_MS } from './connection.ts';
 import { NO_PROTOCOL_LOG, type ProtocolLog } from '../logging/index.ts';
 import { createRouting, type Routing, type RoutingOptions } from './routing.ts';
 import { RefusalCounts } from './refusal-counts.ts';
@@ -53,11 +53,11 @@ export interface FrontEndOptions {
   /** 0: the system chooses a free port. */
   readonly port?: number;
   /** Replaces the TCP listener by another source of transports, which it passes to `accept`. */
-  readonly createDoor?: ((accept: AcceptConnection) => ClientDoor) | undefined;
+  readonly createAcceptor?: ((accept: AcceptConnection) => Acceptor) | undefined;
 }
 
 /** The place at which clients connect. */
-export interface ClientDoor {
+export interface Acceptor {
   /** 0 while not listening. */
   readonly port: number;
   listen(host: string, port: number): Promise<void>;
@@ -84,16 +84,16 @@ export interface Entrance {
 /** With `hasRoom: false`, the client is told that there are too many connections, and disconnected. */
 export type AcceptConnection<C extends Client = ClientConnection> = (
   transport: Duplex,
-  origin: Omit<ConnectionOrigin, 'connectionId'>,
+  incoming: Omit<Incoming, 'connectionId'>,
   hasRoom?: boolean,
 ) => C;
 
 /** Creates the connection of a client that speaks another protocol. */
-export type CreateClient = (transport: Duplex, origin: ConnectionOrigin, context: ConnectionContext) => ForeignClient;
+export type CreateClient = (transport: Duplex, incoming: Incoming, context: ConnectionContext) => ForeignClient;
 
 interface Arrival {
   readonly transport: Duplex;
-  readonly origin: Omit<ConnectionOrigin, 'connectionId'>;
+  readonly incoming: Omit<Incoming, 'connectionId'>;
   readonly hasRoom: boolean;
 }
 
@@ -110,7 +110,7 @@ export class FrontEnd {
   readonly #options: FrontEndOptions;
   readonly #limits: ConnectionLimits;
   readonly #context: ConnectionContext;
-  readonly #listener: ClientDoor;
+  readonly #listener: Acceptor;
   /** For each additional listener: the limits in force, and those that it sets itself. */
   readonly #entranceLimits: { readonly inForce: ConnectionLimits; readonly own: Partial<ConnectionLimits> }[] = [];
   readonly #connections = new Map<number, ClientConnection | ForeignClient>();
@@ -160,7 +160,7 @@ export class FrontEnd {
         if (this.#transports === 0) this.#onEmpty?.();
       },
     };
-    this.#listener = options.createDoor?.(this.accept.bind(this)) ?? this.#createListener();
+    this.#listener = options.createAcceptor?.(this.accept.bind(this)) ?? this.#createListener();
     this.plannedClose = new PlannedClose({
       runtime,
       router,
@@ -173,17 +173,17 @@ export class FrontEnd {
     });
   }
 
-  #createListener(): ClientDoor {
+  #createListener(): Acceptor {
     const options = this.#options;
     const entrance = this.#createEntrance();
     return new ClientListener('client', {
       runtime: options.runtime,
       logger: options.logger,
       prepare: (socket) => (options.tls?.() === undefined ? this.withSharedReads(socket) : socket),
-      onSocket: (socket, origin, hasRoom) => {
+      onSocket: (socket, incoming, hasRoom) => {
         const tls = options.tls?.();
-        if (!hasRoom || tls === undefined) this.accept(socket, origin, hasRoom);
-        else entrance.admit(socket, origin, tls);
+        if (!hasRoom || tls === undefined) this.accept(socket, incoming, hasRoom);
+        else entrance.admit(socket, incoming, tls);
       },
     });
   }
@@ -261,21 +261,21 @@ export class FrontEnd {
    * Takes over a transport that is ready for INFO: an accepted socket, after its TLS and WebSocket handshakes. With
    * `hasRoom: false`, the client is told that there are too many connections, and disconnected.
    */
-  accept(transport: Duplex, origin: Omit<ConnectionOrigin, 'connectionId'>, hasRoom = true): ClientConnection {
-    return this.#accept(this.#context, { transport, origin, hasRoom });
+  accept(transport: Duplex, incoming: Omit<Incoming, 'connectionId'>, hasRoom = true): ClientConnection {
+    return this.#accept(this.#context, { transport, incoming, hasRoom });
   }
 
   /** Adds a listener. Returns its `accept` function. */
   addEntrance(entrance: Entrance): AcceptConnection {
     const context = this.#contextOf(entrance);
-    return (transport, origin, hasRoom = true) => this.#accept(context, { transport, origin, hasRoom });
+    return (transport, incoming, hasRoom = true) => this.#accept(context, { transport, incoming, hasRoom });
   }
 
   /** Adds a listener for clients of another protocol. Returns its `accept` function. */
   addProtocol(entrance: Entrance, create: CreateClient): AcceptConnection<Client> {
     const context = this.#contextOf(entrance);
-    return (transport, origin, hasRoom = true) => {
-      const client = create(transport, { connectionId: this.nextConnectionId(), ...origin }, context);
+    return (transport, incoming, hasRoom = true) => {
+      const client = create(transport, { connectionId: this.nextConnectionId(), ...incoming }, context);
       this.#open(client, context, hasRoom);
       return client;
     };
@@ -288,11 +288,11 @@ export class FrontEnd {
   }
 
   #accept(context: ConnectionContext, arrival: Arrival): ClientConnection {
-    const { transport, origin, hasRoom } = arrival;
-    const connectionId = origin.greeted?.connectionId ?? this.nextConnectionId();
-    const connection = new ClientConnection(transport, { connectionId, ...origin }, context);
+    const { transport, incoming, hasRoom } = arrival;
+    const connectionId = incoming.greeted?.connectionId ?? this.nextConnectionId();
+    const connection = new ClientConnection(transport, { connectionId, ...incoming }, context);
     this.#open(connection, context, hasRoom);
-    if (context.authenticator.anonymous !== undefined) origin.place?.release();
+    if (context.authenticator.anonymous !== undefined) incoming.place?.release();
     this.plannedClose.accepted(connection);
     return connection;
   }
@@ -322,10 +322,10 @@ export class FrontEnd {
     return new TlsEntrance({
       runtime: this.#options.runtime,
       greet: (socket, { host }) => this.#greet(socket, host),
-      enter: (transport, origin) => {
+      enter: (transport, incoming) => {
         // The listener was closed during the handshake.
         if (this.#listener.port === 0) transport.destroy();
-        else this.accept(transport, origin);
+        else this.accept(transport, incoming);
       },
       failed: ({ host: ip, port, greeted }, startUs) => {
         const connectionId = greeted?.connectionId ?? this.nextConnectionId();

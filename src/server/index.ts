@@ -15,10 +15,10 @@ export {
   type SubscriptionReport,
   type TrafficCounters,
 } from './connection-report.ts';
-export { ClientConnection, type ConnectionOrigin } from './connection.ts';
+export { ClientConnection, type Incoming } from './connection.ts';
 export {
   type AcceptConnection,
-  type ClientDoor,
+  type Acceptor,
   type ConnectionWatcher,
   type CreateClient,
   FrontEnd,

@@ -7,14 +7,14 @@ import type { Duplex } from 'node:stream';
 import type { TimestampUs } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { connectionSecurity, type TlsHandshakes } from './tls/index.ts';
-import type { ConnectionOrigin } from './connection.ts';
+import type { Incoming } from './connection.ts';
 
 /** First byte of a TLS handshake. No client operation starts with it. */
 const TLS_HANDSHAKE = 0x16;
 
-type Address = Pick<ConnectionOrigin, 'host' | 'port' | 'place'>;
+type Address = Pick<Incoming, 'host' | 'port' | 'place'>;
 /** Data from the INFO that the server sent before the TLS handshake. */
-export type Greeting = Pick<ConnectionOrigin, 'greeted'>;
+export type Greeting = Pick<Incoming, 'greeted'>;
 
 /** The settings that apply when a client connects. A reload changes them. */
 export interface ClientTls {
@@ -28,9 +28,9 @@ export interface TlsEntranceOptions {
   /** Sends INFO, if the protocol has one. */
   readonly greet: (socket: Socket, address: Address) => Greeting;
   /** Called when the client is ready for the protocol. */
-  readonly enter: (transport: Duplex, origin: Omit<ConnectionOrigin, 'connectionId'>) => void;
+  readonly enter: (transport: Duplex, incoming: Omit<Incoming, 'connectionId'>) => void;
   /** Called instead if the handshake that began at `startUs` fails. */
-  readonly failed?: (origin: Address & Greeting, startUs: TimestampUs) => void;
+  readonly failed?: (incoming: Address & Greeting, startUs: TimestampUs) => void;
 }
 
 export class TlsEntrance {

@@ -8,7 +8,7 @@ import { parseObject } from '../base/json-fields.ts';
 import { formatAsSent } from '../base/time/go-time.ts';
 import type { StreamSource } from '../stream/index.ts';
 import { copiedLines, readOriginFacts, type Copied, type OriginFacts } from './history-headers.ts';
-import { filtersOf, type OriginKind, type Taker } from './origin.ts';
+import { filtersOf, type OriginKind, type Downstream } from './origin.ts';
 
 const API_PREFIX = '$JS.API';
 const NS_PER_MS = 1e6;
@@ -33,7 +33,7 @@ export interface ConsumerRequest {
 
 export interface CreateOptions {
   readonly kind: OriginKind;
-  readonly taker: Taker;
+  readonly downstream: Downstream;
   readonly source: StreamSource;
   readonly name: string;
   readonly deliverSubject: string;
@@ -61,7 +61,7 @@ export function createRequest(options: CreateOptions): ConsumerRequest {
     num_replicas: 0,
     direct: true,
     ...(sourcing && { sourcing: true }),
-    metadata: metadataOf(kind, options.taker),
+    metadata: metadataOf(kind, options.downstream),
   };
   const only = filters.length === 1 ? `.${name}.${filters[0]!}` : sourcing ? '' : `.${name}`;
   return {
@@ -111,7 +111,7 @@ function filterMembers(filters: readonly string[]): object {
   return filters.length === 1 ? { filter_subject: filters[0] } : { filter_subjects: filters };
 }
 
-function metadataOf(kind: OriginKind, { stream, account, domain }: Taker): Readonly<Record<string, string>> {
+function metadataOf(kind: OriginKind, { stream, account, domain }: Downstream): Readonly<Record<string, string>> {
   const prefix = kind === 'mirror' ? '_nats.mirror' : '_nats.src';
   return {
     [`${prefix}.acc`]: account,

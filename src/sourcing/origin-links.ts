@@ -6,7 +6,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { originsOf, transformOf, type StreamConfig, type StreamInstance, type StreamSource } from '../stream/index.ts';
 import { MirrorFeed } from './mirror-feed.ts';
-import { consumerName, SubjectPath, type OriginKind, type Taker } from './origin.ts';
+import { consumerName, SubjectPath, type OriginKind, type Downstream } from './origin.ts';
 import { SourceFeed } from './source-feed.ts';
 import type { MirrorProgress, OriginInfo, UpstreamPort } from './types.ts';
 import { Upstream } from './upstream.ts';
@@ -93,7 +93,7 @@ export class OriginLinks {
   #open(config: StreamConfig, source: StreamSource): OriginLink {
     const { stream, port, runtime, logger, domain } = this.#options;
     const kind: OriginKind = source === config.mirror ? 'mirror' : 'source';
-    const taker: Taker = { stream: config.name, account: stream.account, domain };
+    const downstream: Downstream = { stream: config.name, account: stream.account, domain };
     const isRepeated = config.sources.some((other) => other !== source && other.name === source.name);
     const random = (): number => runtime.random();
     const path = new SubjectPath(source, transformOf(config.subjectTransform, random), random);
@@ -102,8 +102,8 @@ export class OriginLinks {
     };
     const feedOptions = { stream, source, path, runtime, rewind };
     const feed = kind === 'mirror' ? new MirrorFeed(feedOptions) : new SourceFeed(feedOptions);
-    const name = consumerName(kind, taker, source, isRepeated);
-    const upstream: Upstream = new Upstream({ kind, taker, source, name, port, runtime, logger, sink: feed });
+    const name = consumerName(kind, downstream, source, isRepeated);
+    const upstream: Upstream = new Upstream({ kind, downstream, source, name, port, runtime, logger, sink: feed });
     return { source, upstream, feed };
   }
 }

@@ -9,7 +9,7 @@ import type { SubjectTransform } from '../base/matching/subject-transform.ts';
 export type OriginKind = 'mirror' | 'source';
 
 /** The stream that takes the messages. */
-export interface Taker {
+export interface Downstream {
   readonly stream: string;
   readonly account: string;
   /** Empty if there is none. */
@@ -59,8 +59,15 @@ export function indexName(source: StreamSource): string {
 }
 
 /** Name of the consumer on the origin. `isRepeated`: another source of this stream uses the same origin. */
-export function consumerName(kind: OriginKind, taker: Taker, source: StreamSource, isRepeated: boolean): string {
-  const own = shortHash([taker.stream, taker.account, ...(taker.domain === '' ? [] : [taker.domain])].join(' '));
+export function consumerName(
+  kind: OriginKind,
+  downstream: Downstream,
+  source: StreamSource,
+  isRepeated: boolean,
+): string {
+  const own = shortHash(
+    [downstream.stream, downstream.account, ...(downstream.domain === '' ? [] : [downstream.domain])].join(' '),
+  );
   if (kind === 'mirror') return `JS_MIRROR_${own}`;
   return `JS_SRC_${shortHash(isRepeated ? `${own} ${indexName(source)}` : own)}`;
 }

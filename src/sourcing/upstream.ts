@@ -35,7 +35,7 @@ import {
 import { EarlyDeliveries } from './early-deliveries.ts';
 import { FlowStall } from './flow-stall.ts';
 import type { Copied, OriginFacts } from './history-headers.ts';
-import type { OriginKind, Taker } from './origin.ts';
+import type { OriginKind, Downstream } from './origin.ts';
 import type { UpstreamDelivery, DeliveryReceiver, ReceiverWatch, UpstreamPort } from './types.ts';
 
 /** Heartbeats arrive every second. After this much silence the consumer, or the request for it, counts as lost. */
@@ -91,7 +91,7 @@ export interface UpstreamSink {
 
 export interface UpstreamOptions {
   readonly kind: OriginKind;
-  readonly taker: Taker;
+  readonly downstream: Downstream;
   readonly source: StreamSource;
   readonly name: string;
   readonly port: UpstreamPort;
@@ -259,13 +259,13 @@ export class Upstream implements DeliveryReceiver {
   }
 
   #request(deliverSubject: string, start: OriginStart): ConsumerRequest {
-    const { source, sink, name, runtime, kind, taker } = this.#options;
+    const { source, sink, name, runtime, kind, downstream } = this.#options;
     const copied = this.#isOtherStream ? NOTHING_COPIED[kind] : sink.copied();
     if (source.consumer !== undefined) return resetRequest(source, source.consumer.name, copied);
     const unique = this.#sourcing ? name : `${name}-${randomToken(runtime)}`;
     return createRequest({
       kind,
-      taker,
+      downstream,
       source,
       name: unique,
       deliverSubject,
@@ -353,10 +353,13 @@ export class Upstream implements DeliveryReceiver {
 
   /** Stops copying. The origin is still asked now and then, because it may be restored from a better backup. */
   #diverge(): void {
-    const { logger, source, taker } = this.#options;
+    const { logger, source, downstream } = this.#options;
     if (!this.isDiverged) {
       const reason = MIRROR_STOPPED.description;
-      logger.error({ account: taker.account, stream: taker.stream, origin: source.name, reason }, 'mirror.stopped');
+      logger.error(
+        { account: downstream.account, stream: downstream.stream, origin: source.name, reason },
+        'mirror.stopped',
+      );
       this.#checkStoppedLater();
     }
     this.lag = 0;
@@ -461,10 +464,13 @@ export class Upstream implements DeliveryReceiver {
   }
 
   #reportStall(): void {
-    const { logger, source, taker } = this.#options;
+    const { logger, source, downstream } = this.#options;
     const text = 'answers to flow control do not reach the origin: import or allow $JS.FC.>';
     this.#report(text);
-    logger.warn({ account: taker.account, stream: taker.stream, origin: source.name, reason: text }, 'origin.stalled');
+    logger.warn(
+      { account: downstream.account, stream: downstream.stream, origin: source.name, reason: text },
+      'origin.stalled',
+    );
   }
 
   #answerFlowControl(reply: string): void {

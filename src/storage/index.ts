@@ -1,6 +1,6 @@
 /**
  * Public interface of storage/: the storage engine of a node. It writes the logs and checkpoints of all Raft groups to
- * one batch log, and indexes that log with LevelDB. The formats have a door of their own, format/index.ts.
+ * one batch log, and indexes that log with LevelDB. The formats have an index of their own, format/index.ts.
  */
 export type { CheckpointRoot, PageVersion } from './checkpoint-store.ts';
 export { type Cell, ColdRecords, type Replacement } from './cold-records.ts';

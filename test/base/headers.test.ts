@@ -81,7 +81,7 @@ test("no header of a job steers the stream that takes the job's dead letter", ()
       const buffer = Buffer.concat([Buffer.from('j'), block]);
       const [seq, timestampUs, end] = [1 as Seq, 1 as TimestampUs, buffer.length];
       const job = { buffer, start: 0, subjectStart: 0, headersStart: 1, payloadStart: end, end, seq, timestampUs };
-      const source = { stream: 'JOBS', consumer: 'w', origin: 'o', holdsDeadLetters: false };
+      const source = { stream: 'JOBS', consumer: 'w', idPrefix: 'o', holdsDeadLetters: false };
       const letter = deadLetterOf(job, { seq, deliveries: 1, reason: 'max_deliver' }, source, 'dead');
       assert.ok(typeof letter !== 'string');
       const steering = headersIn(letter.subarray(letter.indexOf('NATS/1.0'))).filter(([name]) =>

@@ -8,7 +8,7 @@ import { readMessage } from '../../src/stream/messages/message-format.ts';
 function die(stored: Buffer, holdsDeadLetters: boolean): Buffer | string {
   const message = emptyStoredMessage();
   assert.ok(readMessage(stored, 0, stored.length, message));
-  const source = { stream: 'S', consumer: 'c', origin: 'o', holdsDeadLetters };
+  const source = { stream: 'S', consumer: 'c', idPrefix: 'o', holdsDeadLetters };
   return deadLetterOf(message, { seq: 1, deliveries: 1, reason: 'term' }, source, 'dead');
 }
 

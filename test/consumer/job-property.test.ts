@@ -174,11 +174,11 @@ class JobHistory {
   }
 
   /** Like a stream, it drops a letter whose message id it has had. */
-  #storeLetters({ origin, letters }: DeadLetterBatch): DeadLetterResult[] {
+  #storeLetters({ idPrefix, letters }: DeadLetterBatch): DeadLetterResult[] {
     if (!this.#takesLetters) return letters.map(() => ({ kind: 'refused', problem: 'full' }));
     for (const { seq } of letters) {
-      if (!this.#letterIds.has(`${origin}.${seq}`)) this.#letters.add(seq);
-      this.#letterIds.add(`${origin}.${seq}`);
+      if (!this.#letterIds.has(`${idPrefix}.${seq}`)) this.#letters.add(seq);
+      this.#letterIds.add(`${idPrefix}.${seq}`);
     }
     return letters.map(() => ({ kind: 'stored' }));
   }

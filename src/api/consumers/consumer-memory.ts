@@ -1,4 +1,4 @@
-/** Owns how much memory a consumer takes, and whether the replicas of its stream can spare that. */
+/** Owns how much memory a consumer takes, and whether the replicas of its stream can afford that. */
 import { filterMemoryBytes } from '../../base/subjects.ts';
 import type { ConsumerConfig } from '../../consumer/index.ts';
 import { subjectFilter } from '../../stream/index.ts';

@@ -125,7 +125,7 @@ function haveRoom(backend: ApiBackend, config: StreamConfig, previous: StreamAss
 }
 
 /**
- * Whether the nodes can spare the memory. Each keeps the configurations of all streams, so a large one needs every node
+ * Whether the nodes can afford the memory. Each keeps the configurations of all streams, so a large one needs every node
  * to be free of pressure. Any other new stream needs only enough such nodes for its replicas.
  */
 function haveMemory(backend: ApiBackend, config: StreamConfig, before: StreamConfig | undefined): boolean {

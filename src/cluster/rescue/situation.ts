@@ -80,7 +80,7 @@ function isStopped(stream: DiagnosedStream, surveys: Surveys): boolean {
   if (canElect) return false;
   // Without any data, a memory stream starts again as soon as all its nodes answer.
   if (storage === 'memory' && copies.length === 0 && holders.every((node) => surveys.has(node))) return false;
-  // A node that has lost promises doubts all its groups alike, so its meta group stands for those that are closed.
+  // A node that has lost promises distrusts all its groups alike, so its meta group stands for those that are closed.
   const willVote = (node: NodeId): boolean => {
     if (conditions.get(node) !== 'closed') return conditions.get(node) === 'whole';
     return storage === 'file' && copies.includes(node) && surveys.get(node)!.open[META_GROUP]?.condition === 'whole';

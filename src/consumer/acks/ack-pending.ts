@@ -207,9 +207,9 @@ export class AckPending {
   /** Frees the empty arrays, unless the next batch of deliveries is likely to need them again. */
   #shrink(): void {
     const capacity = this.#seqs.length;
-    const isSpare = capacity > MAX_KEPT_CAPACITY || (capacity > MIN_FREED_CAPACITY && this.#peak * 8 < capacity);
+    const isOversized = capacity > MAX_KEPT_CAPACITY || (capacity > MIN_FREED_CAPACITY && this.#peak * 8 < capacity);
     this.#peak = 0;
-    if (!isSpare) return;
+    if (!isOversized) return;
     this.#seqs = this.#firstDeliveries = this.#lastDeliveries = this.#deliveredMs = this.#messageUs = EMPTY;
     this.#witnesses = EMPTY_LISTS;
     this.#attempts = EMPTY_COUNTS;

@@ -24,7 +24,7 @@ import type { AttemptFacts } from '../advisories.ts';
 import { limitsWorkers } from '../config/attempt-rules.ts';
 import { DEFAULT_MAX_WAITING } from '../config/defaults.ts';
 import { consumerInfo } from '../consumer-info.ts';
-import { Doubt } from '../delivery/doubts.ts';
+import { ArrivalCheck } from '../delivery/arrival-check.ts';
 import { MessageSource } from '../delivery/message-source.ts';
 import { PushTarget } from '../delivery/push-target.ts';
 import { continueAfter } from '../delivery/received-position.ts';
@@ -316,23 +316,23 @@ export class ConsumerCore {
 
   // ---- witnesses ------------------------------------------------------------------------------------------------
 
-  /** Returns the doubt about the pending deliveries, or those that went to the witness `only`; undefined if none. */
-  doubt(only: string | undefined): Doubt | undefined {
+  /** Returns a check of the pending deliveries, or those that went to the witness `only`; undefined if none. */
+  checkArrivals(only: string | undefined): ArrivalCheck | undefined {
     if (this.ledger.state.pending.size === 0) return undefined;
-    const doubt = new Doubt(this.ledger, only);
-    if (doubt.unanswered.size === 0) return undefined;
+    const check = new ArrivalCheck(this.ledger, only);
+    if (check.unanswered.size === 0) return undefined;
     this.ledger.verdictsFromMs = this.#environment.nowMs() + WITNESS_WAIT_MS;
-    return doubt;
+    return check;
   }
 
-  hasDoubt({ consumerId, through }: Doubt): boolean {
+  awaits({ consumerId, through }: ArrivalCheck): boolean {
     const { id, pending, floorConsumerSeq } = this.ledger.state;
     return consumerId === id && pending.size > 0 && floorConsumerSeq < through;
   }
 
-  testified(doubt: Doubt, witness: string, mark: number): void {
-    for (const seq of doubt.answered(this.ledger, witness, mark)) this.ledger.notReceived(seq);
-    if (doubt.unanswered.size > 0) return;
+  testified(check: ArrivalCheck, witness: string, mark: number): void {
+    for (const seq of check.answered(this.ledger, witness, mark)) this.ledger.notReceived(seq);
+    if (check.unanswered.size > 0) return;
     this.ledger.verdictsFromMs = 0;
     this.#recheckAcks();
   }

@@ -21,13 +21,13 @@ const LOAD_TIMEOUT_MS = 1000;
 const STORED: DeadLetterResult = { kind: 'stored' };
 
 export class DeadLetterIntake {
-  /** Origins with a batch in progress. A search would miss the copies of that batch, so the next one has to wait. */
+  /** Consumers with a batch in progress. A search would miss the copies of that batch, so the next one has to wait. */
   readonly #busy = new Set<string>();
 
   /** Resolves with a result for each dead letter. Undefined: nothing was stored; ask the target's leader again. */
   async store(target: StreamInstance, batch: DeadLetterBatch): Promise<DeadLetterResult[] | undefined> {
     const { name, acceptsDeadLetters } = target.config;
-    const key = `${target.account} ${name} ${batch.origin}`;
+    const key = `${target.account} ${name} ${batch.idPrefix}`;
     // A leader that is ready has applied every copy that an earlier leader stored.
     if (!target.status.ready || acceptsDeadLetters !== true || this.#busy.has(key)) return undefined;
     this.#busy.add(key);
@@ -43,7 +43,7 @@ async function storeMissing(target: StreamInstance, batch: DeadLetterBatch): Pro
   const { term } = target.status;
   const sinceUs = (batch.sinceUs - CLOCK_SKEW_US) as TimestampUs;
   const areIdsKept = target.runtime.wallUs() - sinceUs < target.config.duplicateWindowMs * 1000;
-  const found = areIdsKept ? new Set<number>() : await findStored(target, batch.origin, sinceUs);
+  const found = areIdsKept ? new Set<number>() : await findStored(target, batch.idPrefix, sinceUs);
   if (found === undefined || target.status.term !== term) return undefined;
   const missing = batch.letters.filter(({ seq }) => !found.has(seq));
   if (missing.length === 0) return batch.letters.map(() => STORED);
@@ -64,10 +64,10 @@ async function storeMissing(target: StreamInstance, batch: DeadLetterBatch): Pro
 /** Returns the sequences of the dead messages with a copy since `sinceUs`. Undefined: this node no longer leads. */
 async function findStored(
   target: StreamInstance,
-  origin: string,
+  idPrefix: string,
   sinceUs: TimestampUs,
 ): Promise<Set<number> | undefined> {
-  const matcher = new DeadLetterMatcher(origin);
+  const matcher = new DeadLetterMatcher(idPrefix);
   const found = new Set<number>();
   let wake: (() => void) | undefined;
   const position = Math.max(target.seqAtTime(sinceUs), firstSearched(target)) as Seq;

@@ -158,14 +158,14 @@ export class DeadLetterSender {
       batch.set(unsent, { seq: unsent.dead.seq, message });
       bytes += message.length;
     }
-    if (batch.size > 0 && !this.#closed) await this.#store(source.origin, batch);
+    if (batch.size > 0 && !this.#closed) await this.#store(source.idPrefix, batch);
     return taken;
   }
 
-  async #store(origin: string, batch: ReadonlyMap<Unsent, DeadLetter>): Promise<void> {
+  async #store(idPrefix: string, batch: ReadonlyMap<Unsent, DeadLetter>): Promise<void> {
     const all = [...batch.keys()];
     const sinceUs = all.some(({ mayBeStored }) => mayBeStored) ? (0 as TimestampUs) : this.#stream.runtime.wallUs();
-    const results = await this.#storeIfLeader({ origin, sinceUs, letters: [...batch.values()] });
+    const results = await this.#storeIfLeader({ idPrefix, sinceUs, letters: [...batch.values()] });
     for (const [at, result] of results.entries()) {
       const unsent = all[at]!;
       if (result.kind === 'unknown') unsent.mayBeStored = true;
@@ -197,7 +197,7 @@ export class DeadLetterSender {
     return {
       stream,
       consumer,
-      origin: `${stream}.${identity}.${consumer}`,
+      idPrefix: `${stream}.${identity}.${consumer}`,
       holdsDeadLetters: this.#stream.config.acceptsDeadLetters === true,
     };
   }

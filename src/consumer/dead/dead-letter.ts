@@ -35,8 +35,8 @@ const BLOCK_START = `NATS/1.0${CRLF}Nats-Msg-Id: `;
 export interface DeadLetterSource {
   readonly stream: string;
   readonly consumer: string;
-  /** See `DeadLetterBatch.origin`. */
-  readonly origin: string;
+  /** See `DeadLetterBatch.idPrefix`. */
+  readonly idPrefix: string;
   /** True if the consumer's stream accepts dead letters. Elsewhere, only a publisher can have set their headers. */
   readonly holdsDeadLetters: boolean;
 }
@@ -56,7 +56,7 @@ export function deadLetterOf(
   const subject = Buffer.concat([Buffer.from(`${prefix}.`), original.subject]);
   if (subject.length > MAX_SUBJECT_BYTES) return 'the subject of the dead letter is too long';
   const own = [
-    `${blockStartOf(source.origin)}${dead.seq}`,
+    `${blockStartOf(source.idPrefix)}${dead.seq}`,
     `${DEAD_STREAM}: ${byteString(source.stream)}`,
     `${DEAD_CONSUMER}: ${byteString(source.consumer)}`,
     `${DEAD_SEQUENCE}: ${dead.seq}`,
@@ -99,16 +99,16 @@ function bytesOf(lines: readonly string[]): number {
   return lines.reduce((sum, line) => sum + line.length + CRLF.length, 0);
 }
 
-function blockStartOf(origin: string): string {
-  return `${BLOCK_START}${byteString(origin)}.`;
+function blockStartOf(idPrefix: string): string {
+  return `${BLOCK_START}${byteString(idPrefix)}.`;
 }
 
 /** Recognises the dead letters of one consumer among the messages of a stream. */
 export class DeadLetterMatcher {
   readonly #start: Buffer;
 
-  constructor(origin: string) {
-    this.#start = Buffer.from(blockStartOf(origin), 'latin1');
+  constructor(idPrefix: string) {
+    this.#start = Buffer.from(blockStartOf(idPrefix), 'latin1');
   }
 
   /** Sequence of the dead message that this is the copy of; 0 for any other message. */

@@ -12,7 +12,7 @@ import type { Delivery } from '../core/dispatcher.ts';
 import { ConsumerEffects, type Outgoing } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { DeadLetterOwner, DeadLetterSender } from '../dead/dead-letter-sender.ts';
-import type { Doubt } from '../delivery/doubts.ts';
+import type { ArrivalCheck } from '../delivery/arrival-check.ts';
 import { workerOf } from '../pull/worker-limits.ts';
 import type { ProgressLog } from '../state/progress-log.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
@@ -29,7 +29,7 @@ import type {
 import type { DeadlineQueue, Due } from './deadline-queue.ts';
 import type { Delivering, DeliveryBudget, DeliveryTurns } from './delivery-turns.ts';
 import type { ProgressSink, Recorded } from './progress-recorder.ts';
-import type { Doubting } from './witness-inquiry.ts';
+import type { Checked } from './witness-inquiry.ts';
 
 const NOTHING = Buffer.alloc(0);
 
@@ -55,7 +55,7 @@ export interface ConsumerServices {
   resend(consumer: Consumer): void;
 }
 
-export class Consumer implements Delivering, Doubting, Due, Recorded {
+export class Consumer implements Delivering, Checked, Due, Recorded {
   armedAtMs = Infinity;
   heapIndex = 0;
   awake = false;
@@ -257,13 +257,13 @@ export class Consumer implements Delivering, Doubting, Due, Recorded {
 
   // ---- witnesses ------------------------------------------------------------------------------------------------
 
-  /** See `ConsumerCore.doubt`. */
-  doubt(only: string | undefined): Doubt | undefined {
-    return this.#core.doubt(only);
+  /** See `ConsumerCore.checkArrivals`. */
+  checkArrivals(only: string | undefined): ArrivalCheck | undefined {
+    return this.#core.checkArrivals(only);
   }
 
-  hasDoubt(doubt: Doubt): boolean {
-    return !this.#closed && this.#core.hasDoubt(doubt);
+  awaits(check: ArrivalCheck): boolean {
+    return !this.#closed && this.#core.awaits(check);
   }
 
   hold(): void {
@@ -275,9 +275,9 @@ export class Consumer implements Delivering, Doubting, Due, Recorded {
     this.wake();
   }
 
-  testified(doubt: Doubt, witness: string, mark: number): void {
-    if (this.#closed || doubt.consumerId !== this.id) return;
-    this.#core.testified(doubt, witness, mark);
+  testified(check: ArrivalCheck, witness: string, mark: number): void {
+    if (this.#closed || check.consumerId !== this.id) return;
+    this.#core.testified(check, witness, mark);
     this.#carryOut();
   }
 

@@ -16,7 +16,7 @@ const SLICE_BYTES = 256 * 1024;
 const TURN_MESSAGES = 1024;
 const TURN_BYTES = 1024 * 1024;
 /** Wait before the next attempt if the group could not confirm this node's leadership. */
-const DOUBT_RETRY_MS = 20;
+const CONFIRMATION_RETRY_MS = 20;
 /** A confirmation that took longer than this may be outdated on arrival. */
 const STALE_ANSWER_MS = 100;
 
@@ -111,7 +111,7 @@ export class DeliveryTurns {
       (error: unknown) => {
         if (!(error instanceof UnavailableError)) throw error;
         // Either this node was deposed, and `close` will follow, or too many confirmations are outstanding.
-        this.#runtime.after(DOUBT_RETRY_MS, () => {
+        this.#runtime.after(CONFIRMATION_RETRY_MS, () => {
           this.#turnIfLeading();
         });
       },

@@ -137,7 +137,7 @@ export class LeaderTerm {
   /** Starts deliveries, and continues what the previous leader had not finished. */
   begin(): void {
     for (const registration of this.#services.registry.registrations()) this.#lead(registration, true);
-    this.#doubt(undefined);
+    this.#checkArrivals(undefined);
     // Resume the filter changes for which the previous leader was still waiting for acks.
     for (const { replicated } of this.#services.registry.registrations()) {
       if (replicated.formerFilters === undefined) continue;
@@ -149,15 +149,15 @@ export class LeaderTerm {
   /** See `ConsumerSet.witnessesChanged`. */
   witnessesChanged(lost: string | undefined): void {
     if (lost === undefined) this.#inquiry?.ask();
-    else this.#doubt(lost);
+    else this.#checkArrivals(lost);
   }
 
   /** Asks whether the pending deliveries have arrived: all, or those that went to the witness `only`. */
-  #doubt(only: string | undefined): void {
+  #checkArrivals(only: string | undefined): void {
     if (this.#inquiry === undefined) return;
     for (const consumer of this.replicated()) {
-      const doubt = consumer.doubt(only);
-      if (doubt !== undefined) this.#inquiry.add(consumer, doubt);
+      const check = consumer.checkArrivals(only);
+      if (check !== undefined) this.#inquiry.add(consumer, check);
     }
     this.#inquiry.ask();
   }

@@ -1,30 +1,30 @@
 /**
- * Owns finding the deliveries that reached no client. They are in doubt when a leader begins, and when its link to a
+ * Owns finding the deliveries that reached no client. They are checked when a leader begins, and when its link to a
  * node has broken. The log names the witnesses of each (base/delivery-stamp.ts), and the leader asks them. If none of
  * them has seen a delivery, it is made again as the same attempt. If one of them is gone, the ack wait decides.
  */
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type { Doubt } from '../delivery/doubts.ts';
+import type { ArrivalCheck } from '../delivery/arrival-check.ts';
 import type { WitnessPort } from '../types.ts';
 
 /** Longest time for which consumers deliver nothing, so that their missing messages go out before later ones. */
 const HOLD_MS = 500;
 const RETRY_MS = 100;
 
-export interface Doubting {
-  /** False if the doubt is settled, or no longer matters. */
-  hasDoubt(doubt: Doubt): boolean;
+export interface Checked {
+  /** False if the check is settled, or no longer matters. */
+  awaits(check: ArrivalCheck): boolean;
   /** Stops deliveries until `release` was called as often. */
   hold(): void;
   release(): void;
   /** `witness` has passed on no delivery of this consumer after the consumer sequence `mark`. */
-  testified(doubt: Doubt, witness: string, mark: number): void;
+  testified(check: ArrivalCheck, witness: string, mark: number): void;
 }
 
 interface Question {
-  readonly consumer: Doubting;
-  readonly doubt: Doubt;
+  readonly consumer: Checked;
+  readonly check: ArrivalCheck;
 }
 
 export class WitnessInquiry {
@@ -41,14 +41,14 @@ export class WitnessInquiry {
   }
 
   /** Call `ask` afterwards. */
-  add(consumer: Doubting, doubt: Doubt): void {
-    for (const witness of doubt.unanswered) this.#keep(witness, { consumer, doubt });
+  add(consumer: Checked, check: ArrivalCheck): void {
+    for (const witness of check.unanswered) this.#keep(witness, { consumer, check });
   }
 
   /** Asks all witnesses that can be reached now. */
   ask(): void {
     for (const [witness, all] of [...this.#unasked]) {
-      const questions = all.filter(({ consumer, doubt }) => consumer.hasDoubt(doubt));
+      const questions = all.filter(({ consumer, check }) => consumer.awaits(check));
       const presence = this.#port.presenceOf(witness);
       this.#unasked.delete(witness);
       if (questions.length === 0) continue;
@@ -65,9 +65,9 @@ export class WitnessInquiry {
     for (const consumer of held) consumer.hold();
     const timer = this.#runtime.after(HOLD_MS, release);
     try {
-      const ids = questions.map(({ doubt }) => doubt.consumerId);
+      const ids = questions.map(({ check }) => check.consumerId);
       const marks = await this.#port.ask(witness, this.#term, ids);
-      for (const [at, { consumer, doubt }] of questions.entries()) consumer.testified(doubt, witness, marks[at]!);
+      for (const [at, { consumer, check }] of questions.entries()) consumer.testified(check, witness, marks[at]!);
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
       this.#runtime.after(RETRY_MS, () => {

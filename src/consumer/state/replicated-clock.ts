@@ -13,7 +13,7 @@ export class ReplicatedClock {
   #baseMs = 0;
   #monotonicAtBaseMs: number;
   /** True if the clock may be wrong: it rests on the system clock, or the last entry was far behind it. */
-  #isDoubtful = false;
+  #mayBeWrong = false;
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
@@ -36,8 +36,8 @@ export class ReplicatedClock {
   observe(ms: number, ageMs: number, isOwn = false): void {
     const aheadMs = this.nowMs() - (ms + ageMs);
     const isFarAhead = !isOwn && aheadMs >= FAR_AHEAD_MS;
-    const follows = aheadMs < 0 || (isFarAhead && this.#isDoubtful);
-    this.#isDoubtful = ageMs >= FAR_AHEAD_MS || (isFarAhead && !follows);
+    const follows = aheadMs < 0 || (isFarAhead && this.#mayBeWrong);
+    this.#mayBeWrong = ageMs >= FAR_AHEAD_MS || (isFarAhead && !follows);
     if (!follows) return;
     this.#baseMs = ms + ageMs;
     this.#monotonicAtBaseMs = this.#runtime.monotonicMs();

@@ -107,7 +107,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     this.#early = this.#route.openLane(META_GROUP, () => (this.#knowsAllStreams ? this.#cluster.node : undefined));
     this.#pulls = this.#cluster.clustered
       ? new PullCarrier(options, {
-          takerNow: (group) => this.#takerNow(group),
+          handlerNow: (group) => this.#handlerNow(group),
           lane: (group) => this.#laneFor(group, { relayed: false }),
           send: (leader, message) => this.#sendKept(leader, message),
         })
@@ -118,15 +118,15 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   #followCluster(): void {
     void this.#cluster.catalogueIsCurrent().then(() => (this.#knowsAllStreams = true));
     this.#cluster.onInterestLost((node) => {
-      this.#pulls?.doubt(node);
+      this.#pulls?.mayHaveLost(node);
       this.#repeatSent(node);
     });
     this.#cluster.onStall((node, isStalled) => {
       if (isStalled) this.#repeatSent(node);
-      else this.#cluster.send(node, TRAFFIC.pullsInDoubt, NO_PAYLOAD);
+      else this.#cluster.send(node, TRAFFIC.pullsMayBeLost, NO_PAYLOAD);
     });
-    this.#cluster.onTraffic(TRAFFIC.pullsInDoubt, (from) => {
-      this.#pulls?.doubt(from);
+    this.#cluster.onTraffic(TRAFFIC.pullsMayBeLost, (from) => {
+      this.#pulls?.mayHaveLost(from);
     });
     this.#cluster.onLeaderChange((_group, leader) => {
       if (leader === undefined) return;
@@ -168,7 +168,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     const carried =
       address.kind === 'next' ? this.#pulls?.carry(publication, publisher.account, address, group) : undefined;
     if (carried !== undefined) return carried;
-    const leader = this.#takerNow(group);
+    const leader = this.#handlerNow(group);
     if (leader === this.#cluster.node) return this.#local.handle(group, address, publication);
     if (leader === undefined || !this.#forward(this.#outgoing, leader, publisher.account, publication)) {
       this.#wait(group, address, { account: publisher.account, parts: publication, publisher, relayed: false });
@@ -193,13 +193,13 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     this.#early.send(new WaitingMessage(message, address, { ...this.#outcomes, handle }));
   }
 
-  /** Like `takerOf`, for a message that must not overtake the waiting ones. */
-  #takerNow(group: GroupId): NodeId | undefined {
-    return this.#waitingIn(this.#lanes, group) === undefined ? this.#takerOf(group) : undefined;
+  /** Like `handlerOf`, for a message that must not overtake the waiting ones. */
+  #handlerNow(group: GroupId): NodeId | undefined {
+    return this.#waitingIn(this.#lanes, group) === undefined ? this.#handlerOf(group) : undefined;
   }
 
   /** Returns the node that handles messages for the stream's consumers. Undefined: there is none at the moment. */
-  #takerOf(group: GroupId): NodeId | undefined {
+  #handlerOf(group: GroupId): NodeId | undefined {
     const leader = this.#route.leaderOf(group);
     return leader !== this.#cluster.node || this.#local.isServing(group) ? leader : undefined;
   }
@@ -223,7 +223,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     const lanes = relayed ? this.#relayedLanes : this.#lanes;
     let lane = this.#waitingIn(lanes, group);
     if (lane === undefined) {
-      lane = this.#route.openLane(group, () => this.#takerOf(group));
+      lane = this.#route.openLane(group, () => this.#handlerOf(group));
       lanes.set(group, lane);
     }
     return lane;
@@ -362,7 +362,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
       return;
     }
     const isWaiting = this.#waitingIn(relayed ? this.#relayedLanes : this.#lanes, group) !== undefined;
-    if (isWaiting || this.#takerOf(group) !== this.#cluster.node) this.#wait(group, address, message);
+    if (isWaiting || this.#handlerOf(group) !== this.#cluster.node) this.#wait(group, address, message);
     else if (this.#isLeftToSender(message)) return;
     else if (!this.#local.handle(group, address, parts, message.note)) this.#refuse(message);
   }

@@ -14,7 +14,7 @@ interface Head {
   readonly letters: readonly (readonly [seq: number, bytes: number])[];
 }
 
-export function encodeBatch(group: GroupId, { origin, sinceUs, letters }: DeadLetterBatch): Buffer {
+export function encodeBatch(group: GroupId, { idPrefix: origin, sinceUs, letters }: DeadLetterBatch): Buffer {
   const head: Head = { group, origin, sinceUs, letters: letters.map(({ seq, message }) => [seq, message.length]) };
   const json = Buffer.from(JSON.stringify(head));
   return new FrameWriter().u32(json.length).finish([json, ...letters.map(({ message }) => message)]);
@@ -25,7 +25,7 @@ export function decodeBatch(frame: Buffer): { readonly group: GroupId; readonly 
   const reader = new FrameReader(frame);
   const { group, origin, sinceUs, letters } = JSON.parse(reader.text(reader.u32())) as Head;
   const views = letters.map(([seq, bytes]) => ({ seq, message: reader.bytes(bytes) }));
-  return { group, batch: { origin, sinceUs, letters: views } };
+  return { group, batch: { idPrefix: origin, sinceUs, letters: views } };
 }
 
 export function encodeResults(results: readonly DeadLetterResult[] | undefined): Buffer {

@@ -31,7 +31,7 @@ export class InboxPulls extends PullCounts {
   /** The last leader that was silent when the requests were taken back from it. */
   silentLeader: NodeId | undefined;
   /** True if `leader` may have lost requests, although it still leads. */
-  isInDoubt = false;
+  mayBeLost = false;
   /** True if the requests were taken back, and the next leader may have a copy of some. */
   isRecalled = false;
   /** True while requests wait for a leader, or for the last messages of the former one. */
@@ -90,7 +90,7 @@ export class InboxPulls extends PullCounts {
   recall(): void {
     for (const pull of this.all) pull.isSent = false;
     this.leader = undefined;
-    this.isInDoubt = false;
+    this.mayBeLost = false;
     this.isRecalled = true;
   }
 

@@ -122,7 +122,7 @@ export class OpenPulls implements InboxWatcher {
     if (pulls === undefined) return sender === undefined || unfilledIn(headers) === undefined;
     if (isHeartbeat(headers)) return true;
     if (isServerShutdown(headers) && this.#outlastsStop(pulls.address, sender)) {
-      pulls.isInDoubt = true;
+      pulls.mayBeLost = true;
       return false;
     }
     const before = pulls.size;

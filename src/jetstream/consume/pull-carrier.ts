@@ -43,7 +43,7 @@ export type SendResult = 'sent' | 'overloaded' | 'missing';
 /** The way to the consumers of a stream, which pull requests share with acks. */
 export interface ConsumerWay {
   /** Returns the node to which a message can go at once. Undefined: it has to wait in the lane. */
-  takerNow(group: GroupId): NodeId | undefined;
+  handlerNow(group: GroupId): NodeId | undefined;
   lane(group: GroupId): Lane;
   send(leader: NodeId, message: ConsumerMessage): SendResult;
 }
@@ -107,7 +107,7 @@ export class PullCarrier {
     const pulls = this.#open.add({ account, group, stream, consumer, subject, inbox }, pull);
     if (pulls === undefined) return undefined;
     this.#sweepLater();
-    const leader = pulls.isMoving ? undefined : this.#way.takerNow(group);
+    const leader = pulls.isMoving ? undefined : this.#way.handlerNow(group);
     const result =
       leader === undefined || this.#isStranded(pulls, leader) ? undefined : this.#send(pulls, pull, leader, parts);
     if (result === 'missing') this.#open.end(pulls, (each) => each === pull);
@@ -116,8 +116,8 @@ export class PullCarrier {
   }
 
   /** `node` may have dropped requests of this node, or never have received them. */
-  doubt(node: NodeId): void {
-    for (const pulls of this.#open.all()) if (pulls.leader === node) pulls.isInDoubt = true;
+  mayHaveLost(node: NodeId): void {
+    for (const pulls of this.#open.all()) if (pulls.leader === node) pulls.mayBeLost = true;
   }
 
   readonly #reviewChanged = (): void => {
@@ -129,7 +129,7 @@ export class PullCarrier {
   /** True if requests were sent, and `leader` does not have them for certain. */
   #isStranded(pulls: InboxPulls, leader: NodeId): boolean {
     const term = this.#options.cluster.termOf(pulls.address.group);
-    return (pulls.isInDoubt || pulls.leader !== leader || pulls.term !== term) && pulls.hasSent;
+    return (pulls.mayBeLost || pulls.leader !== leader || pulls.term !== term) && pulls.hasSent;
   }
 
   /** Takes the next step to bring all requests to the current leader. */
@@ -204,7 +204,7 @@ export class PullCarrier {
     // Set first: a consumer on this node may answer at once.
     pulls.leader = leader;
     pulls.term = term;
-    pulls.isInDoubt = false;
+    pulls.mayBeLost = false;
     pull.isSent = true;
     const result = this.#way.send(leader, { account, parts, publisher: undefined, relayed: false, note });
     if (result === 'overloaded') pull.isSent = false;

@@ -23,7 +23,7 @@ export class WorkerNames {
 
   /** Empty for a leaf link, which doesn't tell its clients apart. */
   #nameOf(publisher: Publisher): string {
-    if (publisher instanceof ImportedPublisher) return this.#nameOf(publisher.origin);
+    if (publisher instanceof ImportedPublisher) return this.#nameOf(publisher.original);
     return publisher.leaf === undefined && publisher.connectionId > 0
       ? `${this.#runToken}${publisher.connectionId}`
       : '';

@@ -20,7 +20,7 @@ const INITIAL_REPLY_BYTES = 1024;
 const INITIAL_MESSAGES = 32;
 /** Larger buffers are not reused. They were needed for a burst, or for one large message. */
 const MAX_KEPT_BYTES = 512 * 1024;
-const MAX_SPARE_SUBMISSIONS = 64;
+const MAX_IDLE_SUBMISSIONS = 64;
 /** Memory of an empty submission, and of the objects that describe a message on its way to the log. */
 const SUBMISSION_BYTES = 6 * 1024;
 const MESSAGE_BYTES = 64;
@@ -190,7 +190,7 @@ export class OpenSubmission {
 
 /** The unused submissions of all streams on a node, so that a stream that was busy once keeps no memory. */
 export class SubmissionPool {
-  readonly #spare: OpenSubmission[] = [];
+  readonly #idle: OpenSubmission[] = [];
   readonly #maxBytes: number;
   #bytes = 0;
 
@@ -200,16 +200,16 @@ export class SubmissionPool {
   }
 
   take(): OpenSubmission {
-    const spare = this.#spare.pop();
-    this.#bytes -= spare?.memoryBytes ?? 0;
-    return spare ?? new OpenSubmission();
+    const idle = this.#idle.pop();
+    this.#bytes -= idle?.memoryBytes ?? 0;
+    return idle ?? new OpenSubmission();
   }
 
   /** No view of the submission's memory may be in use any more. */
   giveBack(submission: OpenSubmission): void {
     submission.reset();
-    if (this.#spare.length >= MAX_SPARE_SUBMISSIONS || this.#bytes + submission.memoryBytes > this.#maxBytes) return;
-    this.#spare.push(submission);
+    if (this.#idle.length >= MAX_IDLE_SUBMISSIONS || this.#bytes + submission.memoryBytes > this.#maxBytes) return;
+    this.#idle.push(submission);
     this.#bytes += submission.memoryBytes;
   }
 }

@@ -133,7 +133,7 @@ export class LeaderBalancer {
     const { streams, runtime, logger, isEnabled } = this.#options;
     const ownLoad = [...this.#led.values()].reduce((sum, led) => sum + sustainedLoad(led), 0);
     if (!isEnabled() || ownLoad < MIN_LOAD) return;
-    const loads = await this.#askLoads(new Set(this.#movableStreams().flatMap(({ heirs }) => heirs)));
+    const loads = await this.#askLoads(new Set(this.#movableStreams().flatMap(({ successors }) => successors)));
     for (const { group, to } of chooseMoves(ownLoad, this.#movableStreams(), loads)) {
       const local = streams.get(group);
       if (local === undefined) continue;
@@ -166,7 +166,7 @@ export class LeaderBalancer {
       const able = peers.filter(
         ({ node, keepsUp }) => keepsUp && voters.includes(node) && fits(nodes.get(node), local),
       );
-      return { group, load: sustainedLoad(led), heirs: able.map(({ node }) => node) };
+      return { group, load: sustainedLoad(led), successors: able.map(({ node }) => node) };
     });
   }
 }

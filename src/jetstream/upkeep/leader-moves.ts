@@ -17,7 +17,7 @@ export interface MovableStream {
   /** Messages a second, stored or delivered. */
   readonly load: number;
   /** The members that could lead it. */
-  readonly heirs: readonly NodeId[];
+  readonly successors: readonly NodeId[];
 }
 
 export interface LeaderMove {
@@ -56,7 +56,7 @@ function bestMove(
   let bestGain = 0;
   for (const stream of streams) {
     if (stream.load < own * MIN_SHARE_OF_LOAD) continue;
-    for (const to of stream.heirs) {
+    for (const to of stream.successors) {
       const difference = own - (loads.get(to) ?? Infinity);
       if (difference <= own * EVEN_WITHIN || stream.load > difference * MAX_SHARE_OF_DIFFERENCE) continue;
       const gain = stream.load * (difference - stream.load);

@@ -27,7 +27,7 @@ import {
   type AuthenticationOutcome,
   type ConnectionContext,
   type ConnectionLimits,
-  type ConnectionOrigin,
+  type Incoming,
   type ConnectionReport,
   type ForeignClient,
   type Identity,
@@ -75,7 +75,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   identity: Identity | undefined;
   closeReason: CloseReason | undefined;
   maxPayload: number;
-  readonly #origin: ConnectionOrigin;
+  readonly #incoming: Incoming;
   readonly #context: ConnectionContext;
   readonly #broker: BrokerAccess;
   /** Each is undefined until CONNECT has been read, or has been found in order. */
@@ -89,14 +89,14 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   readonly #openedMs: number;
   #stoppedMs: number | undefined;
 
-  constructor(stream: Duplex, origin: ConnectionOrigin, context: ConnectionContext, broker: BrokerAccess) {
-    this.connectionId = origin.connectionId;
+  constructor(stream: Duplex, incoming: Incoming, context: ConnectionContext, broker: BrokerAccess) {
+    this.connectionId = incoming.connectionId;
     this.maxPayload = context.limits.maxPayload;
-    this.#origin = origin;
+    this.#incoming = incoming;
     this.#context = context;
     this.#broker = broker;
     this.data = new DeviceData(context.memory.budget);
-    this.transport = new PacketTransport(stream, context, this, origin.security !== undefined);
+    this.transport = new PacketTransport(stream, context, this, incoming.security !== undefined);
     const { reader } = this.transport;
     reader.maxPacketBytes = Math.min(reader.maxPacketBytes, Math.max(this.maxPayload, SMALL_CONNECT_BYTES));
     this.#openedMs = context.runtime.monotonicMs();
@@ -109,8 +109,8 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     this.transport.open();
   }
 
-  get place(): ConnectionOrigin['place'] {
-    return this.#origin.place;
+  get place(): Incoming['place'] {
+    return this.#incoming.place;
   }
 
   get account(): string {
@@ -203,7 +203,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
 
   report(): ConnectionReport {
     const { runtime } = this.#context;
-    const { connectionId, host, port, security } = this.#origin;
+    const { connectionId, host, port, security } = this.#incoming;
     return {
       connectionId,
       clientType: 'mqtt',
@@ -313,7 +313,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   }
 
   get #attempt(): AuthenticationAttempt {
-    return mqttAttempt(this.#login!, this.#origin, this.#context.connectionType);
+    return mqttAttempt(this.#login!, this.#incoming, this.#context.connectionType);
   }
 
   #loggedIn(outcome: AuthenticationOutcome, connect: Connect, clientId: string): void {
@@ -386,7 +386,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   get description(): Publisher['description'] {
     const { user = '', signed } = this.identity ?? {};
     const startUs = wallUsAt(this.#context.runtime, this.#openedMs);
-    return { name: '', user, signed, host: this.#origin.host, lang: '', version: '', clientType: 'mqtt', startUs };
+    return { name: '', user, signed, host: this.#incoming.host, lang: '', version: '', clientType: 'mqtt', startUs };
   }
 
   get author(): Author {
@@ -449,7 +449,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     const { runtime, protocolLog, accountClients } = this.#context;
     const { reason, why } = ending;
     if (why !== undefined || !isOrdinary(reason)) {
-      const cause = { kind: reason, source: `${this.#origin.host} ${this.identity?.user ?? this.#refusedUser}` };
+      const cause = { kind: reason, source: `${this.#incoming.host} ${this.identity?.user ?? this.#refusedUser}` };
       protocolLog.refusal(why === undefined ? 'warn' : 'error', cause, 'client.closed', () =>
         this.#worded(why ?? `connection closed: ${reason}`, { reason }),
       );
@@ -487,14 +487,14 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
 
   /** Returns the fields of a log line that says `text` about this client. */
   #worded(text: string, told: object): object {
-    const { host, port } = this.#origin;
+    const { host, port } = this.#incoming;
     const user = (this.identity?.user ?? this.#refusedUser) || undefined;
     return worded(`${this.#label} - ${text}`, { host, port, cid: this.connectionId, user, ...told });
   }
 
   get #label(): string {
-    const { forwardedFor } = this.#origin;
-    const address = `${forwardedFor === undefined ? '' : `${forwardedFor}/`}${formatAddress(this.#origin)}`;
+    const { forwardedFor } = this.#incoming;
+    const address = `${forwardedFor === undefined ? '' : `${forwardedFor}/`}${formatAddress(this.#incoming)}`;
     const user = this.identity?.user ? `${this.account}/user:${this.identity.user}` : '';
     const names = [this.#login?.clientId ?? '', user].filter((name) => name !== '').map(quoted);
     return [`${address} - mid:${this.connectionId}`, ...names].join(' - ');

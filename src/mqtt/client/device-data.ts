@@ -23,7 +23,7 @@ export class DeviceData {
     return this.keep(packetBytes + RECORD_COPIES * (packetBytes - password.length));
   }
 
-  /** `bytes` is negative if the data shrinks. False: the node can't spare them. */
+  /** `bytes` is negative if the data shrinks. False: the node can't afford them. */
   keep(bytes: number): boolean {
     const { kept, isShort } = this.#budget;
     if (isShort && bytes > 0 && this.#bytes + bytes > FEW_BYTES) return false;

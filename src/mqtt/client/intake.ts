@@ -81,7 +81,7 @@ interface Acknowledgement {
 
 export class Intake {
   /** True if a release has failed, so that its message may be both published and still held. */
-  hasDoubts = false;
+  hasUnfinishedRelease = false;
   readonly #context: BrokerContext;
   readonly #account: MqttAccount;
   readonly #device: Device;
@@ -304,7 +304,7 @@ export class Intake {
       const outcomes = await this.#account.releases.release(heldAs, ids, this.#device.author);
       const postponed = ids.filter((id, at) => !this.#completes(id, outcomes[at]));
       this.#releases.splice(0, ids.length, ...postponed);
-      this.hasDoubts ||= postponed.length > 0;
+      this.hasUnfinishedRelease ||= postponed.length > 0;
       // One at a time, a small message can't overtake a large one for which there is no room yet.
       atOnce = postponed.length > 0 ? 1 : RELEASES_AT_ONCE;
       if (postponed.length > 0 && this.#device.closed) this.#releases.length = 0;

@@ -168,7 +168,7 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
     if (this.intake === undefined) claim.record.will = undefined;
     // If the record kept a will that the client has withdrawn, the janitor would publish it.
     const mustBeStored = this.#arrival.will !== undefined && claim.record.will === undefined;
-    claim.hasDoubts ||= this.intake?.hasDoubts === true;
+    claim.hasUnfinishedRelease ||= this.intake?.hasUnfinishedRelease === true;
     for (;;) {
       const failure = await this.#account.sessions.close(claim).catch(asStoreError);
       if (failure === undefined || failure instanceof Superseded || this.#account.link.isClosed) return;

@@ -58,7 +58,7 @@ export class Claim {
   /** True while the stored record says that the session ends with its connection, so that nobody will resume it. */
   isStoredAsEnding: boolean;
   /** True if the release of a message of QoS 2 may have been cut short, here or on the node that had the session. */
-  hasDoubts = false;
+  hasUnfinishedRelease = false;
   readonly #records: Records;
 
   /** `record.claim` must be unique. `seq`: of the record that it replaces. */

@@ -18,7 +18,7 @@ const ROUND_MS = 1500;
 /** An owner has failed if it is out of reach in so many rounds in a row, while the records are within reach. */
 const ROUNDS_UNTIL_FAILED = 4;
 /** A node that is cut off, and has not read the records for so long, must expect that others have taken its sessions. */
-const DOUBT_MS = 5000;
+const CUT_OFF_MS = 5000;
 const ROUNDS_PER_SWEEP = 10;
 const SWEEPS_PER_SEARCH = 20;
 const SESSIONS_AT_ONCE = 64;
@@ -116,7 +116,7 @@ export class Janitor {
       this.#sessions.evictSuperseded();
       return;
     }
-    const isCutOff = runtime.monotonicMs() - syncedAtMs >= DOUBT_MS && this.#place.mayBeCutOff();
+    const isCutOff = runtime.monotonicMs() - syncedAtMs >= CUT_OFF_MS && this.#place.mayBeCutOff();
     if (failure.code === API_CODE.streamNotFound) streams.forget();
     if (isCutOff || failure.code === API_CODE.streamNotFound)
       for (const { holder } of this.#sessions.holdings.all())

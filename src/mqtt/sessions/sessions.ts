@@ -124,7 +124,7 @@ export class Sessions {
       await this.#stores.shares.leave(record.filters);
       return;
     }
-    if (claim.hasDoubts && record.heldAs !== undefined)
+    if (claim.hasUnfinishedRelease && record.heldAs !== undefined)
       await this.#finishReleases(record.heldAs, this.#authorOf(record));
     record.owner = undefined;
     await claim.save();
@@ -213,12 +213,12 @@ export class Sessions {
   }
 
   /**
-   * Loads the record, after its owner on another node has had the chance to close its connection. `taker`: the rights of
+   * Loads the record, after its owner on another node has had the chance to close its connection. `claimant`: the rights of
    * the client that wants the session.
    */
-  async #loadReleased(hash: string, reason: number, taker?: Identity): Promise<Loaded> {
+  async #loadReleased(hash: string, reason: number, claimant?: Identity): Promise<Loaded> {
     const loaded = await loadRecord(this.#stores, hash);
-    if (taker !== undefined && loaded.record !== undefined) await this.#checkMayTake(loaded.record, taker);
+    if (claimant !== undefined && loaded.record !== undefined) await this.#checkMayTake(loaded.record, claimant);
     const owner = loaded.record?.owner;
     if (owner === undefined || owner === this.#context.serverId || !this.owners.isReachable(owner)) return loaded;
     await this.owners.askToRelease(owner, hash, reason);
@@ -231,7 +231,7 @@ export class Sessions {
     const sinceMs = record.connected ? wallMs(this.#context) : record.sinceMs;
     const own = { owner: serverId, server: serverName, claim: randomToken(runtime, TOKEN_LENGTH) };
     const claim = new Claim(this.#stores, hash, seq, { ...record, ...own, connected: false, sinceMs });
-    claim.hasDoubts = record.owner !== undefined;
+    claim.hasUnfinishedRelease = record.owner !== undefined;
     return claim;
   }
 

@@ -106,9 +106,9 @@ export class Share implements Subscriber {
     if (delivery === undefined || !(chosen instanceof Membership) || chosen.closed) return false;
     if (delivery.attempts > 1 && this.#has(delivery)) return true;
     const job = { delivery, reply, message: storedMessageOf(given) };
-    const taker = this.#takerOf(job, chosen);
-    if (taker !== undefined) {
-      taker.member.takeShared(taker.filter, job);
+    const receiver = this.#receiverOf(job, chosen);
+    if (receiver !== undefined) {
+      receiver.member.takeShared(receiver.filter, job);
       return true;
     }
     this.#tickLater();
@@ -132,7 +132,7 @@ export class Share implements Subscriber {
     return this.#waiting.has(delivery.seq) || [...this.#members.keys()].some((member) => member.hasShared(delivery));
   }
 
-  #takerOf(job: SharedJob, chosen: Membership): Membership | undefined {
+  #receiverOf(job: SharedJob, chosen: Membership): Membership | undefined {
     if (this.#takes(chosen, job)) return chosen;
     for (const each of this.#members.values()) if (this.#takes(each, job)) return each;
     return undefined;

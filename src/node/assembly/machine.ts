@@ -8,12 +8,12 @@ import { type StoreDevices, systemDevices } from '../../storage/index.ts';
 import {
   type AcceptConnection,
   type Client,
-  type ClientDoor,
+  type Acceptor,
   createServerIdentity,
   type FrontEndOptions,
   type ServerIdentity,
 } from '../../server/index.ts';
-import type { CreateWebSocketDoor } from '../../server/websocket/index.ts';
+import type { CreateWebSocketAcceptor } from '../../server/websocket/index.ts';
 import { type MemoryMeter, ProcessMemory } from '../../jetstream/index.ts';
 import type { LeafNetwork } from '../../leafnode/index.ts';
 
@@ -22,11 +22,11 @@ export interface Machine {
   readonly store: StoreDevices;
   readonly peers: PeerNetwork;
   /** Undefined: clients connect over TCP. */
-  readonly createClientDoor?: FrontEndOptions['createDoor'];
+  readonly createClientAcceptor?: FrontEndOptions['createAcceptor'];
   /** Undefined: MQTT clients connect over TCP. */
-  readonly createMqttDoor?: ((accept: AcceptConnection<Client>) => ClientDoor) | undefined;
+  readonly createMqttAcceptor?: ((accept: AcceptConnection<Client>) => Acceptor) | undefined;
   /** Undefined: WebSocket clients connect over TCP. */
-  readonly createWebSocketDoor?: CreateWebSocketDoor;
+  readonly createWebSocketAcceptor?: CreateWebSocketAcceptor;
   /** Undefined: leaf links use TCP. */
   readonly leafLinks?: LeafNetwork;
   readonly memory: MemoryMeter;

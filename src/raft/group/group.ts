@@ -25,7 +25,7 @@ import { MessageUrgency } from './message-urgency.ts';
 import type { AppendEntries, PeerMessage } from '../messages.ts';
 import { loadEntries } from './record-access.ts';
 import { GroupRepair } from './repair/group-repair.ts';
-import { HistoryDoubt } from './repair/history-doubt.ts';
+import { HistoryStatus } from './repair/history-status.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { GroupUpkeep, type UpkeptGroup } from './upkeep/group-upkeep.ts';
 import { type GroupStorage, type RecoveredGroup, stateToStartOver, type WriteBatch } from '../../storage/index.ts';
@@ -45,7 +45,7 @@ export class Group implements HandledGroup, UpkeptGroup {
   readonly machine: StateMachine;
   readonly handle: Handle;
   readonly upkeep: GroupUpkeep;
-  readonly history: HistoryDoubt;
+  readonly history: HistoryStatus;
   readonly #host: GroupHost<Group>;
   readonly #logger: Logger;
   #core: RaftCore;
@@ -83,7 +83,7 @@ export class Group implements HandledGroup, UpkeptGroup {
     this.#logger = logger;
     this.#core = this.#makeCore(state);
     const { membership, snapshotIndex, lastEntry } = this.#core;
-    this.history = new HistoryDoubt(lastEntry);
+    this.history = new HistoryStatus(lastEntry);
     this.members = new GroupMembers(host, () => this.#core.membership, options.others?.nodes ?? []);
     this.handle = new Handle(host, this);
     const machine = options.machine(this.handle);
@@ -280,7 +280,7 @@ export class Group implements HandledGroup, UpkeptGroup {
   #receiveEntries(message: AppendEntries): void {
     const { from, digestIndex, digest, term } = message;
     const core = this.#core;
-    if (!core.repairing && !this.#applier.compare(digestIndex, digest)) this.#doubt(digestIndex);
+    if (!core.repairing && !this.#applier.compare(digestIndex, digest)) this.#reportMismatch(digestIndex);
     this.step({ kind: 'peer', message });
     if (this.#rebuilding || from !== core.leader || term !== core.currentTerm) return;
     const nowMs = this.#host.runtime.monotonicMs();
@@ -349,8 +349,8 @@ export class Group implements HandledGroup, UpkeptGroup {
     this.history.mayHaveLostEnd = true;
   }
 
-  #doubt(index: LogIndex): void {
-    this.#performAll(this.#repair.doubt(index, this.#core.leader));
+  #reportMismatch(index: LogIndex): void {
+    this.#performAll(this.#repair.reportMismatch(index, this.#core.leader));
   }
 
   // --- Effects of the core ---
@@ -513,7 +513,7 @@ export class Group implements HandledGroup, UpkeptGroup {
     applier.msSinceCheckpoint += runtime.monotonicMs() - startMs;
     if (persistent !== undefined) this.#performAll(persistent.keepPages(this));
     const differsAt = applier.compareExpected();
-    if (differsAt !== undefined) this.#doubt(differsAt);
+    if (differsAt !== undefined) this.#reportMismatch(differsAt);
     if (this.isLeader && applier.digestIsComparable) {
       const input = { kind: 'digest', index: applier.lastApplied, digest: this.machine.digest() } as const;
       this.#core.step(input, runtime.monotonicMs(), this.#effects);

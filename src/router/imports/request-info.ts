@@ -21,40 +21,40 @@ export interface ServerNames {
 /** Represents a client in another account. */
 export class ImportedPublisher implements Publisher {
   readonly account: string;
-  readonly origin: Publisher;
+  readonly original: Publisher;
   /** Maps the replies for its requests back to the client's account. */
   readonly replies: ReplyTable | undefined;
 
-  constructor(account: string, origin: Publisher, replies: ReplyTable | undefined) {
+  constructor(account: string, original: Publisher, replies: ReplyTable | undefined) {
     this.account = account;
-    this.origin = origin;
+    this.original = original;
     this.replies = replies;
   }
 
   get connectionId(): number {
-    return this.origin.connectionId;
+    return this.original.connectionId;
   }
 
   get outputBytes(): number | undefined {
-    return this.origin.outputBytes;
+    return this.original.outputBytes;
   }
 
   /** Hides the client's details from the account of the service. */
   get description(): Publisher['description'] {
-    const importer = this.origin.description.importer ?? this.origin.account;
+    const importer = this.original.description.importer ?? this.original.account;
     return { name: '', user: '', host: '', lang: '', version: '', importer };
   }
 
   pause(): void {
-    this.origin.pause();
+    this.original.pause();
   }
 
   resume(): void {
-    this.origin.resume();
+    this.original.resume();
   }
 
   stall(): void {
-    this.origin.stall?.();
+    this.original.stall?.();
   }
 }
 
@@ -85,7 +85,7 @@ export function requestorInfo(publisher: Publisher, share: ServerNames | undefin
   // The request may have passed several accounts: the info names the client's account and the one before the service.
   while (client instanceof ImportedPublisher) {
     service ??= client.account;
-    client = client.origin;
+    client = client.original;
   }
   const { roundTripMs } = client.description;
   const known = { acc: client.account, svc: service };

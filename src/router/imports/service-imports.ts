@@ -13,7 +13,7 @@ import { Message, NO_BYTES } from '../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
 import type { MatchResult } from '../match/match-result.ts';
 import type { MessagePath } from '../message-path.ts';
-import { ORIGINS } from '../origins.ts';
+import { REACH_FROM } from '../reach.ts';
 import { Source } from '../source.ts';
 import type { Handler, Sender, Subscriber, Subscription } from '../subscription.ts';
 import { untraced } from '../trace/message-trace.ts';
@@ -161,7 +161,7 @@ class ServiceImport implements Handler {
     const measurement =
       trace?.only === true ? undefined : this.#meter?.begin(message, () => requestorInfo(client, shared));
     const opened = this.#wayBack.open(request, local, measurement);
-    source.origin = from.origin.hubs ? ORIGINS.request : ORIGINS.requestFromHub;
+    source.reach = from.reach.hubs ? REACH_FROM.request : REACH_FROM.requestFromHub;
     source.trace = allowTrace ? trace : undefined;
     this.#isBusy = true;
     const taken = path.publish(source, request);

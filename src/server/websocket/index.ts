@@ -7,9 +7,9 @@ import type { Client } from '../client.ts';
 import type { AcceptConnection, FrontEnd } from '../front-end.ts';
 import type { Authenticator } from '../rights/connection-auth.ts';
 import type { ServerInfo } from '../../protocol/index.ts';
-import { type AdmitLeaf, type CreateWebSocketDoor, WebSocketListener } from './websocket-listener.ts';
+import { type AdmitLeaf, type CreateWebSocketAcceptor, WebSocketListener } from './websocket-listener.ts';
 
-export type { AdmitLeaf, CreateWebSocketDoor, WebSocketListener } from './websocket-listener.ts';
+export type { AdmitLeaf, CreateWebSocketAcceptor, WebSocketListener } from './websocket-listener.ts';
 export { WebSocketStream } from './websocket-stream.ts';
 
 /**
@@ -30,7 +30,7 @@ export async function listenForWebSockets(parts: {
   readonly admitLeaf: () => AdmitLeaf | undefined;
   /** Undefined: no MQTT client may connect. */
   readonly acceptMqtt?: () => AcceptConnection<Client> | undefined;
-  readonly createDoor?: CreateWebSocketDoor | undefined;
+  readonly createAcceptor?: CreateWebSocketAcceptor | undefined;
 }): Promise<WebSocketListener> {
   const { options, frontEnd, runtime, logger, admitLeaf, acceptMqtt = () => undefined, authenticator } = parts;
   const { loginTimeoutMs, pingIntervalMs } = options;
@@ -53,7 +53,7 @@ export async function listenForWebSockets(parts: {
     accept,
     admitLeaf,
     acceptMqtt,
-    createDoor: parts.createDoor,
+    createAcceptor: parts.createAcceptor,
   });
   await listener.listen();
   const scheme = options.tls === undefined ? 'ws' : 'wss';

@@ -13,8 +13,8 @@ import { printable } from '../../logging/index.ts';
 import { connectionSecurity, type TlsHandshakes } from '../tls/index.ts';
 import { ClientListener } from '../client-listener.ts';
 import type { Client } from '../client.ts';
-import type { ConnectionOrigin } from '../connection.ts';
-import type { AcceptConnection, ClientDoor } from '../front-end.ts';
+import type { Incoming } from '../connection.ts';
+import type { AcceptConnection, Acceptor } from '../front-end.ts';
 import { answerHandshake, isLeafPath, isMqttPath, type HandshakeAnswer } from './handshake.ts';
 import { WebSocketStream } from './websocket-stream.ts';
 
@@ -28,11 +28,11 @@ const GATHERED_BYTES = 8 * 1024 * 1024;
 /** Takes over the connection of a leaf server, which is open once it has logged in. */
 export type AdmitLeaf = (
   transport: Duplex,
-  origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security' | 'place'>,
+  incoming: Pick<Incoming, 'host' | 'port' | 'security' | 'place'>,
 ) => { readonly isOpen: boolean };
 
 /** Replaces the TCP listener by another source of transports. */
-export type CreateWebSocketDoor = (accept: (socket: Duplex, origin: Handshake['origin']) => void) => ClientDoor;
+export type CreateWebSocketAcceptor = (accept: (socket: Duplex, incoming: Handshake['incoming']) => void) => Acceptor;
 
 interface WebSocketListenerOptions {
   readonly options: WebSocketOptions;
@@ -46,19 +46,19 @@ interface WebSocketListenerOptions {
   readonly admitLeaf: () => AdmitLeaf | undefined;
   /** Returns undefined if MQTT clients may not connect. */
   readonly acceptMqtt?: () => AcceptConnection<Client> | undefined;
-  readonly createDoor?: CreateWebSocketDoor | undefined;
+  readonly createAcceptor?: CreateWebSocketAcceptor | undefined;
 }
 
 /** A connection whose handshake has not finished. */
 interface Handshake {
-  readonly origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security' | 'place'>;
+  readonly incoming: Pick<Incoming, 'host' | 'port' | 'security' | 'place'>;
   readonly hasRoom: boolean;
   readonly timer: Timer;
 }
 
 export class WebSocketListener {
   readonly #parts: WebSocketListenerOptions;
-  readonly #listener: ClientDoor;
+  readonly #listener: Acceptor;
   readonly #http: Server;
   readonly #log: LimitedLog;
   /** Undefined if clients connect without TLS. */
@@ -78,7 +78,7 @@ export class WebSocketListener {
       this.#upgrade(request, socket, head);
     });
     this.#listener =
-      parts.createDoor?.(this.#awaitRequest.bind(this)) ??
+      parts.createAcceptor?.(this.#awaitRequest.bind(this)) ??
       new ClientListener('websocket', {
         runtime,
         logger,
@@ -112,13 +112,13 @@ export class WebSocketListener {
     for (const socket of this.#handshakes.keys()) socket.destroy();
   }
 
-  #awaitRequest(socket: Duplex, origin: Handshake['origin'], hasRoom = true): void {
+  #awaitRequest(socket: Duplex, incoming: Handshake['incoming'], hasRoom = true): void {
     const { runtime, options } = this.#parts;
     const timer = runtime.after(options.handshakeTimeoutMs, () => {
       this.#logRefusal(socket, 'handshake timeout');
       socket.destroy();
     });
-    this.#handshakes.set(socket, { origin, hasRoom, timer });
+    this.#handshakes.set(socket, { incoming, hasRoom, timer });
     // Without this listener, an error of a client that disconnects during the handshake would end the process.
     socket.on('error', () => socket.destroy());
     socket.once('close', () => {
@@ -144,19 +144,19 @@ export class WebSocketListener {
       unmasked: answer.unmasked,
       maxCompressedBytes: () => (isLoggedIn() ? this.#parts.maxPayload() + GATHERED_BYTES : MAX_STRANGERS_BYTES),
     });
-    const { origin, hasRoom } = handshake;
+    const { incoming, hasRoom } = handshake;
     const admitLeaf = isLeafPath(request.url ?? '') ? this.#parts.admitLeaf() : undefined;
     if (admitLeaf !== undefined) {
-      link = admitLeaf(stream, origin);
+      link = admitLeaf(stream, incoming);
       return;
     }
     const acceptMqtt = isMqttPath(request.url ?? '') ? this.#parts.acceptMqtt?.() : undefined;
     if (acceptMqtt !== undefined) {
-      stream.user = acceptMqtt(stream, { ...origin, forwardedFor: forwardedFor(request) }, hasRoom);
+      stream.user = acceptMqtt(stream, { ...incoming, forwardedFor: forwardedFor(request) }, hasRoom);
       return;
     }
     const facts = { credentials: answer.credentials, forwardedFor: forwardedFor(request) };
-    stream.user = this.#parts.accept(stream, { ...origin, ...facts }, hasRoom);
+    stream.user = this.#parts.accept(stream, { ...incoming, ...facts }, hasRoom);
   }
 
   #answer(request: IncomingMessage): HandshakeAnswer {
@@ -197,7 +197,7 @@ export class WebSocketListener {
   }
 
   #logRefusal(socket: Duplex, reason: string): void {
-    const { host, port } = this.#handshakes.get(socket)?.origin ?? { host: '', port: 0 };
+    const { host, port } = this.#handshakes.get(socket)?.incoming ?? { host: '', port: 0 };
     const cause = { kind: 'handshake', source: host };
     this.#log.write('warn', cause, 'websocket.refused', () =>
       worded(`${host}:${port} - websocket handshake error: ${printable(reason)}`, { host, port, reason }),

@@ -8,7 +8,7 @@ import { cacheBytes } from '../../base/platform/memory-limit.ts';
 
 const SLAB_BYTES = 2 * 1024 * 1024;
 /** Empty slabs that are kept for reuse, because the first write to each new page is slow. */
-const MAX_SPARE_SLABS = 2;
+const MAX_IDLE_SLABS = 2;
 /** Garbage that may stay: this much, plus a share of the values in use. */
 const SLACK_BYTES = 2 * SLAB_BYTES;
 const GARBAGE_SHARE = 1 / 8;
@@ -35,7 +35,7 @@ export class ArenaValue {
 
 export class MemoryArena {
   readonly #slabs = new Set<Slab>();
-  readonly #spare: ArrayBuffer[] = [];
+  readonly #idle: ArrayBuffer[] = [];
   #open: Slab | undefined;
   #usedBytes = 0;
   #liveBytes = 0;
@@ -51,7 +51,7 @@ export class MemoryArena {
 
   /** Memory that the slabs take. */
   get bytes(): number {
-    return this.#usedBytes + this.#spare.length * SLAB_BYTES;
+    return this.#usedBytes + this.#idle.length * SLAB_BYTES;
   }
 
   store(bytes: Buffer): ArenaValue {
@@ -114,7 +114,7 @@ export class MemoryArena {
     if (this.#open !== undefined && this.#open.usedBytes + length <= SLAB_BYTES) return this.#open;
     const bytes = Math.max(SLAB_BYTES, length);
     const memory =
-      (bytes === SLAB_BYTES ? this.#spare.pop() : undefined) ?? new ArrayBuffer(bytes, { maxByteLength: bytes });
+      (bytes === SLAB_BYTES ? this.#idle.pop() : undefined) ?? new ArrayBuffer(bytes, { maxByteLength: bytes });
     this.#open = { memory, values: new Set(), usedBytes: 0, liveBytes: 0 };
     this.#slabs.add(this.#open);
     return this.#open;
@@ -129,7 +129,7 @@ export class MemoryArena {
     this.#usedBytes -= slab.usedBytes;
     this.#charges.release(slab.usedBytes);
     if (slab === this.#open) this.#open = undefined;
-    if (slab.memory.byteLength === SLAB_BYTES && this.#spare.length < MAX_SPARE_SLABS) this.#spare.push(slab.memory);
+    if (slab.memory.byteLength === SLAB_BYTES && this.#idle.length < MAX_IDLE_SLABS) this.#idle.push(slab.memory);
     else slab.memory.resize(0);
   }
 

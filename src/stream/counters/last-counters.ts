@@ -11,7 +11,7 @@ import type { StreamReader } from '../types.ts';
 
 const MAX_REMEMBERED = 8192;
 /** Values cached beyond the number of counters that exist. */
-const SPARE = 64;
+const EXTRA_VALUES = 64;
 
 /** `wait`: the message is being read from disk. `broken`: the last message is unreadable or not a counter. */
 export type LastCounter = Counter | 'wait' | 'broken';
@@ -57,7 +57,7 @@ export class LastCounters {
   remember(name: string, seq: number, counter: Counter): void {
     this.#remembered.delete(name);
     this.#remembered.set(name, { seq, counter });
-    const most = Math.min(MAX_REMEMBERED, this.#store.subjects.size + SPARE);
+    const most = Math.min(MAX_REMEMBERED, this.#store.subjects.size + EXTRA_VALUES);
     if (this.#remembered.size <= most) return;
     for (const oldest of this.#remembered.keys()) {
       this.#remembered.delete(oldest);

@@ -24,10 +24,10 @@ type ReadLimit = 'loadedBytes' | 'aheadBytes' | 'blockBytes' | 'blockSlots';
 export type Loaded = Buffer | 'lost';
 
 /** The loaded records of one stream, by log index. */
-export type Shelf = Map<LogIndex, ShelfSlot>;
+export type LoadedRecords = Map<LogIndex, KeptRecord>;
 
-interface ShelfSlot {
-  readonly shelf: Shelf;
+interface KeptRecord {
+  readonly loaded: LoadedRecords;
   readonly index: LogIndex;
   readonly record: Loaded;
 }
@@ -44,7 +44,7 @@ export class ReadBudget {
   readonly #maxLoadedBytes: number;
   readonly #maxAheadBytes: number;
   /** All loaded records, oldest first. */
-  readonly #slots = new Set<ShelfSlot>();
+  readonly #slots = new Set<KeptRecord>();
   #loadedBytes = 0;
   /** When each reader last made progress, longest ago first. */
   readonly #readers = new Map<AheadReader, number>();
@@ -58,29 +58,29 @@ export class ReadBudget {
   }
 
   /** Adds a loaded record. The newest one is kept until the next is added, whatever its size. */
-  keep(shelf: Shelf, index: LogIndex, record: Loaded): void {
-    this.forget(shelf, index);
-    const slot: ShelfSlot = { shelf, index, record };
-    shelf.set(index, slot);
+  keep(loaded: LoadedRecords, index: LogIndex, record: Loaded): void {
+    this.forget(loaded, index);
+    const slot: KeptRecord = { loaded, index, record };
+    loaded.set(index, slot);
     this.#slots.add(slot);
     this.#loadedBytes += bytesOf(record);
     if (this.#loadedBytes <= this.#maxLoadedBytes) return;
     for (const oldest of this.#slots) {
       if (this.#loadedBytes <= this.#maxLoadedBytes * SHARE_KEPT || oldest === slot) return;
-      this.forget(oldest.shelf, oldest.index);
+      this.forget(oldest.loaded, oldest.index);
     }
   }
 
-  forget(shelf: Shelf, index: LogIndex): void {
-    const slot = shelf.get(index);
+  forget(loaded: LoadedRecords, index: LogIndex): void {
+    const slot = loaded.get(index);
     if (slot === undefined) return;
-    shelf.delete(index);
+    loaded.delete(index);
     this.#slots.delete(slot);
     this.#loadedBytes -= bytesOf(slot.record);
   }
 
-  clear(shelf: Shelf): void {
-    for (const index of shelf.keys()) this.forget(shelf, index);
+  clear(loaded: LoadedRecords): void {
+    for (const index of loaded.keys()) this.forget(loaded, index);
   }
 
   /** Notes that `reader` made progress, which protects its read-ahead. */

@@ -7,7 +7,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { pointAtBody } from '../../storage/format/index.ts';
 import type { BodySpan, GroupHandle, LogIndex, PackSpan } from '../../raft/index.ts';
-import type { Loaded, ReadBudget, Shelf } from './read-budget.ts';
+import type { Loaded, ReadBudget, LoadedRecords } from './read-budget.ts';
 
 /** Number of attempts to read a damaged record while other replicas may repair it. */
 const REPAIR_ATTEMPTS = 50;
@@ -19,7 +19,7 @@ export class RecordLoader {
   readonly #logger: Logger;
   readonly budget: ReadBudget;
   readonly #loading = new Map<LogIndex, Set<() => void>>();
-  readonly #shelf: Shelf = new Map();
+  readonly #loaded: LoadedRecords = new Map();
   /** Number of readers that each record was loaded ahead for. */
   readonly #expected = new Map<LogIndex, number>();
   #closed = false;
@@ -40,7 +40,7 @@ export class RecordLoader {
    */
   find(index: LogIndex, into: BodySpan, onReady: () => void): 'found' | 'wait' | 'lost' {
     if (this.#group.findCachedBody(index, into)) return 'found';
-    const kept = this.#shelf.get(index)?.record;
+    const kept = this.#loaded.get(index)?.record;
     if (kept === 'lost') {
       this.#forget(index);
       return 'lost';
@@ -68,7 +68,7 @@ export class RecordLoader {
   /** Loads a record ahead for a reader. The reader must call `release` when it gets there, or when it stops. */
   readAhead(index: LogIndex): void {
     this.#expected.set(index, (this.#expected.get(index) ?? 0) + 1);
-    if (!this.#shelf.has(index) && !this.#loading.has(index)) void this.#load(index, new Set());
+    if (!this.#loaded.has(index) && !this.#loading.has(index)) void this.#load(index, new Set());
   }
 
   /** Ends a reader's use of a record, which is evicted after the last one unless `keep` is set. */
@@ -83,12 +83,12 @@ export class RecordLoader {
   }
 
   #forget(index: LogIndex): void {
-    this.budget.forget(this.#shelf, index);
+    this.budget.forget(this.#loaded, index);
   }
 
   close(): void {
     this.#closed = true;
-    this.budget.clear(this.#shelf);
+    this.budget.clear(this.#loaded);
     this.#loading.clear();
     this.#expected.clear();
   }
@@ -99,7 +99,7 @@ export class RecordLoader {
     if (this.#closed) return;
     this.#loading.delete(index);
     const isAwaited = waiting.size > 0 || (record !== 'lost' && this.#expected.has(index));
-    if (isAwaited) this.budget.keep(this.#shelf, index, record);
+    if (isAwaited) this.budget.keep(this.#loaded, index, record);
     for (const ready of waiting) ready();
   }
 

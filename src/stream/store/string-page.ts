@@ -116,7 +116,7 @@ export class StringPage {
   }
 
   /**
-   * Copies the strings into a new buffer with at least `roomBytes` to spare. The spare room grows with the strings, so
+   * Copies the strings into a new buffer with at least `roomBytes` of room. That room grows with the strings, so
    * that copying costs a constant amount for each byte added.
    */
   #repack(roomBytes: number): void {

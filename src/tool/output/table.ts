@@ -41,8 +41,8 @@ function narrow<R>(columns: readonly Column<R>[], widths: number[], room: number
   );
   let surplus = widths.reduce((sum, width) => sum + width, (widths.length - 1) * GAP.length) - room;
   while (surplus > 0) {
-    const spare = widths.map((width, i) => width - least[i]!);
-    const giving = spare.reduce(
+    const slack = widths.map((width, i) => width - least[i]!);
+    const giving = slack.reduce(
       (best, amount, i) => (amount > 0 && (best < 0 || widths[i]! > widths[best]!) ? i : best),
       -1,
     );

@@ -1,7 +1,7 @@
 /** Owns artificial routing bugs, which the random topologies must find. They change the router in this process. */
 import { LeafPeer } from '../../../src/router/leaf-peer.ts';
 import { RoutedFrameReader } from '../../../src/router/nodes/routed-frame.ts';
-import { ORIGINS } from '../../../src/router/origins.ts';
+import { REACH_FROM } from '../../../src/router/reach.ts';
 import { RECEIVERS } from '../../../src/router/subscription.ts';
 
 interface PlantedBug {
@@ -21,12 +21,12 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
     what: 'mappings do not apply to messages from a spoke',
     shownBy: 1002,
-    plant: () => replace(ORIGINS.spoke, 'mapped', 'never'),
+    plant: () => replace(REACH_FROM.spoke, 'mapped', 'never'),
   },
   {
     what: 'every node in a cluster of spokes handles a message from the hub',
     shownBy: 1006,
-    plant: () => replace(ORIGINS.hubOfOtherNode, 'handlers', true),
+    plant: () => replace(REACH_FROM.hubOfOtherNode, 'handlers', true),
   },
   {
     what: 'a node serves queue groups for which it was not chosen',

@@ -1,6 +1,6 @@
 /** Owns the simulator's twins of the TCP listeners, and of dialling a leaf link. They give each connection as a stream. */
 import { Duplex } from 'node:stream';
-import type { ClientDoor } from '../../../src/server/front-end.ts';
+import type { Acceptor } from '../../../src/server/front-end.ts';
 import type { dial } from '../../../src/leafnode/dial.ts';
 import { readInfo } from '../../../src/leafnode/far-server.ts';
 import { readFirstInfo } from '../../../src/leafnode/first-line.ts';
@@ -9,7 +9,7 @@ import type { Process } from './process.ts';
 
 type Accept = (transport: Duplex, from: { readonly host: string; readonly port: number }) => unknown;
 
-export function simulatedDoor(network: Network, process: Process, accept: Accept): ClientDoor {
+export function simulatedAcceptor(network: Network, process: Process, accept: Accept): Acceptor {
   let stopListening: (() => void) | undefined;
   let remotePort = 40_000;
   const door = {

@@ -6,7 +6,7 @@ import type { ServerIdentity } from '../../../src/server/server-identity.ts';
 import type { MemoryMeter } from '../../../src/jetstream/upkeep/process-memory.ts';
 import type { Network } from './network.ts';
 import type { Process } from './process.ts';
-import { simulatedDial, simulatedDoor } from './simulated-door.ts';
+import { simulatedDial, simulatedAcceptor } from './simulated-door.ts';
 import { SimulatedEndpoint } from './simulated-endpoint.ts';
 import { SimulatedFiles } from './simulated-files.ts';
 import { simulatedIndexes } from './simulated-index.ts';
@@ -32,10 +32,13 @@ export function simulatedMachine({ process, network, volume, writesCanSync, proc
       createLinks: (options) => Promise.resolve(new NodeLinks(options, new SimulatedEndpoint(network, process))),
       resolve: (host) => Promise.resolve([host]),
     },
-    createClientDoor: (accept) => simulatedDoor(network, process, accept),
-    createMqttDoor: (accept) => simulatedDoor(network, process, accept),
-    createWebSocketDoor: (accept) => simulatedDoor(network, process, accept),
-    leafLinks: { createDoor: (admit) => simulatedDoor(network, process, admit), dial: simulatedDial(network, process) },
+    createClientAcceptor: (accept) => simulatedAcceptor(network, process, accept),
+    createMqttAcceptor: (accept) => simulatedAcceptor(network, process, accept),
+    createWebSocketAcceptor: (accept) => simulatedAcceptor(network, process, accept),
+    leafLinks: {
+      createAcceptor: (admit) => simulatedAcceptor(network, process, admit),
+      dial: simulatedDial(network, process),
+    },
     memory: memoryMeter(processMiB),
     createIdentity: () => identityOf(process),
   };

@@ -24,7 +24,7 @@ export async function findDeadLetterStreams(
   session: UserSession,
   input: ActionInput,
 ): Promise<Answers['deadLetterStreams']> {
-  const { stream, consumer } = originOf(input);
+  const { stream, consumer } = consumerIn(input);
   const { metadata } = (await session.ask<ConsumerInfoJson>(`CONSUMER.INFO.${stream}.${consumer}`)).config;
   const prefix = metadata?.[SETTING_PREFIX + SETTING];
   if (prefix === undefined || !activeIn(metadata).includes(SETTING)) return { names: [] };
@@ -36,18 +36,18 @@ export async function findDeadLetterStreams(
 
 /** Returns the consumer's dead letters in the stream `holder`, newest first, up to sequence `upTo` if that is given. */
 export function readDeadLetters(session: UserSession, input: ActionInput): Promise<Answers['deadLetters']> {
-  const origin = originOf(input);
+  const failedIn = consumerIn(input);
   const messages = new StoredMessages(session, name(input, 'holder')).newestFirst(
     '>',
     sequence(input, 'upTo') || Infinity,
   );
-  const test = (message: ApiMessage): boolean => StoredDeadLetter.from(decoded(message))?.isFrom(origin) === true;
+  const test = (message: ApiMessage): boolean => StoredDeadLetter.from(decoded(message))?.isFrom(failedIn) === true;
   return pageOf(messages, { count: countOf(input), step: -1, only: { test, maxScanned: MAX_SCANNED } });
 }
 
 /** Sends the consumer's dead letters back, from sequence `from` of the stream `holder` to `upTo`, or to its end. */
 export async function redrive(session: UserSession, input: ActionInput): Promise<Answers['redrive']> {
-  const { stream, consumer } = originOf(input);
+  const { stream, consumer } = consumerIn(input);
   const from = name(input, 'holder');
   const range = { stream: from, seq: sequence(input, 'from'), up_to: sequence(input, 'upTo') };
   const { redriven, skipped, problems, resume } = await session.ask<RedriveAnswer>(
@@ -63,7 +63,7 @@ export async function redrive(session: UserSession, input: ActionInput): Promise
   };
 }
 
-function originOf(input: ActionInput): { readonly stream: string; readonly consumer: string } {
+function consumerIn(input: ActionInput): { readonly stream: string; readonly consumer: string } {
   return { stream: name(input, 'stream'), consumer: name(input, 'consumer') };
 }
 

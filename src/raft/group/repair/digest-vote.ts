@@ -29,7 +29,7 @@ export class DigestVote {
   readonly #logger: Logger;
   /** The vote in progress, on the leader. Answers about other positions are ignored. */
   #ballot: Ballot | undefined;
-  #doubtedMs = Number.NEGATIVE_INFINITY;
+  #reportedMs = Number.NEGATIVE_INFINITY;
 
   constructor(node: NodeView, group: GroupId, logger: Logger) {
     this.#node = node;
@@ -41,10 +41,10 @@ export class DigestVote {
    * This replica's digest at `index` differs from the leader's. Reported at intervals only, because all later digests
    * will differ, too.
    */
-  doubt(index: LogIndex, own: OwnDigest, leader: NodeId | undefined): Actions {
+  reportMismatch(index: LogIndex, own: OwnDigest, leader: NodeId | undefined): Actions {
     const now = this.#node.runtime.monotonicMs();
-    if (now - this.#doubtedMs < this.#node.timing.heartbeatMs) return NO_ACTIONS;
-    this.#doubtedMs = now;
+    if (now - this.#reportedMs < this.#node.timing.heartbeatMs) return NO_ACTIONS;
+    this.#reportedMs = now;
     this.#logger.warn({ index, leader }, 'group.digestDoubt');
     return leader === undefined ? NO_ACTIONS : this.#tell([leader], 'own', index, own);
   }

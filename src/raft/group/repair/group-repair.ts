@@ -51,8 +51,8 @@ export class GroupRepair {
   }
 
   /** This replica's digest at `index` differs from the leader's. */
-  doubt(index: LogIndex, leader: NodeId | undefined): Actions {
-    return this.#digestVote.doubt(index, this.#group.applier.digestAt(index), leader);
+  reportMismatch(index: LogIndex, leader: NodeId | undefined): Actions {
+    return this.#digestVote.reportMismatch(index, this.#group.applier.digestAt(index), leader);
   }
 
   /**

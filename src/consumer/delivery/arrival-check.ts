@@ -1,17 +1,17 @@
-/** Owns the doubt whether the deliveries of one consumer have arrived, and the verdict from its witnesses' answers. */
+/** Owns the check whether the deliveries of one consumer have arrived, and the verdict from its witnesses' answers. */
 import { NO_WITNESSES, WITNESS_SEPARATOR } from '../../base/delivery-stamp.ts';
 import { NOT_RECEIVED } from '../acks/ack-pending.ts';
 import type { Ledger } from '../state/ledger.ts';
 
-export class Doubt {
+export class ArrivalCheck {
   readonly consumerId: number;
-  /** The deliveries up to this consumer sequence had been sent, if at all, when the doubt arose. */
+  /** The deliveries up to this consumer sequence had been sent, if at all, when the check began. */
   readonly through: number;
   readonly unanswered = new Set<string>();
   /** The highest consumer sequence that each witness has passed on. */
   readonly #marks = new Map<string, number>();
 
-  /** Doubts the pending deliveries: all, or only those that went to the witness `only`. */
+  /** Checks the pending deliveries: all, or only those that went to the witness `only`. */
   constructor({ state, held }: Ledger, only: string | undefined) {
     const { pending } = state;
     this.consumerId = state.id;

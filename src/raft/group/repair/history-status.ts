@@ -1,15 +1,15 @@
 /**
- * Owns a replica's doubts about its own history: whether its log may have lost its end, and whether the log grew before
+ * Owns what a replica knows about its own history: whether its log may have lost its end, and whether the log grew before
  * a loss was found.
  */
 import type { Entry, Fork, LogEnd, LogIndex, Term } from '../../types.ts';
 
 const NO_ENTRY: LogEnd = { index: 0 as LogIndex, term: 0 as Term };
 
-export class HistoryDoubt {
+export class HistoryStatus {
   /**
    * True if committed entries may be missing that no other replica has either. If this replica leads next, its state
-   * machine is told. Hearing from another leader ends the doubt.
+   * machine is told. Hearing from another leader clears this.
    */
   mayHaveLostEnd = false;
   /** True if the checkpoint or a part of the log was lost, until the replica is repaired. */

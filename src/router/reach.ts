@@ -1,12 +1,12 @@
 /**
- * Owns the table of origins: where a message may go, by where it comes from. Messages follow these rows forwards
+ * Owns the reach of a message: where it may go, by where it comes from. Messages follow these rows forwards
  * (message-path.ts), and interest follows them backwards (`Members.wantedBy`).
  *
  * Of two linked servers, one is the hub and the other its spoke. Every node in a cluster of spokes has its own link to
  * the hub, and no message from a hub goes to a hub. So no message can go round in a circle.
  */
 
-export type OriginName =
+export type SenderKind =
   | 'client'
   | 'server'
   | 'request'
@@ -22,18 +22,18 @@ export type OriginName =
   | 'hubOfOtherNode'
   | 'mappedFromHub';
 
-export interface Origin {
+export interface Reach {
   /**
    * Row that applies once a subject mapping has matched. `never`: mappings don't apply. `drop`: another node maps the
    * message for the whole cluster.
    */
-  readonly mapped: OriginName | 'never' | 'drop';
+  readonly mapped: SenderKind | 'never' | 'drop';
   /** Whether streams, services and service imports get the message. They exist on every node, and need it once. */
   readonly handlers: boolean;
   /** Whether accounts that import the subject as a stream get the message. */
   readonly importers: boolean;
-  /** Whether other nodes get the message. `spare`: only for a queue group whose members on this node are leaving. */
-  readonly nodes: 'yes' | 'no' | 'spare';
+  /** Whether other nodes get the message. `lastResort`: only for a queue group whose members on this node are leaving. */
+  readonly nodes: 'yes' | 'no' | 'lastResort';
   /** Whether links to hubs get the message. Links to spokes always do, except those to the cluster that sent it. */
   readonly hubs: boolean;
   /** Queue groups to serve. `named`: those for which the sending server has chosen this one. */
@@ -43,7 +43,7 @@ export interface Origin {
 }
 
 // prettier-ignore
-export const ORIGINS: Readonly<Record<OriginName, Origin>> = {
+export const REACH_FROM: Readonly<Record<SenderKind, Reach>> = {
   client:            { mapped: 'client',         handlers: true,  importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
   // Consumers, republishing, advisories, and the answers of streams and services.
   server:            { mapped: 'never',          handlers: true,  importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
@@ -58,7 +58,7 @@ export const ORIGINS: Readonly<Record<OriginName, Origin>> = {
   // An answer that a stopping node publishes again, after its client has reconnected to another node.
   lateReply:         { mapped: 'never',          handlers: false, importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
   node:              { mapped: 'never',          handlers: false, importers: true,  nodes: 'no',    hubs: false, groups: 'named', passesOn: true },
-  nodeWhileStopping: { mapped: 'never',          handlers: false, importers: true,  nodes: 'spare', hubs: false, groups: 'named' },
+  nodeWhileStopping: { mapped: 'never',          handlers: false, importers: true,  nodes: 'lastResort', hubs: false, groups: 'named' },
   spoke:             { mapped: 'client',         handlers: true,  importers: true,  nodes: 'yes',   hubs: true,  groups: 'named' },
   // A hub sends a message to each interested node of this cluster. One of these nodes is the whole cluster's delegate.
   hub:               { mapped: 'mappedFromHub',  handlers: true,  importers: true,  nodes: 'no',    hubs: false, groups: 'named' },

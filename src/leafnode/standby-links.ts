@@ -1,6 +1,6 @@
 /**
  * Owns choosing one of several links that this server has opened into the same account of one cluster. Each of them
- * would carry every message. So one is used, and the others stay open as spares until it closes.
+ * would carry every message. So one is used, and the others stay open as standbys until it closes.
  */
 import type { Runtime } from '../base/runtime.ts';
 import type { LinkTerms } from './link-terms.ts';
@@ -9,7 +9,7 @@ import type { LinkTerms } from './link-terms.ts';
 const REVIEW_MS = 2_000;
 const DOUBLED = 'Another link leads to the same cluster';
 
-export interface SpareLink {
+export interface StandbyLink {
   readonly terms: LinkTerms;
   /** The subjects for detecting loops that the other side has announced. */
   readonly loopMarks: ReadonlySet<string>;
@@ -18,29 +18,29 @@ export interface SpareLink {
   readonly connection: { close(reason: string): void };
 }
 
-export class SpareLinks {
+export class StandbyLinks {
   readonly #runtime: Runtime;
-  /** Each link that this server has opened, with the link for which it is a spare, if it is not in use. */
-  readonly #links = new Map<SpareLink, { readonly key: string; readonly twin: SpareLink | undefined }>();
+  /** Each link that this server has opened, with the link for which it is a standby, if it is not in use. */
+  readonly #links = new Map<StandbyLink, { readonly key: string; readonly twin: StandbyLink | undefined }>();
   #isReviewDue = false;
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
   }
 
-  /** Uses the link now, or keeps it as a spare. */
-  add(link: SpareLink): void {
+  /** Uses the link now, or keeps it as a standby. */
+  add(link: StandbyLink): void {
     if (link.terms.identity === undefined) this.#place(link);
     else link.carry();
   }
 
   /** Call this when the link has closed. */
-  remove(link: SpareLink): void {
+  remove(link: StandbyLink): void {
     this.#links.delete(link);
-    for (const [spare, { twin }] of this.#links) if (twin === link) this.#place(spare);
+    for (const [standby, { twin }] of this.#links) if (twin === link) this.#place(standby);
   }
 
-  #place(link: SpareLink): void {
+  #place(link: StandbyLink): void {
     const key = keyOf(link.terms);
     const similar = this.#usedWith(key);
     const twin = similar.find((each) => compare(link, each) !== 'apart');
@@ -49,7 +49,7 @@ export class SpareLinks {
     if (similar.length > 0) this.#reviewLater();
   }
 
-  #usedWith(key: string): SpareLink[] {
+  #usedWith(key: string): StandbyLink[] {
     return [...this.#links].filter(([, each]) => each.key === key && each.twin === undefined).map(([link]) => link);
   }
 
@@ -62,7 +62,7 @@ export class SpareLinks {
         const others = this.#usedWith(key).filter((each) => each !== link);
         if (others.length > 0) this.#reviewLater();
         if (twin !== undefined && compare(link, twin) === 'apart') this.#place(link);
-        // The other cluster was split, and is whole again. The link comes back as a spare.
+        // The other cluster was split, and is whole again. The link comes back as a standby.
         if (twin === undefined && others.some((each) => compare(link, each) === 'same')) link.connection.close(DOUBLED);
       }
     });
@@ -75,7 +75,7 @@ function keyOf({ account, far, isHub, isolated, outgoing, incoming, told }: Link
 }
 
 /** Separate clusters may have the same name. Their subjects for detecting loops then have nothing in common. */
-function compare(one: SpareLink, other: SpareLink): 'same' | 'apart' | 'unknown' {
+function compare(one: StandbyLink, other: StandbyLink): 'same' | 'apart' | 'unknown' {
   if (one.loopMarks.size === 0 || other.loopMarks.size === 0) return 'unknown';
   return [...one.loopMarks].some((mark) => other.loopMarks.has(mark)) ? 'same' : 'apart';
 }
