@@ -1,5 +1,5 @@
 /**
- * Owns the build: bundles the server and the command-line tool into `dist/`, so that a start reads a few files instead
+ * Owns the build: bundles the server, the command-line tool and the launcher into `dist/`, so that a start reads a few files instead
  * of hundreds. Modules loaded with `await import` become separate files, and are still loaded late.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -136,7 +136,24 @@ const page = await build({
   metafile: true,
   logLevel: 'warning',
 });
-for (const path of Object.keys(page.metafile.outputs)) written.add(resolve(root, path));
+
+// One CommonJS file serves both `require` and `import`: Node.js finds the names that it exports.
+const launcher = await build({
+  absWorkingDir: root,
+  entryPoints: ['src/launcher/index.ts'],
+  outdir: join(output, 'launcher'),
+  bundle: true,
+  format: 'cjs',
+  platform: 'node',
+  target: 'node20',
+  define: { 'import.meta.dirname': '__dirname' },
+  metafile: true,
+  logLevel: 'warning',
+});
+for (const path of Object.keys({ ...page.metafile.outputs, ...launcher.metafile.outputs })) {
+  written.add(resolve(root, path));
+}
+write('launcher/index.d.ts', readFileSync(join(root, 'src/launcher/api.ts'), 'utf8'));
 
 write('package.json', '{ "type": "commonjs" }\n');
 write('LICENSES.txt', bundledLicenses(root, Object.keys({ ...metafile.inputs, ...page.metafile.inputs })));

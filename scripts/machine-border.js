@@ -25,8 +25,9 @@ export const BEYOND_BORDER = [
   'leafnode/{dial,credentials}.ts',
   'auth/login/bcrypt-threads.ts',
   'auth/operator/{claims-directory,claims-download}.ts',
-  // Clients.
+  // Programs of their own.
   'console/**',
+  'launcher/**',
   'tool/**',
 ];
 

@@ -17,7 +17,11 @@ const ROOMS = [
 ];
 
 /** Programs of their own, and the rooms that each may import. */
-const PROGRAMS: Readonly<Record<string, readonly string[]>> = { tool: ['archive', 'base'], console: ['base'] };
+const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
+  tool: ['archive', 'base'],
+  console: ['base'],
+  launcher: ['base'],
+};
 
 /** The parts of a stream work alike on a single server, so they don't know the cluster. */
 const WITHOUT_CLUSTER = ['consumer', 'kv', 'sourcing'];

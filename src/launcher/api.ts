@@ -1,0 +1,97 @@
+/**
+ * Owns the types of `import … from 'millrace'`. The build ships this file as the package's declarations, so it has no
+ * imports and no code.
+ */
+/// <reference lib="esnext.disposable" />
+
+/**
+ * Starts one server with JetStream on loopback, and resolves once it serves clients. Rejects with the server's own
+ * message if it can't start. The server does not keep this process alive, and ends with it.
+ */
+export declare function startServer(options?: ServerOptions): Promise<Server>;
+
+/** Like `startServer`, but starts the nodes `n1`, `n2` and so on as one cluster, and resolves once all are healthy. */
+export declare function startCluster(options?: ClusterOptions): Promise<Cluster>;
+
+/** `true` opens a listener on a free port. A number is the first node's port, and the other nodes count up from it. */
+export type Listener = boolean | number;
+
+export interface ServerOptions {
+  /**
+   * Text of a configuration file. Its server name, store, log destination and addresses for clients, monitoring and the
+   * cluster are replaced. Other listeners move to loopback, and keep their ports unless an option here sets them.
+   */
+  readonly config?: string | undefined;
+  /** Path of a configuration file, instead of `config`. */
+  readonly configFile?: string | undefined;
+  /** Folder for data that is kept. In a cluster, each node has a subfolder. Default: a temporary folder. */
+  readonly storeDir?: string | undefined;
+  /** The first node's port for clients. Default: free ports. */
+  readonly port?: number | undefined;
+  readonly mqtt?: Listener | undefined;
+  readonly websocket?: Listener | undefined;
+  /** HTTP for `/healthz`, `/metrics` and the console. Always on in a cluster. */
+  readonly monitoring?: Listener | undefined;
+  /** `true` prints the log to standard error, and a function gets each line. Default: the log is dropped. */
+  readonly log?: boolean | ((line: string, nodeName: string) => void) | undefined;
+  /** Further environment variables. Nodes inherit those of this process, except for `NODE_OPTIONS`. */
+  readonly env?: Readonly<Record<string, string | undefined>> | undefined;
+  /** Time limit for a start, and for `leaderOf`. Default: one minute. */
+  readonly timeoutMs?: number | undefined;
+  /** Path of another build of the server. */
+  readonly executable?: string | undefined;
+}
+
+export interface ClusterOptions extends ServerOptions {
+  /** Default: 3. */
+  readonly nodes?: number | undefined;
+  /** The first node's port for the other nodes. Default: free ports. */
+  readonly clusterPort?: number | undefined;
+}
+
+/** A server in a child process. It keeps its ports and data while it is down. */
+export interface ServerNode {
+  readonly name: string;
+  /** For example `nats://127.0.0.1:20417`. */
+  readonly url: string;
+  /** Undefined, like the next two, if the node has no such listener. */
+  readonly monitoringUrl: string | undefined;
+  readonly mqttUrl: string | undefined;
+  readonly websocketUrl: string | undefined;
+  readonly storeDir: string;
+  /** Undefined while the node is down. */
+  readonly pid: number | undefined;
+  readonly state: 'running' | 'frozen' | 'down';
+  /** Ends the node as `SIGTERM` does: it hands over its leaderships and answers open requests first. */
+  stop(): Promise<void>;
+  /** Ends the node as `kill -9` does. */
+  kill(): Promise<void>;
+  /** Suspends the node, whose connections stay open but silent, as if its machine hung. */
+  freeze(): void;
+  resume(): void;
+  /** Starts the node again, and resolves once it has caught up. Without a majority, it only waits until it listens. */
+  start(): Promise<void>;
+  /** Resolves when the node is down, with the reason, such as `signal SIGKILL`. Keeps this process alive until then. */
+  ended(): Promise<string>;
+}
+
+export interface Server extends ServerNode, AsyncDisposable {
+  /**
+   * Stops the server, frees its ports and removes its temporary store, as the end of `await using` does. With
+   * `restartable`, it keeps them for `start()`.
+   */
+  stop(options?: { readonly restartable?: boolean }): Promise<void>;
+}
+
+export interface Cluster extends AsyncDisposable {
+  readonly nodes: readonly ServerNode[];
+  /** The `url` of each node, for a client's `servers` option. */
+  readonly urls: string[];
+  /**
+   * Resolves with the node that leads the stream, after waiting for an election if need be. `account` is needed only
+   * if several accounts have a stream of this name. Rejects if no running node has the stream.
+   */
+  leaderOf(stream: string, account?: string): Promise<ServerNode>;
+  /** Stops all nodes, frees their ports and removes their temporary stores, as the end of `await using` does. */
+  stop(): Promise<void>;
+}
