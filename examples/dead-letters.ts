@@ -7,9 +7,10 @@
 import { randomUUID } from 'node:crypto';
 import { AckPolicy, jetstream, jetstreamManager, RetentionPolicy } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
+import { startServer } from 'millrace';
 import { retry } from './lib/retry.ts';
 
-const connection = await connect({ servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222' });
+const connection = await connect({ servers: process.env['NATS_URL'] ?? (await startServer()).url });
 const manager = await retry(() => jetstreamManager(connection));
 
 // Only a stream that opts in receives dead letters.

@@ -7,9 +7,10 @@
 import { randomUUID } from 'node:crypto';
 import { DeliverPolicy, jetstream, jetstreamManager, type OrderedConsumerOptions } from '@nats-io/jetstream';
 import { connect, nanos } from '@nats-io/transport-node';
+import { startServer } from 'millrace';
 import { retry } from './lib/retry.ts';
 
-const connection = await connect({ servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222' });
+const connection = await connect({ servers: process.env['NATS_URL'] ?? (await startServer()).url });
 const manager = await retry(() => jetstreamManager(connection));
 await retry(() =>
   manager.streams.add({ name: 'PAYMENTS', subjects: ['payments.*'], max_age: nanos(30 * 24 * 3600 * 1000) }),

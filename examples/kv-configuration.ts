@@ -6,9 +6,10 @@
 import { jetstream } from '@nats-io/jetstream';
 import { Kvm } from '@nats-io/kv';
 import { connect } from '@nats-io/transport-node';
+import { startServer } from 'millrace';
 import { retry } from './lib/retry.ts';
 
-const connection = await connect({ servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222' });
+const connection = await connect({ servers: process.env['NATS_URL'] ?? (await startServer()).url });
 const bucket = await retry(() => new Kvm(jetstream(connection)).create('configuration', { history: 5 }));
 await retry(() => bucket.put('shop.currency', 'EUR'));
 await retry(() => bucket.put('shop.discount', '0'));

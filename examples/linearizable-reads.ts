@@ -5,9 +5,10 @@
  */
 import { Kvm } from '@nats-io/kv';
 import { connect } from '@nats-io/transport-node';
+import { startServer } from 'millrace';
 import { retry } from './lib/retry.ts';
 
-const connection = await connect({ servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222' });
+const connection = await connect({ servers: process.env['NATS_URL'] ?? (await startServer()).url });
 // A node of a cluster tells its clients the addresses of all nodes.
 const nodes = connection.info?.connect_urls ?? [connection.getServer()];
 

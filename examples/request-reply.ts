@@ -4,8 +4,9 @@
  *     npx tsx examples/request-reply.ts
  */
 import { connect, RequestError } from '@nats-io/transport-node';
+import { startServer } from 'millrace';
 
-const servers = process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222';
+const servers = process.env['NATS_URL'] ?? (await startServer()).url;
 
 // Two instances of one service. Each request goes to one member of the queue group.
 const instances = await Promise.all(

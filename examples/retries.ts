@@ -6,9 +6,10 @@
 import { randomUUID } from 'node:crypto';
 import { AckPolicy, jetstream, jetstreamManager, RetentionPolicy } from '@nats-io/jetstream';
 import { connect, nanos } from '@nats-io/transport-node';
+import { startServer } from 'millrace';
 import { acknowledge, retry } from './lib/retry.ts';
 
-const servers = process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222';
+const servers = process.env['NATS_URL'] ?? (await startServer()).url;
 const connection = await connect({ servers });
 const manager = await retry(() => jetstreamManager(connection));
 

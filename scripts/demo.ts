@@ -5,16 +5,12 @@
  *
  * `--server <path>` runs it against another executable with the same flags.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { connect, type JetStreamManager, type NatsConnection } from 'nats';
+import { startCluster } from '../src/launcher/index.ts';
 import { buildIfChanged } from './build-if-changed.ts';
 import { AcknowledgedPublisher, type PublishReport } from './acknowledged-publisher.ts';
-import { LocalCluster, MILLRACE, type LocalNode } from './local-cluster.ts';
-import { freePorts } from './ports.ts';
 import { Progress } from './progress.ts';
 import { refuseUnsupportedSystem } from './supported-system.ts';
 
@@ -30,56 +26,29 @@ const PUBLISH_TIME_LIMIT_MS = 60_000;
 const KILL_AT = [0.25, 0.6];
 /** Time until a killed node is started again. */
 const DOWN_MS = 2000;
-const RETRY_MS = 100;
 const READY_TIMEOUT_MS = 180_000;
 /** Time limit for the next message while reading the stream. */
 const READ_SILENCE_MS = 60_000;
 const READ_BATCH = 2000;
 
-const { values } = parseArgs({ options: { server: { type: 'string', default: MILLRACE } } });
+const { values } = parseArgs({ options: { server: { type: 'string' } } });
 
 await buildIfChanged(console.log);
-const dataDir = mkdtempSync(join(tmpdir(), 'millrace-demo-'));
-const cluster = await createCluster(values.server, dataDir);
-process.on('SIGINT', () => void cleanUp().then(() => process.exit(130)));
-const exitCode = await demo().finally(cleanUp);
-process.exit(exitCode);
-
-async function cleanUp(): Promise<void> {
-  await Promise.all(cluster.nodes.map((node) => node.kill()));
-  rmSync(dataDir, { recursive: true, force: true });
-}
-
-async function createCluster(program: string, directory: string): Promise<LocalCluster> {
-  const free = await freePorts(3 * NODES);
-  const ports = Array.from({ length: NODES }, (_, index) => ({
-    client: free[3 * index]!,
-    monitoring: free[3 * index + 1]!,
-    cluster: free[3 * index + 2]!,
-  }));
-  return new LocalCluster({
-    program,
-    dataDir: directory,
-    ports,
-    onLogLine: (node, line) => {
-      // The other nodes log errors about the killed node, which are expected here.
-      if (line.includes('[FTL]')) console.error(`${node} | ${line}`);
-    },
-    onUnexpectedExit: (node, how) => {
-      console.error(`${node} ended by itself: ${how}`);
-    },
-  });
-}
+console.log(`Starting ${NODES} nodes ...`);
+const cluster = await startCluster({
+  nodes: NODES,
+  executable: values.server,
+  timeoutMs: READY_TIMEOUT_MS,
+  log: (line, name) => {
+    // The other nodes log errors about the killed node, which are expected here.
+    if (line.includes('[FTL]')) console.error(`${name} | ${line}`);
+  },
+});
+process.exit(await demo().finally(() => cluster.stop()));
 
 async function demo(): Promise<number> {
-  console.log(`Starting ${NODES} nodes ...`);
-  cluster.start();
-  if (!(await cluster.waitUntilHealthy(READY_TIMEOUT_MS))) {
-    console.error('The cluster did not become ready.');
-    return 1;
-  }
   const connection = await connect({
-    servers: cluster.nodes.map((node) => node.clientUrl),
+    servers: cluster.urls,
     maxReconnectAttempts: -1,
     reconnectTimeWait: 100,
   });
@@ -91,7 +60,7 @@ async function demo(): Promise<number> {
     // Longer than the run, so that every repeated message is recognised as a duplicate.
     duplicate_window: 30 * 60 * 1e9,
   });
-  const published = await publishAndKill(connection, manager);
+  const published = await publishAndKill(connection);
   const seen = await readBack(connection, manager);
   await connection.close();
   return judge(published, seen);
@@ -105,7 +74,7 @@ interface Published {
   readonly killed: number;
 }
 
-async function publishAndKill(connection: NatsConnection, manager: JetStreamManager): Promise<Published> {
+async function publishAndKill(connection: NatsConnection): Promise<Published> {
   const progress = new Progress('Publishing', MESSAGES);
   const killings: Promise<void>[] = [];
   const beganMs = performance.now();
@@ -119,7 +88,7 @@ async function publishAndKill(connection: NatsConnection, manager: JetStreamMana
     subject: (index) => `demo.${index % SUBJECTS}`,
     onProgress: (acknowledged) => {
       progress.update(acknowledged);
-      if (isDue(acknowledged)) killings.push(killLeader(manager, progress));
+      if (isDue(acknowledged)) killings.push(killLeader(progress));
     },
     timeLimitMs: PUBLISH_TIME_LIMIT_MS,
   });
@@ -130,26 +99,13 @@ async function publishAndKill(connection: NatsConnection, manager: JetStreamMana
 }
 
 /** Kills the process of the stream's leader, and starts it again after a pause. */
-async function killLeader(manager: JetStreamManager, progress: Progress): Promise<void> {
-  const leader = await findLeader(manager);
+async function killLeader(progress: Progress): Promise<void> {
+  const leader = await cluster.leaderOf(STREAM);
   await leader.kill();
   progress.note(`kill -9 ${leader.name}, the leader of the stream`);
   await delay(DOWN_MS);
-  leader.start();
+  await leader.start();
   progress.note(`${leader.name} started again`);
-}
-
-async function findLeader(manager: JetStreamManager): Promise<LocalNode> {
-  for (;;) {
-    try {
-      const { cluster: placement } = await manager.streams.info(STREAM);
-      const leader = cluster.nodes.find((node) => node.name === placement?.leader);
-      if (leader !== undefined) return leader;
-    } catch {
-      // the node may be dying, or an election may be running
-    }
-    await delay(RETRY_MS);
-  }
 }
 
 /** Counts how often each message is in the stream. */

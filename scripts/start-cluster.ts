@@ -6,12 +6,13 @@
  * of the cluster 2000, unless `--monitoring-port` and `--cluster-port` are given. Those for MQTT move along from 1883,
  * unless `--mqtt-port` is given. `--data` sets another directory.
  */
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { errorText } from '../src/base/error-text.ts';
+import { startCluster } from '../src/launcher/index.ts';
+import { isFree } from '../src/launcher/ports.ts';
 import { buildIfChanged } from './build-if-changed.ts';
 import { tryOut } from './first-message.ts';
-import { LOCAL_CONFIG, LocalCluster, MILLRACE, type NodePorts } from './local-cluster.ts';
-import { takenPorts } from './ports.ts';
 import { refuseUnsupportedSystem } from './supported-system.ts';
 
 const NODES = 3;
@@ -43,23 +44,22 @@ if (Object.values(first).some((port) => !Number.isInteger(port) || port < 1 || p
   process.exit(1);
 }
 
+/** Returns the ports that are in use, among those that the nodes count up from `firstPort`. */
+async function takenFrom(firstPort: number): Promise<number[]> {
+  const ports = Array.from({ length: NODES }, (_, index) => firstPort + index);
+  const free = await Promise.all(ports.map(isFree));
+  return ports.filter((_, index) => !free[index]);
+}
+
 /** Returns undefined if the ports can't be had: another broker on this machine must not prevent the start. */
 async function defaultMqttPort(): Promise<number | undefined> {
   const port = DEFAULT_MQTT_PORT + first.client - DEFAULT_PORT;
-  const all = Array.from({ length: NODES }, (_, index) => port + index);
   const overlaps = Object.values(first).some((other) => Math.abs(other - port) < NODES);
-  return port >= FIRST_UNPRIVILEGED_PORT && !overlaps && (await takenPorts(all)).length === 0 ? port : undefined;
+  return port >= FIRST_UNPRIVILEGED_PORT && !overlaps && (await takenFrom(port)).length === 0 ? port : undefined;
 }
 
 const mqttPort = first.mqtt ?? (await defaultMqttPort());
-const ports: NodePorts[] = Array.from({ length: NODES }, (_, index) => ({
-  client: first.client + index,
-  monitoring: first.monitoring + index,
-  cluster: first.cluster + index,
-  ...(mqttPort !== undefined && { mqtt: mqttPort + index }),
-}));
-
-const taken = await takenPorts(ports.flatMap((each) => Object.values(each) as number[]));
+const taken = (await Promise.all(Object.values(first).map(takenFrom))).flat();
 if (taken.length > 0) {
   console.error(`Can't start: port ${taken.join(', ')} is in use. Is another server running?`);
   console.error('To use others: npm start -- --port 5222');
@@ -69,44 +69,38 @@ await buildIfChanged(console.log);
 
 /** False: only errors of the nodes are printed. */
 let ready = false;
-const cluster = new LocalCluster({
-  program: MILLRACE,
-  dataDir: resolve(values.data),
-  configFile: LOCAL_CONFIG,
-  ports,
-  onLogLine: (node, line) => {
-    if (ready || /\[(ERR|FTL)\]/.test(line)) console.log(`${node} | ${line}`);
-  },
-  onUnexpectedExit: (node, how) => {
-    console.log(`${node} | ended: ${how}`);
-    if (!cluster.nodes.some(({ running }) => running)) process.exit(1);
-  },
-});
-
-let stopped: Promise<void> | undefined;
-function stop(exitCode: number): void {
-  // SIGINT may arrive twice: from the terminal and from npm.
-  stopped ??= cluster.stop().then(() => process.exit(exitCode));
-}
-process.on('SIGINT', () => {
-  stop(0);
-});
-process.on('SIGTERM', () => {
-  stop(0);
-});
-
 console.log(`Starting ${NODES} nodes ...`);
-cluster.start();
-if (await cluster.waitUntilHealthy(READY_TIMEOUT_MS)) {
-  const servers = cluster.nodes.map((node) => node.clientUrl);
-  await tryOut(servers, console.log);
-  console.log(`
+const cluster = await startCluster({
+  nodes: NODES,
+  configFile: join(import.meta.dirname, 'local-cluster.conf'),
+  storeDir: values.data,
+  port: first.client,
+  monitoring: first.monitoring,
+  clusterPort: first.cluster,
+  mqtt: mqttPort,
+  env: { NODE_OPTIONS: process.env['NODE_OPTIONS'] },
+  timeoutMs: READY_TIMEOUT_MS,
+  log: (line, name) => {
+    if (ready || line.includes('[ERR]')) console.log(`${name} | ${line}`);
+  },
+}).catch((error: unknown) => {
+  console.error(`The cluster did not become ready: ${errorText(error)}`);
+  process.exit(1);
+});
+
+/** SIGINT may arrive twice: from the terminal and from npm. */
+let stopping: Promise<void> | undefined;
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void (stopping ??= cluster.stop()));
+
+const servers = cluster.urls;
+await tryOut(servers, console.log);
+console.log(`
 Three nodes are ready. Any NATS client works with them, without credentials:
   servers     ${servers.join(', ')}
-  MQTT        ${mqttPort === undefined ? 'off, because its ports are not free; --mqtt-port sets others' : ports.map(({ mqtt = 0 }) => `mqtt://127.0.0.1:${mqtt}`).join(', ')}
-  console     ${cluster.nodes[0]!.monitoringUrl}/console (to read messages and make changes, log in as app / secret)
+  MQTT        ${mqttPort === undefined ? 'off, because its ports are not free; --mqtt-port sets others' : cluster.nodes.map((node) => node.mqttUrl).join(', ')}
+  console     ${cluster.nodes[0]!.monitoringUrl!}/console (to read messages and make changes, log in as app / secret)
   monitoring  ${cluster.nodes.map((node) => node.monitoringUrl).join(', ')}
-  metrics     ${cluster.nodes[0]!.monitoringUrl}/metrics
+  metrics     ${cluster.nodes[0]!.monitoringUrl!}/metrics
 
 Try, in another terminal:${first.client === DEFAULT_PORT ? '' : `\n  export NATS_URL=${servers[0]!}`}
   bin/millrace stream add TASKS --subjects "tasks.>" --replicas 3
@@ -117,8 +111,12 @@ and kill one of the nodes while you publish: ${cluster.nodes.map(({ name, pid })
 
 Ctrl-C stops all nodes. Their logs follow.
 `);
-  ready = true;
-} else {
-  console.error('The cluster did not become ready.');
-  stop(1);
-}
+ready = true;
+
+await Promise.all(
+  cluster.nodes.map(async (node) => {
+    const reason = await node.ended();
+    if (stopping === undefined) console.log(`${node.name} | ended: ${reason}`);
+  }),
+);
+process.exitCode = stopping === undefined ? 1 : 0;

@@ -1,9 +1,10 @@
 /** Runs every example against one server, in this process: each prints what it shows. */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, mock, test } from 'node:test';
-import { inspect } from 'node:util';
+import { inspect, promisify } from 'node:util';
 import { tsImport } from 'tsx/esm/api';
 import { startServers, type Servers } from '../harness/server-process.ts';
 
@@ -63,3 +64,11 @@ for (const file of readdirSync(directory).filter((name) => name.endsWith('.ts'))
     }
   });
 }
+
+test('without NATS_URL, an example starts a server of its own, and ends', async () => {
+  const { stdout } = await promisify(execFile)(process.execPath, ['--import', 'tsx', 'event-log.ts'], {
+    cwd: directory,
+    env: { ...process.env, NATS_URL: undefined },
+  });
+  assert.match(stdout, /^anna only: \{ anna: 25 \}$/m);
+});

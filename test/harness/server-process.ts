@@ -1,15 +1,16 @@
 /**
  * Owns servers that run as real processes for tests and benchmarks: one node or a cluster, of Millrace or of the
- * reference server, which use the same configuration file. Each has its own temporary directory and free ports, and is
- * stopped together with the test.
+ * reference server. The launcher runs the processes, reserves their ports, and ends them with the test. This file adds
+ * configuration files that both servers read and that tests may edit, and log files that it checks for exceptions.
  */
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { openSync, closeSync } from 'node:fs';
-import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { Guard } from '../../src/launcher/guard.ts';
+import { askMonitor } from '../../src/launcher/monitor.ts';
+import { EXECUTABLE, NodeProcess } from '../../src/launcher/node-process.ts';
+import { PortReservation } from '../../src/launcher/ports.ts';
 import { freePorts } from './free-ports.ts';
 import { serverStarted, serverStopped } from './log-ends.ts';
 import { exceptionsInLog, failOnExceptions } from './logged-exceptions.ts';
@@ -17,9 +18,11 @@ import { addSparseReserve, fastTemporaryFolder, isTestRun } from './store-folder
 import { waitFor } from './wait-for.ts';
 
 /** Path of the executable. MILLRACE can name another build. */
-export const MILLRACE = process.env['MILLRACE'] ?? join(import.meta.dirname, '..', '..', 'bin', 'millrace');
+export const MILLRACE = process.env['MILLRACE'] ?? EXECUTABLE;
 const MORE_SERVERS = join(import.meta.dirname, 'more-servers.cjs');
-const STOP_PATIENCE_MS = 20_000;
+
+/** Guards the nodes that tests put together by themselves, without `startServers`. */
+let commonGuard: Guard | undefined;
 
 export interface ServerOptions {
   readonly nodes: number;
@@ -60,6 +63,7 @@ interface NodeOptions {
   readonly directory: string;
   readonly binary: string;
   readonly env: NodeJS.ProcessEnv;
+  readonly guard?: Guard;
 }
 
 /** One node: its addresses, and its process while that runs. */
@@ -75,7 +79,10 @@ export class ServerProcess {
   /** Further flags for the next start. */
   flags: readonly string[] = [];
   readonly #env: NodeJS.ProcessEnv;
-  #child: ChildProcess | undefined;
+  readonly #guard: Guard;
+  #process: NodeProcess | undefined;
+  /** The bugs of other builds, such as the last release, can't be mended here. */
+  #runsThisBuild = false;
   /** Length of the log when the previous process had ended. */
   #checkedLogLength = 0;
 
@@ -86,7 +93,8 @@ export class ServerProcess {
     this.mqttPort = options.mqttPort ?? 0;
     this.directory = options.directory;
     this.binary = options.binary;
-    this.#env = options.env;
+    this.#env = { NODE_OPTIONS: process.env['NODE_OPTIONS'], ...options.env };
+    this.#guard = options.guard ?? (commonGuard ??= new Guard());
   }
 
   get url(): string {
@@ -94,11 +102,11 @@ export class ServerProcess {
   }
 
   get pid(): number | undefined {
-    return this.#child?.pid;
+    return this.#process?.pid;
   }
 
   get isRunning(): boolean {
-    return this.#child?.exitCode === null && this.#child.signalCode === null;
+    return this.#process?.state === 'running';
   }
 
   get logFile(): string {
@@ -110,20 +118,23 @@ export class ServerProcess {
   }
 
   start(): void {
-    const log = openSync(this.logFile, 'a');
-    this.#child = spawn(this.binary, ['-c', this.configFile, ...this.flags], {
-      stdio: ['ignore', log, log],
-      env: { ...process.env, ...this.#env },
-    });
-    closeSync(log);
+    const output = openSync(this.logFile, 'a');
+    const flags = ['-c', this.configFile, ...this.flags];
+    this.#process = new NodeProcess({ executable: this.binary, flags, env: this.#env, output }, this.#guard);
+    this.#runsThisBuild = this.binary === MILLRACE;
+    closeSync(output);
     serverStarted(this);
   }
 
   /** Resolves once `/healthz` answers with status 200. */
   async ready(): Promise<void> {
+    const hasEnded = (): boolean => this.#process?.state === 'down';
     try {
-      await waitFor(`${this.name} being healthy`, () => this.#child?.exitCode != null || isHealthy(this.monitorPort));
-      if (this.#child?.exitCode != null) throw new Error(`exited with ${this.#child.exitCode}`);
+      await waitFor(
+        `${this.name} being healthy`,
+        async () => hasEnded() || (await askMonitor(this.monitorPort, '/healthz')) !== undefined,
+      );
+      if (hasEnded()) throw new Error(`ended with ${await this.#process!.ended()}`);
     } catch (error) {
       throw new Error(`${this.name} did not become ready; its log:\n${await this.log()}`, { cause: error });
     }
@@ -156,44 +167,31 @@ export class ServerProcess {
    * The running test fails if the process has logged an unexpected exception.
    */
   async kill(signal: NodeJS.Signals): Promise<number | null> {
-    const child = this.#child;
-    if (child === undefined) return null;
-    this.#child = undefined;
-    await end(child, signal);
+    const run = this.#process;
+    if (run === undefined) return null;
+    this.#process = undefined;
+    const isChecked = this.#runsThisBuild;
+    await run.end(signal);
     const log = await this.log();
     serverStopped(this, log);
-    // The bugs of other builds, such as the last release, can't be mended here.
-    if (child.spawnfile === MILLRACE) failOnExceptions(this.name, exceptionsInLog(log.slice(this.#checkedLogLength)));
+    if (isChecked) failOnExceptions(this.name, exceptionsInLog(log.slice(this.#checkedLogLength)));
     this.#checkedLogLength = log.length;
-    return child.exitCode;
+    return run.exitCode;
   }
-}
-
-/** Does without `fetch`, whose first use costs as much processor time as the start of a server. */
-function isHealthy(monitorPort: number): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    get({ host: '127.0.0.1', port: monitorPort, path: '/healthz' }, (response) => {
-      response.resume();
-      resolve(response.statusCode === 200);
-    }).on('error', reject);
-  });
-}
-
-async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return;
-  const gone = once(child, 'exit');
-  child.kill(signal);
-  const lastResort = setTimeout(() => child.kill('SIGKILL'), STOP_PATIENCE_MS);
-  await gone;
-  clearTimeout(lastResort);
 }
 
 /** The servers of a test, and their directory. */
 export class Servers {
   readonly nodes: readonly ServerProcess[];
   readonly directory: string;
+  readonly #cleanUp: () => Promise<void>;
 
-  constructor(nodes: readonly ServerProcess[], directory: string) {
+  constructor(
+    nodes: readonly ServerProcess[],
+    directory: string,
+    cleanUp = () => rm(directory, { recursive: true, force: true }),
+  ) {
+    this.#cleanUp = cleanUp;
     this.nodes = nodes;
     this.directory = directory;
   }
@@ -224,7 +222,7 @@ export class Servers {
 
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     await Promise.all(this.processes.map((node) => node.kill(signal)));
-    await rm(this.directory, { recursive: true, force: true });
+    await this.#cleanUp();
   }
 }
 
@@ -253,7 +251,7 @@ class SharingNode extends ServerProcess {
 class ServersInOneProcess extends Servers {
   readonly #shared: ServerProcess;
 
-  constructor(nodes: readonly NodeOptions[], directory: string) {
+  constructor(nodes: readonly NodeOptions[], directory: string, cleanUp: () => Promise<void>) {
     const { env } = nodes[0]!;
     const preload = {
       NODE_OPTIONS: `${env['NODE_OPTIONS'] ?? process.env['NODE_OPTIONS'] ?? ''} --require ${JSON.stringify(MORE_SERVERS)}`,
@@ -266,6 +264,7 @@ class ServersInOneProcess extends Servers {
     super(
       nodes.map((node) => new SharingNode(node, shared)),
       directory,
+      cleanUp,
     );
     this.#shared = shared;
   }
@@ -283,8 +282,13 @@ class ServersInOneProcess extends Servers {
 /** Starts the nodes, and resolves once all of them are healthy. */
 export async function startServers(options: ServerOptions): Promise<Servers> {
   const isOnDisk = options.onDisk === true || options.storeRoot !== undefined || !isTestRun;
-  const directory = await mkdtemp(join(isOnDisk ? tmpdir() : fastTemporaryFolder(), 'millrace-'));
-  const ports = await freePorts(options.nodes * 3);
+  const { guard, folder: directory } = Guard.withFolder(isOnDisk ? tmpdir() : fastTemporaryFolder());
+  const reservation = new PortReservation();
+  const cleanUp = async (): Promise<void> => {
+    await guard.close();
+    reservation.release();
+  };
+  const ports = await freePorts(options.nodes * 3, reservation);
   const nameOf = (i: number): string => `${options.name ?? 'n'}${i + 1}`;
   const clusterPorts = ports.filter((_, i) => i % 3 === 2);
   const peerPorts = await Promise.all(clusterPorts.map(async (port, i) => options.relay?.(nameOf(i), port) ?? port));
@@ -299,7 +303,7 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
       options.nodes === 1
         ? ''
         : `cluster { name: ${options.name ?? 'bench'}, listen: "127.0.0.1:${clusterPort}", ${advertise}routes: [${routes.map((r) => `"${r}"`).join(', ')}]\n${options.cluster ?? ''}\n}`;
-    const [mqttPort = 0] = await freePorts(options.mqtt === undefined ? 0 : 1);
+    const [mqttPort = 0] = await freePorts(options.mqtt === undefined ? 0 : 1, reservation);
     const hasJetStream = i < options.nodes - (options.withoutJetStream ?? 0);
     if (hasJetStream && !isOnDisk && binary === MILLRACE) await addSparseReserve(join(directory, name));
     const config = [
@@ -314,14 +318,15 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
       options.config ?? '',
     ];
     await writeFile(join(directory, `${name}.conf`), config.join('\n'));
-    nodes.push({ name, port, monitorPort, mqttPort, directory, binary, env: options.env ?? {} });
+    nodes.push({ name, port, monitorPort, mqttPort, directory, binary, env: options.env ?? {}, guard });
   }
   const isShared = options.oneProcess === true && nodes.length > 1 && binary === MILLRACE;
   const servers = isShared
-    ? new ServersInOneProcess(nodes, directory)
+    ? new ServersInOneProcess(nodes, directory, cleanUp)
     : new Servers(
         nodes.map((node) => new ServerProcess(node)),
         directory,
+        cleanUp,
       );
   try {
     await servers.start();
