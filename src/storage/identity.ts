@@ -24,7 +24,7 @@ const CLOSED_FILE = 'closed';
 export const DATABASE_DIRECTORY = 'db';
 export const LOG_DIRECTORY = 'log';
 /** Entries are in the batch log, with LevelDB as its index. Records may be packed, and streams have blocks. */
-const FORMAT = 4;
+export const FORMAT = 4;
 /** Format 4 with encrypted values. It is the highest number, which CHANGELOG.md names. */
 export const ENCRYPTED_FORMAT = 5;
 /** Both formats without packs and blocks. A store gets the newer number when it is opened, before it has any. */

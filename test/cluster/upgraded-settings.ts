@@ -19,15 +19,12 @@ export async function storeOldKeys(connection: NatsConnection): Promise<void> {
   await consumers.add(STREAM, { ...config, ack_wait: nanos(1000), metadata: OLD_OF_CONSUMER });
 }
 
-/** Call it while one node has version 0.1, which knows the first job settings, but not the limit for workers. */
-export async function assertLimitWaits(connection: NatsConnection, stream: string): Promise<void> {
-  const { consumers } = await connection.jetstreamManager(PATIENT);
-  const config = {
-    durable_name: 'limited',
-    ack_policy: AckPolicy.Explicit,
-    metadata: { 'millrace.max_per_worker': '1' },
-  };
-  await assert.rejects(consumers.add(stream, config), /until every server|unknown setting/);
+/** Call it while one node has version 0.2, which knows the other settings, but not the one for mirrors. */
+export async function assertSettingWaits(connection: NatsConnection, stream: string): Promise<void> {
+  const { streams } = await connection.jetstreamManager(PATIENT);
+  const metadata = { 'millrace.follow_new_origin': 'true' };
+  const config = { name: 'FOLLOWING', mirror: { name: stream }, num_replicas: 3, metadata };
+  await assert.rejects(streams.add(config), /until every server|unknown setting/);
 }
 
 /** Call it when the server has the new version. The new keys take effect, and the old ones still have none. */

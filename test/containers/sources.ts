@@ -6,10 +6,8 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { ROOT } from '../../scripts/manifest-inputs.ts';
+import { extractSources, LAST_RELEASE } from '../harness/releases.ts';
 import { quote, sh } from './shell.ts';
-
-/** The version from which installations are upgraded. */
-const LAST_RELEASE = 'b2fb7678';
 
 export async function prepareSources(work: string): Promise<void> {
   const [current, previous] = [join(work, 'current'), join(work, 'previous')];
@@ -18,7 +16,7 @@ export async function prepareSources(work: string): Promise<void> {
     mkdirSync(folder, { recursive: true });
   }
   const git = (script: string): Promise<string> => sh(script, { cwd: ROOT });
-  await git(`git archive ${LAST_RELEASE} | tar -x -C ${quote(previous)}`);
+  extractSources(LAST_RELEASE.commit, previous);
   // Uncommitted changes count.
   await git(`git ls-files --cached --others --exclude-standard | while read -r file; do
     if [ -e "$file" ]; then echo "$file"; fi

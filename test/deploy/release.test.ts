@@ -7,26 +7,78 @@ import { test } from 'node:test';
 import { commitOf } from '../../scripts/commit.ts';
 import { ROOT } from '../../scripts/manifest-inputs.ts';
 import { PROTOCOL_VERSION } from '../../src/cluster/wire.ts';
-import { ENCRYPTED_FORMAT } from '../../src/storage/identity.ts';
+import { ENCRYPTED_FORMAT, FORMAT } from '../../src/storage/identity.ts';
 import { APPLY_LEVEL } from '../../src/stream/index.ts';
+import { findRelease, LAST_RELEASE, RELEASES, type Release } from '../harness/releases.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 const { version } = JSON.parse(read('package.json')) as { readonly version: string };
-const FORMATS = `store ${ENCRYPTED_FORMAT}, protocol ${PROTOCOL_VERSION}, apply level ${APPLY_LEVEL}`;
+const PRESENT: Version = {
+  version,
+  storeFormats: { plain: FORMAT, encrypted: ENCRYPTED_FORMAT },
+  protocol: PROTOCOL_VERSION,
+  applyLevel: APPLY_LEVEL,
+};
 
-function newestEntry(changelog: string): readonly string[] | undefined {
-  return /^## (.*)\n\nFormats: (.*)\.$/m.exec(changelog)?.slice(1);
+type Version = Omit<Release, 'commit'>;
+
+/** Returns the version and its formats, in the words of CHANGELOG.md. */
+function entryOf({ version, storeFormats: { plain, encrypted = plain }, protocol, applyLevel }: Version): string[] {
+  return [version, `store ${encrypted}, protocol ${protocol}, apply level ${applyLevel}`];
+}
+
+function entriesIn(changelog: string): string[][] {
+  return Array.from(changelog.matchAll(/^## (.*)\n\nFormats: (.*)\.$/gm), (match) => match.slice(1));
+}
+
+/** Fails if `next` changes a format of the last release without a higher version, or lowers one. */
+function assertMayFollow(last: Version, next: Version): void {
+  const order = next.version.localeCompare(last.version, 'en', { numeric: true });
+  assert.ok(order >= 0, `${next.version} is older than the release ${last.version}`);
+  const numbersOf = ({ storeFormats: { plain, encrypted = plain }, protocol, applyLevel }: Version): number[] => {
+    return [plain, encrypted, protocol, applyLevel];
+  };
+  const [before, after] = [numbersOf(last), numbersOf(next)];
+  if (order === 0) assert.deepEqual(after, before, `${last.version} is released: raise the version`);
+  assert.ok(
+    after.every((number, at) => number >= before[at]!),
+    `a format is lower than in ${last.version}`,
+  );
 }
 
 test('the newest entry of CHANGELOG.md has the version of the package and the formats of the code', () => {
-  assert.deepEqual(newestEntry(read('CHANGELOG.md')), [version, FORMATS]);
+  assert.deepEqual(entriesIn(read('CHANGELOG.md'))[0], entryOf(PRESENT));
 });
 
-test('a version that was released keeps its formats: after a change of one, raise the version', (t) => {
+test('the table of releases has every earlier version of CHANGELOG.md, with the same formats', () => {
+  const isEarlier = ([named]: readonly string[]): boolean => named !== version;
+  const released = RELEASES.filter((release) => release === findRelease(release.version)).map(entryOf);
+  assert.deepEqual(released.filter(isEarlier).reverse(), entriesIn(read('CHANGELOG.md')).filter(isEarlier));
+});
+
+test('a version that was released keeps its formats: after a change of one, raise the version', () => {
+  assertMayFollow(LAST_RELEASE, PRESENT);
+  // A tag comes before its row in the table, which names the tagged commit.
   const tagged = spawnSync('git', ['show', `v${version}:CHANGELOG.md`], { cwd: ROOT, encoding: 'utf8' });
-  if (tagged.status === 0) assert.deepEqual(newestEntry(tagged.stdout), [version, FORMATS]);
-  else t.skip(`there is no tag v${version} yet`);
+  if (tagged.status === 0) assert.deepEqual(entriesIn(tagged.stdout)[0], entryOf(PRESENT));
+});
+
+test('the guard of formats refuses a changed format under a released version, and a lower one under any', () => {
+  const follow = (change: Partial<Version>) => (): void => {
+    assertMayFollow(LAST_RELEASE, { ...LAST_RELEASE, ...change });
+  };
+  const { protocol, applyLevel, storeFormats } = LAST_RELEASE;
+  for (const change of [
+    { protocol: protocol + 1 },
+    { applyLevel: applyLevel + 1 },
+    { storeFormats: { ...storeFormats, plain: storeFormats.plain + 2 } },
+  ]) {
+    assert.throws(follow(change), /raise the version/);
+    assert.doesNotThrow(follow({ ...change, version: '10.0.0' }));
+  }
+  assert.throws(follow({ version: '10.0.0', applyLevel: applyLevel - 1 }), /is lower/);
+  assert.throws(follow({ version: '0.0.1' }), /is older/);
 });
 
 test('manifests, chart and manual name the version of the package', () => {

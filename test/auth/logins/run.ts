@@ -1,10 +1,13 @@
 /**
  * Compares real servers with the model of logins: `npm run logins -- --seeds 100` makes 100,000 attempts. With PEER, the
- * reference server's executable, it checks the model against that instead. With `--release PATH`, the executable of an
- * earlier version, it accounts for each login which that admits and this version refuses.
+ * reference server's executable, it checks the model against that instead. With `--release`, a version or commit
+ * from the table of releases or the path of an executable, it accounts for each login which that admits and this version
+ * refuses.
  */
 import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
+import { executableOf } from '../../harness/release-builds.ts';
+import { findRelease } from '../../harness/releases.ts';
 import { differenceOf } from './differences.ts';
 import { Keyring } from './keyring.ts';
 import { changeSince } from './released.ts';
@@ -17,7 +20,8 @@ const { values } = parseArgs({
     release: { type: 'string' },
   },
 });
-const binary = values.release ?? process.env['PEER'];
+const release = findRelease(values.release ?? '');
+const binary = release === undefined ? (values.release ?? process.env['PEER']) : await executableOf(release);
 const isReference = values.release === undefined;
 const other =
   binary === undefined

@@ -1,29 +1,23 @@
 /**
  * Tests upgrades from released versions: a new server opens the store of each of them, and the nodes of a cluster of the
- * last ones are replaced one by one while clients are active.
+ * last one are replaced one by one while clients are active.
  */
 import assert from 'node:assert/strict';
-import { cp, rename, rm } from 'node:fs/promises';
+import { cp, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { before, describe, test } from 'node:test';
 import { connect, headers, RequestStrategy, StorageType, type NatsConnection, type PubAck } from 'nats';
+import { LEVEL_OF } from '../../src/stream/apply-level.ts';
 import { nextBeat } from '../harness/pace.ts';
 import { PATIENT } from '../harness/patience.ts';
-import {
-  buildRelease,
-  FIRST_RELEASE,
-  LAST_RELEASE,
-  missingRelease,
-  SECOND_RELEASE,
-  THIRD_RELEASE,
-  type ReleasedVersion,
-} from '../harness/released-version.ts';
+import { executableOf } from '../harness/release-builds.ts';
+import { LAST_RELEASE, missingReleases, RELEASES, type Release } from '../harness/releases.ts';
 import { MILLRACE, startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { addDecidedStreams, changeLeaders, DECIDED_STREAMS, requestDecisions } from './decided-requests.ts';
 import { SteadyClients } from './steady-clients.ts';
 import { contentOf } from './store-content.ts';
-import { assertLimitWaits, assertSettingsWork, storeOldKeys } from './upgraded-settings.ts';
+import { assertSettingWaits, assertSettingsWork, storeOldKeys } from './upgraded-settings.ts';
 import { LASTING_STREAMS, PICTURE, writeStore, type WorkInHand } from './written-store.ts';
 
 const REPLICATED = [
@@ -34,7 +28,7 @@ const REPLICATED = [
 /** The brackets matter: the log also has random ids, which may contain any three letters. */
 const SIGN_OF_DAMAGE = /digestDoubt|digestMismatch|Damaged|\[FTL\]/;
 
-const obstacle = await missingRelease();
+const skip = missingReleases();
 
 /** Checks that clients can continue with the new server where they stopped with the old one. */
 async function goOn(connection: NatsConnection, { ackSubject, dueMs }: WorkInHand, keptId: number): Promise<void> {
@@ -118,13 +112,20 @@ async function assertReplicas(servers: Servers, stream: string, acked: ReadonlyM
   for (const other of found.slice(1)) assert.deepEqual(other, found[0], stream);
 }
 
+function storeOf({ directory, name }: ServerProcess): string {
+  return join(directory, name);
+}
+
+async function storeFormatOf(node: ServerProcess): Promise<number> {
+  const files = await readdir(storeOf(node), { recursive: true });
+  const identity = files.find((file) => file.endsWith('identity.json'))!;
+  return (JSON.parse(await readFile(join(storeOf(node), identity), 'utf8')) as { readonly format: number }).format;
+}
+
 /** Has a single server of a release write a store, and checks that the new version opens all of it. */
-async function assertOpensStore(
-  { binary, commit }: ReleasedVersion,
-  signal: NodeJS.Signals,
-  jetstream = '',
-): Promise<void> {
-  const servers = await startServers({ nodes: 1, binary, jetstream });
+async function assertOpensStore(release: Release, format: number, signal: NodeJS.Signals): Promise<void> {
+  const jetstream = format === release.storeFormats.encrypted ? 'key: "a key for the upgrade"' : '';
+  const servers = await startServers({ nodes: 1, binary: await executableOf(release), jetstream });
   const { first: server } = servers;
   try {
     const client = await connect({ servers: server.url });
@@ -132,6 +133,7 @@ async function assertOpensStore(
     const contents = await Promise.all(LASTING_STREAMS.map((stream) => contentOf(client, stream)));
     await client.close();
     await server.kill(signal);
+    assert.equal(await storeFormatOf(server), format);
 
     server.binary = MILLRACE;
     server.start();
@@ -140,41 +142,35 @@ async function assertOpensStore(
     for (const [at, stream] of LASTING_STREAMS.entries()) {
       assert.deepEqual(await contentOf(connection, stream), contents[at], stream);
     }
-    // The first messages were purged, and only the first release keeps the ids of such messages.
-    await goOn(connection, work, commit === FIRST_RELEASE ? 0 : 12);
+    // The first messages were purged, which frees their ids in all but the first release.
+    await goOn(connection, work, release.applyLevel < LEVEL_OF.purgeFreesIds ? 0 : 12);
     await connection.close();
   } finally {
     await servers.stop('SIGKILL');
   }
 }
 
-describe('an upgrade from the first release', { skip: obstacle ?? false }, () => {
-  let release: ReleasedVersion;
-  before(async () => {
-    release = await buildRelease(FIRST_RELEASE);
+describe('the stores of all releases', { skip }, () => {
+  // Each format comes from the release that introduced it, and the present one also from the last release.
+  const writers = RELEASES.flatMap((release) =>
+    Object.values(release.storeFormats).map((format) => ({ release, format })),
+  ).filter(({ release, format }, at, all) => {
+    const isFirst = all.findIndex((other) => other.format === format) === at;
+    return isFirst || (release === LAST_RELEASE && format === release.storeFormats.plain);
   });
-  after(() => release.remove());
-
-  for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-    test(`the new version opens the complete store of an old server that was stopped by ${signal}`, async () => {
-      await assertOpensStore(release, signal);
-    });
+  for (const { release, format } of writers) {
+    const isFormer = format < LAST_RELEASE.storeFormats.plain;
+    for (const signal of isFormer ? (['SIGTERM', 'SIGKILL'] as const) : (['SIGKILL'] as const)) {
+      const server = `${release.version} (${release.commit}), stopped by ${signal}`;
+      test(`the new version opens the complete store of format ${format} from ${server}`, async () => {
+        await assertOpensStore(release, format, signal);
+      });
+    }
   }
-});
-
-describe('an upgrade from the second release', { skip: obstacle ?? false }, () => {
-  let release: ReleasedVersion;
-  before(async () => {
-    release = await buildRelease(SECOND_RELEASE);
-  });
-  after(() => release.remove());
-
-  test('the new version opens the complete encrypted store of an old server', async () => {
-    await assertOpensStore(release, 'SIGTERM', 'key: "a key for the upgrade"');
-  });
 
   test('settings that an old server stored and ignored stay without effect, and it refuses the new store', async () => {
-    const servers = await startServers({ nodes: 1, binary: release.binary });
+    const old = await executableOf(RELEASES.findLast(({ applyLevel }) => applyLevel < LEVEL_OF.settingsInMetadata)!);
+    const servers = await startServers({ nodes: 1, binary: old });
     const { first: server } = servers;
     const connection = await connect({ servers: server.url, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
     const restart = async (binary: string): Promise<void> => {
@@ -186,7 +182,7 @@ describe('an upgrade from the second release', { skip: obstacle ?? false }, () =
       await storeOldKeys(connection);
       await restart(MILLRACE);
       await assertSettingsWork(connection);
-      await assert.rejects(restart(release.binary), /the data has format 4/);
+      await assert.rejects(restart(old), /the data has format 4/);
     } finally {
       await connection.close();
       await servers.stop('SIGKILL');
@@ -194,19 +190,14 @@ describe('an upgrade from the second release', { skip: obstacle ?? false }, () =
   });
 });
 
-describe('an upgrade from the third release', { skip: obstacle ?? false }, () => {
-  let release: ReleasedVersion;
+describe('a cluster of the last release', { skip }, () => {
+  let binary: string;
   before(async () => {
-    release = await buildRelease(THIRD_RELEASE);
-  });
-  after(() => release.remove());
-
-  test('the new version opens the complete encrypted store of an old server that was killed', async () => {
-    await assertOpensStore(release, 'SIGKILL', 'key: "a key for the upgrade"');
+    binary = await executableOf(LAST_RELEASE);
   });
 
   test('nodes are upgraded one by one while clients are active, and all replicas stay equal', async () => {
-    const servers = await startServers({ nodes: 3, binary: release.binary });
+    const servers = await startServers({ nodes: 3, binary });
     const connection = await connect({ servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
     const clients: SteadyClients[] = [];
     try {
@@ -238,7 +229,7 @@ describe('an upgrade from the third release', { skip: obstacle ?? false }, () =>
   });
 
   test('replicas of both versions catch up from checkpoints of the other', async () => {
-    const servers = await startServers({ nodes: 3, binary: release.binary });
+    const servers = await startServers({ nodes: 3, binary });
     const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
     const connection = await connect({ servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
     const { streams } = await connection.jetstreamManager(PATIENT);
@@ -273,28 +264,16 @@ describe('an upgrade from the third release', { skip: obstacle ?? false }, () =>
       await change([first, third]);
       first.binary = MILLRACE;
       await start();
-      await assertLimitWaits(connection, 'FILES');
+      await assertSettingWaits(connection, 'FILES');
       for (const node of servers.nodes) assert.doesNotMatch(await node.log(), SIGN_OF_DAMAGE, node.name);
     } finally {
       await connection.close();
       await servers.stop('SIGKILL');
     }
   });
-});
-
-describe('an upgrade from the last release', { skip: obstacle ?? false }, () => {
-  let release: ReleasedVersion;
-  before(async () => {
-    release = await buildRelease(LAST_RELEASE);
-  });
-  after(() => release.remove());
-
-  test('the new version opens the complete store of an old server that was killed', async () => {
-    await assertOpensStore(release, 'SIGKILL');
-  });
 
   test('nodes are upgraded one by one under load: no publish fails, none is lost, and nothing is rescued', async () => {
-    const servers = await startServers({ nodes: 3, binary: release.binary });
+    const servers = await startServers({ nodes: 3, binary });
     const acked = new Map<number, number>();
     try {
       await addNumbers(servers.first);
@@ -323,10 +302,9 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
   });
 
   test('a cluster whose disks were rolled back rescues itself only once its last node is upgraded', async () => {
-    const servers = await startServers({ nodes: 3, binary: release.binary });
+    const servers = await startServers({ nodes: 3, binary });
     const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
     const acked = new Map<number, number>();
-    const storeOf = ({ directory, name }: ServerProcess): string => join(directory, name);
     const stopAll = (): Promise<unknown> => Promise.all(servers.nodes.map((node) => node.kill('SIGTERM')));
     try {
       await addNumbers(first);
@@ -345,7 +323,7 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
         if (node !== third) node.binary = MILLRACE;
         node.start();
       }
-      const advice = `a rescue is not possible while ${third.name} runs version 0.2.0`;
+      const advice = `a rescue is not possible while ${third.name} runs version ${LAST_RELEASE.version}`;
       for (const node of [first, second]) await waitFor(advice, async () => (await node.log()).includes(advice));
       for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /rescue\.begun/, node.name);
 

@@ -3,33 +3,33 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { buildRelease, missingRelease, type ReleasedVersion } from '../harness/released-version.ts';
+import { executableOf } from '../harness/release-builds.ts';
+import { findRelease, missingReleases } from '../harness/releases.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { BackupStage, chainNames } from './backup-stage.ts';
 import { CommandLine, shellWords } from './command-line.ts';
 
 /** The last release without cuts. Version 0.1 wrote the same files. */
-const WITHOUT_CUTS = 'b2fb7678';
+const WITHOUT_CUTS = findRelease('0.2.0')!;
 
-describe('backups and version 0.2', { skip: await missingRelease() }, () => {
+describe('backups and version 0.2', { skip: missingReleases() }, () => {
   const [atOld, atNew] = [new CommandLine(), new CommandLine()];
   const [old, current] = [new BackupStage(atOld), new BackupStage(atNew)];
   const root = temporaryDirectory('versions');
-  let release: ReleasedVersion;
+  let binary: string;
   let servers: readonly Servers[] = [];
   before(async () => {
-    release = await buildRelease(WITHOUT_CUTS);
-    servers = await Promise.all([startServers({ nodes: 1, binary: release.binary }), startServers({ nodes: 1 })]);
+    binary = await executableOf(WITHOUT_CUTS);
+    servers = await Promise.all([startServers({ nodes: 1, binary }), startServers({ nodes: 1 })]);
     [atOld.url, atNew.url] = [servers[0]!.first.url, servers[1]!.first.url];
   });
   after(async () => {
     await Promise.all(servers.map((each) => each.stop('SIGKILL')));
-    await release.remove();
   });
 
   async function oldTool({ url }: CommandLine, line: string): Promise<void> {
-    const { code, stderr } = await new CommandLine(url, release.binary).start(shellWords(line)).ended;
+    const { code, stderr } = await new CommandLine(url, binary).start(shellWords(line)).ended;
     assert.equal(code, 0, stderr);
   }
 

@@ -1,6 +1,5 @@
 /** The router of the last release and the present one, as two nodes that exchange interest and frames. */
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
@@ -10,13 +9,13 @@ import { build } from 'esbuild';
 import type { NodeId } from '../../../src/base/brand.ts';
 import * as present from '../../../src/router/index.ts';
 import type { ReceivedMessage } from '../../../src/router/types.ts';
+import { extractSources, LAST_RELEASE, missingReleases } from '../../harness/releases.ts';
 import { temporaryDirectory } from '../../harness/temporary-directory.ts';
 import { ManualRuntime } from '../../harness/manual-runtime.ts';
 
-const RELEASE = 'b0fa0f0';
 const ROOT = join(import.meta.dirname, '..', '..', '..');
-const hasRelease = spawnSync('git', ['cat-file', '-e', `${RELEASE}^{commit}`], { cwd: ROOT }).status === 0;
-const skip = !hasRelease && `needs git and commit ${RELEASE}, which a shallow clone or a source archive lacks`;
+/** The router of the last release, and the folders that it imports. */
+const SOURCES = ['src/server/router', 'src/base', 'src/protocol'];
 
 const same = (subject: string) => ({
   account: 'A',
@@ -31,16 +30,12 @@ const IMPORTS: readonly present.AccountImport[] = [
 ];
 const payload = Buffer.from('x');
 
-describe('nodes of the last release and of this version', { skip }, () => {
+describe('nodes of the last release and of this version', { skip: missingReleases() }, () => {
   let directory: string;
   let released: typeof present;
   before(async () => {
     directory = temporaryDirectory('router');
-    const input = execFileSync('git', ['archive', RELEASE, 'src/base', 'src/server/protocol', 'src/server/router'], {
-      cwd: ROOT,
-      maxBuffer: 2 ** 26,
-    });
-    execFileSync('tar', ['-x', '-C', directory], { input });
+    extractSources(LAST_RELEASE.commit, directory, SOURCES);
     symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
     const outfile = join(directory, 'router.mjs');
     await build({
