@@ -7,7 +7,7 @@ import { builtinModules, createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { build, type Plugin } from 'esbuild';
 import { ownVersion, versionLine } from '../src/node/cli/version.ts';
-import { bundledLicenses } from './bundled-licenses.ts';
+import { billOfMaterials, bundledPackages, licensesOf } from './bundled-licenses.ts';
 import { commitOf } from './commit.ts';
 import { BANNER, checkOrder, toCommonJs } from './common-js.ts';
 
@@ -156,7 +156,9 @@ for (const path of Object.keys({ ...page.metafile.outputs, ...launcher.metafile.
 write('launcher/index.d.ts', readFileSync(join(root, 'src/launcher/api.ts'), 'utf8'));
 
 write('package.json', '{ "type": "commonjs" }\n');
-write('LICENSES.txt', bundledLicenses(root, Object.keys({ ...metafile.inputs, ...page.metafile.inputs })));
+const bundled = bundledPackages(root, Object.keys({ ...metafile.inputs, ...page.metafile.inputs }));
+write('LICENSES.txt', licensesOf(bundled));
+write('bundled.cdx.json', billOfMaterials(bundled));
 // The executable prints these without starting Node.js.
 mkdirSync(join(output, 'version'), { recursive: true });
 for (const program of ['millrace', 'nats-server'])

@@ -11,6 +11,8 @@ import { temporaryDirectory } from '../harness/temporary-directory.ts';
 const ROOT = join(import.meta.dirname, '..', '..');
 
 interface PackageFile {
+  readonly name: string;
+  readonly version: string;
   readonly dependencies: Readonly<Record<string, string>>;
 }
 
@@ -50,11 +52,10 @@ test('the packed package runs a cluster and the commands, with only its own depe
   });
 });
 
-test('every bundled package is a dependency for production, where audits and image scanners look', () => {
+test('every bundled package has its licence, and is listed where audits and image scanners look', () => {
   const read = (...path: string[]): unknown => JSON.parse(readFileSync(join(ROOT, ...path), 'utf8'));
-  const { packages } = read('package-lock.json') as {
-    readonly packages: Readonly<Record<string, { readonly dev?: boolean }>>;
-  };
+  const { components } = read('dist', 'bundled.cdx.json') as { readonly components: readonly PackageFile[] };
+  const licenses = readFileSync(join(ROOT, 'dist', 'LICENSES.txt'), 'utf8');
   const maps = readdirSync(join(ROOT, 'dist'), { recursive: true, encoding: 'utf8' }).filter((name) =>
     name.endsWith('.map'),
   );
@@ -63,10 +64,23 @@ test('every bundled package is a dependency for production, where audits and ima
     sources.flatMap((source) => /node_modules\/(?:.*\/node_modules\/)?(?:@[^/]+\/)?[^/]+/.exec(source) ?? []),
   );
   assert.ok(bundled.has('node_modules/@grpc/grpc-js'));
-  assert.deepEqual(
-    [...bundled].filter((path) => packages[path]?.dev === true),
-    [],
-  );
+  for (const path of bundled) {
+    const { name, version } = read(path, 'package.json') as PackageFile;
+    assert.ok(
+      components.some((each) => each.name === name && each.version === version),
+      name,
+    );
+    assert.ok(licenses.includes(`\n${name} ${version} (`), name);
+  }
+  assert.doesNotMatch(licenses, /^\S+ \d\S* \(.*\)\n(\n-{80}|$(?!\n))/m, 'a package has no text of its licence');
+});
+
+test('the packages that the product is built on are dependencies, and the other bundled ones are not installed', () => {
+  const { dependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as PackageFile;
+  const foundations = ['@grpc/grpc-js', 'level', 'pino', 'prom-client', 'protobufjs'];
+  // These have native code, or are loaded by a worker thread.
+  const unbundled = ['@node-rs/crc32', 'bcryptjs', 'snappy'];
+  assert.deepEqual(Object.keys(dependencies), [...foundations, ...unbundled].sort());
 });
 
 test('the version is printed without Node.js', () => {
