@@ -17,36 +17,19 @@ import {
   type ConsumerMachine,
 } from '../src/stream/index.ts';
 import { STATUS_FOLLOWER } from '../test/consumer/fake-stream.ts';
-import { baseConfig as config } from '../test/stream/stream-fixture.ts';
+import { baseConfig as config, RecordingConsumers } from '../test/stream/stream-fixture.ts';
 
 const BATCH = 500;
 const ENTRIES = 4_000;
 const PAYLOAD_BYTES = 128;
 
 const nothing = (): void => undefined;
-const consumerMachine: ConsumerMachine = {
-  applyOperation: nothing,
-  applyProgress: nothing,
-  messagesStored: nothing,
+/** A follower has no term, and the stream no consumers. */
+const consumerMachine: ConsumerMachine = Object.assign(new RecordingConsumers(), {
+  term: undefined,
   messageRemoved: nothing,
   messagesRemovedBelow: nothing,
-  startedAgain: nothing,
-  needs: () => true,
-  statusChanged: nothing,
-  beforeHandover: () => Promise.resolve(),
-  staysLeader: nothing,
-  canProposeAgain: nothing,
-  beforeProposal: nothing,
-  beforeHeartbeat: nothing,
-  configChanged: nothing,
-  consumerCount: () => 0,
-  digest: () => 0,
-  beginCheckpoint: nothing,
-  writePages: () => true,
-  endCheckpoint: nothing,
-  restore: nothing,
-  close: nothing,
-};
+});
 
 const status: GroupStatus = { ...STATUS_FOLLOWER, term: 1 as Term, leader: 'n1' as NodeId, voters: [] };
 
@@ -77,7 +60,7 @@ function measure(
   name: string,
   options: { subjectOf: (message: number) => string; config?: Partial<StreamConfig> },
 ): void {
-  const { machine, instance } = createStream({
+  const stream = createStream({
     account: 'A',
     config: { ...config, ...options.config },
     revision: 1,
@@ -91,13 +74,13 @@ function measure(
   for (let index = 1; index <= ENTRIES; index++) {
     const entry = batch(index, options.subjectOf);
     const begin = process.hrtime.bigint();
-    machine.apply([entry]);
+    stream.apply([entry]);
     spentNs += process.hrtime.bigint() - begin;
   }
   const rate = (ENTRIES * BATCH) / (Number(spentNs) / 1e9);
-  const { messages } = instance.state();
+  const { messages } = stream.state();
   console.log(`${name.padEnd(44)} ${(rate / 1e6).toFixed(2).padStart(6)} M messages/s   (${messages} held)`);
-  machine.close();
+  stream.close();
 }
 
 /** Spread over `count` without a pattern that a cache would like. */

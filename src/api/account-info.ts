@@ -15,9 +15,9 @@ export const ACCOUNT_INFO: Endpoint = {
 
   async handle(call) {
     const { backend, account, totals } = call;
-    const usage = await backend.accountUsage(account);
+    const usage = await backend.usage.total(account);
     const configs = backend.catalogue.streams(account).map(assignedConfig);
-    const limits = backend.accountLimits(account)!;
+    const limits = backend.accounts.get(account)!;
     // A tier that the account has lost is shown without limits, as long as it has streams.
     const used = Object.fromEntries(configs.map(({ numReplicas }) => [tierName(numReplicas), limits]));
     const tiers = Object.entries({ ...used, ...limits.tiers }).map(([name, own]) => {

@@ -11,11 +11,11 @@ export const ACCOUNT_PURGE: Endpoint = {
   async handle({ backend, args, turns }) {
     const account = args[0]!;
     if (/[\\/]/.test(account)) return failure(streamFailed('account name can not contain path separators'));
-    await backend.catalogueBarrier();
+    await backend.cluster.meta.writer.barrier();
     await turns.run(account, async () => {
       for (const { name } of backend.catalogue.streams(account)) {
-        const { kind } = await backend.change({ kind: 'deleteStream', account, name });
-        if (kind === 'applied') backend.announce(account, name, 'delete');
+        const { kind } = await backend.cluster.meta.writer.change({ kind: 'deleteStream', account, name });
+        if (kind === 'applied') backend.advisories.streamAction(account, name, 'delete');
       }
     });
     return success({ initiated: true });

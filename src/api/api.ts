@@ -79,7 +79,7 @@ export class Api {
     if (endpoint.place === 'anyReplica') return this.#directGetNode(account, args[0]!, assignment);
     // This node may not know the stream yet. Only the meta leader can say that it does not exist.
     if (assignment === undefined) return backend.metaLeader();
-    return backend.leaderOf(assignment);
+    return backend.cluster.leaders.leaderOf(assignment.group);
   }
 
   /** Returns the group whose leader the call needs. */
@@ -114,7 +114,7 @@ export class Api {
   /** Chooses this node's replica, or else the leader, which every other replica would have to ask as well. */
   #linearizableGetNode(assignment: StreamAssignment): NodeId | undefined {
     const backend = this.#backend;
-    const leader = backend.leaderOf(assignment);
+    const leader = backend.cluster.leaders.leaderOf(assignment.group);
     if (leader === undefined || !backend.isUp(leader)) return undefined;
     return backend.replicas.directGetReplica(assignment.account, assignment.name) === undefined ? leader : backend.node;
   }
@@ -133,9 +133,9 @@ export class Api {
     if (assignment === undefined) return undefined;
     if (this.#backend.replicas.localStream(account, assignment.name) !== undefined) return this.#backend.node;
     // Nodes that are joining the group may not have the stream's data yet.
-    if (assignment.reconfiguration !== undefined) return this.#backend.leaderOf(assignment);
+    if (assignment.reconfiguration !== undefined) return this.#backend.cluster.leaders.leaderOf(assignment.group);
     const up = assignment.members.filter(
-      (member) => member !== this.#backend.node && this.#backend.isResponsive(member),
+      (member) => member !== this.#backend.node && this.#backend.cluster.isResponsive(member),
     );
     return up[Math.floor(this.#backend.runtime.random() * up.length)];
   }
@@ -166,7 +166,7 @@ export class Api {
     const bytes = treeBytesOf(request.body);
     if (bytes <= LARGE_TREES_BYTES) return this.#dispatch(request);
     const { memory } = this.#backend;
-    const isShort = this.#backend.nodes().some(({ node }) => memory.pressureOf(node) !== 'normal');
+    const isShort = this.#backend.cluster.nodes().some(({ node }) => memory.pressureOf(node) !== 'normal');
     const fits = !isShort && bytes <= memory.budget.limitBytes * MAX_TREES_SHARE;
     const answer = fits ? memory.lend(bytes, () => this.#dispatch(request), bytes) : undefined;
     if (answer !== undefined) return answer;
@@ -195,7 +195,7 @@ export class Api {
   }
 
   async #handleOnReplica(endpoint: Exclude<Endpoint, StreamEndpoint>, call: Call): Promise<ApiResponse> {
-    if (this.#backend.accountLimits(call.account) === undefined) return NO_RESPONDERS;
+    if (this.#backend.accounts.get(call.account) === undefined) return NO_RESPONDERS;
     const { notBefore } = call.request;
     if (notBefore !== undefined && !(await this.#backend.replicas.caughtUp(call.account, call.args[0]!, notBefore))) {
       return NO_RESPONDERS;
@@ -226,7 +226,7 @@ export class Api {
     }
     if (endpoint.systemOnly === true) return undefined;
     if (endpoint.fromSystemAccount === true && call.account === this.#backend.systemAccount) return undefined;
-    const enabled = call.account !== this.#backend.systemAccount && this.#backend.accountLimits(call.account);
+    const enabled = call.account !== this.#backend.systemAccount && this.#backend.accounts.get(call.account);
     return enabled ? undefined : failure(JETSTREAM_NOT_ENABLED_FOR_ACCOUNT);
   }
 
@@ -247,7 +247,7 @@ export class Api {
     const expiring = this.#backend.replicas.localStream(call.account, name)?.stream.overdueExpiry;
     if (expiring !== undefined) await waitAtMost(this.#backend.runtime, EXPIRY_WAIT_MS, expiring);
     const settling =
-      endpoint.sees && this.#backend.replicas.localStream(call.account, name)?.consumers.settled(endpoint.sees);
+      endpoint.sees && this.#backend.replicas.localStream(call.account, name)?.consumers.term?.settled(endpoint.sees);
     if (settling !== undefined) await settling;
     const answer = await this.#inGrowthTurn(endpoint.keptBytes?.(call), () =>
       this.#answerAsLeader(endpoint, call, assignment),
@@ -289,7 +289,7 @@ export class Api {
   async #findStream(account: string, name: string): Promise<StreamAssignment | undefined> {
     const known = this.#backend.catalogue.stream(account, name);
     if (known !== undefined || this.#backend.metaLeader() !== this.#backend.node) return known;
-    await this.#backend.catalogueBarrier();
+    await this.#backend.cluster.meta.writer.barrier();
     return this.#backend.catalogue.stream(account, name);
   }
 

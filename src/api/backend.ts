@@ -6,15 +6,7 @@ import type { MemoryBudget } from '../base/memory-budget.ts';
 import type { NodeId, TimestampUs } from '../base/brand.ts';
 import type { MemoryPressure } from '../base/memory-pressure.ts';
 import type { Runtime } from '../base/runtime.ts';
-import type {
-  Catalogue,
-  CatalogueChange,
-  CatalogueResult,
-  NodeInfo,
-  PlacementResult,
-  PlacementWish,
-  StreamAssignment,
-} from '../cluster/index.ts';
+import type { Catalogue, ClusterNode, StreamAssignment } from '../cluster/index.ts';
 import type { ConsumerSet, RedrivePorts } from '../consumer/index.ts';
 import type { GroupId, LogIndex, Term } from '../raft/index.ts';
 import type { OriginInfo } from '../sourcing/index.ts';
@@ -194,6 +186,19 @@ export interface RedriveStreams extends RedrivePorts {
   ): Promise<{ readonly exists: boolean; readonly prefix?: string } | undefined>;
 }
 
+export interface ApiArchives {
+  /**
+   * Sends an archive of the stream to the subject in `request`. This node must lead the stream. Errors are reported to
+   * the receiver only.
+   */
+  send(stream: ApiStream & { readonly account: string }, request: SnapshotRequest): void;
+  /**
+   * Prepares a restore: returns the subject to which the client sends the archive's chunks. The stream must be marked
+   * as `restoring`, and is deleted if the restore fails. Only for the leader of the meta group.
+   */
+  receive(assignment: StreamAssignment, restore: RestoreRequest): string;
+}
+
 export interface ApiBackend {
   readonly replicas: ApiReplicas;
   readonly runtime: Runtime;
@@ -209,54 +214,32 @@ export interface ApiBackend {
   readonly strict: boolean;
   readonly serverLimits: ServerLimits;
   readonly memory: ApiMemory;
+  readonly cluster: ClusterNode;
+  /** The streams that clients can see. */
   readonly catalogue: Catalogue;
-  /** Undefined if the account has no JetStream. */
-  accountLimits(account: string): AccountLimits | undefined;
-  accountUsage(account: string): Promise<AccountUsage>;
+  /** The limits of each account; undefined if it has no JetStream. */
+  readonly accounts: ReadonlyMap<string, AccountLimits | undefined>;
+  readonly usage: { total(account: string): Promise<AccountUsage> };
+  readonly archives: ApiArchives;
+  readonly redrives: { streamsOf(account: string): RedriveStreams };
+  readonly balancer: {
+    /** This node leads the stream in `term`, and steps down on request. The load of nodes must not undo that. */
+    operatorChooses(assignment: StreamAssignment, term: Term): void;
+  };
+  readonly advisories: { streamAction(account: string, stream: string, action: StreamAction): void };
   /** True if the node is known to the cluster and connected right now. */
   isUp(node: NodeId): boolean;
-  /** See `ClusterNode.isResponsive`. */
-  isResponsive(node: NodeId): boolean;
-  /** All known nodes, including this one. */
-  nodes(): readonly Pick<NodeInfo, 'node' | 'up' | 'tags' | 'lastContactMs' | 'limits' | 'jetstream'>[];
   /**
    * True if every member of the cluster is known to apply the settings in the metadata of streams and consumers.
    * `level`: the apply level of later settings.
    */
   knowsSettings(level?: number): boolean;
-  /** See `ClusterNode.place`. */
-  place(wish: PlacementWish): PlacementResult;
   /** See `ClusterNode.removeNode`. Also publishes an advisory. @throws {UnavailableError} */
   removeNode(node: NodeId): Promise<boolean>;
 
-  /** See `ClusterNode.change`. @throws {UnavailableError} */
-  change(change: CatalogueChange): Promise<CatalogueResult>;
-  /** See `ClusterNode.catalogueBarrier`. @throws {UnavailableError} */
-  catalogueBarrier(): Promise<void>;
   metaLeader(): NodeId | undefined;
   transferMetaLeadership(to?: NodeId): Promise<boolean>;
 
-  /**
-   * Sends an archive of the stream to the subject in `request`. This node must lead the stream. Errors are reported to
-   * the receiver only.
-   */
-  sendArchive(stream: ApiStream & { readonly account: string }, request: SnapshotRequest): void;
-  /**
-   * Prepares a restore: returns the subject to which the client sends the archive's chunks. The stream must be marked
-   * as `restoring`, and is deleted if the restore fails. Only for the leader of the meta group.
-   */
-  receiveArchive(assignment: StreamAssignment, restore: RestoreRequest): string;
-
-  redriveStreams(account: string): RedriveStreams;
-
-  /** This node leads the stream in `term`, and steps down on request. The load of nodes must not undo that. */
-  operatorChoosesLeader(assignment: StreamAssignment, term: Term): void;
-
-  /** Publishes an advisory that a stream was created, changed or deleted. */
-  announce(account: string, stream: string, action: StreamAction): void;
-
-  /** The stream's leader, as far as this node knows. */
-  leaderOf(assignment: StreamAssignment): NodeId | undefined;
   /**
    * Forwards the request to the API of the stream's leader, which may be this node, and resolves with its JSON answer.
    * Waits until a leader is ready and has applied `assignment.revision`. Resolves with undefined if there is no leader

@@ -32,7 +32,7 @@ function serverCall(
       if (isEmptyBody(request.body)) return failure(BAD_REQUEST);
       const body = decodeBody(call, REQUEST);
       if (!body.ok) return failure(body.error);
-      await backend.catalogueBarrier();
+      await backend.cluster.meta.writer.barrier();
       const { peer = '', peer_id: id = '' } = body.value;
       const server = findServer(backend, peer) ?? findServer(backend, id);
       if (server === undefined) return failure(NOT_A_CLUSTER_MEMBER);

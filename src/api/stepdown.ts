@@ -57,7 +57,7 @@ function stepDownStream(call: StreamCall): Answer {
   const successor = chooseSuccessor(call, call.assignment.members);
   if (!successor.ok) return failure(successor.error);
   if (call.assignment.members.length === 1) return success({ success: true });
-  call.backend.operatorChoosesLeader(call.assignment, call.stream.status.term);
+  call.backend.balancer.operatorChooses(call.assignment, call.stream.status.term);
   return begin(() => call.stream.transferLeadership(successor.node));
 }
 
@@ -78,7 +78,7 @@ function chooseSuccessor(call: Call, candidates: readonly NodeId[]): Successor {
   if (preferred !== '') return preferredSuccessor(backend, candidates, preferred);
   const wanted = strings(tags);
   if (cluster === '' && wanted.length === 0) return { ok: true, node: undefined };
-  const fitting = backend
+  const fitting = backend.cluster
     .nodes()
     .filter(({ node, up }) => up && node !== backend.node && candidates.includes(node))
     .find((info) => wanted.every((tag) => hasTag(info, tag)));

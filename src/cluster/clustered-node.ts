@@ -15,6 +15,7 @@ import { randomBase62 } from './catalogue/group-name.ts';
 import { InterestTable } from './interest.ts';
 import { LeaderTable } from './leader-table.ts';
 import { CatalogueCurrency } from './catalogue/catalogue-currency.ts';
+import type { CatalogueState } from './catalogue/catalogue-state.ts';
 import type { NodeFacts } from './catalogue/catalogue-writer.ts';
 import { FRAME, type Approach, type Description, type LinkListener, type Links } from './links.ts';
 import { KnownNodes } from './known-nodes.ts';
@@ -26,21 +27,7 @@ import { uniqueTagOf } from './catalogue/placement.ts';
 import { Reconfigurator } from './reconfigurator.ts';
 import { Requests } from './requests.ts';
 import { ClusterRescue } from './rescue/rescue.ts';
-import type {
-  AvailableRoom,
-  Catalogue,
-  CatalogueChange,
-  CatalogueListener,
-  CatalogueResult,
-  ClusterNode,
-  InterestNotice,
-  NodeInfo,
-  PlacementResult,
-  PlacementWish,
-  RequestHandler,
-  StreamAssignment,
-  TrafficKind,
-} from './types.ts';
+import type { AvailableRoom, ClusterNode, NodeInfo, RequestHandler, StreamAssignment, TrafficKind } from './types.ts';
 
 const INSTANCE_CHARS = 16;
 const NO_BODY = Buffer.alloc(0);
@@ -57,17 +44,18 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   readonly clusterName: string;
   readonly clustered = true;
   readonly host: RaftHost;
+  readonly catalogue: CatalogueState;
+  readonly meta: MetaMember;
+  readonly leaders: LeaderTable;
+  readonly interest: InterestTable;
   readonly rescue: ClusterRescue | undefined;
   readonly #peers: PeerOptions;
   readonly #links: Links;
   readonly #logger: Logger;
   readonly #knownNodes: KnownNodes;
   readonly #firstContact: FirstContact;
-  readonly #meta: MetaMember;
   readonly #keeper: MetaKeeper;
   readonly #entry: MetaEntry;
-  readonly #leaders: LeaderTable;
-  readonly #interest: InterestTable;
   readonly #requests: Requests;
   readonly #reconfigurator: Reconfigurator;
   readonly #currency: CatalogueCurrency;
@@ -93,8 +81,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#runtime = runtime;
     const peersUp = (): Iterable<NodeId> => this.#linked;
     this.#requests = new Requests(node, (to, kind, body) => this.#sendTraffic(to, kind, body), runtime);
-    this.#leaders = new LeaderTable(node, this.#links, runtime, peersUp);
-    this.#interest = new InterestTable(this.#links, runtime, peersUp);
+    this.leaders = new LeaderTable(node, this.#links, runtime, peersUp);
+    this.interest = new InterestTable(this.#links, runtime, peersUp);
     this.#knownNodes = new KnownNodes({
       links: this.#links,
       runtime,
@@ -141,7 +129,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
               .map((peer) => peer.node)
           : undefined,
     });
-    this.#meta = new MetaMember(options.host, {
+    this.meta = new MetaMember(options.host, {
       runtime,
       clusterName,
       members: () => this.#placementNodes(),
@@ -152,8 +140,9 @@ export class ClusteredNode implements ClusterNode, LinkListener {
         this.#keeper.review();
       },
     });
+    this.catalogue = this.meta.catalogue;
     this.#keeper = new MetaKeeper({
-      meta: this.#meta,
+      meta: this.meta,
       runtime,
       logger,
       isUp: (peer) => this.#up.has(peer),
@@ -163,7 +152,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     });
     this.#entry = new MetaEntry({
       knownNodes: this.#knownNodes,
-      meta: this.#meta,
+      meta: this.meta,
       keeper: this.#keeper,
       requests: this.#requests,
       runtime,
@@ -171,19 +160,19 @@ export class ClusteredNode implements ClusterNode, LinkListener {
       state: peers.state,
       fatal: peers.fatal,
       host: options.host,
-      metaLeader: () => this.#leaders.leaderOf(META_GROUP),
+      metaLeader: () => this.leaders.leaderOf(META_GROUP),
       catalogueIsCurrent: () => this.catalogueIsCurrent(),
       left: () => {
-        this.#leaders.forget(META_GROUP);
+        this.leaders.forget(META_GROUP);
       },
     });
     this.#currency = new CatalogueCurrency({
       runtime,
       requests: this.#requests,
-      status: () => this.#meta.status,
-      leader: () => this.#leaders.leaderOf(META_GROUP),
-      barrier: () => this.#meta.writer.barrier(),
-      nextGroup: () => this.#meta.catalogue.nextGroup,
+      status: () => this.meta.status,
+      leader: () => this.leaders.leaderOf(META_GROUP),
+      barrier: () => this.meta.writer.barrier(),
+      nextGroup: () => this.catalogue.nextGroup,
       newGroupsBeginAt: (first) => {
         this.host.newGroupsBeginAt(first);
         this.#entry.newGroupsBeginAt(first);
@@ -193,29 +182,25 @@ export class ClusteredNode implements ClusterNode, LinkListener {
       node,
       runtime,
       logger,
-      assignment: (group) => this.#meta.catalogue.streamOfGroup(group),
+      assignment: (group) => this.catalogue.streamOfGroup(group),
       group: (group) => this.host.group(group),
       settle: (assignment) => this.#settle(assignment),
     });
-    const parts = { knownNodes: this.#knownNodes, meta: this.#meta, entry: this.#entry, keeper: this.#keeper };
+    const parts = { knownNodes: this.#knownNodes, meta: this.meta, entry: this.#entry, keeper: this.#keeper };
     const isUp = (peer: NodeId): boolean => this.isUp(peer);
-    const leaderOf = (group: GroupId): NodeId | undefined => this.leaderOf(group);
+    const leaderOf = (group: GroupId): NodeId | undefined => this.leaders.leaderOf(group);
     this.rescue = peers.jetstream
       ? new ClusterRescue({ ...parts, host: this.host, requests: this.#requests, runtime, logger, isUp, leaderOf })
       : undefined;
     this.#requests.serve(SETTLE_SERVICE, (_from, body) => this.#settleHere(body));
-    this.#meta.catalogue.onChange(({ previous, current }) => {
+    this.catalogue.onChange(({ previous, current }) => {
       const { group } = (current ?? previous)!;
       this.#reconfigurator.review(group);
-      if (current !== undefined && current.reconfiguration === undefined) this.#leaders.tellAgain(group);
+      if (current !== undefined && current.reconfiguration === undefined) this.leaders.tellAgain(group);
     });
-    this.#leaders.onChange((group) => {
+    this.leaders.onChange((group) => {
       if (group === META_GROUP) this.#entry.reconsider();
     });
-  }
-
-  get catalogue(): Catalogue {
-    return this.#meta.catalogue;
   }
 
   get listenPort(): number | undefined {
@@ -238,7 +223,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   }
 
   nodes(): readonly NodeInfo[] {
-    return this.#knownNodes.infos(this.#meta.catalogue.nodes());
+    return this.#knownNodes.infos(this.catalogue.nodes());
   }
 
   setClientUrls(urls: readonly string[], webSocketUrls: readonly string[] = []): void {
@@ -253,34 +238,6 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#knownNodes.setRoutes(this.#parseRoutes(routes));
     this.#knownNodes.present({ tags });
     this.#keeper.review();
-  }
-
-  metaStatus(): GroupStatus | undefined {
-    return this.#meta.status;
-  }
-
-  leaderOf(group: GroupId): NodeId | undefined {
-    return this.#leaders.leaderOf(group);
-  }
-
-  termOf(group: GroupId): number {
-    return this.#leaders.termOf(group);
-  }
-
-  change(change: CatalogueChange): Promise<CatalogueResult> {
-    return this.#meta.writer.change(change);
-  }
-
-  onCatalogueChange(listener: CatalogueListener): void {
-    this.#meta.catalogue.onChange(listener);
-  }
-
-  catalogueBarrier(): Promise<void> {
-    return this.#meta.writer.barrier();
-  }
-
-  place(wish: PlacementWish): PlacementResult {
-    return this.#meta.writer.place(wish);
   }
 
   catalogueIsCurrent(): Promise<void> {
@@ -305,44 +262,24 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   }
 
   groupStatusChanged(group: GroupId, status: GroupStatus): void {
-    this.#leaders.statusChanged(group, status);
+    this.leaders.statusChanged(group, status);
     if (group === META_GROUP) return;
     this.#reconfigurator.review(group);
     void this.#entry.renaming?.renameIn(group, status);
   }
 
   groupClosed(group: GroupId): void {
-    if (this.#meta.catalogue.streamOfGroup(group) === undefined) this.#leaders.forget(group);
-    else this.#leaders.left(group);
+    if (this.catalogue.streamOfGroup(group) === undefined) this.leaders.forget(group);
+    else this.leaders.left(group);
     this.#reconfigurator.review(group);
-  }
-
-  onLeaderChange(listener: (group: GroupId, leader: NodeId | undefined) => void): void {
-    this.#leaders.onChange(listener);
   }
 
   onNodesChange(listener: () => void): void {
     this.#nodesListeners.push(listener);
   }
 
-  setInterest(interest: InterestNotice): void {
-    this.#interest.set(interest);
-  }
-
-  onInterest(listener: (node: NodeId, interest: InterestNotice) => void): void {
-    this.#interest.onInterest(listener);
-  }
-
-  onInterestLost(listener: (node: NodeId) => void): void {
-    this.#interest.onLost(listener);
-  }
-
   onStall(listener: (node: NodeId, isStalled: boolean) => void): void {
     this.#stallListeners.push(listener);
-  }
-
-  onInterestDue(listener: () => void): void {
-    this.#interest.onDue(listener);
   }
 
   send(to: NodeId, kind: TrafficKind, frame: Buffer): boolean {
@@ -414,8 +351,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
 
   up(node: NodeId): void {
     // Interest must be sent before all other traffic on a new link.
-    this.#interest.tellAll(node);
-    this.#leaders.tellAll(node);
+    this.interest.tellAll(node);
+    this.leaders.tellAll(node);
     this.#linked.add(node);
     this.#reached(node);
   }
@@ -430,8 +367,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#linked.delete(node);
     this.#backlogs.get(node)?.close();
     this.#backlogs.delete(node);
-    this.#interest.lost(node);
-    this.#leaders.lost(node);
+    this.interest.lost(node);
+    this.leaders.lost(node);
     this.#unreached(node);
   }
 
@@ -460,7 +397,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
 
   readonly #frameHandlers: FrameHandlers = {
     interest: (from, interest) => {
-      this.#interest.receive(from, interest);
+      this.interest.receive(from, interest);
     },
     frame: (from, kind, body) => this.#handleFrame(from, kind, body),
   };
@@ -475,7 +412,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
       case FRAME.reply:
         return this.#requests.replied(from, body);
       case FRAME.leaderships:
-        return this.#leaders.receive(from, body);
+        return this.leaders.receive(from, body);
       case FRAME.nodes:
         return this.#knownNodes.told(from, body);
       case FRAME.leaving:
@@ -493,7 +430,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
 
   /** A former member in another cluster has lost its disk: an operator must decide which cluster stays. */
   #invites({ node, metaId }: Description): boolean {
-    const { catalogue, status } = this.#meta;
+    const { catalogue, status } = this.meta;
     const wasMember =
       status?.voters.includes(node) === true || catalogue.load.held(node) > 0 || catalogue.wasRemoved(node);
     const isGrown = this.#knownNodes.self.metaId.startsWith(GROWN);
@@ -501,7 +438,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   }
 
   #sendTraffic(to: NodeId, kind: number, frame: Buffer): boolean {
-    this.#interest.beforeTraffic();
+    this.interest.beforeTraffic();
     return this.#links.send(to, 'traffic', kind, frame);
   }
 
@@ -519,7 +456,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
    * that a new cluster can place streams at once.
    */
   #placementNodes(): readonly NodeId[] {
-    const { catalogue, status } = this.#meta;
+    const { catalogue, status } = this.meta;
     const members = [...(status?.voters ?? []), ...(status?.learners ?? [])];
     const placeable = members.filter((node) => !catalogue.wasRemoved(node));
     return [...new Set([...catalogue.nodes(), ...placeable])].sort();
@@ -534,7 +471,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   }
 
   async #settle({ account, name, generation }: StreamAssignment): Promise<void> {
-    const leader = this.#leaders.leaderOf(META_GROUP);
+    const leader = this.leaders.leaderOf(META_GROUP);
     if (leader === undefined) throw new UnavailableError('notLeader', 'there is no meta leader');
     const body = Buffer.from(JSON.stringify({ account, name, generation }));
     await this.#requests.request(leader, SETTLE_SERVICE, body, SETTLE_TIMEOUT_MS);
@@ -542,7 +479,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
 
   async #settleHere(body: Buffer): Promise<Buffer> {
     const told = JSON.parse(body.toString()) as { account: string; name: string; generation: number };
-    await this.#meta.writer.change({ kind: 'settleStream', ...told });
+    await this.meta.writer.change({ kind: 'settleStream', ...told });
     return NO_BODY;
   }
 

@@ -29,7 +29,7 @@ export interface HeldGroupsOptions {
   readonly logger: Logger;
   /** See `ClusterNode.catalogueIsCurrent`. */
   readonly catalogueIsCurrent: () => Promise<void>;
-  /** See `ClusterNode.leaderOf`. */
+  /** See `Leaders.leaderOf`. */
   readonly leaderOf: (group: GroupId) => NodeId | undefined;
   readonly machine: (assignment: StreamAssignment, group: GroupHandle) => StateMachine;
   /** Called when the group takes part in replication on this node. */

@@ -5,7 +5,7 @@
  *     const links = await createLinks({ node, clusterName, listen, ... });
  *     const host = await createRaftHost({ transport: links.raft, ... });      // raft/
  *     const cluster = await createCluster({ host, peers: { links, routes, ... }, ... });
- *     cluster.onCatalogueChange(...); cluster.onTraffic(...); cluster.serve(...);   // before the start
+ *     cluster.catalogue.onChange(...); cluster.onTraffic(...); cluster.serve(...);   // before the start
  *     await cluster.start();
  *
  * A standalone server omits `createLinks` and `peers`, and its host's transport drops all frames. gRPC and protobuf are

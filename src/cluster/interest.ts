@@ -5,13 +5,13 @@
 import type { NodeId } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { FRAME, type Links } from './links.ts';
-import type { InterestNotice } from './types.ts';
+import type { InterestExchange, InterestNotice } from './types.ts';
 import { encodeInterests } from './wire.ts';
 
 /** Interests per frame of the full table: some hundred KiB. */
 const INTERESTS_PER_FRAME = 4096;
 
-export class InterestTable {
+export class InterestTable implements InterestExchange {
   readonly #links: Links;
   readonly #runtime: Runtime;
   readonly #peersUp: () => Iterable<NodeId>;

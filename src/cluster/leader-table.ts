@@ -6,6 +6,7 @@ import type { NodeId } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { GroupId, GroupStatus, Term } from '../raft/index.ts';
 import { FRAME, type Links } from './links.ts';
+import type { Leaders } from './types.ts';
 import { decodeLeaderships, encodeLeaderships, type Leadership } from './wire.ts';
 
 type LeaderListener = (group: GroupId, leader: NodeId | undefined) => void;
@@ -17,7 +18,7 @@ interface Known {
   readonly from?: NodeId;
 }
 
-export class LeaderTable {
+export class LeaderTable implements Leaders {
   readonly #self: NodeId;
   readonly #links: Links;
   readonly #runtime: Runtime;
@@ -45,7 +46,6 @@ export class LeaderTable {
     return this.#leading(group)?.leader;
   }
 
-  /** See `ClusterNode.termOf`. */
   termOf(group: GroupId): number {
     const leading = this.#leading(group);
     return leading?.term ?? Math.max(this.#members.get(group)?.term ?? 0, this.#told.get(group)?.term ?? 0);

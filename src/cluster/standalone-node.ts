@@ -8,17 +8,7 @@ import { META_GROUP } from '../raft/index.ts';
 import type { GroupId, GroupStatus, RaftHost } from '../raft/index.ts';
 import type { ClusterNodeOptions } from './options.ts';
 import { MetaMember } from './meta/meta-member.ts';
-import type {
-  Catalogue,
-  CatalogueChange,
-  CatalogueListener,
-  CatalogueResult,
-  ClusterNode,
-  NodeInfo,
-  PlacementResult,
-  PlacementWish,
-  RequestHandler,
-} from './types.ts';
+import type { ClusterNode, Leaders, NodeInfo, RequestHandler, WatchedCatalogue } from './types.ts';
 
 export class StandaloneNode implements ClusterNode {
   readonly node: NodeId;
@@ -26,8 +16,15 @@ export class StandaloneNode implements ClusterNode {
   readonly clustered = false;
   readonly rescue = undefined;
   readonly host: RaftHost;
+  readonly catalogue: WatchedCatalogue;
+  readonly meta: MetaMember;
+  readonly leaders: Leaders = {
+    leaderOf: (group) => this.#leaders.get(group),
+    termOf: (group) => this.host.group(group)?.status.term ?? 0,
+    onChange: (listener) => this.#leaderListeners.push(listener),
+  };
+  readonly interest = undefined;
   readonly #options: ClusterNodeOptions;
-  readonly #meta: MetaMember;
   readonly #leaders = new Map<GroupId, NodeId | undefined>();
   readonly #leaderListeners: ((group: GroupId, leader: NodeId | undefined) => void)[] = [];
   readonly #handlers = new Map<string, RequestHandler>();
@@ -42,38 +39,36 @@ export class StandaloneNode implements ClusterNode {
     this.#options = options;
     this.#clientUrls = options.clientUrls;
     this.#tags = options.tags ?? [];
-    this.#meta = new MetaMember(options.host, {
+    this.meta = new MetaMember(options.host, {
       runtime: options.runtime,
       clusterName: options.clusterName,
       members: () => [this.node],
+      ignoresPlacement: true,
       describe: () => ({ online: true, jetstream: true, tags: this.#tags }),
       statusChanged: (status) => {
         this.groupStatusChanged(META_GROUP, status);
         if (status.ready) this.#ready?.();
       },
     });
+    this.catalogue = this.meta.catalogue;
   }
 
   get listenPort(): undefined {
     return undefined;
   }
 
-  get catalogue(): Catalogue {
-    return this.#meta.catalogue;
-  }
-
   async start(): Promise<void> {
     const ready = new Promise<void>((resolve) => {
       this.#ready = resolve;
     });
-    await this.#meta.open({ voters: [this.node], learners: [] });
-    const { voters, learners } = this.#meta.status!;
+    await this.meta.open({ voters: [this.node], learners: [] });
+    const { voters, learners } = this.meta.status!;
     if (voters.length + learners.length > 1 || voters[0] !== this.node) {
       // The stored meta group has other members, for which a standalone server would wait forever.
       throw new StorageError('STORAGE_IDENTITY', `the store is that of a node of a cluster: ${voters.join(', ')}`);
     }
     await ready;
-    await this.#meta.writer.changeNode('admit', this.node);
+    await this.meta.writer.changeNode('admit', this.node);
   }
 
   peersReached(): Promise<void> {
@@ -106,38 +101,6 @@ export class StandaloneNode implements ClusterNode {
     this.#tags = tags;
   }
 
-  metaStatus(): GroupStatus | undefined {
-    return this.#meta.status;
-  }
-
-  termOf(group: GroupId): number {
-    return this.host.group(group)?.status.term ?? 0;
-  }
-
-  leaderOf(group: GroupId): NodeId | undefined {
-    return this.#leaders.get(group);
-  }
-
-  /**
-   * The requested placement stays part of the stream's configuration, in case the server joins a cluster later. Now
-   * there is only one node to choose.
-   */
-  change(change: CatalogueChange): Promise<CatalogueResult> {
-    return this.#meta.writer.change(change.kind === 'createStream' ? { ...change, placement: undefined } : change);
-  }
-
-  onCatalogueChange(listener: CatalogueListener): void {
-    this.#meta.catalogue.onChange(listener);
-  }
-
-  catalogueBarrier(): Promise<void> {
-    return this.#meta.writer.barrier();
-  }
-
-  place(wish: PlacementWish): PlacementResult {
-    return this.#meta.writer.place({ ...wish, placement: undefined });
-  }
-
   /** On a single node, the stored catalogue is the committed one. */
   catalogueIsCurrent(): Promise<void> {
     return Promise.resolve();
@@ -165,19 +128,10 @@ export class StandaloneNode implements ClusterNode {
     this.#leaders.delete(group);
   }
 
-  onLeaderChange(listener: (group: GroupId, leader: NodeId | undefined) => void): void {
-    this.#leaderListeners.push(listener);
-  }
-
   // A standalone node has no peers, so these events never happen.
   onNodesChange(): void {}
   setAvailable(): void {}
-  setInterest(): void {}
-  onInterest(): void {}
-  onInterestLost(): void {}
-
   onStall(): void {}
-  onInterestDue(): void {}
   onTraffic(): void {}
 
   send(): boolean {

@@ -239,6 +239,60 @@ export interface Rescue {
 /** Node name of a single server without a name. It must not change, because stores depend on it. */
 export const UNNAMED_NODE = 'standalone' as NodeId;
 
+export interface WatchedCatalogue extends Catalogue {
+  onChange(listener: CatalogueListener): void;
+}
+
+/** This node's part in the group that replicates the catalogue. */
+export interface MetaGroup {
+  /** Undefined until the cluster was formed. */
+  readonly status: GroupStatus | undefined;
+  readonly writer: {
+    /**
+     * Changes the catalogue. Only on the meta leader, which chooses placement, group id and creation time. Resolves
+     * when the change is applied on this node. @throws {UnavailableError}
+     */
+    change(change: CatalogueChange): Promise<CatalogueResult>;
+    /** Returns the nodes that would now be chosen for such a stream. Changes nothing. */
+    place(wish: PlacementWish): PlacementResult;
+    /**
+     * Resolves when reads of the catalogue on this node are linearizable. Only on the meta leader. @throws
+     * {UnavailableError}
+     */
+    barrier(): Promise<void>;
+  };
+}
+
+/** The leaders of all groups, even if this node is not a member: nodes report leaders to each other. */
+export interface Leaders {
+  leaderOf(group: GroupId): NodeId | undefined;
+  /** The term in which that leader was elected; without a leader, the latest term that this node knows. */
+  termOf(group: GroupId): number;
+  /** The listener is called when the known leader of any group, or its term, changed. */
+  onChange(listener: (group: GroupId, leader: NodeId | undefined) => void): void;
+}
+
+/** The subscriptions that nodes report to each other. */
+export interface InterestExchange {
+  /**
+   * Reports the number of local subscribers to all nodes; 0 removes the interest. `queue` undefined: subscribers
+   * without a queue group. The report reaches a node before anything that is sent to it after this call, even if it has
+   * just (re)connected.
+   */
+  set(interest: InterestNotice): void;
+  onInterest(listener: (node: NodeId, interest: InterestNotice) => void): void;
+  /**
+   * The listener is called when all interest of a node has become invalid, because its link broke or it left. May be
+   * called more than once for the same failure.
+   */
+  onLost(listener: (node: NodeId) => void): void;
+  /**
+   * The listener is called before anything is sent. It must report collected interest now, because what is sent may
+   * depend on it.
+   */
+  onDue(listener: () => void): void;
+}
+
 /** One node of a cluster. A standalone server is a cluster of one node. */
 export interface ClusterNode {
   readonly node: NodeId;
@@ -246,7 +300,11 @@ export interface ClusterNode {
   /** False for a standalone server: API answers then omit what only clusters show. */
   readonly clustered: boolean;
   readonly host: RaftHost;
-  readonly catalogue: Catalogue;
+  readonly catalogue: WatchedCatalogue;
+  readonly meta: MetaGroup;
+  readonly leaders: Leaders;
+  /** Undefined on a standalone server. */
+  readonly interest: InterestExchange | undefined;
   /** Port for connections from other nodes; undefined before the start, and on a standalone server. */
   readonly listenPort: number | undefined;
   /** Undefined on a standalone server, and on a node without JetStream. */
@@ -277,32 +335,12 @@ export interface ClusterNode {
   /** True if this node waits for others to found a cluster with them, and most of them are connected. */
   awaitsFounders(): boolean;
 
-  /** Status of the meta group as this node sees it; undefined until the cluster was formed. */
-  metaStatus(): GroupStatus | undefined;
-  /** Leader of any group, even if this node is not a member: nodes report leaders to each other. */
-  leaderOf(group: GroupId): NodeId | undefined;
-  /** The term in which that leader was elected; without a leader, the latest term that this node knows. */
-  termOf(group: GroupId): number;
-
-  /**
-   * Changes the catalogue. Only on the meta leader, which chooses placement, group id and creation time. Resolves when
-   * the change is applied on this node. @throws {UnavailableError}
-   */
-  change(change: CatalogueChange): Promise<CatalogueResult>;
-  onCatalogueChange(listener: CatalogueListener): void;
-  /** Returns the nodes that would now be chosen for such a stream. Changes nothing. */
-  place(wish: PlacementWish): PlacementResult;
   /**
    * Removes a node from the catalogue and from the meta group's voters. Resolves with false if it wasn't there. Streams
    * keep it as a member until `updateStream` replaces it. While it is connected, it still receives the catalogue; when
    * it starts again, it is admitted again. Only on the meta leader. @throws {UnavailableError}
    */
   removeNode(node: NodeId): Promise<boolean>;
-  /**
-   * Resolves when reads of the catalogue on this node are linearizable. Only on the meta leader. @throws
-   * {UnavailableError}
-   */
-  catalogueBarrier(): Promise<void>;
   /**
    * Resolves once the catalogue on this node is at least as new as the start of its process. Only then can a group that
    * is not stored here be recognised as new, and not as one that left this node before. Waits for a meta leader without
@@ -317,35 +355,14 @@ export interface ClusterNode {
   /** Call it when the group has left this node. */
   groupClosed(group: GroupId): void;
 
-  /**
-   * The listener is called when the known leader of any group, or its term, changed. `onNodesChange`: when a node connected or
-   * disconnected.
-   */
-  onLeaderChange(listener: (group: GroupId, leader: NodeId | undefined) => void): void;
+  /** The listener is called when a node connected or disconnected. */
   onNodesChange(listener: () => void): void;
 
-  /**
-   * Reports the number of local subscribers to all nodes; 0 removes the interest. `queue` undefined: subscribers
-   * without a queue group. The report reaches a node before anything that is sent to it after this call, even if it has
-   * just (re)connected.
-   */
-  setInterest(interest: InterestNotice): void;
-  onInterest(listener: (node: NodeId, interest: InterestNotice) => void): void;
-  /**
-   * The listener is called when all interest of a node has become invalid, because its link broke or it left. May be
-   * called more than once for the same failure.
-   */
-  onInterestLost(listener: (node: NodeId) => void): void;
   /**
    * The listener is called when the link to a node has gone silent, and (false) when it works again. Meanwhile the node
    * is not up, but its interest stays valid, and traffic for it is kept.
    */
   onStall(listener: (node: NodeId, isStalled: boolean) => void): void;
-  /**
-   * The listener is called before anything is sent. It must report collected interest now, because what is sent may
-   * depend on it.
-   */
-  onInterestDue(listener: () => void): void;
 
   /**
    * Sends a frame on the traffic link: in order, without acknowledgement, and lost if the link breaks. Returns false if

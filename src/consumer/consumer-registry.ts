@@ -70,13 +70,13 @@ export interface Applied {
 export class ConsumerRegistry {
   readonly #host: ConsumerHost;
   readonly #clock: ReplicatedClock;
-  readonly #pages: CheckpointPages;
   readonly #digest = new RunningDigest();
   readonly #sweep: InterestSweep;
   readonly #replica: Replica;
   /** Consumers by name, in order of creation, which is the same on every replica. */
   readonly #registrations = new Map<string, Registration>();
   readonly #byId = new Map<number, Registration>();
+  readonly pages: CheckpointPages;
   readonly index = new RegistrationIndex();
   readonly redrives = new RedriveRecord();
   /** Contains all consumers that track messages, such as pending ones. Removals concern no others. */
@@ -95,7 +95,7 @@ export class ConsumerRegistry {
     this.#host = host;
     this.#clock = clock;
     this.#sweep = new InterestSweep(host, { tracking: this.#tracking, index: this.index });
-    this.#pages = new CheckpointPages(() => this.#encodeGlobals());
+    this.pages = new CheckpointPages(() => this.#encodeGlobals());
     this.#persistent = new PersistentConsumers(host);
     const release = (seq: number): void => {
       this.#release(seq);
@@ -109,10 +109,6 @@ export class ConsumerRegistry {
 
   get digest(): number {
     return this.#digest.value;
-  }
-
-  get pages(): CheckpointPages {
-    return this.#pages;
   }
 
   /**
@@ -192,7 +188,7 @@ export class ConsumerRegistry {
         return this.#applyReset(operation.name, operation.seq);
       case 'redrive':
         this.redrives.announce(operation.ids);
-        this.#pages.redrivesChanged(this.redrives);
+        this.pages.redrivesChanged(this.redrives);
         return done(undefined, undefined);
       case 'delete':
         return this.#applyDelete(operation, level);
@@ -260,7 +256,7 @@ export class ConsumerRegistry {
   #add(replicated: ReplicatedConsumer): RegistryChange {
     const registration: Registration = { replicated, filter: subjectFilter(replicated.config.filterSubjects) };
     this.#register(registration);
-    this.#pages.created(replicated);
+    this.pages.created(replicated);
     this.#persistent.changed(replicated);
     this.#digest.mix(replicated.id);
     return { kind: 'added', registration };
@@ -268,7 +264,7 @@ export class ConsumerRegistry {
 
   #update(registration: Registration, config: ConsumerConfig): RegistryChange {
     const { replicated } = registration;
-    this.#pages.willChange(replicated);
+    this.pages.willChange(replicated);
     this.index.remove(registration);
     if (replicated.config.filterSubjects.join(' ') !== config.filterSubjects.join(' ')) {
       replicated.leaveFilter();
@@ -333,8 +329,8 @@ export class ConsumerRegistry {
     after.noteReset(before, seq);
     this.#byId.delete(before.id);
     this.#byId.set(after.id, registration);
-    this.#pages.deleted(before);
-    this.#pages.created(after);
+    this.pages.deleted(before);
+    this.pages.created(after);
     this.#persistent.deleted(before);
     this.#persistent.changed(after);
     registration.replicated = after;
@@ -377,7 +373,7 @@ export class ConsumerRegistry {
     this.#tracking.delete(registration);
     this.#sortedNames = undefined;
     this.#byId.delete(registration.replicated.id);
-    this.#pages.deleted(registration.replicated);
+    this.pages.deleted(registration.replicated);
     this.#persistent.deleted(registration.replicated);
     this.#digest.mix(registration.replicated.id);
     this.#releaseAfter(registration.replicated);
@@ -415,9 +411,9 @@ export class ConsumerRegistry {
     if (registration.replicated.config.sourcing) this.#sourcing++;
   }
 
-  /** See `ConsumerMachine.redriveArrived`. */
+  /** See `ReplicatedConsumers.redriveArrived`. */
   redriveArrived(id: string, isStored: boolean): void {
-    if (this.redrives.arrived(id, isStored)) this.#pages.redrivesChanged(this.redrives);
+    if (this.redrives.arrived(id, isStored)) this.pages.redrivesChanged(this.redrives);
   }
 
   // ---- progress ------------------------------------------------------------------------------------------------
@@ -426,7 +422,7 @@ export class ConsumerRegistry {
     const reader = new ByteReader(body);
     const version = reader.byte();
     invariant(version === PROGRESS_VERSION, `unknown version ${version} of a progress entry`);
-    this.#clock.observe(reader.number(), ownProposal ? 0 : this.#host.ageMs(timestampUs), ownProposal);
+    this.#clock.observe(reader.number(), ownProposal ? 0 : this.#host.clock.ageMs(timestampUs), ownProposal);
     while (!reader.atEnd) {
       const id = reader.number();
       if (id === SWEEP_ID) {
@@ -437,7 +433,7 @@ export class ConsumerRegistry {
       const registration = this.#byId.get(id);
       // The consumer was deleted between proposal and commit.
       if (registration === undefined) continue;
-      this.#pages.willChange(registration.replicated);
+      this.pages.willChange(registration.replicated);
       this.#tracking.add(registration);
       replaySteps(new ByteReader(steps), stepsOf(registration.replicated, timestampUs, this.#replica));
       this.#mixState(registration.replicated);
@@ -448,7 +444,7 @@ export class ConsumerRegistry {
 
   #dropListIfDone(state: ReplicatedConsumer): void {
     const { initial, floorStreamSeq } = state;
-    if (initial.first !== 0 && initial.isReady && floorStreamSeq >= initial.seqs.at(-1)!) this.#pages.dropList(state);
+    if (initial.first !== 0 && initial.isReady && floorStreamSeq >= initial.seqs.at(-1)!) this.pages.dropList(state);
   }
 
   /**
@@ -486,7 +482,7 @@ export class ConsumerRegistry {
   removed(seq: Seq): void {
     for (const { replicated } of this.#tracking) {
       if (!replicated.tracks(seq)) continue;
-      this.#pages.willChange(replicated);
+      this.pages.willChange(replicated);
       replicated.remove(seq);
       this.#digest.mix(seq);
     }
@@ -495,14 +491,14 @@ export class ConsumerRegistry {
   removedBelow(seq: Seq, purge: boolean): void {
     for (const { replicated } of purge ? this.#registrations.values() : this.#tracking) {
       if (!replicated.tracksBelow(seq) && (!purge || replicated.floorStreamSeq >= seq - 1)) continue;
-      this.#pages.willChange(replicated);
+      this.pages.willChange(replicated);
       replicated.removeBelow(seq);
       if (purge) replicated.skipTo(seq);
       this.#digest.mix(seq);
     }
   }
 
-  /** See `ConsumerMachine.concernedBy`. */
+  /** See `ReplicatedConsumers.concernedBy`. */
   concernedBy(subject: Buffer): number {
     return this.#tracking.size + this.index.unfiltered.size + this.index.filteredFor(subject, 0, subject.length).length;
   }
@@ -525,7 +521,7 @@ export class ConsumerRegistry {
     this.#sortedNames = undefined;
     this.#sourcing = 0;
     this.#byId.clear();
-    this.#pages.restored();
+    this.pages.restored();
     this.#persistent.replaced();
     this.#lastId = 0;
     this.#digest.value = 0;
@@ -565,14 +561,14 @@ export class ConsumerRegistry {
       clockMs: this.#clock.nowMs(),
       digest: this.#digest.value,
       sweep: this.#sweep,
-      writtenUs: this.#host.nowUs(),
+      writtenUs: this.#host.clock.nowUs(),
     });
   }
 
   #decodeGlobals(page: Buffer): void {
     const { lastId, clockMs, digest, sweep, writtenUs } = decodeGlobals(page);
     this.#lastId = lastId;
-    this.#clock.observe(clockMs, writtenUs === undefined ? 0 : this.#host.ageMs(writtenUs as TimestampUs));
+    this.#clock.observe(clockMs, writtenUs === undefined ? 0 : this.#host.clock.ageMs(writtenUs as TimestampUs));
     this.#digest.value = digest;
     this.#sweep.next = sweep.next;
     this.#sweep.through = sweep.through;

@@ -1,13 +1,13 @@
 /**
- * Owns the interface of a stream's consumers to the stream and to the front end. It passes calls on: what is replicated
- * to the registry, and what only the leader does to the current term.
+ * Owns a stream's consumers on this node: the requests and events that concern both their replicated registry and the
+ * leader's current term.
  */
 import { CONSUMER_NAME_IN_USE, CONSUMER_NOT_FOUND, NO_SUCH_PRIORITY_GROUP } from '../base/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
-import type { GroupStatus, PersistentPages, PageSink } from '../raft/index.ts';
+import type { GroupStatus } from '../raft/index.ts';
 import { type ApplyContext, type ConsumerHost, LEVEL_OF, type StreamConfig, subjectFilter } from '../stream/index.ts';
 import { parseAckTokens, type AckTokens } from './acks/ack-subject.ts';
 import { flowControlAck } from './acks/flow-control-ack.ts';
@@ -22,7 +22,6 @@ import { LeaderTerm, type TermServices } from './leader/leader-term.ts';
 import type { Registration } from './registration.ts';
 import { archiveConsumer, restoreOperation, withoutMissing } from './state/archived-state.ts';
 import { encodeOperation, type ConsumerAction, type ConsumerOperation } from './state/operations.ts';
-import type { RedriveState } from './state/redrive-record.ts';
 import { ReplicatedClock } from './state/replicated-clock.ts';
 import { TurnsByName } from './turns-by-name.ts';
 import type {
@@ -33,7 +32,6 @@ import type {
   ConsumerProgress,
   ConsumerResult,
   ConsumerSet,
-  ConsumerWork,
   DeadLetterPort,
   OtherConsumers,
   Outlet,
@@ -67,9 +65,10 @@ export function createConsumers(host: ConsumerHost, options: ConsumerSetOptions)
 }
 
 class StreamConsumers implements ConsumerSet {
+  readonly registry: ConsumerRegistry;
+  term: LeaderTerm | undefined;
   readonly #host: ConsumerHost;
   readonly #options: ConsumerSetOptions;
-  readonly #registry: ConsumerRegistry;
   readonly #clock: ReplicatedClock;
   readonly #termServices: TermServices;
   /**
@@ -79,8 +78,6 @@ class StreamConsumers implements ConsumerSet {
   readonly #creations = new TurnsByName();
   readonly #arriving = new ArrivingConsumers();
   readonly #ackTokens: AckTokens = { attempts: 0, seq: 0, consumerSeq: 0, timeUs: 0 };
-  /** Undefined unless this node leads the stream. */
-  #term: LeaderTerm | undefined;
 
   constructor(host: ConsumerHost, options: ConsumerSetOptions) {
     const { runtime, outlet, logger, domain } = options;
@@ -88,10 +85,10 @@ class StreamConsumers implements ConsumerSet {
     this.#host = host;
     this.#options = options;
     this.#clock = new ReplicatedClock(runtime);
-    this.#registry = new ConsumerRegistry(host, this.#clock);
+    this.registry = new ConsumerRegistry(host, this.#clock);
     this.#termServices = {
       host,
-      registry: this.#registry,
+      registry: this.registry,
       outlet,
       deadLetters: options.deadLetters,
       witnesses: options.witnesses,
@@ -130,28 +127,28 @@ class StreamConsumers implements ConsumerSet {
     sentTimes: readonly string[] | undefined,
   ): Promise<ConsumerResult<ConsumerInfo>> {
     const { name } = config;
-    const existing = this.#registry.get(name)?.replicated.config;
+    const existing = this.registry.get(name)?.replicated.config;
     // Only the leader knows whether the push subject has subscribers now, so replicas can't check this rule when they
     // apply the operation.
     const moves = existing !== undefined && existing.deliverSubject !== config.deliverSubject;
-    if (moves && action !== 'create' && this.#term?.find(name)?.pushActive === true) {
+    if (moves && action !== 'create' && this.term?.find(name)?.pushActive === true) {
       return { ok: false, error: CONSUMER_NAME_IN_USE };
     }
     const change = (rewindTo?: number): Promise<unknown> =>
       this.#propose({ op: 'create', config, action, sentTimes, rewindTo });
     const keepsFilter = existing?.filterSubjects.join(' ') === config.filterSubjects.join(' ');
-    const term = existing === undefined || keepsFilter ? undefined : this.#term;
+    const term = existing === undefined || keepsFilter ? undefined : this.term;
     const result = (await (term?.skippedMessages.atRest(config, change) ?? change())) as ConsumerResult<string>;
     if (!result.ok) return result;
-    await this.#term?.skippedMessages.deliverSkipped(name);
-    await this.#term?.find(name)?.prepared;
+    await this.term?.skippedMessages.deliverSkipped(name);
+    await this.term?.find(name)?.prepared;
     const info = this.info(name);
     return info === undefined ? { ok: false, error: CONSUMER_NOT_FOUND } : { ok: true, value: info };
   }
 
   async delete(name: string): Promise<ConsumerResult<undefined>> {
-    if (this.#term?.deleteDirect(name) === true) return { ok: true, value: undefined };
-    if (this.#registry.get(name) === undefined) return { ok: false, error: CONSUMER_NOT_FOUND };
+    if (this.term?.deleteDirect(name) === true) return { ok: true, value: undefined };
+    if (this.registry.get(name) === undefined) return { ok: false, error: CONSUMER_NOT_FOUND };
     return (await this.#propose({ op: 'delete', name })) as ConsumerResult<undefined>;
   }
 
@@ -164,12 +161,12 @@ class StreamConsumers implements ConsumerSet {
   }
 
   async reset(name: string, seq: number): Promise<ConsumerResult<number>> {
-    const change = this.#term === undefined ? this.#propose({ op: 'reset', name, seq }) : this.#term.reset(name, seq);
+    const change = this.term === undefined ? this.#propose({ op: 'reset', name, seq }) : this.term.reset(name, seq);
     return (await change) as ConsumerResult<number>;
   }
 
   async unpin(name: string, group: string): Promise<ConsumerResult<undefined>> {
-    const config = this.#registry.get(name)?.replicated.config;
+    const config = this.registry.get(name)?.replicated.config;
     if (config === undefined) return { ok: false, error: CONSUMER_NOT_FOUND };
     if (!config.priorityGroups.includes(group)) return { ok: false, error: NO_SUCH_PRIORITY_GROUP };
     const term = this.#leading();
@@ -190,12 +187,8 @@ class StreamConsumers implements ConsumerSet {
     await this.#propose({ op: 'redrive', ids });
   }
 
-  redriveState(id: string): RedriveState | undefined {
-    return this.#registry.redrives.stateOf(id);
-  }
-
   archived(name: string): ArchivedConsumer | undefined {
-    const replicated = this.#registry.get(name)?.replicated;
+    const replicated = this.registry.get(name)?.replicated;
     return replicated && archiveConsumer(replicated, this.#now());
   }
 
@@ -204,8 +197,8 @@ class StreamConsumers implements ConsumerSet {
   }
 
   info(name: string): ConsumerInfo | undefined {
-    const registration = this.#registry.get(name);
-    const consumer = this.#term?.find(name);
+    const registration = this.registry.get(name);
+    const consumer = this.term?.find(name);
     if (consumer !== undefined) return { sentTimes: registration?.replicated.sentTimes ?? [], ...consumer.info() };
     if (registration === undefined) return undefined;
     const state = registration.replicated;
@@ -222,54 +215,38 @@ class StreamConsumers implements ConsumerSet {
   }
 
   *led(): Iterable<ConsumerInfo> {
-    for (const consumer of this.#term?.replicated() ?? []) yield consumer.info();
+    for (const consumer of this.term?.replicated() ?? []) yield consumer.info();
   }
 
   *progress(name?: string): Iterable<ConsumerProgress> {
-    for (const consumer of name === undefined ? (this.#term?.replicated() ?? []) : [this.#term?.find(name)]) {
+    for (const consumer of name === undefined ? (this.term?.replicated() ?? []) : [this.term?.find(name)]) {
       if (consumer !== undefined && consumer.prepared === undefined) yield consumer.progress();
     }
   }
 
   inspect(name: string, limit: number): ConsumerInspection | undefined {
-    return this.#term?.find(name)?.inspect(limit);
-  }
-
-  countByReplicas(): ReadonlyMap<number, number> {
-    return this.#registry.countByReplicas();
+    return this.term?.find(name)?.inspect(limit);
   }
 
   othersThan(name: string): OtherConsumers {
-    const isNew = (other: string): boolean => other !== name && this.#registry.get(other) === undefined;
-    return this.#arriving.addTo(this.#registry.othersThan(name), this.#host.config, isNew);
-  }
-
-  names(): readonly string[] {
-    return this.#registry.names();
-  }
-
-  settled(work: ConsumerWork): Promise<void> | undefined {
-    return this.#term?.settled(work);
-  }
-
-  get serving(): boolean {
-    return this.#term?.serving === true;
+    const isNew = (other: string): boolean => other !== name && this.registry.get(other) === undefined;
+    return this.#arriving.addTo(this.registry.othersThan(name), this.#host.config, isNew);
   }
 
   pull(name: string, request: Parameters<ConsumerSet['pull']>[1]): boolean {
-    const consumer = this.#term?.find(name);
+    const consumer = this.term?.find(name);
     if (consumer === undefined) return false;
     if (request.reply !== '') consumer.pull(request);
     return true;
   }
 
   withdrawPulls(...[name, reply, received]: Parameters<ConsumerSet['withdrawPulls']>): void {
-    this.#term?.find(name)?.withdrawPulls(reply, received);
+    this.term?.find(name)?.withdrawPulls(reply, received);
   }
 
   ack(name: string, ack: Parameters<ConsumerSet['ack']>[1]): boolean {
-    const consumer = this.#term?.find(name);
-    const ackPolicy = (consumer ?? this.#registry.get(name)?.replicated)?.config.ackPolicy;
+    const consumer = this.term?.find(name);
+    const ackPolicy = (consumer ?? this.registry.get(name)?.replicated)?.config.ackPolicy;
     if (ackPolicy === undefined || ackPolicy === 'none' || ackPolicy === 'flow_control') return false;
     const form = parseAckTokens(ack.subject, ack.start, ack.end, ack.open, this.#ackTokens);
     if (form === 'foreign') return false;
@@ -279,22 +256,14 @@ class StreamConsumers implements ConsumerSet {
   }
 
   flowControl(name: string, subject: string, headers: Buffer): boolean {
-    const consumer = this.#term?.find(name);
-    if ((consumer ?? this.#registry.get(name)?.replicated)?.config.flowControl !== true) return false;
+    const consumer = this.term?.find(name);
+    if ((consumer ?? this.registry.get(name)?.replicated)?.config.flowControl !== true) return false;
     consumer?.flowControl(subject, flowControlAck(headers));
     return true;
   }
 
-  witnessesChanged(lost?: string): void {
-    this.#term?.witnessesChanged(lost);
-  }
-
-  serverStopping(): void {
-    this.#term?.serverStopping();
-  }
-
   streamDeleted(): void {
-    this.#term?.streamDeleted();
+    this.term?.streamDeleted();
     this.close();
   }
 
@@ -303,87 +272,63 @@ class StreamConsumers implements ConsumerSet {
   }
 
   #leading(): LeaderTerm {
-    if (this.#term === undefined) throw new UnavailableError('notLeader', 'this node does not lead the stream');
-    return this.#term;
+    if (this.term === undefined) throw new UnavailableError('notLeader', 'this node does not lead the stream');
+    return this.term;
   }
 
   // ---- log entries ----------------------------------------------------------------------------------------------
 
   applyOperation(body: Buffer, context: ApplyContext): ConsumerResult<string | number | undefined> {
-    const { result, change } = this.#registry.applyOperation(body, context);
-    if (change !== undefined) this.#term?.follow(change, context.ownProposal);
+    const { result, change } = this.registry.applyOperation(body, context);
+    if (change !== undefined) this.term?.follow(change, context.ownProposal);
     if (change?.kind === 'added') this.#tellElected([change.registration]);
-    this.#term?.continueSweep();
+    this.term?.continueSweep();
     return result;
   }
 
   applyProgress(body: Buffer, context: ApplyContext): void {
-    this.#registry.applyProgress(body, context);
-    this.#term?.continueSweep();
-    if (context.ownProposal) this.#term?.recorder.applied();
+    this.registry.applyProgress(body, context);
+    this.term?.continueSweep();
+    if (context.ownProposal) this.term?.recorder.applied();
   }
 
   // ---- calls from the stream ------------------------------------------------------------------------------------
 
-  messagesStored(first: Seq, last: Seq): void {
-    this.#term?.messagesStored(first, last);
-  }
-
   messageRemoved(seq: Seq, subject?: Buffer, start = 0, end = 0): void {
-    this.#registry.removed(seq);
-    this.#term?.messageRemoved(seq, subject, start, end);
+    this.registry.removed(seq);
+    this.term?.messageRemoved(seq, subject, start, end);
   }
 
   messagesRemovedBelow(seq: Seq, purge = false): void {
-    this.#registry.removedBelow(seq, purge);
-    this.#term?.messagesRemovedBelow(seq, purge);
-  }
-
-  redriveArrived(id: string, isStored: boolean): void {
-    this.#registry.redriveArrived(id, isStored);
-  }
-
-  expiryGuard(): ((seq: number) => boolean) | undefined {
-    return this.#term?.expiryGuard();
+    this.registry.removedBelow(seq, purge);
+    this.term?.messagesRemovedBelow(seq, purge);
   }
 
   startedAgain(): void {
-    this.#registry.startAgain();
-    this.#term?.startAgain();
-  }
-
-  needs(subject: Buffer, start: number, end: number): boolean {
-    return this.#registry.needs(subject, start, end);
+    this.registry.startAgain();
+    this.term?.startAgain();
   }
 
   statusChanged(status: GroupStatus): void {
     const number = status.role === 'leader' && status.ready ? status.term : undefined;
-    if (number === this.#term?.number) return;
+    if (number === this.term?.number) return;
     this.#endTerm();
     if (number === undefined) return;
-    this.#term = new LeaderTerm(number, this.#termServices);
-    this.#term.begin();
-    this.#tellElected([...this.#registry.registrations()]);
-  }
-
-  beforeHandover(): Promise<void> {
-    return this.#term?.beforeHandover() ?? Promise.resolve();
-  }
-
-  staysLeader(): void {
-    this.#term?.staysLeader();
+    this.term = new LeaderTerm(number, this.#termServices);
+    this.term.begin();
+    this.#tellElected([...this.registry.registrations()]);
   }
 
   quorumLost(): void {
     // The caller may learn of the lost quorum before `statusChanged` does.
     this.#options.runtime.defer(() => {
-      this.#tellOf([...this.#registry.registrations()], this.#options.lost, () => this.#term === undefined);
+      this.#tellOf([...this.registry.registrations()], this.#options.lost, () => this.term === undefined);
     });
   }
 
   #tellElected(registrations: readonly Registration[]): void {
-    const term = this.#term;
-    if (term !== undefined) this.#tellOf(registrations, this.#options.elected, () => term === this.#term);
+    const term = this.term;
+    if (term !== undefined) this.#tellOf(registrations, this.#options.elected, () => term === this.term);
   }
 
   /**
@@ -403,68 +348,22 @@ class StreamConsumers implements ConsumerSet {
   }
 
   #endTerm(): void {
-    const term = this.#term;
-    this.#term = undefined;
+    const term = this.term;
+    this.term = undefined;
     term?.end();
-  }
-
-  canProposeAgain(): void {
-    this.#term?.recorder.canProposeAgain();
-  }
-
-  beforeHeartbeat(): void {
-    this.#term?.recorder.beforeHeartbeat();
-  }
-
-  beforeProposal(): void {
-    this.#term?.recorder.rideAlong();
   }
 
   configChanged(config: StreamConfig, level: number): void {
     if (level >= LEVEL_OF.consumerReplicasFollow)
-      for (const change of this.#registry.fitReplicas(config)) this.#term?.follow(change, false);
+      for (const change of this.registry.fitReplicas(config)) this.term?.follow(change, false);
     // With `limits` retention, messages that no consumer needs were never checked for removal.
-    if (config.retention === 'interest') this.#registry.sweepAll();
-    this.#term?.continueSweep();
-  }
-
-  concernedBy(subject: Buffer): number {
-    return this.#registry.concernedBy(subject);
-  }
-
-  get deliveriesInTerm(): number {
-    return this.#term?.deliveries ?? 0;
-  }
-
-  consumerCount(): number {
-    return this.#registry.size;
-  }
-
-  // ---- checkpoints ---------------------------------------------------------------------------------------------
-
-  digest(): number {
-    return this.#registry.digest;
-  }
-
-  beginCheckpoint(): void {
-    this.#registry.pages.begin();
-  }
-
-  writePages(sink: PageSink, maxBytes: number): boolean {
-    return this.#registry.pages.write(sink, maxBytes);
-  }
-
-  endCheckpoint(durable: boolean): void {
-    this.#registry.pages.end(durable);
-  }
-
-  takePersistentPages(isDue: boolean): PersistentPages | undefined {
-    return this.#registry.takePersistentPages(isDue);
+    if (config.retention === 'interest') this.registry.sweepAll();
+    this.term?.continueSweep();
   }
 
   restore(pages: readonly (readonly [Buffer, Buffer])[]): void {
     this.#endTerm();
-    this.#registry.restore(pages);
+    this.registry.restore(pages);
   }
 
   close(): void {

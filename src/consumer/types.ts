@@ -4,7 +4,7 @@ import type { ApiError } from '../base/api-errors.ts';
 import type { DeliveryTracking } from '../base/delivery-stamp.ts';
 import type { CONSUMER_FIELDS } from '../base/config/consumer-fields.ts';
 import type { ConfigOf } from '../base/config/field.ts';
-import type { StoredMessage, ConsumerMachine } from '../stream/index.ts';
+import type { StoredMessage, ConsumerMachine, LedConsumers, ReplicatedConsumers } from '../stream/index.ts';
 import type { RedriveState } from './state/redrive-record.ts';
 
 /** A consumer's configuration with defaults filled in. A duration of 0 means off. */
@@ -332,6 +332,14 @@ export interface PullRequest {
 
 /** All consumers of one stream on this node. Calls that change something need the stream's leader. */
 export interface ConsumerSet extends ConsumerMachine {
+  readonly registry: ReplicatedConsumers & {
+    readonly redrives: { stateOf(id: string): RedriveState | undefined };
+    /** The number of consumers by their number of replicas. */
+    countByReplicas(): ReadonlyMap<number, number>;
+    /** Names of all consumers except direct ones, sorted bytewise. */
+    names(): readonly string[];
+  };
+  readonly term: ConsumerTerm | undefined;
   /**
    * Creates or updates a consumer. `action`: `create` fails if it exists with another configuration, `update` fails if
    * it doesn't exist, '' does either. `sentTimes`: see `ConsumerInfo`. The caller has validated the configuration.
@@ -374,23 +382,8 @@ export interface ConsumerSet extends ConsumerMachine {
    * Records the message ids of jobs that a redrive is about to store. Needs apply level 5. @throws {UnavailableError}
    */
   announceRedrive(ids: readonly string[]): Promise<void>;
-  redriveState(id: string): RedriveState | undefined;
   othersThan(name: string): OtherConsumers;
-  /** The number of consumers by their number of replicas. */
-  countByReplicas(): ReadonlyMap<number, number>;
-  /** Names of all consumers except direct ones, sorted bytewise. */
-  names(): readonly string[];
 
-  /**
-   * Resolves when the pull requests and acks received so far have had their effect, the term is over, or a time limit
-   * has passed. Undefined: there is nothing to wait for.
-   */
-  settled(work: ConsumerWork): Promise<void> | undefined;
-
-  /** Messages that all consumers have delivered since this node became the leader; 0 on a follower. */
-  readonly deliveriesInTerm: number;
-  /** True if this node leads the stream and isn't handing over leadership: clients' messages should be handled here. */
-  readonly serving: boolean;
   /**
    * Handles a message to `$JS.API.CONSUMER.MSG.NEXT.<stream>.<name>`. Returns false if the consumer doesn't exist: the
    * caller answers 503.
@@ -424,14 +417,27 @@ export interface ConsumerSet extends ConsumerMachine {
    * control.
    */
   flowControl(name: string, subject: string, headers: Buffer): boolean;
-  /** Other witnesses can be reached than before. `lost`: the link to this one has broken, and messages with it. */
-  witnessesChanged(lost?: string): void;
-  /** The node is about to stop: notifies the clients that wait for a consumer without other replicas. */
-  serverStopping(): void;
   /** This node led the stream, and stepped down because it lost contact with a majority. */
   quorumLost(): void;
   /** The stream and its consumers are about to be deleted: notifies clients that wait for messages. */
   streamDeleted(): void;
+}
+
+/** One term in which this node leads a stream's consumers, as the server uses it. */
+export interface ConsumerTerm extends LedConsumers {
+  /** Messages that all consumers have delivered in this term. */
+  readonly deliveries: number;
+  /** True unless this node is handing over leadership: clients' messages should be handled here. */
+  readonly serving: boolean;
+  /**
+   * Resolves when the pull requests and acks received so far have had their effect, the term is over, or a time limit
+   * has passed. Undefined: there is nothing to wait for.
+   */
+  settled(work: ConsumerWork): Promise<void> | undefined;
+  /** Other witnesses can be reached than before. `lost`: the link to this one has broken, and messages with it. */
+  witnessesChanged(lost?: string): void;
+  /** The node is about to stop: notifies the clients that wait for a consumer without other replicas. */
+  serverStopping(): void;
 }
 
 /** A delivery, as its ack subject names it. */

@@ -50,10 +50,10 @@ export class JetStreamService {
       },
     });
     this.#rehoming = this.#makeRehoming();
-    cluster.onLeaderChange((group, leader) => {
+    cluster.leaders.onChange((group, leader) => {
       if (group !== META_GROUP) return;
       this.#rehoming.review();
-      const status = cluster.metaStatus();
+      const status = cluster.meta.status;
       if (leader !== node || status === undefined || !cluster.clustered) return;
       const voters = status.voters.filter((voter) => !cluster.catalogue.wasRemoved(voter));
       advisories.domainLeaderElected(peersJson(cluster, voters, status));
@@ -81,14 +81,14 @@ export class JetStreamService {
 
   /** Resolves once the acks that arrived for streams led here are recorded, or a time limit has passed. */
   async acksRecorded(): Promise<void> {
-    await Promise.all([...this.streams.all()].flatMap(({ consumers }) => consumers.settled('progress') ?? []));
+    await Promise.all([...this.streams.all()].flatMap(({ consumers }) => consumers.term?.settled('progress') ?? []));
   }
 
   /**
    * Tells the clients of consumers that no other node will take over. Call this while the node is still their leader.
    */
   announceStop(): void {
-    for (const { consumers } of this.streams.all()) consumers.serverStopping();
+    for (const { consumers } of this.streams.all()) consumers.term?.serverStopping();
   }
 
   stop(): void {
@@ -102,7 +102,7 @@ export class JetStreamService {
     return new Rehoming({
       runtime,
       catalogue: cluster.catalogue,
-      leadsMeta: () => cluster.metaStatus()?.ready === true,
+      leadsMeta: () => cluster.meta.status?.ready === true,
       replace: async (assignment, node) => {
         const { account, name: stream } = assignment;
         try {

@@ -75,7 +75,7 @@ export abstract class LeaderTask {
   abstract lose(): void;
 }
 
-export type RoutedCluster = Pick<ClusterNode, 'node' | 'leaderOf' | 'isResponsive' | 'onLeaderChange'>;
+export type RoutedCluster = Pick<ClusterNode, 'node' | 'leaders' | 'isResponsive'>;
 
 export class LeaderRoute {
   readonly #cluster: RoutedCluster;
@@ -104,7 +104,7 @@ export class LeaderRoute {
     this.#maxWaitingBytes = Math.min(MAX_WAITING_BYTES, memoryLimitBytes * MAX_WAITING_SHARE_OF_MEMORY);
     this.#cluster = cluster;
     this.#runtime = runtime;
-    cluster.onLeaderChange((group) => {
+    cluster.leaders.onChange((group) => {
       this.leaderChanged(group);
     });
   }
@@ -129,7 +129,7 @@ export class LeaderRoute {
 
   /** Returns the group's leader if this node knows one and can reach it. */
   leaderOf(group: GroupId): NodeId | undefined {
-    const leader = this.#cluster.leaderOf(group);
+    const leader = this.#cluster.leaders.leaderOf(group);
     return leader !== undefined && this.isResponsive(leader) ? leader : undefined;
   }
 

@@ -63,7 +63,7 @@ export class RequestSide {
     this.backend = backend;
     this.#captures = captures;
     this.#consumers = consumers;
-    cluster.onCatalogueChange(({ previous, current }) => {
+    cluster.catalogue.onChange(({ previous, current }) => {
       if (previous !== undefined && previous.group !== current?.group) consumers.forget(previous.group);
     });
   }

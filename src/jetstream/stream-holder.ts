@@ -64,7 +64,7 @@ export class StreamHolder {
     this.#opener = this.#makeOpener();
     this.balancer = new LeaderBalancer({ cluster, streams, runtime, logger, isEnabled: parts.balancesLeaders });
     this.#garbageWatch = new GarbageWatch({ runtime, collect: () => meter.collect(), usedMs: processorMs, heldBytes });
-    cluster.onCatalogueChange(({ previous, current }) => {
+    cluster.catalogue.onChange(({ previous, current }) => {
       if (previous !== undefined && previous.group !== current?.group) this.#handover.forget(previous.group);
     });
   }

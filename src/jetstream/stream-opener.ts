@@ -13,7 +13,7 @@ import {
   ReadBudget,
   createStream,
   type BatchLimits,
-  type CreatedStream,
+  type StreamInstance,
   type StoreGate,
 } from '../stream/index.ts';
 import { StreamSourcing } from '../sourcing/index.ts';
@@ -70,7 +70,7 @@ export class StreamOpener {
       host: cluster.host,
       logger,
       catalogueIsCurrent: () => cluster.catalogueIsCurrent(),
-      leaderOf: (group) => cluster.leaderOf(group),
+      leaderOf: (group) => cluster.leaders.leaderOf(group),
       machine: (assignment, group) => this.#createStream(assignment, group),
       opened: ({ group }) => {
         const current = cluster.catalogue.streamOfGroup(group);
@@ -86,13 +86,13 @@ export class StreamOpener {
 
   /** From now on, streams that the catalogue assigns to this node are opened. */
   start(): void {
-    this.#options.cluster.onCatalogueChange(({ previous, current }) => {
+    this.#options.cluster.catalogue.onChange(({ previous, current }) => {
       if (previous !== undefined && previous.group !== current?.group) this.#deleted(previous);
       if (current === undefined) return;
       this.#changed(current);
       this.#groups.review(current.group);
     });
-    this.#options.cluster.onLeaderChange((group) => {
+    this.#options.cluster.leaders.onChange((group) => {
       this.#groups.leaderChanged(group);
     });
     void this.#groups.start();
@@ -122,7 +122,7 @@ export class StreamOpener {
       const status = { ...instance.status, leader: cluster.node };
       advisories.consumerQuorumLost(current(), name, consumerReplicas(status, replicas));
     };
-    const { instance, machine }: CreatedStream = createStream({
+    const instance: StateMachine & StreamInstance = createStream({
       account: assignment.account,
       // Not the current configuration: the log starts with the first one, and contains all later changes.
       config: assignedConfig({ config: assignment.firstConfig ?? assignment.config }),
@@ -180,7 +180,7 @@ export class StreamOpener {
     const port = this.#options.upstream.portFor(assignment.account);
     sourcing = new StreamSourcing({ stream: instance, port, runtime, logger, domain });
     this.#streams.add({ assignment, instance, consumers: consumers!, sourcing, leaderSinceUs: undefined });
-    return machine;
+    return instance;
   }
 
   /**

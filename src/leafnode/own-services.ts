@@ -42,7 +42,7 @@ export class OwnServices {
   constructor(options: OwnServicesOptions) {
     this.#options = options;
     const { account, cluster, delegates } = options;
-    cluster?.onCatalogueChange(({ previous, current }) => {
+    cluster?.catalogue.onChange(({ previous, current }) => {
       if (previous?.account === account && previous.group !== current?.group) this.#tell(previous, false);
       if (current?.account === account && current.group !== previous?.group) this.#tell(current, true);
     });

@@ -89,7 +89,7 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       return { name: metaLeader(running()?.cluster) };
     },
     metaRole: () => {
-      const role = running()?.cluster.metaStatus()?.role;
+      const role = running()?.cluster.meta.status?.role;
       return role && ROLES[role];
     },
     apiCalls: (account) => running()?.service.requests.api.totals(account) ?? { total: 0, errors: 0, inflight: 0 },
@@ -128,7 +128,7 @@ function subscriptionCount(frontEnd: FrontEnd): number {
 }
 
 function metaLeader(cluster: ClusterNode | undefined): string | undefined {
-  const status = cluster?.metaStatus();
+  const status = cluster?.meta.status;
   if (cluster === undefined || status === undefined) return undefined;
   return contactProblem(cluster, status) === undefined ? status.leader : undefined;
 }
@@ -137,7 +137,7 @@ function streamLoad(node: RunningJetStream, { account, name, storage, members, g
   const { cluster, service } = node;
   const local = service.streams.get(group);
   const status = local?.instance.status;
-  const leader = status?.leader ?? cluster.leaderOf(group);
+  const leader = status?.leader ?? cluster.leaders.leaderOf(group);
   const hasLeader =
     leader !== undefined &&
     (status === undefined ? cluster.isUp(leader) : contactProblem(cluster, status) === undefined);
@@ -183,7 +183,7 @@ function* consumerLoads({ service }: RunningJetStream, { assignment, consumers }
 }
 
 function* consumerDocuments(node: RunningJetStream, local: LocalStream): ReturnType<ReplicaLoad['consumerDocuments']> {
-  for (const name of local.consumers.names()) {
+  for (const name of local.consumers.registry.names()) {
     const info = local.consumers.info(name);
     if (info === undefined) continue;
     yield {

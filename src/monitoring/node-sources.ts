@@ -238,7 +238,7 @@ function jetStreamFacts({ options, budget, jetStream }: MonitoredParts): JetStre
 }
 
 function metaFacts(cluster: ClusterNode | undefined, options: ClusterOptions): MetaFacts {
-  const status = cluster?.metaStatus();
+  const status = cluster?.meta.status;
   if (cluster === undefined || status === undefined) return metaToCome(cluster, options);
   const listed = new Set(cluster.catalogue.nodes());
   // Removed nodes and those without JetStream follow the catalogue as learners, but are not members of the cluster.
@@ -359,7 +359,7 @@ function metaReadiness(running: RunningJetStream | undefined): Readiness['meta']
   if (running === undefined) return 'recovering';
   const { cluster } = running;
   if (!cluster.clustered) return 'standalone';
-  const status = cluster.metaStatus();
+  const status = cluster.meta.status;
   if (status === undefined) return 'recovering';
   if (contactProblem(cluster, status) !== undefined) return 'leaderless';
   // The meta group has at most five voters, so a healthy node may be a learner.
@@ -392,7 +392,7 @@ function assetReadiness(
         stream: assignment.name,
         problem: problem && withAdvice(problem, advice),
         isDownEverywhere: !isMember || (status !== undefined && isDownEverywhere(assignment, status)),
-        consumers: local?.consumers.names().map((name) => ({ name, problem: undefined })) ?? [],
+        consumers: local?.consumers.registry.names().map((name) => ({ name, problem: undefined })) ?? [],
       });
     }
   }

@@ -7,7 +7,7 @@ import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';
 /** Far longer than an election, so that a failover is no warning. */
 const CHECK_AFTER_MS = 3_000;
 
-type Cluster = Pick<ClusterNode, 'catalogue' | 'isUp' | 'leaderOf' | 'onNodesChange'>;
+type Cluster = Pick<ClusterNode, 'catalogue' | 'isUp' | 'leaders' | 'onNodesChange'>;
 
 export class StoppedStreams {
   readonly #cluster: Cluster;
@@ -49,7 +49,7 @@ export class StoppedStreams {
     for (const account of cluster.catalogue.accounts()) {
       for (const { group, name: stream, members } of cluster.catalogue.streams(account)) {
         const down = members.filter((member) => !cluster.isUp(member));
-        const leader = cluster.leaderOf(group);
+        const leader = cluster.leaders.leaderOf(group);
         const isLed = leader !== undefined && cluster.isUp(leader);
         if (before.has(group) ? !isLed : down.length * 2 >= members.length) this.#stopped.add(group);
         if (before.has(group) && isLed) this.#logger.info({ account, stream, leader }, 'stream.resumed');

@@ -28,13 +28,13 @@ export class StreamOutages {
   }
 
   /** Returns a function that says whether a stream is down everywhere. Call it for every open replica of this node. */
-  review(cluster: Pick<ClusterNode, 'node' | 'isUp' | 'leaderOf'>, mayBeUpForOthers: (node: NodeId) => boolean): Judge {
+  review(cluster: Pick<ClusterNode, 'node' | 'isUp' | 'leaders'>, mayBeUpForOthers: (node: NodeId) => boolean): Judge {
     const before = this.#electingSinceMs;
     const electing = (this.#electingSinceMs = new Map<GroupId, number>());
     const nowMs = this.#runtime.monotonicMs();
     return ({ group, members }, status) => {
       if (contactProblem(cluster, status) === undefined) return false;
-      const reported = cluster.leaderOf(group);
+      const reported = cluster.leaders.leaderOf(group);
       if (reported !== undefined && reported !== cluster.node && cluster.isUp(reported)) return false;
       // A replica that lost its disk knows no voters, and during a move the voters differ from the members.
       const voters = status.voters.length > 0 ? status.voters : members;

@@ -60,7 +60,7 @@ export class Broker {
         this.#accounts.delete(name);
       },
     });
-    parts.cluster?.onCatalogueChange(({ current }) => {
+    parts.cluster?.catalogue.onChange(({ current }) => {
       if (current?.name === SESSIONS) this.#wake(current.account);
     });
   }

@@ -375,7 +375,7 @@ export class Server {
     this.#introduction.cluster = cluster;
     await cluster.start();
     if (cluster.listenPort !== undefined) this.#listeners.opened('cluster', { port: cluster.listenPort });
-    if (options.jetStream !== undefined && options.cluster?.routes.length === 0 && cluster.metaStatus() === undefined) {
+    if (options.jetStream !== undefined && options.cluster?.routes.length === 0 && cluster.meta.status === undefined) {
       this.#logger.info({}, 'JetStream starts once other servers have connected whose routes lead to this one');
     }
     // Without JetStream on this server, its API has no responder here until another node turns out to have it.

@@ -13,7 +13,7 @@ export type { AbandonReason } from './batches/atomic-intake.ts';
 export { BatchBudget, type BatchLimits } from './batches/batch-limits.ts';
 export { emptyStoredMessage } from './records/block-cursor.ts';
 export { ReadBudget } from './records/read-budget.ts';
-export { createStream, type CreatedStream, type StreamOptions } from './stream.ts';
+export { createStream, type StreamOptions } from './stream.ts';
 export { emptyPlacedBatch, PlacedBatchWriter } from './entries/placed-batch.ts';
 export { SeqList } from './store/seq-list.ts';
 export { requestedFilter, subjectFilter } from './store/subject-filter.ts';

@@ -37,7 +37,7 @@ export class PersistentState {
   take(): PersistentPages | undefined {
     const { config, configRevision, clockUs } = this.#state;
     const isDue = this.#isReplaced || configRevision !== this.#revision;
-    const consumers = this.#consumerMachine().takePersistentPages?.(isDue);
+    const consumers = this.#consumerMachine().registry.takePersistentPages(isDue);
     if (consumers === undefined && !isDue) return undefined;
     const isWhole = this.#isReplaced;
     this.#revision = configRevision;

@@ -110,7 +110,7 @@ export class StreamPages {
     this.#config =
       this.#storedRevision === state.configRevision ? undefined : Buffer.from(JSON.stringify(state.config));
     for (const tracker of this.#trackers) tracker.freeze();
-    this.#consumerMachine().beginCheckpoint();
+    this.#consumerMachine().registry.pages.begin();
   }
 
   write(sink: PageSink, maxBytes: number): boolean {
@@ -126,7 +126,7 @@ export class StreamPages {
       this.#config = undefined;
     }
     for (const tracker of this.#trackers) if (!tracker.write(sink, budget)) return false;
-    return budget.left > 0 && this.#consumerMachine().writePages(new PrefixedSink(sink), budget.left);
+    return budget.left > 0 && this.#consumerMachine().registry.pages.write(new PrefixedSink(sink), budget.left);
   }
 
   end(durable: boolean): void {
@@ -135,7 +135,7 @@ export class StreamPages {
       this.#storedRevision = this.#frozenRevision;
     }
     for (const tracker of this.#trackers) tracker.end(durable);
-    this.#consumerMachine().endCheckpoint(durable);
+    this.#consumerMachine().registry.pages.end(durable);
     this.#head = undefined;
     this.#config = undefined;
   }

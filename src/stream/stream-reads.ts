@@ -6,7 +6,7 @@ import type { GroupHandle, GroupStatus, LogIndex } from '../raft/index.ts';
 import { BlockCursor, type CursorSource } from './records/block-cursor.ts';
 import type { RecordLoader } from './records/record-loader.ts';
 import { RecordWalker } from './records/record-walker.ts';
-import type { StreamRoles } from './stream-roles.ts';
+import type { StreamReplica } from './stream-replica.ts';
 import type { MessageStore } from './store/message-store.ts';
 import type { SeqList } from './store/seq-list.ts';
 import { allLastSeqs, lastSeqOf, lastSeqPerSubject, nextSeqOf } from './store/store-queries.ts';
@@ -22,33 +22,31 @@ import type {
   SubjectFilter,
 } from './types.ts';
 
-export interface ReadOptions {
+interface ReadOptions {
   readonly account: string;
   readonly createdUs: TimestampUs;
   readonly group: GroupHandle;
   readonly loader: RecordLoader;
   readonly runtime: Runtime;
-  readonly consumerMachine: () => ConsumerMachine;
 }
 
-export class StreamReads implements StreamReader, CursorSource {
+export abstract class StreamReads implements StreamReader, CursorSource {
   readonly account: string;
   readonly createdUs: TimestampUs;
   readonly loader: RecordLoader;
   readonly runtime: Runtime;
   protected readonly group: GroupHandle;
-  protected readonly roles: StreamRoles;
-  readonly #consumerMachine: () => ConsumerMachine;
+  /** Replaced when the state is restored from a checkpoint. */
+  protected abstract replica: StreamReplica;
+  protected abstract readonly consumers: ConsumerMachine;
   readonly #walker = new RecordWalker();
 
-  constructor(roles: StreamRoles, options: ReadOptions) {
-    this.roles = roles;
+  constructor(options: ReadOptions) {
     this.account = options.account;
     this.createdUs = options.createdUs;
     this.group = options.group;
     this.loader = options.loader;
     this.runtime = options.runtime;
-    this.#consumerMachine = options.consumerMachine;
   }
 
   get status(): GroupStatus {
@@ -56,24 +54,20 @@ export class StreamReads implements StreamReader, CursorSource {
   }
 
   get config(): StreamConfig {
-    return this.roles.replica.state.config;
+    return this.replica.state.config;
   }
 
   get store(): MessageStore {
-    return this.roles.replica.state.store;
+    return this.replica.state.store;
   }
 
   state(): StreamState {
-    return this.roles.replica.state.summary(this.#consumerMachine().consumerCount());
+    return this.replica.state.summary(this.consumers.registry.size);
   }
 
   /** Resolves when reads on this node are linearizable. @throws {UnavailableError} */
   async readBarrier(): Promise<void> {
     if (!this.group.hasReadLease()) await this.group.readBarrier();
-  }
-
-  async identity(): Promise<string> {
-    return this.roles.requireLeader().identity();
   }
 
   openCursor(options: {

@@ -1,8 +1,9 @@
 /**
- * Owns a stream's part in its Raft group: committed entries go to the replica, and each term in which this node leads
- * has a leader of its own.
+ * Owns a stream on this node: always a replica, to which the committed entries go, and in each term that this node wins
+ * also a leader, which ends with the term. The server, the consumers and the Raft group all use this one object.
  */
-import type { NodeId, TimestampUs } from '../base/brand.ts';
+import type { NodeId, Seq, TimestampUs } from '../base/brand.ts';
+import { UnavailableError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { randomToken } from '../base/random-token.ts';
 import type { Runtime } from '../base/runtime.ts';
@@ -20,21 +21,42 @@ import { AppliedWaiters } from './applied-waiters.ts';
 import { headerLevel, LEVEL_OF } from './apply-level.ts';
 import type { AbandonReason } from './batches/atomic-intake.ts';
 import { BatchBudget } from './batches/batch-limits.ts';
-import { ENTRY_OPERATION, entryTimestamp, entryWith, setEntryLevel } from './entries/entry-format.ts';
+import {
+  ENTRY_CONSUMER_OPERATION,
+  ENTRY_CONSUMER_PROGRESS,
+  ENTRY_OPERATION,
+  entryTimestamp,
+  entryWith,
+  setEntryLevel,
+} from './entries/entry-format.ts';
 import type { ForkOperation } from './entries/operation-applier.ts';
-import { ConsumerPort } from './consumer-port.ts';
 import { FORMER_CHECKPOINT } from './former-checkpoint.ts';
+import { type LeaderDependencies, StreamLeader } from './leader/stream-leader.ts';
+import type { ForkPoint, Lineage } from './lineage.ts';
+import { FreeRoom } from './publish/free-room.ts';
 import { PublishReplies } from './publish/publish-replies.ts';
 import type { StoreGate } from './publish/store-gate.ts';
 import { ReadBudget } from './records/read-budget.ts';
 import { RecordLoader } from './records/record-loader.ts';
 import { MESSAGES_PER_PURGE_STEP } from './removal/purge.ts';
+import type { SourcePosition } from './source-positions.ts';
+import { LiveRuns } from './store/live-runs.ts';
+import { StreamReads } from './stream-reads.ts';
 import { StreamReplica, type StreamReplicaOptions } from './stream-replica.ts';
-import { StreamRoles } from './stream-roles.ts';
 import { StreamDigest } from './stream-digest.ts';
-import { StreamAccess } from './stream-access.ts';
 import { StreamClock } from './stream-clock.ts';
-import type { ConsumerHost, StoredWatcher, StreamConfig, ConsumerMachine, StreamInstance } from './types.ts';
+import type {
+  ConsumerHost,
+  ConsumerMachine,
+  LiveSequences,
+  OperationResult,
+  Room,
+  StoredWatcher,
+  StreamConfig,
+  StreamInstance,
+  StreamOperation,
+  Submission,
+} from './types.ts';
 
 const LIFE_CHARS = 12;
 
@@ -73,100 +95,189 @@ export interface StreamEvents {
   batchAbandoned?(batch: string, reason: AbandonReason): void;
 }
 
-/** A stream on this node, with one part for each of its users. */
-export interface CreatedStream {
-  /** For the stream's Raft group. */
-  readonly machine: StateMachine;
-  /** For the server. */
-  readonly instance: StreamInstance;
+export function createStream(options: StreamOptions): StateMachine & StreamInstance {
+  return new Stream(options);
 }
 
-export function createStream(options: StreamOptions): CreatedStream {
-  const machine = new Stream(options);
-  return { machine, instance: machine.access };
-}
-
-class Stream implements StateMachine {
-  readonly access: StreamAccess;
+class Stream extends StreamReads implements StateMachine, StreamInstance, ConsumerHost {
   readonly formerFormat = FORMER_CHECKPOINT;
+  readonly clock: StreamClock;
+  protected replica: StreamReplica;
+  protected readonly consumers: ConsumerMachine;
   readonly #options: StreamOptions;
-  readonly #group: GroupHandle;
   readonly #events: StreamEvents;
   readonly #gate: StoreGate | undefined;
-  readonly #clock: StreamClock;
-  readonly #loader: RecordLoader;
   readonly #waiters: AppliedWaiters;
-  readonly #consumerMachine: ConsumerMachine;
   readonly #replicaOptions: StreamReplicaOptions;
-  readonly #roles: StreamRoles;
+  readonly #leaderOptions: LeaderDependencies;
+  /** Undefined if this node doesn't lead the stream, or is just restoring its state. */
+  #leader: StreamLeader | undefined;
+  /** True while the state is restored. This node may be elected meanwhile, but can't do a leader's work. */
+  #isRestoring = false;
   #isClosed = false;
 
   constructor(options: StreamOptions) {
-    const { account, createdUs, group, runtime, logger, events = {}, gate } = options;
+    const { createdUs, group, runtime, logger, events = {}, gate } = options;
+    const loader = new RecordLoader(group, { runtime, logger, budget: options.reads ?? new ReadBudget() });
+    super({ ...options, loader });
     this.#options = options;
-    this.#group = group;
     this.#events = events;
     this.#gate = gate;
-    const clock = new StreamClock(runtime);
-    this.#clock = clock;
-    const loader = new RecordLoader(group, { runtime, logger, budget: options.reads ?? new ReadBudget() });
-    this.#loader = loader;
+    this.clock = new StreamClock(runtime);
     this.#waiters = new AppliedWaiters(runtime);
     const replies = new PublishReplies(options.config.name, options.domain);
-    const consumerMachine = (): ConsumerMachine => this.#consumerMachine;
+    const shared = { group, runtime, clock: this.clock, replies, consumerMachine: () => this.consumers };
     this.#replicaOptions = {
+      ...shared,
       config: options.config,
       revision: options.revision,
       watcher: options.watcher,
-      group,
-      runtime,
       loader,
-      clock,
-      replies,
-      consumerMachine,
       configChanged: (changed) => {
         this.#continueTime();
-        this.#roles.leader?.configChanged(changed);
-        events.configChanged?.(changed, this.#roles.replica.state.configRevision);
+        this.#leader?.configChanged(changed);
+        events.configChanged?.(changed, this.configRevision);
       },
     };
-    const rulesAreKnown = (level: number): boolean => {
-      // Every member must apply the entries in the log anyway, so a stream does not return to older rules.
-      if (this.#roles.replica.state.entryLevel >= level) return true;
-      const { voters, learners } = group.status;
-      return options.knowsRules?.([...voters, ...learners], level) ?? true;
-    };
-    this.#roles = new StreamRoles(new StreamReplica(this.#replicaOptions), {
+    this.#leaderOptions = {
+      ...shared,
       createdUs,
-      group,
-      runtime,
       logger,
-      clock,
-      replies,
       gate,
-      rulesAreKnown,
-      read: (seq, into, onReady) => this.access.read(seq, into, onReady),
+      rulesAreKnown: (level) => this.rulesAreKnown(level),
+      read: (seq, into, onReady) => this.read(seq, into, onReady),
       batches: options.batches ?? new BatchBudget(),
       purgeStep: options.purgeStep ?? MESSAGES_PER_PURGE_STEP,
-      consumerMachine,
       beforeWrite: () => {
-        this.#consumerMachine.beforeProposal();
+        this.consumers.term?.recorder.rideAlong();
       },
       batchAbandoned: (batch, reason) => {
         events.batchAbandoned?.(batch, reason);
       },
-    });
-    const reads = { account, createdUs, group, loader, runtime, consumerMachine };
-    this.#consumerMachine = options.createConsumerMachine(
-      new ConsumerPort(this.#roles, { ...reads, clock, rulesAreKnown }),
-    );
-    this.access = new StreamAccess(this.#roles, { ...reads, waiters: this.#waiters, rulesAreKnown });
+    };
+    this.replica = new StreamReplica(this.#replicaOptions);
+    this.consumers = options.createConsumerMachine(this);
   }
 
+  // --- For the server ---
+
+  get configRevision(): number {
+    return this.replica.state.configRevision;
+  }
+
+  get appliedIndex(): LogIndex {
+    return this.replica.state.appliedIndex;
+  }
+
+  get overdueExpiry(): Promise<void> | undefined {
+    return this.#leader?.overdueExpiry;
+  }
+
+  get originIdentity(): string {
+    return this.replica.state.origin;
+  }
+
+  get mayStartAgain(): boolean {
+    return this.rulesAreKnown(LEVEL_OF.mirrorRestart);
+  }
+
+  sourcePosition(index: string): SourcePosition | undefined {
+    return this.replica.state.sources.get(index);
+  }
+
+  lineage(): Lineage {
+    const { ancestors, sources } = this.replica.state;
+    return { ancestors, sources: sources.entries() };
+  }
+
+  get lastFork(): ForkPoint | undefined {
+    const { lastFork, ancestors } = this.replica.state;
+    const [, lastSeq] = ancestors.at(-1) ?? [];
+    return lastFork ?? (lastSeq === undefined ? undefined : { lastSeq, lastTimestampUs: 0 });
+  }
+
+  hasApplied(index: LogIndex): boolean {
+    return this.#waiters.has(index);
+  }
+
+  whenApplied(index: LogIndex, timeoutMs: number): Promise<boolean> {
+    return this.#waiters.wait(index, timeoutMs);
+  }
+
+  hasReadLease(): boolean {
+    return this.group.hasReadLease();
+  }
+
+  submit(submission: Submission): void {
+    const leader = this.#leader;
+    if (leader === undefined) submission.settle({ kind: 'refused', reason: 'notLeader' });
+    else leader.admission.submit(submission);
+  }
+
+  freeRoom(): Room {
+    return new FreeRoom(this.replica.state);
+  }
+
+  liveSequences(): LiveSequences {
+    return new LiveRuns(() => this.store.table.blocks);
+  }
+
+  async execute(operation: StreamOperation): Promise<OperationResult> {
+    return this.#requireLeader().execute(operation);
+  }
+
+  async place(batch: Buffer): Promise<Seq> {
+    return this.#requireLeader().place(batch);
+  }
+
+  transferLeadership(to?: NodeId): Promise<boolean> {
+    return this.group.transferLeadership(to);
+  }
+
+  async identity(): Promise<string> {
+    return this.#requireLeader().identity();
+  }
+
+  // --- For the consumers ---
+
+  rulesAreKnown(level: number): boolean {
+    // Every member must apply the entries in the log anyway, so a stream does not return to older rules.
+    if (this.replica.state.entryLevel >= level) return true;
+    const { voters, learners } = this.group.status;
+    return this.#options.knowsRules?.([...voters, ...learners], level) ?? true;
+  }
+
+  get namesSourcesForServers(): boolean {
+    return this.replica.state.sources.hasLists;
+  }
+
+  hasLeaderLease(): boolean {
+    return this.group.hasLease();
+  }
+
+  async proposeOperation(body: Buffer): Promise<unknown> {
+    const result = await this.#requireLeader().proposer.execute(ENTRY_CONSUMER_OPERATION, body);
+    // A consumer of a memory stream must exist again after a loss of all memory, so the client waits for the disk.
+    if (this.config.storage === 'memory') await this.group.persistentWritten();
+    return result;
+  }
+
+  proposeProgress(body: Buffer): boolean {
+    return this.#leader?.proposer.proposeProgress(ENTRY_CONSUMER_PROGRESS, body) ?? false;
+  }
+
+  removeMessage(seq: Seq): void {
+    const { keepsSchedules, schedules } = this.replica.state;
+    if (!keepsSchedules || !schedules.has(seq)) this.store.remove(seq, true);
+  }
+
+  // --- For the Raft group ---
+
   apply(entries: readonly Entry[]): void {
-    const { replica, leader } = this.#roles;
+    const { replica } = this;
+    const leader = this.#leader;
     for (const entry of entries) {
-      this.#clock.applied(entryTimestamp(entry.body));
+      this.clock.applied(entryTimestamp(entry.body));
       const proposal = leader?.proposer.take(entry);
       const result = replica.apply(entry, proposal !== undefined);
       if (proposal !== undefined) leader?.proposer.settle(proposal, result);
@@ -182,10 +293,10 @@ class Stream implements StateMachine {
   }
 
   statusChanged(status: GroupStatus): void {
-    this.#roles.follow(status);
+    this.#follow(status);
     this.#noteHeld();
-    this.#consumerMachine.statusChanged(status);
-    if (status.ready) this.#roles.leader?.ready();
+    this.consumers.statusChanged(status);
+    if (status.ready) this.#leader?.ready();
     this.#events.statusChanged?.(status);
   }
 
@@ -196,92 +307,93 @@ class Stream implements StateMachine {
     const rulesAreKnown = (level: number): boolean => knowsRules?.([], level) ?? true;
     if (!rulesAreKnown(LEVEL_OF.forks)) return undefined;
     const fork: ForkOperation = { op: 'fork', createdUs, life: randomToken(runtime, LIFE_CHARS) };
-    const record = entryWith(ENTRY_OPERATION, this.#clock.nowUs(), Buffer.from(JSON.stringify(fork)));
-    setEntryLevel(record, headerLevel(this.#roles.replica.state.config, rulesAreKnown));
+    const record = entryWith(ENTRY_OPERATION, this.clock.nowUs(), Buffer.from(JSON.stringify(fork)));
+    setEntryLevel(record, headerLevel(this.config, rulesAreKnown));
     return record;
   }
 
   beforeHandover(): Promise<void> {
-    return this.#consumerMachine.beforeHandover();
+    return this.consumers.term?.beforeHandover() ?? Promise.resolve();
   }
 
   staysLeader(): void {
-    this.#consumerMachine.staysLeader();
+    this.consumers.term?.staysLeader();
   }
 
   beforeHeartbeat(): void {
-    this.#consumerMachine.beforeHeartbeat();
+    this.consumers.term?.recorder.beforeHeartbeat();
   }
 
   canProposeAgain(): void {
-    this.#roles.leader?.canProposeAgain();
-    this.#consumerMachine.canProposeAgain();
+    this.#leader?.canProposeAgain();
+    this.consumers.term?.recorder.canProposeAgain();
   }
 
   /** Every replica answers direct gets, but only the leader delivers to consumers and adds to counters. */
   expectsReads(): boolean {
-    const { replica, leader } = this.#roles;
-    const { allowDirect, mirrorDirect, allowMsgCounter } = replica.state.config;
+    const { allowDirect, mirrorDirect, allowMsgCounter } = this.config;
     if (allowDirect || mirrorDirect) return true;
-    return leader !== undefined && (allowMsgCounter || this.#consumerMachine.consumerCount() > 0);
+    return this.#leader !== undefined && (allowMsgCounter || this.consumers.registry.size > 0);
   }
 
   syncMayLag(): boolean {
-    return this.#roles.replica.state.config.persistMode === 'async';
+    return this.config.persistMode === 'async';
   }
 
   /** Followers only show messages through direct gets. Operations, which change what a node monitors, never wait. */
   followersMayLag(): boolean {
-    const { replica, leader } = this.#roles;
-    const { allowDirect, mirrorDirect } = replica.state.config;
-    return !allowDirect && !mirrorDirect && leader?.proposer.proposedMessagesLast === true;
+    const { allowDirect, mirrorDirect } = this.config;
+    return !allowDirect && !mirrorDirect && this.#leader?.proposer.proposedMessagesLast === true;
   }
 
   digest(): number {
     const digest = new StreamDigest();
-    digest.value = this.#roles.replica.state.digest.value;
-    digest.mix(this.#consumerMachine.digest());
+    digest.value = this.replica.state.digest.value;
+    digest.mix(this.consumers.registry.digest);
     return digest.value;
   }
 
   beginCheckpoint(): void {
-    this.#roles.replica.beginCheckpoint();
+    this.replica.beginCheckpoint();
   }
 
   writePages(sink: PageSink, maxBytes: number): boolean {
-    return this.#roles.replica.pages.write(sink, maxBytes);
+    return this.replica.pages.write(sink, maxBytes);
   }
 
   endCheckpoint(durable: boolean): void {
-    this.#roles.replica.endCheckpoint(durable);
+    this.replica.endCheckpoint(durable);
   }
 
   get records(): KeptRecords {
-    return this.#roles.replica.records;
+    return this.replica.records;
   }
 
   takePersistentPages(): PersistentPages | undefined {
-    return this.#roles.replica.persistent.take();
+    return this.replica.persistent.take();
   }
 
   async restore(checkpoint: Parameters<StateMachine['restore']>[0]): Promise<void> {
-    const roles = this.#roles;
-    roles.restoring();
+    // Readers see the old state until the new one is complete.
+    this.#isRestoring = true;
+    this.#endTerm();
+    this.replica.close();
     const replica = new StreamReplica(this.#replicaOptions);
     const consumerPages = await replica.restore(checkpoint);
     if (this.#isClosed) {
       replica.close();
       return;
     }
-    roles.restored(replica);
+    this.#isRestoring = false;
+    this.replica = replica;
     const { config, configRevision, clockUs, appliedIndex } = replica.state;
-    this.#clock.restored(clockUs);
+    this.clock.restored(clockUs);
     this.#continueTime();
-    this.#consumerMachine.restore(consumerPages);
-    const { status } = this.#group;
-    roles.follow(status);
+    this.consumers.restore(consumerPages);
+    const { status } = this.group;
+    this.#follow(status);
     this.#noteHeld();
-    if (status.ready) roles.leader?.ready();
+    if (status.ready) this.#leader?.ready();
     this.#events.configChanged?.(config, configRevision);
     this.#waiters.applied(appliedIndex);
   }
@@ -289,12 +401,34 @@ class Stream implements StateMachine {
   close(): void {
     this.#isClosed = true;
     this.#waiters.close();
-    this.#roles.end();
+    this.#endTerm();
     this.#gate?.holds(0);
-    this.#roles.replica.close();
-    this.#loader.close();
-    this.#consumerMachine.close();
+    this.replica.close();
+    this.loader.close();
+    this.consumers.close();
     this.#events.closed?.();
+  }
+
+  // --- Terms ---
+
+  /** @throws {UnavailableError} if this node doesn't lead the stream. */
+  #requireLeader(): StreamLeader {
+    if (this.#leader === undefined) throw new UnavailableError('notLeader', 'this node does not lead the stream');
+    return this.#leader;
+  }
+
+  /** Ends the leader of an earlier term, and makes one if this node leads now. */
+  #follow({ role, term }: GroupStatus): void {
+    const leads = role === 'leader' && !this.#isRestoring;
+    if (!leads || this.#leader?.term !== term) this.#endTerm();
+    if (leads) this.#leader ??= new StreamLeader(term, this.replica.state, this.#leaderOptions);
+  }
+
+  #endTerm(): void {
+    const leader = this.#leader;
+    // The leader is cleared first, because callers that are refused now may try again at once.
+    this.#leader = undefined;
+    leader?.end();
   }
 
   /**
@@ -302,12 +436,12 @@ class Stream implements StateMachine {
    * must not be older.
    */
   #continueTime(): void {
-    const { config, store } = this.#roles.replica.state;
-    if (config.mirror === undefined && config.restoring !== true) this.#clock.reached(store.lastTimestampUs);
+    const { config, store } = this.replica.state;
+    if (config.mirror === undefined && config.restoring !== true) this.clock.reached(store.lastTimestampUs);
   }
 
   /** Reports the bytes that the stream contains, including those being stored. */
   #noteHeld(): void {
-    this.#gate?.holds(this.#roles.replica.state.store.bytes + (this.#roles.leader?.proposer.pendingBytes ?? 0));
+    this.#gate?.holds(this.replica.state.store.bytes + (this.#leader?.proposer.pendingBytes ?? 0));
   }
 }

@@ -325,10 +325,12 @@ export interface ConsumerHost extends StreamReader {
    * the same.
    */
   removeMessage(seq: Seq): void;
-  /** The stream's time: the system clock, except that it never goes back. */
-  nowUs(): TimestampUs;
-  /** Age of something that was recorded at `timestampUs` and is applied or restored now. 0 unless it is history. */
-  ageMs(timestampUs: TimestampUs): number;
+  readonly clock: {
+    /** The stream's time: the system clock, except that it never goes back. */
+    nowUs(): TimestampUs;
+    /** Age of something that was recorded at `timestampUs` and is applied or restored now. 0 unless it is history. */
+    ageMs(timestampUs: TimestampUs): number;
+  };
 }
 
 /**
@@ -336,15 +338,13 @@ export interface ConsumerHost extends StreamReader {
  * implements it. The rules for determinism and pages are those of raft's `StateMachine`.
  */
 export interface ConsumerMachine {
+  readonly registry: ReplicatedConsumers;
+  /** Undefined unless this node is the stream's ready leader. */
+  readonly term: LedConsumers | undefined;
   /** Applies an operation on every replica. The result is returned to the proposer. */
   applyOperation(body: Buffer, context: ApplyContext): unknown;
   /** Applies progress on every replica. */
   applyProgress(body: Buffer, context: ApplyContext): void;
-  /**
-   * The live messages first..last were added. Called once per entry, or once per run of live messages if the entry
-   * itself removed some of them.
-   */
-  messagesStored(first: Seq, last: Seq): void;
   /**
    * A live message was removed, for any reason. Called in ascending order within one operation. The subject is in
    * subject[start, end) if it is known; otherwise consumers with filters must count their pending messages again.
@@ -352,44 +352,64 @@ export interface ConsumerMachine {
   messageRemoved(seq: Seq, subject?: Buffer, start?: number, end?: number): void;
   /** All messages below `seq` were removed, by a `purge` or by limits. Replaces many calls of `messageRemoved`. */
   messagesRemovedBelow(seq: Seq, purge?: boolean): void;
-  /**
-   * Called on the leader before it removes expired messages. The returned function is told of each, and returns true if
-   * the message must stay for now, because it needs a dead letter. Undefined: all may go.
-   */
-  expiryGuard?(): ((seq: number) => boolean) | undefined;
-  /** A message with the id of a redriven job has got a sequence. `isStored`: retention has kept it. */
-  redriveArrived?(id: string, isStored: boolean): void;
   /** The stream was emptied and its sequences start again, so all consumers start again, too. */
   startedAgain(): void;
-  /** Returns whether any consumer still needs a message with this subject (interest retention). */
-  needs(subject: Buffer, start: number, end: number): boolean;
   statusChanged(status: GroupStatus): void;
-  /** See raft's `StateMachine`. */
-  beforeHandover(): Promise<void>;
-  staysLeader(): void;
-  canProposeAgain(): void;
-  /**
-   * Messages or operations are about to be proposed. Progress proposed now is written to disk and sent to followers
-   * together with them.
-   */
-  beforeProposal(): void;
-  /** See `StateMachine.beforeHeartbeat`. */
-  beforeHeartbeat(): void;
   /** `level`: as in `ApplyContext`. */
   configChanged(config: StreamConfig, level: number): void;
-  consumerCount(): number;
-  /** About how many consumers must be told when a message with this subject is removed. Default: none. */
-  concernedBy?(subject: Buffer): number;
-  digest(): number;
-  beginCheckpoint(): void;
-  writePages(sink: PageSink, maxBytes: number): boolean;
-  endCheckpoint(durable: boolean): void;
-  /**
-   * See raft's `StateMachine`. `isDue`: the stream's own persistent pages have changed, so the consumer machine must
-   * return its pages of the same state.
-   */
-  takePersistentPages?(isDue: boolean): PersistentPages | undefined;
   /** Restores the state from the pages that this consumer machine wrote, without the stream's key prefix. */
   restore(pages: readonly (readonly [Buffer, Buffer])[]): void;
   close(): void;
+}
+
+/** The state of a stream's consumers that every replica has. */
+export interface ReplicatedConsumers {
+  /** The number of consumers. */
+  readonly size: number;
+  readonly digest: number;
+  /** The consumers' part of a checkpoint: see `beginCheckpoint` in raft's `StateMachine`. */
+  readonly pages: {
+    begin(): void;
+    write(sink: PageSink, maxBytes: number): boolean;
+    end(durable: boolean): void;
+  };
+  /** Returns whether any consumer still needs a message with this subject (interest retention). */
+  needs(subject: Buffer, start: number, end: number): boolean;
+  /** About how many consumers must be told when a message with this subject is removed. */
+  concernedBy(subject: Buffer): number;
+  /** A message with the id of a redriven job has got a sequence. `isStored`: retention has kept it. */
+  redriveArrived(id: string, isStored: boolean): void;
+  /**
+   * See raft's `StateMachine`. `isDue`: the stream's own persistent pages have changed, so the consumers must return
+   * their pages of the same state.
+   */
+  takePersistentPages(isDue: boolean): PersistentPages | undefined;
+}
+
+/** The work that the leader does for a stream's consumers during one term. */
+export interface LedConsumers {
+  /** Proposes the consumers' progress. */
+  readonly recorder: {
+    /** See raft's `StateMachine`. */
+    canProposeAgain(): void;
+    beforeHeartbeat(): void;
+    /**
+     * Messages or operations are about to be proposed. Progress proposed now is written to disk and sent to followers
+     * together with them.
+     */
+    rideAlong(): void;
+  };
+  /**
+   * The live messages first..last were added. Called once per entry, or once per run of live messages if the entry
+   * itself removed some of them.
+   */
+  messagesStored(first: Seq, last: Seq): void;
+  /**
+   * Called before expired messages are removed. The returned function is told of each, and returns true if the message
+   * must stay for now, because it needs a dead letter. Undefined: all may go.
+   */
+  expiryGuard(): ((seq: number) => boolean) | undefined;
+  /** See raft's `StateMachine`. */
+  beforeHandover(): Promise<void>;
+  staysLeader(): void;
 }

@@ -125,7 +125,7 @@ export class TestCluster {
   async untilFormed(names: readonly string[]): Promise<void> {
     await until(`${names.join(', ')} have a meta group`, () =>
       names.every((name) => {
-        const status = this.node(name).cluster.metaStatus();
+        const status = this.node(name).cluster.meta.status;
         return status !== undefined && [...status.voters, ...status.learners].includes(nodeId(name));
       }),
     );

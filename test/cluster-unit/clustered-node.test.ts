@@ -36,7 +36,7 @@ test('three nodes with routes to all of them form one meta group at once, led by
     const leader = openings[0]!.firstLeader;
     await until('the first members are admitted', () => cluster.node('n3').cluster.catalogue.nodes().length === 3);
     for (const name of ['n1', 'n2', 'n3']) {
-      assert.equal(cluster.node(name).cluster.leaderOf(META_GROUP), leader);
+      assert.equal(cluster.node(name).cluster.leaders.leaderOf(META_GROUP), leader);
       assert.deepEqual(upNodes(cluster.node(name)), ['n1', 'n2', 'n3']);
     }
   }));
@@ -45,7 +45,7 @@ test('a catalogue change is seen on every node, and a stream with three replicas
   TestCluster.run(3, async (cluster) => {
     await startThree(cluster);
     const leader = cluster.node(cluster.raft.groups.get(META_GROUP)!.leader!).cluster;
-    const result = await leader.change(streamCreation('ORDERS', 3));
+    const result = await leader.meta.writer.change(streamCreation('ORDERS', 3));
     assert.equal(result.kind, 'applied');
     const assignment = leader.catalogue.stream('A', 'ORDERS');
     assert.deepEqual(assignment?.members, ['n1', 'n2', 'n3']);
@@ -56,19 +56,19 @@ test('a catalogue change is seen on every node, and a stream with three replicas
       assert.deepEqual(catalogue.streamOfGroup(assignment.group), assignment);
     }
     const follower = ['n1', 'n2', 'n3'].find((name) => name !== leader.node)!;
-    await assert.rejects(cluster.node(follower).cluster.change(streamCreation('B', 1)), UnavailableError);
+    await assert.rejects(cluster.node(follower).cluster.meta.writer.change(streamCreation('B', 1)), UnavailableError);
   }));
 
 test('a node that the founders did not expect joins as a learner, then becomes a voter', () =>
   TestCluster.run(3, async (cluster) => {
     await Promise.all([1, 2].map((number) => cluster.start(number, { expectedNodes: 2 })));
     await cluster.untilFormed(['n1', 'n2']);
-    assert.deepEqual([...cluster.node('n1').cluster.metaStatus()!.voters].sort(), ['n1', 'n2']);
+    assert.deepEqual([...cluster.node('n1').cluster.meta.status!.voters].sort(), ['n1', 'n2']);
     await cluster.start(3);
     await cluster.untilFormed(['n3']);
     const opening = cluster.raft.opened.at(-1)!;
     assert.deepEqual([opening.node, opening.options.bootstrap.learners], ['n3', ['n3']]);
-    await until('n3 votes', () => cluster.node('n1').cluster.metaStatus()!.voters.includes(n3));
+    await until('n3 votes', () => cluster.node('n1').cluster.meta.status!.voters.includes(n3));
     assert.deepEqual(cluster.node('n3').cluster.catalogue.nodes(), ['n1', 'n2', 'n3']);
   }));
 
@@ -114,7 +114,7 @@ test('a new cluster at addresses that an old cluster of the same name remembers 
     await cluster.start(1, { routes: [moved!], previous, logger });
     await until('n1 was refused', () => reasons.some((reason) => reason.includes(`:${second}`)));
     assert.deepEqual([upNodes(cluster.node('n4')), upNodes(cluster.node('n1'))], [['n4'], ['n1']]);
-    assert.equal(cluster.node('n4').cluster.metaStatus(), undefined);
+    assert.equal(cluster.node('n4').cluster.meta.status, undefined);
   }));
 
 test('a restarted node opens its stored meta group; a node that lost its data is removed and added again as a learner', () =>
@@ -152,19 +152,19 @@ test('after a broken link is restored, interest is sent again first, then leader
     const heard: string[] = [];
     await cluster.start(1, {
       prepare: (node) => {
-        node.onInterest((from, { account, subject, queue, members }) => {
+        node.interest?.onInterest((from, { account, subject, queue, members }) => {
           heard.push(`${from} ${account} ${subject} ${queue ?? '-'} ${members}`);
         });
-        node.onInterestLost((from) => heard.push(`lost ${from}`));
+        node.interest?.onLost((from) => heard.push(`lost ${from}`));
         node.onTraffic(TRAFFIC.routedMessages, (from, frame) => heard.push(`${from} says ${frame.toString()}`));
       },
     });
     const group = 7 as GroupId;
     const prepareSecond = (node: ClusterNode): void => {
-      node.setInterest({ account: 'A', subject: 'orders.*', queue: undefined, members: 1 });
-      node.setInterest({ account: 'A', subject: 'jobs', queue: 'workers', members: 3 });
-      node.setInterest({ account: 'A', subject: 'gone', queue: undefined, members: 1 });
-      node.setInterest({ account: 'A', subject: 'gone', queue: undefined, members: 0 });
+      node.interest?.set({ account: 'A', subject: 'orders.*', queue: undefined, members: 1 });
+      node.interest?.set({ account: 'A', subject: 'jobs', queue: 'workers', members: 3 });
+      node.interest?.set({ account: 'A', subject: 'gone', queue: undefined, members: 1 });
+      node.interest?.set({ account: 'A', subject: 'gone', queue: undefined, members: 0 });
       node.onNodesChange(() => node.send(n1, TRAFFIC.routedMessages, Buffer.from('hi')));
       node.groupStatusChanged(group, { ...idle, role: 'leader', leader: n2 });
     };
@@ -173,20 +173,20 @@ test('after a broken link is restored, interest is sent again first, then leader
     await until('the interest and the frame arrived', () => heard.length >= 3);
     assert.deepEqual(heard.slice(0, 3), told);
     const first = cluster.node('n1').cluster;
-    await until('the leadership is known', () => first.leaderOf(group) === n2);
+    await until('the leadership is known', () => first.leaders.leaderOf(group) === n2);
 
-    second.cluster.setInterest({ account: 'A', subject: 'jobs', queue: 'workers', members: 0 });
+    second.cluster.interest?.set({ account: 'A', subject: 'jobs', queue: 'workers', members: 0 });
     await until('the change arrived', () => heard.includes('n2 A jobs workers 0'));
 
     const previous = await cluster.stop('n2');
     await until('the interest is lost', () => heard.at(-1) === 'lost n2');
-    assert.equal(first.leaderOf(group), undefined);
+    assert.equal(first.leaders.leaderOf(group), undefined);
     heard.length = 0;
     second = await cluster.start(2, { previous, prepare: prepareSecond });
     await until('all arrived again', () => heard.length >= 3);
     assert.deepEqual(heard.slice(0, 3), told);
-    await until('the leadership is known again', () => first.leaderOf(group) === n2);
-    assert.equal(second.cluster.leaderOf(group), n2);
+    await until('the leadership is known again', () => first.leaders.leaderOf(group) === n2);
+    assert.equal(second.cluster.leaders.leaderOf(group), n2);
   }));
 
 const idle = {
@@ -234,10 +234,10 @@ test('interest reaches a node before a request or answer that depends on it', ()
     /** Collects interest until the end of the turn, as the router does. */
     const gathering = (node: ClusterNode): ((subject: string) => void) => {
       const gathered: string[] = [];
-      node.onInterest((_from, { subject }) => heard.push(subject));
-      node.onInterestDue(() => {
+      node.interest?.onInterest((_from, { subject }) => heard.push(subject));
+      node.interest?.onDue(() => {
         for (const subject of gathered.splice(0))
-          node.setInterest({ account: 'A', subject, queue: undefined, members: 1 });
+          node.interest?.set({ account: 'A', subject, queue: undefined, members: 1 });
       });
       return (subject) => gathered.push(subject);
     };
@@ -310,13 +310,13 @@ test('a node without JetStream learns of leaders and streams, but does not vote 
     await Promise.all([cluster.start(1), cluster.start(2), cluster.start(3, { jetstream: false })]);
     await cluster.untilFormed(['n1', 'n2']);
     const third = cluster.node('n3').cluster;
-    await until('it knows the leader', () => third.leaderOf(META_GROUP) !== undefined);
+    await until('it knows the leader', () => third.leaders.leaderOf(META_GROUP) !== undefined);
     await cluster.untilFormed(['n3']);
     const group = cluster.raft.groups.get(META_GROUP)!;
     assert.deepEqual([[...group.voters].sort(), group.learners], [[n1, n2], [n3]]);
     const leader = cluster.node(cluster.raft.groups.get(META_GROUP)!.leader!).cluster;
-    assert.equal((await leader.change(streamCreation('S', 3))).kind, 'noPeers');
-    assert.equal((await leader.change(streamCreation('S', 2))).kind, 'applied');
+    assert.equal((await leader.meta.writer.change(streamCreation('S', 3))).kind, 'noPeers');
+    assert.equal((await leader.meta.writer.change(streamCreation('S', 2))).kind, 'applied');
     await until('n3 hears of the stream', () => third.catalogue.stream('A', 'S') !== undefined);
     assert.deepEqual([leader.catalogue.nodes(), group.learners], [[n1, n2], [n3]]);
     await cluster.stop('n3');

@@ -21,7 +21,7 @@ function holdStreams(node: ClusterNode): void {
     host: node.host,
     logger: silentLogger,
     catalogueIsCurrent: () => node.catalogueIsCurrent(),
-    leaderOf: (group) => node.leaderOf(group),
+    leaderOf: (group) => node.leaders.leaderOf(group),
     machine: ({ group }) => {
       contents.set(node, new CatalogueState());
       const listener = { applied: ignore, canProposeAgain: ignore, closed: ignore };
@@ -37,7 +37,7 @@ function holdStreams(node: ClusterNode): void {
     },
     leaving: ignore,
   });
-  node.onCatalogueChange(({ previous, current }) => {
+  node.catalogue.onChange(({ previous, current }) => {
     held.review((current ?? previous)!.group);
   });
   void held.start();
@@ -50,7 +50,14 @@ async function start(cluster: RealCluster, number: number, options: StartOptions
 }
 
 async function createStream(node: ClusterNode): Promise<GroupId> {
-  await node.change({ kind: 'createStream', account: 'A', name: 'S', config: {}, storage: 'file', replicas: 1 });
+  await node.meta.writer.change({
+    kind: 'createStream',
+    account: 'A',
+    name: 'S',
+    config: {},
+    storage: 'file',
+    replicas: 1,
+  });
   return node.catalogue.stream('A', 'S')!.group;
 }
 
@@ -83,7 +90,14 @@ async function scaleToAll(cluster: RealCluster): Promise<void> {
     return members.join() === 'n1' && reconfiguration === undefined;
   });
   const { config, revision: expectedRevision } = leader.catalogue.stream('A', 'S')!;
-  await leader.change({ kind: 'updateStream', account: 'A', name: 'S', config, members: ALL, expectedRevision });
+  await leader.meta.writer.change({
+    kind: 'updateStream',
+    account: 'A',
+    name: 'S',
+    config,
+    members: ALL,
+    expectedRevision,
+  });
   await untilStored([...cluster.nodes.values()]);
   assert.deepEqual(leader.catalogue.nodes(), ALL);
 }
@@ -115,7 +129,7 @@ test('new nodes that name a single server in their routes wait for it, and join 
     await fillSingle(cluster);
     const added = await Promise.all([start(cluster, 2), start(cluster, 3)]);
     await until('they may count as ready', () => added.every((node) => node.awaitsFounders()));
-    assert.ok(added.every((node) => node.metaStatus() === undefined));
+    assert.ok(added.every((node) => node.meta.status === undefined));
     await start(cluster, 1);
     await scaleToAll(cluster);
   }));
@@ -158,8 +172,8 @@ test('nodes whose own cluster has a stream stay there until it is deleted', () =
     await until('both know the stream', () => [...cluster.nodes.values()].every((n) => n.catalogue.stream('A', 'S')));
     const first = await start(cluster, 1);
     await until('n2 reports the conflict', () => errors.some((text) => text.includes('has streams of its own')));
-    assert.deepEqual([first.metaStatus()!.voters, leader.catalogue.streams('A').length], [['n1'], 1]);
-    await leader.change({ kind: 'deleteStream', account: 'A', name: 'S' });
+    assert.deepEqual([first.meta.status!.voters, leader.catalogue.streams('A').length], [['n1'], 1]);
+    await leader.meta.writer.change({ kind: 'deleteStream', account: 'A', name: 'S' });
     await scaleToAll(cluster);
   }));
 

@@ -107,7 +107,7 @@ export class RealCluster {
 
   leader(): ClusterNode | undefined {
     return [...this.nodes.values()].find((node) => {
-      const status = node.metaStatus();
+      const status = node.meta.status;
       return status?.role === 'leader' && status.ready;
     });
   }
@@ -119,7 +119,7 @@ export class RealCluster {
 
   async untilVoters(names: readonly string[]): Promise<void> {
     await until(`${names.join(', ')} are the voters`, () => {
-      const status = this.leader()?.metaStatus();
+      const status = this.leader()?.meta.status;
       return [...(status?.voters ?? [])].sort().join() === names.join() && status?.learners.length === 0;
     });
   }

@@ -19,20 +19,22 @@ test('a cluster keeps its catalogue through restarts and a change of leaders, an
     // A node that missed the formation joins without a vote. The leader must not stop before it has one: the streams
     // below are committed after that change.
     await until('every node has a vote', () =>
-      [...cluster.nodes.values()].every((node) => node.metaStatus()?.current === true),
+      [...cluster.nodes.values()].every((node) => node.meta.status?.current === true),
     );
     await cluster.untilVoters(['n1', 'n2', 'n3']);
-    const results = await Promise.all(Array.from({ length: 100 }, (_, i) => first.change(streamCreation(`S${i}`, 3))));
+    const results = await Promise.all(
+      Array.from({ length: 100 }, (_, i) => first.meta.writer.change(streamCreation(`S${i}`, 3))),
+    );
     assert.ok(results.every(({ kind }) => kind === 'applied'));
 
     await cluster.stop(first.node);
     const second = await cluster.untilLeader();
     assert.equal(second.catalogue.streams('A').length, 100);
-    assert.equal((await second.change(streamCreation('AFTER', 3))).kind, 'applied');
+    assert.equal((await second.meta.writer.change(streamCreation('AFTER', 3))).kind, 'applied');
 
     const restarted = await cluster.start(Number(first.node.slice(1)));
     await until('it caught up', () => restarted.catalogue.stream('A', 'AFTER') !== undefined);
-    await until('it knows the leader', () => restarted.leaderOf(META_GROUP) === cluster.leader()?.node);
+    await until('it knows the leader', () => restarted.leaders.leaderOf(META_GROUP) === cluster.leader()?.node);
 
     const leader = await cluster.untilLeader();
     const victim = ['n1', 'n2', 'n3'].find((name) => name !== leader.node)!;
@@ -47,7 +49,7 @@ test('two nodes form a cluster, and a third gets all earlier changes when it joi
   RealCluster.run(3, async (cluster) => {
     await Promise.all([1, 2].map((number) => cluster.start(number, { expectedNodes: 2 })));
     const leader = await cluster.untilLeader();
-    assert.equal((await leader.change(streamCreation('EARLY', 1))).kind, 'applied');
+    assert.equal((await leader.meta.writer.change(streamCreation('EARLY', 1))).kind, 'applied');
     const late = await cluster.start(3);
     await until('it has the stream', () => late.catalogue.stream('A', 'EARLY') !== undefined);
     await cluster.untilVoters(['n1', 'n2', 'n3']);
@@ -67,9 +69,12 @@ test('a standalone node leads its own meta group at once, and keeps its catalogu
     return node;
   };
   const node = await start();
-  assert.equal((await node.change(streamCreation('S', 1))).kind, 'applied');
-  assert.equal((await node.change(streamCreation('TRIPLE', 3))).kind, 'noPeers');
-  assert.deepEqual([node.clustered, node.leaderOf(META_GROUP), node.catalogue.nodes()], [false, 'solo', ['solo']]);
+  assert.equal((await node.meta.writer.change(streamCreation('S', 1))).kind, 'applied');
+  assert.equal((await node.meta.writer.change(streamCreation('TRIPLE', 3))).kind, 'noPeers');
+  assert.deepEqual(
+    [node.clustered, node.leaders.leaderOf(META_GROUP), node.catalogue.nodes()],
+    [false, 'solo', ['solo']],
+  );
   await node.stop();
   const again = await start();
   assert.deepEqual(again.catalogue.stream('A', 'S')?.members, ['solo']);

@@ -28,7 +28,7 @@ test('a standalone node leads itself, is its only peer, and answers its own requ
   assert.equal((await node.request(solo, 'echo', Buffer.from('x'), 100)).toString(), 'solo:x');
   await assert.rejects(node.request(nodeId('n2'), 'echo', Buffer.alloc(0), 100), { safeToRetry: true });
   assert.equal(node.send(nodeId('n2'), TRAFFIC.acks, Buffer.alloc(0)), false);
-  assert.deepEqual([node.leaderOf(META_GROUP), node.catalogue.nodes()], ['solo', ['solo']]);
+  assert.deepEqual([node.leaders.leaderOf(META_GROUP), node.catalogue.nodes()], ['solo', ['solo']]);
   assert.deepEqual(
     node.nodes().map(({ up, clientUrls }) => [up, clientUrls]),
     [[true, ['127.0.0.1:4222']]],

@@ -47,7 +47,7 @@ for (const retention of ['limits', 'interest'] as const) {
     const { delivered, numPending } = group.info();
     assert.deepEqual([delivered.consumerSeq, numPending], [11, 19]);
     assert.equal(group.leader.stream.state().messages, retention === 'interest' ? 19 : 30);
-    assert.equal(new Set(group.replicas.map(({ consumers }) => consumers.digest())).size, 1);
+    assert.equal(new Set(group.replicas.map(({ consumers }) => consumers.registry.digest)).size, 1);
   });
 }
 

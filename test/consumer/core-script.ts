@@ -141,10 +141,12 @@ export class ConsumerScript implements ScriptRun {
     const host = { effects: this.#effects, onReady, onInterestChange: () => undefined };
     const core = new ConsumerCore(replicated, environment, host);
     this.#stream.consumerMachine = {
-      consumerCount: () => 1,
-      messagesStored: (first: Seq, last: Seq) => {
-        if (core.config.filterSubjects.length > 0) core.recountPending();
-        else core.stored(first, last, last - first + 1);
+      registry: { size: 1 },
+      term: {
+        messagesStored: (first: Seq, last: Seq) => {
+          if (core.config.filterSubjects.length > 0) core.recountPending();
+          else core.stored(first, last, last - first + 1);
+        },
       },
       messageRemoved: (seq: Seq, subject: Buffer, start: number, end: number) => {
         replicated.remove(seq);

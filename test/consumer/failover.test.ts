@@ -8,7 +8,7 @@ import { attempts, groupWith, place, summary } from './scenario.ts';
 const SECOND_NS = 1_000_000_000;
 
 function assertEqualReplicas(group: Awaited<ReturnType<typeof groupWith>>): void {
-  const digests = group.replicas.map(({ consumers }) => consumers.digest());
+  const digests = group.replicas.map(({ consumers }) => consumers.registry.digest);
   assert.deepEqual(new Set(digests).size, 1, `digests ${digests.join(' ')}`);
 }
 
@@ -249,9 +249,9 @@ test('a restored replica has the same state and digest, and can lead', async () 
 
 function checkpointOf(consumers: ConsumerSet): (readonly [Buffer, Buffer])[] {
   const pages: (readonly [Buffer, Buffer])[] = [];
-  consumers.beginCheckpoint();
-  consumers.writePages({ put: (key, value) => pages.push([key, value]), delete: () => undefined }, Infinity);
-  consumers.endCheckpoint(true);
+  consumers.registry.pages.begin();
+  consumers.registry.pages.write({ put: (key, value) => pages.push([key, value]), delete: () => undefined }, Infinity);
+  consumers.registry.pages.end(true);
   return pages.sort(([a], [b]) => Buffer.compare(a, b));
 }
 
@@ -270,8 +270,8 @@ test('a replica restored from an empty checkpoint has no consumers', async () =>
   const group = await groupWith({}, 5, { replicas: 3 });
   const { consumers } = group.replicas[1]!;
   consumers.restore([]);
-  assert.equal(consumers.digest(), 0);
-  assert.deepEqual(consumers.names(), []);
+  assert.equal(consumers.registry.digest, 0);
+  assert.deepEqual(consumers.registry.names(), []);
 });
 
 test('replicas forget pull requests that have ended, so a new leader sends them nothing', async () => {
@@ -293,8 +293,8 @@ test('before a planned leader change all acks are recorded and deliveries stop',
   const sent = await group.run(20);
   for (const one of sent) group.ack(one.reply);
   group.pull({ batch: 1 });
-  await group.settle(group.consumers.beforeHandover());
-  assert.equal(group.consumers.serving, false);
+  await group.settle(group.consumers.term!.beforeHandover());
+  assert.equal(group.consumers.term!.serving, false);
   assert.deepEqual(await group.run(20), []);
   group.failOver({ lose: true });
   assert.deepEqual([group.info().ackFloor.streamSeq, group.info().numAckPending, group.info().numPending], [3, 0, 1]);
@@ -302,11 +302,11 @@ test('before a planned leader change all acks are recorded and deliveries stop',
 
 test('a leader resumes deliveries if no other node takes over', async () => {
   const group = await groupWith({}, 2, { replicas: 3 });
-  await group.settle(group.consumers.beforeHandover());
+  await group.settle(group.consumers.term!.beforeHandover());
   group.pull({ batch: 2 });
   assert.deepEqual(await group.run(20), []);
-  group.consumers.staysLeader();
-  assert.equal(group.consumers.serving, true);
+  group.consumers.term!.staysLeader();
+  assert.equal(group.consumers.term!.serving, true);
   assert.deepEqual(attempts(await group.run(20)), ['1#1', '2#1']);
 });
 
@@ -316,7 +316,7 @@ test('a planned leader change does not wait for a quorum that does not answer', 
   const [sent] = await group.run(20);
   group.quorum = false;
   group.ack(sent!.reply);
-  await group.settle(group.consumers.beforeHandover());
+  await group.settle(group.consumers.term!.beforeHandover());
   group.quorum = true;
   group.failOver({ lose: true });
   assert.equal(group.info().numAckPending, 1);
@@ -356,14 +356,14 @@ test('the times of the last delivery and ack outlast a change of leader and a re
 test('a heartbeat takes a plain ack along, and a publish does not wait for it', async () => {
   for (const [event, ackFloor] of [
     ['beforeHeartbeat', 1],
-    ['beforeProposal', 0],
+    ['rideAlong', 0],
   ] as const) {
     const group = await groupWith({}, 1, { replicas: 3 });
     group.pull({ batch: 1 });
     const [sent] = await group.run(200);
     group.ack(sent!.reply);
     await group.run(60);
-    group.consumers[event]();
+    group.consumers.term!.recorder[event]();
     await group.run(10);
     group.failOver({ lose: true });
     assert.equal(group.info().ackFloor.streamSeq, ackFloor, event);

@@ -192,9 +192,9 @@ export class FakeGroup {
         pages.delete(key.toString('hex'));
       },
     };
-    consumers.beginCheckpoint();
-    while (!consumers.writePages(sink, PAGE_BYTES)) await Promise.resolve();
-    consumers.endCheckpoint(true);
+    consumers.registry.pages.begin();
+    while (!consumers.registry.pages.write(sink, PAGE_BYTES)) await Promise.resolve();
+    consumers.registry.pages.end(true);
     stream.offMs = offMs;
     consumers.restore(
       [...pages].sort(([a], [b]) => (a < b ? -1 : 1)).map(([key, value]) => [Buffer.from(key, 'hex'), value]),

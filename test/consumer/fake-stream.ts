@@ -77,6 +77,7 @@ export class FakeStream implements ConsumerHost {
   readonly createdUs = 0 as TimestampUs;
   /** Only lists of tens of thousands of messages use it. */
   runtime: Runtime = new SystemRuntime();
+  readonly clock = { nowUs: () => 0 as TimestampUs, ageMs: () => this.offMs };
   config: StreamConfig;
   status: GroupStatus = STATUS_FOLLOWER;
   consumerMachine!: ConsumerMachine;
@@ -130,15 +131,7 @@ export class FakeStream implements ConsumerHost {
     const first = this.#messages.length + 1;
     for (const bytes of messages) this.#messages.push({ bytes, timestampUs, live: true });
     this.#live += messages.length;
-    this.consumerMachine.messagesStored(first as Seq, this.#messages.length as Seq);
-  }
-
-  nowUs(): TimestampUs {
-    return 0 as TimestampUs;
-  }
-
-  ageMs(): number {
-    return this.offMs;
+    this.consumerMachine.term?.messagesStored(first as Seq, this.#messages.length as Seq);
   }
 
   removeMessage(seq: Seq): void {
@@ -213,7 +206,7 @@ export class FakeStream implements ConsumerHost {
       lastTimestampUs: 0 as TimestampUs,
       numSubjects: 0,
       numDeleted: 0,
-      consumerCount: this.consumerMachine.consumerCount(),
+      consumerCount: this.consumerMachine.registry.size,
     };
   }
 

@@ -62,8 +62,11 @@ test('beside version 0.1, checkpoints keep their form, and naks still outlast a 
   group.ack(terminated!.reply, '+TERM why');
   await group.run(10);
   const versions: number[] = [];
-  group.consumers.beginCheckpoint();
-  group.consumers.writePages({ put: (_, page) => versions.push(page[0]!), delete: () => undefined }, Infinity);
+  group.consumers.registry.pages.begin();
+  group.consumers.registry.pages.write(
+    { put: (_, page) => versions.push(page[0]!), delete: () => undefined },
+    Infinity,
+  );
   assert.deepEqual(versions, [1, 3]);
   group.failOver({ lose: false });
   group.pull({ batch: 3 });
@@ -85,12 +88,12 @@ test('a stream remembers its redriven jobs through a checkpoint, and only those 
   await group.settle(group.consumers.announceRedrive(['redrive.a', 'redrive.b']));
   await group.restart(1);
   for (const { consumers } of group.replicas)
-    for (const id of ['redrive.a', 'redrive.c']) consumers.redriveArrived?.(id, true);
+    for (const id of ['redrive.a', 'redrive.c']) consumers.registry.redriveArrived(id, true);
   await group.restart(1);
   group.failOver({ lose: false });
   await group.settle(group.consumers.announceRedrive(['redrive.a']));
   assert.deepEqual(
-    ['a', 'b', 'c'].map((name) => group.consumers.redriveState(`redrive.${name}`)),
+    ['a', 'b', 'c'].map((name) => group.consumers.registry.redrives.stateOf(`redrive.${name}`)),
     ['stored', 'announced', undefined],
   );
 });

@@ -185,7 +185,7 @@ class JobHistory {
 
   /** Does what the stream does with a message that has reached its age. It keeps a message that no consumer wants. */
   #expire(seq: number): void {
-    if (this.#isLive(seq)) this.#group.consumers.expiryGuard?.()?.(seq);
+    if (this.#isLive(seq)) this.#group.consumers.term!.expiryGuard()?.(seq);
   }
 
   // ---- operators and faults -------------------------------------------------------------------------------------
@@ -203,7 +203,7 @@ class JobHistory {
   }
 
   async #handOver(): Promise<void> {
-    await this.#during(this.#group.consumers.beforeHandover());
+    await this.#during(this.#group.consumers.term!.beforeHandover());
     // The receipts of the last deliveries are recorded too.
     if (this.#releases) await this.#pass(8);
     this.#failOver(false);
@@ -297,7 +297,7 @@ class JobHistory {
     const { replicas, consumers: leader } = this.#group;
     for (const { consumers } of replicas) {
       assert.deepEqual(consumers.archived('C')!.state, leader.archived('C')!.state);
-      assert.equal(consumers.digest(), leader.digest());
+      assert.equal(consumers.registry.digest, leader.registry.digest);
     }
     const { state } = leader.archived('C')!;
     for (const { streamSeq } of state.pending)

@@ -15,7 +15,7 @@ function keys(from: number, to: number): Publish[] {
 
 test('a watcher of many keys starts at the moment of its creation, counts right, and frees its list once it is read', async () => {
   const leader = new Leader({ maxMsgsPerSubject: 1 });
-  const { machine, instance } = leader.stream;
+  const { stream } = leader;
   leader.publish(keys(0, KEYS));
   leader.publish(keys(0, 10));
   const created = leader.create({ deliverPolicy: 'last_per_subject', ackPolicy: 'none' });
@@ -23,21 +23,19 @@ test('a watcher of many keys starts at the moment of its creation, counts right,
   // The list is not complete yet, and neither is it when the checkpoint begins.
   leader.publish(keys(KEYS - 5000, KEYS + 3));
   const pages = new Map<string, Buffer>();
-  checkpoint(machine, pages);
+  checkpoint(stream, pages);
   const info = await leader.settled(created);
   assert.ok(info.ok);
   assert.equal(info.value.numPending, KEYS + 3);
   assert.deepEqual((await leader.pull('C', 1))[0], { attempts: 1, seq: 11, consumerSeq: 1, pending: KEYS + 2 });
 
   const restored = new Leader({ maxMsgsPerSubject: 1 });
-  await restored.settled(
-    restored.stream.machine.restore({ appliedIndex: instance.appliedIndex, pages: sortedPages(pages) }),
-  );
+  await restored.settled(restored.stream.restore({ appliedIndex: stream.appliedIndex, pages: sortedPages(pages) }));
   assert.equal(restored.consumers.info('C')?.numPending, KEYS + 3);
 
   leader.publish(keys(20_000, 20_100));
-  await leader.settled(instance.execute({ op: 'purge', filter: undefined, seq: KEYS - 5001, keep: undefined }));
-  const { messages } = instance.state();
+  await leader.settled(stream.execute({ op: 'purge', filter: undefined, seq: KEYS - 5001, keep: undefined }));
+  const { messages } = stream.state();
   assert.equal(leader.consumers.info('C')?.numPending, messages);
   const read = await leader.pull('C', 13);
   const replaced = Array.from({ length: 10 }, (_, i) => KEYS + 1 + i);
@@ -51,7 +49,7 @@ test('a watcher of many keys starts at the moment of its creation, counts right,
   assert.equal(listPages(), 3);
   leader.runtime.advance(10_000);
   leader.group.run();
-  checkpoint(machine, pages);
+  checkpoint(stream, pages);
   assert.equal(listPages(), 0);
 });
 
@@ -59,10 +57,10 @@ test('a purge takes smaller steps where many messages match its filter', async (
   const leader = new Leader();
   leader.publish(keys(0, 8000));
   const purge = async (filter: string): Promise<{ steps: number; left: number }> => {
-    const { instance } = leader.stream;
-    const before = instance.appliedIndex;
-    await leader.settled(instance.execute({ op: 'purge', filter, seq: undefined, keep: undefined }));
-    return { steps: instance.appliedIndex - before, left: instance.state().messages };
+    const { stream } = leader;
+    const before = stream.appliedIndex;
+    await leader.settled(stream.execute({ op: 'purge', filter, seq: undefined, keep: undefined }));
+    return { steps: stream.appliedIndex - before, left: stream.state().messages };
   };
   assert.deepEqual(await purge('k.7'), { steps: 1, left: 7999 });
   assert.deepEqual(await purge('k.*'), { steps: 2, left: 0 });
@@ -87,7 +85,7 @@ test('with many consumers, a purge takes smaller steps, and each consumer hears 
     [1, 0],
   ]);
   const before = leader.group.entries.size;
-  const purge = leader.stream.instance.execute({ op: 'purge', filter: 'k.*', seq: 1901, keep: undefined });
+  const purge = leader.stream.execute({ op: 'purge', filter: 'k.*', seq: 1901, keep: undefined });
   assert.deepEqual(await leader.settled(purge), { kind: 'done', purged: 1900 });
   assert.ok(leader.group.entries.size - before >= 2);
   assert.deepEqual(['c0', 'c1', 'c2', 'c199'].map(state), [

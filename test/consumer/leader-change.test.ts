@@ -18,7 +18,7 @@ test('a handover sends every message whose delivery is recorded, also if the lea
   await group.run(0);
   group.leader.stream.doubts = new Promise((resolve) => group.time.schedule(30, resolve));
   group.pull({ batch: 2 });
-  await group.settle(group.consumers.beforeHandover());
+  await group.settle(group.consumers.term!.beforeHandover());
   assert.deepEqual(attempts(group.outlet.take()), ['1#1', '2#1']);
   group.failOver({ lose: true });
   assert.deepEqual(attempts(await pulled(group, 5)), ['3#1', '4#1', '5#1']);
@@ -27,9 +27,9 @@ test('a handover sends every message whose delivery is recorded, also if the lea
 test('a leader that stays after all serves the pulls that waited during the handover', async () => {
   const group = await groupWith({}, 1, THREE);
   group.pull();
-  await group.settle(group.consumers.beforeHandover());
+  await group.settle(group.consumers.term!.beforeHandover());
   assert.deepEqual(attempts(await group.run(10)), []);
-  group.consumers.staysLeader();
+  group.consumers.term!.staysLeader();
   assert.deepEqual(attempts(await group.run(10)), ['1#1']);
 });
 

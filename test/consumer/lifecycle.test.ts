@@ -18,8 +18,8 @@ async function errorOf(
 test('creating and deleting a consumer publishes advisories, and consumer names are listed sorted', async () => {
   const group = new FakeGroup();
   for (const name of ['b', 'C', 'a']) await group.create(consumerConfig({ name, durableName: name }));
-  assert.deepEqual(group.consumers.names(), ['C', 'a', 'b']);
-  assert.equal(group.consumers.consumerCount(), 3);
+  assert.deepEqual(group.consumers.registry.names(), ['C', 'a', 'b']);
+  assert.equal(group.consumers.registry.size, 3);
   assert.deepEqual((await group.settle(group.consumers.delete('a'))).ok, true);
   assert.deepEqual(await group.settle(group.consumers.delete('a')), {
     ok: false,
@@ -134,11 +134,11 @@ test('an unused consumer is deleted after its inactive_threshold, but not while 
   await group.run(900);
   group.pull({ expires: 3_000_000_000, batch: 2 });
   await group.run(2900);
-  assert.deepEqual(group.consumers.names(), ['C']);
+  assert.deepEqual(group.consumers.registry.names(), ['C']);
   await group.run(3000);
-  assert.deepEqual(group.consumers.names(), ['C']);
+  assert.deepEqual(group.consumers.registry.names(), ['C']);
   const sent = await group.run(2500);
-  assert.deepEqual(group.consumers.names(), []);
+  assert.deepEqual(group.consumers.registry.names(), []);
   assert.deepEqual(summary(sent).at(-1), '$JS.EVENT.ADVISORY.CONSUMER.DELETED.S.C');
 });
 
@@ -146,12 +146,12 @@ test('a push consumer is deleted when its inactive_threshold has passed since th
   const group = await groupWith({ deliverSubject: 'd', inactiveThresholdMs: 1000 });
   group.outlet.listen('d');
   await group.run(5000);
-  assert.deepEqual(group.consumers.names(), ['C']);
+  assert.deepEqual(group.consumers.registry.names(), ['C']);
   group.outlet.leave('d');
   await group.run(990);
-  assert.deepEqual(group.consumers.names(), ['C']);
+  assert.deepEqual(group.consumers.registry.names(), ['C']);
   await group.run(30);
-  assert.deepEqual(group.consumers.names(), []);
+  assert.deepEqual(group.consumers.registry.names(), []);
 });
 
 test('a push consumer without subscribers is deleted after its inactive_threshold, even with an unacked message', async () => {
@@ -160,7 +160,7 @@ test('a push consumer without subscribers is deleted after its inactive_threshol
   assert.deepEqual(summary(await group.run(100)), ['d m1']);
   group.outlet.leave('d');
   await group.run(1010);
-  assert.deepEqual(group.consumers.names(), []);
+  assert.deepEqual(group.consumers.registry.names(), []);
 });
 
 test("a pull consumer is deleted after its client left, even if that client's pull request never expires", async () => {
@@ -169,7 +169,7 @@ test("a pull consumer is deleted after its client left, even if that client's pu
   await group.run(100);
   group.outlet.leave('inbox');
   await group.run(2000);
-  assert.deepEqual(group.consumers.names(), []);
+  assert.deepEqual(group.consumers.registry.names(), []);
 });
 
 test('if several clients create the same push consumer at once, the first succeeds and the others are refused', async () => {

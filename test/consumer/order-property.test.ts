@@ -172,7 +172,7 @@ class OrderedLife {
     const { stream } = this.#group.leader;
     for (const { consumers } of this.#group.replicas) {
       assert.deepEqual(consumers.archived('C')!.state, state);
-      assert.equal(consumers.digest(), this.#group.consumers.digest());
+      assert.equal(consumers.registry.digest, this.#group.consumers.registry.digest);
     }
     for (const { streamSeq, consumerSeq } of state.pending) {
       assert.ok(

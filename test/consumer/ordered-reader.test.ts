@@ -55,7 +55,7 @@ for (const seed of seeds) {
       await reader.receive();
     }
     assert.deepEqual(reader.seen, wanted);
-    const digests = group.replicas.map(({ consumers }) => consumers.digest());
+    const digests = group.replicas.map(({ consumers }) => consumers.registry.digest);
     assert.equal(new Set(digests).size, 1, `digests ${digests.join(' ')}`);
   });
 }

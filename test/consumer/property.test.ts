@@ -202,7 +202,7 @@ class Life {
   #check(): void {
     assert.deepEqual(this.model.violations, []);
     const { group } = this;
-    assert.equal(new Set(group.replicas.map(({ consumers }) => consumers.digest())).size, 1, 'digests');
+    assert.equal(new Set(group.replicas.map(({ consumers }) => consumers.registry.digest)).size, 1, 'digests');
     const info = group.info();
     const { maxAckPending } = this.config;
     assert.ok(info.numAckPending <= maxAckPending, `${info.numAckPending} pending`);

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { createConsumers, type ConsumerConfig, type ConsumerSet } from '../../src/consumer/index.ts';
-import { createStream, type CreatedStream, type StreamConfig } from '../../src/stream/index.ts';
+import { createStream, type StreamConfig } from '../../src/stream/index.ts';
 import { plainStreamConfig } from '../harness/stream-config.ts';
 import { FakeGroup } from '../stream/fake-group.ts';
 import { encodeMessages, FakeRuntime, START_US, type Publish } from '../stream/stream-fixture.ts';
@@ -16,7 +16,7 @@ export class Leader {
   readonly group = new FakeGroup();
   readonly runtime = new FakeRuntime();
   readonly outlet = new FakeOutlet();
-  readonly stream: CreatedStream;
+  readonly stream: ReturnType<typeof createStream>;
   consumers!: ConsumerSet;
   /** Ack subjects of the messages of the last `pull`. */
   replies: readonly string[] = [];
@@ -33,12 +33,12 @@ export class Leader {
       group,
       createConsumerMachine: (host) => (this.consumers = createConsumers(host, { ...common, outlet })),
     });
-    group.attach(this.stream.machine);
+    group.attach(this.stream);
   }
 
   /** Stores the messages as one entry. */
   publish(messages: readonly Publish[]): void {
-    this.stream.instance.submit({
+    this.stream.submit({
       messages: encodeMessages(messages),
       count: messages.length,
       settle: () => undefined,

@@ -9,7 +9,7 @@ function live(group: FakeGroup): number[] {
   const seqs: number[] = [];
   for (let seq = 1; seq <= stream.state().lastSeq; seq++) if (stream.matches(seq, undefined)) seqs.push(seq);
   for (const replica of group.replicas) assert.equal(replica.stream.state().messages, seqs.length);
-  assert.equal(new Set(group.replicas.map(({ consumers }) => consumers.digest())).size, 1);
+  assert.equal(new Set(group.replicas.map(({ consumers }) => consumers.registry.digest)).size, 1);
   return seqs;
 }
 
@@ -91,12 +91,12 @@ test('a message without attempts left stays on a work queue until a late ack', a
 
 test('an interest stream keeps a published message only if the filter of some consumer matches', async () => {
   const group = new FakeGroup({ stream: { retention: 'interest' } });
-  const wanted = (subject: string): boolean => group.consumers.needs(Buffer.from(subject), 0, subject.length);
+  const wanted = (subject: string): boolean => group.consumers.registry.needs(Buffer.from(subject), 0, subject.length);
   assert.equal(wanted('a.b'), false);
   await group.create(consumerConfig({ name: 'A', filterSubjects: ['a.*', 'c.>'] }));
   assert.deepEqual(['a.b', 'a', 'a.b.c', 'c', 'c.d.e', 'é'].map(wanted), [true, false, false, false, true, false]);
   await group.create(consumerConfig({ name: 'B', filterSubjects: ['é.*'] }));
-  assert.equal(group.consumers.needs(Buffer.from('é.x'), 0, Buffer.byteLength('é.x')), true);
+  assert.equal(group.consumers.registry.needs(Buffer.from('é.x'), 0, Buffer.byteLength('é.x')), true);
   await group.create(consumerConfig({ name: 'D' }));
   assert.equal(wanted('zzz'), true);
   await group.settle(group.consumers.delete('D'));
@@ -280,8 +280,8 @@ test('a caller can wait until earlier acks have removed their messages', async (
   await group.create(consumerConfig());
   group.pull({ batch: 1 });
   const [first] = (await group.run(20)).filter((one) => one.kind === 'message');
-  assert.equal(group.consumers.settled('removals'), undefined);
+  assert.equal(group.consumers.term!.settled('removals'), undefined);
   group.ack(first!.reply);
-  const left = group.consumers.settled('removals')!.then(() => group.leader.stream.state().messages);
+  const left = group.consumers.term!.settled('removals')!.then(() => group.leader.stream.state().messages);
   assert.equal(await group.settle(left), 1);
 });

@@ -63,8 +63,8 @@ test('a direct consumer writes nothing to the log, and ends when its leader does
   group.storeMany(1);
   assert.deepEqual(attempts(await group.run(20)), ['4#1']);
   assert.equal(group.committed.length, entries + 1);
-  assert.deepEqual(group.consumers.names(), []);
-  assert.equal(group.consumers.consumerCount(), 0);
+  assert.deepEqual(group.consumers.registry.names(), []);
+  assert.equal(group.consumers.registry.size, 0);
   assert.equal(group.info().delivered.streamSeq, 4);
   group.failOver({ lose: false });
   assert.equal(group.consumers.info('C'), undefined);
@@ -94,7 +94,7 @@ test("deliveries and acks from before a consumer's reset do not count after it",
   group.pull({ batch: 1 });
   const [again] = await group.run(5);
   assert.deepEqual(place(again!), { attempts: 1, seq: 2, consumerSeq: 1, pending: 3 });
-  assert.equal(new Set(group.replicas.map(({ consumers }) => consumers.digest())).size, 1);
+  assert.equal(new Set(group.replicas.map(({ consumers }) => consumers.registry.digest)).size, 1);
 });
 
 test("a consumer's reset is still in force after a restart from a checkpoint", async () => {

@@ -46,9 +46,11 @@ class Bench {
     const next = <T>(list: T[]): T => (list.length > 1 ? list.shift()! : list[0]!);
     const cluster = {
       node: SELF,
-      leaderOf: () => this.target,
+      leaders: {
+        leaderOf: () => this.target,
+        onChange: (listener: (group: GroupId) => void) => (this.#leaderChanged = listener),
+      },
       isResponsive: () => true,
-      onLeaderChange: (listener: (group: GroupId) => void) => (this.#leaderChanged = listener),
       request: (to: NodeId) => {
         this.asked.push(to);
         const said = next(this.says.there);

@@ -74,19 +74,21 @@ class Bench {
     const cluster = {
       node: SELF,
       catalogue: { stream: () => (isCatalogueLost ? undefined : { group: GROUP }) },
-      leaderOf: () => this.leader,
-      termOf: () => this.term,
+      leaders: {
+        leaderOf: () => this.leader,
+        termOf: () => this.term,
+        onChange: (listener: (group: GroupId) => void) => this.#leaderListeners.push(listener),
+      },
       pendingTraffic: () => this.pendingBytes,
       isResponsive: (node: NodeId) => !this.down.has(node),
       nodes: () => [{ node: OTHER, lastContactMs: SILENCE_MS }],
       onStall: () => undefined,
       catalogueIsCurrent: () => (isCatalogueLost ? new Promise(() => undefined) : Promise.resolve()),
-      onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),
+      interest: { onLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener) },
       isUp: (node: NodeId) => !this.down.has(node),
       send: (to: NodeId, kind: TrafficKind) => !this.down.has(to) && this.seen.push(`to ${to} as ${kind}`) > 0,
       onTraffic: (kind: TrafficKind, listener: (from: NodeId, frame: Buffer) => void) =>
         this.#listeners.set(kind, listener),
-      onLeaderChange: (listener: (group: GroupId) => void) => this.#leaderListeners.push(listener),
     };
     const parts = {
       cluster,
@@ -100,7 +102,7 @@ class Bench {
             flushable.flush();
           }),
       },
-      localConsumers: () => ({ ...consumers, serving: this.serving }),
+      localConsumers: () => ({ ...consumers, term: { serving: this.serving } }),
       router: {
         noResponders: (_publisher: Publisher, _subject: string, reply: string) => this.seen.push(`refused ${reply}`),
         publish: (_account: string, { subject, headers }: { readonly subject: string; readonly headers: Buffer }) => {

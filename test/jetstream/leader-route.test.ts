@@ -70,14 +70,17 @@ class Bench {
   readonly down = new Set<NodeId>();
   readonly route: LeaderRoute;
   readonly lane: Lane;
-  #leaderChanged: Parameters<ClusterNode['onLeaderChange']>[0] = () => undefined;
+  #leaderChanged: Parameters<ClusterNode['leaders']['onChange']>[0] = () => undefined;
 
   constructor() {
     const cluster: RoutedCluster = {
       node: SELF,
-      leaderOf: () => this.leader,
+      leaders: {
+        leaderOf: () => this.leader,
+        termOf: () => 1,
+        onChange: (listener) => (this.#leaderChanged = listener),
+      },
       isResponsive: (node) => !this.down.has(node),
-      onLeaderChange: (listener) => (this.#leaderChanged = listener),
     };
     this.route = new LeaderRoute(cluster, this.runtime);
     this.lane = this.route.openLane(GROUP);

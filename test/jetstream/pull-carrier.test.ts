@@ -72,8 +72,11 @@ class Bench {
       node: SELF,
       clustered: true,
       catalogue: { stream: () => assignment, streamOfGroup: () => (this.isDeleted ? undefined : assignment) },
-      leaderOf: () => this.#leader,
-      termOf: () => this.#term,
+      leaders: {
+        leaderOf: () => this.#leader,
+        termOf: () => this.#term,
+        onChange: (listener: () => void) => this.#leaderListeners.push(listener),
+      },
       isResponsive: (node: NodeId) => !this.silent.has(node),
       pendingTraffic: () => 0,
       send: (to: NodeId, _kind: number, frame: Buffer) => this.#noteSent(to, frame),
@@ -82,8 +85,7 @@ class Bench {
       nodes: () => [],
       onStall: () => undefined,
       catalogueIsCurrent: () => Promise.resolve(),
-      onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),
-      onLeaderChange: (listener: () => void) => this.#leaderListeners.push(listener),
+      interest: { onLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener) },
     } as unknown as ClusterNode;
     const turnEnd = new TurnEnd(runtime);
     const traffic = { send: () => true, pendingTraffic: () => 0 };

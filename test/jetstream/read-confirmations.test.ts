@@ -27,7 +27,11 @@ class Follower {
   readonly #confirmations = new ReadConfirmations({
     cluster: { serve: () => undefined, request: () => new Promise((resolve) => this.questions.push(resolve)) },
     route: new LeaderRoute(
-      { node: 'n1' as NodeId, leaderOf: () => this.leader, isResponsive: () => true, onLeaderChange: () => undefined },
+      {
+        node: 'n1' as NodeId,
+        leaders: { leaderOf: () => this.leader, termOf: () => 1, onChange: () => undefined },
+        isResponsive: () => true,
+      },
       this.#runtime,
     ),
     runtime: this.#runtime,

@@ -44,9 +44,11 @@ class Bench {
   constructor() {
     const cluster = {
       node: SELF,
-      leaderOf: () => this.leader,
+      leaders: {
+        leaderOf: () => this.leader,
+        onChange: (listener: (group: GroupId) => void) => (this.#leaderChanged = listener),
+      },
       isResponsive: (node: NodeId) => node !== this.silent,
-      onLeaderChange: (listener: (group: GroupId) => void) => (this.#leaderChanged = listener),
     };
     const router = {
       publishReply: (_: string, replies: Buffer, start: number, end: number, payload: Buffer, bytes: number) =>

@@ -26,7 +26,6 @@ class Link {
     const cluster: Partial<ClusterNode> = {
       node,
       pendingTraffic: () => 0,
-      onInterestLost: () => undefined,
       onTraffic: (kind: TrafficKind, listener) => {
         this.#listeners.set(`${node} ${kind}`, listener);
       },

@@ -74,10 +74,9 @@ export class TestCluster {
     const node: Partial<ClusterNode> = {
       node: self,
       clustered: true,
-      catalogue: { streams: () => [] } as unknown as ClusterNode['catalogue'],
+      catalogue: { streams: () => [], onChange: () => undefined } as unknown as ClusterNode['catalogue'],
       nodes: () => Array.from(this.#members.keys(), (name) => ({ node: name, up: true }) as NodeInfo),
       onNodesChange: () => undefined,
-      onCatalogueChange: () => undefined,
       serve: (service, handler) => this.#services.set(`${self} ${service}`, handler),
       request: (to, service, body) => {
         this.#members.get(self)!.turnEnd.flushFirst();

@@ -25,7 +25,7 @@ function seenFromN1(): (nowMs: number, view: View) => boolean {
     const cluster = {
       node: members[0]!,
       isUp: (node: NodeId) => node === 'n1' || up.includes(node),
-      leaderOf: () => reported as NodeId | undefined,
+      leaders: { leaderOf: () => reported as NodeId | undefined, termOf: () => 1, onChange: () => undefined },
     };
     const judge = outages.review(cluster, (node) => upForOthers.includes(node));
     return judge({ group: 7 as GroupId, members }, { leader: leader as NodeId | undefined, voters });

@@ -32,7 +32,7 @@ class Aging extends Leader {
       await this.settled(Promise.resolve());
       this.group.run();
     }
-    checkpoint(this.stream.machine, this.#pages);
+    checkpoint(this.stream, this.#pages);
     this.group.compact();
     this.outlet.take();
   }
@@ -76,7 +76,7 @@ class Application {
     const scratch = new Aging();
     scratch.publish(this.#batch((id) => ({ subject: `s.${id}` })));
     await this.#watch(scratch, {});
-    scratch.stream.machine.close();
+    scratch.stream.close();
     for (const stream of this.streams) await stream.pass(2);
   }
 
@@ -126,7 +126,7 @@ test('memory and checkpoints do not grow with the messages, ids, subjects, consu
     growth = [...census].map(([kind, bytes]) => [kind, bytes - (before.get(kind) ?? 0)]);
     perRound = growth.reduce((sum, [, bytes]) => sum + bytes, 0) / ROUNDS;
   }
-  const states = application.streams.map(({ stream }) => stream.instance.state());
+  const states = application.streams.map(({ stream }) => stream.state());
   assert.deepEqual(
     states.map(({ consumerCount }) => consumerCount),
     [1, 1, 0, 0],

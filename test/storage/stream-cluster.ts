@@ -35,7 +35,7 @@ export class StreamCluster extends HostCluster {
       storage: this.#config.storage,
       bootstrap: { voters: this.voters, learners: [], firstLeader: this.voters[0]! },
       machine: (group) => {
-        const { machine, instance } = createStream({
+        const stream = createStream({
           account: 'A',
           config: this.#config,
           revision: 1,
@@ -46,8 +46,8 @@ export class StreamCluster extends HostCluster {
           reads: new ReadBudget({ blockSlots: 64, blockBytes: 0 }),
           createConsumerMachine: () => new RecordingConsumers(),
         });
-        this.#streams.set(node, instance);
-        return machine;
+        this.#streams.set(node, stream);
+        return stream;
       },
     });
   }

@@ -90,6 +90,8 @@ export class FakeRuntime implements Runtime {
   }
 }
 
+const nothing = (): undefined => undefined;
+
 export const baseConfig: StreamConfig = plainStreamConfig({ duplicateWindowMs: 120_000 });
 
 /**
@@ -102,15 +104,41 @@ export class RecordingConsumers implements ConsumerMachine {
   restored: readonly (readonly [Buffer, Buffer])[] = [];
   onOperation: (body: Buffer) => unknown = (body) => body.toString();
   onProposal: () => void = () => undefined;
+  readonly registry: ConsumerMachine['registry'] = {
+    size: 0,
+    digest: 0,
+    pages: {
+      begin: () => this.events.push('begin'),
+      write: (sink) => {
+        for (const [key, value] of this.pagesWritten) sink.put(key, value);
+        return true;
+      },
+      end: () => this.events.push('end'),
+    },
+    needs: (subject, start, end) => this.interest(subject.toString('utf8', start, end)),
+    concernedBy: () => 0,
+    redriveArrived: nothing,
+    takePersistentPages: nothing,
+  };
+  readonly term: ConsumerMachine['term'] = {
+    recorder: {
+      canProposeAgain: nothing,
+      beforeHeartbeat: nothing,
+      rideAlong: () => {
+        this.onProposal();
+      },
+    },
+    messagesStored: (first, last) => this.events.push(`stored ${first}-${last}`),
+    expiryGuard: nothing,
+    beforeHandover: () => Promise.resolve(),
+    staysLeader: nothing,
+  };
 
   applyOperation(body: Buffer): unknown {
     return this.onOperation(body);
   }
   applyProgress(body: Buffer): void {
     this.events.push(`progress ${body.toString()}`);
-  }
-  messagesStored(first: Seq, last: Seq): void {
-    this.events.push(`stored ${first}-${last}`);
   }
   messageRemoved(seq: Seq, subject: Buffer, start: number, end: number): void {
     this.events.push(`removed ${seq} ${subject.toString('utf8', start, end)}`);
@@ -121,48 +149,11 @@ export class RecordingConsumers implements ConsumerMachine {
   startedAgain(): void {
     this.events.push('again');
   }
-  needs(subject: Buffer, start: number, end: number): boolean {
-    return this.interest(subject.toString('utf8', start, end));
-  }
   statusChanged(): void {
     this.events.push('status');
   }
-  beforeHeartbeat(): void {
-    // Records no progress.
-  }
-
-  beforeProposal(): void {
-    this.onProposal();
-  }
-  beforeHandover(): Promise<void> {
-    return Promise.resolve();
-  }
-
-  staysLeader(): void {
-    // This consumer machine does not stop before a leadership transfer, so it has nothing to resume.
-  }
-
-  canProposeAgain(): void {
-    // This consumer machine has nothing to propose.
-  }
   configChanged(): void {
     this.events.push('config');
-  }
-  consumerCount(): number {
-    return 0;
-  }
-  digest(): number {
-    return 0;
-  }
-  beginCheckpoint(): void {
-    this.events.push('begin');
-  }
-  writePages(sink: PageSink): boolean {
-    for (const [key, value] of this.pagesWritten) sink.put(key, value);
-    return true;
-  }
-  endCheckpoint(): void {
-    this.events.push('end');
   }
   restore(pages: readonly (readonly [Buffer, Buffer])[]): void {
     this.restored = pages;
@@ -221,7 +212,7 @@ export function openFixture(
   const group = new FakeGroup();
   const consumerMachine = new RecordingConsumers();
   let host: ConsumerHost | undefined;
-  const { instance: stream, machine } = createStream({
+  const stream = createStream({
     account: 'A',
     config: { ...baseConfig, ...config },
     revision: 1,
@@ -239,7 +230,7 @@ export function openFixture(
     ...(reads && { reads }),
     ...(knowsRules && { knowsRules }),
   });
-  group.attach(machine);
+  group.attach(stream);
   consumerMachine.events.length = 0;
   const submit: Fixture['submit'] = (messages) => {
     const result: { outcome: SubmissionOutcome | undefined } = { outcome: undefined };
@@ -258,7 +249,7 @@ export function openFixture(
     runtime,
     consumerMachine,
     stream,
-    machine,
+    machine: stream,
     host: host!,
     submit,
     publish(subject, headers, payload) {

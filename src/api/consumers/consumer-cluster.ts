@@ -27,7 +27,9 @@ export function consumerClusterJson({ backend, assignment, view }: ConsumerPlace
   const stream = assignedConfig(assignment);
   const count = consumerReplicas(config, stream);
   if (count === 1 || config.direct) return { name: backend.clusterName, leader: view.status.leader };
-  const others = replicasOf(backend, assignment, view.status, count).filter(({ name }) => name !== view.status.leader);
+  const others = replicasOf(backend.cluster, assignment, view.status, count).filter(
+    ({ name }) => name !== view.status.leader,
+  );
   return {
     ...clusterInfoJson(backend, assignment, view),
     raft_group: consumerGroupName(assignment, info),

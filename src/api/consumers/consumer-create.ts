@@ -203,7 +203,7 @@ export function surroundingsOf(
   existing: ConsumerConfig | undefined,
 ): ConsumerContext {
   const { backend, consumers, stream } = call;
-  const limits = backend.accountLimits(call.account);
+  const limits = backend.accounts.get(call.account);
   const replicas = consumerReplicas(config, stream.config);
   const ownTier = limits?.tiers && limitsFor(limits, replicas);
   // Differs from the reference server, which refuses a consumer without a tier: an ephemeral one has one replica.

@@ -21,7 +21,7 @@ export const CONSUMER_LIST: Endpoint = {
   handle(call) {
     const body = decodeOptionalBody(call, CONSUMERS_REQUEST);
     if (!body.ok) return failure(body.error);
-    const names = call.consumers.names();
+    const names = call.consumers.registry.names();
     const offset = clampOffset(body.value.offset, names.length);
     const infos = names.slice(offset, offset + CONSUMERS_PER_PAGE).map((name) => call.consumers.info(name));
     const known = infos.filter((info) => info !== undefined);

@@ -19,7 +19,7 @@ export const CONSUMER_NAMES: Endpoint = {
   handle(call) {
     const body = decodeOptionalBody(call, CONSUMERS_REQUEST);
     if (!body.ok) return failure(body.error);
-    const names = call.consumers.names();
+    const names = call.consumers.registry.names();
     const offset = clampOffset(body.value.offset, names.length);
     const consumers = names.slice(offset, offset + NAMES_PER_PAGE);
     return success({ total: names.length, offset, limit: NAMES_PER_PAGE, consumers });

@@ -62,7 +62,7 @@ async function handle(call: Call): Promise<Answer> {
   const refusal = holders.map((holder) => holderRefusal(call, holder, body.value)).find(Boolean);
   if (refusal !== undefined) return failure(refusal);
   const order = orderOf(call, source, holders, body.value);
-  const report = await backend.memory.lend(CALL_BYTES, () => redrive(order, backend.redriveStreams(account)));
+  const report = await backend.memory.lend(CALL_BYTES, () => redrive(order, backend.redrives.streamsOf(account)));
   if (report === undefined) return failure(INSUFFICIENT_RESOURCES);
   return report.isInterrupted && report.redriven + report.skipped === 0
     ? failure(JETSTREAM_UNAVAILABLE)
@@ -96,7 +96,7 @@ async function holdersOf(call: Call, { from, resume }: Request): Promise<StreamC
     const holder = configOf(call, from);
     return holder === undefined || (resume !== undefined && resume.stream !== from) ? STREAM_NOT_FOUND : [holder];
   }
-  const found = await backend.redriveStreams(account).prefixOf(args[0]!, args[1]!);
+  const found = await backend.redrives.streamsOf(account).prefixOf(args[0]!, args[1]!);
   if (found === undefined) return JETSTREAM_UNAVAILABLE;
   if (!found.exists) return CONSUMER_NOT_FOUND;
   if (found.prefix === undefined)

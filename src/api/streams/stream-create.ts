@@ -33,7 +33,7 @@ export const STREAM_CREATE: Endpoint = {
     if (!read.ok) return failure(read.error);
     const error = checkSubjectName(call, read.request) ?? checkStreamCreate(read.request);
     if (error !== undefined) return failure(error);
-    const limits = call.backend.accountLimits(call.account)!;
+    const limits = call.backend.accounts.get(call.account)!;
     const ownLimits = configLimits(call.backend, call.account, read.request.numReplicas);
     const normalised = normaliseStreamConfig(read.request, ownLimits, read.pedantic);
     if (!normalised.ok) return failure(firstRefusal(call.backend, call.account, read.request, normalised.error));
@@ -46,7 +46,7 @@ export const STREAM_CREATE: Endpoint = {
       ? turns.run(account, task)
       : turns.runConcurrently(account, task));
     if ('refusal' in created) return created.refusal;
-    if (created.isNew) call.backend.announce(account, normalised.config.name, 'create');
+    if (created.isNew) call.backend.advisories.streamAction(account, normalised.config.name, 'create');
     // As in the reference server, a standalone server reports `did_create` even if the stream already existed.
     const didCreate = created.isNew || !call.backend.clustered;
     return answerWithInfo(call, created.assignment, { did_create: didCreate || undefined });
@@ -55,7 +55,7 @@ export const STREAM_CREATE: Endpoint = {
 
 async function create(call: Call, wanted: StreamConfig): Promise<Created> {
   const { backend, account } = call;
-  await backend.catalogueBarrier();
+  await backend.cluster.meta.writer.barrier();
   const existing = backend.catalogue.stream(account, wanted.name);
   const held = existing === undefined ? NOTHING_HELD : streamSettingsOf(assignedConfig(existing));
   const settled = withStreamSettings(wanted, held, (level) => backend.knowsSettings(level));
@@ -70,7 +70,7 @@ async function create(call: Call, wanted: StreamConfig): Promise<Created> {
     return { refusal: failure(isOverlapping ? SUBJECTS_OVERLAP : noRoom) };
   }
 
-  const result = await backend.change(creation(account, config));
+  const result = await backend.cluster.meta.writer.change(creation(account, config));
   switch (result.kind) {
     case 'applied':
       return { assignment: result.assignment, isNew: true };

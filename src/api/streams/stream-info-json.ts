@@ -4,7 +4,7 @@ import { writeFields } from '../../base/config/field.ts';
 import { PLACEMENT, SOURCE } from '../../base/config/stream-fields.ts';
 import { invariant } from '../../base/errors.ts';
 import { msToNanos } from '../../base/time/go-duration.ts';
-import type { StreamAssignment } from '../../cluster/index.ts';
+import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import type { GroupStatus, PeerStatus } from '../../raft/index.ts';
 import type { OriginInfo } from '../../sourcing/index.ts';
 import { streamSettingsOf, type StreamConfig } from '../../stream/index.ts';
@@ -58,7 +58,7 @@ export function clusterInfoJson(backend: ApiBackend, assignment: StreamAssignmen
   const { status, leaderSinceUs } = view;
   const base = { name: backend.clusterName, leader: status.leader };
   if (assignment.members.length <= 1 && assignment.reconfiguration === undefined) return base;
-  const replicas = replicasJson(backend, assignment, status).filter(({ name }) => name !== status.leader);
+  const replicas = replicasJson(backend.cluster, assignment, status).filter(({ name }) => name !== status.leader);
   return {
     name: backend.clusterName,
     raft_group: assignment.groupName,
@@ -77,7 +77,7 @@ export interface ReplicaJson {
 }
 
 /** The answering node, and its knowledge of the others. */
-export type NodeKnowledge = Pick<ApiBackend, 'node' | 'nodes'>;
+export type NodeKnowledge = Pick<ClusterNode, 'node' | 'nodes'>;
 
 /** Returns all members of a stream's group, including its leader and members that are still joining, sorted by name. */
 export function replicasJson(cluster: NodeKnowledge, assignment: StreamAssignment, status: GroupStatus): ReplicaJson[] {

@@ -21,7 +21,7 @@ type Reservation = Pick<StreamConfig, 'name' | 'storage' | 'maxBytes' | 'numRepl
 
 /** Returns the limits for a stream with this many replicas. If the account has no tier for it, `checkRoom` refuses it. */
 export function configLimits(backend: ApiBackend, account: string, replicas: number): StreamConfigLimits {
-  const limits = limitsFor(backend.accountLimits(account)!, replicas);
+  const limits = limitsFor(backend.accounts.get(account)!, replicas);
   return {
     clustered: backend.clustered,
     maxDuplicateWindowMs: backend.serverLimits.maxDuplicateWindowMs,
@@ -81,7 +81,7 @@ function checkAccount(
   config: Reservation,
   before: StreamConfig | undefined,
 ): ApiError | undefined {
-  const general = backend.accountLimits(account)!;
+  const general = backend.accounts.get(account)!;
   const limits = limitsFor(general, config.numReplicas);
   if (limits === undefined) return NO_LIMITS_FOR_TIER;
   const most = config.storage === 'file' ? limits.maxStorageBytes : limits.maxMemoryBytes;
@@ -114,7 +114,7 @@ function haveRoom(backend: ApiBackend, config: StreamConfig, previous: StreamAss
   };
   const { maxFileBytes, maxMemoryBytes } = backend.serverLimits;
   const own = storage === 'file' ? maxFileBytes : maxMemoryBytes;
-  const storing = backend.nodes().filter(({ jetstream }) => jetstream);
+  const storing = backend.cluster.nodes().filter(({ jetstream }) => jetstream);
   const fitting = storing.filter(({ node, limits }) => {
     const most = node === backend.node ? own : (limits?.[storage] ?? Infinity);
     return reservedOn(node) + claim(config) <= most;
@@ -130,7 +130,7 @@ function haveRoom(backend: ApiBackend, config: StreamConfig, previous: StreamAss
  */
 function haveMemory(backend: ApiBackend, config: StreamConfig, before: StreamConfig | undefined): boolean {
   const isRelaxed = ({ node }: { readonly node: NodeId }): boolean => backend.memory.pressureOf(node) === 'normal';
-  const nodes = backend.nodes();
+  const nodes = backend.cluster.nodes();
   if (isEnlarged(before, config, configBytes)) return nodes.every(isRelaxed);
   const storing = nodes.filter(({ jetstream }) => jetstream);
   return before !== undefined || storing.filter(isRelaxed).length >= Math.min(config.numReplicas, storing.length);

@@ -29,7 +29,7 @@ export const STREAM_LIST: Endpoint = {
   async handle(call) {
     const body = decodeOptionalBody(call, REQUEST);
     if (!body.ok) return failure(body.error);
-    await call.backend.catalogueBarrier();
+    await call.backend.cluster.meta.writer.barrier();
     const matching = streamsWithSubject(call, body.value.subject);
     const offset = clampOffset(body.value.offset, matching.length);
     const { page, limit } = pageOf(matching.slice(offset, offset + STREAMS_PER_PAGE), STREAMS_PER_PAGE);
@@ -55,7 +55,10 @@ function mayHaveLeader(backend: ApiBackend, stream: StreamAssignment): boolean {
   const isMajority = (nodes: StreamAssignment['members']): boolean =>
     2 * nodes.filter((node) => backend.isUp(node)).length > nodes.length;
   const { members, reconfiguration } = stream;
-  return backend.leaderOf(stream) !== undefined || [members, reconfiguration?.origin.members ?? []].some(isMajority);
+  return (
+    backend.cluster.leaders.leaderOf(stream.group) !== undefined ||
+    [members, reconfiguration?.origin.members ?? []].some(isMajority)
+  );
 }
 
 /** Describes a stream by what the catalogue knows. */

@@ -90,7 +90,7 @@ export async function newMembers(
   const { without = [], placement = config.placement } = wish;
   const { numReplicas: replicas, storage, maxBytes } = config;
   const keep = standing.filter((node) => assignment.members.includes(node) && !without.includes(node));
-  const placed = backend.place({ replicas, storage, maxBytes, placement, keep, without });
+  const placed = backend.cluster.meta.writer.place({ replicas, storage, maxBytes, placement, keep, without });
   if (placed.kind === 'noPeers') return { ok: false, error: noSuitablePeers(placed.reason) };
   return { ok: true, members: placed.members };
 }
@@ -134,7 +134,7 @@ export async function reassign(
   members: readonly NodeId[],
 ): Promise<Reassigned> {
   const { account, name, revision } = assignment;
-  const result = await backend.change({
+  const result = await backend.cluster.meta.writer.change({
     kind: 'updateStream',
     account,
     name,

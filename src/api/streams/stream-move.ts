@@ -46,7 +46,7 @@ function accountCall(
       const isSystem = call.account === call.backend.systemAccount;
       if (!isSystem && account !== call.account) return { kind: 'raw', response: { kind: 'none' } };
       if (!call.backend.clustered) return failure(CLUSTER_REQUIRED);
-      if (call.backend.accountLimits(account) === undefined) return failure(ACCOUNT_NOT_FOUND);
+      if (call.backend.accounts.get(account) === undefined) return failure(ACCOUNT_NOT_FOUND);
       return handle(call, account, name);
     },
   };
@@ -60,7 +60,7 @@ async function moveStream(call: Call, account: string, name: string): Promise<An
   if (!body.ok) return failure(body.error);
   const { server = '', cluster = '', tags } = body.value;
   const moved = await turns.run(account, async (): Promise<Reassigned> => {
-    await backend.catalogueBarrier();
+    await backend.cluster.meta.writer.barrier();
     if (server !== '' && findServer(backend, server) === undefined) return { ok: false, error: NOT_A_CLUSTER_MEMBER };
     const assignment = backend.catalogue.stream(account, name);
     if (assignment === undefined) return { ok: false, error: STREAM_NOT_FOUND };
@@ -75,7 +75,7 @@ async function moveStream(call: Call, account: string, name: string): Promise<An
 
 /** Chooses a member to replace, if possible a follower, because that disturbs the stream least. */
 function anyMember({ backend }: Call, assignment: StreamAssignment): NodeId | undefined {
-  const leader = backend.leaderOf(assignment);
+  const leader = backend.cluster.leaders.leaderOf(assignment.group);
   return assignment.members.find((member) => member !== leader) ?? assignment.members[0];
 }
 
@@ -113,7 +113,7 @@ export const STREAM_CANCEL_MOVE: Endpoint = {
 async function cancel(call: Call, account: string, name: string): Promise<Answer> {
   const { backend, turns } = call;
   const cancelled = await turns.run(account, async (): Promise<Reassigned> => {
-    await backend.catalogueBarrier();
+    await backend.cluster.meta.writer.barrier();
     const assignment = backend.catalogue.stream(account, name);
     if (assignment === undefined) return { ok: false, error: STREAM_NOT_FOUND };
     if (assignment.reconfiguration === undefined) return { ok: false, error: NO_RECONFIGURATION };

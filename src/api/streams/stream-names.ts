@@ -23,7 +23,7 @@ export const STREAM_NAMES: Endpoint = {
   async handle(call) {
     const body = decodeOptionalBody(call, REQUEST);
     if (!body.ok) return failure(body.error);
-    await call.backend.catalogueBarrier();
+    await call.backend.cluster.meta.writer.barrier();
     const matching = streamsWithSubject(call, body.value.subject);
     const offset = clampOffset(body.value.offset, matching.length);
     const names = matching.slice(offset, offset + NAMES_PER_PAGE).map(({ name }) => name);

@@ -39,7 +39,7 @@ async function replacePeer(call: Call): Promise<Answer> {
   const asked = readPeer(call);
   if (!asked.ok) return failure(asked.error);
   return turns.run(account, async () => {
-    await backend.catalogueBarrier();
+    await backend.cluster.meta.writer.barrier();
     const assignment = backend.catalogue.stream(account, call.args[0]!);
     if (assignment === undefined) return failure(STREAM_NOT_FOUND);
     const member = memberNamed(assignment, asked.peer);

@@ -75,7 +75,7 @@ export const STREAM_RESTORE: Endpoint = {
       config === undefined ? await findMirror(call) : await call.turns.run(call.account, () => begin(call, config));
     if ('refusal' in begun) return begun.refusal;
     const { assignment } = begun;
-    const deliverSubject = call.backend.receiveArchive(assignment, {
+    const deliverSubject = call.backend.archives.receive(assignment, {
       complete: () => (config === undefined ? finalAnswer(call, assignment) : complete(call, assignment, config)),
       refuse: (problem) => encodeError(FINAL_RESPONSE_TYPE, restoreFailed(problem)),
     });
@@ -99,7 +99,7 @@ function prepare(call: Call): Prepared {
 }
 
 async function findMirror({ backend, account, args }: Call): Promise<Begun> {
-  await backend.catalogueBarrier();
+  await backend.cluster.meta.writer.barrier();
   const existing = backend.catalogue.stream(account, args[0]!);
   if (existing === undefined) return { refusal: failure(STREAM_NOT_FOUND) };
   // Only a mirror takes messages with given sequences.
@@ -109,11 +109,11 @@ async function findMirror({ backend, account, args }: Call): Promise<Begun> {
 
 async function begin(call: Call, config: StreamConfig): Promise<Begun> {
   const { backend, account } = call;
-  await backend.catalogueBarrier();
+  await backend.cluster.meta.writer.barrier();
   if (backend.catalogue.stream(account, config.name) !== undefined) return { refusal: failure(RESTORE_NAME_IN_USE) };
   const noRoom = checkRoom(backend, account, config);
   if (noRoom !== undefined) return { refusal: failure(noRoom) };
-  const result = await backend.change(creation(account, { ...config, restoring: true }));
+  const result = await backend.cluster.meta.writer.change(creation(account, { ...config, restoring: true }));
   switch (result.kind) {
     case 'applied':
       return { assignment: result.assignment };
@@ -130,7 +130,7 @@ async function begin(call: Call, config: StreamConfig): Promise<Begun> {
 async function complete(call: Call, assignment: StreamAssignment, config: StreamConfig): Promise<Buffer | undefined> {
   const { backend, account } = call;
   try {
-    const result = await backend.change({
+    const result = await backend.cluster.meta.writer.change({
       kind: 'updateStream',
       account,
       name: config.name,
@@ -138,7 +138,7 @@ async function complete(call: Call, assignment: StreamAssignment, config: Stream
       expectedRevision: assignment.revision,
     });
     if (result.kind !== 'applied') return undefined;
-    backend.announce(account, config.name, 'create');
+    backend.advisories.streamAction(account, config.name, 'create');
     return await finalAnswer(call, result.assignment);
   } catch (error) {
     if (error instanceof UnavailableError) return undefined;

@@ -52,7 +52,7 @@ export const STREAM_SNAPSHOT: Endpoint = {
     if (after !== undefined && !(await continues(stream, after)))
       return failure(streamIdentityMismatch(await stream.identity()));
     if (backend.memory.budget.shares.archives.isUsedUp) return failure(INSUFFICIENT_RESOURCES);
-    backend.sendArchive(call, {
+    backend.archives.send(call, {
       deliverSubject,
       withConsumers: body.value.no_consumers !== true,
       startSeq: after === undefined ? Math.max(0, startSeq) : (after.last_seq ?? 0) + 1,

@@ -54,14 +54,14 @@ export const STREAM_UPDATE: Endpoint = {
 
     const updated = await call.turns.run(call.account, () => update(call, normalised.config));
     if ('refusal' in updated) return updated.refusal;
-    call.backend.announce(call.account, normalised.config.name, 'modify');
+    call.backend.advisories.streamAction(call.account, normalised.config.name, 'modify');
     return answerWithInfo(call, updated.assignment, {});
   },
 };
 
 async function update(call: Call, wanted: StreamConfig): Promise<Updated> {
   const { backend, account } = call;
-  await backend.catalogueBarrier();
+  await backend.cluster.meta.writer.barrier();
   const existing = backend.catalogue.stream(account, wanted.name);
   if (existing === undefined) return { refusal: failure(STREAM_NOT_FOUND) };
   if (backend.clustered && !existing.members.some((member) => backend.isUp(member))) {
@@ -81,7 +81,7 @@ async function update(call: Call, wanted: StreamConfig): Promise<Updated> {
   const members = await membersFor(call, existing, config);
   if (!members.ok) return { refusal: failure(members.error) };
 
-  const result = await backend.change({
+  const result = await backend.cluster.meta.writer.change({
     kind: 'updateStream',
     account,
     name: config.name,

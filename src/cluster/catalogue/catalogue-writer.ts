@@ -62,6 +62,11 @@ export interface CatalogueWriterOptions {
   /** Returns what is currently known about a node. */
   readonly describe: (node: NodeId) => NodeFacts;
   readonly rules?: PlacementRules | undefined;
+  /**
+   * True on a standalone server, which has only one node to choose. The requested placement stays part of a stream's
+   * configuration, in case the server joins a cluster later.
+   */
+  readonly ignoresPlacement?: boolean;
   /** Called when the group's status changed, possibly before it is open on this node. */
   readonly statusChanged: (status: GroupStatus) => void;
 }
@@ -239,9 +244,10 @@ export class CatalogueWriter implements MetaListener {
 
   /** Chooses nodes for a stream. Proposals in flight count as well. */
   place(wish: PlacementWish): Placement {
-    const cluster = wish.placement?.cluster ?? '';
+    const placement = this.#options.ignoresPlacement === true ? undefined : wish.placement;
+    const cluster = placement?.cluster ?? '';
     if (cluster !== '' && cluster !== this.#options.clusterName) return { kind: 'noPeers', reason: NO_PEERS };
-    const { replicas, maxBytes, placement, keep = [], without = [] } = wish;
+    const { replicas, maxBytes, keep = [], without = [] } = wish;
     const request = { replicas, maxBytes, tags: placement?.tags ?? [], keep, without };
     return place(request, this.#candidates(wish.storage), this.#options.rules);
   }

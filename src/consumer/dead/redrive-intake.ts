@@ -46,15 +46,15 @@ async function storeMissing(
   const isWanted = ({ subject }: Job): boolean =>
     stream.config.retention !== 'interest' ||
     isTransformed ||
-    consumers.needs(Buffer.from(subject), 0, Buffer.byteLength(subject));
-  const missing = jobs.filter((job) => consumers.redriveState(job.id) !== 'stored' && isWanted(job));
+    consumers.registry.needs(Buffer.from(subject), 0, Buffer.byteLength(subject));
+  const missing = jobs.filter((job) => consumers.registry.redrives.stateOf(job.id) !== 'stored' && isWanted(job));
   const excess = excessOf(stream, missing, isPublish);
   const fitting = missing.filter((job) => !excess.has(job));
   const outcome = fitting.length === 0 ? undefined : await submit(stream, fitting, isPublish);
   if (outcome !== undefined && outcome.kind !== 'applied') return undefined;
   const exceptions = new Map(outcome?.exceptions.map((each) => [fitting[each.ordinal], each]));
   return jobs.map((job) => {
-    const state = consumers.redriveState(job.id);
+    const state = consumers.registry.redrives.stateOf(job.id);
     const exception = exceptions.get(job);
     if (state === 'stored') return '';
     if (state === 'dropped' || exception === undefined) return excess.get(job) ?? NO_CONSUMER;

@@ -146,8 +146,8 @@ export class LeaderTerm {
     this.continueSweep();
   }
 
-  /** See `ConsumerSet.witnessesChanged`. */
-  witnessesChanged(lost: string | undefined): void {
+  /** See `ConsumerTerm.witnessesChanged`. */
+  witnessesChanged(lost?: string): void {
     if (lost === undefined) this.#inquiry?.ask();
     else this.#checkArrivals(lost);
   }
@@ -196,7 +196,7 @@ export class LeaderTerm {
     return !this.#leaving;
   }
 
-  /** See `ConsumerSet.settled`. */
+  /** See `ConsumerTerm.settled`. */
   settled(work: ConsumerWork): Promise<void> | undefined {
     const { host, runtime } = this.#services;
     if (work === 'removals' && host.config.retention === 'limits') return undefined;
@@ -403,7 +403,7 @@ export class LeaderTerm {
     for (const consumer of this.#consumers.values()) consumer.removedBelow(seq, purge);
   }
 
-  /** See `ConsumerMachine.expiryGuard`. */
+  /** See `LedConsumers.expiryGuard`. */
   expiryGuard(): ((seq: number) => boolean) | undefined {
     const guards = [...this.#consumers].filter(([, { config }]) => config.jobs?.deadLetter?.onExpired === true);
     if (guards.length === 0) return undefined;

@@ -117,7 +117,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
 
   #followCluster(): void {
     void this.#cluster.catalogueIsCurrent().then(() => (this.#knowsAllStreams = true));
-    this.#cluster.onInterestLost((node) => {
+    this.#cluster.interest?.onLost((node) => {
       this.#pulls?.mayHaveLost(node);
       this.#repeatSent(node);
     });
@@ -128,7 +128,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     this.#cluster.onTraffic(TRAFFIC.pullsMayBeLost, (from) => {
       this.#pulls?.mayHaveLost(from);
     });
-    this.#cluster.onLeaderChange((_group, leader) => {
+    this.#cluster.leaders.onChange((_group, leader) => {
       if (leader === undefined) return;
       for (const node of this.#sent.nodes()) if (!this.#route.isResponsive(node)) this.#repeatSent(node);
     });
@@ -254,7 +254,10 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   #isLeftToSender(message: ConsumerMessage): boolean {
     const group = message.note?.isKept === true ? this.#groupOf(message) : undefined;
     if (group === undefined) return false;
-    return this.#cluster.leaderOf(group) !== this.#cluster.node || this.#cluster.termOf(group) !== message.note!.term;
+    return (
+      this.#cluster.leaders.leaderOf(group) !== this.#cluster.node ||
+      this.#cluster.leaders.termOf(group) !== message.note!.term
+    );
   }
 
   #sendKept(leader: NodeId, message: ConsumerMessage): SendResult {
@@ -268,7 +271,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     if (note?.isKept === true) return true;
     if (publisher !== undefined) return this.#forward(this.#outgoing, leader, account, parts);
     const group = this.#groupOf(message);
-    const term = group === undefined ? 0 : this.#cluster.termOf(group);
+    const term = group === undefined ? 0 : this.#cluster.leaders.termOf(group);
     if (relayed && term <= (note?.term ?? Infinity)) return false;
     return this.#forward(this.#relayed, leader, account, parts, { term, isKept: false, replaces: false });
   }

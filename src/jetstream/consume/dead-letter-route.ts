@@ -4,7 +4,7 @@
  * accepts dead letters gets them. Subscribers, mappings, imports and leaf links don't.
  */
 import { SubjectMatcher } from '../../base/subjects.ts';
-import type { Catalogue, ClusterNode, StreamAssignment } from '../../cluster/index.ts';
+import type { WatchedCatalogue, ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import {
   DeadLetterIntake,
   type DeadLetter,
@@ -25,8 +25,8 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const MAX_BYTES_IN_FLIGHT = 64 * 1024 * 1024;
 
 export interface DeadLetterRouteOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'onCatalogueChange' | 'request' | 'serve'> & {
-    readonly catalogue: Pick<Catalogue, 'streams'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'request' | 'serve'> & {
+    readonly catalogue: Pick<WatchedCatalogue, 'streams' | 'onChange'>;
   };
   readonly route: LeaderRoute;
   readonly localStream: (group: GroupId) => StreamInstance | undefined;
@@ -47,7 +47,7 @@ export class DeadLetterRoute {
 
   constructor(options: DeadLetterRouteOptions) {
     this.#options = options;
-    options.cluster.onCatalogueChange(({ previous, current }) => {
+    options.cluster.catalogue.onChange(({ previous, current }) => {
       this.#targets.delete((current ?? previous)!.account);
     });
     options.cluster.serve(SERVICE, async (_from, frame) => {

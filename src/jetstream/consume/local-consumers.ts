@@ -27,7 +27,7 @@ export class LocalConsumers {
 
   /** False if this node does not lead the stream, or is about to hand over. */
   isServing(group: GroupId): boolean {
-    return this.#consumersOf(group)?.serving === true;
+    return this.#consumersOf(group)?.term?.serving === true;
   }
 
   /** Returns false if there is no such consumer. */

@@ -49,7 +49,7 @@ export interface ConsumerWay {
 }
 
 export interface PullCarrierOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'termOf' | 'request' | 'onLeaderChange'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'leaders' | 'request'>;
   readonly route: LeaderRoute;
   readonly router: Pick<Router, 'watchInboxes' | 'receiverHere' | 'publish' | 'flushSoon'>;
   readonly runtime: Runtime;
@@ -74,7 +74,7 @@ export class PullCarrier {
     const isBehindLink = (account: string, inbox: string): boolean => router.receiverHere(account, inbox) === 'spoke';
     this.#open = new OpenPulls({ node: cluster.node, memoryLimitBytes: memoryBudget.limitBytes, isBehindLink });
     router.watchInboxes(this.#open);
-    cluster.onLeaderChange((group, leader) => {
+    cluster.leaders.onChange((group, leader) => {
       if (leader === undefined || !this.#open.isWatching) return;
       if (this.#changed.size === 0) runtime.defer(this.#reviewChanged);
       this.#changed.add(group);
@@ -128,7 +128,7 @@ export class PullCarrier {
 
   /** True if requests were sent, and `leader` does not have them for certain. */
   #isStranded(pulls: InboxPulls, leader: NodeId): boolean {
-    const term = this.#options.cluster.termOf(pulls.address.group);
+    const term = this.#options.cluster.leaders.termOf(pulls.address.group);
     return (pulls.mayBeLost || pulls.leader !== leader || pulls.term !== term) && pulls.hasSent;
   }
 
@@ -198,7 +198,7 @@ export class PullCarrier {
 
   #send(pulls: InboxPulls, pull: OpenPull, leader: NodeId, parts: ForwardedParts): SendResult {
     const { account, group } = pulls.address;
-    const term = this.#options.cluster.termOf(group);
+    const term = this.#options.cluster.leaders.termOf(group);
     const replaces = pulls.isRecalled;
     const note = { term, isKept: true, replaces, received: replaces ? pulls.received : undefined };
     // Set first: a consumer on this node may answer at once.

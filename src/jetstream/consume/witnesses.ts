@@ -46,15 +46,15 @@ export class Witnesses {
     cluster.onNodesChange(() => {
       const before = reachable;
       reachable = this.#readNames();
-      if (reachable !== before) for (const { consumers } of streams.all()) consumers.witnessesChanged();
+      if (reachable !== before) for (const { consumers } of streams.all()) consumers.term?.witnessesChanged();
     });
-    cluster.onInterestLost((node) => {
+    cluster.interest?.onLost((node) => {
       const name = this.#names.get(node);
       if (!this.#linked.delete(node) || name === undefined) return;
       this.#own.linkBroke(node);
-      for (const { consumers } of streams.all()) consumers.witnessesChanged(name);
+      for (const { consumers } of streams.all()) consumers.term?.witnessesChanged(name);
     });
-    cluster.onCatalogueChange(({ previous, current }) => {
+    cluster.catalogue.onChange(({ previous, current }) => {
       if (previous !== undefined && previous.group !== current?.group) this.#own.forget(previous.group);
     });
   }

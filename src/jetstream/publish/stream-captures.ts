@@ -70,7 +70,7 @@ export class StreamCaptures {
     for (const account of catalogue.accounts()) {
       for (const assignment of catalogue.streams(account)) this.#update(assignment);
     }
-    this.#cluster.onCatalogueChange(({ previous, current }) => {
+    this.#cluster.catalogue.onChange(({ previous, current }) => {
       if (previous !== undefined && previous.group !== current?.group) this.#withdraw(previous.group);
       if (current !== undefined) this.#update(current);
     });

@@ -59,7 +59,7 @@ export class SubmissionExchange {
     cluster.onTraffic(TRAFFIC.submissionOutcomes, (from, frame) => {
       this.#receiveOutcome(from, frame);
     });
-    cluster.onInterestLost((node) => {
+    cluster.interest?.onLost((node) => {
       this.#linkBroke(node);
     });
   }

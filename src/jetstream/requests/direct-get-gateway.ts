@@ -43,7 +43,7 @@ export class DirectGetGateway {
     const backend = this.#backend;
     const { account } = publisher;
     const nameEnd = endOfName(request);
-    if (backend.accountLimits(account) === undefined || !isSimple(request, nameEnd)) return false;
+    if (backend.accounts.get(account) === undefined || !isSimple(request, nameEnd)) return false;
     const name = nameOf(request, nameEnd);
     const stream = backend.replicas.currentReplica(account, name);
     if (stream !== undefined) return this.#answerFrom(stream, request, nameEnd, account);

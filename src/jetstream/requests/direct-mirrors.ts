@@ -36,7 +36,7 @@ export class DirectMirrors {
     for (const account of catalogue.accounts()) {
       for (const assignment of catalogue.streams(account)) this.#add(assignment);
     }
-    this.#cluster.onCatalogueChange(({ previous, current }) => {
+    this.#cluster.catalogue.onChange(({ previous, current }) => {
       if (previous !== undefined) this.#remove(previous);
       if (current !== undefined) this.#add(current);
     });

@@ -3,32 +3,17 @@ import type { NodeId } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type {
-  Catalogue,
-  CatalogueChange,
-  CatalogueResult,
-  ClusterNode,
-  NodeInfo,
-  PlacementResult,
-  PlacementWish,
-  StreamAssignment,
-} from '../../cluster/index.ts';
-import { META_GROUP, type GroupId, type Term } from '../../raft/index.ts';
+import type { Catalogue, ClusterNode, StreamAssignment } from '../../cluster/index.ts';
+import { META_GROUP, type GroupId } from '../../raft/index.ts';
 import {
   type AccountLimits,
-  type AccountUsage,
   type ApiBackend,
   type ApiMemory,
   type ApiRequest,
   type ApiResponse,
   type JsonResponse,
-  type ApiStream,
-  type RedriveStreams,
-  type RestoreRequest,
   type RoutedRequest,
   type ServerLimits,
-  type SnapshotRequest,
-  type StreamAction,
   Api,
   mayRepeat,
   routed,
@@ -91,6 +76,9 @@ export interface NodeBackendOptions {
 }
 
 export class NodeBackend implements ApiBackend {
+  readonly node: NodeId;
+  readonly clusterName: string;
+  readonly clustered: boolean;
   readonly runtime: Runtime;
   readonly serverVersion: string;
   readonly domain: string;
@@ -102,132 +90,70 @@ export class NodeBackend implements ApiBackend {
   readonly replicas: ReadableReplicas;
   /** The API on this backend. It also answers the requests that other nodes forward. */
   readonly api: Api;
-  readonly #archives: ArchiveService;
-  readonly #redrives: RedriveRoute;
-  readonly #accounts: ReadonlyMap<string, AccountLimits | undefined>;
-  readonly #cluster: ClusterNode;
+  readonly archives: ArchiveService;
+  readonly redrives: RedriveRoute;
+  readonly accounts: ReadonlyMap<string, AccountLimits | undefined>;
+  readonly cluster: ClusterNode;
+  readonly advisories: Advisories;
+  readonly usage: ClusterUsage;
+  readonly balancer: LeaderBalancer;
   readonly #route: LeaderRoute;
   readonly #streams: LocalStreams;
-  readonly #advisories: Advisories;
-  readonly #usage: ClusterUsage;
-  readonly #balancer: LeaderBalancer;
   readonly #peerTurns: AnswerTurns;
 
   constructor(options: NodeBackendOptions) {
+    this.node = options.cluster.node;
+    this.clusterName = options.cluster.clusterName;
+    this.clustered = options.cluster.clustered;
     this.runtime = options.runtime;
     this.serverVersion = options.serverVersion;
     this.domain = options.domain;
     this.systemAccount = options.systemAccount;
-    this.#accounts = options.accounts;
+    this.accounts = options.accounts;
     this.strict = options.strict;
     this.serverLimits = options.serverLimits;
     this.memory = options.memory;
-    this.#cluster = options.cluster;
+    this.cluster = options.cluster;
     this.#route = options.route;
     this.#streams = options.streams;
-    this.#advisories = options.advisories;
-    this.#usage = options.usage;
-    this.#balancer = options.balancer;
+    this.advisories = options.advisories;
+    this.usage = options.usage;
+    this.balancer = options.balancer;
     this.#peerTurns = new AnswerTurns(options.memory.budget.shares.peerAnswers, options.runtime);
     this.catalogue = new VisibleCatalogue(options.cluster.catalogue);
     this.replicas = new ReadableReplicas({ ...options, catalogue: this.catalogue });
-    this.#archives = new ArchiveService({ ...options, backend: this });
-    this.#redrives = new RedriveRoute(options);
+    this.archives = new ArchiveService({ ...options, backend: this });
+    this.redrives = new RedriveRoute(options);
     this.api = new Api(this, options.logger);
-    this.#cluster.serve(API_SERVICE, (from, body) => this.#answerPeer(from, body));
+    this.cluster.serve(API_SERVICE, (from, body) => this.#answerPeer(from, body));
   }
 
   /** Call it when the cluster has started. */
   start(): void {
     this.replicas.start();
-    this.#archives.start();
-  }
-
-  get node(): NodeId {
-    return this.#cluster.node;
-  }
-
-  get clusterName(): string {
-    return this.#cluster.clusterName;
-  }
-
-  get clustered(): boolean {
-    return this.#cluster.clustered;
-  }
-
-  sendArchive(stream: ApiStream & { readonly account: string }, request: SnapshotRequest): void {
-    this.#archives.send(stream, request);
-  }
-
-  receiveArchive(assignment: StreamAssignment, restore: RestoreRequest): string {
-    return this.#archives.receive(assignment, restore);
-  }
-
-  /** Undefined if the account has no JetStream. */
-  accountLimits(account: string): AccountLimits | undefined {
-    return this.#accounts.get(account);
-  }
-
-  accountUsage(account: string): Promise<AccountUsage> {
-    return this.#usage.total(account);
+    this.archives.start();
   }
 
   isUp(node: NodeId): boolean {
-    return this.#cluster.nodes().some((info) => info.node === node && info.up);
-  }
-
-  isResponsive(node: NodeId): boolean {
-    return this.#cluster.isResponsive(node);
-  }
-
-  nodes(): readonly NodeInfo[] {
-    return this.#cluster.nodes();
-  }
-
-  redriveStreams(account: string): RedriveStreams {
-    return this.#redrives.streamsOf(account);
+    return this.cluster.nodes().some((info) => info.node === node && info.up);
   }
 
   knowsSettings(level = LEVEL_OF.settingsInMetadata): boolean {
-    return !this.clustered || newestRulesAreKnown(this.catalogue.nodes(), this.#cluster.nodes(), level);
-  }
-
-  place(wish: PlacementWish): PlacementResult {
-    return this.#cluster.place(wish);
+    return !this.clustered || newestRulesAreKnown(this.catalogue.nodes(), this.cluster.nodes(), level);
   }
 
   async removeNode(node: NodeId): Promise<boolean> {
-    const done = await this.#cluster.removeNode(node);
-    if (done) this.#advisories.serverRemoved(node);
+    const done = await this.cluster.removeNode(node);
+    if (done) this.advisories.serverRemoved(node);
     return done;
   }
 
-  change(change: CatalogueChange): Promise<CatalogueResult> {
-    return this.#cluster.change(change);
-  }
-
-  catalogueBarrier(): Promise<void> {
-    return this.#cluster.catalogueBarrier();
-  }
-
   metaLeader(): NodeId | undefined {
-    return this.#cluster.metaStatus()?.leader;
+    return this.cluster.meta.status?.leader;
   }
 
   transferMetaLeadership(to?: NodeId): Promise<boolean> {
-    return this.#cluster.host.group(META_GROUP)?.transferLeadership(to) ?? Promise.resolve(false);
-  }
-
-  operatorChoosesLeader(assignment: StreamAssignment, term: Term): void {
-    this.#balancer.operatorChooses(assignment, term);
-  }
-
-  announce(account: string, stream: string, action: StreamAction): void {
-    this.#advisories.streamAction(account, stream, action);
-  }
-
-  leaderOf(assignment: StreamAssignment): NodeId | undefined {
-    return this.#cluster.leaderOf(assignment.group);
+    return this.cluster.host.group(META_GROUP)?.transferLeadership(to) ?? Promise.resolve(false);
   }
 
   async askStreamLeader(
@@ -258,7 +184,7 @@ export class NodeBackend implements ApiBackend {
   async #askNode(node: NodeId, question: LeaderQuestion, timeoutMs: number): Promise<ApiResponse | undefined> {
     if (node === this.node) return this.#answerWhenReady(question);
     const frame = encodeApiRequest(question.request, question.envelope);
-    const response = decodeApiResponse(await this.#cluster.request(node, API_SERVICE, frame, timeoutMs));
+    const response = decodeApiResponse(await this.cluster.request(node, API_SERVICE, frame, timeoutMs));
     return response?.kind === 'leaderless' ? undefined : (response ?? NO_ANSWER);
   }
 
@@ -287,7 +213,7 @@ export class NodeBackend implements ApiBackend {
     const { budget } = this.memory;
     const receiver = {
       key: from,
-      mustWait: () => this.#cluster.pendingTraffic(from) > budget.shares.peerAnswers.limitBytes,
+      mustWait: () => this.cluster.pendingTraffic(from) > budget.shares.peerAnswers.limitBytes,
     };
     return this.#peerTurns.run<ApiResponse>(receiver, answerBytes(request, budget), (isLate) =>
       isLate ? Promise.resolve({ kind: 'leaderless' }) : this.api.handle(request),

@@ -48,12 +48,12 @@ export class ReadableReplicas implements ApiReplicas {
   /** Call it when the cluster has started. */
   start(): void {
     this.#mirrors.start();
-    this.#cluster.onCatalogueChange(({ previous, current }) => {
+    this.#cluster.catalogue.onChange(({ previous, current }) => {
       if (previous !== undefined && previous.group !== current?.group) this.#seen.forget(previous.group);
     });
     let rescuedUs: number | undefined;
     // Gets would wait in vain for an entry that was lost with a disk.
-    this.#cluster.onLeaderChange((group) => {
+    this.#cluster.leaders.onChange((group) => {
       const { rescue, catalogue } = this.#cluster;
       if (rescue?.lastRescueUs !== rescuedUs) this.#seen.clear();
       rescuedUs = rescue?.lastRescueUs;

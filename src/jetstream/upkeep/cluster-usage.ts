@@ -76,7 +76,7 @@ export class ClusterUsage {
         consumers: 0,
       };
       parts.push({ ...usage, tiers: { [tierName(local.instance.config.numReplicas)]: usage } });
-      for (const [replicas, consumers] of leads ? local.consumers.countByReplicas() : []) {
+      for (const [replicas, consumers] of leads ? local.consumers.registry.countByReplicas() : []) {
         const counted = { ...NO_USAGE, consumers };
         parts.push({ ...counted, tiers: { [tierName(replicas)]: counted } });
       }

@@ -99,7 +99,7 @@ export class LeaderBalancer {
     for (const { assignment, instance, consumers } of streams.all()) {
       const { ready, term } = instance.status;
       if (!ready) continue;
-      const messages = instance.state().lastSeq + consumers.deliveriesInTerm;
+      const messages = instance.state().lastSeq + (consumers.term?.deliveries ?? 0);
       const before = this.#led.get(assignment.group);
       const loads = before?.term === term ? [Math.max(0, messages - before.messages) / seconds, ...before.loads] : [];
       led.set(assignment.group, { term, messages, loads: loads.slice(0, 2) });

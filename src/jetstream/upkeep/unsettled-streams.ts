@@ -10,7 +10,7 @@ import { assignedConfig, peerId } from '../../api/index.ts';
 /** The most streams in one answer. */
 const MOST_STREAMS = 500;
 
-type Cluster = Pick<ClusterNode, 'catalogue' | 'isUp' | 'leaderOf' | 'metaStatus' | 'nodes' | 'place'>;
+type Cluster = Pick<ClusterNode, 'catalogue' | 'isUp' | 'leaders' | 'meta' | 'nodes'>;
 
 export interface UnsettledQuestion {
   /** Lists the streams on this node instead, as if it were removed: its name, or its short name. Empty: none. */
@@ -45,11 +45,11 @@ export function unsettledStreams(cluster: Cluster, { node: name, account, stream
   // then on one of them. Without a leader, they may have lost their disks.
   const isDispensable = ({ members, reconfiguration, group }: StreamAssignment): boolean =>
     reconfiguration === undefined &&
-    cluster.leaderOf(group) !== undefined &&
+    cluster.leaders.leaderOf(group) !== undefined &&
     staying < members.length &&
     members.filter((member) => !isLeaving(member) && cluster.isUp(member)).length * 2 > members.length;
   const listed = node === undefined ? found : found.filter((assignment) => !isDispensable(assignment));
-  const meta = cluster.metaStatus();
+  const meta = cluster.meta.status;
   return {
     index: meta?.lastApplied ?? 0,
     ...(node !== undefined && {
@@ -81,7 +81,7 @@ function obstacleOf(
   isLeaving: (node: NodeId) => boolean,
 ): Obstacle | undefined {
   const { members, storage, group } = assignment;
-  const leader = cluster.leaderOf(group);
+  const leader = cluster.leaders.leaderOf(group);
   if (leader === undefined || !cluster.isUp(leader)) return { kind: 'unavailable', reason: 'it has no leader' };
   const keep = members.filter((member) => !isLeaving(member));
   if (keep.length === members.length) {
@@ -89,6 +89,13 @@ function obstacleOf(
     return offline.length === 0 ? undefined : { kind: 'unavailable', reason: `${offline.join(', ')} is offline` };
   }
   const { numReplicas: replicas, maxBytes, placement } = assignedConfig(assignment);
-  const placed = cluster.place({ replicas, storage, maxBytes, placement, keep, without: members.filter(isLeaving) });
+  const placed = cluster.meta.writer.place({
+    replicas,
+    storage,
+    maxBytes,
+    placement,
+    keep,
+    without: members.filter(isLeaving),
+  });
   return placed.kind === 'noPeers' ? { kind: 'noPlace', reason: placed.reason } : undefined;
 }

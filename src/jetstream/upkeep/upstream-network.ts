@@ -30,10 +30,10 @@ export class UpstreamNetwork {
     this.#router = options.router;
     this.#runtime = options.runtime;
     this.#cluster = options.cluster;
-    this.#cluster.onLeaderChange((group, leader) => {
+    this.#cluster.leaders.onChange((group, leader) => {
       if (leader !== undefined) this.#tell(group);
     });
-    this.#cluster.onCatalogueChange(({ previous, current }) => {
+    this.#cluster.catalogue.onChange(({ previous, current }) => {
       if (current !== undefined && current.group !== previous?.group) this.#tell(current.group);
     });
   }

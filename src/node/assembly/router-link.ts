@@ -11,7 +11,7 @@ export class RouterLink implements RoutedTraffic {
   #cluster: ClusterNode | undefined;
 
   readonly announce: Announce = (interest) => {
-    this.#cluster?.setInterest(interest);
+    this.#cluster?.interest?.set(interest);
   };
 
   send(node: NodeId, frame: Buffer): boolean {
@@ -25,13 +25,13 @@ export class RouterLink implements RoutedTraffic {
   /** Starts the exchange of interest and messages. `cluster` must not have been started yet. */
   connect(cluster: ClusterNode, { router, turnEnd }: Routing): void {
     this.#cluster = cluster;
-    cluster.onInterestDue(() => {
+    cluster.interest?.onDue(() => {
       turnEnd.flushFirst();
     });
-    cluster.onInterest((node, interest) => {
+    cluster.interest?.onInterest((node, interest) => {
       router.remoteInterest(node, interest);
     });
-    cluster.onInterestLost((node) => {
+    cluster.interest?.onLost((node) => {
       router.remoteInterestLost(node);
     });
     cluster.onStall((node, isStalled) => {

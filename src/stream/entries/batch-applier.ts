@@ -246,7 +246,7 @@ export class BatchApplier {
       retention !== 'interest' ||
       restoring === true ||
       (this.#checks.isSchedule && this.#state.keepsSchedules) ||
-      this.#consumerMachine().needs(buffer, subjectStart, headersStart)
+      this.#consumerMachine().registry.needs(buffer, subjectStart, headersStart)
     );
   }
 
@@ -298,7 +298,7 @@ export class BatchApplier {
     const end = headers.end(MSG_ID);
     state.setLastMsgId(headers.buffer, start, end);
     if (startsWith(headers.buffer, start, end, REDRIVE_ID)) {
-      this.#consumerMachine().redriveArrived?.(headers.buffer.toString('latin1', start, end), isStored);
+      this.#consumerMachine().registry.redriveArrived(headers.buffer.toString('latin1', start, end), isStored);
     }
     const { duplicateWindowMs, mirror } = state.config;
     const inWindow = timestampUs > state.clockUs - duplicateWindowMs * 1000;
@@ -380,7 +380,7 @@ export class BatchApplier {
   }
 
   readonly #announceRun = (first: number, last: number): void => {
-    this.#consumerMachine().messagesStored(first as Seq, last as Seq);
+    this.#consumerMachine().term?.messagesStored(first as Seq, last as Seq);
   };
 
   #reply(verdict: Exclude<PublishVerdict, undefined>): string {

@@ -123,7 +123,7 @@ export class StreamLeader {
       logger,
       clock,
       reader: new MessageReader(read, runtime),
-      expiryGuard: () => this.#dependencies.consumerMachine().expiryGuard?.(),
+      expiryGuard: () => this.#dependencies.consumerMachine().term?.expiryGuard(),
       execute: (operation) => this.#log(operation),
       produce: (batch) => this.proposer.execute(ENTRY_PRODUCED_BATCH, encodeProducedBatch(batch)),
       passTime: () => this.proposer.execute(ENTRY_BATCH, NO_MESSAGES),
@@ -217,7 +217,7 @@ export class StreamLeader {
         propose: (step) => this.#log(rulesAreKnown(LEVEL_OF.purgeFreesIds) ? { ...step, freesIds: true } : step),
         pause: () => nextSlice(runtime),
         messagesPerStep: purgeStep,
-        consumers: consumerMachine(),
+        consumers: consumerMachine().registry,
       },
       purges,
     );

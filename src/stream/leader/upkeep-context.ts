@@ -13,7 +13,7 @@ export interface UpkeepContext {
   readonly clock: StreamClock;
   readonly logger: Logger;
   readonly reader: MessageReader;
-  /** See `ConsumerMachine.expiryGuard`. */
+  /** See `LedConsumers.expiryGuard`. */
   readonly expiryGuard: () => ((seq: number) => boolean) | undefined;
   /** `execute` and `produce` propose an entry, and resolve when it is applied. They reject once the term is over. */
   readonly execute: (operation: LoggedOperation) => Promise<unknown>;

@@ -78,7 +78,7 @@ export class LimitSweep {
     let isWanted = known.get(id);
     if (isWanted === undefined) {
       const start = subjects.startOf(id);
-      isWanted = this.#consumerMachine().needs(subjects.segment(id), start, start + subjects.lengthOf(id));
+      isWanted = this.#consumerMachine().registry.needs(subjects.segment(id), start, start + subjects.lengthOf(id));
       known.set(id, isWanted);
     }
     return isWanted;

@@ -12,7 +12,13 @@ import type { ReplicatedState } from '../replicated-state.ts';
 import { collectMatching, type YieldTurn } from '../store/store-queries.ts';
 import { canMatch, requestedFilter, subjectFilter } from '../store/subject-filter.ts';
 import { SubjectIdMatcher } from '../store/subject-id-matcher.ts';
-import type { OperationResult, ConsumerMachine, StreamOperation, SubjectFilter } from '../types.ts';
+import type {
+  OperationResult,
+  ConsumerMachine,
+  ReplicatedConsumers,
+  StreamOperation,
+  SubjectFilter,
+} from '../types.ts';
 
 /** Number of live messages that one step covers. */
 export const MESSAGES_PER_PURGE_STEP = 8_192;
@@ -80,7 +86,7 @@ export interface PurgeContext {
   propose(step: PurgeStep): Promise<OperationResult>;
   readonly pause: YieldTurn;
   readonly messagesPerStep: number;
-  readonly consumers: Pick<ConsumerMachine, 'consumerCount' | 'concernedBy'>;
+  readonly consumers: Pick<ReplicatedConsumers, 'size' | 'concernedBy'>;
 }
 
 /**
@@ -139,7 +145,7 @@ function shortened(
   step: { readonly filter: string; readonly from: number; readonly below: number },
   { store, consumers }: PurgeContext,
 ): number {
-  const count = consumers.consumerCount();
+  const count = consumers.size;
   const removalCost = Math.min(Math.max(count, REMOVAL_COST.least), REMOVAL_COST.most);
   const most = Math.ceil(NOTIFICATIONS_PER_STEP / removalCost);
   const seqs = collectMatching(store, requestedFilter([step.filter]), { ...step, limit: most + 1 });
@@ -147,7 +153,7 @@ function shortened(
   let left = NOTIFICATIONS_PER_STEP;
   for (const seq of seqs) {
     if (left <= 0) return seq;
-    left -= removalCost + (consumers.concernedBy?.(store.subjects.bytesOf(store.subjectOf(seq))) ?? 0);
+    left -= removalCost + consumers.concernedBy(store.subjects.bytesOf(store.subjectOf(seq)));
   }
   return step.below;
 }

@@ -81,7 +81,7 @@ function callOf(
       maxFileBytes: Infinity,
       maxMemoryBytes: Infinity,
     },
-    accountLimits: () => undefined,
+    accounts: new Map(),
     memory: { lend: <T>(_bytes: number, task: () => Promise<T>) => task() },
   };
   const call: Pick<StreamCall, 'account' | 'args' | 'stream' | 'consumers' | 'leaderSinceUs'> = {

@@ -46,15 +46,17 @@ export class DeadLetterNetwork {
   #newRoute(node: SimulatedNode, runtime: Runtime): DeadLetterRoute {
     const leaders: ConstructorParameters<typeof LeaderRoute>[0] = {
       node: node.id,
-      leaderOf: (group) => node.streams.get(group)?.handle.status.leader,
+      leaders: {
+        leaderOf: (group) => node.streams.get(group)?.handle.status.leader,
+        termOf: () => 0,
+        onChange: () => undefined,
+      },
       isResponsive: (other) => other === node.id || this.#network.isLinked(node.id, other),
-      onLeaderChange: () => undefined,
     };
     return new DeadLetterRoute({
       cluster: {
         node: node.id,
-        catalogue: { streams: () => this.#listed },
-        onCatalogueChange: (listener) => void this.#listeners.set(node.id, listener),
+        catalogue: { streams: () => this.#listed, onChange: (listener) => void this.#listeners.set(node.id, listener) },
         serve: (_service, handler) => void this.#handlers.set(node.id, handler),
         request: (to, _service, body) => this.#request({ from: node.id, to }, body, runtime),
       },

@@ -131,10 +131,13 @@ export class ReplicaReaders {
     );
     const leaders = {
       node: node.id,
-      leaderOf: (group: GroupId) => node.streams.get(group)?.handle.status.leader,
-      isResponsive: (other: NodeId) => other === node.id || network.isLinked(node.id, other),
       // The route also looks for leaders by itself.
-      onLeaderChange: () => undefined,
+      leaders: {
+        leaderOf: (group: GroupId) => node.streams.get(group)?.handle.status.leader,
+        termOf: () => 0,
+        onChange: () => undefined,
+      },
+      isResponsive: (other: NodeId) => other === node.id || network.isLinked(node.id, other),
     };
     const confirmations = new ReadConfirmations({
       cluster: interference.readRequests?.(requests) ?? requests,

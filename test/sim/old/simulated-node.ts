@@ -377,7 +377,7 @@ export class SimulatedNode {
         (consumers = createConsumers(consumerHost, { runtime, outlet, deadLetters, logger })),
     });
     const sourcing = new StreamSourcing({
-      stream: interference.taker?.(stream.instance) ?? stream.instance,
+      stream: interference.taker?.(stream) ?? stream,
       port: interference.port?.(port) ?? port,
       runtime,
       logger,
@@ -388,12 +388,9 @@ export class SimulatedNode {
       whenAwake: (task) => {
         runtime.whenAwake(task);
       },
-      instance: interference.instance?.(stream.instance) ?? stream.instance,
+      instance: interference.instance?.(stream) ?? stream,
       consumers: interference.consumers?.(consumers!, clients) ?? consumers!,
-      machine: new WatchedMachine(
-        interference.machine?.(stream.machine, this.id) ?? stream.machine,
-        watch(this.id, spec),
-      ),
+      machine: new WatchedMachine(interference.machine?.(stream, this.id) ?? stream, watch(this.id, spec)),
     };
   }
 

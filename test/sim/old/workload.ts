@@ -245,7 +245,7 @@ export class Workload {
       );
     }
     const set = this.#streamOn(node)?.consumers;
-    const shown = set && JSON.stringify(set.names().map((name) => [name, set.archived(name)?.state]));
+    const shown = set && JSON.stringify(set.registry.names().map((name) => [name, set.archived(name)?.state]));
     if (shown === undefined || shown === this.#consumerStates.get(index)) return;
     this.#surroundings.log.complain(
       `${node} after ${index}: consumers are ${shown}, and should be ${this.#consumerStates.get(index)!}`,

@@ -47,12 +47,12 @@ export class ArchiveService {
   /** From now on, streams of unfinished restores are deleted. */
   start(): void {
     const { cluster } = this.#options;
-    cluster.onLeaderChange((group, leader) => {
+    cluster.leaders.onChange((group, leader) => {
       if (group !== META_GROUP) return;
       if (leader === cluster.node) this.#clean();
       else for (const session of this.#restores.values()) session.abandon('the restore was begun by another leader');
     });
-    if (cluster.metaStatus()?.leader === cluster.node) this.#clean();
+    if (cluster.meta.status?.leader === cluster.node) this.#clean();
   }
 
   send(local: ApiStream & { readonly account: string }, request: SnapshotRequest): void {
@@ -110,8 +110,10 @@ export class ArchiveService {
   #clean(): void {
     const { cluster, runtime } = this.#options;
     const abandoned = this.#abandoned();
-    if (abandoned.length === 0 || cluster.metaStatus()?.leader !== cluster.node) return;
-    const deletions = abandoned.map(({ account, name }) => cluster.change({ kind: 'deleteStream', account, name }));
+    if (abandoned.length === 0 || cluster.meta.status?.leader !== cluster.node) return;
+    const deletions = abandoned.map(({ account, name }) =>
+      cluster.meta.writer.change({ kind: 'deleteStream', account, name }),
+    );
     // A deletion fails if this node does not lead the meta group yet or any more. The current leader tries again.
     void Promise.allSettled(deletions).then((results) => {
       if (results.every(({ status }) => status === 'fulfilled')) return;

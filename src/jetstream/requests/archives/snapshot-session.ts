@@ -144,7 +144,7 @@ export class SnapshotSession {
     const { local, request } = this.#options;
     const { stream, consumers } = local;
     const identity = await stream.identity();
-    const names = request.withConsumers ? consumers.names() : [];
+    const names = request.withConsumers ? consumers.registry.names() : [];
     // Consumers are older than the cut, so after a restore they may repeat a message, but skip none.
     const archived = names.map((name) => ({ name, consumer: consumers.archived(name) }));
     const start = this.#moment(identity);
