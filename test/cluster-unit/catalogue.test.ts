@@ -7,29 +7,58 @@ import { CatalogueMachine, encodeRecords } from '../../src/cluster/catalogue/cat
 import { CatalogueState, type CatalogueRecord } from '../../src/cluster/catalogue/catalogue-state.ts';
 import type { CatalogueChange, CatalogueResult, StreamAssignment } from '../../src/cluster/index.ts';
 import { MetaMember } from '../../src/cluster/meta/meta-member.ts';
-import { META_GROUP, type Entry, type GroupId, type LogIndex, type PageSink, type Term } from '../../src/raft/index.ts';
-import { FakeRaft, type FakeGroup } from './fake-raft.ts';
+import type { Entry, GroupId, LogIndex, PageSink, RaftHost, Term } from '../../src/raft/index.ts';
+import { ScriptedGroup } from '../raft/scripted-group.ts';
 import { nodeId } from './link-harness.ts';
 
 const NODES = ['n1', 'n2', 'n3'].map(nodeId);
 
-interface Member {
-  readonly meta: MetaMember;
-  readonly group: FakeGroup;
-  readonly raft: FakeRaft;
+/** The meta group on three nodes, of which the first leads. Entries commit at once, unless the test holds them. */
+class Meta {
+  readonly members: MetaMember[] = [];
+  readonly group: ScriptedGroup;
+  #isHeld = false;
+
+  constructor(offline: readonly string[]) {
+    const open = (host: RaftHost, at: number): Promise<void> => {
+      this.members[at] = new MetaMember(host, {
+        runtime: new SystemRuntime(),
+        clusterName: 'east',
+        members: () => NODES,
+        describe: (member) => ({ online: !offline.includes(member), jetstream: true, tags: [`on:${member}`] }),
+        statusChanged: () => undefined,
+      });
+      return this.members[at].open({ voters: NODES, learners: [] });
+    };
+    this.group = new ScriptedGroup({ members: NODES.length, open });
+  }
+
+  get meta(): MetaMember {
+    return this.members[0]!;
+  }
+
+  async start(): Promise<this> {
+    await this.group.start();
+    this.group.onWaiting = () => {
+      if (!this.#isHeld) void this.group.commit();
+    };
+    return this;
+  }
+
+  /** Commits nothing until `release`. */
+  hold(): void {
+    this.#isHeld = true;
+  }
+
+  release(): Promise<void> {
+    this.#isHeld = false;
+    return this.group.commit();
+  }
 }
 
-/** Opens the meta group with `node` as leader. All nodes are online, except `offline`. */
-async function openMeta(offline: readonly string[] = [], node = NODES[0]!, raft = new FakeRaft()): Promise<Member> {
-  const meta = new MetaMember(raft.host(node), {
-    runtime: new SystemRuntime(),
-    clusterName: 'east',
-    members: () => NODES,
-    describe: (member) => ({ online: !offline.includes(member), jetstream: true, tags: [`on:${member}`] }),
-    statusChanged: () => undefined,
-  });
-  await meta.open({ voters: NODES, learners: [] });
-  return { meta, group: raft.groups.get(META_GROUP)!, raft };
+/** All nodes are online, except `offline`. */
+function openMeta(offline: readonly string[] = []): Promise<Meta> {
+  return new Meta(offline).start();
 }
 
 function create(name: string, options: Partial<CatalogueChange & { kind: 'createStream' }> = {}): CatalogueChange {
@@ -62,13 +91,17 @@ test("each new stream gets a higher group number, and a deleted stream's number 
 });
 
 test('changes that wait while the log is busy share one entry, and each gets its own result', async () => {
-  const { meta, group } = await openMeta();
-  group.welcoming = false;
+  const nodes = await openMeta();
+  const { meta } = nodes;
+  nodes.hold();
+  void meta.writer.change(create('EARLIER'));
+  await new Promise(setImmediate);
+  const earlier = meta.status!.lastApplied + 1;
   const results = Array.from({ length: 200 }, (_, i) => meta.writer.change(create(`S${i}`)));
-  group.welcoming = true;
-  meta.writer.canProposeAgain();
+  await new Promise(setImmediate);
+  await nodes.release();
   const assignments = await Promise.all(results.map(applied));
-  assert.equal(group.log.length, 1);
+  assert.equal(meta.status!.lastApplied, earlier + 1);
   assert.deepEqual(
     assignments.map(({ name }) => name),
     Array.from({ length: 200 }, (_, i) => `S${i}`),
@@ -89,16 +122,16 @@ test('replicas and first leaders are spread evenly over the nodes, even if strea
 });
 
 test('if the same stream is created twice at once, one succeeds, and the other gets a conflict once that is committed', async () => {
-  const { meta, group } = await openMeta();
-  group.committing = false;
+  const nodes = await openMeta();
+  const { meta } = nodes;
+  nodes.hold();
   const first = meta.writer.change(create('S'));
   const second = meta.writer.change(create('S'));
   let answered = false;
   void second.then(() => (answered = true));
   await new Promise(setImmediate);
   assert.equal(answered, false, 'a conflict with something that may never be committed');
-  group.committing = true;
-  group.applySoon();
+  await nodes.release();
   const assignment = await applied(first);
   assert.deepEqual(await second, { kind: 'conflict', existing: assignment });
 });
@@ -180,7 +213,8 @@ test('an update must name the current revision, and may follow another that is s
 });
 
 test('deleting a stream and creating it again at the same time gives a new stream', async () => {
-  const { meta, group } = await openMeta();
+  const { meta } = await openMeta();
+  const before = meta.status!.lastApplied;
   const old = await applied(meta.writer.change(create('S')));
   const [, fresh] = await Promise.all([
     meta.writer.change({ kind: 'deleteStream', account: 'A', name: 'S' }),
@@ -188,7 +222,7 @@ test('deleting a stream and creating it again at the same time gives a new strea
   ]);
   assert.notEqual(fresh.group, old.group);
   assert.deepEqual(meta.catalogue.streams('A'), [fresh]);
-  assert.equal(group.log.length, 2);
+  assert.equal(meta.status!.lastApplied, before + 2);
 });
 
 test('offline nodes get replicas only if the others have a majority, and a refusal says why nodes were excluded', async () => {
@@ -213,26 +247,30 @@ test('offline nodes get replicas only if the others have a majority, and a refus
 });
 
 test('a leader that is deposed reports whether each open change was proposed, so that the others can be repeated', async () => {
-  const { meta, group } = await openMeta();
-  group.committing = false;
+  const nodes = await openMeta();
+  const { meta } = nodes;
+  nodes.hold();
   const proposed = meta.writer.change(create('S1'));
   await new Promise(setImmediate);
-  group.welcoming = false;
   const queued = meta.writer.change(create('S2'));
-  group.lead(NODES[1]);
-  await assert.rejects(proposed, { name: 'UnavailableError', safeToRetry: false });
-  await assert.rejects(queued, { name: 'UnavailableError', safeToRetry: true });
+  await new Promise(setImmediate);
+  await Promise.all([
+    assert.rejects(proposed, { name: 'UnavailableError', safeToRetry: false }),
+    assert.rejects(queued, { name: 'UnavailableError', safeToRetry: true }),
+    nodes.group.elect(1),
+  ]);
   await assert.rejects(meta.writer.change(create('S3')), UnavailableError);
 });
 
 test("if another leader's entry replaces a proposed change, the change fails", async () => {
-  const { meta, group } = await openMeta();
-  group.committing = false;
+  const nodes = await openMeta();
+  const { meta } = nodes;
+  nodes.hold();
   const ours = meta.writer.change(create('S1'));
   await new Promise(setImmediate);
-  group.committing = true;
-  group.replaceUncommitted(NODES[1]!, encodeRecords([{ op: 'admit', node: NODES[1]! }]));
-  await assert.rejects(ours, { safeToRetry: false });
+  await Promise.all([assert.rejects(ours, { safeToRetry: false }), nodes.group.elect(1)]);
+  await nodes.release();
+  await nodes.members[1]!.writer.changeNode('admit', NODES[1]!);
   await new Promise(setImmediate);
   assert.deepEqual([meta.catalogue.stream('A', 'S1'), meta.catalogue.nodes()], [undefined, ['n2']]);
 });

@@ -1,24 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SystemRuntime } from '../../src/base/runtime.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
 import { silentLogger, type Logger } from '../../src/base/logger.ts';
 import { TRAFFIC, type ClusterNode } from '../../src/cluster/index.ts';
 import { META_GROUP, type GroupId, type GroupStatus } from '../../src/raft/index.ts';
 import { streamCreation, TestCluster, upNodes } from './cluster-harness.ts';
-import { nodeId, until } from './link-harness.ts';
+import { nodeId } from './link-harness.ts';
 
 const n1 = nodeId('n1');
 const n2 = nodeId('n2');
 const n3 = nodeId('n3');
 const n4 = nodeId('n4');
-
-/** With this clock the grace period never ends, however long a busy machine takes to connect all nodes. */
-class StoppedClock extends SystemRuntime {
-  override monotonicMs(): number {
-    return 0;
-  }
-}
 
 async function startThree(cluster: TestCluster): Promise<void> {
   await Promise.all([1, 2, 3].map((number) => cluster.start(number)));
@@ -27,14 +19,16 @@ async function startThree(cluster: TestCluster): Promise<void> {
 
 test('three nodes with routes to all of them form one meta group at once, led by the proposer', () =>
   TestCluster.run(3, async (cluster) => {
-    await Promise.all([1, 2, 3].map((number) => cluster.start(number, { runtime: new StoppedClock() })));
-    await cluster.untilFormed(['n1', 'n2', 'n3']);
-    const openings = cluster.raft.opened.map(({ options }) => options.bootstrap);
+    await startThree(cluster);
+    const openings = cluster.opened.map(({ options }) => options.bootstrap);
     assert.equal(openings.length, 3);
     for (const bootstrap of openings) assert.deepEqual(bootstrap, openings[0]);
     assert.deepEqual([...openings[0]!.voters].sort(), ['n1', 'n2', 'n3']);
     const leader = openings[0]!.firstLeader;
-    await until('the first members are admitted', () => cluster.node('n3').cluster.catalogue.nodes().length === 3);
+    await cluster.until(
+      'the first members are admitted',
+      () => cluster.node('n3').cluster.catalogue.nodes().length === 3,
+    );
     for (const name of ['n1', 'n2', 'n3']) {
       assert.equal(cluster.node(name).cluster.leaders.leaderOf(META_GROUP), leader);
       assert.deepEqual(upNodes(cluster.node(name)), ['n1', 'n2', 'n3']);
@@ -44,7 +38,7 @@ test('three nodes with routes to all of them form one meta group at once, led by
 test('a catalogue change is seen on every node, and a stream with three replicas is placed on all three', () =>
   TestCluster.run(3, async (cluster) => {
     await startThree(cluster);
-    const leader = cluster.node(cluster.raft.groups.get(META_GROUP)!.leader!).cluster;
+    const leader = cluster.leader!;
     const result = await leader.meta.writer.change(streamCreation('ORDERS', 3));
     assert.equal(result.kind, 'applied');
     const assignment = leader.catalogue.stream('A', 'ORDERS');
@@ -52,7 +46,7 @@ test('a catalogue change is seen on every node, and a stream with three replicas
     assert.match(assignment.groupName, /^S-R3F-[0-9A-Za-z]{8}$/);
     for (const name of ['n1', 'n2', 'n3']) {
       const { catalogue } = cluster.node(name).cluster;
-      await until(`${name} has the stream`, () => catalogue.stream('A', 'ORDERS') !== undefined);
+      await cluster.until(`${name} has the stream`, () => catalogue.stream('A', 'ORDERS') !== undefined);
       assert.deepEqual(catalogue.streamOfGroup(assignment.group), assignment);
     }
     const follower = ['n1', 'n2', 'n3'].find((name) => name !== leader.node)!;
@@ -66,9 +60,9 @@ test('a node that the founders did not expect joins as a learner, then becomes a
     assert.deepEqual([...cluster.node('n1').cluster.meta.status!.voters].sort(), ['n1', 'n2']);
     await cluster.start(3);
     await cluster.untilFormed(['n3']);
-    const opening = cluster.raft.opened.at(-1)!;
+    const opening = cluster.opened.at(-1)!;
     assert.deepEqual([opening.node, opening.options.bootstrap.learners], ['n3', ['n3']]);
-    await until('n3 votes', () => cluster.node('n1').cluster.meta.status!.voters.includes(n3));
+    await cluster.until('n3 votes', () => cluster.node('n1').cluster.meta.status!.voters.includes(n3));
     assert.deepEqual(cluster.node('n3').cluster.catalogue.nodes(), ['n1', 'n2', 'n3']);
   }));
 
@@ -81,38 +75,36 @@ test('one working route is enough for a cluster, even if some nodes have no rout
       cluster.start(3, { routes: seed }),
     ]);
     await cluster.untilFormed(['n1', 'n2', 'n3']);
-    await until('all are linked', () => ['n1', 'n2', 'n3'].every((name) => upNodes(cluster.node(name)).length === 3));
+    await cluster.until('all are linked', () =>
+      ['n1', 'n2', 'n3'].every((name) => upNodes(cluster.node(name)).length === 3),
+    );
     // Only one group was created; nodes that started late joined it.
-    const ids = new Set(cluster.raft.opened.map(({ options }) => options.bootstrap.voters[0]));
-    assert.equal(ids.size, 1);
-  }));
-
-test('nodes form a cluster if their host names resolve to IPv4 and IPv6 addresses and only some answer', () =>
-  TestCluster.run(3, async (cluster) => {
-    const routes = cluster.ports.map((port) => `nats://localhost:${port}`);
-    const resolve = (): Promise<string[]> => Promise.resolve(['::1', '127.0.0.1']);
-    await Promise.all([1, 2, 3].map((number) => cluster.start(number, { routes, resolve })));
-    await cluster.untilFormed(['n1', 'n2', 'n3']);
+    const founded = cluster.opened
+      .map(({ options }) => options.bootstrap)
+      .filter(({ learners }) => learners.length === 0);
+    assert.equal(new Set(founded.map(({ voters }) => voters.join())).size, 1);
+    const leaders = (): unknown[] => [n1, n2, n3].map((name) => cluster.node(name).cluster.meta.status!.leader);
+    await cluster.until('all follow one leader', () => leaders().every((leader) => leader === cluster.leader?.node));
   }));
 
 test('a new cluster at addresses that an old cluster of the same name remembers stays separate from it', () =>
   TestCluster.run(4, async (cluster) => {
-    const [first, second, third, fourth] = cluster.ports as [number, number, number, number];
+    const [first, second, third, fourth] = cluster.hosts as [string, string, string, string];
     const old = cluster.routes.slice(0, 2);
     await Promise.all([cluster.start(1, { routes: old }), cluster.start(2, { routes: old })]);
     await cluster.untilFormed(['n1', 'n2']);
-    await until('n1 remembers n2', () => cluster.node('n1').state.bytes!.includes(`:${second}`));
+    await cluster.until('n1 remembers n2', () => cluster.remembers('n1', second));
     await cluster.stop('n2');
     const previous = await cluster.stop('n1');
 
     // n1 restarts at another address, and a node of a new cluster starts at n2's old one.
-    cluster.ports.splice(0, 4, third, fourth, first, second);
+    cluster.hosts.splice(0, 4, third, fourth, first, second);
     const [moved, , ...young] = cluster.routes;
     const reasons: string[] = [];
     const logger = { ...silentLogger, info: (facts: object) => void reasons.push(JSON.stringify(facts)) };
     await cluster.start(4, { routes: young });
     await cluster.start(1, { routes: [moved!], previous, logger });
-    await until('n1 was refused', () => reasons.some((reason) => reason.includes(`:${second}`)));
+    await cluster.until('n1 was refused', () => reasons.some((reason) => reason.includes(second)));
     assert.deepEqual([upNodes(cluster.node('n4')), upNodes(cluster.node('n1'))], [['n4'], ['n1']]);
     assert.equal(cluster.node('n4').cluster.meta.status, undefined);
   }));
@@ -120,30 +112,29 @@ test('a new cluster at addresses that an old cluster of the same name remembers 
 test('a restarted node opens its stored meta group; a node that lost its data is removed and added again as a learner', () =>
   TestCluster.run(3, async (cluster) => {
     await startThree(cluster);
-    const leader = cluster.raft.groups.get(META_GROUP)!.leader!;
+    const leader = cluster.leader!.node;
     const [kept, wiped] = ['n1', 'n2', 'n3'].filter((name) => name !== leader) as [string, string];
     const before = await cluster.stop(kept);
     await cluster.start(Number(kept.slice(1)), { previous: before });
-    assert.deepEqual(cluster.raft.opened.at(-1)!.options.bootstrap, cluster.raft.opened[0]!.options.bootstrap);
+    assert.deepEqual(cluster.opened.at(-1)!.options.bootstrap, cluster.opened[0]!.options.bootstrap);
     await cluster.stop(wiped);
-    const openings = cluster.raft.opened.length;
+    const openings = cluster.opened.length;
     await cluster.start(Number(wiped.slice(1)));
-    await until('it opened the group', () => cluster.raft.opened.length > openings);
-    const { bootstrap } = cluster.raft.opened.at(-1)!.options;
+    await cluster.until('it opened the group', () => cluster.opened.length > openings);
+    const { bootstrap } = cluster.opened.at(-1)!.options;
     assert.deepEqual([bootstrap.learners, bootstrap.voters.includes(nodeId(wiped))], [[wiped], false]);
-    await until('it votes again', () => cluster.raft.groups.get(META_GROUP)!.voters.includes(nodeId(wiped)));
+    await cluster.until('it votes again', () => cluster.meta.voters.includes(nodeId(wiped)));
   }));
 
 test('removing a node deletes it from the catalogue and the meta group', () =>
   TestCluster.run(3, async (cluster) => {
     await startThree(cluster);
-    const group = cluster.raft.groups.get(META_GROUP)!;
-    const leader = cluster.node(group.leader!).cluster;
-    await until('the first members are admitted', () => leader.catalogue.nodes().length === 3);
+    const leader = cluster.leader!;
+    await cluster.until('the first members are admitted', () => leader.catalogue.nodes().length === 3);
     const victim = [n1, n2, n3].find((node) => node !== leader.node)!;
     assert.equal(await leader.removeNode(victim), true);
     assert.equal(await leader.removeNode(victim), false);
-    await until('it votes no more', () => !group.voters.includes(victim));
+    await cluster.until('it votes no more', () => !cluster.meta.voters.includes(victim));
     assert.equal(leader.catalogue.nodes().includes(victim), false);
   }));
 
@@ -170,22 +161,22 @@ test('after a broken link is restored, interest is sent again first, then leader
     };
     let second = await cluster.start(2, { prepare: prepareSecond });
     const told = ['n2 A orders.* - 1', 'n2 A jobs workers 3', 'n2 says hi'];
-    await until('the interest and the frame arrived', () => heard.length >= 3);
+    await cluster.until('the interest and the frame arrived', () => heard.length >= 3);
     assert.deepEqual(heard.slice(0, 3), told);
     const first = cluster.node('n1').cluster;
-    await until('the leadership is known', () => first.leaders.leaderOf(group) === n2);
+    await cluster.until('the leadership is known', () => first.leaders.leaderOf(group) === n2);
 
     second.cluster.interest?.set({ account: 'A', subject: 'jobs', queue: 'workers', members: 0 });
-    await until('the change arrived', () => heard.includes('n2 A jobs workers 0'));
+    await cluster.until('the change arrived', () => heard.includes('n2 A jobs workers 0'));
 
     const previous = await cluster.stop('n2');
-    await until('the interest is lost', () => heard.at(-1) === 'lost n2');
+    await cluster.until('the interest is lost', () => heard.at(-1) === 'lost n2');
     assert.equal(first.leaders.leaderOf(group), undefined);
     heard.length = 0;
     second = await cluster.start(2, { previous, prepare: prepareSecond });
-    await until('all arrived again', () => heard.length >= 3);
+    await cluster.until('all arrived again', () => heard.length >= 3);
     assert.deepEqual(heard.slice(0, 3), told);
-    await until('the leadership is known again', () => first.leaders.leaderOf(group) === n2);
+    await cluster.until('the leadership is known again', () => first.leaders.leaderOf(group) === n2);
     assert.equal(second.cluster.leaders.leaderOf(group), n2);
   }));
 
@@ -213,7 +204,7 @@ test('a request to another node is answered, refused or times out, or fails when
       },
     });
     const { cluster: first } = cluster.node('n1');
-    await until('they are linked', () => upNodes(cluster.node('n1')).length === 2);
+    await cluster.until('they are linked', () => upNodes(cluster.node('n1')).length === 2);
     const ask = (service: string, timeoutMs = 5000): Promise<Buffer> =>
       first.request(n2, service, Buffer.from('x'), timeoutMs);
     assert.equal((await ask('echo')).toString(), 'n1:x');
@@ -257,7 +248,7 @@ test('interest reaches a node before a request or answer that depends on it', ()
         });
       },
     });
-    await until('they are linked', () => upNodes(cluster.node('n1')).length === 2);
+    await cluster.until('they are linked', () => upNodes(cluster.node('n1')).length === 2);
     ask('inbox');
     const answer = await cluster.node('n1').cluster.request(n2, 'open', Buffer.from('inbox'), 30_000);
     assert.deepEqual(
@@ -269,11 +260,11 @@ test('interest reaches a node before a request or answer that depends on it', ()
 test('the Raft host gets frames and link changes, and a node that has left is reported as down', () =>
   TestCluster.run(2, async (cluster) => {
     const [a, b] = [await cluster.start(1), await cluster.start(2)];
-    await until('they are linked', () => a.host.linkChanges.length > 0 && b.host.linkChanges.length > 0);
-    assert.deepEqual(a.host.linkChanges, ['n2 up']);
+    await cluster.until('they are linked', () => a.linkChanges.length > 0 && b.linkChanges.length > 0);
+    assert.deepEqual(a.linkChanges, ['n2 up']);
     await cluster.stop('n2');
-    await until('the link is down', () => a.host.linkChanges.length > 1);
-    assert.deepEqual(a.host.linkChanges, ['n2 up', 'n2 down']);
+    await cluster.until('the link is down', () => a.linkChanges.length > 1);
+    assert.deepEqual(a.linkChanges, ['n2 up', 'n2 down']);
     assert.deepEqual(
       a.cluster.nodes().map(({ node, up, clientUrls }) => [node, up, clientUrls]),
       [
@@ -288,21 +279,26 @@ test('with six nodes, one is a learner of the meta group until a voter is remove
     const names = [1, 2, 3, 4, 5, 6].map((number) => `n${number}`);
     await Promise.all(names.map((_, i) => cluster.start(i + 1)));
     await cluster.untilFormed(names);
-    const group = cluster.raft.groups.get(META_GROUP)!;
-    await until('the sixth is a learner', () => group.voters.length === 5 && group.learners.length === 1);
-    const leader = cluster.node(group.leader!).cluster;
-    await until('all are admitted', () => leader.catalogue.nodes().length === 6);
-    const learner = group.learners[0]!;
-    const removed = group.voters.find((node) => node !== group.leader)!;
+    await cluster.until(
+      'the sixth is a learner',
+      () => cluster.meta.voters.length === 5 && cluster.meta.learners.length === 1,
+    );
+    const leader = cluster.leader!;
+    await cluster.until('all are admitted', () => leader.catalogue.nodes().length === 6);
+    const learner = cluster.meta.learners[0]!;
+    const removed = cluster.meta.voters.find((node) => node !== leader.node)!;
     assert.equal(await leader.removeNode(removed), true);
-    await until('the learner took its place', () => group.voters.includes(learner));
-    assert.deepEqual([group.voters.length, group.voters.includes(removed), group.learners], [5, false, [removed]]);
+    await cluster.until('the learner took its place', () => cluster.meta.voters.includes(learner));
+    assert.deepEqual(
+      [cluster.meta.voters.length, cluster.meta.voters.includes(removed), cluster.meta.learners],
+      [5, false, [removed]],
+    );
     const previous = await cluster.stop(removed);
-    await until('it is gone', () => group.learners.length === 0);
+    await cluster.until('it is gone', () => cluster.meta.learners.length === 0);
     assert.deepEqual([leader.catalogue.wasRemoved(removed), leader.catalogue.nodes().length], [true, 5]);
     await cluster.start(Number(removed.slice(1)), { previous });
-    await until('it is taken in again', () => !leader.catalogue.wasRemoved(removed));
-    assert.deepEqual([group.learners, leader.catalogue.nodes().length], [[removed], 6]);
+    await cluster.until('it is taken in again', () => !leader.catalogue.wasRemoved(removed));
+    assert.deepEqual([cluster.meta.learners, leader.catalogue.nodes().length], [[removed], 6]);
   }));
 
 test('a node without JetStream learns of leaders and streams, but does not vote or store anything', () =>
@@ -310,25 +306,23 @@ test('a node without JetStream learns of leaders and streams, but does not vote 
     await Promise.all([cluster.start(1), cluster.start(2), cluster.start(3, { jetstream: false })]);
     await cluster.untilFormed(['n1', 'n2']);
     const third = cluster.node('n3').cluster;
-    await until('it knows the leader', () => third.leaders.leaderOf(META_GROUP) !== undefined);
+    await cluster.until('it knows the leader', () => third.leaders.leaderOf(META_GROUP) !== undefined);
     await cluster.untilFormed(['n3']);
-    const group = cluster.raft.groups.get(META_GROUP)!;
-    assert.deepEqual([[...group.voters].sort(), group.learners], [[n1, n2], [n3]]);
-    const leader = cluster.node(cluster.raft.groups.get(META_GROUP)!.leader!).cluster;
+    assert.deepEqual([[...cluster.meta.voters].sort(), cluster.meta.learners], [[n1, n2], [n3]]);
+    const leader = cluster.leader!;
     assert.equal((await leader.meta.writer.change(streamCreation('S', 3))).kind, 'noPeers');
     assert.equal((await leader.meta.writer.change(streamCreation('S', 2))).kind, 'applied');
-    await until('n3 hears of the stream', () => third.catalogue.stream('A', 'S') !== undefined);
-    assert.deepEqual([leader.catalogue.nodes(), group.learners], [[n1, n2], [n3]]);
+    await cluster.until('n3 hears of the stream', () => third.catalogue.stream('A', 'S') !== undefined);
+    assert.deepEqual([leader.catalogue.nodes(), cluster.meta.learners], [[n1, n2], [n3]]);
     await cluster.stop('n3');
-    await until('it is forgotten', () => group.learners.length === 0);
+    await cluster.until('it is forgotten', () => cluster.meta.learners.length === 0);
   }));
 
 test('a node without JetStream must wait until no node runs the first version, which would let it vote', () =>
   TestCluster.run(3, async (cluster) => {
     await Promise.all([cluster.start(1, { expectedNodes: 2 }), cluster.start(2, { expectedNodes: 2, applyLevel: 0 })]);
     await cluster.untilFormed(['n1', 'n2']);
-    const group = cluster.raft.groups.get(META_GROUP)!;
-    group.lead(n1);
+    if (cluster.leader!.node !== n1) await cluster.leader!.host.group(META_GROUP)!.transferLeadership(n1);
     const refusals: string[] = [];
     const logger: Logger = {
       ...silentLogger,
@@ -336,12 +330,12 @@ test('a node without JetStream must wait until no node runs the first version, w
       debug: (fields) => void refusals.push(JSON.stringify(fields)),
     };
     await cluster.start(3, { jetstream: false, logger });
-    await until('it was refused', () => refusals.some((text) => text.includes('until all nodes are upgraded')));
-    assert.deepEqual([[...group.voters].sort(), group.learners], [[n1, n2], []]);
+    await cluster.until('it was refused', () => refusals.some((text) => text.includes('until all nodes are upgraded')));
+    assert.deepEqual([[...cluster.meta.voters].sort(), cluster.meta.learners], [[n1, n2], []]);
     const previous = await cluster.stop('n2');
     await cluster.start(2, { previous });
     await cluster.untilFormed(['n3']);
-    assert.deepEqual(group.learners, [n3]);
+    assert.deepEqual(cluster.meta.learners, [n3]);
   }));
 
 test('a node finds another one by a route that it is given while it runs, and tells it of its new tags', () =>
@@ -350,18 +344,17 @@ test('a node finds another one by a route that it is given while it runs, and te
     const first = await cluster.start(1, { routes: [own] });
     const second = await cluster.start(2, { routes: [other] });
     first.cluster.reconfigure({ routes: [own, other], tags: ['az:1'] });
-    await until('both are connected', () => upNodes(first).length === 2 && upNodes(second).length === 2);
-    await until('the tags are known', () => second.cluster.nodes()[0]!.tags.includes('az:1'));
+    await cluster.until('both are connected', () => upNodes(first).length === 2 && upNodes(second).length === 2);
+    await cluster.until('the tags are known', () => second.cluster.nodes()[0]!.tags.includes('az:1'));
   }));
 
 test('the votes of the meta group are spread by unique_tag', () =>
   TestCluster.run(4, async (cluster) => {
     await Promise.all(['a', 'a', 'b', 'c'].map((zone, i) => cluster.start(i + 1, { zone })));
     await cluster.untilFormed(['n1', 'n2', 'n3', 'n4']);
-    const group = cluster.raft.groups.get(META_GROUP)!;
-    await until(
+    await cluster.until(
       'each zone has one vote',
-      () => group.voters.length === 3 && [n3, n4].every((node) => group.voters.includes(node)),
+      () => cluster.meta.voters.length === 3 && [n3, n4].every((node) => cluster.meta.voters.includes(node)),
     );
-    assert.equal(group.learners.length, 1);
+    assert.equal(cluster.meta.learners.length, 1);
   }));

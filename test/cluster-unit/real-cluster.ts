@@ -19,7 +19,7 @@ import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { nodeId, until } from './link-harness.ts';
 
-export interface StartOptions extends Partial<Pick<PeerOptions, 'expectedNodes' | 'fatal'>> {
+export interface StartOptions extends Partial<Pick<PeerOptions, 'expectedNodes' | 'fatal' | 'routes' | 'resolve'>> {
   /** Replaces the node's state file, which it gets. */
   readonly state?: (file: DurableState) => DurableState;
   readonly logger?: Logger;
@@ -28,11 +28,11 @@ export interface StartOptions extends Partial<Pick<PeerOptions, 'expectedNodes' 
 export class RealCluster {
   readonly nodes = new Map<string, ClusterNode>();
   readonly #directory: string;
-  readonly #ports: readonly number[];
+  readonly ports: readonly number[];
 
   private constructor(directory: string, ports: readonly number[]) {
     this.#directory = directory;
-    this.#ports = ports;
+    this.ports = ports;
   }
 
   static async run(size: number, body: (cluster: RealCluster) => Promise<void>): Promise<void> {
@@ -52,7 +52,7 @@ export class RealCluster {
   ): Promise<ClusterNode> {
     const name = `n${number}`;
     const directory = join(this.#directory, name);
-    const listen = { host: '127.0.0.1', port: this.#ports[number - 1]! };
+    const listen = { host: '127.0.0.1', port: this.ports[number - 1]! };
     const parts = { node: nodeId(name), clusterName: 'test', runtime: new SystemRuntime(), logger };
     const links = await createLinks({ ...parts, listen });
     const formerNodes = [name, UNNAMED_NODE];
@@ -65,7 +65,7 @@ export class RealCluster {
       clientUrls: [],
       peers: {
         links,
-        routes: this.#ports.map((port) => `127.0.0.1:${port}`),
+        routes: this.ports.map((port) => `127.0.0.1:${port}`),
         listenHost: '127.0.0.1',
         jetstream: true,
         state: state(fileState(join(directory, 'cluster-state'))),

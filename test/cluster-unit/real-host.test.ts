@@ -57,6 +57,14 @@ test('two nodes form a cluster, and a third gets all earlier changes when it joi
     assert.deepEqual(late.catalogue.nodes(), ['n1', 'n2', 'n3']);
   }));
 
+test('nodes form a cluster if their host names resolve to IPv4 and IPv6 addresses and only some answer', () =>
+  RealCluster.run(3, async (cluster) => {
+    const routes = cluster.ports.map((port) => `nats://localhost:${port}`);
+    const resolve = (): Promise<string[]> => Promise.resolve(['::1', '127.0.0.1']);
+    await Promise.all([1, 2, 3].map((number) => cluster.start(number, { routes, resolve })));
+    await cluster.untilVoters(['n1', 'n2', 'n3']);
+  }));
+
 test('a standalone node leads its own meta group at once, and keeps its catalogue after a restart', async () => {
   const directory = temporaryDirectory('standalone');
   const start = async (): Promise<ClusterNode> => {
