@@ -60,8 +60,9 @@ test('every bundled package has its licence, and is listed where audits and imag
     name.endsWith('.map'),
   );
   const sources = maps.flatMap((name) => (read('dist', name) as { readonly sources: readonly string[] }).sources);
+  // A package's own source map may name hidden folders beside it, which are no packages.
   const bundled = new Set(
-    sources.flatMap((source) => /node_modules\/(?:.*\/node_modules\/)?(?:@[^/]+\/)?[^/]+/.exec(source) ?? []),
+    sources.flatMap((source) => /node_modules\/(?:.*\/node_modules\/)?(?:@[^/]+\/)?[^/.@][^/]*/.exec(source) ?? []),
   );
   assert.ok(bundled.has('node_modules/@grpc/grpc-js'));
   for (const path of bundled) {
