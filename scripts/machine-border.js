@@ -12,7 +12,7 @@ export const BEYOND_BORDER = [
   'cluster/transport/{grpc-endpoint,peer-credentials}.ts',
   'node/assembly/machine.ts',
   'server/{client-listener,client-urls,shared-reads}.ts',
-  'jetstream/upkeep/{process-memory,garbage-watch}.ts',
+  'node/memory/{process-memory,garbage-watch}.ts',
   // The process around a server, and reports about it.
   'node/{main,run,signals,young-generation}.ts',
   'node/cli/**',

@@ -4,5 +4,4 @@ export type { LocalStream } from './local-streams.ts';
 export { WHOLE_API } from './request-side.ts';
 export { type StreamSummary, sumByStorage, summaryOf } from './stream-summary.ts';
 export type { LeaderBalancer } from './upkeep/leader-balancer.ts';
-export { type MemoryMeter, ProcessMemory } from './upkeep/process-memory.ts';
 export { unsettledStreams } from './upkeep/unsettled-streams.ts';

@@ -51,7 +51,7 @@ export class RequestSide {
     const memory: ApiMemory = {
       budget: memoryBudget,
       pressureOf: (member) => holder.pressure.ofNode(member),
-      lend: (bytes, task, heapBytes) => holder.memory.lend(bytes, task, heapBytes),
+      lend: (bytes, task, heapBytes) => parts.memory.lend(bytes, task, heapBytes),
     };
     const backend = new NodeBackend({ ...parts, memory, seen, usage: holder.usage, balancer: holder.balancer });
     const { api } = backend;

@@ -1,6 +1,7 @@
 /** Owns the options of JetStream on this node, and the parts that its two sides share. */
 import type { MemoryBudget } from '../base/memory-budget.ts';
 import type { Logger } from '../base/logger.ts';
+import type { NodeMemory } from '../base/memory-pressure.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { BatchLimits } from '../stream/index.ts';
@@ -11,7 +12,6 @@ import type { Witnesses } from './consume/witnesses.ts';
 import type { Advisories } from './upkeep/advisories.ts';
 import type { LeaderRoute } from './leader-route.ts';
 import type { LocalStreams } from './local-streams.ts';
-import type { MemoryMeter } from './upkeep/process-memory.ts';
 
 export interface JetStreamServiceOptions {
   readonly cluster: ClusterNode;
@@ -43,7 +43,7 @@ export interface JetStreamServiceOptions {
   readonly hasFileLimit: boolean;
   /** Whether the disk is almost full. */
   readonly lowOnSpace: () => boolean;
-  readonly memoryMeter: MemoryMeter;
+  readonly memory: NodeMemory;
   readonly memoryBudget: MemoryBudget;
   readonly batchLimits: Partial<BatchLimits>;
   /** Counts refused publishes. */

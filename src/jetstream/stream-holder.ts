@@ -8,8 +8,6 @@ import { ClusterPressure } from './upkeep/cluster-pressure.ts';
 import { DeadLetterRoute } from './consume/dead-letter-route.ts';
 import { ClusterUsage } from './upkeep/cluster-usage.ts';
 import { LeaderBalancer } from './upkeep/leader-balancer.ts';
-import { GarbageWatch, heldBytes, processorMs } from './upkeep/garbage-watch.ts';
-import { MemoryGuard } from './upkeep/memory-guard.ts';
 import { NodeSpace } from './upkeep/node-space.ts';
 import { StoreTotals } from './upkeep/store-totals.ts';
 import { StoreLimits } from './upkeep/store-limits.ts';
@@ -17,7 +15,6 @@ import { StreamHandover } from './upkeep/stream-handover.ts';
 import { UpstreamNetwork } from './upkeep/upstream-network.ts';
 
 export class StreamHolder {
-  readonly memory: MemoryGuard;
   readonly pressure: ClusterPressure;
   readonly usage: ClusterUsage;
   readonly quotas: AccountQuotas;
@@ -27,14 +24,12 @@ export class StreamHolder {
   readonly #space: NodeSpace;
   readonly #handover: StreamHandover;
   readonly #opener: StreamOpener;
-  readonly #garbageWatch: GarbageWatch;
 
   constructor(parts: SharedParts) {
     this.#parts = parts;
-    const { cluster, streams, advisories, memoryMeter: meter, runtime, logger } = parts;
+    const { cluster, streams, advisories, memory, runtime, logger } = parts;
     const totals = new StoreTotals();
-    this.memory = new MemoryGuard({ meter, budget: parts.memoryBudget, runtime, logger });
-    this.pressure = new ClusterPressure(cluster, this.memory, runtime);
+    this.pressure = new ClusterPressure(cluster, memory, runtime);
     this.usage = new ClusterUsage(cluster, streams);
     this.quotas = new AccountQuotas({
       runtime,
@@ -52,18 +47,17 @@ export class StreamHolder {
     this.#space = new NodeSpace({
       ...parts,
       isFull: (storage) => this.limits.isFull(storage),
-      memoryPressure: () => this.memory.pressure,
+      memoryPressure: () => memory.pressure,
       outOfSpace: () => {
         advisories.outOfStorage();
       },
     });
-    this.memory.onChange(() => {
+    memory.onChange(() => {
       this.#space.review();
     });
     this.#handover = this.#makeHandover();
     this.#opener = this.#makeOpener();
     this.balancer = new LeaderBalancer({ cluster, streams, runtime, logger, isEnabled: parts.balancesLeaders });
-    this.#garbageWatch = new GarbageWatch({ runtime, collect: () => meter.collect(), usedMs: processorMs, heldBytes });
     cluster.catalogue.onChange(({ previous, current }) => {
       if (previous !== undefined && previous.group !== current?.group) this.#handover.forget(previous.group);
     });
@@ -82,16 +76,12 @@ export class StreamHolder {
   startUpkeep(): void {
     if (this.#parts.cluster.clustered) this.balancer.start();
     this.#space.start();
-    this.memory.start();
-    this.#garbageWatch.start();
     this.quotas.start();
   }
 
   stopUpkeep(): void {
     this.balancer.stop();
     this.#space.stop();
-    this.memory.stop();
-    this.#garbageWatch.stop();
     this.quotas.stop();
   }
 

@@ -60,7 +60,7 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       };
     },
     memory: () => {
-      const guard = running()?.service.holder.memory;
+      const guard = running()?.memory;
       return guard && { used: guard.used(), limits: guard.limits };
     },
     heldMemory: () => parts.frontEnd.memoryBudget.held(),

@@ -1,4 +1,5 @@
 /** Owns the parts of a running node from which monitoring collects its facts. */
+import type { NodeMemory } from '../base/memory-pressure.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { ClusterNode } from '../cluster/index.ts';
@@ -40,5 +41,6 @@ export interface MonitoredParts {
 export interface RunningJetStream {
   readonly cluster: ClusterNode;
   readonly service: JetStreamService;
+  readonly memory: NodeMemory;
   readonly storage: Pick<NodeStorage, 'space'>;
 }

@@ -345,7 +345,7 @@ function readiness(parts: MonitoredParts, outages: StreamOutages): Readiness {
     awaitsFounders: running?.cluster.awaitsFounders() ?? false,
     foreignRoutes: running?.cluster.foreignRoutes() ?? [],
     rescue: running?.cluster.rescue,
-    memoryPressure: running?.service.holder.memory.pressure,
+    memoryPressure: running?.memory.pressure,
     assets: () => (running === undefined ? [] : assetReadiness(running, parts.routeWatch(), outages)),
   };
 }

@@ -33,7 +33,8 @@ import {
   storageBudget,
   type StorageBudget,
 } from '../config/index.ts';
-import type { JetStreamService } from '../jetstream/index.ts';
+import { GarbageWatch, heldBytes, processorMs } from './memory/garbage-watch.ts';
+import { MemoryGuard } from './memory/memory-guard.ts';
 import type { LeafNodes } from '../leafnode/index.ts';
 import { ClockReport, protocolLog, type ServerLog, type ServerLogger } from '../logging/index.ts';
 import {
@@ -284,7 +285,6 @@ export class Server {
       runtime: this.#runtime,
       logger: this.#logger,
       accounts: this.#logins.accounts,
-      memoryMeter: this.#machine.memory,
       budget: this.#budget,
       refusals: this.#frontEnd.refusals,
     };
@@ -370,8 +370,16 @@ export class Server {
       if (this.#introduction.noteUrls() && this.#state.listening) this.#frontEnd.broadcastInfo();
     });
     shareSubjects(options, this.#jetStreamParts);
-    const service = createJetStream(options, open, this.#jetStreamParts);
-    this.#node = { ...open, service };
+    const [runtime, meter] = [this.#runtime, this.#machine.memory];
+    const memory = new MemoryGuard({ meter, budget: this.#routing.memoryBudget, runtime, logger: this.#logger });
+    const garbage = new GarbageWatch({ runtime, collect: () => meter.collect(), usedMs: processorMs, heldBytes });
+    const node = {
+      ...open,
+      memory,
+      garbage,
+      service: createJetStream(options, { ...open, memory }, this.#jetStreamParts),
+    };
+    this.#node = node;
     this.#introduction.cluster = cluster;
     await cluster.start();
     if (cluster.listenPort !== undefined) this.#listeners.opened('cluster', { port: cluster.listenPort });
@@ -379,13 +387,19 @@ export class Server {
       this.#logger.info({}, 'JetStream starts once other servers have connected whose routes lead to this one');
     }
     // Without JetStream on this server, its API has no responder here until another node turns out to have it.
-    if (options.jetStream !== undefined) service.start();
-    else void this.#serveOthersStreams(cluster, service);
+    if (options.jetStream !== undefined) this.#serveStreams(node);
+    else void this.#serveOthersStreams(node);
   }
 
-  async #serveOthersStreams(cluster: ClusterNode, service: JetStreamService): Promise<void> {
-    await cluster.catalogueIsCurrent();
-    if (this.#stopping === undefined) service.start();
+  async #serveOthersStreams(node: RunningNode): Promise<void> {
+    await node.cluster.catalogueIsCurrent();
+    if (this.#stopping === undefined) this.#serveStreams(node);
+  }
+
+  #serveStreams({ service, memory, garbage }: RunningNode): void {
+    service.start();
+    memory.start();
+    garbage.start();
   }
 
   #startSystemServices(endpoints: MonitoringEndpoints): void {

@@ -1,35 +1,34 @@
 /** Owns what this node knows of the memory pressure of all nodes, in a form that is cheap to ask for each publish. */
 import type { NodeId } from '../../base/brand.ts';
-import { higherPressure, type MemoryPressure } from '../../base/memory-pressure.ts';
+import { higherPressure, type MemoryPressure, type NodeMemory } from '../../base/memory-pressure.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { GroupId } from '../../raft/index.ts';
-import type { MemoryGuard } from './memory-guard.ts';
 
 /** The reports of other nodes are looked up at most this often. */
 const FRESH_MS = 20;
 
 export class ClusterPressure {
   readonly #cluster: ClusterNode;
-  readonly #guard: MemoryGuard;
+  readonly #memory: NodeMemory;
   readonly #runtime: Runtime;
   /** Other nodes whose pressure is not normal. A node that is down holds nothing up. */
   readonly #others = new Map<NodeId, MemoryPressure>();
   #staleAtMs = -Infinity;
 
-  constructor(cluster: ClusterNode, guard: MemoryGuard, runtime: Runtime) {
+  constructor(cluster: ClusterNode, memory: NodeMemory, runtime: Runtime) {
     this.#cluster = cluster;
-    this.#guard = guard;
+    this.#memory = memory;
     this.#runtime = runtime;
   }
 
   ofNode(node: NodeId): MemoryPressure {
-    return node === this.#cluster.node ? this.#guard.pressure : (this.#current().get(node) ?? 'normal');
+    return node === this.#cluster.node ? this.#memory.pressure : (this.#current().get(node) ?? 'normal');
   }
 
   /** The highest pressure among the members of a stream that has a replica on this node. */
   ofGroup(group: GroupId): MemoryPressure {
-    let highest = this.#guard.pressure;
+    let highest = this.#memory.pressure;
     if (!this.#cluster.clustered || this.#current().size === 0) return highest;
     for (const member of this.#cluster.catalogue.streamOfGroup(group)?.members ?? []) {
       highest = higherPressure(highest, this.#others.get(member) ?? 'normal');

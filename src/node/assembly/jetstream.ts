@@ -1,4 +1,5 @@
 /** Owns setting up JetStream on a node, from the server's options and its accounts. */
+import type { NodeMemory } from '../../base/memory-pressure.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { subjectsCollide } from '../../base/subjects.ts';
 import { type AccountRegistry, SharedSubjects } from '../../auth/index.ts';
@@ -11,7 +12,7 @@ import type {
   ServerOptions,
   StorageBudget,
 } from '../../config/index.ts';
-import { JetStreamService, type MemoryMeter, WHOLE_API } from '../../jetstream/index.ts';
+import { JetStreamService, WHOLE_API } from '../../jetstream/index.ts';
 import type { ServerLogger } from '../../logging/index.ts';
 import type { OpenNode } from './node.ts';
 import type { ServerState } from './server-state.ts';
@@ -33,7 +34,6 @@ export interface JetStreamParts {
   readonly runtime: Runtime;
   readonly logger: ServerLogger;
   readonly accounts: AccountRegistry;
-  readonly memoryMeter: MemoryMeter;
   /** The current limits for storage, which a reload may raise. Undefined: JetStream is not configured. */
   readonly budget: StorageBudget | undefined;
   /** Counts refused publishes. */
@@ -46,7 +46,7 @@ export interface JetStreamParts {
  */
 export function createJetStream(
   options: ServerOptions,
-  { cluster, storage }: OpenNode,
+  { cluster, storage, memory }: OpenNode & { readonly memory: NodeMemory },
   parts: JetStreamParts,
 ): JetStreamService {
   const { jetStream } = options;
@@ -91,7 +91,7 @@ export function createJetStream(
       },
     },
     lowOnSpace: () => storage.lowOnSpace,
-    memoryMeter: parts.memoryMeter,
+    memory,
     hasFileLimit: jetStream === undefined || jetStream.maxFileBytes !== undefined,
     batchLimits: limits.batch,
     refusals: parts.refusals,

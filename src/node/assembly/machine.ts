@@ -14,7 +14,7 @@ import {
   type ServerIdentity,
 } from '../../server/index.ts';
 import type { CreateWebSocketAcceptor } from '../../server/websocket/index.ts';
-import { type MemoryMeter, ProcessMemory } from '../../jetstream/index.ts';
+import { type MemoryMeter, ProcessMemory } from '../memory/process-memory.ts';
 import type { LeafNetwork } from '../../leafnode/index.ts';
 
 export interface Machine {

@@ -7,12 +7,18 @@ import type { FrontEnd } from '../../server/index.ts';
 import type { ServerLogger } from '../../logging/index.ts';
 import type { JetStreamService } from '../../jetstream/index.ts';
 import type { SystemEvents } from '../../monitoring/index.ts';
+import type { GarbageWatch } from '../memory/garbage-watch.ts';
+import type { MemoryGuard } from '../memory/memory-guard.ts';
 import type { Listeners } from './listeners.ts';
 import type { RunningMqtt } from './mqtt.ts';
 import type { OpenNode } from './node.ts';
 import type { ServerState } from './server-state.ts';
 
-export type RunningNode = OpenNode & { readonly service: JetStreamService };
+export interface RunningNode extends OpenNode {
+  readonly service: JetStreamService;
+  readonly memory: MemoryGuard;
+  readonly garbage: GarbageWatch;
+}
 
 /** The parts of a server. Those behind a function may be missing, or still be starting when the stop begins. */
 export interface StoppingServer {
@@ -71,8 +77,10 @@ export async function stop(server: StoppingServer): Promise<void> {
   // 3. Wait for the answers to publishes that are on their way to the new leaders, and end the upkeep of streams.
   await node?.service.requests.publishesAnswered();
   node?.service.stop();
+  node?.memory.stop();
+  node?.garbage.stop();
 
-  // 4. Close each connection at a moment when it has no open request (client/planned-close.ts).
+  // 4. Close each connection at a moment when it has no open request (server/planned-close.ts).
   await frontEnd.plannedClose.closeAll();
   await server.mqtt()?.broker.stop();
   listeners.closeForClients();

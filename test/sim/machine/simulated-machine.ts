@@ -3,7 +3,7 @@ import { encodeNkey, RAW_KEY_BYTES } from '../../../src/base/nkey.ts';
 import { NodeLinks } from '../../../src/cluster/transport/node-links.ts';
 import type { Machine } from '../../../src/node/assembly/machine.ts';
 import type { ServerIdentity } from '../../../src/server/server-identity.ts';
-import type { MemoryMeter } from '../../../src/jetstream/upkeep/process-memory.ts';
+import type { MemoryMeter } from '../../../src/node/memory/process-memory.ts';
 import type { Network } from './network.ts';
 import type { Process } from './process.ts';
 import { simulatedDial, simulatedAcceptor } from './simulated-door.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryBudget } from '../../src/base/memory-budget.ts';
 import { silentLogger } from '../../src/base/logger.ts';
-import { MemoryGuard } from '../../src/jetstream/upkeep/memory-guard.ts';
+import { MemoryGuard } from '../../src/node/memory/memory-guard.ts';
 import { FakeRuntime } from '../stream/stream-fixture.ts';
 
 const MIB = 2 ** 20;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { GarbageWatch } from '../../src/jetstream/upkeep/garbage-watch.ts';
+import { GarbageWatch } from '../../src/node/memory/garbage-watch.ts';
 import { FakeRuntime } from '../stream/stream-fixture.ts';
 
 const MIB = 2 ** 20;

@@ -10,9 +10,14 @@
  */
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Logger } from '../../base/logger.ts';
-import { higherPressure, type MemoryPressure } from '../../base/memory-pressure.ts';
+import {
+  higherPressure,
+  type MemoryAmounts,
+  type MemoryPressure,
+  type NodeMemory,
+} from '../../base/memory-pressure.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
-import type { MemoryAmounts, MemoryMeter, MemoryReading } from './process-memory.ts';
+import type { MemoryMeter, MemoryReading } from './process-memory.ts';
 
 const MIB = 2 ** 20;
 const KINDS = ['process', 'heap'] as const;
@@ -52,7 +57,7 @@ export interface MemoryGuardOptions {
   readonly logger: Logger;
 }
 
-export class MemoryGuard {
+export class MemoryGuard implements NodeMemory {
   readonly #options: MemoryGuardOptions;
   readonly #reserves: MemoryAmounts;
   /** The measured pressure. */
@@ -97,7 +102,6 @@ export class MemoryGuard {
     return this.#options.meter.read(this.#options.budget.kept.heldBytes);
   }
 
-  /** `listener` is called when `pressure` has changed. */
   onChange(listener: () => void): void {
     this.#changed = listener;
   }
@@ -129,10 +133,6 @@ export class MemoryGuard {
     this.#timer?.cancel();
   }
 
-  /**
-   * Runs `task`, which needs about `bytes`, of which `heapBytes` are on the heap. Returns undefined instead if the
-   * pressure isn't normal, or if the tasks in progress could together make it critical.
-   */
   lend<T>(bytes: number, task: () => Promise<T>, heapBytes = 0): Promise<T> | undefined {
     if (bytes < SMALL_BYTES) return task();
     const used = this.used();

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { measureMemory, runInNewContext } from 'node:vm';
+import type { MemoryAmounts } from '../../base/memory-pressure.ts';
 import { memoryLimitBytes } from '../../base/platform/memory-limit.ts';
 import { memoryUsage } from '../../base/platform/memory-usage.ts';
 
@@ -11,12 +12,6 @@ const UNCOUNTED_BYTES = 64 * MIB;
 const UNCOUNTED_SHARE = 0.25;
 /** If no option sets the limit of the old generation, V8 gives it at least this share of the whole heap's limit. */
 const OLD_SHARE = 0.95;
-
-/** Bytes of the whole process, and of the JavaScript heap. Each has a limit that ends the process. */
-export interface MemoryAmounts {
-  readonly process: number;
-  readonly heap: number;
-}
 
 export interface MemoryReading extends MemoryAmounts {
   /** The process as the kernel counts it, which may be more than `process`. Undefined: not known. */
