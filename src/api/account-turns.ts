@@ -5,9 +5,7 @@
  */
 import { UnavailableError } from '../base/errors.ts';
 import type { Runtime } from '../base/runtime.ts';
-
-/** A task that takes longer, for example because a disk hangs, no longer holds up the following ones. */
-const TURN_TIMEOUT_MS = 10_000;
+import { ACCOUNT_TASK_TIMEOUT_MS } from './time-limits.ts';
 
 export class AccountTurns {
   readonly #runtime: Runtime;
@@ -43,7 +41,7 @@ export class AccountTurns {
 
   #inTime<T>(result: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const timer = this.#runtime.after(TURN_TIMEOUT_MS, () => {
+      const timer = this.#runtime.after(ACCOUNT_TASK_TIMEOUT_MS, () => {
         reject(new UnavailableError('timeout', 'a change of the catalogue takes too long'));
       });
       result.then(resolve, reject).finally(() => {

@@ -17,6 +17,7 @@ import { UnavailableError } from '../base/errors.ts';
 import { headerValue } from '../base/headers/header-block.ts';
 import { silentLogger, type Logger } from '../base/logger.ts';
 import { waitAtMost } from '../base/runtime.ts';
+import { LEADER_WAIT_MS } from '../base/time-limits.ts';
 import { Turns } from '../base/turns.ts';
 import type { StreamAssignment } from '../cluster/index.ts';
 import { statusReply } from '../kv/index.ts';
@@ -29,12 +30,9 @@ import type { Answer, ApiTotals, Call, Endpoint } from './call.ts';
 import { mayRepeat, type RoutedRequest } from './routes.ts';
 import { STREAM_INFO } from './streams/stream-info.ts';
 import { assignedConfig } from './streams/stream-info-json.ts';
+import { EXPIRY_WAIT_MS } from './time-limits.ts';
 import { treeBytesOf } from './tree-bytes.ts';
 
-/** Time limit for finding the leader and getting its answer. Clients wait 5 s by default. */
-const LEADER_TIMEOUT_MS = 4000;
-/** How long a call waits so as not to see messages that expired before their stream had this leader. */
-const EXPIRY_WAIT_MS = 1000;
 /** A request whose subjects need more memory than this asks for it first. */
 const LARGE_TREES_BYTES = 4 * 2 ** 20;
 /** Most memory for the trees of one request, as a part of the limit. Every node builds them at once, in its reserve. */
@@ -254,7 +252,7 @@ export class Api {
     );
     if (answer !== undefined) return answer;
     if (call.request.forwarded !== true) {
-      const response = await this.#backend.askStreamLeader(assignment, call.request, LEADER_TIMEOUT_MS);
+      const response = await this.#backend.askStreamLeader(assignment, call.request, LEADER_WAIT_MS);
       if (response !== undefined) return { kind: 'raw', response };
     }
     return endpoint.leaderless?.(call, assignment) ?? failure(JETSTREAM_UNAVAILABLE);
@@ -264,7 +262,7 @@ export class Api {
   #inGrowthTurn(bytes: number | undefined, answer: () => Promise<Answer | undefined>): Promise<Answer | undefined> {
     if (bytes === undefined) return answer();
     const { runtime, memory } = this.#backend;
-    const latestMs = runtime.monotonicMs() + LEADER_TIMEOUT_MS;
+    const latestMs = runtime.monotonicMs() + LEADER_WAIT_MS;
     return this.#growth.run(async () => {
       if (runtime.monotonicMs() > latestMs) return failure(INSUFFICIENT_RESOURCES);
       const outcome = await answer();

@@ -4,8 +4,8 @@
  */
 import type { Logger } from './logger.ts';
 import type { Runtime } from './runtime.ts';
+import { LOG_PERIOD_MS } from './time-limits.ts';
 
-const PERIOD_MS = 5_000;
 const MAX_LINES_PER_KIND = 50;
 const MAX_LINES_PER_SOURCE = 10;
 
@@ -51,7 +51,7 @@ export class LimitedLog {
   #period(kind: string): Period {
     const nowMs = this.#runtime.monotonicMs();
     const last = this.#periods.get(kind);
-    if (last !== undefined && nowMs - last.beganMs < PERIOD_MS) return last;
+    if (last !== undefined && nowMs - last.beganMs < LOG_PERIOD_MS) return last;
     const next: Period = { beganMs: nowMs, linesBySource: new Map(), lines: 0, leftOut: last?.leftOut ?? 0 };
     this.#periods.set(kind, next);
     return next;

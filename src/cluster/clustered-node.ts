@@ -27,15 +27,13 @@ import { uniqueTagOf } from './catalogue/placement.ts';
 import { Reconfigurator } from './reconfigurator.ts';
 import { Requests } from './requests.ts';
 import { ClusterRescue } from './rescue/rescue.ts';
+import { RECENT_CONTACT_MS, SETTLE_TIMEOUT_MS } from './time-limits.ts';
 import type { AvailableRoom, ClusterNode, NodeInfo, RequestHandler, StreamAssignment, TrafficKind } from './types.ts';
 
 const INSTANCE_CHARS = 16;
 const NO_BODY = Buffer.alloc(0);
 /** Name of the request by which a stream's leader reports that its group has reached its new members. */
 const SETTLE_SERVICE = 'cluster.settle';
-const SETTLE_TIMEOUT_MS = 5_000;
-/** Less than the shortest election timeout. */
-const RECENT_CONTACT_MS = 300;
 
 type TrafficListener = (from: NodeId, frame: Buffer) => void;
 

@@ -6,13 +6,10 @@ import type { NodeId } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import type { Requests } from './requests.ts';
+import { ECHO_TIMEOUT_MS, FIRST_CONTACT_TIMEOUT_MS } from './time-limits.ts';
 
 /** A request with an empty answer, which shows that the node's earlier traffic has arrived. */
 export const ECHO_SERVICE = 'cluster.echo';
-/** Longest wait. It is reached if a route leads to a machine that neither answers nor refuses. */
-const TIMEOUT_MS = 2_000;
-/** A node drops a reply while the link is not yet up on its side, so the request is repeated after this time. */
-const ECHO_TIMEOUT_MS = 100;
 const NO_BODY = Buffer.alloc(0);
 
 export interface FirstContactOptions {
@@ -36,10 +33,10 @@ export class FirstContact {
     options.requests.serve(ECHO_SERVICE, () => Promise.resolve(NO_BODY));
   }
 
-  /** Resolves when the peers are reached, or after `TIMEOUT_MS`. */
+  /** Resolves when the peers are reached, or after `FIRST_CONTACT_TIMEOUT_MS`. */
   reached(): Promise<void> {
     if (this.#resolve !== undefined) {
-      this.#timer ??= this.#options.runtime.after(TIMEOUT_MS, () => {
+      this.#timer ??= this.#options.runtime.after(FIRST_CONTACT_TIMEOUT_MS, () => {
         this.stop();
       });
     }

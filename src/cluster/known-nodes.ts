@@ -9,6 +9,7 @@ import type { Runtime, Timer } from '../base/runtime.ts';
 import { ANOTHER_CLUSTER, ClusterIdentity, formerClusterId, INVITATION } from './cluster-identity.ts';
 import { ConfiguredRoutes, type Resolve } from './configured-routes.ts';
 import { FRAME, type Description, type Links } from './links.ts';
+import { PROBE_MS, PROBE_WHEN_COMPLETE_MS, SLOW_PROBE_MS } from './time-limits.ts';
 import type { NodeInfo } from './types.ts';
 import { decodeNodes, encodeNodes } from './wire.ts';
 
@@ -32,13 +33,8 @@ export interface KnownNodesOptions {
   readonly invited: () => void;
 }
 
-/** Interval of the search for nodes that routes lead to and that are not connected. */
-const PROBE_MS = 250;
-/** Interval of the search once all nodes are connected. It continues because names may resolve to other nodes later. */
-const PROBE_WHEN_COMPLETE_MS = 10_000;
 /** Number of fast searches before the interval grows, so that a route to a permanently removed node costs little. */
 const FAST_PROBES = 40;
-const SLOW_PROBE_MS = 2000;
 const MAX_KNOWN = 1024;
 /**
  * At least two nodes are expected: a name that only leads to this node may soon lead to others. A cluster of one node

@@ -17,10 +17,8 @@ import type { NodeId } from '../base/brand.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import type { GroupHandle, GroupId } from '../raft/index.ts';
+import { MOVE_RETRY_MS } from './time-limits.ts';
 import type { StreamAssignment } from './types.ts';
-
-/** Wait after a failed step: there is no quorum, or no meta leader. */
-const RETRY_MS = 250;
 
 export interface ReconfiguratorOptions {
   readonly node: NodeId;
@@ -79,7 +77,7 @@ export class Reconfigurator {
     const { runtime, logger } = this.#options;
     const again = (): void => {
       if (this.#drives.get(group) !== drive) return;
-      drive.timer = runtime.after(RETRY_MS, () => {
+      drive.timer = runtime.after(MOVE_RETRY_MS, () => {
         this.#begin(group, drive);
       });
     };

@@ -4,11 +4,10 @@
  * treats it as a move of each stream. Every step is derived from what is stored, and is repeated after a crash.
  */
 import { pause, type Runtime } from '../base/runtime.ts';
+import { SHORT_POLL_MS } from '../base/time-limits.ts';
 import { META_GROUP, type GroupId, type GroupStatus, type RaftHost } from '../raft/index.ts';
 import type { MetaMember } from './meta/meta-member.ts';
 import { type StreamAssignment, UNNAMED_NODE } from './types.ts';
-
-const POLL_MS = 5;
 
 export interface RenamingOptions {
   readonly host: RaftHost;
@@ -33,7 +32,7 @@ export class Renaming {
     const hasOthers = [...voters, ...learners].some((node) => node !== host.node && node !== UNNAMED_NODE);
     if (hasOthers || catalogue.wasRemoved(UNNAMED_NODE)) return;
     if (!voters.includes(host.node)) host.care(META_GROUP)?.continueAlone();
-    while (meta.status?.ready !== true) await pause(runtime, POLL_MS);
+    while (meta.status?.ready !== true) await pause(runtime, SHORT_POLL_MS);
     await writer.changeNode('admit', host.node);
     const streams = catalogue.accounts().flatMap((account) => catalogue.streams(account));
     await Promise.all(streams.map((stream) => this.#move(stream)));

@@ -10,9 +10,7 @@ import type { ExportOptions, ImportOptions } from './options.ts';
 import type { Problems } from './problems.ts';
 import { latencyProblem } from './service-latency.ts';
 import type { ExportDraft, ImportDraft, SharedKind } from './sharing.ts';
-
-/** How long a service may take for its next answer. */
-const DEFAULT_RESPONSE_MS = 120_000;
+import { DEFAULT_RESPONSE_MS } from './time-limits.ts';
 
 interface SharingDraft {
   readonly name: string;

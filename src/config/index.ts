@@ -42,7 +42,7 @@ export { storageBudget, type StorageBudget } from './storage-budget.ts';
 export { CIPHER_SUITES, CURVE_NAMES } from './tls-names.ts';
 export type { DialingTlsOptions, TlsKeyPair, TlsOptions } from './tls-options.ts';
 export type { RouteAddress } from './readers.ts';
-export { CLUSTER_AUTH_TIMEOUT_MS } from './server-options.ts';
+export { CLUSTER_AUTH_TIMEOUT_MS } from './time-limits.ts';
 export { parseSyslogAddress, type SyslogAddress, syslogAddressProblem } from './syslog-address.ts';
 export { type DefaultDomains, withDefaultDomain } from './default-domains.ts';
 export { Offers } from './offers.ts';

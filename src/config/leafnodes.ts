@@ -21,14 +21,13 @@ import {
 } from './readers.ts';
 import { inert, nested, section, set, unsupported, listen, readMap } from './section.ts';
 import { option, optional, rowsOf, valuesOf, type DraftOf, type ValuesOf } from './table.ts';
+import { DEFAULT_AUTH_TIMEOUT_MS, DEFAULT_PROXY_TIMEOUT_MS } from './time-limits.ts';
 import { dialingTls, tls } from './tls.ts';
 import { kindName } from './values.ts';
 
 const DEFAULT_PORT = 7422;
-const DEFAULT_LOGIN_TIMEOUT_MS = 2000;
 const DEFAULT_COMPRESSION = 's2_auto';
 const DEFAULT_PROXY_PORT = 80;
-const DEFAULT_PROXY_TIMEOUT_MS = 5000;
 /** The first version of the reference server that can refuse older ones. */
 const LEAST_MIN_VERSION = [2, 8, 0];
 
@@ -432,7 +431,7 @@ function assembleLogin(
   security: SecurityOptions,
   problems: Problems,
 ): LeafLoginOptions {
-  const { nkey, users: several = [], account, timeoutMs = DEFAULT_LOGIN_TIMEOUT_MS } = draft;
+  const { nkey, users: several = [], account, timeoutMs = DEFAULT_AUTH_TIMEOUT_MS } = draft;
   const fail = (message: string): void => {
     problems.error(position, `leafnodes.authorization: ${message}`);
   };

@@ -2,7 +2,8 @@
  * Owns the table of listeners. A row says what the rest of the server must know about a port: its address and TLS, what
  * tools call it, whether it closes when the node drains, and the bounds on connections that have not logged in.
  */
-import { CLUSTER_AUTH_TIMEOUT_MS, type ServerOptions } from './server-options.ts';
+import { CLUSTER_AUTH_TIMEOUT_MS, HTTP_REQUEST_TIMEOUT_MS } from './time-limits.ts';
+import type { ServerOptions } from './server-options.ts';
 import type { TlsOptions } from './tls-options.ts';
 
 /** The settings of one listener. */
@@ -28,7 +29,6 @@ export interface ListenerRow {
   readonly strangers: { readonly most: number; readonly shareOfFiles: number };
 }
 
-const REQUEST_TIMEOUT_MS = 30_000;
 const plain = (name: string) => ({ name, scheme: 'nats', secureScheme: 'nats' });
 
 const ROWS = {
@@ -54,7 +54,7 @@ const ROWS = {
             ? { ...tls, verify: false, mapUsers: false, pinnedKeys: undefined }
             : undefined,
         advertise: undefined,
-        loginTimeoutMs: REQUEST_TIMEOUT_MS,
+        loginTimeoutMs: HTTP_REQUEST_TIMEOUT_MS,
       },
     inPortsFile: { name: 'monitoring', scheme: 'http', secureScheme: 'https' },
     strangers: { most: 256, shareOfFiles: 1 / 32 },

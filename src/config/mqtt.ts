@@ -1,22 +1,19 @@
 /** Owns reading the `mqtt` block and its defaults, and checking it against the rest of the configuration. */
 import { goDurationText } from '../base/time/go-duration.ts';
+import { DAY_MS } from '../base/time/units.ts';
 import type { SecurityOptions } from './options.ts';
 import { type OwnLoginDraft, ownLoginRows, ownSecurity, type ServerLogin } from './own-login.ts';
 import type { Position, Problems } from './problems.ts';
 import { DEFAULT_HOST, domain, duration, flag, integer, port, type Reading, storageSize, text } from './readers.ts';
 import { listen, section } from './section.ts';
 import { type DraftOf, option, optional, rowsOf, valuesOf, type ValuesOf } from './table.ts';
+import { DEFAULT_MQTT_ACK_WAIT_MS, DEFAULT_MQTT_API_TIMEOUT_MS, MAX_KEEP_ALIVE_MS } from './time-limits.ts';
 import { describeTls, tls } from './tls.ts';
 
-const ACK_WAIT_MS = 30_000;
-const API_TIMEOUT_MS = 5000;
 const MAX_ACK_PENDING = 1024;
 /** A session has this many packet ids. */
 const PACKET_IDS = 65_535;
 const MAX_REPLICAS = 5;
-const DAY_MS = 24 * 3600 * 1000;
-/** CONNECT has two bytes for the seconds. */
-const MAX_KEEP_ALIVE_MS = 65_535_000;
 
 const time = duration({ seconds: 'allowed' });
 const age = duration({ seconds: 'allowed', max: Number.MAX_SAFE_INTEGER });
@@ -32,8 +29,8 @@ export const MQTT = {
   /** Undefined: clients connect without TLS. */
   tls: optional('tls', tls, { show: describeTls }),
   /** Time after which an unacknowledged packet is sent again to a client of version 3.1.1. */
-  ackWaitMs: option('ack_wait ackwait', time, ACK_WAIT_MS, {
-    settle: (given) => given || ACK_WAIT_MS,
+  ackWaitMs: option('ack_wait ackwait', time, DEFAULT_MQTT_ACK_WAIT_MS, {
+    settle: (given) => given || DEFAULT_MQTT_ACK_WAIT_MS,
     show: goDurationText,
   }),
   /** Most unacknowledged messages that are sent to one session. */
@@ -43,8 +40,8 @@ export const MQTT = {
   /** The JetStream domain that holds the streams. An account's `default_js_domain` takes precedence. */
   jsDomain: optional('js_domain', domainOrNone, { fixedAs: 'MQTT js_domain', settle: (given) => given || undefined }),
   /** Time limit for each request to the streams. */
-  apiTimeoutMs: option('js_api_timeout api_timeout', time, API_TIMEOUT_MS, {
-    settle: (given) => given || API_TIMEOUT_MS,
+  apiTimeoutMs: option('js_api_timeout api_timeout', time, DEFAULT_MQTT_API_TIMEOUT_MS, {
+    settle: (given) => given || DEFAULT_MQTT_API_TIMEOUT_MS,
     show: goDurationText,
   }),
   /** For streams that the broker creates. Undefined: three in a cluster, and one otherwise. */

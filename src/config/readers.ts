@@ -3,6 +3,7 @@
  * reports the problem and returns undefined.
  */
 import { parseDurationMs } from '../base/time/go-duration.ts';
+import { MAX_TIMER_MS } from '../base/time/units.ts';
 import { withoutLogins } from '../base/withheld.ts';
 import type { Position, Problems } from './problems.ts';
 import { kindName, type ConfigValue } from './values.ts';
@@ -38,8 +39,6 @@ export interface Bounds {
 /** Listeners without a host accept connections on all addresses. */
 export const DEFAULT_HOST = '0.0.0.0';
 const MAX_PORT = 65_535;
-/** The longest delay that a timer supports. */
-const MAX_DURATION_MS = 2 ** 31 - 1;
 
 function wrongKind(reading: Reading, wanted: string): void {
   reading.problems.error(reading.position, `${reading.name}: expected ${wanted}, got ${kindName(reading.value.kind)}`);
@@ -133,7 +132,7 @@ export function duration(options: Bounds & { readonly seconds?: 'allowed' }): Re
     const { name, value, position, problems } = reading;
     if (value.kind === 'integer' && options.seconds === 'allowed') {
       problems.warn(position, `${name}: ${value.value} is read as seconds; write a duration such as "${value.value}s"`);
-      return within(reading, value.value * 1000, { min: 0, max: MAX_DURATION_MS, ...options });
+      return within(reading, value.value * 1000, { min: 0, max: MAX_TIMER_MS, ...options });
     }
     if (value.kind !== 'string') {
       wrongKind(reading, 'a duration such as "10s"');
@@ -144,7 +143,7 @@ export function duration(options: Bounds & { readonly seconds?: 'allowed' }): Re
       problems.error(position, `${name}: "${value.value}" is not a duration such as "100ms", "10s" or "1h30m"`);
       return undefined;
     }
-    return within(reading, milliseconds, { min: 0, max: MAX_DURATION_MS, ...options });
+    return within(reading, milliseconds, { min: 0, max: MAX_TIMER_MS, ...options });
   };
 }
 
@@ -152,7 +151,7 @@ export function duration(options: Bounds & { readonly seconds?: 'allowed' }): Re
 export const timeout: Reader<number> = (reading) => {
   const { value } = reading;
   if (value.kind === 'integer' || value.kind === 'float')
-    return within(reading, value.value * 1000, { max: MAX_DURATION_MS });
+    return within(reading, value.value * 1000, { max: MAX_TIMER_MS });
   return duration({})(reading);
 };
 

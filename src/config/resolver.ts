@@ -3,11 +3,10 @@ import { resolve } from 'node:path';
 import type { DirectoryResolverOptions, ResolverOptions } from './options.ts';
 import { duration, flag, integer, text, type Reader, type Reading } from './readers.ts';
 import { readSection, section, set, type Draft } from './section.ts';
+import { DEFAULT_RESOLVER_SYNC_MS, DEFAULT_RESOLVER_TIMEOUT_MS } from './time-limits.ts';
 
 const MALFORMED =
   'error parsing account resolver, should be MEM or URL("url") or a map containing dir and type state=[FULL|CACHE])';
-const DEFAULT_TIMEOUT_MS = 1900;
-const DEFAULT_SYNC_MS = 60_000;
 const DEFAULT_CACHED = 1000;
 
 type ResolverDraft = Draft<DirectoryResolverOptions> & { type?: string };
@@ -58,11 +57,11 @@ function fromMap({ name, value, position, problems }: Reading): ResolverOptions 
   return {
     kind: type,
     directory: resolve(draft.directory),
-    timeoutMs: draft.timeoutMs ?? DEFAULT_TIMEOUT_MS,
+    timeoutMs: draft.timeoutMs ?? DEFAULT_RESOLVER_TIMEOUT_MS,
     limit: draft.limit ?? (type === 'cache' ? DEFAULT_CACHED : 0),
     allowDelete: draft.allowDelete ?? false,
     hardDelete: draft.hardDelete ?? false,
-    syncMs: draft.syncMs ?? DEFAULT_SYNC_MS,
+    syncMs: draft.syncMs ?? DEFAULT_RESOLVER_SYNC_MS,
     keepMs: draft.keepMs,
   };
 }

@@ -26,11 +26,11 @@ import { accountTrace } from './message-trace.ts';
 import { inert, nested, section, set, unsupported, readMap, within } from './section.ts';
 import { readExports, readImports, type ExportDraft, type ImportDraft } from './sharing.ts';
 import { rowsOf, valuesOf, type DraftOf } from './table.ts';
+import { DEFAULT_AUTH_TIMEOUT_MS } from './time-limits.ts';
 import { users } from './users.ts';
 import { type ConfigEntry, type ConfigValue, kindName } from './values.ts';
 
 const DEFAULT_SYSTEM_ACCOUNT = '$SYS';
-const DEFAULT_AUTH_TIMEOUT_MS = 2000;
 
 export interface SecurityDraft {
   user?: string;

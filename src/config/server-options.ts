@@ -27,6 +27,13 @@ import {
 import { readMap, section, set, unsupported, type Draft } from './section.ts';
 import { option, optional, type ValuesOf } from './table.ts';
 import { syslogAddress } from './syslog-address.ts';
+import {
+  CLUSTER_AUTH_TIMEOUT_MS,
+  DEFAULT_WRITE_DEADLINE_MS,
+  MAX_ROUTE_PING_INTERVAL_MS,
+  MIN_LAME_DUCK_MS,
+  MIN_PING_INTERVAL_MS,
+} from './time-limits.ts';
 import { describeTls, mutualTls, tls } from './tls.ts';
 import { kindName } from './values.ts';
 import type { WebSocketOptions } from './websocket.ts';
@@ -34,12 +41,6 @@ import type { WebSocketOptions } from './websocket.ts';
 const DEFAULT_PORT = 4222;
 const DEFAULT_MAX_CONNECTIONS = 65_536;
 const MAX_PAYLOAD_BYTES = 2 ** 31 - 1;
-/** Shortest interval of pings. More frequent ones would only waste time. */
-const MIN_PING_INTERVAL_MS = 10;
-const MAX_ROUTE_PING_INTERVAL_MS = 30_000;
-const WRITE_DEADLINE_MS = 10_000;
-const MIN_LAME_DUCK_MS = 30_000;
-export const CLUSTER_AUTH_TIMEOUT_MS = 2000;
 
 export const SERVER = {
   /** Undefined: the server's id is also its name. */
@@ -96,9 +97,9 @@ export const LIMITS = {
   maxControlLineBytes: option('max_control_line', integer({ min: 1, max: MAX_PAYLOAD_BYTES }), 4096),
   pingIntervalMs: option('ping_interval', pingInterval, 120_000, { show: goDurationText }),
   pingMax: option('ping_max', integer({ min: 1 }), 2),
-  writeDeadlineMs: option('write_deadline', duration({ seconds: 'allowed' }), WRITE_DEADLINE_MS, {
+  writeDeadlineMs: option('write_deadline', duration({ seconds: 'allowed' }), DEFAULT_WRITE_DEADLINE_MS, {
     show: goDurationText,
-    settle: (given) => Math.ceil(given) || WRITE_DEADLINE_MS,
+    settle: (given) => Math.ceil(given) || DEFAULT_WRITE_DEADLINE_MS,
   }),
 };
 

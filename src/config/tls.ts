@@ -11,13 +11,10 @@ import { decodeText } from '../base/text-encoding.ts';
 import type { Position, Problems } from './problems.ts';
 import { flag, integer, text, texts, timeout, type Reader, type Reading } from './readers.ts';
 import { readSection, section, set, unlessFalse, unsupported } from './section.ts';
+import { AUTO_HANDSHAKE_DELAY_MS, DEFAULT_TLS_TIMEOUT_MS } from './time-limits.ts';
 import { opensslCipher, opensslCurve } from './tls-names.ts';
 import type { DialingTlsOptions, TlsKeyPair, TlsOptions } from './tls-options.ts';
 import { kindName } from './values.ts';
-
-const DEFAULT_TIMEOUT_MS = 2000;
-/** The delay for `handshake_first: auto`. */
-const AUTO_DELAY_MS = 50;
 
 interface PairDraft {
   certFile?: string;
@@ -108,7 +105,7 @@ export const dialingTls: Reader<DialingTlsOptions> = ({ name, value, position, p
     ciphers: draft.ciphers?.join(':'),
     curves: draft.curves?.join(':'),
     minVersion: draft.minVersion ?? 'TLSv1.2',
-    timeoutMs: draft.timeoutMs || DEFAULT_TIMEOUT_MS,
+    timeoutMs: draft.timeoutMs || DEFAULT_TLS_TIMEOUT_MS,
     handshakeFirst: (draft.handshakeFirstMs ?? 0) > 0,
     insecure: draft.insecure ?? false,
   };
@@ -161,7 +158,7 @@ export function assembleTls(
     ciphers: draft.ciphers?.join(':'),
     curves: draft.curves?.join(':'),
     minVersion: draft.minVersion ?? 'TLSv1.2',
-    timeoutMs: draft.timeoutMs === undefined || draft.timeoutMs === 0 ? DEFAULT_TIMEOUT_MS : draft.timeoutMs,
+    timeoutMs: draft.timeoutMs === undefined || draft.timeoutMs === 0 ? DEFAULT_TLS_TIMEOUT_MS : draft.timeoutMs,
     handshakeFirstMs: draft.handshakeFirstMs ?? 0,
     maxHandshakesPerSecond: draft.maxHandshakesPerSecond ?? 0,
   };
@@ -312,7 +309,8 @@ function handshakeFirst(reading: Reading): number | undefined {
   const written = value.value.toLowerCase();
   if (written === 'true' || written === 'on') return Infinity;
   if (written === 'false' || written === 'off') return 0;
-  const delayMs = written === 'auto' || written === 'auto_fallback' ? AUTO_DELAY_MS : parseDurationMs(value.value);
+  const delayMs =
+    written === 'auto' || written === 'auto_fallback' ? AUTO_HANDSHAKE_DELAY_MS : parseDurationMs(value.value);
   if (delayMs === undefined || delayMs < 0) problems.error(position, `${name}: "${value.value}" is invalid`);
   return delayMs;
 }

@@ -11,11 +11,10 @@ import { streamPage } from './pages/stream.ts';
 import { streamsPage } from './pages/streams.ts';
 import { byId, element, messageOf, notify, type Page } from './parts/elements.ts';
 import { CHANGED, LOGGED_OUT } from './parts/server.ts';
+import { MAX_REFRESH_PAUSE_MS, REFRESH_MS } from './time-limits.ts';
 
-const REFRESH_MS = 2000;
 /** The pause after a refresh is at least so many times as long as the refresh, so that a large cluster is spared. */
 const PAUSE_FACTOR = 4;
-const MAX_PAUSE_MS = 15_000;
 
 interface Section {
   readonly title: string;
@@ -106,7 +105,7 @@ async function refresh(): Promise<void> {
 }
 
 function pauseAfter(tookMs: number): number {
-  return isStale ? 0 : Math.min(MAX_PAUSE_MS, Math.max(REFRESH_MS, tookMs * PAUSE_FACTOR));
+  return isStale ? 0 : Math.min(MAX_REFRESH_PAUSE_MS, Math.max(REFRESH_MS, tookMs * PAUSE_FACTOR));
 }
 
 addEventListener('hashchange', () => {

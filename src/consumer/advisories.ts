@@ -4,6 +4,7 @@ import type { TimestampUs } from '../base/brand.ts';
 import { formatAsSent } from '../base/time/go-time.ts';
 import { formatRfc3339 } from '../base/time/rfc3339.ts';
 import type { Runtime } from '../base/runtime.ts';
+import { NS_PER_MS } from '../base/time/units.ts';
 import type { DeadMessage, Outlet } from './types.ts';
 import { randomToken } from '../base/random-token.ts';
 
@@ -14,7 +15,6 @@ const TYPE_PREFIX = 'io.nats.jetstream.advisory.v1.';
 const OWN_TYPE_PREFIX = 'io.millrace.advisory.v1.';
 const METRIC_PREFIX = '$JS.EVENT.METRIC.CONSUMER.ACK';
 const METRIC_TYPE = 'io.nats.jetstream.metric.v1.consumer_ack';
-const NS_PER_MS = 1_000_000;
 
 /** One delivery attempt, as the ack's subject describes it. */
 export interface AttemptFacts {

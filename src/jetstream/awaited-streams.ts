@@ -5,9 +5,8 @@
 import type { Runtime } from '../base/runtime.ts';
 import { TRAFFIC, type ClusterNode } from '../cluster/index.ts';
 import type { GroupId } from '../raft/index.ts';
+import { AWAITED_REPEAT_MS } from './time-limits.ts';
 
-/** A notice is repeated after this time, because a replica's node may not have been connected yet. */
-const REPEAT_MS = 100;
 /** Most streams announced within that time. If clients wait for all streams, no order is better than another. */
 const MAX_ANNOUNCED = 32;
 const NOTICE_BYTES = 4;
@@ -37,7 +36,7 @@ export class AwaitedStreams {
   /** Call this repeatedly while a client of this node waits for the group's leader. */
   announce(group: GroupId): void {
     const nowMs = this.#runtime.monotonicMs();
-    if (nowMs - this.#announcedSinceMs >= REPEAT_MS) {
+    if (nowMs - this.#announcedSinceMs >= AWAITED_REPEAT_MS) {
       this.#announced.clear();
       this.#announcedSinceMs = nowMs;
     }

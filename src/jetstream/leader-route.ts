@@ -24,17 +24,11 @@ import type { NodeId } from '../base/brand.ts';
 import { renewedIfEmpty } from '../base/collections.ts';
 import { Fifo } from '../base/fifo.ts';
 import type { Runtime } from '../base/runtime.ts';
+import { LEADER_WAIT_MS } from '../base/time-limits.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { GroupId } from '../raft/index.ts';
+import { REFUSED_RETRY_MS, REPLACED_TIMEOUT_MS, REPLACED_WATCH_MS } from './time-limits.ts';
 
-/** How long a task waits for a leader: longer than an election takes, and shorter than clients wait. */
-export const LEADER_WAIT_MS = 4_000;
-/** Delay before a refused task is repeated, unless there is a new leader earlier. */
-const RETRY_MS = 20;
-/** Interval of the search for tasks that wait for the answer of a replaced node. */
-const WATCH_MS = 50;
-/** A replaced leader that this node still hears may not hear this node. It must answer a task within this time. */
-const REPLACED_TIMEOUT_MS = 1_000;
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;
 const MAX_WAITING_SHARE_OF_MEMORY = 1 / 8;
 const MAX_WAITING_TASKS = 50_000;
@@ -181,7 +175,7 @@ export class LeaderRoute {
     this.#asking.add(lane);
     if (this.#isWatching) return;
     this.#isWatching = true;
-    this.#runtime.after(WATCH_MS, this.#watch);
+    this.#runtime.after(REPLACED_WATCH_MS, this.#watch);
   }
 
   askingEnded(lane: Lane): void {
@@ -192,7 +186,7 @@ export class LeaderRoute {
   readonly #watch = (): void => {
     for (const lane of [...this.#asking]) lane.leaveIfReplaced();
     this.#isWatching = this.#asking.size > 0;
-    if (this.#isWatching) this.#runtime.after(WATCH_MS, this.#watch);
+    if (this.#isWatching) this.#runtime.after(REPLACED_WATCH_MS, this.#watch);
   };
 
   #review(group: GroupId, lanes: Set<Lane>): void {
@@ -207,7 +201,7 @@ export class LeaderRoute {
   #scheduleRetry(): void {
     if (this.#retryScheduled) return;
     this.#retryScheduled = true;
-    const timer = this.#runtime.after(RETRY_MS, () => {
+    const timer = this.#runtime.after(REFUSED_RETRY_MS, () => {
       this.#retryScheduled = false;
       for (const [group, lanes] of [...this.#lanes]) this.#review(group, lanes);
       for (const group of this.#lanes.keys()) if (this.leaderOf(group) === undefined) this.#awaited?.(group);

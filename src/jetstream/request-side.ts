@@ -10,15 +10,13 @@ import { AnswerTurns } from './requests/answer-turns.ts';
 import { ApiGateway } from './requests/api-gateway.ts';
 import { ConsumerGateway } from './consume/consumer-gateway.ts';
 import { DomainGateway, domainPrefix } from './requests/domain-gateway.ts';
-import { LEADER_WAIT_MS } from './leader-route.ts';
 import { RemoteGets } from './requests/remote-gets.ts';
 import { NodeBackend } from './requests/node-backend.ts';
 import { StreamCaptures } from './publish/stream-captures.ts';
 import { SubmissionExchange } from './publish/submission-exchange.ts';
 import { SeenIndexes } from './requests/seen-indexes.ts';
+import { PUBLISH_ANSWER_MS } from './time-limits.ts';
 
-/** Within this time, a publish is answered, or refused because there is no leader. */
-const ANSWER_TIMEOUT_MS = LEADER_WAIT_MS + 500;
 export const WHOLE_API = '$JS.API.>';
 
 export class RequestSide {
@@ -109,7 +107,7 @@ export class RequestSide {
   /** Resolves once all publishes that arrived at this node are answered, or no answer can be expected any more. */
   async publishesAnswered(): Promise<void> {
     let timer: Timer | undefined;
-    const timeout = new Promise<void>((resolve) => (timer = this.#parts.runtime.after(ANSWER_TIMEOUT_MS, resolve)));
+    const timeout = new Promise<void>((resolve) => (timer = this.#parts.runtime.after(PUBLISH_ANSWER_MS, resolve)));
     await Promise.race([this.#captures.allSettled(), timeout]);
     timer?.cancel();
   }

@@ -6,6 +6,7 @@ import { Duplex } from 'node:stream';
 import { S2Decoder, S2Encoder } from '../archive/index.ts';
 import { translateSocket } from '../base/translating-stream.ts';
 import type { LeafCompression } from '../config/index.ts';
+import { FAST_LINK_MS } from './time-limits.ts';
 
 /** Modes in which a side can offer to write. */
 const MODES: ReadonlySet<string> = new Set(['s2_auto', 's2_uncompressed', 's2_fast', 's2_better', 's2_best']);
@@ -26,9 +27,6 @@ export function agree(own: LeafCompression, other: string): Agreement {
   const chosen = own === 'accept' ? other : own;
   return { kind: 'compressed', mode: own === 'accept' && chosen === 's2_auto' ? 's2_fast' : chosen };
 }
-
-/** On faster connections, `s2_auto` does not compress, because that would save no time. */
-const FAST_LINK_MS = 10;
 
 export type Compress = (data: Buffer) => Buffer;
 

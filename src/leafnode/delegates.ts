@@ -11,8 +11,10 @@
 import type { NodeId } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { shortHash } from '../base/short-hash.ts';
+import { SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { AccountSubjects, Interest, InterestWatcher, SubjectRouter } from '../router/index.ts';
+import { DELEGATE_START_MS } from './time-limits.ts';
 
 /** Interest in these subjects is never sent over a leaf connection. */
 export const INTERNAL_SUBJECTS = '$MILLRACE.>';
@@ -21,9 +23,6 @@ const CLAIMS = '$MILLRACE.LEAF.CLAIMS.';
 const ELECTED = '$MILLRACE.LEAF.SPEAKS.';
 /** Nodes need no handler for it: a refusal is an answer, too. */
 const SERVICE = 'leaf-speaker';
-const ANSWER_TIMEOUT_MS = 2_000;
-/** Nodes of a cluster often start together. For this long, a node claims nothing while it can't reach a known one. */
-const START_TIMEOUT_MS = 5_000;
 const NO_BODY = Buffer.alloc(0);
 
 interface Hub {
@@ -62,7 +61,7 @@ export class Delegates implements InterestWatcher {
       for (const hub of this.#hubs.values()) this.#review(hub);
     };
     cluster.onNodesChange(reviewAll);
-    runtime.after(START_TIMEOUT_MS, reviewAll);
+    runtime.after(DELEGATE_START_MS, reviewAll);
   }
 
   onChange(listener: () => void): void {
@@ -124,7 +123,7 @@ export class Delegates implements InterestWatcher {
   /** Waits until every other node has seen this node's claim, and this node all earlier ones. */
   async #decide(hub: Hub, cluster: NonNullable<DelegatesOptions['cluster']>): Promise<void> {
     const others = cluster.nodes().filter(({ node, up }) => up && node !== cluster.node);
-    await Promise.allSettled(others.map(({ node }) => cluster.request(node, SERVICE, NO_BODY, ANSWER_TIMEOUT_MS)));
+    await Promise.allSettled(others.map(({ node }) => cluster.request(node, SERVICE, NO_BODY, SLOW_NODE_ANSWER_MS)));
     const { withdraw } = hub;
     // The connection to the hub has ended.
     if (withdraw === undefined) return;
@@ -144,7 +143,7 @@ export class Delegates implements InterestWatcher {
 
   #awaitsNodes(): boolean {
     const { cluster, runtime } = this.#options;
-    if (cluster === undefined || runtime.monotonicMs() - this.#sinceMs >= START_TIMEOUT_MS) return false;
+    if (cluster === undefined || runtime.monotonicMs() - this.#sinceMs >= DELEGATE_START_MS) return false;
     return cluster.nodes().some(({ node, up }) => !up && node !== cluster.node);
   }
 

@@ -9,8 +9,7 @@ import { agree, CompressedStream } from './compression.ts';
 import { loadCompress } from '../archive/index.ts';
 import { readInfo, type LeafInfo } from './far-server.ts';
 import { readFirstInfo } from './first-line.ts';
-
-const DEFAULT_TLS_TIMEOUT_MS = 2_000;
+import { DEFAULT_TLS_TIMEOUT_MS } from './time-limits.ts';
 
 export interface Dialled {
   readonly transport: Duplex;

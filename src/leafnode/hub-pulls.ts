@@ -22,6 +22,7 @@ import {
 } from '../consumer/index.ts';
 import { classifySubject, type Message, NO_BYTES } from '../protocol/index.ts';
 import { countedBytes, type Publication, statusIn, type SubjectRouter } from '../router/index.ts';
+import { IDLE_SUBJECT_MS, RELINK_CHECK_MS } from './time-limits.ts';
 
 /** Ending of a pull request's subject before stream and consumer. The beginning depends on domains and imports. */
 const NEXT = Buffer.from('.CONSUMER.MSG.NEXT');
@@ -31,9 +32,6 @@ const MAX_PULLS = 4_096;
 const MAX_SUBJECTS = 1_024;
 /** Longer requests are not counted. Those of client libraries have a few hundred bytes. */
 const MAX_REQUEST_BYTES = 1024;
-/** Without a link, new requests to a subject are held until none has been open for this long. */
-const IDLE_SUBJECT_MS = 60_000;
-const RELINK_CHECK_MS = 50;
 
 export interface HubPullsParts {
   readonly router: SubjectRouter;

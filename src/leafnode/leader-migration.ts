@@ -6,14 +6,13 @@
 import type { NodeId } from '../base/brand.ts';
 import { textsIn, parseObject } from '../base/json-fields.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
+import { NODE_ANSWER_MS } from '../base/time-limits.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import { META_GROUP, type GroupHandle } from '../raft/index.ts';
 import type { Remote } from './remote.ts';
+import { MIGRATION_REVIEW_MS } from './time-limits.ts';
 
 const SERVICE = 'leaf.accounts';
-const ANSWER_TIMEOUT_MS = 1_000;
-/** Elections and new streams may make this node a leader at any time. */
-const REVIEW_MS = 500;
 const NO_BODY = Buffer.alloc(0);
 
 export interface LeaderMigrationParts {
@@ -39,7 +38,7 @@ export class LeaderMigration {
     const { runtime, remotes } = this.#parts;
     const isWanted = [...remotes()].some(({ options }) => options.migrateAfterMs !== undefined);
     if (this.#stopped || this.#timer !== undefined || !isWanted) return;
-    this.#timer = runtime.after(REVIEW_MS, () => {
+    this.#timer = runtime.after(MIGRATION_REVIEW_MS, () => {
       void this.#review().finally(() => {
         this.#timer = undefined;
         this.watch();
@@ -84,7 +83,7 @@ export class LeaderMigration {
     const linked = new Map<NodeId, readonly string[]>();
     const others = cluster.nodes().filter(({ node, up }) => up && node !== cluster.node);
     const answers = others.map(async ({ node }) => {
-      const answer = await cluster.request(node, SERVICE, NO_BODY, ANSWER_TIMEOUT_MS);
+      const answer = await cluster.request(node, SERVICE, NO_BODY, NODE_ANSWER_MS);
       linked.set(node, textsIn(parseObject(answer) ?? {}, 'linked'));
     });
     await Promise.allSettled(answers);

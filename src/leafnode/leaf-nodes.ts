@@ -40,8 +40,7 @@ import { SolicitingStage } from './soliciting-stage.ts';
 import { StandbyLinks } from './standby-links.ts';
 import { Delegates } from './delegates.ts';
 import { EXTENSION_WARNING, SAME_DOMAIN_WARNING } from './stored-mark.ts';
-
-const TICK_MS = 500;
+import { LINK_TICK_MS } from './time-limits.ts';
 
 /** Observes leaf links that have completed their handshake. */
 export interface LinkWatcher {
@@ -468,7 +467,7 @@ export class LeafNodes {
   #tickLater(): void {
     if (this.#tickTimer !== undefined || this.#closed) return;
     const { runtime } = this.#parts;
-    this.#tickTimer = runtime.after(TICK_MS, () => {
+    this.#tickTimer = runtime.after(LINK_TICK_MS, () => {
       this.#tickTimer = undefined;
       const nowMs = runtime.monotonicMs();
       for (const connection of [...this.#connections]) connection.tick(nowMs);

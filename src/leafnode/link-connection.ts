@@ -7,6 +7,7 @@ import type { TimestampUs } from '../base/brand.ts';
 import type { LimitedLog } from '../base/limited-log.ts';
 import { type Logger, worded } from '../base/logger.ts';
 import { type Runtime, wallUsAt } from '../base/runtime.ts';
+import { LOG_AGAIN_MS } from '../base/time-limits.ts';
 import { type ConnectionLimits, ConnectionLiveness, ConnectionReadGate, type Identity } from '../server/index.ts';
 import { printable } from '../logging/index.ts';
 import { type ChunkPool, type Message, ProtocolWriter } from '../protocol/index.ts';
@@ -15,11 +16,10 @@ import { CompressedStream } from './compression.ts';
 import type { FarServer } from './far-server.ts';
 import { ADDED_HEADER_BYTES, type LinkBounds, LinkParser, type LinkOperations } from './link-parser.ts';
 import { LinkPulse } from './link-pulse.ts';
+import { LINGER_MS, LINK_TEST_MS } from './time-limits.ts';
 
 /** If more output than this is pending, it is written immediately, not at the end of the turn. */
 const FLUSH_BYTES = 256 * 1024;
-/** How long the other side can still read the last line before the connection is destroyed. */
-const LINGER_MS = 500;
 /**
  * Factor for the limit of control lines: permissions and lists of queue groups make them longer than those of clients.
  */
@@ -28,11 +28,7 @@ const LONGER_LINES = 16;
 const BASE64_GROWTH = 4 / 3;
 /** Messages are dropped at `max_pending`, but lines such as PONG are not. With this much more, the link is closed. */
 const MAX_PENDING_LINE_BYTES = 16 * 1024 * 1024;
-/** A tested link must answer within this time, plus some round trips. */
-const TEST_MS = 500;
 const TEST_ROUND_TRIPS = 4;
-/** Oversized messages are logged at most once per interval. */
-const LOG_INTERVAL_MS = 60_000;
 
 export type LinkLimits = Pick<
   ConnectionLimits,
@@ -176,7 +172,7 @@ export class LinkConnection implements Flushable {
   /** Reports a message that was dropped because of its size. */
   oversized({ subject, bytes }: { readonly subject: string; readonly bytes: number }, limitOf: string): void {
     const { runtime, logger } = this.context;
-    if (runtime.monotonicMs() - this.#oversizedLoggedMs < LOG_INTERVAL_MS) return;
+    if (runtime.monotonicMs() - this.#oversizedLoggedMs < LOG_AGAIN_MS) return;
     this.#oversizedLoggedMs = runtime.monotonicMs();
     const text = `messages above the max_payload of ${limitOf} are dropped`;
     logger.warn({ ...this.worded(text), subject: printable(subject), bytes }, 'leaf.oversized');
@@ -273,7 +269,7 @@ export class LinkConnection implements Flushable {
     const { runtime } = this.context;
     const before = this.#receivedBytes;
     this.line('PING\r\n');
-    runtime.after(TEST_MS + TEST_ROUND_TRIPS * (this.liveness.roundTripMs ?? 0), () => {
+    runtime.after(LINK_TEST_MS + TEST_ROUND_TRIPS * (this.liveness.roundTripMs ?? 0), () => {
       // After a stall of this process, the answer is read before deferred work runs.
       runtime.defer(() => {
         if (this.#receivedBytes === before && !this.#transport.isPaused()) this.close(reason, reason);

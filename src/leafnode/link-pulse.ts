@@ -2,11 +2,10 @@
  * Owns telling a slow leaf link from a dead one. On a slow link a PING waits behind messages for longer than its time
  * limit, so every byte that arrives counts as a sign of life, and the side that only receives says that it does.
  */
+import { FULL_SOCKET_MS } from './time-limits.ts';
 
 /** After this many received bytes a receipt is due. Far more than a receipt, so that receipts don't answer receipts. */
 const RECEIPT_BYTES = 256;
-/** A write that has waited for this long is in a full socket: when it ends, the other side has taken bytes. */
-const FULL_SOCKET_MS = 400;
 /** A server that sends no receipts must take this many bytes within each write deadline. */
 const LEAST_BYTES_PER_DEADLINE = 64 * 1024;
 

@@ -3,11 +3,11 @@
  * without a sign on this side. Until it ends, it takes its share of the messages for queue groups, and loses them.
  */
 import { numberIn, textIn, parseObject } from '../base/json-fields.ts';
+import { SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { OpenLink } from './open-link.ts';
 
 const SERVICE = 'leaf.linked';
-const NOTICE_TIMEOUT_MS = 2_000;
 const DUPLICATE = 'Duplicate Remote LeafNode Connection';
 const NO_BODY = Buffer.alloc(0);
 
@@ -58,7 +58,7 @@ export class LinkReplacement {
     for (const { node, up } of cluster.nodes()) {
       if (!up || node === cluster.node) continue;
       // A node that misses the notice, or is too old for it, finds its link stale later.
-      cluster.request(node, SERVICE, body, NOTICE_TIMEOUT_MS).catch(() => undefined);
+      cluster.request(node, SERVICE, body, SLOW_NODE_ANSWER_MS).catch(() => undefined);
     }
   }
 

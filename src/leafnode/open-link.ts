@@ -29,16 +29,13 @@ import { LOOP_SUBJECTS, type LoopGuard } from './loop-guard.ts';
 import type { OwnServices } from './own-services.ts';
 import { isCaptured, STORED_MARK, withStoredMark } from './stored-mark.ts';
 import { SubjectGate } from './subject-gate.ts';
+import { FAST_WRITE_MS } from './time-limits.ts';
 import { ToldInterest } from './told-interest.ts';
 
 /** If the pending output reaches this share of its limit, publishers are stalled, provided that the link is fast. */
 const STALL_SHARE = 0.5;
 /** When all links together are short of memory, those with more pending than this count as slow. */
 const BACKLOG_BYTES = 64 * 1024;
-/**
- * A link that has accepted no data for this long is not fast. It then loses messages instead of stalling publishers.
- */
-const FAST_WRITE_MS = 50;
 const DOT = 0x2e;
 const AT = 0x40;
 /** Number of dots in an ack reply. A stored message's own subject may follow it. */

@@ -4,16 +4,13 @@
  */
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
+import { LOG_AGAIN_MS } from '../base/time-limits.ts';
 import { parseAddress, type LeafRemoteOptions, type LeafUrl } from '../config/index.ts';
 import type { dial, Dialled, DialOptions } from './dial.ts';
 import type { LeafInfo } from './far-server.ts';
 import type { LinkConnection } from './link-connection.ts';
+import { REFUSED_WAIT_MS, TOO_OLD_WAIT_MS } from './time-limits.ts';
 
-/** Delay after refusals that will be repeated until a configuration is changed. */
-const REFUSED_WAIT_MS = 30_000;
-const TOO_OLD_WAIT_MS = 5_000;
-/** While the other side can't be reached, the first failure is logged, then one per interval. */
-const LOG_INTERVAL_MS = 60_000;
 const MAX_DISCOVERED = 256;
 
 export interface RemoteParts {
@@ -115,7 +112,7 @@ export class Remote {
     const { runtime, logger, reconnectMs } = this.#parts;
     if (this.#stopped.signal.aborted) return;
     const nowMs = runtime.monotonicMs();
-    if (nowMs - this.#loggedMs >= LOG_INTERVAL_MS) {
+    if (nowMs - this.#loggedMs >= LOG_AGAIN_MS) {
       this.#loggedMs = nowMs;
       logger.error({ host, port, reason }, 'Error trying to connect as leafnode to remote server');
     }

@@ -6,9 +6,7 @@ import type { LinkConnection } from './link-connection.ts';
 import { LinkRights } from './link-rights.ts';
 import { HandshakeStage } from './link-stage.ts';
 import type { LinkTerms } from './link-terms.ts';
-
-/** How long to wait for the other side's INFO with this side's permissions. */
-const TERMS_TIMEOUT_MS = 2_000;
+import { TERMS_TIMEOUT_MS } from './time-limits.ts';
 
 export interface SolicitingParts {
   readonly remote: LeafRemoteOptions;

@@ -4,9 +4,8 @@
  */
 import type { Runtime } from '../base/runtime.ts';
 import type { LinkTerms } from './link-terms.ts';
+import { STANDBY_REVIEW_MS } from './time-limits.ts';
 
-/** Time between two looks at links that may be twins. The interest of the other cluster arrives much sooner. */
-const REVIEW_MS = 2_000;
 const DOUBLED = 'Another link leads to the same cluster';
 
 export interface StandbyLink {
@@ -56,7 +55,7 @@ export class StandbyLinks {
   #reviewLater(): void {
     if (this.#isReviewDue) return;
     this.#isReviewDue = true;
-    this.#runtime.after(REVIEW_MS, () => {
+    this.#runtime.after(STANDBY_REVIEW_MS, () => {
       this.#isReviewDue = false;
       for (const [link, { key, twin }] of this.#links) {
         const others = this.#usedWith(key).filter((each) => each !== link);

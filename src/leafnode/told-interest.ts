@@ -3,6 +3,7 @@
  * connections, as far as the connection's rules allow. After the start it sends only changes.
  */
 import type { Runtime } from '../base/runtime.ts';
+import { SHORT_POLL_MS } from '../base/time-limits.ts';
 import type { AccountSubjects, Interest, InterestWatcher, LeafPeer } from '../router/index.ts';
 import { interestLine } from './link-writer.ts';
 import type { OwnServices } from './own-services.ts';
@@ -12,7 +13,6 @@ import type { SubjectGate } from './subject-gate.ts';
 const TOLD_PER_TURN = 5_000;
 /** Above this amount of unsent data, the rest waits until the other side has read. */
 const MAX_PENDING_BYTES = 8 * 1024 * 1024;
-const PENDING_CHECK_MS = 5;
 
 export interface ToldInterestOptions {
   readonly runtime: Runtime;
@@ -75,7 +75,7 @@ export class ToldInterest implements InterestWatcher {
     }
     if (to === filters.length) return;
     const tellNext = (): void => {
-      if (peer.pendingBytes > MAX_PENDING_BYTES) runtime.after(PENDING_CHECK_MS, tellNext);
+      if (peer.pendingBytes > MAX_PENDING_BYTES) runtime.after(SHORT_POLL_MS, tellNext);
       else this.#tellFrom(filters, to);
     };
     runtime.defer(tellNext);

@@ -1,10 +1,9 @@
 /** Owns logging when the system clock was changed, or the machine was suspended. */
+import { CLOCK_CHECK_MS } from '../base/time-limits.ts';
 import { ClockWatch } from '../base/time/clock-watch.ts';
 import { goDurationText } from '../base/time/go-duration.ts';
 import { type Logger, worded } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
-
-const POLL_MS = 1000;
 
 export class ClockReport {
   readonly #runtime: Runtime;
@@ -24,7 +23,7 @@ export class ClockReport {
   }
 
   #lookLater(): Timer {
-    return this.#runtime.after(POLL_MS, () => {
+    return this.#runtime.after(CLOCK_CHECK_MS, () => {
       const stepMs = Math.round(this.#watch.takeStepMs());
       if (stepMs > 0) {
         this.#logger.warn(

@@ -1,10 +1,9 @@
 /** Owns the lines that wait for a slow destination: their bound, and the count of those that were dropped. */
 import type { LogLine, SinkFallback } from './log-line.ts';
+import { FLUSH_PATIENCE_MS } from './time-limits.ts';
 
 /** Room for a burst of protocol traces, or for some 30,000 ordinary lines. */
 export const MAX_QUEUED_BYTES = 4 * 1024 * 1024;
-/** How long the ending process waits for a destination that accepts nothing. */
-const FLUSH_PATIENCE_MS = 1_000;
 
 export class LineQueue {
   readonly #warn: SinkFallback['warn'];

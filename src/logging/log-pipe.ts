@@ -6,8 +6,8 @@ import { writeSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { blockUntil, LineQueue } from './line-queue.ts';
 import { colored, type LogLine, type LogSink, type SinkFallback } from './log-line.ts';
+import { PIPE_RETRY_MS } from './time-limits.ts';
 
-const RETRY_MS = 10;
 const CHUNK_BYTES = 64 * 1024;
 
 export interface Pipe {
@@ -56,7 +56,7 @@ export class LogPipe implements LogSink {
       setTimeout(() => {
         this.#isRetryDue = false;
         this.#drain();
-      }, RETRY_MS).unref();
+      }, PIPE_RETRY_MS).unref();
       return;
     }
     if (this.#state !== 'closing') return;

@@ -10,6 +10,7 @@ import { hostname } from 'node:os';
 import { worded } from '../base/logger.ts';
 import type { SyslogAddress } from '../config/index.ts';
 import type { LevelName, LogLine, LogSink, SinkFallback } from './log-line.ts';
+import { SYSLOG_FAILURE_MS, SYSLOG_RECONNECT_MS } from './time-limits.ts';
 
 const LOCAL_SOCKETS = ['/dev/log', '/var/run/syslog', '/var/run/log'];
 const DAEMON_FACILITY = 3 << 3;
@@ -19,9 +20,6 @@ const SEVERITIES: Readonly<Record<LevelName, number>> = { fatal: 2, error: 3, wa
 const MAX_PENDING_BYTES = 1024 * 1024;
 /** A longer line is cut, so that it fits into a datagram. */
 const MAX_LINE_BYTES = 60_000;
-const RECONNECT_MS = 1_000;
-/** A daemon confirms nothing. A line counts as delivered if the network reports no failure within this time. */
-const FAILURE_REPORT_MS = 1_000;
 
 /** One connection to the daemon. */
 interface Channel {
@@ -127,7 +125,7 @@ class Syslog implements LogSink {
 
   #forgetDelivered(): void {
     if (!this.#isOpen) return;
-    const unconfirmedSinceMs = performance.now() - FAILURE_REPORT_MS;
+    const unconfirmedSinceMs = performance.now() - SYSLOG_FAILURE_MS;
     for (let oldest = this.#undelivered[0]; oldest !== undefined; oldest = this.#undelivered[0]) {
       if (oldest.sentMs >= unconfirmedSinceMs && this.#undeliveredBytes <= MAX_PENDING_BYTES) return;
       this.#undelivered.shift();
@@ -157,7 +155,7 @@ class Syslog implements LogSink {
         channel.close();
         this.#channel = undefined;
         this.#isOpen = false;
-        this.#retryAtMs = performance.now() + RECONNECT_MS;
+        this.#retryAtMs = performance.now() + SYSLOG_RECONNECT_MS;
         const text = `syslog: ${reason}; lines go to stderr while it can't be reached`;
         if (!this.#isAway) this.#fallback.warn(worded(text, { reason }), 'log.syslogAway');
         this.#isAway = true;

@@ -1,9 +1,6 @@
 /** Owns the judgement whether a consumer has work that its clients should be doing, for the metrics and the console. */
 import type { ConsumerLoad } from './loads.ts';
 
-/** A consumer that makes no progress for a shorter time may only have no client that fetches messages at the moment. */
-export const STUCK_AFTER_S = 60;
-
 /**
  * False if all messages wait on purpose: for the end of a pause or a delay, behind a job with their key, for an MQTT
  * device that sleeps, or for a worker that still has time for its first attempt.

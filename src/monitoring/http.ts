@@ -10,9 +10,8 @@ import type { TlsHandshakes } from '../server/index.ts';
 import type { ConsoleEntry } from './console-entry.ts';
 import { NOT_FOUND, type EndpointAnswer, type MonitoringEndpoints } from './endpoints.ts';
 import { Slice } from './slice.ts';
+import { KEEP_ALIVE_MS } from './time-limits.ts';
 
-/** How long idle connections stay open. Probes and exporters send a request every few seconds. */
-const KEEP_ALIVE_MS = 30_000;
 /** Limit for the body of a request. Only the console reads bodies. */
 const MAX_BODY_BYTES = 64 * 1024;
 const CHARS_PER_PART = 256 * 1024;

@@ -2,9 +2,7 @@
 import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
 import type { Histogram } from 'prom-client';
 import type { HostMetrics } from '../raft/index.ts';
-
-/** Short enough to detect that one turn stalls, and long enough to cost almost nothing. */
-const LOOP_DELAY_RESOLUTION_MS = 20;
+import { LOOP_DELAY_RESOLUTION_MS } from './time-limits.ts';
 
 /** The server's measurements. Parts that measure something get this object. */
 export class ServerMetrics implements HostMetrics {

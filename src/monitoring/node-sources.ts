@@ -1,6 +1,7 @@
 /**
  * Owns collecting the facts about this node for monitoring, on request, from the front end, the cluster and JetStream.
  */
+import { CURRENT_WITHIN_MS } from '../base/time-limits.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import { META_GROUP, type GroupStatus } from '../raft/index.ts';
 import { peerId } from '../api/index.ts';
@@ -31,9 +32,6 @@ import type {
   ReplicaFacts,
   RouteFacts,
 } from './sources.ts';
-
-/** A replica that keeps up counts as current if it was in contact within this time. */
-const CURRENT_WITHIN_MS = 10_000;
 
 export function createMonitoringSources(parts: MonitoredParts): MonitoringSources {
   const { frontEnd, runtime } = parts;

@@ -7,13 +7,10 @@ import type { NodeId } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
 import { type Runtime, type Timer, wallUsAt } from '../base/runtime.ts';
 import type { ClusterNode } from '../cluster/index.ts';
+import { FIRST_ROUND_TRIP_DELAY_MS, ROUND_TRIP_DELAY_MS, ROUND_TRIP_TIMEOUT_MS } from './time-limits.ts';
 
 const SERVICE = 'monitoring.serverId';
 const REACHED_SERVICE = 'monitoring.reached';
-/** The second measurement comes soon, because the first one shares the link with all that a new link carries. */
-const FIRST_DELAY_MS = 1_000;
-const DELAY_MS = 30_000;
-const TIMEOUT_MS = 10_000;
 const NO_BODY = Buffer.alloc(0);
 
 export interface RouteObservation {
@@ -84,7 +81,7 @@ export class RouteWatch {
     for (const node of watched) {
       const route = { id: ++this.#lastId, sinceMs: this.#runtime.monotonicMs() };
       this.#routes.set(node, route);
-      void this.#measure(node, route, FIRST_DELAY_MS);
+      void this.#measure(node, route, FIRST_ROUND_TRIP_DELAY_MS);
     }
   }
 
@@ -96,13 +93,13 @@ export class RouteWatch {
     route.rttUs = Math.round((this.#runtime.monotonicMs() - sentMs) * 1000);
     route.reached = (await this.#ask(node, REACHED_SERVICE))?.split('\n') ?? [];
     if (this.#routes.get(node) !== route) return;
-    route.timer = this.#runtime.after(nextDelayMs, () => void this.#measure(node, route, DELAY_MS));
+    route.timer = this.#runtime.after(nextDelayMs, () => void this.#measure(node, route, ROUND_TRIP_DELAY_MS));
   }
 
   /** Undefined: there was no answer. */
   async #ask(node: NodeId, service: string): Promise<string | undefined> {
     try {
-      return (await this.#cluster.request(node, service, NO_BODY, TIMEOUT_MS)).toString();
+      return (await this.#cluster.request(node, service, NO_BODY, ROUND_TRIP_TIMEOUT_MS)).toString();
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
       return undefined;

@@ -2,10 +2,8 @@
 import { LimitedLog } from '../base/limited-log.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
+import { LEADERLESS_MS } from '../base/time-limits.ts';
 import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';
-
-/** Far longer than an election, so that a failover is no warning. */
-const CHECK_AFTER_MS = 3_000;
 
 type Cluster = Pick<ClusterNode, 'catalogue' | 'isUp' | 'leaders' | 'onNodesChange'>;
 
@@ -35,7 +33,7 @@ export class StoppedStreams {
 
   #checkLater(): void {
     if (this.#isClosed) return;
-    this.#timer ??= this.#runtime.after(CHECK_AFTER_MS, () => {
+    this.#timer ??= this.#runtime.after(LEADERLESS_MS, () => {
       this.#timer = undefined;
       this.#check();
       if (this.#stopped.size > 0) this.#checkLater();

@@ -7,11 +7,7 @@ import type { Runtime } from '../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';
 import type { GroupId, GroupStatus } from '../raft/index.ts';
 import { contactProblem } from './group-contact.ts';
-
-/**
- * Time for a majority that is online to elect a leader. A memory stream that restarts empty takes up to ten seconds.
- */
-export const ELECTION_GRACE_MS = 20_000;
+import { ELECTION_GRACE_MS } from './time-limits.ts';
 
 type Judge = (
   assignment: Pick<StreamAssignment, 'group' | 'members'>,

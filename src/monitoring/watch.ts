@@ -4,9 +4,8 @@
  */
 import { hasDueWork, isRetrying } from './due-work.ts';
 import type { ConsumerLoad } from './loads.ts';
+import { MIN_RATE_INTERVAL_MS } from './time-limits.ts';
 
-/** Shortest interval for which a new rate is computed. */
-const MIN_INTERVAL_MS = 5_000;
 /** Weight of the latest interval in the average. */
 const WEIGHT_OF_LATEST = 0.3;
 
@@ -84,7 +83,7 @@ export class Watch {
     }
     track.look = this.#look;
     const elapsedMs = this.#nowMs - track.countedMs;
-    if (elapsedMs >= MIN_INTERVAL_MS) {
+    if (elapsedMs >= MIN_RATE_INTERVAL_MS) {
       const latest = Math.max(0, counter - track.counter) / (elapsedMs / 1000);
       track.rate += (latest - track.rate) * WEIGHT_OF_LATEST;
       track.counter = counter;

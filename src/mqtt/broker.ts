@@ -14,12 +14,11 @@ import { removeDeniedRetained } from './publish/denied-retained.ts';
 import { Services } from './services.ts';
 import { Departures } from './sessions/departures.ts';
 import { MESSAGES, SESSIONS } from './store/streams.ts';
+import { STOP_MS } from './time-limits.ts';
 
 const DEFAULT_REPLICAS = 3;
 /** Stands in for the storage limit of another domain, which this node doesn't know. */
 const FAR_STORAGE_BYTES = 4 * 2 ** 30;
-/** Time for the last sessions' records and wills when the server stops. Other nodes do what is left. */
-const STOP_MS = 3000;
 /** `default_js_domain` is a mapping of the API's subjects. */
 const MAPPED_API = /^\$JS\.([^.]+)\.API\.>$/;
 

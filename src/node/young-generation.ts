@@ -6,9 +6,8 @@
 import { PerformanceObserver } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 import type { Runtime } from '../base/runtime.ts';
+import { V8_OPTIONS_AFTER_MS } from './time-limits.ts';
 
-/** V8 refuses compiled code that was kept under other options, so they stay as they are until the launcher has kept it. */
-const START_AFTER_MS = 5000;
 /** The young generation may grow while this many collections take place within this time. */
 const FREQUENT = { collections: 8, withinMs: 400 };
 
@@ -30,7 +29,7 @@ const V8_HEAP: YoungHeap = {
 };
 
 export function sizeYoungGenerationByLoad(runtime: Runtime, heap = V8_HEAP): void {
-  runtime.after(START_AFTER_MS, () => {
+  runtime.after(V8_OPTIONS_AFTER_MS, () => {
     let mayGrow = false;
     let collections = 0;
     let sinceMs = runtime.monotonicMs();

@@ -1,4 +1,5 @@
 /** Owns the time limits by which a host detects failed nodes. */
+import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../base/time-limits.ts';
 
 export interface Timing {
   /**
@@ -12,7 +13,11 @@ export interface Timing {
   readonly hibernateAfterBeats: number;
 }
 
-export const DEFAULT_TIMING: Timing = { electionTimeoutMinMs: 350, heartbeatMs: 100, hibernateAfterBeats: 5 };
+export const DEFAULT_TIMING: Timing = {
+  electionTimeoutMinMs: ELECTION_TIMEOUT_MS,
+  heartbeatMs: HEARTBEAT_MS,
+  hibernateAfterBeats: 5,
+};
 
 export const TICKS_PER_HEARTBEAT = 2;
 

@@ -10,6 +10,7 @@ import { Strangers } from '../base/strangers.ts';
 import { type ListenerName, LISTENERS } from '../config/index.ts';
 import type { Incoming } from './connection.ts';
 import { DescriptorGuard } from './descriptor-guard.ts';
+import { MAX_GATHER_MS } from './time-limits.ts';
 
 /** Number of connections that the system may keep waiting. Thousands of clients reconnect at once after a restart. */
 const BACKLOG = 4096;
@@ -18,11 +19,6 @@ const BACKLOG = 4096;
  * them.
  */
 const GREETED_PER_TURN = 64;
-/**
- * Node.js accepts one connection per turn. If each were greeted at once, its login would make that turn long, and share
- * no write with others. So while every turn brings another one, they are gathered, for at most this time.
- */
-const MAX_GATHER_MS = 100;
 
 /** `hasRoom`: false if the client must be told that there are too many connections. */
 type SocketHandler = (socket: Socket, incoming: Omit<Incoming, 'connectionId'>, hasRoom: boolean) => void;

@@ -2,6 +2,7 @@
 import { networkInterfaces } from 'node:os';
 import { formatAddress } from '../base/address.ts';
 import { isAllInterfaces } from '../base/platform/listen-host.ts';
+import { ADDRESSES_CACHED_MS } from './time-limits.ts';
 
 /** `host:port` of the configured host. If the server listens on all interfaces, one address per external interface. */
 export function clientUrls(listen: {
@@ -16,17 +17,12 @@ export function clientUrls(listen: {
   return outsideAddresses().map((host) => formatAddress({ host, port: listen.port }));
 }
 
-/**
- * How long the interface addresses are cached. Every client is sent them, and reading them needs time and a file
- * descriptor.
- */
-const ASK_AGAIN_MS = 10_000;
 let known: readonly string[] = ['127.0.0.1'];
 let askedMs = -Infinity;
 
 function outsideAddresses(): readonly string[] {
   const nowMs = performance.now();
-  if (nowMs - askedMs < ASK_AGAIN_MS) return known;
+  if (nowMs - askedMs < ADDRESSES_CACHED_MS) return known;
   askedMs = nowMs;
   try {
     const outside = Object.values(networkInterfaces())

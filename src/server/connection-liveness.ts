@@ -1,11 +1,8 @@
 /** Owns deciding when to send a PING to a client and when to close its connection, and measuring the round trip. */
 import type { Runtime } from '../base/runtime.ts';
+import { FIRST_PING_MS, ROUND_TRIP_AGE_MS } from './time-limits.ts';
 
-/** The first PING only measures the round trip. Clients accept no PING before they know that they are connected. */
-const FIRST_PING_MS = 2_000;
 const FIRST_PING_JITTER = 0.2;
-/** A round trip measured longer ago is measured again, even on a busy connection. */
-const ROUND_TRIP_AGE_MS = 3_600_000;
 
 export type LivenessAction = 'none' | 'ping' | 'stale';
 

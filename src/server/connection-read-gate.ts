@@ -5,9 +5,8 @@
 import type { Readable } from 'node:stream';
 import type { Runtime } from '../base/runtime.ts';
 import type { ProtocolWriter } from '../protocol/index.ts';
+import { STALL_MS } from './time-limits.ts';
 
-/** How long a publisher is paused when a receiver of its messages is about to be overrun. */
-const STALL_MS = 5;
 /**
  * How much input is buffered while the connection is read but not parsed. Clients send very little before their login
  * is accepted.

@@ -35,6 +35,7 @@ import {
   ProtocolParser,
   ProtocolWriter,
 } from '../protocol/index.ts';
+import { HANDOVER_MS, LINGER_MS, MAX_TICK_MS } from './time-limits.ts';
 import { clientLabel } from './trace/client-label.ts';
 import { ClientTrace } from './trace/client-trace.ts';
 import type { ConnectionSecurity } from './tls/index.ts';
@@ -48,8 +49,6 @@ import {
   type Subscription,
 } from '../router/index.ts';
 
-/** Longest time between two calls of `tick`. */
-export const MAX_TICK_MS = 1_000;
 /** If more output than this is collected, it is written immediately, not at the end of the turn. */
 const FLUSH_BYTES = 256 * 1024;
 /** If a client's pending output reaches this share of its limit, publishers to it are stalled. */
@@ -58,10 +57,6 @@ const STALL_SHARE = 0.75;
 const HOLD_SHARE = 0.5;
 /** Even when the node has no room for output, publishers to a client with less pending than this are not stalled. */
 const TRIFLING_BYTES = 1024;
-/** How long a client can still read its last line before its transport is destroyed. */
-const LINGER_MS = 500;
-/** Replaces `LINGER_MS` for a client whose last messages are still published. */
-export const HANDOVER_MS = 1_000;
 /** Most bytes accepted from such a client after the end of its connection. Nothing slows it down any more. */
 const MAX_LAST_BYTES = 16 * 1024 * 1024;
 /** For any other reason the server has thrown the client out, which the log tells. */

@@ -6,13 +6,13 @@ import type { Socket } from 'node:net';
 import type { Logger } from '../base/logger.ts';
 import { openFileShares, type OpenFileShares } from '../base/platform/open-files.ts';
 import type { Runtime } from '../base/runtime.ts';
+import { LOG_AGAIN_MS } from '../base/time-limits.ts';
 
 /**
  * For this many descriptors above the clients' share, a refused client is told the reason, which needs its descriptor a
  * little longer.
  */
 const IN_WORDS = 12;
-const LOG_INTERVAL_MS = 60_000;
 
 export class DescriptorGuard {
   readonly #runtime: Runtime;
@@ -35,7 +35,7 @@ export class DescriptorGuard {
     const { clientsEnd, limit } = this.#shares;
     if (descriptor < clientsEnd) return 'welcome';
     const nowMs = this.#runtime.monotonicMs();
-    if (nowMs - this.#lastLogMs >= LOG_INTERVAL_MS) {
+    if (nowMs - this.#lastLogMs >= LOG_AGAIN_MS) {
       this.#lastLogMs = nowMs;
       this.#logger.warn({ maxOpenFiles: limit, keptBack: limit - clientsEnd }, 'client.refused');
     }

@@ -25,7 +25,8 @@ import { ConnectionHistory, MAX_REMEMBERED_SUBSCRIPTIONS } from './connection-hi
 import { ClientMemory } from './memory/client-memory.ts';
 import { PlannedClose } from './planned-close.ts';
 import { type ConnectionReport, failedHandshake } from './connection-report.ts';
-import { ClientConnection, type Incoming, HANDOVER_MS, MAX_TICK_MS } from './connection.ts';
+import { ClientConnection, type Incoming } from './connection.ts';
+import { MAX_TICK_MS, MIN_TICK_MS, SHUTDOWN_MS } from './time-limits.ts';
 import { NO_PROTOCOL_LOG, type ProtocolLog } from '../logging/index.ts';
 import { createRouting, type Routing, type RoutingOptions } from './routing.ts';
 import { RefusalCounts } from './refusal-counts.ts';
@@ -33,11 +34,6 @@ import { withSharedReads } from './shared-reads.ts';
 import { TlsEntrance, type ClientTls, type Greeting } from './tls-entrance.ts';
 import { ChunkPool, type CloseReason, ERR, formatInfo, type ServerInfo } from '../protocol/index.ts';
 import type { SubjectRouter, TurnEnd } from '../router/index.ts';
-
-/** Shortest time between two checks of all connections for their timeouts. */
-const MIN_TICK_MS = 20;
-/** Time for clients to read their last bytes when the server stops. */
-const SHUTDOWN_MS = HANDOVER_MS + 200;
 
 export interface FrontEndOptions {
   readonly runtime: Runtime;

@@ -5,22 +5,12 @@
  */
 import type { Runtime } from '../base/runtime.ts';
 import type { Message } from '../protocol/index.ts';
+import { OPEN_PULL_MS, OPEN_REQUEST_MS, QUIET_MS, UNKNOWN_REQUESTS_MS } from './time-limits.ts';
 
-/** Nearly all requests are answered within this time, and most clients do not wait much longer. */
-const ANSWER_TIMEOUT_MS = 3_000;
-/** Requests from before this object existed are not known. For this time it assumes that there are some. */
-const UNKNOWN_MS = 250;
-/** A pull request is answered immediately, or waits for messages that may never arrive. */
-const PULL_TIMEOUT_MS = 100;
 const PULL_PREFIX = '$JS.API.CONSUMER.MSG.NEXT.';
 /** Prefix of the reply subjects of delivered stream messages. Acks are not answers that anyone waits for. */
 const ACK_PREFIX = '$JS.ACK.';
 const MAX_QUESTIONS = 4_096;
-/**
- * Many clients send their next request right after an answer. The connection must not be closed while that is on its
- * way.
- */
-export const QUIET_MS = 20;
 
 export class OpenQuestions {
   readonly #runtime: Runtime;
@@ -35,7 +25,7 @@ export class OpenQuestions {
   /** `isNew`: the client has not sent any request yet. */
   constructor(runtime: Runtime, { isNew = false } = {}) {
     this.#runtime = runtime;
-    this.#unknownUntilMs = runtime.monotonicMs() + (isNew ? 0 : UNKNOWN_MS);
+    this.#unknownUntilMs = runtime.monotonicMs() + (isNew ? 0 : UNKNOWN_REQUESTS_MS);
   }
 
   /** Calls `listener` whenever the last open request was answered. */
@@ -55,8 +45,8 @@ export class OpenQuestions {
     if (replyEnd === replyStart) return undefined;
     const reply = replyBuffer.toString('latin1', replyStart, replyEnd);
     const isPull = subject.startsWith(PULL_PREFIX);
-    if (isPull) this.#note(this.#pulls, reply, PULL_TIMEOUT_MS);
-    else this.#note(this.#asked, reply, ANSWER_TIMEOUT_MS);
+    if (isPull) this.#note(this.#pulls, reply, OPEN_PULL_MS);
+    else this.#note(this.#asked, reply, OPEN_REQUEST_MS);
     return isPull ? undefined : reply;
   }
 
@@ -67,7 +57,7 @@ export class OpenQuestions {
     this.#settle(this.#pulls, subject);
     if (replyEnd === replyStart) return;
     const reply = replyBuffer.toString('latin1', replyStart, replyEnd);
-    if (!reply.startsWith(ACK_PREFIX)) this.#note(this.#owed, reply, ANSWER_TIMEOUT_MS);
+    if (!reply.startsWith(ACK_PREFIX)) this.#note(this.#owed, reply, OPEN_REQUEST_MS);
   }
 
   /** Forgets what the client must answer, because its input is no longer read. */

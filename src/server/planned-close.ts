@@ -12,26 +12,20 @@ import type { Runtime } from '../base/runtime.ts';
 import type { SubjectRouter } from '../router/index.ts';
 import type { ForeignClient } from './client.ts';
 import { ClientConnection } from './connection.ts';
-import { QUIET_MS } from './open-questions.ts';
+import {
+  CLOSE_POLL_MS,
+  LOGIN_MS,
+  MAX_GAP_MS,
+  MAX_RETURNS_MS,
+  NEXT_INPUT_WITHIN_MS,
+  QUIET_MS,
+  RETURN_MS,
+  SERVING_MS,
+  SETTLING_MS,
+} from './time-limits.ts';
 import { QueueDepartures } from './queue-departures.ts';
 
 const REASON = 'Server Shutdown';
-const POLL_MS = 10;
-
-/** Step 2: longest time between closing two connections gradually. It limits the time for few clients. */
-const MAX_GAP_MS = 1_000;
-/** Step 2: how long the server waits for a moment without open requests. A busy client may never have one. */
-const SERVING_MS = 1_000;
-/** Step 2: after `SERVING_MS`, the connection closes when the client next sends something, or after this time. */
-const NEXT_INPUT_WITHIN_MS = 250;
-/** Step 3: time to log in for a client that reconnects to a stopping node. */
-const LOGIN_MS = 3_000;
-/** Step 3: time to subscribe and to send buffered messages, after the login. */
-const SETTLING_MS = 50;
-/** Step 3: clients try to reconnect within this time, even busy ones. */
-const RETURN_MS = 500;
-/** Step 3: after this time, the server refuses clients that still reconnect to it. */
-const MAX_RETURNS_MS = 5_000;
 
 /** The parts of the front end that a planned close needs. */
 export interface OpenClients {
@@ -147,7 +141,7 @@ export class PlannedClose {
           connection.pause();
           questions.forgetOwed();
         }
-        this.#afterReads(POLL_MS, poll);
+        this.#afterReads(CLOSE_POLL_MS, poll);
       };
       questions.onAnswered(() => {
         this.#afterReads(QUIET_MS, closeIfAnswered);
@@ -168,7 +162,8 @@ export class PlannedClose {
     const runtime = this.#runtime;
     connection.watchQuestions({ isNew: true });
     const untilMs = runtime.monotonicMs() + LOGIN_MS;
-    while (!connection.closed && !connection.greeted && runtime.monotonicMs() < untilMs) await this.#pause(POLL_MS);
+    while (!connection.closed && !connection.greeted && runtime.monotonicMs() < untilMs)
+      await this.#pause(CLOSE_POLL_MS);
     await this.#pause(SETTLING_MS);
     await this.#closeOnceAnswered(connection, { isAlone: false, servingMs: 0 });
   }
@@ -179,7 +174,7 @@ export class PlannedClose {
     const untilMs = runtime.monotonicMs() + MAX_RETURNS_MS;
     let lastSeenMs = runtime.monotonicMs();
     while (runtime.monotonicMs() < Math.min(untilMs, lastSeenMs + RETURN_MS)) {
-      await this.#pause(POLL_MS);
+      await this.#pause(CLOSE_POLL_MS);
       if (this.#clients.connections.size > 0) lastSeenMs = runtime.monotonicMs();
     }
   }

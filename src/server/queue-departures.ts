@@ -4,9 +4,7 @@
  */
 import type { Runtime } from '../base/runtime.ts';
 import type { QueueGroup } from '../router/index.ts';
-
-/** How long the last member of a group waits for another one to come back. Clients retry after two seconds. */
-const RETURN_MS = 2_500;
+import { MEMBER_RETURN_MS } from './time-limits.ts';
 
 export class QueueDepartures {
   readonly #runtime: Runtime;
@@ -21,7 +19,7 @@ export class QueueDepartures {
   tryLeave(groups: readonly QueueGroup[]): boolean {
     const nowMs = this.#runtime.monotonicMs();
     const needsMember = (group: QueueGroup): boolean =>
-      group.members === 1 && nowMs - (this.#leftMs.get(group) ?? -Infinity) < RETURN_MS;
+      group.members === 1 && nowMs - (this.#leftMs.get(group) ?? -Infinity) < MEMBER_RETURN_MS;
     if (groups.some(needsMember)) return false;
     for (const group of groups) this.#leftMs.set(group, nowMs);
     return true;

@@ -2,17 +2,14 @@
  * Owns the times at which a connection to an origin is tried again: not too often, and less often the longer it fails.
  */
 import type { Runtime, Timer } from '../base/runtime.ts';
-
-/** Shortest time between two attempts. */
-const MIN_PAUSE_MS = 2_000;
-/** Shortest time between two attempts after the route to the origin has changed. */
-const MIN_PAUSE_AFTER_CHANGE_MS = 1_000;
-/** Additional pause for each consecutive failure. */
-const FAILURE_PAUSE_MS = 10_000;
-const MAX_FAILURE_PAUSE_MS = 120_000;
-/** Random delay, so that a restarted node doesn't contact all origins at the same moment. */
-const MIN_JITTER_MS = 100;
-const JITTER_SPREAD_MS = 100;
+import {
+  FAILURE_PAUSE_MS,
+  JITTER_SPREAD_MS,
+  MAX_FAILURE_PAUSE_MS,
+  MIN_JITTER_MS,
+  MIN_PAUSE_AFTER_CHANGE_MS,
+  MIN_PAUSE_MS,
+} from './time-limits.ts';
 
 export class Attempts {
   readonly #runtime: Runtime;

@@ -6,16 +6,13 @@ import { apiError, type ApiError } from '../base/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { parseObject } from '../base/json-fields.ts';
 import { formatAsSent } from '../base/time/go-time.ts';
+import { NS_PER_MS } from '../base/time/units.ts';
 import type { StreamSource } from '../stream/index.ts';
 import { copiedLines, readOriginFacts, type Copied, type OriginFacts } from './history-headers.ts';
 import { filtersOf, type OriginKind, type Downstream } from './origin.ts';
+import { ACK_WAIT_MS, INACTIVE_MS, ORIGIN_HEARTBEAT_MS } from './time-limits.ts';
 
 const API_PREFIX = '$JS.API';
-const NS_PER_MS = 1e6;
-const ACK_WAIT_MS = 22 * 3600 * 1000;
-const HEARTBEAT_MS = 1000;
-/** Time after which the origin deletes a consumer without subscribers. */
-const INACTIVE_MS = 10_000;
 const REQUIRED_LEVEL = { mirror: 4, source: 5 } as const;
 const NO_BYTES = Buffer.alloc(0);
 
@@ -56,7 +53,7 @@ export function createRequest(options: CreateOptions): ConsumerRequest {
     replay_policy: 'instant',
     flow_control: true,
     deliver_subject: options.deliverSubject,
-    idle_heartbeat: HEARTBEAT_MS * NS_PER_MS,
+    idle_heartbeat: ORIGIN_HEARTBEAT_MS * NS_PER_MS,
     inactive_threshold: INACTIVE_MS * NS_PER_MS,
     num_replicas: 0,
     direct: true,

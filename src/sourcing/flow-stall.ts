@@ -2,9 +2,7 @@
  * Owns noticing that answers to flow control don't reach an origin. Its heartbeats then keep naming a request that was
  * answered long ago, and it sends no more messages.
  */
-
-/** An answer that has had no effect for this long is not merely on its way. */
-const STALL_MS = 3_000;
+import { FLOW_STALL_MS } from './time-limits.ts';
 
 export class FlowStall {
   #reply = '';
@@ -18,6 +16,6 @@ export class FlowStall {
 
   /** `awaited`: the reply subject that a heartbeat says is unanswered; undefined if there is none. */
   isStalled(awaited: string | undefined, nowMs: number): boolean {
-    return awaited === this.#reply && nowMs - this.#answeredMs >= STALL_MS;
+    return awaited === this.#reply && nowMs - this.#answeredMs >= FLOW_STALL_MS;
   }
 }

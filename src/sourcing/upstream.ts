@@ -36,19 +36,16 @@ import { EarlyDeliveries } from './early-deliveries.ts';
 import { FlowStall } from './flow-stall.ts';
 import type { Copied, OriginFacts } from './history-headers.ts';
 import type { OriginKind, Downstream } from './origin.ts';
+import {
+  MAX_SILENCE_TIMEOUT_MS,
+  SHORT_TIMEOUT_MS,
+  SILENCE_TIMEOUT_MS,
+  STOPPED_CHECK_MS,
+  SUSPECT_MS,
+} from './time-limits.ts';
 import type { UpstreamDelivery, DeliveryReceiver, ReceiverWatch, UpstreamPort } from './types.ts';
 
-/** Heartbeats arrive every second. After this much silence the consumer, or the request for it, counts as lost. */
-const TIMEOUT_MS = 10_000;
-/** On a slow link one large message may take longer, so the timeout doubles with each attempt that brings nothing. */
-const MAX_TIMEOUT_MS = 80_000;
-/** A session with this much silence has missed heartbeats. */
-const SUSPECT_MS = 2_500;
 const UNAVAILABLE = 503;
-/** For requests without whose answer copying can do. */
-const SHORT_TIMEOUT_MS = 2_000;
-/** How often a stopped mirror looks whether it was purged or has opted in. */
-const STOPPED_CHECK_MS = 1_000;
 const LEVEL_REQUIRED = 10185;
 const INVALID_JSON = 10025;
 const IDENTITY_MISMATCH = 10225;
@@ -106,7 +103,7 @@ export class Upstream implements DeliveryReceiver {
   readonly #reply = new AckReply();
   readonly #held = new EarlyDeliveries();
   readonly #stall = new FlowStall();
-  #maxWaitMs = TIMEOUT_MS;
+  #maxWaitMs = SILENCE_TIMEOUT_MS;
   /** Receivers of the last request to an external origin. Undefined: the origin is not external. */
   #way: ReceiverWatch | undefined;
   #state: 'stopped' | 'waiting' | 'asking' | 'running' = 'stopped';
@@ -236,7 +233,7 @@ export class Upstream implements DeliveryReceiver {
         this.#report(noWay);
         if (this.isRunning) this.#lost('the way to upstream is gone');
       } else if (!this.isRunning || runtime.monotonicMs() - this.#quietSinceMs >= SUSPECT_MS) {
-        this.#maxWaitMs = TIMEOUT_MS;
+        this.#maxWaitMs = SILENCE_TIMEOUT_MS;
         this.#attempts.retrySoon();
       }
     });
@@ -253,7 +250,7 @@ export class Upstream implements DeliveryReceiver {
   #timedOut(reason: string): void {
     if (this.#way?.taken === true) {
       this.#report(reason);
-      this.#maxWaitMs = Math.min(2 * this.#maxWaitMs, MAX_TIMEOUT_MS);
+      this.#maxWaitMs = Math.min(2 * this.#maxWaitMs, MAX_SILENCE_TIMEOUT_MS);
     }
     this.#lost(reason);
   }
@@ -457,7 +454,7 @@ export class Upstream implements DeliveryReceiver {
       return;
     }
     const stalled = headerValue(headers, 'Nats-Consumer-Stalled', 'latin1');
-    this.#maxWaitMs = TIMEOUT_MS;
+    this.#maxWaitMs = SILENCE_TIMEOUT_MS;
     if (!this.#stall.isStalled(stalled, this.#options.runtime.monotonicMs())) this.#error = undefined;
     else if (this.#error === undefined) this.#reportStall();
     if (stalled !== undefined) this.#answerFlowControl(stalled);
@@ -496,7 +493,7 @@ export class Upstream implements DeliveryReceiver {
       else this.#lost('nothing comes from upstream any more');
       return;
     }
-    this.#silence = runtime.after(Math.min(leftMs, TIMEOUT_MS), () => {
+    this.#silence = runtime.after(Math.min(leftMs, SILENCE_TIMEOUT_MS), () => {
       this.#watchSilence();
     });
   }

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { FileSystem, VolumeSpace } from '../base/file-system.ts';
 import type { Logger } from '../base/logger.ts';
 import { pause, type Runtime, type Timer } from '../base/runtime.ts';
+import { SPACE_FRESH_MS, SPACE_POLL_MS, SPACE_RETRY_MS } from './time-limits.ts';
 
 const RESERVE_FILE = 'reserve';
 const MIB = 1024 * 1024;
@@ -16,13 +17,8 @@ const MAX_RESERVE_BYTES = 64 * MIB;
 const MAX_SEGMENT_BYTES = 64 * MIB;
 const MIN_SEGMENT_BYTES = 4 * MIB;
 const SLICE_BYTES = MIB;
-const POLL_MS = 1000;
 /** Space counts as sufficient again at this multiple of the low-water mark. */
 const ENOUGH_AGAIN = 1.25;
-/** Interval of attempts while writes wait for space. */
-const RETRY_MS = 100;
-/** A measurement is used for this long before the next one. */
-const FRESH_MS = 20;
 
 /** How the space of a volume is divided. */
 export interface SpaceMarks {
@@ -81,7 +77,7 @@ export class DiskSpace {
 
   /** True if the index has enough space to write. */
   async hasRoom(): Promise<boolean> {
-    if (this.#runtime.monotonicMs() - this.#lookedMs > FRESH_MS) await this.#look();
+    if (this.#runtime.monotonicMs() - this.#lookedMs > SPACE_FRESH_MS) await this.#look();
     return this.#freeBytes >= INDEX_BYTES;
   }
 
@@ -93,7 +89,7 @@ export class DiskSpace {
       () => false,
     );
     if (hadReserve) await this.#giveUpReserve();
-    else await pause(this.#runtime, RETRY_MS);
+    else await pause(this.#runtime, SPACE_RETRY_MS);
     await this.#look();
   }
 
@@ -139,7 +135,7 @@ export class DiskSpace {
 
   #pollLater(): void {
     if (this.#closed) return;
-    this.#timer = this.#runtime.after(POLL_MS, () => {
+    this.#timer = this.#runtime.after(SPACE_POLL_MS, () => {
       void this.#poll();
     });
   }

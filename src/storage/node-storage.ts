@@ -26,6 +26,7 @@ import {
 import type { KeyRange, KeyValueDisk } from './key-value-disk.ts';
 import { LostGroups } from './lost-groups.ts';
 import { openValue, sealNumber, sealValue } from './sealed-value.ts';
+import { LAGGING_SYNC_MS, PEER_COUNTERS_MS } from './time-limits.ts';
 import { WriteBatch } from './write-batch.ts';
 
 /**
@@ -40,9 +41,6 @@ export type SyncInterval = 'always' | number;
  */
 export type Durability = 'forced' | 'configured' | 'lagging' | 'private';
 
-const LAGGING_SYNC_MS = 1_000;
-/** Counters of peers get a batch of their own when there was no other for this long. */
-const PEER_COUNTERS_MS = 200;
 /** Keys deleted per batch when a group is deleted. */
 const DESTROY_SLICE = 512;
 /** Reading this many keys takes about as long as opening another iterator. */

@@ -16,6 +16,7 @@ import { OpenPurges } from './removal/open-purges.ts';
 import { StreamDigest } from './stream-digest.ts';
 import { ScheduleIndex } from './schedules/schedule-index.ts';
 import { SourcePositions } from './source-positions.ts';
+import { MAX_ID_AGEING_US } from './time-limits.ts';
 import type { StreamConfig, StreamState } from './types.ts';
 
 /** Range of sequences that remain to be checked after a change of configuration: [from, until]. */
@@ -26,8 +27,6 @@ export interface Sweep {
 
 /** The longest history of a bucket. */
 const MAX_LINKED_PER_SUBJECT = 64;
-/** Where ids outlast pauses, they age by at most this much between two entries. */
-const MAX_ID_AGEING_US = 2_000_000;
 
 export class ReplicatedState {
   readonly store: MessageStore;

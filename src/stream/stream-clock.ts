@@ -9,20 +9,12 @@
  */
 import type { TimestampUs } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
+import { US_PER_MS } from '../base/time/units.ts';
+import { FRESH_AFTER_MS, HISTORY_US, MIN_CLOCK_STEP_US } from './time-limits.ts';
 
-const US_PER_MS = 1000;
 /** Speed of the stream's time while it is ahead of the clock: an hour is made up for in ten hours. */
 const PACE_AHEAD = 0.9;
-/**
- * If entries arrive faster than they were created, by more than this, they are history: read from the log, or sent by a
- * leader to a replica that was behind.
- */
-const HISTORY_US = 1_000_000;
-/** After this time without history, entries count as fresh. */
-const FRESH_AFTER_MS = 2000;
 
-/** Smallest step forward of the clock, or between the clocks of two leaders, that is excluded from ages. */
-const MIN_STEP_US = 10_000_000;
 const MAX_STEPS = 16;
 
 /** A jump of the stream's time from `beforeUs` to `afterUs`. */
@@ -124,7 +116,7 @@ export class StreamClock {
   /** Fresh entries show what the stream's time would be without a change of the clock. */
   #noticeStep(nowMs: number): void {
     const beforeUs = this.#entryUs + (nowMs - this.#entryMs) * US_PER_MS;
-    if (this.#lastUs - beforeUs < MIN_STEP_US) return;
+    if (this.#lastUs - beforeUs < MIN_CLOCK_STEP_US) return;
     this.#steps.push({ beforeUs, afterUs: this.#lastUs });
     if (this.#steps.length > MAX_STEPS) this.#steps.shift();
     // Until new entries arrive, there is nothing to compare the clock with.

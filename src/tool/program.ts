@@ -9,6 +9,7 @@ import { styleFor, forTerminal } from './output/index.ts';
 import { flag, toggle } from './parameters/index.ts';
 import { countOptionWords, isHelp, parse } from './parse.ts';
 import { didYouMean } from './suggestion.ts';
+import { CLEANING_UP_MS } from './time-limits.ts';
 
 const SUCCESS = 0;
 const FAILURE = 1;
@@ -17,7 +18,6 @@ const USAGE = 2;
 const INTERRUPTED = 130;
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
-const CLEANING_UP_MS = 300;
 
 /** `words` are the arguments without the program's name. Never throws: errors are printed to stderr. */
 export async function runTool(words: readonly string[], io: ProcessIo): Promise<number> {

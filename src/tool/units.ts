@@ -1,4 +1,5 @@
 /** Owns reading and formatting quantities: bytes, durations, counts and times. */
+import { NS_PER_MS } from '../base/time/units.ts';
 import { UsageError } from './failure.ts';
 
 const BYTE_UNITS: Readonly<Record<string, number>> = {
@@ -39,7 +40,6 @@ const DURATION_UNITS_MS: Readonly<Record<string, number>> = {
   w: 7 * 86_400_000,
   y: 365 * 86_400_000,
 };
-const NANOS_PER_MS = 1_000_000;
 
 /** Reads `5m`, `1h30m`, `250ms`, `2d` or `0`. Returns milliseconds. @throws {UsageError} */
 export function parseDuration(text: string): number {
@@ -52,11 +52,11 @@ export function parseDuration(text: string): number {
 
 /** The API's durations are nanoseconds. */
 export function toNanos(milliseconds: number): number {
-  return Math.round(milliseconds * NANOS_PER_MS);
+  return Math.round(milliseconds * NS_PER_MS);
 }
 
 export function fromNanos(nanos: number): number {
-  return nanos / NANOS_PER_MS;
+  return nanos / NS_PER_MS;
 }
 
 /** Reads a date, a date with time, or a duration before `now`. Returns RFC 3339. @throws {UsageError} */

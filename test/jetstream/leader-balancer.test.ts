@@ -5,7 +5,8 @@ import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { StreamAssignment } from '../../src/cluster/index.ts';
 import type { Term } from '../../src/raft/index.ts';
-import { LeaderBalancer, PERIOD_MS, type LeaderBalancerOptions } from '../../src/jetstream/upkeep/leader-balancer.ts';
+import { LeaderBalancer, type LeaderBalancerOptions } from '../../src/jetstream/upkeep/leader-balancer.ts';
+import { BALANCING_PERIOD_MS } from '../../src/jetstream/time-limits.ts';
 import { Random } from '../sim/random.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
 
@@ -55,8 +56,8 @@ class Cluster {
 
   async run(periods: number): Promise<void> {
     for (let step = 0; step < periods * 10; step++) {
-      for (const stream of this.streams) stream.lastSeq += (stream.rate * PERIOD_MS) / 10_000;
-      await this.#time.run(PERIOD_MS / 10);
+      for (const stream of this.streams) stream.lastSeq += (stream.rate * BALANCING_PERIOD_MS) / 10_000;
+      await this.#time.run(BALANCING_PERIOD_MS / 10);
     }
   }
 

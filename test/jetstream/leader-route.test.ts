@@ -5,13 +5,13 @@ import type { NodeId } from '../../src/base/brand.ts';
 import type { ClusterNode } from '../../src/cluster/index.ts';
 import type { GroupId } from '../../src/raft/index.ts';
 import {
+  type Lane,
   LeaderRoute,
   LeaderTask,
-  LEADER_WAIT_MS,
-  type Lane,
   type RoutedCluster,
   type TaskResult,
 } from '../../src/jetstream/leader-route.ts';
+import { LEADER_WAIT_MS } from '../../src/base/time-limits.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const SELF = 'n1' as NodeId;

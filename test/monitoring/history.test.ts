@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
-import { History, INTERVAL_MS } from '../../src/monitoring/history/index.ts';
+import { History } from '../../src/monitoring/history/index.ts';
+import { SAMPLE_INTERVAL_MS } from '../../src/monitoring/time-limits.ts';
 import type { ReplicaLoad } from '../../src/monitoring/loads.ts';
 import { replicaLoad } from './fixture.ts';
 
@@ -81,7 +82,7 @@ test('rates and backlogs are there before the first request, for the last 15 min
 test('a late sample fills the intervals that it missed, and a time under another leader stays empty', async () => {
   const { node, pass, latest } = simulatedNode(1);
   await pass(1);
-  await pass(1, 2 * INTERVAL_MS);
+  await pass(1, 2 * SAMPLE_INTERVAL_MS);
   node.leads = false;
   await pass(2);
   node.leads = true;

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { GroupId } from '../../src/raft/index.ts';
-import { ELECTION_GRACE_MS, StreamOutages } from '../../src/monitoring/stream-outages.ts';
+import { ELECTION_GRACE_MS } from '../../src/monitoring/time-limits.ts';
+import { StreamOutages } from '../../src/monitoring/stream-outages.ts';
 
 const members = ['n1', 'n2', 'n3'] as NodeId[];
 

@@ -2,6 +2,7 @@
 import { decodeRequest, int64, list, mapOf, struct, text, uint64, type Decoded } from '../../base/api-decoder.ts';
 import type { TimestampUs } from '../../base/brand.ts';
 import { heldInBackup } from '../../base/setting-keys.ts';
+import { NS_PER_US, US_PER_MS } from '../../base/time/units.ts';
 import {
   ackWaitMs,
   allowedReplicas,
@@ -47,8 +48,6 @@ type StateJson = NonNullable<Decoded<(typeof ARCHIVED_CONSUMER)['fields']>['stat
 
 const MAX_PENDING = 1_000_000;
 const MAX_DELIVERIES = 2 ** 32 - 1;
-const NS_PER_US = 1000;
-const US_PER_MS = 1000;
 
 export function archivedConsumerJson({ config, state, retries, exhausted }: ArchivedConsumer): object {
   const redelivered = state.pending.filter(({ attempts }) => attempts > 1);

@@ -3,6 +3,7 @@ import { choice, flag, struct, text, type Decoded } from '../../base/api-decoder
 import type { TimestampUs } from '../../base/brand.ts';
 import { CONSUMER_FIELDS } from '../../base/config/consumer-fields.ts';
 import { fieldsOf, finerTimes, readFields, writeFields } from '../../base/config/field.ts';
+import { NS_PER_US } from '../../base/time/units.ts';
 import type {
   ConsumerConfig,
   ConsumerConfigRequest,
@@ -11,8 +12,6 @@ import type {
   SequencePair,
 } from '../../consumer/index.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
-
-const NS_PER_US = 1000;
 
 const CONSUMER_CONFIG_FIELDS = fieldsOf(CONSUMER_FIELDS);
 export type ConsumerConfigJson = Decoded<typeof CONSUMER_CONFIG_FIELDS>;

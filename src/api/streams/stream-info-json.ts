@@ -3,6 +3,7 @@ import type { NodeId, TimestampUs } from '../../base/brand.ts';
 import { writeFields } from '../../base/config/field.ts';
 import { PLACEMENT, SOURCE } from '../../base/config/stream-fields.ts';
 import { invariant } from '../../base/errors.ts';
+import { CURRENT_WITHIN_MS } from '../../base/time-limits.ts';
 import { msToNanos } from '../../base/time/go-duration.ts';
 import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import type { GroupStatus, PeerStatus } from '../../raft/index.ts';
@@ -15,9 +16,6 @@ import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { peerId } from '../wire.ts';
 
 const NEVER_ACTIVE = -1;
-
-/** A replica that keeps up counts as current if it was in contact within this time. */
-const CURRENT_WITHIN_MS = 10_000;
 
 /** Returns all members of a stream's info except those for paging. */
 export function streamInfoJson(

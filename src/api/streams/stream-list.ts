@@ -9,13 +9,13 @@ import type { StreamAssignment } from '../../cluster/index.ts';
 import type { ApiBackend } from '../backend.ts';
 import { clampOffset, decodeOptionalBody, failure, pageOf, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
+import { GATHER_TIMEOUT_MS } from '../time-limits.ts';
 import { peerId } from '../wire.ts';
 import { askForStreamInfo, assignedConfig } from './stream-info-json.ts';
 import { streamsWithSubject } from './stream-names.ts';
 import { streamConfigJson, UNKNOWN_STATE_JSON } from './stream-wire.ts';
 
 const STREAMS_PER_PAGE = 256;
-const GATHER_TIMEOUT_MS = 4000;
 
 const REQUEST = { rootType: 'JSApiStreamListRequest', fields: { offset: int, subject: subjectText } } as const;
 

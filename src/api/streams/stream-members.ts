@@ -16,14 +16,9 @@ import type { NodeId } from '../../base/brand.ts';
 import type { PlacementWish, StreamAssignment } from '../../cluster/index.ts';
 import type { StreamConfig } from '../../stream/index.ts';
 import type { ApiBackend } from '../backend.ts';
+import { SCALE_DOWN_CHECK_MS, SCALE_DOWN_WAIT_MS, STANDING_TIMEOUT_MS } from '../time-limits.ts';
 import { askForStreamInfo, assignedConfig } from './stream-info-json.ts';
 import { plainConfig } from './stream-request.ts';
-
-/** Time limit for learning the state of the replicas, which decides which of them stay. */
-const STANDING_TIMEOUT_MS = 2000;
-/** A scale-down usually takes a few commits, and an election if its leader has just failed. */
-const SCALE_DOWN_WAIT_MS = 1500;
-const SCALE_DOWN_CHECK_MS = 10;
 
 export type NewMembers =
   { readonly ok: true; readonly members: readonly NodeId[] } | { readonly ok: false; readonly error: ApiError };

@@ -8,11 +8,9 @@ import type { StreamAssignment, CatalogueChange } from '../../cluster/index.ts';
 import type { StreamConfig, StreamConfigRequest } from '../../stream/index.ts';
 import { decodeBody, failure, success } from '../call.ts';
 import type { Answer, Call } from '../call.ts';
+import { NEW_STREAM_TIMEOUT_MS } from '../time-limits.ts';
 import { askForStreamInfo } from './stream-info-json.ts';
 import { STREAM_CONFIG_REQUEST, toStreamConfigRequest } from './stream-wire.ts';
-
-/** Time to place the stream, open its group on all replicas and elect a leader. */
-const READY_TIMEOUT_MS = 4500;
 
 export type StreamRequest =
   | { readonly ok: true; readonly request: StreamConfigRequest; readonly pedantic: boolean }
@@ -53,7 +51,7 @@ export function creation(account: string, config: StreamConfig): CatalogueChange
 
 /** Answers a successful change with the stream's info, as its leader gives it. */
 export async function answerWithInfo(call: Call, assignment: StreamAssignment, extra: object): Promise<Answer> {
-  const info = await askForStreamInfo(call.backend, assignment, READY_TIMEOUT_MS);
+  const info = await askForStreamInfo(call.backend, assignment, NEW_STREAM_TIMEOUT_MS);
   if (info === undefined) return failure(JETSTREAM_UNAVAILABLE);
   if (!call.backend.clustered) delete info['cluster'];
   delete info['domain'];

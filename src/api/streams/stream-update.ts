@@ -25,13 +25,11 @@ import type { StreamConfig } from '../../stream/index.ts';
 import { failure } from '../call.ts';
 import type { Answer, Call, Endpoint } from '../call.ts';
 import { askForConsumers } from '../consumers/consumer-list.ts';
+import { CONSUMERS_TIMEOUT_MS } from '../time-limits.ts';
 import { assignedConfig } from './stream-info-json.ts';
 import { checkRoom, configLimits } from './stream-limits.ts';
 import { lastingReconfiguration, moveObstacle, newMembers, type NewMembers } from './stream-members.ts';
 import { answerWithInfo, checkSubjectName, plainConfig, readStreamRequest } from './stream-request.ts';
-
-/** Time limit for reading a stream's consumers, to check them against new limits. */
-const CONSUMERS_TIMEOUT_MS = 2000;
 
 type Updated = { readonly assignment: StreamAssignment } | { readonly refusal: Answer };
 

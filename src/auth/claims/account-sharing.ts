@@ -6,6 +6,7 @@
 import { flagIn, type JsonObject, numberIn, objectIn, objectsIn, textIn } from '../../base/json-fields.ts';
 import { untimely } from '../../base/nats-jwt.ts';
 import { isSubjectSubset } from '../../base/subjects.ts';
+import { NS_PER_MS } from '../../base/time/units.ts';
 import {
   type AccountOptions,
   assembleSharing,
@@ -16,7 +17,6 @@ import {
 } from '../../config/index.ts';
 import type { AccountClaims } from './account-claims.ts';
 
-const NS_PER_MS = 1e6;
 /** The system account exports these whether its claims say so or not. Each account may only ask about itself. */
 const SYSTEM_EXPORTS: readonly JsonObject[] = ['CONNZ', 'STATZ'].map((document) => ({
   type: 'service',

@@ -1,8 +1,7 @@
 /** Owns reading permissions from claims: `pub`, `sub` and `resp`. */
 import { isObject, type JsonObject, numberIn, objectIn, textsIn } from '../../base/json-fields.ts';
+import { NS_PER_MS } from '../../base/time/units.ts';
 import { type PermissionOptions, responseOptions, type SubjectRules, withResponses } from '../../config/index.ts';
-
-const NS_PER_MS = 1e6;
 
 /** Undefined: the claims say nothing about permissions. */
 export function permissionClaims(claims: JsonObject): PermissionOptions | undefined {

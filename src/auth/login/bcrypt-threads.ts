@@ -6,11 +6,10 @@ import { createRequire } from 'node:module';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import type { Logger } from '../../base/logger.ts';
+import { IDLE_THREAD_MS } from '../time-limits.ts';
 import { LoginTurns, type PasswordCheck } from './login-turns.ts';
 
 const MAX_THREADS = 8;
-/** An idle thread is kept this long for further logins, then ended to save memory. */
-const IDLE_MS = 10_000;
 /**
  * Added to the server's `nice` value for the threads: if processor time is short, the event loop comes first. Only root
  * may set a lower value than the server has.
@@ -141,7 +140,7 @@ class BcryptThread {
   /** An idle thread must not keep the process alive. */
   #rest(): void {
     this.#worker.unref();
-    this.#idleTimer = setTimeout(() => void this.#worker.terminate(), IDLE_MS).unref();
+    this.#idleTimer = setTimeout(() => void this.#worker.terminate(), IDLE_THREAD_MS).unref();
   }
 
   #settle(matches: boolean | undefined): void {

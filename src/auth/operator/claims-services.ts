@@ -10,6 +10,7 @@ import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { DirectoryResolverOptions, OperatorOptions } from '../../config/index.ts';
 import type { ReceivedMessage, Router } from '../../router/index.ts';
 import { readAccount } from '../claims/index.ts';
+import { FIRST_SYNC_MS, SYNC_TIMEOUT_MS } from '../time-limits.ts';
 import type { ClaimsDirectory } from './claims-directory.ts';
 import type { ClaimsInquiry } from './claims-inquiry.ts';
 import { type ClaimsStore, isNewer, subjectOf } from './claims-store.ts';
@@ -18,12 +19,6 @@ import type { TrustedAccounts } from './trusted-accounts.ts';
 const PACK_SUBJECT = '$SYS.REQ.CLAIMS.PACK';
 /** Like `PACK_SUBJECT`, but every server answers, so that a server learns from all others what it missed. */
 const PACK_OF_ALL_SUBJECT = '$SYS._MILLRACE.CLAIMS.PACK';
-/**
- * Delay of the first attempt to catch up: a starting server needs time to learn of the others. Each further delay is
- * twice as long.
- */
-const FIRST_SYNC_MS = 500;
-const SYNC_TIMEOUT_MS = 5_000;
 
 export interface ClaimsServicesOptions {
   readonly operator: OperatorOptions;

@@ -9,9 +9,9 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { FrontEnd, OtherServers } from '../../server/index.ts';
 import { ERR } from '../../protocol/index.ts';
+import { CLIENT_COUNTS_TIMEOUT_MS } from '../time-limits.ts';
 
 const SERVICE = 'accounts.clients';
-const REPORT_TIMEOUT_MS = 5_000;
 const NO_BODY = Buffer.alloc(0);
 
 interface Clients {
@@ -98,7 +98,7 @@ export class ClusterClients implements OtherServers {
     const report: Report = { isComplete, accounts: Array.from(named, (account) => [account, this.#here(account)]) };
     const body = Buffer.from(JSON.stringify(report));
     for (const node of to) {
-      this.#options.cluster.request(node, SERVICE, body, REPORT_TIMEOUT_MS).catch(() => {
+      this.#options.cluster.request(node, SERVICE, body, CLIENT_COUNTS_TIMEOUT_MS).catch(() => {
         // A node of the first version has no such service. A node whose link broke gets a complete report later.
       });
     }

@@ -4,13 +4,11 @@
  */
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { RouteHandle, Router } from '../../router/index.ts';
+import { HUB_ANSWERS_MS, RESOLVERS_SETTLE_MS } from '../time-limits.ts';
 import { type ClaimsInquiry, lookupSubject } from './claims-inquiry.ts';
 import { type ClaimsStore, isNewer, subjectOf } from './claims-store.ts';
 import type { TrustedAccounts } from './trusted-accounts.ts';
 
-/** Changes of the resolvers within this time cause one round of requests. */
-const SETTLE_MS = 500;
-const ANSWERS_MS = 10_000;
 const NO_BODY = Buffer.alloc(0);
 
 export interface HubClaimsOptions {
@@ -33,7 +31,7 @@ export class HubClaims {
     const { router, runtime, systemAccount, hasHub } = options;
     this.#resolvers = router.openRoute(systemAccount, lookupSubject(systemAccount), () => {
       if (!hasHub()) return;
-      this.#timer ??= runtime.after(SETTLE_MS, () => {
+      this.#timer ??= runtime.after(RESOLVERS_SETTLE_MS, () => {
         this.#timer = undefined;
         for (const account of options.store.directory?.accounts() ?? []) this.#refresh(account);
       });
@@ -48,7 +46,7 @@ export class HubClaims {
   #refresh(account: string): void {
     const { inquiry, store, accounts } = this.#options;
     inquiry.gather(lookupSubject(account), NO_BODY, {
-      forMs: ANSWERS_MS,
+      forMs: HUB_ANSWERS_MS,
       onAnswer: (payload) => {
         const jwt = payload.toString('utf8');
         const known = accounts.get(account)?.jwt;

@@ -10,11 +10,7 @@ import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
 import { type DefaultDomains, type OperatorOptions, withDefaultDomain } from '../../config/index.ts';
 import { type AccountClaims, type ReadAccount, readAccount, shareAccounts } from '../claims/index.ts';
-
-/** Longest delay for the next check: timers do not support much more. */
-const MAX_REVIEW_MS = 24 * 60 * 60 * 1000;
-/** Shortest time between two requests for an account whose claims have expired. */
-const RENEWAL_GAP_MS = 1000;
+import { MAX_REVIEW_MS, RENEWAL_GAP_MS } from '../time-limits.ts';
 
 export interface TrustedAccountsOptions {
   readonly operator: OperatorOptions;

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { statfsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import type { VolumeSpace } from '../file-system.ts';
+import { FREE_SPACE_TIMEOUT_MS } from '../time-limits.ts';
 
 /** Result of Node's `statfs`. `blocks` and `bavail` count fragments, but Node does not report the fragment size. */
 export interface FileSystemFacts {
@@ -14,7 +15,6 @@ export interface FileSystemFacts {
 
 /** On file systems with a transfer size up to this one, fragments have the same size. */
 const LARGEST_COMMON_BLOCK = 4096;
-const DF_TIMEOUT_MS = 2000;
 /** Fragment size by directory. It doesn't change while the file system is mounted. */
 const fragments = new Map<string, number>();
 
@@ -60,7 +60,7 @@ function totalKibibytes(directory: string): number | undefined {
   try {
     const text = execFileSync('df', ['-kP', directory], {
       encoding: 'utf8',
-      timeout: DF_TIMEOUT_MS,
+      timeout: FREE_SPACE_TIMEOUT_MS,
       stdio: ['ignore', 'pipe', 'ignore'],
     });
     const [, total] = /\s(\d+)\s+\d+\s+\d+\s+\d+%/.exec(text) ?? [];

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
+import { OPEN_RETRY_MS } from '../time-limits.ts';
 
 /** Reserved for database files, threads, name resolution and other nodes: this many, or this part of a small limit. */
 const KEPT_BACK = 40;
@@ -13,7 +14,6 @@ const KEPT_BACK_PART = 1 / 4;
 const SHARE_PART = 1 / 16;
 const MIN_SHARE = 4;
 const MAX_SEGMENTS = 128;
-const RETRY_MS = 25;
 
 export interface OpenFileShares {
   /** Infinity if the system doesn't report the limit. */
@@ -59,7 +59,7 @@ export async function openWithRetries(path: string, flags: string | number, mode
       return await open(path, flags, mode);
     } catch (error) {
       if (!isOutOfOpenFiles(error)) throw error;
-      await delay(RETRY_MS);
+      await delay(OPEN_RETRY_MS);
     }
   }
 }

@@ -3,9 +3,7 @@
  * from the monotonic one.
  */
 import type { Runtime } from '../runtime.ts';
-
-/** Smaller differences may come from reading two clocks one after the other. */
-const MIN_STEP_MS = 1000;
+import { MIN_CLOCK_STEP_MS } from '../time-limits.ts';
 
 export class ClockWatch {
   readonly #runtime: Runtime;
@@ -21,7 +19,7 @@ export class ClockWatch {
     const aheadMs = this.#readAheadMs();
     const stepMs = aheadMs - this.#aheadMs;
     this.#aheadMs = aheadMs;
-    return Math.abs(stepMs) < MIN_STEP_MS ? 0 : stepMs;
+    return Math.abs(stepMs) < MIN_CLOCK_STEP_MS ? 0 : stepMs;
   }
 
   #readAheadMs(): number {

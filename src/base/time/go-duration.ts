@@ -1,4 +1,5 @@
 /** Owns durations in Go's notation, such as `1.5s`, `2m30s` or `500ms`, which clients and configuration files use. */
+import { NS_PER_MS } from './units.ts';
 
 const UNIT_NS: Readonly<Record<string, number>> = {
   ns: 1,
@@ -11,7 +12,6 @@ const UNIT_NS: Readonly<Record<string, number>> = {
   h: 3600e9,
 };
 const MAX_DURATION_TEXT = 64;
-const NS_PER_MS = 1_000_000;
 const MS_PER_MINUTE = 60_000;
 const MS_PER_HOUR = 3_600_000;
 

@@ -11,10 +11,9 @@ import { UnavailableError } from '../../base/errors.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import type { GroupId, GroupStatus } from '../../raft/index.ts';
 import type { Requests } from '../requests.ts';
+import { CATALOGUE_RETRY_MS, CATALOGUE_TIMEOUT_MS } from '../time-limits.ts';
 
 const SERVICE = 'cluster.catalogueIndex';
-const TIMEOUT_MS = 2_000;
-const RETRY_MS = 50;
 const INDEX_BYTES = 8;
 const ANSWER_BYTES = 12;
 const QUESTION = Buffer.from([1]);
@@ -62,7 +61,7 @@ export class CatalogueCurrency {
       const node = leader();
       if (index === undefined && node !== undefined) {
         // The node may not lead any more. The next attempt asks the current leader.
-        const answer = await requests.request(node, SERVICE, QUESTION, TIMEOUT_MS).catch(() => undefined);
+        const answer = await requests.request(node, SERVICE, QUESTION, CATALOGUE_TIMEOUT_MS).catch(() => undefined);
         if (answer !== undefined && answer.length >= INDEX_BYTES) index = Number(answer.readBigUInt64BE());
         // Streams that are created while this node catches up are new to it, too.
         if (answer?.length === ANSWER_BYTES) newGroupsBeginAt(answer.readUInt32BE(INDEX_BYTES) as GroupId);
@@ -71,7 +70,7 @@ export class CatalogueCurrency {
         newGroupsBeginAt(nextGroup());
         return;
       }
-      await pause(this.#options.runtime, RETRY_MS);
+      await pause(this.#options.runtime, CATALOGUE_RETRY_MS);
     }
     await new Promise<never>(() => undefined);
   }

@@ -16,6 +16,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
+import { ANY_FOUNDER_AFTER_MS, FOUNDING_REQUEST_TIMEOUT_MS, FOUNDING_RETRY_MS } from '../time-limits.ts';
 import {
   compareBallots,
   MAX_META_VOTERS,
@@ -31,11 +32,6 @@ import type { StateKeeper } from '../state-keeper.ts';
 import { decodeFormationReply, decodeFormationRequest, encodeFormationReply, encodeFormationRequest } from '../wire.ts';
 
 const FORMATION_SERVICE = 'cluster.form';
-/** After this time any node may propose, not only the one with the smallest name. */
-const ANYBODY_AFTER_MS = 6000;
-const REQUEST_TIMEOUT_MS = 1500;
-/** Wait between two attempts, drawn from [min, 2 min), so that competing nodes don't repeat at the same time. */
-const RETRY_MS = 200;
 /** Each failed attempt doubles that wait, up to this many times: on slow machines, attempts would overlap for ever. */
 const MAX_DOUBLINGS = 4;
 const META_ID_CHARS = 16;
@@ -94,7 +90,8 @@ export class Formation {
     }
     if (this.#isDone()) return;
     this.#timer?.cancel();
-    const delayMs = RETRY_MS * 2 ** Math.min(this.#failures, MAX_DOUBLINGS) * (1 + this.#options.runtime.random());
+    const delayMs =
+      FOUNDING_RETRY_MS * 2 ** Math.min(this.#failures, MAX_DOUBLINGS) * (1 + this.#options.runtime.random());
     this.#timer = this.#options.runtime.after(delayMs, () => void this.reconsider());
   }
 
@@ -133,7 +130,7 @@ export class Formation {
     const needed = keeper.state.accepted === undefined ? size : majorityOf(size);
     if (knownNodes.self.expectedNodes === 0 || nodes.length < needed) return false;
     const first = this.#connected().find(({ expectedNodes }) => expectedNodes > 0)!;
-    return first.node === knownNodes.self.node || runtime.monotonicMs() - this.#startedMs >= ANYBODY_AFTER_MS;
+    return first.node === knownNodes.self.node || runtime.monotonicMs() - this.#startedMs >= ANY_FOUNDER_AFTER_MS;
   }
 
   async #attempt({ nodes, size }: Participants): Promise<void> {
@@ -171,7 +168,7 @@ export class Formation {
     const granted = new Map<NodeId, FormationReply>();
     const asked = nodes.map(async (node) => {
       try {
-        const answer = await this.#options.requests.request(node, FORMATION_SERVICE, body, REQUEST_TIMEOUT_MS);
+        const answer = await this.#options.requests.request(node, FORMATION_SERVICE, body, FOUNDING_REQUEST_TIMEOUT_MS);
         return decodeFormationReply(answer);
       } catch {
         // The node is unreachable or too slow: it counts as not granted, and is asked again in the next attempt.

@@ -8,6 +8,7 @@ import { type Logger, worded } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import { GROWN } from '../cluster-identity.ts';
+import { FOUNDERS_LATE_MS, JOIN_RETRY_MS, JOIN_TIMEOUT_MS } from '../time-limits.ts';
 import { Formation } from './formation.ts';
 import type { MetaGroup } from './formation-protocol.ts';
 import { randomBase62 } from '../catalogue/group-name.ts';
@@ -27,13 +28,8 @@ const JOIN_SERVICE = 'cluster.join';
 const OBSERVE_SERVICE = 'cluster.observe';
 /** Request of a restarted node that still has its part of the group, and may have been removed while it was down. */
 const COME_BACK_SERVICE = 'cluster.comeBack';
-/** Far longer than a change of members, which may be waiting for this very node, can hold up the answer. */
-const JOIN_TIMEOUT_MS = 60_000;
-const JOIN_RETRY_MS = 500;
 const META_ID_CHARS = 16;
 const ALL_GROUPS = 0xffff_ffff;
-/** Nodes that start together have found each other by then. */
-const FOUNDERS_LATE_MS = 2000;
 const NO_BODY = Buffer.alloc(0);
 
 export interface MetaEntryOptions {

@@ -17,13 +17,10 @@ import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { GroupHandle } from '../../raft/index.ts';
+import { META_CHANGE_RETRY_MS, META_CHANGE_TIMEOUT_MS } from '../time-limits.ts';
 import type { MetaGroup } from './formation-protocol.ts';
 import type { MetaMember } from './meta-member.ts';
 import { nextVoters } from './meta-voters.ts';
-
-const RETRY_MS = 1000;
-/** If a change takes longer than this, it probably waits for a failed node, and the next change gets its turn. */
-const CHANGE_TIMEOUT_MS = 10_000;
 
 export interface MetaKeeperOptions {
   readonly meta: MetaMember;
@@ -110,7 +107,7 @@ export class MetaKeeper {
         // Another leader took over, or there is no quorum: the current leader will check again.
         this.#options.logger.debug({ reason: String(error) }, 'meta.membershipUnchanged');
         this.#timer?.cancel();
-        this.#timer = this.#options.runtime.after(RETRY_MS, () => {
+        this.#timer = this.#options.runtime.after(META_CHANGE_RETRY_MS, () => {
           this.review();
         });
       }
@@ -199,7 +196,7 @@ export class MetaKeeper {
   async #change(handle: GroupHandle, members: Parameters<GroupHandle['changeMembership']>[0]): Promise<void> {
     let timer: Timer | undefined;
     const timeout = new Promise<never>((_resolve, reject) => {
-      timer = this.#options.runtime.after(CHANGE_TIMEOUT_MS, () => {
+      timer = this.#options.runtime.after(META_CHANGE_TIMEOUT_MS, () => {
         reject(new UnavailableError('timeout', 'the change of members waits for a node that is away'));
       });
     });

@@ -2,16 +2,11 @@
 import type { NodeId } from '../../base/brand.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import type { GroupId } from '../../raft/index.ts';
+import { REPORT_COPYING_MS, REPORT_LEADERLESS_MS, RESCUE_POLL_MS } from '../time-limits.ts';
 import type { RescuedStream, RescueReport } from '../types.ts';
 import { nodesThatAre } from './diagnosis.ts';
 import { type DiagnosedStream, type Situation, unknownGroups } from './situation.ts';
 import { type Outcome, type RescueSteps, STOPPED } from './steps.ts';
-
-const POLL_MS = 200;
-/** How long a report waits for streams whose data is being copied. The command waits a little longer. */
-const COPYING_MS = 9 * 60_000;
-/** How long it waits for a stream that has lost its leader again. */
-const STOPPED_MS = 5_000;
 
 export interface ReportSources {
   readonly steps: Pick<RescueSteps, 'ask'>;
@@ -73,10 +68,11 @@ async function awaitOutcomes(
       if (outcome.state === 'waits') ledMs.set(group, nowMs);
     }
     awaited = awaited.filter(
-      ({ group }) => outcomes.get(group)!.state !== 'serves' && nowMs - (ledMs.get(group) ?? startMs) < STOPPED_MS,
+      ({ group }) =>
+        outcomes.get(group)!.state !== 'serves' && nowMs - (ledMs.get(group) ?? startMs) < REPORT_LEADERLESS_MS,
     );
-    if (awaited.length === 0 || nowMs - startMs > COPYING_MS) return outcomes;
-    await pause(runtime, POLL_MS);
+    if (awaited.length === 0 || nowMs - startMs > REPORT_COPYING_MS) return outcomes;
+    await pause(runtime, RESCUE_POLL_MS);
   }
 }
 

@@ -13,14 +13,12 @@ import { UnavailableError } from '../../base/errors.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import { type GroupId, META_GROUP, type Term } from '../../raft/index.ts';
 import { MAX_META_VOTERS } from '../meta/formation-protocol.ts';
+import { RESCUE_PATIENCE_MS, RESCUE_POLL_MS } from '../time-limits.ts';
 import { diagnose, type Diagnosis, needsNoOperator } from './diagnosis.ts';
 import { catalogueSource, type DiagnosedStream, isOpen, isWithinReach, type Situation } from './situation.ts';
 import type { Answer, Question, RescueSteps, Step } from './steps.ts';
 import { groupsOf, type Surveys } from './survey.ts';
 
-/** A wait is given up after this time without progress. */
-const PATIENCE_MS = 30_000;
-const POLL_MS = 200;
 const STREAMS_AT_ONCE = 32;
 
 export interface RunOptions {
@@ -96,13 +94,13 @@ export class RescueRun {
       const awaited = hasLeader ? closed : Number.MAX_SAFE_INTEGER;
       if (awaited < fewest) [fewest, sinceMs] = [awaited, runtime.monotonicMs()];
       // A replica that does not open at all is no better than a damaged one.
-      if (awaited === 0 || runtime.monotonicMs() - sinceMs > PATIENCE_MS) {
+      if (awaited === 0 || runtime.monotonicMs() - sinceMs > RESCUE_PATIENCE_MS) {
         if (!hasLeader) throw new Error('the meta group has no leader');
         const isAllowed = (stream: DiagnosedStream): boolean =>
           !isAutomatic || (stream.storage === 'file' && needsNoOperator(stream));
         return stopped.filter((stream) => isWithinReach(stream, surveys) && isAllowed(stream));
       }
-      await pause(runtime, POLL_MS);
+      await pause(runtime, RESCUE_POLL_MS);
     }
   }
 
@@ -152,7 +150,7 @@ export class RescueRun {
   /** Repeats the step until a meta leader has carried it out. */
   async #changeCatalogue<S extends 'remove' | 'reassign'>(step: S, question: Omit<Question<S>, 'id'>): Promise<void> {
     const { runtime, look } = this.#options;
-    const endMs = runtime.monotonicMs() + PATIENCE_MS;
+    const endMs = runtime.monotonicMs() + RESCUE_PATIENCE_MS;
     for (;;) {
       try {
         this.#metaLeader ??= look().then(({ surveys }) => catalogueSource(surveys)!);
@@ -162,7 +160,7 @@ export class RescueRun {
         if (!(error instanceof UnavailableError) || runtime.monotonicMs() > endMs) throw error;
         this.#metaLeader = undefined;
       }
-      await pause(runtime, POLL_MS);
+      await pause(runtime, RESCUE_POLL_MS);
     }
   }
 

@@ -4,18 +4,12 @@
  */
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
+import { LEADERLESS_MS } from '../../base/time-limits.ts';
 import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import type { MetaEntry } from '../meta/meta-entry.ts';
+import { RESCUE_AFTER_MS, RESCUE_WATCH_MS, SURVEY_AGAIN_MS } from '../time-limits.ts';
 import { type Condition, type Diagnosis, nodesThatAre } from './diagnosis.ts';
 import { isOpen, mayRescueItself, type Situation } from './situation.ts';
-
-const TICK_MS = 1_000;
-/** Far longer than an election, so that a failover causes no survey. */
-const LEADERLESS_MS = 3_000;
-/** The time without a leader after which a rescue starts by itself. */
-const RESCUE_AFTER_MS = 10_000;
-/** A survey takes time with thousands of groups, so it is rare while only an operator or another node can help. */
-const SURVEY_AGAIN_MS = 10_000;
 
 const COMMAND = '"millrace server rescue"';
 const STATES: readonly (readonly [Condition, string])[] = [
@@ -57,7 +51,7 @@ export class RescueWatch {
   }
 
   start(): void {
-    this.#timer = this.#options.runtime.after(TICK_MS, () => {
+    this.#timer = this.#options.runtime.after(RESCUE_WATCH_MS, () => {
       this.start();
       this.#tick();
     });
@@ -99,7 +93,7 @@ export class RescueWatch {
     const overdue = groups.filter((group) => isOverdue(this.#leaderless.get(group)!));
     // After a start, thousands of groups elect in turn. Surveys would only slow them down.
     const areElecting = [...before].some(([group, sinceMs]) => isOverdue(sinceMs) && !this.#leaderless.has(group));
-    if (areElecting) this.#nextSurveyMs = nowMs + TICK_MS / 2;
+    if (areElecting) this.#nextSurveyMs = nowMs + RESCUE_WATCH_MS / 2;
     if (overdue.length === 0) this.#conclude(new Map(), false);
     else if (entry.awaitedFounders() !== undefined) this.#log('cluster.waitsForNodes', this.advice(META_GROUP));
     else if (obstacle() !== undefined) this.#conclude(new Map(overdue.map((group) => [group, obstacle()!])), true);

@@ -8,6 +8,7 @@ import { randomToken } from '../../base/random-token.ts';
 import { pause } from '../../base/runtime.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { KnownNodes } from '../known-nodes.ts';
+import { OTHER_RESCUE_WAIT_MS, RESCUE_POLL_MS } from '../time-limits.ts';
 import type { Rescue, RescueListener, RescueReport } from '../types.ts';
 import { type Course, planOf, resultOf } from './report.ts';
 import { RescueRun } from './rescue-run.ts';
@@ -18,9 +19,6 @@ import { CLAIMED, RescueSteps, type StepsOptions } from './steps.ts';
 /** The apply level of the first version whose nodes know the steps of this rescue. */
 const FIRST_LEVEL = 6;
 const ID_CHARS = 16;
-const POLL_MS = 200;
-/** How long an operator's rescue waits for another one to end. */
-const TURN_MS = 60_000;
 
 export interface RescueOptions extends Omit<StepsOptions, 'endOf' | 'processOf'> {
   readonly knownNodes: KnownNodes;
@@ -97,14 +95,14 @@ export class ClusterRescue implements Rescue {
       await entry.foundWithoutMissing();
       return this.#foundingReport(missing);
     }
-    const endMs = runtime.monotonicMs() + TURN_MS;
+    const endMs = runtime.monotonicMs() + OTHER_RESCUE_WAIT_MS;
     for (;;) {
       try {
         return await this.#run(confirmed);
       } catch (error) {
         if ((error as Error).message !== CLAIMED || runtime.monotonicMs() > endMs) throw error;
       }
-      await pause(runtime, POLL_MS);
+      await pause(runtime, RESCUE_POLL_MS);
     }
   }
 

@@ -10,18 +10,13 @@ import type { MetaEntry } from '../meta/meta-entry.ts';
 import type { MetaKeeper } from '../meta/meta-keeper.ts';
 import type { MetaMember } from '../meta/meta-member.ts';
 import type { Requests } from '../requests.ts';
+import { RESCUE_CLAIM_MS, RESCUE_POLL_MS, RESCUE_SILENCE_MS, RESCUE_STEP_TIMEOUT_MS } from '../time-limits.ts';
 import type { RescuedEnd } from '../types.ts';
 import { isMajority } from './diagnosis.ts';
 import { type CatalogueSurvey, type NodeSurvey, surveyCatalogue, surveyNode } from './survey.ts';
 
 const SERVICE = 'cluster.rescue';
-const STEP_TIMEOUT_MS = 10_000;
-/** A rescue gives up a node that is silent for this long, and a node gives up the rescue. */
-const SILENCE_MS = 15_000;
 const SILENCES: readonly UnavailableError['reason'][] = ['unreachable', 'linkLost', 'timeout'];
-const RETRY_MS = 200;
-/** A claim ends after this time without a step. Its holder may have failed to release it. */
-const CLAIM_MS = 45_000;
 
 /** The reason of the refusal while another rescue holds the claim. */
 export const CLAIMED = 'another rescue is running';
@@ -106,7 +101,7 @@ export class RescueSteps {
    */
   async ask<S extends Step>(node: NodeId, step: S, question: Question<S>): Promise<Answer<S>> {
     const { runtime } = this.#options;
-    const endMs = runtime.monotonicMs() + (needsClaim(step, question) ? SILENCE_MS : 0);
+    const endMs = runtime.monotonicMs() + (needsClaim(step, question) ? RESCUE_SILENCE_MS : 0);
     for (;;) {
       try {
         return await this.#askOnce(node, step, question);
@@ -114,7 +109,7 @@ export class RescueSteps {
         const isSilent = error instanceof UnavailableError && SILENCES.includes(error.reason);
         if (!isSilent || runtime.monotonicMs() >= endMs) throw error;
       }
-      await pause(runtime, RETRY_MS);
+      await pause(runtime, RESCUE_POLL_MS);
     }
   }
 
@@ -123,11 +118,11 @@ export class RescueSteps {
     const body = Buffer.from(JSON.stringify({ step, question }));
     // Requests to this node itself have no time limit of their own.
     const reply = await new Promise<Buffer>((resolve, reject) => {
-      const timer = runtime.after(STEP_TIMEOUT_MS, () => {
-        reject(new UnavailableError('timeout', `${node} did not answer in ${STEP_TIMEOUT_MS} ms`));
+      const timer = runtime.after(RESCUE_STEP_TIMEOUT_MS, () => {
+        reject(new UnavailableError('timeout', `${node} did not answer in ${RESCUE_STEP_TIMEOUT_MS} ms`));
       });
       void requests
-        .request(node, SERVICE, body, STEP_TIMEOUT_MS)
+        .request(node, SERVICE, body, RESCUE_STEP_TIMEOUT_MS)
         .then(resolve, reject)
         .finally(() => {
           timer.cancel();
@@ -142,7 +137,7 @@ export class RescueSteps {
     const [claim, nowMs] = [this.#claim, runtime.monotonicMs()];
     if (claim === undefined) return;
     if (isUp(claim.holder)) claim.heardMs = nowMs;
-    const isGone = nowMs - claim.heardMs > SILENCE_MS || processOf(claim.holder) !== claim.process;
+    const isGone = nowMs - claim.heardMs > RESCUE_SILENCE_MS || processOf(claim.holder) !== claim.process;
     if (isGone || nowMs > claim.untilMs) this.#release();
   }
 
@@ -156,7 +151,13 @@ export class RescueSteps {
     claim: ({ id }, holder) => {
       if (this.#claim !== undefined) throw new UnavailableError('refused', CLAIMED);
       const nowMs = this.#options.runtime.monotonicMs();
-      this.#claim = { id, holder, process: this.#options.processOf(holder), heardMs: nowMs, untilMs: nowMs + CLAIM_MS };
+      this.#claim = {
+        id,
+        holder,
+        process: this.#options.processOf(holder),
+        heardMs: nowMs,
+        untilMs: nowMs + RESCUE_CLAIM_MS,
+      };
       this.#options.entry.holdBack(true);
     },
     release: ({ id }) => {
@@ -185,7 +186,7 @@ export class RescueSteps {
   #renew(id: string): void {
     if (this.#claim?.id !== id)
       throw new UnavailableError('refused', `${this.#options.host.node} has left this rescue`);
-    this.#claim.untilMs = this.#options.runtime.monotonicMs() + CLAIM_MS;
+    this.#claim.untilMs = this.#options.runtime.monotonicMs() + RESCUE_CLAIM_MS;
   }
 
   #release(): void {

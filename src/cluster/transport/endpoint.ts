@@ -6,8 +6,6 @@ import type { Description } from '../links.ts';
 import type { PeerTlsOptions } from '../options.ts';
 import type { Hello } from '../wire.ts';
 
-/** Allows for a peer that is busy with its own start. */
-export const GREET_TIMEOUT_MS = 3000;
 /** Largest frame: a record (MAX_RECORD_BYTES in raft/) or the largest message, with its envelope. */
 export const MAX_FRAME_BYTES = 88 * 1024 * 1024;
 

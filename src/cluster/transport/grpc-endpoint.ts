@@ -16,14 +16,8 @@ import { type StrangerBounds, Strangers } from '../../base/strangers.ts';
 import { parseAddress } from '../addresses.ts';
 import type { Description } from '../links.ts';
 import type { LinkOptions, PeerTlsOptions } from '../options.ts';
-import {
-  type Endpoint,
-  type EndpointHandler,
-  GREET_TIMEOUT_MS,
-  type Intake,
-  type IntakeEvents,
-  Refusal,
-} from './endpoint.ts';
+import { type Endpoint, type EndpointHandler, type Intake, type IntakeEvents, Refusal } from './endpoint.ts';
+import { GREET_TIMEOUT_MS } from '../time-limits.ts';
 import { NOT_PINNED, PeerCredentials } from './peer-credentials.ts';
 import { decodeDescription, decodeHello, decodeNodes, encodeDescription, encodeHello, type Hello } from '../wire.ts';
 

@@ -6,16 +6,15 @@ import { LimitedLog } from '../../base/limited-log.ts';
 import type { Timer } from '../../base/runtime.ts';
 import type { RaftTransport } from '../../raft/index.ts';
 import { completeAddress } from '../addresses.ts';
+import { LIVENESS_TICK_MS, STOP_GRACE_MS } from '../time-limits.ts';
 import { MAX_FRAME_BYTES, Refusal, type Acceptance, type Endpoint } from './endpoint.ts';
 import { FRAME, type Approach, type Description, type LinkListener, type LinkName, type Links } from '../links.ts';
 import type { LinkOptions, PeerTlsOptions } from '../options.ts';
 import { isEssential, PeerLink } from './peer-link.ts';
 import { encodeNodes, OLDEST_PROTOCOL_VERSION, PROTOCOL_VERSION, type Hello } from '../wire.ts';
 
-const LIVENESS_TICK_MS = 250;
 /** Limits the memory that a faulty peer can make this node use. Clusters have few nodes. */
 const MAX_PEERS = 1024;
-const STOP_GRACE_MS = 50;
 /** A frame is copied into its packet, and that into a message of gRPC. */
 const FRAME_COPIES = 3;
 

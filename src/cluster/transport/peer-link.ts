@@ -10,6 +10,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { Outbox } from '../outbox.ts';
+import { REDIAL_MAX_MS, REDIAL_MIN_MS } from '../time-limits.ts';
 import { Refusal, type Intake, type Outlet } from './endpoint.ts';
 import { LinkSilence } from './link-silence.ts';
 import { LinkStall } from './link-stall.ts';
@@ -23,8 +24,6 @@ const QUEUE_BYTES: { readonly [link in LinkName]: number } = {
   traffic: 64 * 1024 * 1024,
   bulk: 32 * 1024 * 1024,
 };
-const REDIAL_MIN_MS = 100;
-const REDIAL_MAX_MS = 1000;
 /**
  * An attempt ends after this many ticks, even if the peer is heard. One of its streams may have reached a machine just
  * before that lost power, and the others the next process there.

@@ -7,12 +7,11 @@ import { LoginGate } from '../parts/login-gate.ts';
 import { messageBody } from '../parts/message-view.ts';
 import { request, view } from '../parts/server.ts';
 import { Table } from '../parts/table.ts';
+import { WORKERS_REFRESH_MS } from '../time-limits.ts';
 import { connectionKey, connectionLink } from './connections.ts';
 import { jobButtons } from './job-buttons.ts';
 
 const SHOWN_ROWS = 10;
-/** To find the workers, each server examines the subscriptions of the account. */
-const WORKERS_REFRESH_MS = 6000;
 
 export interface ConsumerPart {
   readonly element: HTMLElement;

@@ -25,12 +25,10 @@ import { LoginGate } from '../parts/login-gate.ts';
 import { act, askAndAct, CHANGED, may, request, view } from '../parts/server.ts';
 import { CONSUMER_SETTINGS, STREAM_SETTINGS } from '../parts/settings.ts';
 import { Table } from '../parts/table.ts';
+import { SUBJECTS_REFRESH_MS } from '../time-limits.ts';
 import { ConsumerTable } from './consumers.ts';
 import { publish } from './publishing.ts';
 import { conditionsOf, findStream } from './streams.ts';
-
-/** Counting subjects costs the leader more than the other figures do. */
-const SUBJECTS_REFRESH_MS = 15_000;
 
 export function streamPage(name: StreamName): Page {
   const [state, buttons, advice] = [element('span'), element('div', { class: 'tools' }), element('div')];

@@ -1,5 +1,6 @@
 /** Owns showing one message: a line of preview, its headers, and its payload as JSON, text or hexadecimal. */
 import type { Answers, ShownMessage } from '../shapes.ts';
+import { DOWNLOAD_KEPT_MS } from '../time-limits.ts';
 import type { StreamName } from './addresses.ts';
 import { button, element, factItems, update, type Child } from './elements.ts';
 import { bytes, time } from './format.ts';
@@ -8,8 +9,6 @@ import { act, request } from './server.ts';
 
 const PREVIEW_CHARACTERS = 200;
 const PREVIEW_BYTES = 48;
-/** The browser needs a moment to read the address of a download. */
-const DOWNLOAD_KEPT_MS = 60_000;
 
 export interface MessageLook {
   /** Replaces the subject in the first line. */

@@ -1,5 +1,6 @@
 /** Owns talking to the server: views, the login, and requests for the user who has logged in. */
 import type { Answers, View, ViewName, ViewRows } from '../shapes.ts';
+import { VIEW_TIMEOUT_MS } from '../time-limits.ts';
 import { ask, type DialogQuestion } from './dialog.ts';
 import { button, byId, element, input, labelled, messageOf, notify, update } from './elements.ts';
 import { toBase64 } from './payload.ts';
@@ -9,7 +10,6 @@ export const CHANGED = 'millrace-changed';
 export const LOGGED_OUT = 'millrace-logged-out';
 
 const NO_ANSWER = 'The server does not answer';
-const VIEW_TIMEOUT_MS = 30_000;
 const UNAUTHORIZED = 401;
 
 export type QueryParameters = Readonly<Record<string, string | number>>;

@@ -1,11 +1,11 @@
 /** Owns the handling of messages whose ack wait has ended. `Ledger.ackDueMs` says when to look for them. */
 import { lowerBound } from '../../base/lower-bound.ts';
-import { SLACK_MS, type Ledger } from '../state/ledger.ts';
+import { LARGE_PENDING_CHECK_MS, SLACK_MS } from '../time-limits.ts';
+import type { Ledger } from '../state/ledger.ts';
 import type { WorkerAnswers } from './worker-answers.ts';
 
 /** With more pending messages than this, the set is searched for expired ones only every `LARGE_PENDING_CHECK_MS`. */
 const LARGE_PENDING = 10_000;
-const LARGE_PENDING_CHECK_MS = 20;
 /** Most pending messages checked in one call. The next call continues a millisecond later. */
 const CHECKED_PER_CALL = 32_768;
 

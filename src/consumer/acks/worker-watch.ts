@@ -6,7 +6,8 @@
 import { combinedWorker, NO_WORKER, UNKNOWN_WORKER } from '../../base/worker-receipt.ts';
 import type { ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
-import { SLACK_MS, type Ledger } from '../state/ledger.ts';
+import { SLACK_MS } from '../time-limits.ts';
+import type { Ledger } from '../state/ledger.ts';
 import type { DeliveryTarget } from '../types.ts';
 import type { AckTokens } from './ack-subject.ts';
 

@@ -11,7 +11,7 @@ import {
   invalidStreamConfig,
 } from '../../base/api-errors.ts';
 import type { ApiError } from '../../base/api-errors.ts';
-import { FLOW_CONTROL_ACK_HEARTBEAT_MS } from './defaults.ts';
+import { FLOW_CONTROL_ACK_HEARTBEAT_MS } from '../time-limits.ts';
 import { isPush } from './request.ts';
 import type { ConsumerConfigRequest } from './request.ts';
 

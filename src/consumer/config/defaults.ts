@@ -4,21 +4,18 @@
  */
 import { storedMetadata } from '../../base/asset.ts';
 import type { StreamConfig } from '../../stream/index.ts';
+import {
+  DEFAULT_ACK_WAIT_MS,
+  DEFAULT_INACTIVE_THRESHOLD_MS,
+  DEFAULT_PRIORITY_TIMEOUT_MS,
+  FLOW_CONTROL_ACK_HEARTBEAT_MS,
+} from '../time-limits.ts';
 import { isPush } from './request.ts';
 import type { ConsumerConfigRequest, ConsumerContext } from './request.ts';
 import type { ConsumerConfig } from '../types.ts';
 
-const DEFAULT_ACK_WAIT_MS = 30_000;
 export const DEFAULT_MAX_WAITING = 512;
 export const DEFAULT_MAX_ACK_PENDING = 1000;
-/** An ephemeral consumer without activity is removed after this time. */
-const DEFAULT_INACTIVE_THRESHOLD_MS = 5000;
-const DEFAULT_PRIORITY_TIMEOUT_MS = 120_000;
-/**
- * Heartbeat interval of a consumer with `ack_policy: flow_control`, whose acks arrive with the answers to its
- * heartbeats.
- */
-export const FLOW_CONTROL_ACK_HEARTBEAT_MS = 1000;
 /** API levels that the features of a configuration require. */
 const PAUSE_AND_PRIORITY_API_LEVEL = 1;
 const FLOW_CONTROL_ACK_API_LEVEL = 4;

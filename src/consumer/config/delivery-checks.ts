@@ -21,11 +21,9 @@ import {
 import type { ApiError } from '../../base/api-errors.ts';
 import { goDurationText } from '../../base/time/go-duration.ts';
 import { hasWildcards, isSubjectSubset, isValidSubject } from '../../base/subjects.ts';
+import { MIN_IDLE_HEARTBEAT_MS, MIN_REQUEST_EXPIRES_MS } from '../time-limits.ts';
 import { isPush } from './request.ts';
 import type { ConsumerConfigRequest, ConsumerContext } from './request.ts';
-
-const MIN_IDLE_HEARTBEAT_MS = 100;
-const MIN_REQUEST_EXPIRES_MS = 1;
 
 export function checkPush(wanted: ConsumerConfigRequest, { stream }: ConsumerContext): ApiError | undefined {
   const { deliverSubject } = wanted;

@@ -5,8 +5,10 @@ import { consumerCreateFailed } from '../../base/api-errors.ts';
 import { parseDurationNs } from '../../base/time/go-duration.ts';
 import { DEFAULT_ORDER_WINDOW, SettingKeys, type Features, type HeldSettings } from '../../base/setting-keys.ts';
 import { isLiteralSubject, subjectsCollide } from '../../base/subjects.ts';
+import { NS_PER_MS } from '../../base/time/units.ts';
 import { LEVEL_OF, type StreamConfig } from '../../stream/index.ts';
 import { DEAD_REASONS } from '../state/dead-messages.ts';
+import { MAX_JOB_DELAY_MS, MAX_RATE_PERIOD_MS, MIN_RATE_PERIOD_MS } from '../time-limits.ts';
 import type { ConsumerConfig, DeadLetterSettings, DeadReason, JobSettings, OrderKey, OrderSettings } from '../types.ts';
 import type { ConsumerConfigResult } from './normalise.ts';
 
@@ -32,13 +34,9 @@ const FEATURES: Features = [
 
 /** Most delayed or passed-over messages of a consumer. Each takes memory on every replica. */
 const MAX_COUNT = 1_000_000;
-const MAX_DELAY_MS = 8760 * 3_600_000;
-const MIN_PERIOD_MS = 1000;
-const MAX_PERIOD_MS = 24 * 3_600_000;
 const MAX_NAK_DELAYS = 64;
 const MAX_TOKEN_POSITION = 255;
 const MAX_PREFIX_BYTES = 255;
-const NS_PER_MS = 1e6;
 
 /** The allowed values, as refusals name them. */
 const COUNT_FORM = `a whole number from 1 to ${MAX_COUNT}`;
@@ -165,7 +163,7 @@ function parseRate(text: string): JobSettings['rate'] {
   const [, number = '', period = ''] = /^(\d+)\/(.+)$/.exec(text) ?? [];
   const count = parseCount(number);
   const periodMs = parseDelay(/^[smh]$/.test(period) ? `1${period}` : period) ?? 0;
-  return count !== undefined && periodMs >= MIN_PERIOD_MS && periodMs <= MAX_PERIOD_MS
+  return count !== undefined && periodMs >= MIN_RATE_PERIOD_MS && periodMs <= MAX_RATE_PERIOD_MS
     ? { count, periodMs }
     : undefined;
 }
@@ -178,7 +176,7 @@ function parseDelays(text: string): number[] | undefined {
 /** Whole milliseconds, rounded up. */
 function parseDelay(text: string): number | undefined {
   const nanos = parseDurationNs(text);
-  if (nanos === undefined || text.startsWith('-') || nanos > MAX_DELAY_MS * NS_PER_MS) return undefined;
+  if (nanos === undefined || text.startsWith('-') || nanos > MAX_JOB_DELAY_MS * NS_PER_MS) return undefined;
   return Math.ceil(Math.round(nanos) / NS_PER_MS);
 }
 

@@ -38,6 +38,7 @@ import { WorkerLimits } from '../pull/worker-limits.ts';
 import { Ledger } from '../state/ledger.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 import { assumeSent } from '../state/sent-ahead.ts';
+import { RECORD_LAZILY_MS, RECORD_MS, WITNESS_WAIT_MS } from '../time-limits.ts';
 import type {
   ConsumerConfig,
   ConsumerInfo,
@@ -49,7 +50,7 @@ import type {
 } from '../types.ts';
 import { adviseLost, DeadMarks, unmarkDead } from './dead-marks.ts';
 import { Dispatcher } from './dispatcher.ts';
-import { RECORD_LAZILY_MS, RECORD_MS, type ConsumerEffects } from './effects.ts';
+import type { ConsumerEffects } from './effects.ts';
 import { Inactivity } from './inactivity.ts';
 import { inspect } from './inspection.ts';
 import { Pause } from './pause.ts';
@@ -60,8 +61,6 @@ const MESSAGE_DELETED = 'Unacknowledged message was deleted';
 const MAX_LEAVING_LANES = 8192;
 /** Further messages that have expired stay in the stream, and become dead when there is room. */
 const MAX_DEAD_FOR_EXPIRY = 100_000;
-/** How long a last attempt that has timed out waits for a witness: enough for a restarted node to reach the others. */
-const WITNESS_WAIT_MS = 3_000;
 const NO_ACKS: readonly EarlyAck[] = [];
 
 interface CoreHost {

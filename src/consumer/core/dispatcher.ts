@@ -33,14 +33,13 @@ import type { KeyOrder } from '../order/key-order.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';
 import type { WaitingPull } from '../pull/waiting-pull.ts';
 import type { Ledger } from '../state/ledger.ts';
+import { CONGESTION_RETRY_MS } from '../time-limits.ts';
 import type { DeliveryTarget } from '../types.ts';
 import type { ConsumerEffects } from './effects.ts';
 import type { CoreEnvironment } from './environment.ts';
 
 /** Deliveries stop while more progress than this waits to be recorded. */
 const MAX_UNRECORDED_BYTES = 128 * 1024;
-/** Pause of deliveries to a client that reads too slowly. */
-const CONGESTION_RETRY_MS = 5;
 /** Burst allowed by a rate limit if the stream has no `max_msg_size`. */
 const DEFAULT_BURST_BYTES = 1024 * 1024;
 const NO_REPLY = Buffer.alloc(0);

@@ -2,17 +2,6 @@
 import type { Advisory } from '../advisories.ts';
 import type { DeliveryTarget } from '../types.ts';
 
-/** Recording delay for progress that a client may soon depend on. More of it fits into one entry after a short wait. */
-export const RECORD_MS = 4;
-/** Recording delay for many deliveries without acks, where frequent entries would slow down a replay. */
-export const RECORD_UNACKED_MS = 20;
-/**
- * Recording delay for deliveries, plain acks and ended pull requests, which no client waits for. If they are lost,
- * messages are redelivered, or the next leader notifies clients that no longer wait. Such a record goes with a
- * heartbeat, or waits up to 50 ms longer (see progress-recorder.ts).
- */
-export const RECORD_LAZILY_MS = 100;
-
 const NO_PAYLOAD = Buffer.alloc(0);
 
 /** An output of the core other than a delivery. `tell` is for an inbox without an open target. */

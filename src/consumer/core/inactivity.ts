@@ -1,12 +1,7 @@
 /** Owns the deletion of consumers that no client uses. */
+import { DELETION_RETRY_MS, INACTIVITY_JITTER_MAX_MS, INACTIVITY_JITTER_MIN_MS } from '../time-limits.ts';
 import type { ConsumerConfig } from '../types.ts';
 import type { CoreEnvironment } from './environment.ts';
-
-/** Random extra time for pull consumers, so that many of them don't expire at once. */
-const JITTER_MIN_MS = 100;
-const JITTER_MAX_MS = 1000;
-/** Interval after which the deletion is proposed again if the consumer still exists. */
-const RETRY_MS = 30_000;
 
 export class Inactivity {
   readonly #environment: CoreEnvironment;
@@ -25,7 +20,9 @@ export class Inactivity {
     }
     const { nowMs, runtime } = this.#environment;
     const jitterMs =
-      config.deliverSubject === '' ? JITTER_MIN_MS + runtime.random() * (JITTER_MAX_MS - JITTER_MIN_MS) : 0;
+      config.deliverSubject === ''
+        ? INACTIVITY_JITTER_MIN_MS + runtime.random() * (INACTIVITY_JITTER_MAX_MS - INACTIVITY_JITTER_MIN_MS)
+        : 0;
     this.dueMs = Math.ceil(nowMs() + config.inactiveThresholdMs + jitterMs);
   }
 
@@ -37,7 +34,7 @@ export class Inactivity {
   expired(config: ConsumerConfig, nowMs: number, lastAckMs: number): boolean {
     if (this.dueMs > nowMs) return false;
     const earliestMs = config.deliverSubject === '' ? lastAckMs + config.inactiveThresholdMs : -Infinity;
-    this.dueMs = earliestMs > nowMs ? earliestMs : nowMs + RETRY_MS;
+    this.dueMs = earliestMs > nowMs ? earliestMs : nowMs + DELETION_RETRY_MS;
     return earliestMs <= nowMs;
   }
 }

@@ -3,11 +3,9 @@
  * check the clock.
  */
 import type { TimestampUs } from '../../base/brand.ts';
+import { CLOCK_CHECK_MS } from '../../base/time-limits.ts';
+import { US_PER_MS } from '../../base/time/units.ts';
 import type { CoreEnvironment } from './environment.ts';
-
-const US_PER_MS = 1000;
-/** The system clock may be changed, so it is checked at least this often. */
-const MAX_POLL_MS = 1000;
 
 export class Pause {
   /** Time at which the core must call `ended`. */
@@ -39,6 +37,6 @@ export class Pause {
     const leftMs = this.#untilUs === undefined ? 0 : Math.ceil((this.#untilUs - runtime.wallUs()) / US_PER_MS);
     // A pause that has ended doesn't start again if the clock is set back.
     if (leftMs <= 0) this.#untilUs = undefined;
-    this.dueMs = leftMs > 0 ? nowMs() + Math.min(MAX_POLL_MS, leftMs) : Infinity;
+    this.dueMs = leftMs > 0 ? nowMs() + Math.min(CLOCK_CHECK_MS, leftMs) : Infinity;
   }
 }

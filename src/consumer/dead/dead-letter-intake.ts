@@ -7,17 +7,15 @@
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { waitAtMost, yieldToEventLoop } from '../../base/runtime.ts';
 import type { StreamInstance, SubmissionException, SubmissionOutcome } from '../../stream/index.ts';
+import { LETTER_CLOCK_SKEW_US, LETTER_LOAD_TIMEOUT_MS } from '../time-limits.ts';
 import type { DeadLetter, DeadLetterBatch, DeadLetterResult } from '../types.ts';
 import { DeadLetterMatcher } from './dead-letter.ts';
 import { refusalIn } from './submission-results.ts';
 
-/** The sender's clock may be so far ahead of the target's. */
-const CLOCK_SKEW_US = 30_000_000;
 /** A search reads at most so much of the end of the target. */
 const MAX_SEARCHED_MESSAGES = 100_000;
 const MAX_SEARCHED_BYTES = 64 * 1024 * 1024;
 const SEARCHED_PER_TURN = 2048;
-const LOAD_TIMEOUT_MS = 1000;
 const STORED: DeadLetterResult = { kind: 'stored' };
 
 export class DeadLetterIntake {
@@ -41,7 +39,7 @@ export class DeadLetterIntake {
 
 async function storeMissing(target: StreamInstance, batch: DeadLetterBatch): Promise<DeadLetterResult[] | undefined> {
   const { term } = target.status;
-  const sinceUs = (batch.sinceUs - CLOCK_SKEW_US) as TimestampUs;
+  const sinceUs = (batch.sinceUs - LETTER_CLOCK_SKEW_US) as TimestampUs;
   const areIdsKept = target.runtime.wallUs() - sinceUs < target.config.duplicateWindowMs * 1000;
   const found = areIdsKept ? new Set<number>() : await findStored(target, batch.idPrefix, sinceUs);
   if (found === undefined || target.status.term !== term) return undefined;
@@ -78,7 +76,9 @@ async function findStored(
     if (step !== 'wait' && steps % SEARCHED_PER_TURN !== 0) continue;
     const loaded = new Promise<void>((resolve) => (wake = resolve));
     // A replica that is closed meanwhile never reports the record as loaded.
-    await (step === 'wait' ? waitAtMost(target.runtime, LOAD_TIMEOUT_MS, loaded) : yieldToEventLoop(target.runtime));
+    await (step === 'wait'
+      ? waitAtMost(target.runtime, LETTER_LOAD_TIMEOUT_MS, loaded)
+      : yieldToEventLoop(target.runtime));
     if (!target.status.ready) break;
   }
   cursor.close();

@@ -10,6 +10,7 @@ import { UnavailableError } from '../../base/errors.ts';
 import { yieldToEventLoop, type Timer } from '../../base/runtime.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import { emptyStoredMessage, type ConsumerHost } from '../../stream/index.ts';
+import { FIRST_LETTER_PAUSE_MS, LONGEST_LETTER_PAUSE_MS } from '../time-limits.ts';
 import type {
   DeadLetter,
   DeadLetterBatch,
@@ -23,9 +24,6 @@ import { deadLetterOf, type DeadLetterSource } from './dead-letter.ts';
 const MAX_BATCH_LETTERS = 256;
 /** A batch ends with the dead letter that reaches this size. */
 const MAX_BATCH_BYTES = 1024 * 1024;
-/** The pause before a retry doubles from the first to the longest. */
-const FIRST_PAUSE_MS = 100;
-const LONGEST_PAUSE_MS = 5000;
 /** A round of retries ends when so much has failed. The next one continues there. */
 const MAX_FAILED_BYTES = 16 * MAX_BATCH_BYTES;
 
@@ -65,7 +63,7 @@ export class DeadLetterSender {
   #retries = 0;
   /** Cost of the failures in this round of retries. */
   #failedBytes = 0;
-  #pauseMs = FIRST_PAUSE_MS;
+  #pauseMs = FIRST_LETTER_PAUSE_MS;
   #pause: Timer | undefined;
   #isSending = false;
   #closed = false;
@@ -131,7 +129,7 @@ export class DeadLetterSender {
     this.#isSending = false;
     if (this.#failed.size > 0) return;
     this.#problem = undefined;
-    this.#pauseMs = FIRST_PAUSE_MS;
+    this.#pauseMs = FIRST_LETTER_PAUSE_MS;
   }
 
   /** A round tries every failed dead letter, because the cause may be gone for any one of them. */
@@ -241,7 +239,7 @@ export class DeadLetterSender {
       this.#failedBytes = 0;
       this.#start();
     });
-    this.#pauseMs = Math.min(this.#pauseMs * 2, LONGEST_PAUSE_MS);
+    this.#pauseMs = Math.min(this.#pauseMs * 2, LONGEST_LETTER_PAUSE_MS);
     this.#owner.failed(unsent.dead.seq, problem);
   }
 }

@@ -3,16 +3,15 @@
  * dead-letter stream is the record of what remains to be done, and a redrive that was interrupted is simply run again.
  * The jobs' stream knows which ones it has stored already (consumer/dead/redrive-intake.ts).
  */
+import { REDRIVE_CALL_MS } from '../time-limits.ts';
 import type { Range, RedriveOrder, RedrivePorts, RedriveReport, ReturningJob } from './redrive-types.ts';
 
-/** A call begins no further page after this time, so that its client hears of the progress. */
-const CALL_MS = 500;
 const MAX_PROBLEMS = 100;
 const MAX_PROBLEM_CHARS = 512;
 
 /** Does as much of the order as fits into one call. */
 export async function redrive(order: RedriveOrder, ports: RedrivePorts): Promise<RedriveReport> {
-  const endMs = ports.nowMs() + CALL_MS;
+  const endMs = ports.nowMs() + REDRIVE_CALL_MS;
   const resume = order.resume ?? startOf(order.holders[0]);
   const report: RedriveReport = { redriven: 0, skipped: 0, problems: [], resume, isInterrupted: false };
   while (report.resume !== undefined && ports.nowMs() < endMs) {

@@ -2,11 +2,11 @@
  * Owns `millrace.rate`: deliveries are evenly spaced, and no period has more than the setting allows. A timer that fires
  * late may be made up for by a short burst, which the spacing pays for.
  */
+import { MAX_RATE_SLACK_MS } from '../time-limits.ts';
 import type { JobSettings } from '../types.ts';
 
 /** Longest lateness that is made up for, as a share of the period and at most. */
 const SLACK_SHARE = 0.01;
-const MAX_SLACK_MS = 50;
 
 type Rate = NonNullable<JobSettings['rate']>;
 
@@ -29,5 +29,5 @@ export class DeliveryRate {
 }
 
 function slackMs({ periodMs }: Rate): number {
-  return Math.min(periodMs * SLACK_SHARE, MAX_SLACK_MS);
+  return Math.min(periodMs * SLACK_SHARE, MAX_RATE_SLACK_MS);
 }

@@ -3,12 +3,12 @@
  * original`. A replay follows one schedule from its first message on, so lateness never adds up: after a late timer, a
  * slow reader or a change of leader it catches up.
  */
+import { US_PER_MS } from '../../base/time/units.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { ConsumerConfig } from '../types.ts';
 import type { StoredMessage } from '../../stream/index.ts';
 
 const BITS_PER_BYTE = 8;
-const US_PER_MS = 1000;
 
 export class Pacing {
   readonly #bytesPerMs: number;

@@ -10,16 +10,12 @@ import type { CoreEnvironment } from '../core/environment.ts';
 import type { PullReadiness } from '../pull/pull-queue.ts';
 import { FLOW_CONTROL_REQUEST, idleHeartbeat } from '../pull/status-messages.ts';
 import type { Ledger } from '../state/ledger.ts';
+import { CONFIRM_AFTER_MS } from '../time-limits.ts';
 import type { ConsumerConfig, DeliveryTarget } from '../types.ts';
 
 const MAX_WINDOW_BYTES = 32 * 1024 * 1024;
 const FIRST_WINDOW_BYTES = MAX_WINDOW_BYTES / 16;
 const FLOW_TOKEN_LENGTH = 4;
-/**
- * Time after a delivery at which an idle client is asked to confirm it. Confirmed deliveries aren't repeated by a new
- * leader.
- */
-const CONFIRM_AFTER_MS = 5000;
 
 export class PushTarget {
   readonly target: DeliveryTarget;

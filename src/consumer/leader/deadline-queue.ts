@@ -3,9 +3,7 @@
  * it is called at the old time and returns the new one. No owner has more than one place, and a disarmed one has none.
  */
 import type { Runtime, Timer } from '../../base/runtime.ts';
-
-/** Longest delay of a Node.js timer (31 bits). A longer wait consists of several timers. */
-const MAX_TIMER_MS = 0x7fff_ffff;
+import { MAX_TIMER_MS } from '../../base/time/units.ts';
 
 export interface Due {
   /** Time of the next call of `due`; Infinity if none. Only the queue writes it. */

@@ -8,6 +8,7 @@
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ConsumerHost } from '../../stream/index.ts';
+import { CONFIRMATION_RETRY_MS, STALE_CONFIRMATION_MS } from '../time-limits.ts';
 
 /** Smallest slice. If few consumers wait, they share the whole turn: each turn costs a write to the socket. */
 const SLICE_MESSAGES = 256;
@@ -15,10 +16,6 @@ const SLICE_BYTES = 256 * 1024;
 /** Limits per turn of the event loop, so that sockets and timers get their share. */
 const TURN_MESSAGES = 1024;
 const TURN_BYTES = 1024 * 1024;
-/** Wait before the next attempt if the group could not confirm this node's leadership. */
-const CONFIRMATION_RETRY_MS = 20;
-/** A confirmation that took longer than this may be outdated on arrival. */
-const STALE_ANSWER_MS = 100;
 
 /** Messages and bytes that a consumer may still deliver in its turn. One object is reused. */
 export interface DeliveryBudget {
@@ -104,7 +101,8 @@ export class DeliveryTurns {
         if (this.#closed) return;
         // If this process was suspended meanwhile, the answer is outdated: ask again. On a slow network every answer is
         // late, so the second one is accepted.
-        const isStale = this.#runtime.monotonicMs() - askedMs > STALE_ANSWER_MS && !this.#leadership.hasLeaderLease();
+        const isStale =
+          this.#runtime.monotonicMs() - askedMs > STALE_CONFIRMATION_MS && !this.#leadership.hasLeaderLease();
         if (isStale && time === 'first') this.#ask('second');
         else this.#turn();
       },

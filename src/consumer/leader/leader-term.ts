@@ -18,6 +18,7 @@ import type { RegistryChange, ConsumerRegistry } from '../consumer-registry.ts';
 import { DeadLetterSender } from '../dead/dead-letter-sender.ts';
 import { FEW_CONSUMERS, type Registration } from '../registration.ts';
 import { encodeOperation } from '../state/operations.ts';
+import { HANDOVER_TIMEOUT_MS, SETTLE_TIMEOUT_MS, UNSENT_CHECK_MS } from '../time-limits.ts';
 import type { ConsumerConfig, ConsumerInfo, ConsumerWork, DeadLetterPort, Outlet, WitnessPort } from '../types.ts';
 import { Consumer, type ConsumerServices } from './consumer.ts';
 import { DeadlineQueue } from './deadline-queue.ts';
@@ -29,11 +30,6 @@ import { UnrecordedProgress } from './unrecorded-progress.ts';
 import { WitnessInquiry } from './witness-inquiry.ts';
 
 const EMPTY = Buffer.alloc(0);
-/** Longest wait, before leadership is handed over, for the last acks to be replicated. */
-const HANDOVER_TIMEOUT_MS = 2_000;
-const UNSENT_CHECK_MS = 1;
-/** Longest wait of an API call for earlier pull requests and acks. Without a quorum or disk space they stay open. */
-const SETTLE_TIMEOUT_MS = 1_000;
 /** The first message to a pinned client may wait for the record of its pin, for the disk, and for its own record. */
 const SETTLE_ROUNDS = 4;
 const ADVISORIES_PER_SLICE = 256;

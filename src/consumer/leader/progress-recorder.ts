@@ -5,17 +5,10 @@
  */
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
-import { RECORD_LAZILY_MS, RECORD_MS } from '../core/effects.ts';
+import { RECORD_LAZILY_MS, RECORD_MOMENT_MS, RECORD_MS, RIDE_ALONG_MS } from '../time-limits.ts';
 import { ByteWriter } from '../state/compact-bytes.ts';
 import { PROGRESS_VERSION, SWEEP_ID, type ProgressLog } from '../state/progress-log.ts';
 
-/**
- * If an entry of messages is proposed, progress due within this time is proposed with it: one disk write then covers
- * both.
- */
-const RIDE_ALONG_MS = 2;
-/** Progress that no client waits for, and that no heartbeat took along, is recorded at multiples of this, to share a sync. */
-const MOMENT_MS = 50;
 /** Progress beyond this size goes into the next entry. */
 const MAX_ENTRY_BYTES = 512 * 1024;
 
@@ -207,7 +200,7 @@ export class ProgressRecorder implements ProgressSink {
     if (this.#urgent || this.#closed) return;
     const nowMs = this.#runtime.monotonicMs();
     const dueMs = nowMs + delayMs;
-    const atMs = delayMs < RECORD_LAZILY_MS ? dueMs : (Math.floor(dueMs / MOMENT_MS) + 1) * MOMENT_MS;
+    const atMs = delayMs < RECORD_LAZILY_MS ? dueMs : (Math.floor(dueMs / RECORD_MOMENT_MS) + 1) * RECORD_MOMENT_MS;
     if (atMs >= this.#timerAtMs) return;
     this.#timer?.cancel();
     this.#timerAtMs = atMs;

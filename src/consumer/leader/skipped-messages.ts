@@ -17,11 +17,10 @@ import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
 import { SubjectMatcher } from '../../base/subjects.ts';
 import { LEVEL_OF, subjectFilter, type ConsumerHost, type SubjectFilter } from '../../stream/index.ts';
 import type { Registration } from '../registration.ts';
+import { MAX_SKIPPED_TIMEOUT_MS, SKIPPED_PAUSE_MS } from '../time-limits.ts';
 import type { ConsumerConfig } from '../types.ts';
 import type { Consumer } from './consumer.ts';
 
-const PAUSE_MS = 20;
-const MAX_TIMEOUT_MS = 10_000;
 const CHECKED_PER_TURN = 1024;
 const NONE = 0 as Seq;
 const NOTHING = new SubjectMatcher([]);
@@ -105,7 +104,7 @@ export class SkippedMessages {
     const config = replicated?.config;
     if (replicated?.formerFilters === undefined || consumer(name)?.draining !== false) return;
     if (host.config.retention !== 'workqueue' || config?.deliverPolicy !== 'all' || config.sourcing) return;
-    await this.#deliverSkippedBy(name, runtime.monotonicMs() + Math.min(config.ackWaitMs, MAX_TIMEOUT_MS));
+    await this.#deliverSkippedBy(name, runtime.monotonicMs() + Math.min(config.ackWaitMs, MAX_SKIPPED_TIMEOUT_MS));
   }
 
   async #deliverSkippedBy(name: string, deadlineMs: number): Promise<void> {
@@ -129,7 +128,7 @@ export class SkippedMessages {
       }
       return;
     }
-    runtime.after(PAUSE_MS, () => {
+    runtime.after(SKIPPED_PAUSE_MS, () => {
       this.#deliverSkippedBy(name, deadlineMs).catch((error: unknown) => {
         if (!(error instanceof UnavailableError)) throw error;
       });

@@ -6,11 +6,8 @@
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ArrivalCheck } from '../delivery/arrival-check.ts';
+import { WITNESS_HOLD_MS, WITNESS_RETRY_MS } from '../time-limits.ts';
 import type { WitnessPort } from '../types.ts';
-
-/** Longest time for which consumers deliver nothing, so that their missing messages go out before later ones. */
-const HOLD_MS = 500;
-const RETRY_MS = 100;
 
 export interface Checked {
   /** False if the check is settled, or no longer matters. */
@@ -63,14 +60,14 @@ export class WitnessInquiry {
       for (const consumer of held.splice(0)) consumer.release();
     };
     for (const consumer of held) consumer.hold();
-    const timer = this.#runtime.after(HOLD_MS, release);
+    const timer = this.#runtime.after(WITNESS_HOLD_MS, release);
     try {
       const ids = questions.map(({ check }) => check.consumerId);
       const marks = await this.#port.ask(witness, this.#term, ids);
       for (const [at, { consumer, check }] of questions.entries()) consumer.testified(check, witness, marks[at]!);
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
-      this.#runtime.after(RETRY_MS, () => {
+      this.#runtime.after(WITNESS_RETRY_MS, () => {
         for (const question of questions) this.#keep(witness, question);
         this.ask();
       });

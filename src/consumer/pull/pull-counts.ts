@@ -6,13 +6,9 @@
  * Neither a message nor a status names its request. So both count against the request that expires first, which keeps
  * the sums exact even if the leader served the requests in another order.
  */
+import { LATE_STATUS_MS, NO_WAIT_PATIENCE_MS } from '../time-limits.ts';
 import type { PullRequestBody } from './pull-request.ts';
 import { BARE_HEARTBEAT, requestTimeout, unfilledIn, type Unfilled } from './status-messages.ts';
-
-/** A leader may end a request this long after its expiry, because the status follows messages that wait for a commit. */
-const LATE_STATUS_MS = 5_000;
-/** A request with `no_wait` and without an expiry waits this long for its consumer: enough for an election. */
-const NO_WAIT_PATIENCE_MS = 4_000;
 
 export class OpenPull implements Unfilled {
   /** A byte string. */

@@ -3,7 +3,8 @@
  * request gets a message and, if it wants more, moves to the end of the queue.
  */
 import { CONGESTION_CHECK_MESSAGES, congestionWeight } from '../core/congestion.ts';
-import { RECORD_LAZILY_MS, type ConsumerEffects } from '../core/effects.ts';
+import { RECORD_LAZILY_MS } from '../time-limits.ts';
+import type { ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 import type { PriorityRule, PriorityVerdict } from './priority-rule.ts';

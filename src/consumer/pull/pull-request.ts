@@ -1,5 +1,6 @@
 /** Owns the body of a pull request, as sent to `MSG.NEXT` or after `+NXT`. */
 import { isInt64, parsePlainJson, type JsonValue } from '../../base/json.ts';
+import { NS_PER_MS } from '../../base/time/units.ts';
 
 /** A pull request with defaults filled in. */
 export interface PullRequestBody {
@@ -27,7 +28,6 @@ export interface PullRequestGroup {
 export type ParsedPullRequest = PullRequestBody | { readonly problem: string };
 
 const OPEN_BRACE = 0x7b;
-const NS_PER_MS = 1e6;
 const HEARTBEAT_TOO_LARGE = 'heartbeat value too large';
 const ONE: PullRequestBody = {
   batch: 1,

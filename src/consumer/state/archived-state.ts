@@ -3,12 +3,11 @@
  * data, stored as JSON.
  */
 import type { TimestampUs } from '../../base/brand.ts';
+import { US_PER_MS } from '../../base/time/units.ts';
 import type { ArchivedConsumer, ArchivedConsumerState, ArchivedDelivery, ArchivedJobs } from '../types.ts';
 import type { JobState } from './job-state.ts';
 import type { RestoreOperation } from './operations.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
-
-const US_PER_MS = 1000;
 
 /** One moment on the replicated clock and on the wall clock. A backup has wall times, so that delays run on in it. */
 interface Now {

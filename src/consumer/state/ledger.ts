@@ -9,7 +9,8 @@ import { LEVEL_OF } from '../../stream/index.ts';
 import { NOT_RECEIVED } from '../acks/ack-pending.ts';
 import { ackWaitMs, limitsWorkers } from '../config/attempt-rules.ts';
 import { DEFAULT_MAX_ACK_PENDING } from '../config/defaults.ts';
-import { RECORD_LAZILY_MS, RECORD_MS, RECORD_UNACKED_MS, type ConsumerEffects } from '../core/effects.ts';
+import { NOTED_HOLD_MS, RECORD_LAZILY_MS, RECORD_MS, RECORD_UNACKED_MS, SLACK_MS } from '../time-limits.ts';
+import type { ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import { HeldDeliveries } from '../delivery/held-deliveries.ts';
 import { Redeliveries } from '../delivery/redelivery.ts';
@@ -18,12 +19,8 @@ import { ProgressLog } from './progress-log.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
 import { isConfirmedByFlow, UnconfirmedDeliveries } from './unconfirmed-deliveries.ts';
 
-/** If a delivery was held longer than this, the later start of its ack wait is recorded. */
-const NOTED_HOLD_MS = 20;
 /** This many deliveries and acks are recorded soon, so that applying their entry takes little time. */
 const MANY_STEPS = 512;
-/** Added to every deadline: a timer may fire up to a millisecond early, but a redelivery must never be early. */
-export const SLACK_MS = 1;
 
 export class Ledger {
   readonly state: ReplicatedConsumer;

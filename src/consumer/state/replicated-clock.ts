@@ -5,8 +5,7 @@
  * of an hour ends an hour later.
  */
 import type { Runtime } from '../../base/runtime.ts';
-
-const FAR_AHEAD_MS = 10_000;
+import { FAR_AHEAD_MS } from '../time-limits.ts';
 
 export class ReplicatedClock {
   readonly #runtime: Runtime;

@@ -18,6 +18,7 @@ import { noRespondersStatus } from '../../protocol/index.ts';
 import type { Flushable, Publisher, Router, ServiceHandler, TurnEnd } from '../../router/index.ts';
 import { callLeader } from '../leader-call.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';
+import { PULL_RECORDING_MS } from '../time-limits.ts';
 import { splitAckAndPull } from './ack-and-pull.ts';
 import { AddressReader, type ConsumerAddress } from './consumer-address.ts';
 import {
@@ -37,8 +38,6 @@ import { WorkerNames } from './worker-names.ts';
 /** If more is pending on a link, further messages wait. */
 const MAX_LINK_BYTES = 32 * 1024 * 1024;
 const MAX_LINK_SHARE_OF_MEMORY = 1 / 8;
-/** The usual time within which a leader has recorded a pull request. */
-const RECORDING_MS = 20;
 
 const NO_PAYLOAD: Buffer = Buffer.alloc(0);
 
@@ -338,7 +337,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
         const address = this.#addresses.read(message.parts, message.account);
         const assignment = address && this.#cluster.catalogue.stream(message.account, address.stream);
         if (assignment === undefined || address!.kind === 'flowControl' || message.note?.isKept === true) continue;
-        if (address!.kind === 'next' && ageMs > (silenceMs ?? Infinity) + RECORDING_MS) continue;
+        if (address!.kind === 'next' && ageMs > (silenceMs ?? Infinity) + PULL_RECORDING_MS) continue;
         const repeat = address!.kind === 'ack' ? { ...message, parts: asRepeat(message.parts) } : message;
         this.#laneFor(assignment.group, message).linkBroke(new WaitingMessage(repeat, address!, this.#outcomes));
       }

@@ -4,6 +4,7 @@
  * accepts dead letters gets them. Subscribers, mappings, imports and leaf links don't.
  */
 import { SubjectMatcher } from '../../base/subjects.ts';
+import { ABANDONED_MS } from '../../base/time-limits.ts';
 import type { WatchedCatalogue, ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import {
   DeadLetterIntake,
@@ -20,7 +21,6 @@ import type { LeaderRoute } from '../leader-route.ts';
 import { decodeBatch, decodeResults, encodeBatch, encodeResults } from './dead-letter-frames.ts';
 
 const SERVICE = 'deadLetters';
-const REQUEST_TIMEOUT_MS = 10_000;
 /** While so many bytes of dead letters are in flight from this node, further ones fail and are retried. */
 const MAX_BYTES_IN_FLIGHT = 64 * 1024 * 1024;
 
@@ -112,7 +112,7 @@ export class DeadLetterRoute {
       ask: async (leader) =>
         leader === cluster.node
           ? this.#storeHere(group, batch)
-          : decodeResults(await cluster.request(leader, SERVICE, encodeBatch(group, batch), REQUEST_TIMEOUT_MS)),
+          : decodeResults(await cluster.request(leader, SERVICE, encodeBatch(group, batch), ABANDONED_MS)),
     });
     this.#bytesInFlight -= bytes;
     return results ?? batch.letters.map(() => ({ kind: 'unknown', problem: `stream ${name}: no leader has answered` }));

@@ -3,11 +3,11 @@
  * leader that has them, and the last message that the client has received.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { NS_PER_MS } from '../../base/time/units.ts';
 import { type OpenPull, PullCounts, type ReceivedPosition } from '../../consumer/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import { type ForwardedParts, joinParts } from './consumer-frames.ts';
 
-const NS_PER_MS = 1e6;
 /** An ack subject has the time in nanoseconds, which a number can't hold exactly. */
 const NS_DIGITS = 3;
 const DOT = 0x2e;

@@ -22,6 +22,7 @@ import type { GroupId } from '../../raft/index.ts';
 import { NO_BYTES, noRespondersStatus } from '../../protocol/index.ts';
 import type { Router } from '../../router/index.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';
+import { LAST_MESSAGES_MS, PULL_SWEEP_MS } from '../time-limits.ts';
 import type { ConsumerAddress } from './consumer-address.ts';
 import type { ConsumerMessage, ForwardedParts } from './consumer-frames.ts';
 import type { InboxPulls } from './inbox-pulls.ts';
@@ -32,9 +33,6 @@ import { UnsentPulls, type UnsentOutcomes } from './unsent-pulls.ts';
 const MAX_KEPT_BYTES = 1024;
 /** A longer header block is reduced to the headers that a consumer reads. */
 const MAX_PLAIN_HEADER_BYTES = 128;
-/** Longest wait for the last messages of a former leader that this node still hears. */
-const LAST_MESSAGES_MS = 1_000;
-const SWEEP_MS = 200;
 const INBOXES_PER_SWEEP = 2_000;
 
 /** `missing`: the leader is this node, and has no such consumer. */
@@ -247,7 +245,7 @@ export class PullCarrier {
   #sweepLater(): void {
     if (this.#unswept !== undefined) return;
     this.#unswept = this.#open.all();
-    this.#options.runtime.after(SWEEP_MS, this.#sweep);
+    this.#options.runtime.after(PULL_SWEEP_MS, this.#sweep);
   }
 
   /** Reviews the next inboxes, for the changes of which this node gets no notice. */
@@ -266,6 +264,6 @@ export class PullCarrier {
       if (cluster.catalogue.streamOfGroup(group) === undefined) this.#orphan(pulls);
       else if (route.leaderOf(group) !== undefined) this.#move(pulls);
     }
-    runtime.after(SWEEP_MS, this.#sweep);
+    runtime.after(PULL_SWEEP_MS, this.#sweep);
   };
 }

@@ -4,9 +4,8 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { FRAME_ARRIVED_MS } from '../time-limits.ts';
 
-/** A frame has arrived if its node was still heard this much later: otherwise another node would lead by now. */
-const MAX_AGE_MS = 4_000;
 /** The limit per node. Beyond it, the oldest frames count as arrived. */
 const MAX_BYTES = 1024 * 1024;
 
@@ -53,7 +52,7 @@ export class SentFrames {
   }
 
   #forgetOld(sent: Sent, silenceMs: number): void {
-    const oldestMs = this.#runtime.monotonicMs() - silenceMs - MAX_AGE_MS;
+    const oldestMs = this.#runtime.monotonicMs() - silenceMs - FRAME_ARRIVED_MS;
     const { frames } = sent;
     while (sent.passed < frames.length) {
       const { frame, atMs } = frames[sent.passed]!;

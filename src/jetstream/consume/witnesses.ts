@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { NO_WITNESSES, WITNESS_SEPARATOR } from '../../base/delivery-stamp.ts';
+import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { WitnessPort } from '../../consumer/index.ts';
 import type { GroupId } from '../../raft/index.ts';
@@ -13,7 +14,6 @@ import type { LocalStreams } from '../local-streams.ts';
 import { DeliveryWitness } from './delivery-witness.ts';
 
 const WITNESS_SERVICE = 'consumer.witness';
-const ANSWER_TIMEOUT_MS = 1_000;
 /** Names stand in the log, so they have only the first characters of a process's random id. */
 const NAME_CHARS = 7;
 
@@ -90,7 +90,7 @@ export class Witnesses {
       },
       ask: async (witness, term, consumerIds) => {
         const question = Buffer.from(JSON.stringify({ witness, group, term, consumerIds } satisfies Question));
-        const answer = await cluster.request(this.#nodeOf(witness)!, WITNESS_SERVICE, question, ANSWER_TIMEOUT_MS);
+        const answer = await cluster.request(this.#nodeOf(witness)!, WITNESS_SERVICE, question, NODE_ANSWER_MS);
         // JSON has written Infinity as null.
         const marks = JSON.parse(answer.toString()) as (number | null)[];
         return consumerIds.map((_id, at) => marks[at] ?? Infinity);

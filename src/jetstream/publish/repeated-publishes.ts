@@ -5,13 +5,9 @@
  */
 import { headerValue } from '../../base/headers/header-block.ts';
 import { emptyMessageView, readMessage, type SubmissionOutcome } from '../../stream/index.ts';
-import { LEADER_WAIT_MS } from '../leader-route.ts';
 import type { OpenSubmission } from './open-submission.ts';
 
 type Applied = Extract<SubmissionOutcome, { readonly kind: 'applied' }>;
-
-/** A stream must remember ids for much longer than a publish may wait. */
-export const MIN_WINDOW_TO_REPEAT_MS = 4 * LEADER_WAIT_MS;
 
 /** True if each message has an id, and belongs to no batch: a new leader does not know the start of a batch. */
 export function allHaveIds({ messages, count, batchReplies }: OpenSubmission): boolean {

@@ -15,7 +15,8 @@ import { LeaderTask, type Lane, type LeaderRoute } from '../leader-route.ts';
 import type { SenderQuota } from '../sender-quota.ts';
 import type { OpenSubmission, SubmissionPool } from './open-submission.ts';
 import type { PublishAckWriter } from './publish-ack.ts';
-import { allHaveIds, MIN_WINDOW_TO_REPEAT_MS, onlyStored } from './repeated-publishes.ts';
+import { allHaveIds, onlyStored } from './repeated-publishes.ts';
+import { MIN_WINDOW_TO_REPEAT_MS } from '../time-limits.ts';
 
 /** A submission of this size is sent at once, so that the disk works while the rest of the socket is parsed. */
 const MAX_SUBMISSION_BYTES = 256 * 1024;

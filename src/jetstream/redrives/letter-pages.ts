@@ -9,6 +9,7 @@ import {
   StoredDeadLetter,
 } from '../../consumer/index.ts';
 import type { StoredMessage, StreamInstance } from '../../stream/index.ts';
+import { LETTER_PAGE_TIMEOUT_MS } from '../time-limits.ts';
 
 const MAX_PAGE_JOBS = 256;
 /** A page ends with the job that reaches this size. */
@@ -16,7 +17,6 @@ const MAX_PAGE_BYTES = 1024 * 1024;
 /** A page ends after so many steps of the cursor, because the stream may hold many dead letters of other consumers. */
 const MAX_STEPS = 8192;
 const STEPS_PER_TURN = 256;
-const LOAD_TIMEOUT_MS = 1000;
 
 /** Resolves with undefined if this node no longer leads. @throws {UnavailableError} */
 export async function readLetters(
@@ -39,7 +39,7 @@ export async function readLetters(
     if (job !== undefined) jobs.push(job);
     bytes += job === undefined ? 0 : job.headers.length + job.payload.length;
     if (step === 'wait')
-      await waitAtMost(holder.runtime, LOAD_TIMEOUT_MS, new Promise<void>((resolve) => (wake = resolve)));
+      await waitAtMost(holder.runtime, LETTER_PAGE_TIMEOUT_MS, new Promise<void>((resolve) => (wake = resolve)));
     else if (steps % STEPS_PER_TURN === 0) await yieldToEventLoop(holder.runtime);
   }
   cursor.close();

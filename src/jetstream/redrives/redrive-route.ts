@@ -4,6 +4,7 @@
  */
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { ABANDONED_MS } from '../../base/time-limits.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import {
   type LetterPage,
@@ -22,7 +23,6 @@ import { readLetters, removeLetters } from './letter-pages.ts';
 import { decodeStep, encodeStep } from './redrive-frames.ts';
 
 const SERVICE = 'redrive';
-const REQUEST_TIMEOUT_MS = 10_000;
 
 type Question = { readonly jobs?: readonly ReturningJob[] } & (
   | { readonly kind: 'prefix'; readonly consumer: string }
@@ -83,7 +83,7 @@ export class RedriveRoute {
       ask: async (leader) =>
         leader === cluster.node
           ? this.#answer(group, question)
-          : decodeStep(await cluster.request(leader, SERVICE, encodeStep(addressed), REQUEST_TIMEOUT_MS)),
+          : decodeStep(await cluster.request(leader, SERVICE, encodeStep(addressed), ABANDONED_MS)),
     });
     return answer as Answers[Q['kind']] | undefined;
   }

@@ -6,12 +6,10 @@
 import { Fifo } from '../../base/fifo.ts';
 import type { MemoryBudget, MemoryShare } from '../../base/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { ABANDONED_MS, SHORT_POLL_MS } from '../../base/time-limits.ts';
 import { maxBatchBytes } from '../../kv/index.ts';
 import type { ApiRequest } from '../../api/index.ts';
 
-const POLL_MS = 5;
-/** After this wait the sender has probably given up, and a large answer would only delay newer requests. */
-const LATE_MS = 10_000;
 /** Reserved for an answer with one message, or with the description of a stream or consumer. */
 const ANSWER_BYTES = 1024 * 1024;
 const DIRECT_GET_PREFIX = '$JS.API.DIRECT.GET.';
@@ -53,7 +51,7 @@ export class AnswerTurns {
 
   /** Runs `answer` when `bytes` are reserved for it: at once if there is room. */
   async run<T>(receiver: AnswerReceiver, bytes: number, answer: (isLate: boolean) => Promise<T>): Promise<T> {
-    const lateMs = this.#runtime.monotonicMs() + LATE_MS;
+    const lateMs = this.#runtime.monotonicMs() + ABANDONED_MS;
     const mayStart = !this.#lacksRoom && !this.#queues.has(receiver.key) && this.#share.hasRoomFor(bytes);
     if (mayStart && !receiver.mustWait()) this.#share.reserve(bytes);
     else await this.#wait(receiver, bytes);
@@ -87,7 +85,7 @@ export class AnswerTurns {
   #pollLater(): void {
     if (this.#isPolling || this.#queues.size === 0) return;
     this.#isPolling = true;
-    this.#runtime.after(POLL_MS, () => {
+    this.#runtime.after(SHORT_POLL_MS, () => {
       this.#isPolling = false;
       this.#startWaiting();
       this.#pollLater();

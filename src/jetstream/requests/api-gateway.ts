@@ -4,17 +4,19 @@
  */
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
+import { ABANDONED_MS, LEADER_WAIT_MS } from '../../base/time-limits.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { Logger } from '../../base/logger.ts';
 import { type Api, type ApiResponse, mayRepeat, routed, type RoutedRequest } from '../../api/index.ts';
 import type { Publication, Publisher, Router, ServiceHandler } from '../../router/index.ts';
+import { EARLIER_PUBLISHES_MS } from '../time-limits.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import { SenderQuota } from '../sender-quota.ts';
 import { answerBytes, type AnswerTurns } from './answer-turns.ts';
 import { decodeApiResponse, encodeApiRequest } from './api-frames.ts';
 import type { ConsumerGateway } from '../consume/consumer-gateway.ts';
 import { callLeader } from '../leader-call.ts';
-import { LEADER_WAIT_MS, type LeaderRoute } from '../leader-route.ts';
+import type { LeaderRoute } from '../leader-route.ts';
 import { DirectGetGateway } from './direct-get-gateway.ts';
 import type { NodeBackend } from './node-backend.ts';
 import { API_SERVICE } from './node-backend.ts';
@@ -24,10 +26,6 @@ import type { SeenIndexes } from './seen-indexes.ts';
 
 /** The reference server's `request_queue_limit`. Requests that wait for a leader don't count. */
 const MAX_REQUESTS_UNDER_WAY = 10_000;
-/** Clients wait 5 s by default. An answer after this time would reach no one. */
-const ANSWER_TIMEOUT_MS = 10_000;
-/** How long a call waits for earlier publishes, which stay open while a stream has no quorum or no disk space. */
-const PUBLISH_TIMEOUT_MS = 1_000;
 const NEXT_PREFIX = Buffer.from('$JS.API.CONSUMER.MSG.NEXT.');
 const RESET_PREFIX = '$JS.API.CONSUMER.RESET.';
 const GET_PREFIX = '$JS.API.STREAM.MSG.GET.';
@@ -144,7 +142,7 @@ export class ApiGateway implements ServiceHandler {
       bytes: body.length + headers.length,
       mayRepeat: mayRepeat(request),
       ask: (node) => this.#askInTurn(node, request, publisher),
-      maxWaitMs: Math.max(LEADER_WAIT_MS - (this.#route.nowMs() - arrivedMs), PUBLISH_TIMEOUT_MS),
+      maxWaitMs: Math.max(LEADER_WAIT_MS - (this.#route.nowMs() - arrivedMs), EARLIER_PUBLISHES_MS),
     });
     return response ?? (await this.#answerWithoutLeader(request, publisher));
   }
@@ -158,7 +156,7 @@ export class ApiGateway implements ServiceHandler {
     if (stream === undefined || endpoint.place === 'anyReplica') return [];
     // A client that aborts the upload of an object purges its chunks without waiting for their acknowledgements, and
     // none of them may stay.
-    const maxWaitMs = subject.startsWith(PURGE_PREFIX) ? undefined : PUBLISH_TIMEOUT_MS;
+    const maxWaitMs = subject.startsWith(PURGE_PREFIX) ? undefined : EARLIER_PUBLISHES_MS;
     return [this.#captures.settled(account, stream, maxWaitMs), this.#consumers.sent()].filter(
       (wait) => wait !== undefined,
     );
@@ -200,7 +198,7 @@ export class ApiGateway implements ServiceHandler {
 
   async #askPeer(node: NodeId, request: RoutedRequest): Promise<ApiResponse> {
     const frame = encodeApiRequest(request, NO_ENVELOPE);
-    const answer = await this.#cluster.request(node, API_SERVICE, frame, ANSWER_TIMEOUT_MS);
+    const answer = await this.#cluster.request(node, API_SERVICE, frame, ABANDONED_MS);
     return decodeApiResponse(answer) ?? { kind: 'none' };
   }
 

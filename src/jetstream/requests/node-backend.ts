@@ -20,6 +20,7 @@ import {
 } from '../../api/index.ts';
 import { LEVEL_OF } from '../../stream/index.ts';
 import type { Router } from '../../router/index.ts';
+import { STREAM_READY_MS } from '../time-limits.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import type { ClusterUsage } from '../upkeep/cluster-usage.ts';
 import {
@@ -43,8 +44,6 @@ import { VisibleCatalogue } from './visible-catalogue.ts';
 
 /** Name of the request between nodes. */
 export const API_SERVICE = 'api';
-/** How long a node waits for a stream to become ready before it reports that it can't answer. */
-const READY_TIMEOUT_MS = 1_000;
 
 const NO_ANSWER: ApiResponse = { kind: 'none' };
 
@@ -170,7 +169,7 @@ export class NodeBackend implements ApiBackend {
       mayRepeat: isRepeatable,
       ask: async (leader) => {
         const leftMs = Math.max(1, deadlineMs - this.runtime.monotonicMs());
-        const envelope = { group, revision, timeoutMs: Math.min(leftMs, READY_TIMEOUT_MS) };
+        const envelope = { group, revision, timeoutMs: Math.min(leftMs, STREAM_READY_MS) };
         const answer = await this.#askNode(leader, { request: call, envelope }, leftMs);
         // A node of an earlier version also sends no answer if it is not ready yet.
         return answer?.kind === 'none' && isRepeatable ? undefined : answer;

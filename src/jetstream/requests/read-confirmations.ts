@@ -14,14 +14,14 @@ import type { GroupId, LogIndex } from '../../raft/index.ts';
 import type { StreamInstance } from '../../stream/index.ts';
 import type { ReadOutcome } from '../../api/index.ts';
 import { callLeader } from '../leader-call.ts';
-import { LEADER_WAIT_MS, type LeaderRoute } from '../leader-route.ts';
+import { LEADER_WAIT_MS } from '../../base/time-limits.ts';
+import type { LeaderRoute } from '../leader-route.ts';
+import { CONFIRM_AGAIN_MS } from '../time-limits.ts';
 
 /** Name of the request between nodes. Question: `u32 group`. Answer: `f64 index`. */
 export const READ_INDEX_SERVICE = 'readIndex';
 const QUESTION_BYTES = 4;
 const ANSWER_BYTES = 8;
-/** A question without a result is asked again after this time, perhaps of a new leader. A late answer still counts. */
-const ASK_AGAIN_MS = 500;
 /** Limit for the memory of all waiting reads of a node. Further reads are refused at once. */
 export const MAX_WAITING_BYTES = 32 * 1024 * 1024;
 /** The memory that a waiting read needs in addition to its bytes. */
@@ -114,7 +114,7 @@ export class ReadConfirmations {
       this.#queues.delete(queue.group);
       return;
     }
-    const askAgain = runtime.after(ASK_AGAIN_MS, () => {
+    const askAgain = runtime.after(CONFIRM_AGAIN_MS, () => {
       this.#ask(queue);
     });
     queue.askAgain = askAgain;
@@ -146,7 +146,7 @@ export class ReadConfirmations {
       bytes: QUESTION_BYTES,
       mayRepeat: true,
       ask: (leader) => this.#readIndexAt(leader, group),
-      maxWaitMs: ASK_AGAIN_MS,
+      maxWaitMs: CONFIRM_AGAIN_MS,
     });
     return index !== undefined && (replica(group)?.whenApplied(index, LEADER_WAIT_MS) ?? false);
   }
@@ -174,6 +174,6 @@ export class ReadConfirmations {
 
 /** Returns the number of reads whose time would be over before the next question. */
 function overdueCount({ arrivalsMs }: ReadQueue, nowMs: number): number {
-  const firstInTime = arrivalsMs.findIndex((arrivalMs) => nowMs + ASK_AGAIN_MS <= arrivalMs + LEADER_WAIT_MS);
+  const firstInTime = arrivalsMs.findIndex((arrivalMs) => nowMs + CONFIRM_AGAIN_MS <= arrivalMs + LEADER_WAIT_MS);
   return firstInTime < 0 ? arrivalsMs.length : firstInTime;
 }

@@ -5,16 +5,12 @@ import type { LogIndex } from '../../raft/index.ts';
 import type { StreamInstance } from '../../stream/index.ts';
 import type { ApiReplicas, ApiRequest, ApiStream, ReadOutcome } from '../../api/index.ts';
 import { assignedConfig } from '../../api/index.ts';
+import { CATCH_UP_TIMEOUT_MS } from '../time-limits.ts';
 import { DirectMirrors } from './direct-mirrors.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import type { LocalStream, LocalStreams } from '../local-streams.ts';
 import { ReadConfirmations } from './read-confirmations.ts';
 import type { SeenIndexes } from './seen-indexes.ts';
-
-/**
- * How long a read waits for a replica that is not up to date: longer than an election, and shorter than clients wait.
- */
-const CATCH_UP_TIMEOUT_MS = 4_000;
 
 export interface ReadableReplicasOptions {
   readonly cluster: ClusterNode;

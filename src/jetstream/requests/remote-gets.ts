@@ -18,6 +18,7 @@ import type { GroupId, LogIndex } from '../../raft/index.ts';
 import type { StreamReader } from '../../stream/index.ts';
 import { assignedConfig } from '../../api/index.ts';
 import type { Router } from '../../router/index.ts';
+import { REMOTE_GET_TIMEOUT_MS } from '../time-limits.ts';
 import type { AnswerTurns } from './answer-turns.ts';
 import { callLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
@@ -35,8 +36,6 @@ const GETS_PER_FRAME = 256;
 const MAX_OPEN_GETS = 8192;
 /** An answer ends with the message that takes it beyond this size. */
 const MAX_ANSWER_BYTES = 1024 * 1024;
-/** After this time the gets are tried again, perhaps at another replica. */
-const ANSWER_TIMEOUT_MS = 1_000;
 const NO_ANSWERS = Buffer.alloc(0);
 
 export interface RemoteGetsOptions {
@@ -90,7 +89,7 @@ export class RemoteGets {
     const { cluster, replicas, route, turns, memoryBudget } = this.#options;
     const question = encodeQuestion(assignment.group, replicas.seenIndex(assignment), gets);
     const lane = route.openLane(assignment.group, () => this.#chooseReplica(assignment));
-    const ask = (replica: NodeId) => cluster.request(replica, SERVICE, question, ANSWER_TIMEOUT_MS);
+    const ask = (replica: NodeId) => cluster.request(replica, SERVICE, question, REMOTE_GET_TIMEOUT_MS);
     const receiver = { key: SERVICE, mustWait: () => memoryBudget.outputMustWait(0) };
     // The normal path handles whatever failed.
     const answers = await turns.run(receiver, MAX_ANSWER_BYTES, () =>

@@ -10,10 +10,8 @@ import { ACCOUNT_RESOURCES_EXCEEDED, NO_LIMITS_FOR_TIER } from '../../base/api-e
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { Shortage } from '../../stream/index.ts';
 import { type AccountLimits, type AccountUsage, NO_USAGE, tierName } from '../../api/index.ts';
+import { USAGE_REFRESH_MS } from '../time-limits.ts';
 import { ALL_STREAMS, type Storage, type StoreTotals } from './store-totals.ts';
-
-/** Interval for fetching the usage from other nodes, as in the reference server. */
-const REFRESH_MS = 1_500;
 
 export interface AccountQuotaOptions {
   readonly runtime: Runtime;
@@ -142,7 +140,7 @@ export class AccountQuotas {
     }
     this.#refreshing = this.#bounded.size > 0;
     if (this.#stopped || !this.#refreshing) return;
-    this.#timer = this.#options.runtime.after(REFRESH_MS, () => {
+    this.#timer = this.#options.runtime.after(USAGE_REFRESH_MS, () => {
       void this.#refresh();
     });
   }

@@ -9,6 +9,7 @@ import type { RescueReport, StreamAssignment } from '../../cluster/index.ts';
 import type { AbandonReason, StreamState } from '../../stream/index.ts';
 import { peerId, streamStateJson, type ApiRequest, type StreamAction } from '../../api/index.ts';
 import type { Publisher, RouteHandle, Router } from '../../router/index.ts';
+import { QUORUM_LOST_INTERVAL_MS } from '../time-limits.ts';
 
 const PREFIX = '$JS.EVENT.ADVISORY';
 const AUDIT_SUBJECT = `${PREFIX}.API`;
@@ -20,7 +21,6 @@ const STREAM_EVENTS: Readonly<Record<StreamAction, string>> = {
   delete: 'DELETED',
 };
 
-const QUORUM_LOST_INTERVAL_MS = 10_000;
 /**
  * For how many streams and consumers the time of the last advisory is stored. Beyond that, an advisory may be repeated
  * too early.

@@ -4,9 +4,7 @@ import { higherPressure, type MemoryPressure, type NodeMemory } from '../../base
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { GroupId } from '../../raft/index.ts';
-
-/** The reports of other nodes are looked up at most this often. */
-const FRESH_MS = 20;
+import { PRESSURE_FRESH_MS } from '../time-limits.ts';
 
 export class ClusterPressure {
   readonly #cluster: ClusterNode;
@@ -39,7 +37,7 @@ export class ClusterPressure {
   #current(): ReadonlyMap<NodeId, MemoryPressure> {
     const nowMs = this.#runtime.monotonicMs();
     if (nowMs < this.#staleAtMs) return this.#others;
-    this.#staleAtMs = nowMs + FRESH_MS;
+    this.#staleAtMs = nowMs + PRESSURE_FRESH_MS;
     this.#others.clear();
     for (const { node, up, memoryPressure = 'normal' } of this.#cluster.nodes()) {
       if (up && node !== this.#cluster.node && memoryPressure !== 'normal') this.#others.set(node, memoryPressure);

@@ -1,4 +1,5 @@
 /** Owns adding up an account's stored bytes, consumers and API calls over all nodes. */
+import { SLOW_NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { assignedConfig, NO_USAGE, sumOfUsage, tierName, type AccountUsage } from '../../api/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
@@ -6,7 +7,6 @@ import { summaryOf } from '../stream-summary.ts';
 import { ALL_STREAMS, type Storage } from './store-totals.ts';
 
 const SERVICE = 'usage';
-const TIMEOUT_MS = 2_000;
 
 interface NodeUsage extends AccountUsage {
   /** The sizes of the node's streams without `max_bytes`, by group. Nodes of version 0.2 don't report them. */
@@ -43,7 +43,9 @@ export class ClusterUsage {
     const others = this.#cluster
       .nodes()
       .filter(({ node }) => node !== this.#cluster.node && this.#cluster.isResponsive(node));
-    const answers = others.map(({ node }) => this.#cluster.request(node, SERVICE, Buffer.from(account), TIMEOUT_MS));
+    const answers = others.map(({ node }) =>
+      this.#cluster.request(node, SERVICE, Buffer.from(account), SLOW_NODE_ANSWER_MS),
+    );
     const answered = (await Promise.allSettled(answers)).filter((answer) => answer.status === 'fulfilled');
     const usages = answered.map(({ value }) => JSON.parse(value.toString()) as NodeUsage);
     if (usages.some(({ unlimited }) => unlimited === undefined)) this.#unlimited.delete(account);

@@ -8,9 +8,11 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
+import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import { hasTag, TRAFFIC, type ClusterNode, type NodeInfo, type StreamAssignment } from '../../cluster/index.ts';
 import type { GroupId, Term } from '../../raft/index.ts';
 import type { LocalStream, LocalStreams } from '../local-streams.ts';
+import { BALANCING_PERIOD_MS, MOVE_AGAIN_MS } from '../time-limits.ts';
 import { chooseMoves, MIN_LOAD, type MovableStream } from './leader-moves.ts';
 
 /** Asks a node for its load. The answer is an `f64`, or empty if the node accepts no leaderships now. */
@@ -18,10 +20,6 @@ const SERVICE = 'leaderLoad';
 const LOAD_BYTES = 8;
 /** `u32 group | f64 term`: an operator chooses the leader of this term. */
 const NOTICE_BYTES = 12;
-export const PERIOD_MS = 30_000;
-const ANSWER_TIMEOUT_MS = 1_000;
-/** A node gives a stream away once in this time at most, whatever brings it back. */
-const MOVE_AGAIN_MS = 60 * 60_000;
 const NOTHING = Buffer.alloc(0);
 
 export interface LeaderBalancerOptions {
@@ -67,7 +65,7 @@ export class LeaderBalancer {
     const { runtime } = this.#options;
     this.#measure();
     // Nodes that were started together must not ask each other at the same moment.
-    this.#timer = runtime.after(PERIOD_MS * (0.9 + runtime.random() / 5), () => {
+    this.#timer = runtime.after(BALANCING_PERIOD_MS * (0.9 + runtime.random() / 5), () => {
       this.start();
       void this.#review();
     });
@@ -123,7 +121,7 @@ export class LeaderBalancer {
       if (instance.status.role === 'leader' && !isMeasured && instance.status.term > 1) return NOTHING;
       if (isMeasured) load += Math.max(...led.loads);
     }
-    this.#askedUntilMs = nowMs + ANSWER_TIMEOUT_MS;
+    this.#askedUntilMs = nowMs + NODE_ANSWER_MS;
     const answer = Buffer.allocUnsafe(LOAD_BYTES);
     answer.writeDoubleBE(load);
     return answer;
@@ -147,7 +145,7 @@ export class LeaderBalancer {
   async #askLoads(nodes: ReadonlySet<NodeId>): Promise<ReadonlyMap<NodeId, number>> {
     const loads = new Map<NodeId, number>();
     const questions = [...nodes].map(async (node) => {
-      const answer = await this.#options.cluster.request(node, SERVICE, NOTHING, ANSWER_TIMEOUT_MS);
+      const answer = await this.#options.cluster.request(node, SERVICE, NOTHING, NODE_ANSWER_MS);
       if (answer.length === LOAD_BYTES) loads.set(node, answer.readDoubleBE());
     });
     // A node that is too busy to answer, or of an earlier version, gets nothing.

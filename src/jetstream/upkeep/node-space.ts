@@ -9,9 +9,9 @@ import { META_GROUP } from '../../raft/index.ts';
 import type { ServerLimits } from '../../api/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
 import { summaryOf, sumByStorage } from '../stream-summary.ts';
+import { SPACE_POLL_MS } from '../time-limits.ts';
 import type { Storage } from './store-totals.ts';
 
-const POLL_MS = 2_000;
 /** A change by less than this fraction of the last reported value is not reported. */
 const WORTH_TELLING = 1 / 32;
 
@@ -42,7 +42,7 @@ export class NodeSpace {
 
   start(): void {
     this.review();
-    this.#timer = this.#options.runtime.after(POLL_MS, () => {
+    this.#timer = this.#options.runtime.after(SPACE_POLL_MS, () => {
       this.start();
     });
   }

@@ -6,8 +6,8 @@
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { Catalogue, StreamAssignment } from '../../cluster/index.ts';
 import type { NodeId } from '../../base/brand.ts';
+import { REHOMING_POLL_MS } from '../time-limits.ts';
 
-const POLL_MS = 2_000;
 /** How many streams are moved at the same time. */
 const MOVES_AT_ONCE = 4;
 
@@ -30,7 +30,7 @@ export class Rehoming {
 
   start(): void {
     this.review();
-    this.#timer = this.#options.runtime.after(POLL_MS, () => {
+    this.#timer = this.#options.runtime.after(REHOMING_POLL_MS, () => {
       this.start();
     });
   }

@@ -2,12 +2,8 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { GroupId } from '../../raft/index.ts';
+import { HANDOVER_RETRY_MS, HANDOVER_TIMEOUT_MS } from '../time-limits.ts';
 import type { Storage } from './store-totals.ts';
-
-/** Delay before another attempt for the same stream. The other members may have no more room. */
-const RETRY_MS = 10_000;
-/** How long publishes wait for a new leader. */
-const TIMEOUT_MS = 2_000;
 
 export interface StreamHandoverOptions {
   readonly runtime: Runtime;
@@ -39,7 +35,7 @@ export class StreamHandover {
     const last = this.#attempts.get(group);
     if (last !== undefined && nowMs < last.untilMs) return last.isUnderWay;
     const targets = this.#options.membersWithRoom(group, storage);
-    const attempt = { isUnderWay: targets.length > 0, untilMs: nowMs + TIMEOUT_MS };
+    const attempt = { isUnderWay: targets.length > 0, untilMs: nowMs + HANDOVER_TIMEOUT_MS };
     this.#attempts.set(group, attempt);
     if (targets.length > 0) void this.#run(group, targets, attempt);
     return attempt.isUnderWay;
@@ -55,6 +51,6 @@ export class StreamHandover {
       if (await this.#options.transfer(group, target).catch(() => false)) break;
     }
     attempt.isUnderWay = false;
-    attempt.untilMs = this.#options.runtime.monotonicMs() + RETRY_MS;
+    attempt.untilMs = this.#options.runtime.monotonicMs() + HANDOVER_RETRY_MS;
   }
 }

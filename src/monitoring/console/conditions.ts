@@ -2,7 +2,8 @@
  * Owns judging whether a stream or consumer is in trouble, and saying why. It needs only the present figures, so the
  * first view after a start is sorted as well as any later one.
  */
-import { hasDueWork, isRetrying, STUCK_AFTER_S } from '../due-work.ts';
+import { hasDueWork, isRetrying } from '../due-work.ts';
+import { SLOW_AFTER_S, STUCK_AFTER_S } from '../time-limits.ts';
 import { type ConsumerLoad, fullness, type StreamLoad } from '../loads.ts';
 import type { Condition, RowState, Severity } from '../../console/shapes.ts';
 
@@ -14,8 +15,6 @@ export function stateOf({ rank }: { readonly rank?: unknown }): RowState {
   return rank < RANKS.stopped ? 'trouble' : 'stopped';
 }
 
-/** Busy workers leave shorter gaps between their requests and acks. */
-const SLOW_AFTER_S = 10;
 const NEARLY_FULL = 0.9;
 
 /** Returns at least one condition. */

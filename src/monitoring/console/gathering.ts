@@ -1,12 +1,11 @@
 /** Owns views of the whole cluster: each server is asked for its part, and the parts are combined. */
+import { VIEW_FRESH_MS } from '../time-limits.ts';
 import { RANKS } from './conditions.ts';
 import type { RowState } from '../../console/shapes.ts';
 import type { Row, ViewPart, ViewRequest } from './view-request.ts';
 import { firstRows, viewRequest } from './view-request.ts';
 import type { Views } from './views.ts';
 
-/** How long a view is reused for other users who request the same. */
-const FRESH_MS = 900;
 const MAX_KEPT = 20;
 const EMPTY: ViewPart = { rows: [], total: 0 };
 
@@ -38,7 +37,7 @@ export class Gathering {
     const key = JSON.stringify(request);
     const nowMs = performance.now();
     const kept = this.#kept.get(key);
-    if (kept !== undefined && nowMs - kept.atMs < FRESH_MS) return kept.view;
+    if (kept !== undefined && nowMs - kept.atMs < VIEW_FRESH_MS) return kept.view;
     const view = this.gather(request);
     this.#kept.delete(key);
     this.#kept.set(key, { atMs: nowMs, view });

@@ -9,11 +9,9 @@ import { randomToken } from '../../base/random-token.ts';
 import type { Authenticator, Identity, Refusal } from '../../server/index.ts';
 import { DEFAULT_OPTIONS, type Credentials } from '../../protocol/index.ts';
 import { mayPublish, type Router } from '../../router/index.ts';
+import { CONSOLE_CALL_TIMEOUT_MS, CONSOLE_LOGIN_TIMEOUT_MS } from '../time-limits.ts';
 import { ConsoleError } from './console-error.ts';
 
-/** Longer than the API's own time limit. */
-const ANSWER_TIMEOUT_MS = 8_000;
-const LOGIN_TIMEOUT_MS = 5_000;
 const API = '$JS.API.';
 const NO_RESPONDERS = 'NATS/1.0 503';
 const NO_ANSWER = 'JetStream does not answer';
@@ -60,7 +58,7 @@ export class UserSession {
     const options = { ...DEFAULT_OPTIONS, name: 'Millrace console', credentials };
     const attempt = { options, nonce: undefined, host, connectionType: 'STANDARD' as const, tokenMayBeJwt: true };
     return new Promise((resolve) => {
-      const timer = parts.runtime.after(LOGIN_TIMEOUT_MS, () => {
+      const timer = parts.runtime.after(CONSOLE_LOGIN_TIMEOUT_MS, () => {
         withdraw?.();
         resolve({ user: '', why: 'the login took too long' });
       });
@@ -125,7 +123,7 @@ export class UserSession {
         stopWaiting();
         resolve(result);
       };
-      const timer = runtime.after(ANSWER_TIMEOUT_MS, () => {
+      const timer = runtime.after(CONSOLE_CALL_TIMEOUT_MS, () => {
         finish(undefined);
       });
       const unsubscribe = router.subscribe(account, reply, ({ headers, payload }) => {

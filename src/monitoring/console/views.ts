@@ -1,7 +1,8 @@
 /** Owns this server's part of the console's views. Only its leader reports on a stream or consumer. */
 import { isSubjectSubset } from '../../base/subjects.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
-import { INTERVAL_MS, type History } from '../history/index.ts';
+import type { History } from '../history/index.ts';
+import { SAMPLE_INTERVAL_MS } from '../time-limits.ts';
 import { Slice } from '../slice.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { Watch } from '../watch.ts';
@@ -170,7 +171,7 @@ export class Views {
 
   #lines({ account, stream, consumer }: ViewRequest): Row[] {
     const lines = stream === '' ? this.#history.ofNode() : this.#history.of({ account, stream, consumer });
-    return lines.length === 0 ? [] : [{ intervalMs: INTERVAL_MS, lines } satisfies HistoryRow];
+    return lines.length === 0 ? [] : [{ intervalMs: SAMPLE_INTERVAL_MS, lines } satisfies HistoryRow];
   }
 }
 

@@ -8,8 +8,9 @@ import type { ConsumerProgress } from '../../consumer/index.ts';
 import type { LoadSources, ReplicaLoad } from '../loads.ts';
 import { Slice } from '../slice.ts';
 import type { TrafficTotals } from '../sources.ts';
+import { SAMPLE_INTERVAL_MS, MAX_SAMPLE_PAUSE_MS } from '../time-limits.ts';
 import { SeriesTable, type Charted, type SeriesPlace } from './series-table.ts';
-import { INTERVAL_MS, Series, type Line, type Sample } from './series.ts';
+import { type Line, type Sample, Series } from './series.ts';
 
 const MAX_STREAMS = 128;
 const MAX_CONSUMERS = 256;
@@ -17,7 +18,6 @@ const MAX_CONSUMERS = 256;
 const SWEPT_PER_INTERVAL = 1000;
 /** Sampling pauses so many times as long as it took, up to a limit. Counting a backlog can be slow. */
 const PAUSE_FACTOR = 20;
-const MAX_PAUSE_MS = 30_000;
 
 export interface HistoryParts {
   readonly runtime: Pick<Runtime, 'after' | 'monotonicMs' | 'wallUs'>;
@@ -85,10 +85,10 @@ export class History {
     if (this.#state !== 'running') return;
     const { runtime, logger, isWanted } = this.#parts;
     const ageMs = runtime.monotonicMs() - this.#beganMs;
-    const slot = Math.max(this.#slot + 1, Math.ceil((ageMs + pauseMs) / INTERVAL_MS));
-    this.#timer = runtime.after(slot * INTERVAL_MS - ageMs, () => {
+    const slot = Math.max(this.#slot + 1, Math.ceil((ageMs + pauseMs) / SAMPLE_INTERVAL_MS));
+    this.#timer = runtime.after(slot * SAMPLE_INTERVAL_MS - ageMs, () => {
       const startMs = runtime.monotonicMs();
-      this.#slot = Math.max(slot, Math.floor((startMs - this.#beganMs) / INTERVAL_MS));
+      this.#slot = Math.max(slot, Math.floor((startMs - this.#beganMs) / SAMPLE_INTERVAL_MS));
       void (isWanted() ? this.#sample() : Promise.resolve())
         .catch((error: unknown) => {
           this.#sweep = undefined;
@@ -96,7 +96,7 @@ export class History {
         })
         .then(() => {
           this.#completeSlot = this.#slot;
-          this.#schedule(Math.min(MAX_PAUSE_MS, (runtime.monotonicMs() - startMs) * PAUSE_FACTOR));
+          this.#schedule(Math.min(MAX_SAMPLE_PAUSE_MS, (runtime.monotonicMs() - startMs) * PAUSE_FACTOR));
         });
     });
   }

@@ -1,3 +1,2 @@
 /** Public interface of history/: rates and backlogs of the last minutes, for the charts of the console. */
 export { History } from './history.ts';
-export { INTERVAL_MS } from './series.ts';

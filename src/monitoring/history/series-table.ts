@@ -1,8 +1,6 @@
 /** Owns which streams or consumers have a series, if there are more of them than places. */
+import { SERIES_PROTECTED_US } from '../time-limits.ts';
 import { Series } from './series.ts';
-
-/** A series keeps its place against others for so long after its last activity, so that busy ones don't take turns. */
-const PROTECTED_US = 60e6;
 
 /** Names a stream, or one of its consumers. */
 export interface Charted {
@@ -42,7 +40,7 @@ export class SeriesTable {
     charted: Charted,
     { activeUs, nowUs }: { readonly activeUs: number; readonly nowUs: number },
   ): SeriesPlace | undefined {
-    return this.#add(charted, { usedUs: activeUs, evictsBeforeUs: Math.min(activeUs, nowUs - PROTECTED_US) });
+    return this.#add(charted, { usedUs: activeUs, evictsBeforeUs: Math.min(activeUs, nowUs - SERIES_PROTECTED_US) });
   }
 
   /** Adds a series in any case, because a user looks at its chart. */

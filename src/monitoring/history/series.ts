@@ -1,6 +1,5 @@
 /** Owns the recent samples of one server, stream or consumer, in a ring of fixed size. */
 
-export const INTERVAL_MS = 5_000;
 /** 15 minutes. */
 export const SLOTS = 180;
 

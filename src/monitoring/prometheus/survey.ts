@@ -4,7 +4,7 @@
  */
 import type { Runtime } from '../../base/runtime.ts';
 import { WITHHELD } from '../../base/withheld.ts';
-import { STUCK_AFTER_S } from '../due-work.ts';
+import { STUCK_AFTER_S } from '../time-limits.ts';
 import type { ConsumerLoad, LoadSources, OriginLoad, ReplicaLoad, ReplicaRole, StreamLoad } from '../loads.ts';
 import { fullness } from '../loads.ts';
 import { Slice } from '../slice.ts';

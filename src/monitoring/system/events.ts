@@ -16,15 +16,12 @@ import { accountTitle } from '../documents/account-titles.ts';
 import { CpuMeter } from '../documents/varz.ts';
 import { formatTime } from '../format.ts';
 import type { MonitoringSources } from '../sources.ts';
+import { CONNECTIONS_EVENT_MS, FIRST_STATSZ_MS, STATSZ_MS } from '../time-limits.ts';
 import type { ServerHeader } from './server-header.ts';
 import { statsz } from './statsz.ts';
 
 const ID_LENGTH = 22;
 const TYPE_PREFIX = 'io.nats.server.advisory.v1.';
-/** The first report comes early, for tools that wait for a starting server. Each further delay is twice as long. */
-const FIRST_STATSZ_MS = 250;
-const STATSZ_MS = 10_000;
-const CONNECTIONS_MS = 30_000;
 const NO_TRAFFIC = { msgs: 0, bytes: 0 };
 
 export interface SystemEventsOptions {
@@ -58,7 +55,7 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
   start(): void {
     this.#options.frontEnd.watchConnections(this);
     this.#reportStatistics(FIRST_STATSZ_MS);
-    this.#repeat(CONNECTIONS_MS, () => {
+    this.#repeat(CONNECTIONS_EVENT_MS, () => {
       for (const { name, connections, leafNodes } of this.#options.sources.accounts()) {
         if (connections + leafNodes > 0) this.#tellConnections(name);
       }

@@ -1,4 +1,5 @@
 /** Owns answering `$SYS.REQ.USER.INFO`: a client asks its own server for its user, account and permissions. */
+import { NS_PER_MS, NS_PER_US } from '../../base/time/units.ts';
 import { ERR } from '../../protocol/index.ts';
 import type { PermissionOptions, SubjectRules } from '../../config/index.ts';
 import type { FrontEnd } from '../../server/index.ts';
@@ -6,9 +7,6 @@ import { accountTitle } from '../documents/account-titles.ts';
 import type { MonitoringSources } from '../sources.ts';
 import type { Publication, Publisher, ServiceHandler } from '../../router/index.ts';
 import type { ServerHeader } from './server-header.ts';
-
-const NS_PER_MS = 1e6;
-const NS_PER_US = 1000;
 
 export class UserInfo implements ServiceHandler {
   readonly #header: ServerHeader;

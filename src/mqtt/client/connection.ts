@@ -44,6 +44,7 @@ import type { BrokerContext } from '../context.ts';
 import { Author } from '../publish/author.ts';
 import { ForeignSession, Superseded } from '../sessions/claim.ts';
 import type { StoreError } from '../store/store-error.ts';
+import { CONNECT_MS, LEAVE_MS, MAX_IDLE_MS } from '../time-limits.ts';
 import { DeviceData } from './device-data.ts';
 import type { Device, Ending } from './device.ts';
 import { connackReason, endingOf, failureEnding, isOrdinary, refusalKind, storeEnding } from './endings.ts';
@@ -51,14 +52,9 @@ import { PacketOutput } from './packet-output.ts';
 import { PacketTransport, type TransportOwner } from './packet-transport.ts';
 import { SessionLifecycle } from './session-lifecycle.ts';
 
-/** Time for CONNECT where no login is needed. */
-const CONNECT_MS = 10_000;
 /** A CONNECT of this size is read even if `max_payload` is lower. */
 const SMALL_CONNECT_BYTES = 1024;
-const LEAVE_MS = 2000;
 const KEEP_ALIVE_FACTOR = 1.5;
-/** An idle connection is checked at least this often, because the time of day, by which logins expire, may jump. */
-const MAX_IDLE_MS = 30_000;
 const ASSIGNED_ID_LENGTH = 22;
 const MAX_REASON_LENGTH = 200;
 

@@ -39,7 +39,8 @@ import { MESSAGE_PREFIX, storedMessageOf, subjectOf } from '../message-layout.ts
 import { replySubjectOf } from '../publish/response-routes.ts';
 import { mayReceive, maySubscribe } from '../sessions/readers.ts';
 import type { Share, SharedJob, ShareMember } from '../sessions/share.ts';
-import { type ConsumerInfo, MAX_REPEAT_MS, SHARE_QUEUE } from '../store/consumers.ts';
+import { type ConsumerInfo, SHARE_QUEUE } from '../store/consumers.ts';
+import { CATCH_UP_MS, MAX_REPEAT_MS, MAX_RETAINED_HOLD_MS } from '../time-limits.ts';
 import { asStoreError, StoreError } from '../store/store-error.ts';
 import type { Device } from './device.ts';
 
@@ -47,10 +48,6 @@ import type { Device } from './device.ts';
 const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
 /** A member has at most this part of a shared subscription's unacknowledged messages, so that it can't stop the others. */
 const SHARED_PART = 1 / 8;
-/** Retained messages keep the others back for at most this time. */
-const MAX_HOLD_MS = 250;
-/** The pauses before the consumer is asked whether messages of QoS 0 still have anything to wait for. */
-const CATCH_UP_MS = { first: 20, most: 1000 };
 const DOLLAR = 0x24;
 
 /** A subscription in the router. */
@@ -294,7 +291,7 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
   hold(): number {
     const { runtime } = this.#context;
     if (!this.#isHoldTimed) {
-      runtime.after(MAX_HOLD_MS, () => {
+      runtime.after(MAX_RETAINED_HOLD_MS, () => {
         this.#isHoldTimed = false;
         if (this.#device.closed || this.outbox.isOpen) return;
         this.outbox.letPass(runtime.monotonicMs());

@@ -30,6 +30,7 @@ import { type BrokerContext, delay } from '../context.ts';
 import { Receipts } from '../publish/dispatch.ts';
 import type { ReleaseOutcome } from '../publish/releases.ts';
 import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
+import { FULL_STORE_PAUSE_MS } from '../time-limits.ts';
 import { subscribingOf } from './deliveries.ts';
 import type { Device } from './device.ts';
 import { MAX_TOPIC_ALIASES } from './packet-output.ts';
@@ -37,7 +38,6 @@ import { MAX_TOPIC_ALIASES } from './packet-output.ts';
 /** Most messages of QoS 2 that a client of version 5 may leave without PUBREL. Those of QoS 1 are only slowed down. */
 export const RECEIVE_MAXIMUM = 4096;
 const RELEASES_AT_ONCE = 32;
-const FULL_STORE_PAUSE_MS = 1000;
 const MAX_PLAIN_TOPIC_BYTES = 512;
 const MAX_PLAIN_PAYLOAD_BYTES = 64 * 1024;
 const [PLAIN_HEADERS] = BARE_HEADERS;

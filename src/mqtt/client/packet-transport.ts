@@ -8,6 +8,7 @@ import { type PacketHandler, PacketReader } from '../core/index.ts';
 import { type CloseReason, ProtocolWriter } from '../../protocol/index.ts';
 import { type ConnectionContext, ConnectionMemory, ConnectionReadGate } from '../../server/index.ts';
 import type { Flushable, Publisher } from '../../router/index.ts';
+import { LINGER_MS, MAX_LINGER_MS } from '../time-limits.ts';
 
 /** If more output than this is collected, it is written immediately, not at the end of the turn. */
 const FLUSH_BYTES = 256 * 1024;
@@ -15,9 +16,6 @@ const FLUSH_BYTES = 256 * 1024;
 const STALL_SHARE = 0.75;
 const BEHIND_SHARE = 0.5;
 const TRIFLING_BYTES = 1024;
-/** A closed connection's transport is destroyed once the client is silent for so long, or after the longer time. */
-const LINGER_MS = 2000;
-const MAX_LINGER_MS = 20_000;
 
 export interface TransportOwner extends PacketHandler {
   readonly closed: boolean;

@@ -3,6 +3,7 @@
  * when the client has taken the one before, and goes to the outbox at once, where it counts against the memory budget.
  */
 import { subjectsCollide } from '../../base/subjects.ts';
+import { SHORT_POLL_MS } from '../../base/time-limits.ts';
 import { candidatesAmong, type Filter, type Outgoing, outgoing, widestSubjects } from '../core/index.ts';
 import { type BrokerContext, delay, wallMs } from '../context.ts';
 import type { RetainedMessage, RetainedMessages } from '../store/retained.ts';
@@ -15,7 +16,6 @@ import type { Device } from './device.ts';
 const BACKLOG_BYTES = 256 * 1024;
 /** Or more than this to acknowledge, all of which its next connection would have to load at once. */
 const UNACKNOWLEDGED_BYTES = 1024 * 1024;
-const POLL_MS = 5;
 /** One read serves at most so many filters, with texts of this length together. */
 const READ = { filters: 500, textBytes: 32 * 1024 };
 
@@ -107,7 +107,7 @@ export class RetainedFeed {
   /** Waits until the client has taken the last page. False: it has gone. */
   async #hasRoom(): Promise<boolean> {
     const { device } = this.#parts;
-    while (!device.closed && this.#isBehind()) await delay(this.#context, POLL_MS);
+    while (!device.closed && this.#isBehind()) await delay(this.#context, SHORT_POLL_MS);
     return !device.closed;
   }
 

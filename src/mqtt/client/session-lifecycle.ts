@@ -20,13 +20,12 @@ import { type Claim, Superseded } from '../sessions/claim.ts';
 import type { Holding, SessionHolder } from '../sessions/holdings.ts';
 import type { Arrival, ArrivingClient } from '../sessions/sessions.ts';
 import { API_CODE, asStoreError } from '../store/store-error.ts';
+import { SESSION_RETRY_MS } from '../time-limits.ts';
 import type { Device } from './device.ts';
 import { endingOf, evictionEnding } from './endings.ts';
 import { admitted, forwarded, Intake, RECEIVE_MAXIMUM } from './intake.ts';
 import { LiveSession, memoryOfFilters } from './live-session.ts';
 import { MAX_TOPIC_ALIASES } from './packet-output.ts';
-
-const RETRY_MS = 500;
 
 export class SessionLifecycle implements SessionHolder, ArrivingClient {
   /** Both are undefined until the session is taken. */
@@ -176,7 +175,7 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
         this.#context.logger.warn({ client: claim.record.clientId, reason: failure.message }, 'mqtt.sessionNotStored');
         return;
       }
-      await delay(this.#context, RETRY_MS);
+      await delay(this.#context, SESSION_RETRY_MS);
     }
   }
 

@@ -12,10 +12,9 @@ import { isServerReply } from '../../protocol/index.ts';
 import { decodeHeaders, type Properties, subjectOfTopic, type TopicMessage } from '../core/index.ts';
 import { type Permitted, type ReceivedMessage, RELAY_MARK } from '../../router/index.ts';
 import type { BrokerContext } from '../context.ts';
+import { RESPONSE_OPEN_MS } from '../time-limits.ts';
 import { Author } from './author.ts';
 
-/** A request can be answered for this long, unless later ones need its memory. */
-const OPEN_MS = 120_000;
 const MAX_OPEN_BYTES = 8 * 1024 * 1024;
 const ROUTE_BYTES = 200;
 const TOKEN_LENGTH = 12;
@@ -60,7 +59,7 @@ export class ResponseRoutes {
     const requester = gate.allows(Buffer.from(subject)) ? login : undefined;
     const reply = this.#prefix + randomToken(runtime, TOKEN_LENGTH) + (requester ? '' : RELAY_MARK + subject);
     const correlationData = properties.correlationData.toString('latin1');
-    const route = { subject, correlationData, requester, untilMs: runtime.monotonicMs() + OPEN_MS };
+    const route = { subject, correlationData, requester, untilMs: runtime.monotonicMs() + RESPONSE_OPEN_MS };
     this.#open.set(reply, route);
     this.#bytes += bytesOf(route);
     memoryBudget.kept.charge(bytesOf(route));

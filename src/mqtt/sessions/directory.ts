@@ -7,10 +7,9 @@ import { type Absence, decodeRecord, loginOf, type SessionRecord, shareKey, stor
 import type { BrokerContext } from '../context.ts';
 import { SESSIONS, type Streams } from '../store/streams.ts';
 import { SharedRun } from '../store/shared-run.ts';
+import { REREAD_PAUSE_MS } from '../time-limits.ts';
 
 const ENTRY_BYTES = 400;
-/** Deleted records show only in the stream's count. All are read again for that, with this pause for each entry. */
-const REREAD_PAUSE_MS = 5;
 const NO_SHARES: readonly string[] = [];
 
 export interface Entry

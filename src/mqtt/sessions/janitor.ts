@@ -9,21 +9,17 @@ import { type BrokerContext, maxExpiryMs, wallMs } from '../context.ts';
 import type { ConsumerInfo } from '../store/consumers.ts';
 import { API_CODE, asStoreError } from '../store/store-error.ts';
 import { MESSAGES } from '../store/streams.ts';
+import { CUT_OFF_MS, JANITOR_ROUND_MS, NEAR_DEADLINE_MS } from '../time-limits.ts';
 import { loadRecord } from './claim.ts';
 import { type Entry, entryOf } from './directory.ts';
 import { QueueLimits, type QueuePlace } from './queue-limits.ts';
 import type { Sessions, SessionStores } from './sessions.ts';
 
-const ROUND_MS = 1500;
 /** An owner has failed if it is out of reach in so many rounds in a row, while the records are within reach. */
 const ROUNDS_UNTIL_FAILED = 4;
-/** A node that is cut off, and has not read the records for so long, must expect that others have taken its sessions. */
-const CUT_OFF_MS = 5000;
 const ROUNDS_PER_SWEEP = 10;
 const SWEEPS_PER_SEARCH = 20;
 const SESSIONS_AT_ONCE = 64;
-/** A deadline that is this near gets a timer on the node that set it, which the rounds of other nodes leave time for. */
-const NEAR_MS = 60_000;
 
 export interface JanitorPlace extends QueuePlace {
   /** True if no other node writes records. */
@@ -80,7 +76,7 @@ export class Janitor {
         })
         .then(() => {
           // The random part keeps the nodes from trying the same session at the same time.
-          this.#roundAfter(ROUND_MS * (0.75 + this.#context.runtime.random() / 2));
+          this.#roundAfter(JANITOR_ROUND_MS * (0.75 + this.#context.runtime.random() / 2));
         });
     });
   }
@@ -94,7 +90,7 @@ export class Janitor {
     if (isSweep) void this.#sweep((this.#rounds / ROUNDS_PER_SWEEP) % SWEEPS_PER_SEARCH === 1);
     this.#rounds++;
     this.#noteMissedOwners();
-    const dueByMs = wallMs(this.#context) - ROUND_MS / 2;
+    const dueByMs = wallMs(this.#context) - JANITOR_ROUND_MS / 2;
     const due: string[] = [];
     for (const [hash, entry] of directory.entries) if (this.#needsWork(hash, entry, dueByMs)) due.push(hash);
     while (due.length > 0 && !this.#isStopped) {
@@ -109,7 +105,7 @@ export class Janitor {
     const { directory, streams } = this.#stores;
     const beganMs = runtime.monotonicMs();
     const syncedAtMs = (this.#syncedAtMs ??= beganMs);
-    const wasAway = !this.#place.isAlone && beganMs - syncedAtMs > 2 * ROUND_MS;
+    const wasAway = !this.#place.isAlone && beganMs - syncedAtMs > 2 * JANITOR_ROUND_MS;
     const failure = await directory.sync({ isExact: wasAway }).catch(asStoreError);
     if (failure === undefined) {
       this.#syncedAtMs = beganMs;
@@ -150,7 +146,7 @@ export class Janitor {
     const delayMs = this.#dueAtMs(absence) - wallMs(this.#context);
     this.#nearTimers.get(hash)?.cancel();
     this.#nearTimers.delete(hash);
-    if (delayMs > NEAR_MS || this.#isStopped) return;
+    if (delayMs > NEAR_DEADLINE_MS || this.#isStopped) return;
     const timer = this.#context.runtime.after(Math.max(0, delayMs) + 2, () => {
       this.#nearTimers.delete(hash);
       // The time of day may run more slowly than timers do.

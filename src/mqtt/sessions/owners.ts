@@ -7,10 +7,9 @@ import { waitAtMost } from '../../base/runtime.ts';
 import type { BrokerContext } from '../context.ts';
 import { asStoreError } from '../store/store-error.ts';
 import type { StreamLink } from '../store/stream-link.ts';
+import { RELEASE_WAIT_MS } from '../time-limits.ts';
 
 const PREFIX = '$MQTT.node.';
-/** After this time the session is taken without its last progress, and its client may get some messages again. */
-const RELEASE_WAIT_MS = 1000;
 
 export class Owners {
   readonly #context: BrokerContext;

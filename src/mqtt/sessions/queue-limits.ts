@@ -8,10 +8,9 @@ import { parseDelivery, REASON } from '../core/index.ts';
 import type { BrokerContext } from '../context.ts';
 import type { ConsumerInfo } from '../store/consumers.ts';
 import { MESSAGES, type StreamInfo } from '../store/streams.ts';
+import { MAX_TRIM_MS } from '../time-limits.ts';
 import type { Sessions, SessionStores } from './sessions.ts';
 
-/** The next sweep continues after this time. */
-const MAX_TRIM_MS = 10_000;
 /** The default limit, as a part of the storage limit. */
 const STORAGE_PART = 1 / 4;
 /** A queue is cut to this part of its limit, so that it need not be measured again at once. */

@@ -10,13 +10,11 @@ import type { Message } from '../../protocol/index.ts';
 import { type Subscriber, Subscription } from '../../router/index.ts';
 import type { BrokerContext } from '../context.ts';
 import { storedMessageOf } from '../message-layout.ts';
-import { MAX_REPEAT_MS, SHARE_QUEUE } from '../store/consumers.ts';
+import { MAX_REPEAT_MS, SHARE_STALL_MS, SHARE_TICK_MS } from '../time-limits.ts';
+import { SHARE_QUEUE } from '../store/consumers.ts';
 import { asStoreError } from '../store/store-error.ts';
 import type { StreamLink } from '../store/stream-link.ts';
 
-const TICK_MS = 50;
-/** If the oldest waiting message stays for so long, members on other nodes get the others. */
-const STALL_MS = 1000;
 /** So many messages for each member stay even then. They last until the consumer repeats those that were given back. */
 const KEPT_PER_MEMBER = 8;
 const MAX_WAITING_BYTES = 4 * 1024 * 1024;
@@ -173,7 +171,7 @@ export class Share implements Subscriber {
   }
 
   #tickLater(): void {
-    if (!this.#isTicking) this.#context.runtime.after(TICK_MS, this.#tick);
+    if (!this.#isTicking) this.#context.runtime.after(SHARE_TICK_MS, this.#tick);
     this.#isTicking = true;
   }
 
@@ -185,7 +183,8 @@ export class Share implements Subscriber {
     const [seq] = this.#waiting.keys();
     if (seq !== this.#oldest.seq) this.#oldest = { seq, sinceMs: nowMs };
     const group = this.#link.account.exact(this.#terms.subject)?.queues.get(SHARE_QUEUE);
-    this.#isStalled = seq !== undefined && nowMs - this.#oldest.sinceMs >= STALL_MS && (group?.far.length ?? 0) > 0;
+    this.#isStalled =
+      seq !== undefined && nowMs - this.#oldest.sinceMs >= SHARE_STALL_MS && (group?.far.length ?? 0) > 0;
     const mustKeep = nowMs - this.#keptAtMs >= MAX_REPEAT_MS / 3;
     if (mustKeep) this.#keptAtMs = nowMs;
     [...this.#waiting.values()].forEach((job, place) => {

@@ -2,11 +2,11 @@
 import { type Filter, shareKey, storedSubjects, type SessionRecord } from '../core/index.ts';
 import type { BrokerContext } from '../context.ts';
 import { MESSAGE_PREFIX } from '../message-layout.ts';
+import { MAX_REPEAT_MS } from '../time-limits.ts';
 import { API_CODE, tolerating } from './store-error.ts';
-import { DELIVER_PREFIX, MESSAGES, NS_PER_MS, type Streams } from './streams.ts';
+import { DELIVER_PREFIX, MESSAGES, type Streams } from './streams.ts';
+import { NS_PER_MS } from '../../base/time/units.ts';
 
-/** A delivery that is lost between nodes, with none after it, is noticed when the consumer repeats it. */
-export const MAX_REPEAT_MS = 5000;
 /** With any such limit, a consumer records a delivery before it makes it. */
 const ENDLESS_ATTEMPTS = 2 ** 31 - 1;
 export const SHARE_QUEUE = 'members';

@@ -5,13 +5,13 @@
 import type { MemoryShare } from '../../base/memory-budget.ts';
 import { Turns } from '../../base/turns.ts';
 import { type BrokerContext, delay } from '../context.ts';
+import { READ_POLL_MS } from '../time-limits.ts';
 
 /** Part of the share that the reads in progress are expected to bring. */
 const AT_ONCE_PART = 1 / 8;
 const FIRST_EXPECTED_BYTES = 2 ** 20;
 /** After a large result, the expectation falls by this factor with each smaller one. */
 const DECAY = 7 / 8;
-const POLL_MS = 20;
 
 export interface ReadPace {
   readonly share: MemoryShare;
@@ -35,7 +35,7 @@ export class PacedReads {
   /** The caller must charge or drop the result at once. */
   run<T>(read: () => Promise<T>, bytesOf: (result: T) => number): Promise<T> {
     return this.#turns.run(async () => {
-      while (this.#pace.mustWait(this.#expectedBytes)) await delay(this.#context, POLL_MS);
+      while (this.#pace.mustWait(this.#expectedBytes)) await delay(this.#context, READ_POLL_MS);
       const result = await read();
       this.#expectedBytes = Math.max(1, bytesOf(result), this.#expectedBytes * DECAY);
       this.#turns.atOnce = this.#atOnce();

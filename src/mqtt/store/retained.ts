@@ -11,6 +11,7 @@ import {
 } from '../core/index.ts';
 import type { Publisher } from '../../router/index.ts';
 import type { BrokerContext } from '../context.ts';
+import { MARK_TTL_S } from '../time-limits.ts';
 import { type PacedReads, payloadBytes, readsForOutput } from './paced-reads.ts';
 import { API_CODE, asStoreError, StoreError } from './store-error.ts';
 import { type Awaiting, STORED, type Stored } from './stream-link.ts';
@@ -25,8 +26,6 @@ import {
 
 const FLAGS = 'Nmqtt-RFlags';
 const SOURCE = 'Nmqtt-RSource';
-/** The mark of a deletion is removed at once, or after this time if its node fails first. */
-const MARK_TTL_S = 60;
 const GETS_AT_ONCE = 256;
 /** For more topics, a consumer costs less than a get for each. */
 const FEW_SUBJECTS = 4;

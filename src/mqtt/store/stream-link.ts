@@ -18,6 +18,7 @@ import {
 } from '../../router/index.ts';
 import type { BrokerContext } from '../context.ts';
 import { messageOf, type MessageParts } from '../message-layout.ts';
+import { STREAM_CHECK_MS } from '../time-limits.ts';
 import { OpenRequests } from './open-requests.ts';
 import { API_CODE, StoreError } from './store-error.ts';
 
@@ -27,7 +28,6 @@ import { API_CODE, StoreError } from './store-error.ts';
  */
 const CALLS_AT_ONCE = { least: 32, most: 256 };
 const SLOW_SHARE = 0.2;
-const CHECK_MS = 250;
 const TOKEN_LENGTH = 12;
 const ZERO = 0x30;
 const NINE = 0x39;
@@ -173,7 +173,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
       this.#settle(number, pending, new StoreError(API_CODE.unavailable, 'the server is stopping'));
       return;
     }
-    this.#timer ??= runtime.after(CHECK_MS, this.#check);
+    this.#timer ??= runtime.after(STREAM_CHECK_MS, this.#check);
     if (this.#attempt(pending) && request.isShared === true) {
       const copy = new Message();
       copy.assign(pending.message);
@@ -252,7 +252,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
     const { apiTimeoutMs } = this.#context.options();
     for (const [number, pending] of this.#pending) {
       const ageMs = nowMs - pending.startedMs;
-      if (ageMs < CHECK_MS) break;
+      if (ageMs < STREAM_CHECK_MS) break;
       if (ageMs >= apiTimeoutMs) {
         this.#settle(number, pending, noAnswer(pending.request.subject));
       } else if (pending.request.mayRepeat === false) {
@@ -263,7 +263,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
         else this.#attempt(pending);
       }
     }
-    this.#timer = this.#pending.isEmpty ? undefined : this.#context.runtime.after(CHECK_MS, this.#check);
+    this.#timer = this.#pending.isEmpty ? undefined : this.#context.runtime.after(STREAM_CHECK_MS, this.#check);
   };
 
   #settle(number: number, pending: Pending, outcome: object): void {

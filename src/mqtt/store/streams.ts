@@ -2,10 +2,12 @@
 import { fromByteString } from '../../base/byte-string.ts';
 import { MQTT_SESSIONS_STREAM } from '../../base/mqtt-session-api.ts';
 import { randomToken } from '../../base/random-token.ts';
+import { NS_PER_MS } from '../../base/time/units.ts';
 import { parseDelivery } from '../core/index.ts';
 import type { MessageInPlace } from '../../router/index.ts';
 import type { BrokerContext } from '../context.ts';
 import { MESSAGE_PREFIX } from '../message-layout.ts';
+import { DUPLICATE_WINDOW_MS, PAGE_HEARTBEAT_MS } from '../time-limits.ts';
 import { type PacedReads, payloadBytes, readsForOutput } from './paced-reads.ts';
 import { SharedRun } from './shared-run.ts';
 import { API_CODE, asStoreError, StoreError, tolerating } from './store-error.ts';
@@ -22,13 +24,9 @@ export const RELEASE_PREFIX = '$MQTT.out.pubrel.';
 export const RETAINED_PREFIX = '$MQTT.rmsgs.';
 export const DELIVER_PREFIX = '$MQTT.sub.';
 
-export const NS_PER_MS = 1e6;
-/** How long a message of QoS 2 is recognised when its release is repeated after a failure. */
-const DUPLICATE_WINDOW_MS = 120_000;
 const PAGES_AT_ONCE = 16;
 const PAGE_ATTEMPTS = 3;
 const PAGE_MESSAGES = 4096;
-const PAGE_HEARTBEAT_MS = 1000;
 
 export interface StreamMessage {
   readonly seq: number;

@@ -3,6 +3,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { SLOW_NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { Authenticator, RefusalCounts } from '../../server/index.ts';
 import type { ServerLogger } from '../../logging/index.ts';
@@ -11,7 +12,6 @@ import type { SubjectRouter } from '../../router/index.ts';
 import type { ServerState } from './server-state.ts';
 
 const SERVICE = 'console.view';
-const TIMEOUT_MS = 2_000;
 const SWITCHED_OFF = { enabled: false, messages: false, actions: false };
 
 export function createConsole(
@@ -35,7 +35,8 @@ export function createConsole(
     peers: {
       nodes: () => sources.loads.nodes(),
       ask: (node, body) =>
-        cluster()?.request(node as NodeId, SERVICE, body, TIMEOUT_MS) ?? Promise.reject(new Error('no cluster')),
+        cluster()?.request(node as NodeId, SERVICE, body, SLOW_NODE_ANSWER_MS) ??
+        Promise.reject(new Error('no cluster')),
     },
   });
 }

@@ -10,11 +10,10 @@ import { basename, resolve } from 'node:path';
 import { errorText } from '../../base/error-text.ts';
 import { isAllInterfaces } from '../../base/platform/listen-host.ts';
 import { loadOptions, type ServerOptions } from '../../config/index.ts';
+import { HEALTH_ANSWER_MS } from '../time-limits.ts';
 import { parseFlags } from './flags.ts';
 import { systemProcesses } from './signal-command.ts';
 
-/** Time limit for an answer. A server that needs longer has stalled. */
-const ANSWER_MS = 5_000;
 /** Program names of servers. */
 const PROGRAMS = ['millrace', 'nats-server'];
 
@@ -99,7 +98,7 @@ function healthz({ host, port, secure, basePath }: NonNullable<ServerOptions['mo
     host: reachable(host),
     port,
     path: `${basePath}/healthz?js-server-only=1`,
-    timeout: ANSWER_MS,
+    timeout: HEALTH_ANSWER_MS,
     // The certificate is for the names that other machines use.
     rejectUnauthorized: false,
   };
@@ -109,7 +108,7 @@ function healthz({ host, port, secure, basePath }: NonNullable<ServerOptions['mo
       if (response.statusCode === 200) done();
       else failed(new Error(`monitoring answers with status ${response.statusCode}`));
     });
-    asked.on('timeout', () => asked.destroy(new Error(`monitoring does not answer within ${ANSWER_MS} ms`)));
+    asked.on('timeout', () => asked.destroy(new Error(`monitoring does not answer within ${HEALTH_ANSWER_MS} ms`)));
     asked.on('error', failed);
   });
 }
@@ -120,13 +119,13 @@ function healthz({ host, port, secure, basePath }: NonNullable<ServerOptions['mo
  */
 function greeting({ host, port, tls }: ServerOptions): Promise<void> {
   return new Promise((done, failed) => {
-    const socket = connect({ host: reachable(host), port, timeout: ANSWER_MS });
+    const socket = connect({ host: reachable(host), port, timeout: HEALTH_ANSWER_MS });
     const end = (): void => {
       socket.destroy();
       done();
     };
     socket.on(tls?.handshakeFirstMs === Infinity ? 'connect' : 'data', end);
-    socket.on('timeout', () => socket.destroy(new Error(`no greeting within ${ANSWER_MS} ms`)));
+    socket.on('timeout', () => socket.destroy(new Error(`no greeting within ${HEALTH_ANSWER_MS} ms`)));
     socket.on('error', failed);
     socket.on('end', () => {
       failed(new Error('the connection was closed without a greeting'));

@@ -5,13 +5,10 @@
  */
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import type { Runtime, Timer } from '../../base/runtime.ts';
+import { GARBAGE_POLL_MS, GARBAGE_WORK_MS } from '../time-limits.ts';
 
-/** Also the least time between two collections, which then take about a hundredth of a core. */
-const POLL_MS = 5000;
 /** A node is idle while it uses less than this share of a core. */
 const IDLE_SHARE = 0.05;
-/** Less processor time than this leaves too little garbage. */
-const WORK_MS = 500;
 /**
  * A node that works collects when it has grown by this much since the last time. Each collection delays some messages.
  */
@@ -44,7 +41,7 @@ export class GarbageWatch {
     const { runtime, usedMs } = this.#options;
     const beforeMs = usedMs();
     this.#noteBytes();
-    this.#timer = runtime.after(POLL_MS, () => {
+    this.#timer = runtime.after(GARBAGE_POLL_MS, () => {
       if (this.#fellIdle(usedMs() - beforeMs) || this.#hasGrown()) this.#collect();
       this.start();
     });
@@ -55,9 +52,9 @@ export class GarbageWatch {
   }
 
   #fellIdle(spentMs: number): boolean {
-    const isIdle = spentMs < POLL_MS * IDLE_SHARE;
+    const isIdle = spentMs < GARBAGE_POLL_MS * IDLE_SHARE;
     if (!isIdle) this.#workMs += spentMs;
-    if (!isIdle || this.#workMs < WORK_MS) return false;
+    if (!isIdle || this.#workMs < GARBAGE_WORK_MS) return false;
     this.#workMs = 0;
     return true;
   }

@@ -17,19 +17,11 @@ import {
   type NodeMemory,
 } from '../../base/memory-pressure.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
+import { COLLECTION_PAUSE, MEMORY_POLLS } from '../time-limits.ts';
 import type { MemoryMeter, MemoryReading } from './process-memory.ts';
 
 const MIB = 2 ** 20;
 const KINDS = ['process', 'heap'] as const;
-/**
- * Time between two readings, by the share of a reserve that is in use. Work that the budget doesn't see, such as reading
- * large records, can make 30 MiB of garbage in 100 ms.
- */
-const POLLS = [
-  { above: -0.5, ms: 10 },
-  { above: -2, ms: 100 },
-  { above: -Infinity, ms: 1000 },
-];
 /** Shares of the reserve in use. */
 const STOP_FOR_COLLECTION_AT = 0.25;
 const CRITICAL_AT = 0.5;
@@ -37,8 +29,6 @@ const CRITICAL_AT_ONCE = 0.65;
 /** The pressure falls only this far below where it rose, so that it doesn't change with every reading. */
 const HYSTERESIS = 0.1;
 const HEAP_RESERVE_SHARE = 0.3;
-/** Least pause after a collection, also as a multiple of its duration: if the pressure may have to rise, or to fall. */
-const PAUSE = { rise: { ms: 200, times: 2 }, fall: { ms: 2000, times: 20 } };
 /** The process stops for another collection only when it has grown by this share of the reserve. */
 const GROWTH_WORTH_STOPPING = 0.15;
 /**
@@ -123,7 +113,7 @@ export class MemoryGuard implements NodeMemory {
 
   #lookRegularly(): void {
     const depth = this.#look();
-    this.#timer = this.#options.runtime.after(POLLS.find(({ above }) => depth >= above)!.ms, () => {
+    this.#timer = this.#options.runtime.after(MEMORY_POLLS.find(({ above }) => depth >= above)!.ms, () => {
       this.#lookRegularly();
     });
   }
@@ -159,8 +149,8 @@ export class MemoryGuard implements NodeMemory {
     const isRise = higherPressure(wanted, this.#pressure) !== this.#pressure;
     if (this.#depthOf('process', used) >= CRITICAL_AT_ONCE) this.#pressure = 'critical';
     else if (!isRise || used !== before) this.#pressure = wanted;
-    if (isRise || this.#hasGrownMuch(depth)) this.#collectIfDue(PAUSE.rise);
-    else if (this.#pressure !== 'normal') this.#collectIfDue(PAUSE.fall);
+    if (isRise || this.#hasGrownMuch(depth)) this.#collectIfDue(COLLECTION_PAUSE.rise);
+    else if (this.#pressure !== 'normal') this.#collectIfDue(COLLECTION_PAUSE.fall);
     this.#options.budget.pressure = this.#pressure;
     this.#announce(used);
     return depth;

@@ -6,10 +6,9 @@
  */
 import type { RaftCore } from '../core/core.ts';
 import type { AppendEntries } from '../messages.ts';
+import { CONTACT_BREAK_MS } from '../time-limits.ts';
 import type { LogIndex, Term } from '../types.ts';
 
-/** After a longer silence of the leader, this replica may have missed many commits. Elections take much less. */
-const BREAK_MS = 5_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 const NO_TERM = 0 as Term;
 
@@ -28,7 +27,7 @@ export class LeaderContact {
 
   /** The leader sent a message. Returns true if it shows that the replica is no longer current. */
   heard({ leaderCommit, term }: AppendEntries, lastApplied: LogIndex, nowMs: number): boolean {
-    const isNew = this.#told === undefined || nowMs - this.#heardMs > BREAK_MS;
+    const isNew = this.#told === undefined || nowMs - this.#heardMs > CONTACT_BREAK_MS;
     this.#heardMs = nowMs;
     if (!isNew) return false;
     // A leader that has not committed an entry in its term may not know yet how much is committed. That matters after a

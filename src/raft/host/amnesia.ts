@@ -8,15 +8,10 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { CoreOptions } from '../core/input.ts';
 import type { Membership } from '../../storage/format/index.ts';
+import { AWAIT_ALL_MS } from '../time-limits.ts';
 import type { Peers } from './peers.ts';
 import { emptyState, type NodeStorage, type RecoveredGroup } from '../../storage/index.ts';
 import type { GroupId, GroupOptions } from '../types.ts';
-
-/**
- * With relaxed syncs, any disk may have the latest entries after a power cut. So a node that starts waits this long for
- * all voters, before it helps a mere majority to elect.
- */
-const AWAIT_ALL_MS = 5_000;
 
 export interface AmnesiaOptions {
   readonly peers: Peers;

@@ -8,6 +8,7 @@ import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { Turns } from '../../base/turns.ts';
+import { APPLY_BUDGET_MS } from '../time-limits.ts';
 import { Amnesia } from './amnesia.ts';
 import { GroupMaintainer } from './group-maintainer.ts';
 import { BatchWriter } from './batch-writer.ts';
@@ -55,8 +56,6 @@ import { UnopenedGroups } from './unopened-groups.ts';
 const COMPACTIONS_AT_ONCE = 4;
 /** Most slabs of memory groups that a review empties. */
 const SLABS_PER_REVIEW = 24;
-/** Applying entries stops after this time per turn, so that sockets get their share. */
-const APPLY_BUDGET_MS = 4;
 /** A candidate waits for votes for this fraction (1/3) of the time for which a leader may be silent. */
 const VOTES_PER_TIMEOUT = 3;
 /**

@@ -3,10 +3,9 @@ import type { NodeId } from '../../base/brand.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
 import { isCompacted, openRecord } from '../../storage/format/index.ts';
+import { REPAIR_AGAIN_MS } from '../time-limits.ts';
 import type { LogIndex } from '../types.ts';
 
-/** Shortest interval between two requests for the same entry. */
-const ASK_AGAIN_MS = 1000;
 /** Most entries requested at the same time. Others are requested when they are read again. */
 const MAX_OPEN = 16_384;
 
@@ -34,7 +33,7 @@ export class RecordRepair {
     const key = `${group.id}:${index}`;
     const now = this.#host.runtime.monotonicMs();
     const asked = this.#open.get(key);
-    if ((asked !== undefined && now - asked < ASK_AGAIN_MS) || index > group.core.commitIndex) return false;
+    if ((asked !== undefined && now - asked < REPAIR_AGAIN_MS) || index > group.core.commitIndex) return false;
     if (asked === undefined && this.#open.size >= MAX_OPEN) this.#open.clear();
     this.#open.set(key, now);
     for (const node of group.members.all) {

@@ -7,11 +7,11 @@ import { type JsonObject, numberIn } from '../../base/json-fields.ts';
 import { randomToken } from '../../base/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
+import { NS_PER_MS } from '../../base/time/units.ts';
 import type { Message } from '../../protocol/index.ts';
 import type { RouteHandle, Router } from '../types.ts';
 import { type HeaderValues, samplingHeaders } from './sampling-headers.ts';
 
-const NS_PER_MS = 1e6;
 const EVENT_ID_LENGTH = 22;
 const FAILURES = {
   noReplySubject: { status: 400, description: 'Bad Request' },

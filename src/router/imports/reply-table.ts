@@ -4,6 +4,7 @@
  */
 import { fastBatchPlace } from '../../base/fast-batch-place.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
+import { MIN_REPLY_SWEEP_MS } from '../time-limits.ts';
 import type { Measurement, RequestFailure } from './latency-meter.ts';
 
 /** Each needs about a hundred bytes. */
@@ -14,8 +15,6 @@ export const REPLY_PREFIX = '_R_.';
 export const MEASURED_SUFFIX = '.T';
 const TOKEN_LENGTH = 8;
 const ALPHABET = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
-/** Shortest time between two removals of expired replies, so that each handles many. */
-const MIN_SWEEP_MS = 50;
 /** The most replies removed at once, so that the event loop is not blocked. */
 const MAX_SWEPT = 5_000;
 
@@ -133,7 +132,7 @@ export class ReplyTable {
     const oldest = this.#oldest();
     if (this.#timer !== undefined || oldest === undefined) return;
     const leftMs = oldest.deadlineMs - this.#runtime.monotonicMs();
-    this.#timer = this.#runtime.after(Math.max(MIN_SWEEP_MS, leftMs), () => {
+    this.#timer = this.#runtime.after(Math.max(MIN_REPLY_SWEEP_MS, leftMs), () => {
       this.#timer = undefined;
       this.#sweep();
       this.#awaitDeadline();

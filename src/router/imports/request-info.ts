@@ -4,12 +4,12 @@ import type { HeaderCursor } from '../../base/headers/header-cursor.ts';
 import type { JsonObject } from '../../base/json-fields.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { signedUserJson } from '../../base/signed-user.ts';
+import { NS_PER_MS } from '../../base/time/units.ts';
 import { NO_BYTES } from '../../protocol/index.ts';
 import type { Publisher } from '../types.ts';
 import type { ReplyTable } from './reply-table.ts';
 
 const REQUEST_INFO = 'Nats-Request-Info';
-const NS_PER_MS = 1e6;
 
 /** Names of the server, for services that may know more than the client's account. */
 export interface ServerNames {

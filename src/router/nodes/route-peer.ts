@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { SHORT_POLL_MS } from '../../base/time-limits.ts';
 import type { Message } from '../../protocol/index.ts';
 import type { NodePeer, Sender } from '../subscription.ts';
 import type { Publisher } from '../types.ts';
@@ -18,7 +19,6 @@ const MAX_FRAME_BYTES = 256 * 1024;
 const CONGESTED_BYTES = { least: 4 * 1024 * 1024, most: 16 * 1024 * 1024, shareOfMemory: 1 / 32 };
 /** At this multiple, messages whose publisher can't be paused are dropped, for example those of the server itself. */
 const MAX_PENDING_FACTOR = 4;
-const DRAIN_CHECK_MS = 5;
 
 /** The cluster's links for messages. */
 export interface RoutedTraffic {
@@ -179,7 +179,7 @@ export class RoutePeer implements NodePeer, Flushable {
   }
 
   #awaitDrain(): void {
-    this.#runtime.after(DRAIN_CHECK_MS, () => {
+    this.#runtime.after(SHORT_POLL_MS, () => {
       if (this.#held.size === 0) return;
       if (this.pendingBytes > this.#congestedBytes / 2) this.#awaitDrain();
       else this.#releaseHeld();

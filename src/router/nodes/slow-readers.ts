@@ -7,14 +7,12 @@ import type { Runtime } from '../../base/runtime.ts';
 import { isSubjectSubset } from '../../base/subjects.ts';
 import type { Message } from '../../protocol/index.ts';
 import type { MatchResult } from '../match/match-result.ts';
+import { SLOW_NOTICE_REPEAT_MS, SLOW_NOTICE_VALID_MS } from '../time-limits.ts';
 
 /** The subscribers of one message are examined for so many bytes that arrive. */
 const SAMPLE_BYTES = 32 * 1024;
 /** Counted for each message, in addition to its body. */
 const FRAMING_BYTES = 32;
-const REPEAT_MS = 20;
-/** How long a notice has its effect. */
-const VALID_MS = 100;
 /** Most filters for which a node is slowed down at the same time. */
 const MAX_FILTERS = 16;
 
@@ -51,7 +49,7 @@ export class SlowReaderSearch {
 
   #isDue(key: string): boolean {
     const nowMs = this.#runtime.monotonicMs();
-    if (nowMs - this.#sinceMs >= REPEAT_MS) {
+    if (nowMs - this.#sinceMs >= SLOW_NOTICE_REPEAT_MS) {
       this.#named.clear();
       this.#sinceMs = nowMs;
     }
@@ -81,7 +79,7 @@ export class SlowFilters {
     const others = this.#filters.filter((other) => other.filter !== filter || other.account !== account);
     this.#filters = [
       ...others.slice(1 - MAX_FILTERS),
-      { account, filter, untilMs: this.#runtime.monotonicMs() + VALID_MS },
+      { account, filter, untilMs: this.#runtime.monotonicMs() + SLOW_NOTICE_VALID_MS },
     ];
   }
 

@@ -5,11 +5,9 @@
 import { pause, type Runtime, type Timer } from '../../base/runtime.ts';
 import type { Message } from '../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
+import { LATE_REPLY_MS, LATE_REPLY_POLL_MS } from '../time-limits.ts';
 import { StandIn, type AbsentClient } from './stand-in.ts';
 
-/** How long answers are kept. Clients reconnect sooner, or no longer wait for the answer. */
-const TIMEOUT_MS = 3_000;
-const POLL_MS = 10;
 const MAX_BYTES = 64 * 1024 * 1024;
 const MAX_SHARE_OF_MEMORY = 1 / 16;
 /** The memory that a reply needs in addition to its bytes. */
@@ -51,7 +49,7 @@ export class LateReplies {
     const standIn = new StandIn(client, (message) => {
       this.keep(client.account, message);
     });
-    this.#standIns.set(standIn, this.#runtime.monotonicMs() + TIMEOUT_MS);
+    this.#standIns.set(standIn, this.#runtime.monotonicMs() + LATE_REPLY_MS);
     this.#expireLater();
     return standIn;
   }
@@ -61,7 +59,7 @@ export class LateReplies {
     const bytes = OVERHEAD_BYTES + message.subjectEnd - message.subjectStart + message.bodyBytes;
     if (this.#keptBytes + bytes > this.#maxBytes) return;
     this.#keptBytes += bytes;
-    const untilMs = this.#untilMs ?? this.#runtime.monotonicMs() + TIMEOUT_MS;
+    const untilMs = this.#untilMs ?? this.#runtime.monotonicMs() + LATE_REPLY_MS;
     this.#kept.push({ account, message: message.copy(), bytes, untilMs });
     this.#expireLater();
   }
@@ -87,7 +85,7 @@ export class LateReplies {
     for (;;) {
       this.#expire();
       if (this.#kept.length === 0 && ![...this.#standIns.keys()].some(({ isAwaiting }) => isAwaiting)) return;
-      await pause(this.#runtime, POLL_MS);
+      await pause(this.#runtime, LATE_REPLY_POLL_MS);
     }
   }
 
@@ -106,7 +104,7 @@ export class LateReplies {
 
   #expireLater(): void {
     if (this.#expiry !== undefined) return;
-    this.#expiry = this.#runtime.after(TIMEOUT_MS, () => {
+    this.#expiry = this.#runtime.after(LATE_REPLY_MS, () => {
       this.#expiry = undefined;
       this.#expire();
       if (this.#kept.length + this.#standIns.size > 0) this.#expireLater();

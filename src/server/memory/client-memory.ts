@@ -4,11 +4,10 @@
  */
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { SHORT_WRITE_DEADLINE_MS } from '../time-limits.ts';
 import { LargeMessages } from './large-messages.ts';
 
 const MIN_READ_BYTES = 2 * 1024;
-/** While the share for output is used up, a client is closed if a write to it has made no progress for this long. */
-const SHORT_WRITE_DEADLINE_MS = 2_000;
 /** Slow readers are closed until this part of the share is left in use, so that the next message doesn't close another. */
 const RELIEVED = 3 / 4;
 /** This many clients may connect even under critical pressure, so that an operator can read and purge. */

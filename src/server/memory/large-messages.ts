@@ -4,8 +4,8 @@
  */
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { SHORT_POLL_MS } from '../../base/time-limits.ts';
 
-const POLL_MS = 5;
 /**
  * While others wait, a connection is closed if its message makes no progress for about a second, or is incomplete after
  * about ten. Time is counted in polls, so that a stall of this process counts once.
@@ -94,7 +94,7 @@ export class LargeMessages {
   #pollLater(): void {
     if (this.#isPolling || this.#waiting.size === 0) return;
     this.#isPolling = true;
-    this.#runtime.after(POLL_MS, () => {
+    this.#runtime.after(SHORT_POLL_MS, () => {
       this.#isPolling = false;
       this.#admitWaiting();
       if (this.#waiting.size > 0) this.#evictLaggards();

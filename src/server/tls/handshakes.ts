@@ -7,6 +7,7 @@ import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { TlsOptions } from '../../config/index.ts';
+import { HANDSHAKE_LOG_MS } from '../time-limits.ts';
 import { isKeyPinned } from './client-certificate.ts';
 import { refusalAlert, trafficSecretIn } from './refusal-alert.ts';
 import { serverContextOptions } from './server-context.ts';
@@ -16,8 +17,6 @@ import { serverContextOptions } from './server-context.ts';
  * ended, which probably was never meant to finish.
  */
 const MAX_OPEN = 1024;
-/** Any host can cause failed handshakes, so only one per interval is logged. */
-const LOG_INTERVAL_MS = 1000;
 
 /** Answers a browser or a tool that has left out the `s` of `wss://` or `https://`. */
 const NEEDS_TLS = 'HTTP/1.0 400 Bad Request\r\n\r\nThis port needs TLS.\n';
@@ -160,7 +159,7 @@ export class TlsHandshakes {
 
   #logFailure(host: string | undefined, reason: string): void {
     const nowMs = this.#runtime.monotonicMs();
-    if (nowMs - this.#lastLogMs < LOG_INTERVAL_MS) {
+    if (nowMs - this.#lastLogMs < HANDSHAKE_LOG_MS) {
       this.#unlogged++;
       return;
     }

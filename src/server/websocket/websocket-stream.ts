@@ -7,6 +7,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import { translateSocket } from '../../base/translating-stream.ts';
 import type { Identity } from '../rights/connection-auth.ts';
 import type { CloseReason } from '../../protocol/index.ts';
+import { LINGER_MS } from '../time-limits.ts';
 import { deflateMessage, type InflateFailure, inflateSmall, Inflation, PIECE_BYTES } from './compression.ts';
 import { FrameDecoder, type FrameEvents, type FrameFailure } from './frame-decoder.ts';
 import { CLOSE_STATUS, closeFrame, closeFrameFor, frameHeader, OPCODE, withEmptyMask } from './frames.ts';
@@ -15,8 +16,6 @@ import { CLOSE_STATUS, closeFrame, closeFrameFor, frameHeader, OPCODE, withEmpty
 const MIN_COMPRESSED_BYTES = 64;
 /** Up to this size, copying a payload to the end of its header costs less than two writes. */
 const MAX_JOINED_BYTES = 4096;
-/** How long a client can still read why it was closed, before its socket is destroyed. */
-const LINGER_MS = 500;
 
 const INFLATE_FAILURES: Record<InflateFailure, FrameFailure> = {
   tooLarge: { status: CLOSE_STATUS.tooBig, reason: 'message unfolds to more than allowed' },

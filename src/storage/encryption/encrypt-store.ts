@@ -8,11 +8,11 @@ import type { FileSystem } from '../../base/file-system.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { DATABASE_DIRECTORY } from '../identity.ts';
+import { ENCRYPTION_PROGRESS_MS } from '../time-limits.ts';
 import type { Recoding } from './recode-values.ts';
 import { DAMAGED_PREFIX } from '../log/rebuild-index.ts';
 import type { ValueCipher } from './value-cipher.ts';
 
-const PROGRESS_MS = 10_000;
 /** LevelDB moves tables that it can't read to this directory when it repairs a database. */
 const UNREADABLE_TABLES = join(DATABASE_DIRECTORY, 'lost');
 
@@ -27,7 +27,7 @@ export function encryptionOfValues(through: number, cipher: ValueCipher, { runti
   let loggedMs = runtime.monotonicMs();
   const recode = (key: Buffer, value: Buffer): Buffer | undefined => {
     bytes += value.length;
-    if (runtime.monotonicMs() - loggedMs > PROGRESS_MS) {
+    if (runtime.monotonicMs() - loggedMs > ENCRYPTION_PROGRESS_MS) {
       loggedMs = runtime.monotonicMs();
       logger.info({ bytes }, 'Encrypting what was stored without a key');
     }

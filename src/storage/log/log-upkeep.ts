@@ -8,6 +8,7 @@
 import { StorageError } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { GroupId } from '../format/entry.ts';
+import { MAX_ERASE_PAUSE_MS, UPKEEP_REVIEW_MS } from '../time-limits.ts';
 import type { BatchLog, LoggedBatch } from './batch-log.ts';
 import { placeOf, type Change } from './batch-record.ts';
 import { IndexRanges } from '../index-ranges.ts';
@@ -16,7 +17,6 @@ import { SegmentCleaner } from './segment-cleaner.ts';
 import { SegmentContents } from './segment-contents.ts';
 import { isSamePlace, type ReplayStart, type ValueIndex } from './value-index.ts';
 
-const REVIEW_MS = 1000;
 /** The load is the bytes that users of the disk wrote and read during this many reviews. */
 const LOAD_REVIEWS = 4;
 /**
@@ -32,7 +32,6 @@ const MIN_SLACK_BYTES = 1024 * 1024;
 const INDEX_CHURN = 1 / 4;
 /** After an erasure the next one waits for this many times as long as it took, up to the limit. */
 const ERASE_PAUSES = 3;
-const MAX_ERASE_PAUSE_MS = 15_000;
 
 export interface UpkeptDisk {
   readonly runtime: Runtime;
@@ -150,7 +149,7 @@ export class LogUpkeep {
   }
 
   #reviewLater(): void {
-    this.#timer = this.#disk.runtime.after(REVIEW_MS, () => {
+    this.#timer = this.#disk.runtime.after(UPKEEP_REVIEW_MS, () => {
       this.#reviewLater();
       this.#review();
     });

@@ -8,6 +8,7 @@ import { invariant, StorageError } from '../../base/errors.ts';
 import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
 import type { GroupId } from '../format/entry.ts';
+import { INDEX_GATHERING_MS } from '../time-limits.ts';
 import { BatchLog, type LogPosition } from './batch-log.ts';
 import { type Change, type Place } from './batch-record.ts';
 import type { IndexRanges } from '../index-ranges.ts';
@@ -34,11 +35,6 @@ export const SEGMENT_BYTES = 64 * 1024 * 1024;
 const MAX_SEGMENTS_LEFT = 4;
 /** Batches added to the index at a time during a start. */
 const REPLAY_SLICE = 256;
-/**
- * Batches are collected for this long, or up to this number or size, before they are added to the index: each update
- * takes three calls of the thread pool, whatever its size.
- */
-const GATHERING_MS = 200;
 /** An update of this many changes takes the event loop a few milliseconds. */
 const GATHERED_CHANGES = 1024;
 const GATHERED_BYTES = 4 * 1024 * 1024;
@@ -277,7 +273,7 @@ export class LoggedDisk implements KeyValueDisk {
   /** Resolves after a while, or as soon as a caller waits for the index. */
   #gather(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = this.#runtime.after(GATHERING_MS, resolve);
+      const timer = this.#runtime.after(INDEX_GATHERING_MS, resolve);
       this.#stopGathering = () => {
         timer.cancel();
         resolve();

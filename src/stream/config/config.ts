@@ -29,15 +29,12 @@ import type { STREAM_REQUEST_FIELDS } from '../../base/config/stream-fields.ts';
 import { goDurationText } from '../../base/time/go-duration.ts';
 import { SubjectOverlap } from '../../base/matching/subject-overlap.ts';
 import { isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/subjects.ts';
+import { DEFAULT_DUPLICATE_WINDOW_MS, MIN_DELETE_MARKER_TTL_MS, MIN_WINDOW_MS } from '../time-limits.ts';
 import { checkRepublish, checkTransform, impliedRepublish } from './mapping-rules.ts';
 import { checkMirrorDirect, checkOrigins, mirrorDirectOf, type VisibleStream } from './origin-rules.ts';
 import type { StreamConfig } from '../types.ts';
 
 const MAX_REPLICAS = 5;
-const DEFAULT_DUPLICATE_WINDOW_MS = 120_000;
-/** Smallest `max_age` and `duplicate_window`: messages expire in steps, not one by one. */
-const MIN_WINDOW_MS = 100;
-const MIN_DELETE_MARKER_TTL_MS = 1000;
 /**
  * Highest sequence that a client may make a stream jump to (`first_seq`, purge). It leaves 2^52 sequences that
  * JavaScript numbers represent exactly. Differs from the reference server, whose sequences end at 2^64.

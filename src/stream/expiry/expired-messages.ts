@@ -2,6 +2,7 @@
  * Owns the search for expired messages: by the stream's `max_age`, from the start, or by a message's own
  * time to live.
  */
+import { KEPT_PAUSE_PER_MESSAGE_US, MAX_KEPT_PAUSE_US, MIN_KEPT_PAUSE_US } from '../time-limits.ts';
 import { NEVER_EXPIRES } from './message-ttl.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import type { StreamClock } from '../stream-clock.ts';
@@ -9,10 +10,6 @@ import type { StreamClock } from '../stream-clock.ts';
 /** Most messages checked at once, or removed by one operation, so that either takes only a few milliseconds. */
 const MAX_BELOW = 10_000;
 const MAX_SINGLE = 2048;
-/** Messages that must stay are checked again after a pause, which grows with their number. */
-const MIN_PAUSE_US = 250_000;
-const MAX_PAUSE_US = 10_000_000;
-const PAUSE_PER_MESSAGE_US = 50;
 
 type Guard = (seq: number) => boolean;
 
@@ -66,7 +63,7 @@ export class ExpiredMessageFinder {
       if (stays) this.#staying++;
       return stays;
     });
-    const pauseUs = Math.min(MAX_PAUSE_US, MIN_PAUSE_US + this.#staying * PAUSE_PER_MESSAGE_US);
+    const pauseUs = Math.min(MAX_KEPT_PAUSE_US, MIN_KEPT_PAUSE_US + this.#staying * KEPT_PAUSE_PER_MESSAGE_US);
     const untilUs = this.#clock.nowUs() + pauseUs;
     this.#state.expiries.postponeUntil(untilUs);
     if (!found.isPartial) {

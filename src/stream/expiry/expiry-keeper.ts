@@ -3,6 +3,7 @@
  * removal, and replicas remove the messages when they apply it. If the stream uses delete markers, the last message of
  * a subject is replaced by one.
  */
+import { MAX_EXPIRY_INTERVAL_MS, MIN_EXPIRY_INTERVAL_MS } from '../time-limits.ts';
 import { deleteMarker, isDeleteMarker } from './delete-marker.ts';
 import { ExpiredMessageFinder } from './expired-messages.ts';
 import type { MessageReader } from '../records/message-reader.ts';
@@ -11,11 +12,6 @@ import type { ReplicatedState } from '../replicated-state.ts';
 import type { StreamClock } from '../stream-clock.ts';
 import type { UpkeepContext } from '../leader/upkeep-context.ts';
 import { WallTimer } from '../wall-timer.ts';
-
-/** Shortest interval between two checks, so that messages expire together. */
-const MIN_INTERVAL_MS = 250;
-/** The system clock may be set forward, so it is checked at least this often. */
-const MAX_INTERVAL_MS = 10_000;
 
 export class ExpiryKeeper {
   readonly #state: ReplicatedState;
@@ -40,9 +36,13 @@ export class ExpiryKeeper {
     this.#produce = options.produce;
     this.#guard = options.expiryGuard;
     this.#finder = new ExpiredMessageFinder(options.state, options.clock);
-    this.#timer = new WallTimer(options.runtime, { minMs: MIN_INTERVAL_MS, maxMs: MAX_INTERVAL_MS }, () => {
-      void this.#expire();
-    });
+    this.#timer = new WallTimer(
+      options.runtime,
+      { minMs: MIN_EXPIRY_INTERVAL_MS, maxMs: MAX_EXPIRY_INTERVAL_MS },
+      () => {
+        void this.#expire();
+      },
+    );
   }
 
   /** Sets the timer. Call it when messages were stored. */

@@ -3,11 +3,11 @@
  * they apply a batch, so the leader proposes an empty one once all ids have expired.
  */
 import type { UpkeepContext } from '../leader/upkeep-context.ts';
+import { ID_EXPIRY_INTERVAL } from '../time-limits.ts';
 import { WallTimer } from '../wall-timer.ts';
 
 /** Fewer ids are not worth waking the group for. */
 const MIN_IDS = 1024;
-const INTERVAL = { minMs: 1000, maxMs: 60_000 };
 
 export class IdKeeper {
   readonly #context: UpkeepContext;
@@ -16,7 +16,7 @@ export class IdKeeper {
 
   constructor(context: UpkeepContext) {
     this.#context = context;
-    this.#timer = new WallTimer(context.runtime, INTERVAL, () => {
+    this.#timer = new WallTimer(context.runtime, ID_EXPIRY_INTERVAL, () => {
       this.#isWaiting = false;
       if (this.#dueUs() > context.clock.nowUs()) this.schedule();
       // If the entry is refused, the next applied one or the next leader sets the timer again.

@@ -6,6 +6,7 @@ import { cacheBytes, memoryLimitBytes } from '../../base/platform/memory-limit.t
 import { Turns } from '../../base/turns.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { BlockCache } from '../store/block-cache.ts';
+import { IDLE_READER_MS } from '../time-limits.ts';
 
 const MAX_LOADED_BYTES = cacheBytes(24);
 const MAX_AHEAD_BYTES = cacheBytes(8);
@@ -16,8 +17,6 @@ const MAX_LOADS = Math.max(4, Math.floor(memoryLimitBytes() / 2 ** 25));
 const OVERHEAD_BYTES = 512;
 /** Share of the limit that an eviction leaves. Finding the oldest record of a set is slow, so many go at once. */
 const SHARE_KEPT = 15 / 16;
-/** After this time without progress, a reader's read-ahead may be given to another reader. */
-const IDLE_MS = 250;
 
 type ReadLimit = 'loadedBytes' | 'aheadBytes' | 'blockBytes' | 'blockSlots';
 
@@ -97,7 +96,7 @@ export class ReadBudget {
   /** Reserves memory for read-ahead. Returns false if there is not enough. */
   takeAhead(bytes: number, nowMs: number): boolean {
     for (const [reader, movedMs] of this.#readers) {
-      if (this.#aheadBytes + bytes <= this.#maxAheadBytes || nowMs - movedMs < IDLE_MS) break;
+      if (this.#aheadBytes + bytes <= this.#maxAheadBytes || nowMs - movedMs < IDLE_READER_MS) break;
       reader.stop();
     }
     if (this.#aheadBytes + bytes > this.#maxAheadBytes) return false;

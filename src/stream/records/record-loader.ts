@@ -7,11 +7,11 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { pointAtBody } from '../../storage/format/index.ts';
 import type { BodySpan, GroupHandle, LogIndex, PackSpan } from '../../raft/index.ts';
+import { REPAIR_PAUSE_MS } from '../time-limits.ts';
 import type { Loaded, ReadBudget, LoadedRecords } from './read-budget.ts';
 
 /** Number of attempts to read a damaged record while other replicas may repair it. */
 const REPAIR_ATTEMPTS = 50;
-const REPAIR_PAUSE_MS = 100;
 
 export class RecordLoader {
   readonly #group: GroupHandle;

@@ -3,10 +3,9 @@
  * they match in a time zone. When clocks are set forward, the times in between are skipped; times in an hour that
  * occurs twice match twice.
  */
+import { DAY_MS, SECOND_MS } from '../../base/time/units.ts';
 import { isKnownZone, zoneOffsetMs } from './time-zones.ts';
 
-const SECOND_MS = 1000;
-const DAY_MS = 86_400_000;
 /** A pattern that matches no time within this many years never matches. */
 const HORIZON_MS = 5 * 366 * DAY_MS;
 /** No time zone changes its clocks twice within this time. */

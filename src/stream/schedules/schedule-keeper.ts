@@ -4,6 +4,7 @@
  * schedule that missed several times fires once.
  */
 import type { Logger } from '../../base/logger.ts';
+import { CLOCK_CHECK_MS } from '../../base/time-limits.ts';
 import { ClockWatch } from '../../base/time/clock-watch.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import { DeadlineHeap } from '../expiry/deadline-heap.ts';
@@ -11,6 +12,7 @@ import type { MessageReader } from '../records/message-reader.ts';
 import type { ProducedMessage } from '../entries/produced-batch.ts';
 import { transformed, transformOf } from '../publish/subject-rewriter.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
+import { SCHEDULE_RETRY_MS, SCHEDULES_TOGETHER_MS } from '../time-limits.ts';
 import { productOf, ScheduleMessage } from './schedule-message.ts';
 import { lastSeqOf } from '../store/store-queries.ts';
 import { subjectFilter } from '../store/subject-filter.ts';
@@ -18,12 +20,6 @@ import type { UpkeepContext } from '../leader/upkeep-context.ts';
 import { WallTimer } from '../wall-timer.ts';
 import { leastTtl } from '../expiry/ttl-rewriter.ts';
 
-/** Schedules that are due within this time of each other fire together. */
-const MIN_INTERVAL_MS = 1;
-/** The system clock may be changed, so it is checked at least this often. */
-const MAX_INTERVAL_MS = 1000;
-/** Wait after a proposal that failed. */
-const RETRY_MS = 250;
 const MAX_FIRING = 256;
 const MAX_FIRING_BYTES = 512 * 1024;
 /** Most new schedules kept in a list for planning. If there are more, all schedules are planned again. */
@@ -57,7 +53,7 @@ export class ScheduleKeeper {
     this.#reader = options.reader;
     this.#produce = options.produce;
     this.#due = new DeadlineHeap((seq) => this.#state.schedules.has(seq));
-    this.#timer = new WallTimer(options.runtime, { minMs: MIN_INTERVAL_MS, maxMs: MAX_INTERVAL_MS }, () => {
+    this.#timer = new WallTimer(options.runtime, { minMs: SCHEDULES_TOGETHER_MS, maxMs: CLOCK_CHECK_MS }, () => {
       // If the system clock was changed, the old plan is wrong.
       if (this.#clockWatch.takeStepMs() === 0) void this.#work(() => this.#fire());
       else this.#replan();
@@ -140,7 +136,7 @@ export class ScheduleKeeper {
       if (batch.length > 0) await this.#produce(batch);
     } catch {
       // The term is over, or too many operations wait.
-      await pause(this.#runtime, RETRY_MS);
+      await pause(this.#runtime, SCHEDULE_RETRY_MS);
     }
     for (const seq of fired) if (!this.#isOver) await this.#planOne(seq);
   }

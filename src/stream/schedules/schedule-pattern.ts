@@ -5,11 +5,10 @@
  */
 import { parseDurationNs } from '../../base/time/go-duration.ts';
 import { parseRfc3339 } from '../../base/time/rfc3339.ts';
+import { MAX_SCHEDULE_INTERVAL_NS, MIN_SCHEDULE_INTERVAL_NS } from '../time-limits.ts';
 import { lastCronTime, nextCronTime, parseCron, type CronFields } from './cron.ts';
 
 const US_PER_SECOND = 1_000_000;
-const MIN_INTERVAL_NS = 1e9;
-const MAX_INTERVAL_NS = 2 ** 63;
 
 const NAMED: ReadonlyMap<string, string> = new Map([
   ['@yearly', '0 0 0 1 1 *'],
@@ -33,7 +32,8 @@ export function parseSchedule(text: string): SchedulePattern | undefined {
   }
   if (text.startsWith('@every ')) {
     const interval = parseDurationNs(text.slice('@every '.length));
-    if (interval === undefined || interval < MIN_INTERVAL_NS || interval >= MAX_INTERVAL_NS) return undefined;
+    if (interval === undefined || interval < MIN_SCHEDULE_INTERVAL_NS || interval >= MAX_SCHEDULE_INTERVAL_NS)
+      return undefined;
     return { kind: 'every', intervalUs: Math.floor(interval / 1000) };
   }
   const fields = parseCron(NAMED.get(text) ?? text);

@@ -4,6 +4,7 @@ import { command } from '../command.ts';
 import type { Context } from '../context.ts';
 import { ToolError } from '../failure.ts';
 import { choice, count, withDefault } from '../parameters/index.ts';
+import { BENCH_CONSUMER_LIFE_NS, BENCH_HEARTBEAT_NS } from '../time-limits.ts';
 import { BENCH_OPTIONS, inWindow, measure, WINDOW, type BenchClient } from './run.ts';
 import { messagesToRead, STREAM } from './stream.ts';
 
@@ -55,8 +56,6 @@ class Flows {
 
 type ConsumerWork = (js: JetStreamClient, consumer: string, client: BenchClient, flows: Flows) => Promise<void>;
 
-const CONSUMER_LIFE_NS = 60e9;
-
 /** Creates one consumer for all clients, and deletes it at the end. */
 async function withConsumer(
   context: Context,
@@ -69,7 +68,7 @@ async function withConsumer(
   const { name: consumer } = await manager.consumers.add(input.stream, {
     ack_policy: input.ack,
     max_ack_pending: -1,
-    inactive_threshold: CONSUMER_LIFE_NS,
+    inactive_threshold: BENCH_CONSUMER_LIFE_NS,
     ...input.config,
   });
   const flows = new Flows(total);
@@ -112,7 +111,7 @@ export const PUSH = command({
     const { createInbox } = await import('@nats-io/transport-node');
     const config = {
       deliver_subject: createInbox(context.settings.inboxPrefix),
-      ...(input.clients > 1 ? { deliver_group: 'bench' } : { flow_control: true, idle_heartbeat: HEARTBEAT_NS }),
+      ...(input.clients > 1 ? { deliver_group: 'bench' } : { flow_control: true, idle_heartbeat: BENCH_HEARTBEAT_NS }),
     };
     await withConsumer(context, 'js push', { ...input, config }, async (js, name, client, flows) => {
       const consumer = await js.consumers.getPushConsumer(input.stream, name);
@@ -120,8 +119,6 @@ export const PUSH = command({
     });
   },
 });
-
-const HEARTBEAT_NS = 5e9;
 
 export const ORDERED = command({
   summary: 'Measure ordered consumers',

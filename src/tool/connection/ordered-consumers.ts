@@ -4,10 +4,8 @@
  * `max_consumers`.
  */
 import type { Consumer, JetStreamClient } from '@nats-io/jetstream';
+import { CONSUMER_DELETION_MS } from '../time-limits.ts';
 import type { ApiClient } from './api.ts';
-
-/** A command ends after this time even if the server has not confirmed the deletions. */
-const TIMEOUT_MS = 1000;
 
 type Tracked = Pick<Consumer, 'info'>;
 
@@ -40,7 +38,7 @@ export class OrderedConsumers {
       await api.request(`CONSUMER.DELETE.${stream}.${name}`);
     });
     await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, TIMEOUT_MS);
+      const timer = setTimeout(resolve, CONSUMER_DELETION_MS);
       void Promise.allSettled(deletions).then(() => {
         clearTimeout(timer);
         resolve();

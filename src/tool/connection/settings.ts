@@ -3,6 +3,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { UsageError } from '../failure.ts';
+import { DEFAULT_TIMEOUT_MS, SHORTEST_TIMEOUT_MS } from '../time-limits.ts';
 import { parseDuration } from '../units.ts';
 import type { CommonOptions } from './common-options.ts';
 import { SavedContexts, type Environment, type SavedContext } from './saved-context.ts';
@@ -32,8 +33,6 @@ export interface TlsSettings {
 }
 
 const DEFAULT_URL = 'nats://127.0.0.1:4222';
-const DEFAULT_TIMEOUT_MS = 5000;
-const SHORTEST_TIMEOUT_MS = 1;
 const CONNECTION_NAME = 'millrace command line';
 
 /** @throws {UsageError | ToolError} */

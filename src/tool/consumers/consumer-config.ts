@@ -1,5 +1,6 @@
 /** Owns converting options to a consumer's configuration. */
 import type { ConsumerConfig } from '@nats-io/jetstream';
+import { MINUTE_MS } from '../../base/time/units.ts';
 import { given, readConfigFile } from '../config-file.ts';
 import { UsageError } from '../failure.ts';
 import { changedMetadata } from '../streams/settings.ts';
@@ -74,8 +75,6 @@ function delivery(input: ConsumerConfigInput): ConsumerDocument {
     pause_until: input.pauseUntil === undefined ? undefined : parseFutureTime(input.pauseUntil),
   });
 }
-
-const MINUTE_MS = 60_000;
 
 /** Milliseconds. */
 function backoffOf(input: ConsumerConfigInput): readonly number[] | undefined {

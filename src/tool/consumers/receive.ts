@@ -6,6 +6,7 @@ import { onInterruption } from '../context.ts';
 import { ToolError, UsageError } from '../failure.ts';
 import { MESSAGE_FORM, printerOf, type PrintMessage } from '../message-form.ts';
 import { count, duration, flag, text, toggle, withDefault, type Input } from '../parameters/index.ts';
+import { PULL_MS, SHORTEST_PULL_MS } from '../time-limits.ts';
 import { consumerInfo, NAME, STREAM } from './configure.ts';
 
 const RECEIVING = {
@@ -61,9 +62,6 @@ async function outcomeOf(input: ReceivingInput, api: ApiClient): Promise<Outcome
   const { config } = await consumerInfo(api, input.stream, input.consumer);
   return config.ack_policy === 'none' ? 'none' : 'ack';
 }
-
-/** Shortest expiry that the client library accepts. */
-const SHORTEST_PULL_MS = 1000;
 
 export const NEXT = command({
   summary: 'Pull and acknowledge the next messages',
@@ -122,9 +120,6 @@ export const SUB = command({
     if (!signal.aborted) await connection.flush();
   },
 });
-
-/** Expiry of the pull requests for a limited number of messages, which are repeated. */
-const PULL_MS = 30_000;
 
 async function sourceOf(
   js: JetStreamClient,

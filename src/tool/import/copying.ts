@@ -16,6 +16,7 @@ import {
 import { streamInfo } from '../streams/configure.ts';
 import { sendArchive } from '../streams/restore.ts';
 import { openSnapshot } from '../streams/snapshot.ts';
+import { COPY_POLL_MS, LINK_TIMEOUT_MS } from '../time-limits.ts';
 import { mirrorConfig, takesFromOthers } from './configurations.ts';
 import { keptAlive } from './keep-alive.ts';
 import { sourceState, type Move, type Sides } from './moves.ts';
@@ -25,9 +26,6 @@ import { singleMessages } from './single-messages.ts';
 const MOST_SINGLE = 2000;
 /** nats-server always sends the whole stream. That is worth it if at least this share is missing. */
 const SINGLE_SHARE = 0.05;
-const POLL_MS = 100;
-/** Time limit for a linked mirror without progress. */
-const LINK_TIMEOUT_MS = 60_000;
 const NAME_IN_USE = 10130;
 const INVALID_JSON = 10025;
 const REPLICAS_NEED_CLUSTER = 10074;
@@ -86,7 +84,7 @@ export class MirrorCopy {
     let reached = after;
     let since = performance.now();
     while (reached < last) {
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+      await new Promise((resolve) => setTimeout(resolve, COPY_POLL_MS));
       const { state, mirror } = await streamInfo(this.#sides.to, name);
       if (state.last_seq > reached) {
         this.#came(state.last_seq - reached);

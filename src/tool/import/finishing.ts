@@ -20,6 +20,7 @@ import {
 import { streamInfo } from '../streams/configure.ts';
 import { sendArchive } from '../streams/restore.ts';
 import { openSnapshot } from '../streams/snapshot.ts';
+import { FINISHING_PAUSE_MS } from '../time-limits.ts';
 import { formatCountOf } from '../units.ts';
 import { compareAll, compareSome, difference } from './comparison.ts';
 import { takesFromOthers } from './configurations.ts';
@@ -46,8 +47,6 @@ export interface Finished {
 
 /** Attempts to catch up with a source that is still in use. */
 const ROUNDS = 5;
-/** Delay between two copying steps while clients acknowledge their messages. */
-const PAUSE_MS = 200;
 
 export class Finish {
   readonly #sides: Sides;
@@ -145,7 +144,7 @@ export class Finish {
     while (!this.#drained) {
       this.#checkInterruption();
       await copy.step();
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      await new Promise((resolve) => setTimeout(resolve, FINISHING_PAUSE_MS));
     }
   }
 

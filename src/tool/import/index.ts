@@ -6,7 +6,8 @@ import { onInterruption, type Context } from '../context.ts';
 import { apiCode, describe, ToolError, UsageError } from '../failure.ts';
 import type { Column } from '../output/index.ts';
 import { count, flag, manyNames, text, type Input } from '../parameters/index.ts';
-import { CLOSING_OPTIONS, DEFAULT_DRAIN_MS } from '../streams/close.ts';
+import { CLOSING_OPTIONS } from '../streams/close.ts';
+import { CATCH_UP_MS, DEFAULT_DRAIN_MS, FOLLOW_MS } from '../time-limits.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { formatCount } from '../units.ts';
 import { MirrorCopy } from './copying.ts';
@@ -17,11 +18,8 @@ import { removeGone } from './removals.ts';
 import { SOURCE_OPTIONS, sourceSettings } from './source-options.ts';
 import { inTurns } from './turns.ts';
 
-const FOLLOW_MS = 1000;
 /** Copies that lack fewer messages count as up to date. */
 const MOST_MISSING = 1000;
-/** Busy streams always lack more. Their copies count as up to date if catching up takes less time than this. */
-const CATCH_UP_MS = 3000;
 /** Error codes of the API while a cluster has no leader, and while all servers of a stream are down. */
 const UNAVAILABLE: ReadonlySet<number | undefined> = new Set([10008, 10118]);
 

@@ -1,10 +1,9 @@
 /** Owns keeping a restore open while its source is slow. The server ends a restore whose sender is silent for 5 s. */
 import { s2Identifier } from '../../archive/index.ts';
-
-const INTERVAL_MS = 1000;
+import { KEEP_ALIVE_MS } from '../time-limits.ts';
 
 /** Yields `chunks`, which must be whole S2 chunks, and one without data whenever the next takes longer than that. */
-export async function* keptAlive(chunks: AsyncGenerator<Buffer>, intervalMs = INTERVAL_MS): AsyncGenerator<Buffer> {
+export async function* keptAlive(chunks: AsyncGenerator<Buffer>, intervalMs = KEEP_ALIVE_MS): AsyncGenerator<Buffer> {
   try {
     for (;;) {
       const next = chunks.next();

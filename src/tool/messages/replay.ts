@@ -11,6 +11,7 @@ import { apiCode, CONSUMER_NOT_FOUND, ToolError, UsageError } from '../failure.t
 import type { PrintMessage } from '../message-form.ts';
 import { optionName } from '../parse.ts';
 import { count, flag, text, time, type Input } from '../parameters/index.ts';
+import { REPLAY_HEARTBEAT_MS } from '../time-limits.ts';
 import { formatCountOf } from '../units.ts';
 import { stopAfter } from './stop-after.ts';
 
@@ -93,7 +94,7 @@ export async function readStream(
   const { num_pending: waiting, config } = await consumer.info(true);
   context.note(`Reading ${stream}, where ${formatCountOf(waiting, 'message')} ${waiting === 1 ? 'waits' : 'wait'}`);
   if (input.untilEnd && waiting === 0) return;
-  const messages = await consumer.consume({ idle_heartbeat: HEARTBEAT_MS });
+  const messages = await consumer.consume({ idle_heartbeat: REPLAY_HEARTBEAT_MS });
   onInterruption(signal, () => {
     messages.stop();
   });
@@ -124,8 +125,6 @@ async function durableConsumer(
   await (await js.jetstreamManager(false)).consumers.add(stream, { ...config, ack_policy: 'explicit' });
   return js.consumers.get(stream, name);
 }
-
-const HEARTBEAT_MS = 1000;
 
 /** Stops at the end of the stream if its last messages were removed before they could be delivered. */
 async function stopAtEnd(consumer: Consumer, messages: ConsumerMessages): Promise<void> {

@@ -6,12 +6,11 @@ import { UsageError } from '../failure.ts';
 import { MESSAGE_FORM, printerOf, type PrintMessage } from '../message-form.ts';
 import { charts } from '../output/index.ts';
 import { checkSubject, flag, manyArguments, text, type Input } from '../parameters/index.ts';
+import { REPORT_INTERVAL_MS } from '../time-limits.ts';
 import { Rate, watch } from '../watching.ts';
 import { Exchanges } from './exchanges.ts';
 import { MessageReceiver, RECEIVING_OPTIONS } from './receiver.ts';
 import { readsStream, readStream, REPLAY_OPTIONS } from './replay.ts';
-
-const INTERVAL_MS = 1000;
 
 interface Counters {
   readonly messages: number;
@@ -135,5 +134,5 @@ async function drawRates(counters: Counters, context: Context, ended: AbortSigna
       ]),
     );
   };
-  await watch({ interval: INTERVAL_MS, count: undefined }, context, look, ended);
+  await watch({ interval: REPORT_INTERVAL_MS, count: undefined }, context, look, ended);
 }

@@ -1,9 +1,9 @@
 /** Owns progress bars on stderr. They are drawn only on a terminal, and cleared before other output. */
+import { REDRAW_MS } from '../time-limits.ts';
 import { formatAge, formatBytes, formatCount } from '../units.ts';
 import { harmlessLine } from './terminal.ts';
 import { cut } from './width.ts';
 
-const REDRAW_MS = 100;
 const BAR_WIDTH = 20;
 const ERASE_LINE = '\r\u001b[K';
 

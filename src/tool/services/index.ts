@@ -2,11 +2,13 @@
  * Owns `service`: finds services with the discovery protocol of the client libraries, and shows endpoints and
  * statistics.
  */
+import { NS_PER_MS } from '../../base/time/units.ts';
 import { command, group } from '../command.ts';
 import type { Context } from '../context.ts';
 import { isNoResponders, ToolError } from '../failure.ts';
 import { harmlessLine, type Column } from '../output/index.ts';
 import { argument, nameArgument, optional } from '../parameters/index.ts';
+import { SERVICES_SILENCE_MS } from '../time-limits.ts';
 import { formatCount, formatDuration } from '../units.ts';
 import { SERVE } from './serve.ts';
 
@@ -43,9 +45,6 @@ interface Statistics extends Instance {
 
 type Question = 'PING' | 'INFO' | 'STATS';
 
-/** The number of instances is unknown, so no further answer within this time means that all have answered. */
-const SILENCE_MS = 300;
-const NANOSECONDS_PER_MS = 1e6;
 const NONE = 'No services.';
 
 /**
@@ -56,7 +55,7 @@ async function ask<T extends Instance>(context: Context, question: Question, ...
   const connection = await context.connect();
   const answers: T[] = [];
   try {
-    const options = { strategy: 'stall', stall: SILENCE_MS, maxWait: context.settings.timeoutMs } as const;
+    const options = { strategy: 'stall', stall: SERVICES_SILENCE_MS, maxWait: context.settings.timeoutMs } as const;
     for await (const message of await connection.requestMany(['$SRV', question, ...names].join('.'), '', options)) {
       answers.push(message.json<T>());
     }
@@ -131,7 +130,7 @@ const BUSY_COLUMNS: readonly Column<Busy>[] = [
   {
     title: 'Average',
     align: 'right',
-    cell: (row) => formatDuration(Math.round(row.average_processing_time / (NANOSECONDS_PER_MS / 100)) / 100),
+    cell: (row) => formatDuration(Math.round(row.average_processing_time / (NS_PER_MS / 100)) / 100),
   },
   { title: 'Last error', cell: (row) => row.last_error ?? '' },
 ];

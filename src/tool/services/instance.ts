@@ -4,10 +4,10 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Msg, NatsConnection, Subscription } from '@nats-io/transport-node';
+import { NS_PER_MS } from '../../base/time/units.ts';
 
 /** The queue group in which client libraries put the instances of a service. */
 const QUEUE_GROUP = 'q';
-const NANOSECONDS_PER_MS = 1e6;
 
 export interface ServiceOptions {
   readonly name: string;
@@ -55,7 +55,7 @@ export class ServiceInstance {
       const begun = performance.now();
       this.#requests += 1;
       yield request;
-      this.#processingNanos += Math.round((performance.now() - begun) * NANOSECONDS_PER_MS);
+      this.#processingNanos += Math.round((performance.now() - begun) * NS_PER_MS);
     }
   }
 

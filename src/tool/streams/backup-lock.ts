@@ -7,15 +7,10 @@ import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ToolError } from '../failure.ts';
+import { LOCAL_LOCK_LEASE_MS, LOCK_LEASE_MS, LOCK_TOUCH_MS } from '../time-limits.ts';
 
 /** The name of a lock, or its end. Users have locks of their own, such as `.lock`. */
 export const LOCK = '.millrace-lock';
-
-const TOUCH_MS = 1000;
-/** How long the lock of a run on another machine lasts without being touched. */
-const LEASE_MS = 20_000;
-/** The same for a process that still exists here. It may be suspended, or be another program with a reused id. */
-const LOCAL_LEASE_MS = 3_600_000;
 
 /** The locks of this process. In a container, a killed run had the same process id. */
 const held = new Set<string>();
@@ -30,7 +25,7 @@ export async function withLock<T>(file: string, work: () => Promise<T>): Promise
     const toucher = setInterval(() => {
       // If this fails, so will the backup's own writes.
       utimes(path, new Date(), new Date()).catch(() => undefined);
-    }, TOUCH_MS).unref();
+    }, LOCK_TOUCH_MS).unref();
     try {
       return await work();
     } finally {
@@ -70,9 +65,9 @@ async function lastTouch(file: string): Promise<number | undefined> {
 async function isHeld(file: string, touchedMs: number): Promise<boolean> {
   const [, pid, host] = /^(\d+) (.*)\n$/.exec(await readFile(file, 'utf8').catch(() => '')) ?? [];
   const ageMs = Math.max(0, Date.now() - touchedMs);
-  if (host === hostname() && Number(pid) !== process.pid) return ageMs < LOCAL_LEASE_MS && exists(Number(pid));
-  for (let leftMs = LEASE_MS - ageMs; leftMs > 0; leftMs -= TOUCH_MS) {
-    await delay(TOUCH_MS);
+  if (host === hostname() && Number(pid) !== process.pid) return ageMs < LOCAL_LOCK_LEASE_MS && exists(Number(pid));
+  for (let leftMs = LOCK_LEASE_MS - ageMs; leftMs > 0; leftMs -= LOCK_TOUCH_MS) {
+    await delay(LOCK_TOUCH_MS);
     const latestMs = await lastTouch(file);
     if (latestMs !== touchedMs) return latestMs !== undefined;
   }

@@ -5,10 +5,10 @@ import type { Context } from '../context.ts';
 import { ToolError, UsageError } from '../failure.ts';
 import { harmlessLine } from '../output/index.ts';
 import { duration, flag, manyNames, toggle } from '../parameters/index.ts';
+import { DEFAULT_DRAIN_MS } from '../time-limits.ts';
 import { formatCountOf } from '../units.ts';
 import { awaitAcks, closeSharedQueues, holdDeliveries, refusePublishes, reopen } from './closed-stream.ts';
 
-export const DEFAULT_DRAIN_MS = 30_000;
 export const CLOSING_OPTIONS = {
   drain: duration('How long clients have to acknowledge what they got (30s)'),
   pause: toggle('Hold back deliveries to consumers (on unless --no-pause)'),

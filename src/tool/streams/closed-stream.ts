@@ -7,17 +7,13 @@ import type { ConsumerInfo, StreamInfo, StreamSource } from '@nats-io/jetstream'
 import { CLOSED_KEY } from '../../base/setting-keys.ts';
 import { noAnswerFrom, type ApiClient } from '../connection/index.ts';
 import { isNoResponders, ToolError } from '../failure.ts';
+import { CLOSED_POLL_MS, CLOSED_QUIET_MS, CONFIRMED_MS } from '../time-limits.ts';
 import type { StreamDocument } from './stream-config.ts';
 
 /** Prefix of the only subject of a closed stream, on which no client publishes. */
 const CLOSED_SUBJECTS = '$MILLRACE.CLOSED.';
 /** End of the pauses that `holdDeliveries` sets. */
 const FOR_EVER = '2200-01-01T00:00:00Z';
-const POLL_MS = 100;
-/** A closed stream may still store messages that the server has received. It is quiet after this time without any. */
-const QUIET_MS = 200;
-/** Mirrors and sources are asked to confirm about once a second when nothing new arrives. */
-const CONFIRMED_MS = 15_000;
 
 /** Settings that `reopen` restores. */
 interface Former {
@@ -98,7 +94,7 @@ export async function awaitAcks(api: ApiClient, stream: string, maxWaitMs: numbe
     const consumers = (await consumersOf(api, stream)).filter(isClients);
     const waiting = consumers.reduce((sum, { num_ack_pending: pending }) => sum + pending, 0);
     if (waiting === 0 || performance.now() > deadline) return waiting;
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await new Promise((resolve) => setTimeout(resolve, CLOSED_POLL_MS));
   }
 }
 
@@ -166,7 +162,7 @@ async function awaitConfirmed(api: ApiClient, stream: string): Promise<void> {
         `${stream} keeps messages for a mirror or another stream, which does not take them: delete its consumer ${consumers}`,
       );
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await new Promise((resolve) => setTimeout(resolve, CLOSED_POLL_MS));
   }
 }
 
@@ -176,7 +172,7 @@ async function awaitQuiet(api: ApiClient, stream: string): Promise<void> {
     const { state } = await api.request<StreamInfo>(`STREAM.INFO.${stream}`);
     if (state.last_seq === last) return;
     last = state.last_seq;
-    await new Promise((resolve) => setTimeout(resolve, QUIET_MS));
+    await new Promise((resolve) => setTimeout(resolve, CLOSED_QUIET_MS));
   }
 }
 

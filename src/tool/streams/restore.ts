@@ -7,6 +7,7 @@ import { parseAnswer, type ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { ToolError } from '../failure.ts';
 import { argument, count, flag, list, text, time } from '../parameters/index.ts';
+import { RESTORE_CHUNK_TIMEOUT_MS, RESTORE_END_TIMEOUT_MS } from '../time-limits.ts';
 import { formatCountOf } from '../units.ts';
 import { chainsOf, runAt, type Run } from './backup-chains.ts';
 import { readPart, type Backup } from './backup-files.ts';
@@ -16,9 +17,6 @@ import { placementOf, type StreamDocument } from './stream-config.ts';
 import { streamText } from './info-text.ts';
 
 const CHUNKS_IN_FLIGHT = 8;
-const CHUNK_TIMEOUT_MS = 30_000;
-/** Longest wait for the last answer, as the server first builds the stream. */
-const END_TIMEOUT_MS = 10 * 60_000;
 
 export const RESTORE_OPTIONS = {
   at: time('Take the last backup before this time, or before this long ago (default: the newest)'),
@@ -128,7 +126,7 @@ export async function sendArchive(
   const begun = await api.request<{ readonly deliver_subject: string }>(`STREAM.RESTORE.${stream}`, request);
   const subject = begun.deliver_subject;
   const sendChunk = async (chunk: Uint8Array): Promise<void> => {
-    const answer = await api.connection.request(subject, chunk, { timeout: CHUNK_TIMEOUT_MS });
+    const answer = await api.connection.request(subject, chunk, { timeout: RESTORE_CHUNK_TIMEOUT_MS });
     // The answer to a chunk is empty unless the restore has failed.
     if (answer.data.length > 0) parseAnswer(answer.string());
     sent(chunk.length);
@@ -144,6 +142,6 @@ export async function sendArchive(
     inFlight = [];
   }
   await Promise.all(inFlight);
-  const answer = await api.connection.request(subject, '', { timeout: END_TIMEOUT_MS });
+  const answer = await api.connection.request(subject, '', { timeout: RESTORE_END_TIMEOUT_MS });
   return parseAnswer(answer.string()) as StreamInfo;
 }

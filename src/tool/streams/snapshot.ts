@@ -7,12 +7,11 @@ import type { Msg, Subscription } from '@nats-io/transport-node';
 import { CONTENT_HEADER, type CutDocument } from '../../archive/index.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { ToolError } from '../failure.ts';
+import { BACKUP_SILENCE_MS } from '../time-limits.ts';
 import type { StreamDocument } from './stream-config.ts';
 
 const CHUNK_BYTES = 128 * 1024;
 const WINDOW_BYTES = 8 * 1024 * 1024;
-/** Longest wait for a chunk. The server itself stops after five seconds without an acknowledgement. */
-const SILENCE_MS = 30_000;
 const END_OF_DATA = 204;
 
 export interface Snapshot {
@@ -86,7 +85,7 @@ async function* chunksOf(subscription: Subscription, extras: Extras): AsyncGener
   const watchSilence = (): NodeJS.Timeout =>
     setTimeout(() => {
       subscription.unsubscribe();
-    }, SILENCE_MS);
+    }, BACKUP_SILENCE_MS);
   let silence = watchSilence();
   try {
     for await (const chunk of subscription) {

@@ -7,6 +7,7 @@ import type { Context } from '../context.ts';
 import { describe, ToolError, UsageError } from '../failure.ts';
 import type { Column } from '../output/index.ts';
 import { bytes, count, duration, integer, numberArgument, optional, text, withDefault } from '../parameters/index.ts';
+import { PROBE_MS, SEND_STEP_MS } from '../time-limits.ts';
 import { formatDuration } from '../units.ts';
 
 interface RoundTrips {
@@ -90,8 +91,6 @@ export const LATENCY = command({
 
 /** Each message starts with its number, which leads to its send time. */
 const NUMBER_BYTES = 8;
-/** Messages are sent in groups with this interval, as timers are not more precise. */
-const STEP_MS = 5;
 
 interface LatencyInput {
   readonly duration: number;
@@ -141,7 +140,7 @@ async function measureLatency(
       sentAt.set(sent + 1, performance.now());
       sender.publish(subject, payload);
     }
-    if (sent < total) await delay(STEP_MS);
+    if (sent < total) await delay(SEND_STEP_MS);
   }
   await sender.flush();
   if (!signal.aborted) await Promise.race([finished, delay(context.settings.timeoutMs, undefined, { ref: false })]);
@@ -167,10 +166,9 @@ async function interestIsKnown(sender: NatsConnection, subject: string, receiver
       () => false,
     );
     if (heard) break;
-    await delay(STEP_MS * 10);
+    await delay(SEND_STEP_MS * 10);
   }
   answers.unsubscribe();
 }
 
 const PROBES = 40;
-const PROBE_MS = 1000;

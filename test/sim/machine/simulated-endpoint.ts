@@ -6,11 +6,11 @@ import type { Description } from '../../../src/cluster/links.ts';
 import {
   type Endpoint,
   type EndpointHandler,
-  GREET_TIMEOUT_MS,
   type Intake,
   type IntakeEvents,
   Refusal,
 } from '../../../src/cluster/transport/endpoint.ts';
+import { GREET_TIMEOUT_MS } from '../../../src/cluster/time-limits.ts';
 import {
   decodeDescription,
   decodeHello,

@@ -9,15 +9,13 @@ import { META_GROUP, type GroupId } from '../../../raft/index.ts';
 import type { StreamConfig } from '../../../stream/index.ts';
 import type { ApiBackend, ApiStream, RestoreRequest, SnapshotRequest } from '../../../api/index.ts';
 import type { Router } from '../../../router/index.ts';
+import { RESTORE_CLEANING_RETRY_MS } from '../../time-limits.ts';
 import type { Advisories } from '../../upkeep/advisories.ts';
 import type { LeaderRoute } from '../../leader-route.ts';
 import type { LocalStreams } from '../../local-streams.ts';
 import { RestoreSession } from './restore-session.ts';
 import { RestoreTarget } from './restore-target.ts';
 import { SnapshotSession } from './snapshot-session.ts';
-
-/** How long to wait before the next attempt to delete a stream whose restore failed. */
-const CLEANING_RETRY_MS = 500;
 
 /** Memory of a backup or restore in progress: a chunk, a block, and their copies. */
 const SESSION_BYTES = 2 * 1024 * 1024;
@@ -117,7 +115,7 @@ export class ArchiveService {
     // A deletion fails if this node does not lead the meta group yet or any more. The current leader tries again.
     void Promise.allSettled(deletions).then((results) => {
       if (results.every(({ status }) => status === 'fulfilled')) return;
-      runtime.after(CLEANING_RETRY_MS, () => {
+      runtime.after(RESTORE_CLEANING_RETRY_MS, () => {
         this.#clean();
       });
     });

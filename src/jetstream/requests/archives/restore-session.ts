@@ -19,10 +19,9 @@ import {
 } from '../../../stream/index.ts';
 import type { RestoreRequest } from '../../../api/index.ts';
 import type { ReceivedMessage, Router } from '../../../router/index.ts';
+import { RESTORE_IDLE_MS } from '../../time-limits.ts';
 import type { ArchivePart, RestoreTarget } from './restore-target.ts';
 
-/** If a sender is silent for this long, the restore fails. */
-const IDLE_TIMEOUT_MS = 5_000;
 /**
  * Limit for chunks that wait to be processed. A sender that does not wait for acknowledgements exceeds it, and the
  * restore fails.
@@ -226,7 +225,7 @@ export class RestoreSession {
   }
 
   #watchIdleness(): void {
-    this.#idle = this.#options.runtime.after(IDLE_TIMEOUT_MS, () => {
+    this.#idle = this.#options.runtime.after(RESTORE_IDLE_MS, () => {
       this.#end('no more chunks came');
     });
   }

@@ -12,12 +12,9 @@ import { readArchivedConsumer, type ApiBackend } from '../../../api/index.ts';
 import { callLeader } from '../../leader-call.ts';
 import type { LeaderRoute } from '../../leader-route.ts';
 import type { LocalStreams } from '../../local-streams.ts';
+import { RESTORE_LEADERLESS_MS, RESTORE_PART_TIMEOUT_MS, STREAM_READY_MS } from '../../time-limits.ts';
 
 const SERVICE = 'restore';
-const REQUEST_TIMEOUT_MS = 5_000;
-const READY_TIMEOUT_MS = 1_000;
-/** How long a stream may be without a leader before its restore fails. */
-const TIMEOUT_MS = 15_000;
 
 const PART_MESSAGES = 1;
 const PART_CONSUMER = 2;
@@ -73,10 +70,10 @@ export class RestoreTarget {
         const here = leader === this.#cluster.node;
         const said = await (here
           ? this.#store(frame)
-          : this.#cluster.request(leader, SERVICE, frame, REQUEST_TIMEOUT_MS));
+          : this.#cluster.request(leader, SERVICE, frame, RESTORE_PART_TIMEOUT_MS));
         return said.equals(RETRY) ? undefined : said;
       },
-      maxWaitMs: TIMEOUT_MS,
+      maxWaitMs: RESTORE_LEADERLESS_MS,
     });
     if (answer === undefined) return 'the stream has no leader';
     return answer.equals(DONE) ? undefined : answer.toString();
@@ -84,7 +81,7 @@ export class RestoreTarget {
 
   async #store(frame: Buffer): Promise<Buffer> {
     const { kind, group, name, body } = decodePart(frame);
-    const local = await this.#streams.whenReady(group, 0, READY_TIMEOUT_MS);
+    const local = await this.#streams.whenReady(group, 0, STREAM_READY_MS);
     if (local === undefined) return RETRY;
     try {
       if (kind === PART_CONSUMER) return await this.#storeConsumer(local, name, body);

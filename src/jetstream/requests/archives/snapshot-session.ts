@@ -20,11 +20,8 @@ import {
   type SnapshotRequest,
 } from '../../../api/index.ts';
 import type { RouteHandle, Router } from '../../../router/index.ts';
+import { BACKUP_ACK_TIMEOUT_MS, BACKUP_INTEREST_MS } from '../../time-limits.ts';
 
-/** Time limit for the receiver to subscribe. */
-const INTEREST_TIMEOUT_MS = 2_000;
-/** The backup fails if chunks wait and none is acknowledged for this long. */
-const ACK_TIMEOUT_MS = 5_000;
 /** How many bytes are compressed at once. */
 const BLOCK_BYTES = 128 * 1024;
 /** A block is read from disk, collected, compressed, joined with the rest of the last one, and published. */
@@ -136,7 +133,7 @@ export class SnapshotSession {
    */
   async #awaitInterest(): Promise<void> {
     const route = this.#route;
-    const isSubscribed = await this.#until(() => route.exactPlain() > 0, INTEREST_TIMEOUT_MS);
+    const isSubscribed = await this.#until(() => route.exactPlain() > 0, BACKUP_INTEREST_MS);
     if (!isSubscribed && !route.taken) throw new Aborted('no interest', NO_INTEREST);
   }
 
@@ -282,7 +279,7 @@ export class SnapshotSession {
   async #sendChunk(chunk: Buffer, headers: string): Promise<void> {
     const { chunkBytes, windowBytes } = this.#options.request;
     const room = (): boolean => (this.#unacked + 1) * chunkBytes <= windowBytes;
-    if (!(await this.#until(room, ACK_TIMEOUT_MS))) throw new Aborted('no flow response', NO_FLOW_RESPONSE);
+    if (!(await this.#until(room, BACKUP_ACK_TIMEOUT_MS))) throw new Aborted('no flow response', NO_FLOW_RESPONSE);
     await this.#awaitRoomForOutput();
     this.#unacked++;
     this.#publish(chunk, { headers, reply: `${this.#ackSubject}.${chunkBytes}.${++this.#chunks}` });
@@ -293,7 +290,7 @@ export class SnapshotSession {
     const { budget } = this.#options;
     const hasRoom = (): boolean =>
       this.#unacked <= 0 || (!budget.shares.output.isLow && this.#route.pendingBytes() < MAX_BACKLOG_BYTES);
-    if (!(await this.#until(hasRoom, ACK_TIMEOUT_MS))) throw new Aborted('no flow response', NO_FLOW_RESPONSE);
+    if (!(await this.#until(hasRoom, BACKUP_ACK_TIMEOUT_MS))) throw new Aborted('no flow response', NO_FLOW_RESPONSE);
   }
 
   #publish(

@@ -7,14 +7,13 @@
  * messages wait for a while, and reports with `caughtUp`. Like the outbox, this class has no clock or store.
  */
 import { Fifo } from '../../../base/fifo.ts';
+import { LATE_COPY_MS } from '../../time-limits.ts';
 import type { Outgoing } from './filters.ts';
 import { queuedBytesOf, withOwnPayload } from './outbox.ts';
 
 /** Beyond this number the oldest places are forgotten, and the session only knows that it is behind. */
 const MAX_PLACES = 2048;
 const PLACE_BYTES = 160;
-/** The live copy of a message of QoS 2 is sent after it is stored, and may come this much later. */
-const EARLY_MS = 1000;
 const HASHED_PAYLOAD_BYTES = 32;
 
 interface Place {
@@ -113,7 +112,7 @@ export class LiveOrder {
 
   /** Takes the live copy of a message that will come stored. `isShort`: the node has no memory for places. */
   announced(mark: number, nowMs: number, isShort: boolean): void {
-    this.#early.closeBefore(nowMs - EARLY_MS);
+    this.#early.closeBefore(nowMs - LATE_COPY_MS);
     if (this.#early.close(mark) !== undefined) return;
     this.#places.add({ mark, ticket: ++this.#ticket, atMs: nowMs, isOpen: true });
     this.#forget(isShort ? 0 : MAX_PLACES, -Infinity);

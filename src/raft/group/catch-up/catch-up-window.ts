@@ -7,18 +7,13 @@
  * on the way, so it settles at what the link and the peer's disk take in a fraction of a second.
  */
 import type { Runtime } from '../../../base/runtime.ts';
+import { CATCH_UP_IDLE_MS, MAX_ASSUMED_DELAY_MS, PIECE_QUEUE_MS } from '../../time-limits.ts';
 
 const KIB = 1024;
 const MIN_WINDOW_BYTES = 128 * KIB;
 const FIRST_WINDOW_BYTES = 256 * KIB;
 const PIECES_PER_WINDOW = 8;
 const MIN_PIECE_BYTES = 32 * KIB;
-/** A piece may take this much longer than twice the fastest one. Waiting for an earlier sync alone can double the time. */
-const QUEUE_MS = 200;
-/** After this time without a piece, the link may be a different one, and the window starts small again. */
-const IDLE_MS = 2_000;
-/** However often pieces time out, the next one is expected within this time. */
-const MAX_ASSUMED_DELAY_MS = 15_000;
 
 /** Room for one piece. It ends with the first call of `acknowledged` or `cancel`. */
 export interface Permit {
@@ -63,7 +58,7 @@ export class CatchUpWindow {
 
   /** True while pieces wait, are in flight, or follow each other closely. */
   get isInUse(): boolean {
-    return this.#pieces.size > 0 || this.#runtime.monotonicMs() - this.#lastUseMs < IDLE_MS / 2;
+    return this.#pieces.size > 0 || this.#runtime.monotonicMs() - this.#lastUseMs < CATCH_UP_IDLE_MS / 2;
   }
 
   /** How long the latest piece took until it was acknowledged. */
@@ -72,7 +67,7 @@ export class CatchUpWindow {
   }
 
   permit(urgency: Urgency): Promise<Permit> {
-    if (this.#pieces.size === 0 && this.#runtime.monotonicMs() - this.#lastUseMs > IDLE_MS) this.#startSmall();
+    if (this.#pieces.size === 0 && this.#runtime.monotonicMs() - this.#lastUseMs > CATCH_UP_IDLE_MS) this.#startSmall();
     return new Promise((resolve) => {
       this.#waiting[urgency].push(resolve);
       this.#grant();
@@ -138,7 +133,7 @@ export class CatchUpWindow {
       this.#latestMs = this.#runtime.monotonicMs() - sent.atMs;
       this.#fastestMs = Math.min(this.#fastestMs, this.#latestMs);
       const bytesPerMs = (this.acknowledgedBytes - sent.acknowledgedBytes) / Math.max(1, this.#latestMs);
-      aimBytes = bytesPerMs * (2 * this.#fastestMs + QUEUE_MS);
+      aimBytes = bytesPerMs * (2 * this.#fastestMs + PIECE_QUEUE_MS);
     }
     // A window that is hardly used has not proved itself. One transfer keeps half of a window's pieces in flight.
     const mostBytes = this.#windowBytes + (this.#usedBytes * 3 > this.#windowBytes ? bytes : 0);

@@ -6,15 +6,13 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { LoadRequest } from '../../core/effects.ts';
 import type { Progress } from '../../core/progress.ts';
 import type { GroupStorage } from '../../../storage/index.ts';
+import { SILENT_MEMBER_MS } from '../../time-limits.ts';
 import type { LogIndex } from '../../types.ts';
 import type { Action } from '../actions.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
 import { loadEntries } from '../record-access.ts';
 import type { Permit } from './catch-up-window.ts';
-
-/** Entries for a member that has been silent for this long no longer count: its replica may have failed on its node. */
-const SILENCE_MS = 10_000;
 
 interface SentPiece {
   readonly to: NodeId;
@@ -100,6 +98,6 @@ export class FollowerFeed {
   }
 
   #isSilent({ bytesInFlight, lastContact }: Readonly<Progress>): boolean {
-    return bytesInFlight > 0 && this.#node.runtime.monotonicMs() - lastContact > SILENCE_MS;
+    return bytesInFlight > 0 && this.#node.runtime.monotonicMs() - lastContact > SILENT_MEMBER_MS;
   }
 }

@@ -5,6 +5,7 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { isCorruption } from '../../../base/errors.ts';
+import { SNAPSHOT_CHUNK_MS } from '../../time-limits.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { InstallSnapshotReply } from '../../messages.ts';
 import type { NodeView } from '../node-view.ts';
@@ -17,8 +18,6 @@ import type { Checkpointer } from './checkpointer.ts';
 import { decodeAnswer, encodeOffer } from './snapshot-offer.ts';
 
 const CHUNK_BYTES = 512 * 1024;
-/** A smaller chunk is sent after this time, because a receiver that hears nothing gives up. */
-const CHUNK_MS = 500;
 /** Most chunks that are sent but not yet acknowledged. */
 const MAX_CHUNKS_AHEAD = 4;
 /** Pages read at the same time. */
@@ -258,7 +257,7 @@ export class SnapshotSender {
     const items: SnapshotItem[] = [];
     let bytes = 0;
     let last = false;
-    const dueMs = runtime.monotonicMs() + CHUNK_MS;
+    const dueMs = runtime.monotonicMs() + SNAPSHOT_CHUNK_MS;
     while (bytes < maxBytes && !last && (items.length === 0 || runtime.monotonicMs() < dueMs)) {
       const next = await source.next();
       if (next.done === true) last = true;

@@ -10,13 +10,9 @@
  * would then be used twice, and may have later persistent pages on disk.
  */
 import type { NodeId } from '../../../base/brand.ts';
+import { HOPELESS_MS, LOSS_REPORT_MS } from '../../time-limits.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
-
-/** How long a report counts. Members without data repeat it with every beat. */
-const REPORT_MS = 2_000;
-/** How long the group must be unable to elect a leader. Far longer than an election, also on a busy machine. */
-const HOPELESS_MS = 4_000;
 
 export class MajorityLoss {
   readonly #node: NodeView;
@@ -36,7 +32,7 @@ export class MajorityLoss {
   /** True if `node` has recently reported that it has no data and knows no leader. */
   hasNothing(node: NodeId): boolean {
     const reportedMs = this.#reportedMs.get(node);
-    return reportedMs !== undefined && this.#node.runtime.monotonicMs() - reportedMs < REPORT_MS;
+    return reportedMs !== undefined && this.#node.runtime.monotonicMs() - reportedMs < LOSS_REPORT_MS;
   }
 
   /**

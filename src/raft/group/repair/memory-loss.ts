@@ -11,15 +11,13 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { Logger } from '../../../base/logger.ts';
+import { NO_PAGES_MS } from '../../time-limits.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
 import { type GroupStorage, isLater, type PersistentPoint } from '../../../storage/index.ts';
 import type { PersistentNotice } from '../../wire/node-frame.ts';
 import { MajorityLoss } from './majority-loss.ts';
-
-/** A member that reports no persistent pages for this long runs a version without them. */
-const SILENCE_MS = 3_000;
 
 export class MemoryLoss {
   readonly #node: NodeView;
@@ -87,7 +85,7 @@ export class MemoryLoss {
     if (!others.every((voter) => empty.has(voter) && this.#majority.hasNothing(voter))) return NO_ACTIONS;
     const silent = others.filter((voter) => !this.#points.has(voter));
     // The report about its persistent pages may still be on its way.
-    if (silent.some((voter) => nowMs - empty.get(voter)! < SILENCE_MS)) return NO_ACTIONS;
+    if (silent.some((voter) => nowMs - empty.get(voter)! < NO_PAGES_MS)) return NO_ACTIONS;
     // A silent member runs an earlier version, which starts without data and may win the election.
     const withPages = silent.length === 0;
     const own = this.#storage.persistent.point;

@@ -6,15 +6,10 @@
 import type { Runtime } from '../../../base/runtime.ts';
 import type { Erasure } from '../../kept-records.ts';
 import { IndexRanges } from '../../../storage/index.ts';
+import { ERASE_GATHERING_MS, FIRST_ERASE_PAUSE_MS, MAX_ERASE_PAUSE_MS } from '../../time-limits.ts';
 import type { LogIndex } from '../../types.ts';
 import type { KeptGroup } from './kept-group.ts';
 import type { RecordCompactor } from './record-compactor.ts';
-
-/** A round waits this long for further erasures. */
-const GATHERING_MS = 100;
-/** A round that met a damaged record is repeated after a pause, which doubles each time. */
-const FIRST_REPAIR_PAUSE_MS = 1_000;
-const MAX_REPAIR_PAUSE_MS = 600_000;
 
 export interface ErasingGroup extends KeptGroup {
   /** False if there is no other replica from which damage could be repaired. */
@@ -48,7 +43,7 @@ export class Eraser {
   review(): void {
     if (this.#isRunning || !this.isBehind || this.#awaitsRepair) return;
     this.#isRunning = true;
-    this.#runtime.after(GATHERING_MS, () => {
+    this.#runtime.after(ERASE_GATHERING_MS, () => {
       this.#round()
         .catch((error: unknown) => {
           this.#group.readFailed(error);
@@ -71,7 +66,7 @@ export class Eraser {
   }
 
   #awaitRepair(at: LogIndex): void {
-    const pauseMs = Math.min(MAX_REPAIR_PAUSE_MS, 2 * (this.#repair?.pauseMs ?? 0) || FIRST_REPAIR_PAUSE_MS);
+    const pauseMs = Math.min(MAX_ERASE_PAUSE_MS, 2 * (this.#repair?.pauseMs ?? 0) || FIRST_ERASE_PAUSE_MS);
     this.#repair = { at, pauseMs, untilMs: this.#runtime.monotonicMs() + pauseMs };
   }
 

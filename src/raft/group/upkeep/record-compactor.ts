@@ -7,13 +7,12 @@
 import { yieldToEventLoop } from '../../../base/runtime.ts';
 import { nextSlice } from '../../../base/slices.ts';
 import { IndexRanges, type KeyRange, packsRange, type Replacement } from '../../../storage/index.ts';
+import { REPAIR_PAUSE_MS } from '../../time-limits.ts';
 import type { NodeView } from '../node-view.ts';
 import type { KeptGroup } from './kept-group.ts';
 import { prepareStep, type StepResult } from './compaction-step.ts';
 
 const DELETES_PER_BATCH = 256;
-/** After asking other replicas for records, the compactor gives them this long to answer. */
-const REPAIR_PAUSE_MS = 1000;
 /**
  * After packing small records, the compactor pauses this long unless it is this many entries behind. Each checkpoint
  * brings a few seconds of records, and packing them in one go would delay clients.

@@ -3,8 +3,7 @@
  * milliseconds, so the survey leaves most of the event loop to clients, however many groups take part.
  */
 import type { Runtime, Timer } from '../../../base/runtime.ts';
-
-const TURN_MS = 50;
+import { SURVEY_GAP_MS } from '../../time-limits.ts';
 
 export class SurveyTurns {
   readonly #runtime: Runtime;
@@ -19,7 +18,7 @@ export class SurveyTurns {
   /** Calls `takeTurn` once, after the groups that waited before. */
   add(takeTurn: () => void): void {
     this.#waiting.push(takeTurn);
-    this.#timer ??= this.#runtime.after(TURN_MS, this.#giveTurn);
+    this.#timer ??= this.#runtime.after(SURVEY_GAP_MS, this.#giveTurn);
   }
 
   close(): void {
@@ -29,7 +28,7 @@ export class SurveyTurns {
 
   readonly #giveTurn = (): void => {
     const takeTurn = this.#waiting.shift();
-    this.#timer = this.#waiting.length > 0 ? this.#runtime.after(TURN_MS, this.#giveTurn) : undefined;
+    this.#timer = this.#waiting.length > 0 ? this.#runtime.after(SURVEY_GAP_MS, this.#giveTurn) : undefined;
     takeTurn?.();
   };
 }

@@ -4,13 +4,13 @@ import { command } from '../../command.ts';
 import type { Context } from '../../context.ts';
 import { ToolError } from '../../failure.ts';
 import { duration, flag, nameArgument, optional } from '../../parameters/index.ts';
+import { LEAVE_POLL_MS } from '../../time-limits.ts';
 import { formatCount } from '../../units.ts';
 import { documentOf, serverNamed, serverStatistics } from '../all-servers.ts';
 import { PREFERENCE } from '../../streams/preference.ts';
 import { stepDown } from '../cluster.ts';
 
 const SYSTEM_ACCOUNT = 'Needs a user of the system account.';
-const POLL_MS = 250;
 
 export const DRAIN = command({
   summary: 'Move the leaders and clients of a server to other servers, then stop it',
@@ -41,7 +41,7 @@ async function waitForEnd(id: string, name: string, timeoutMs: number, context: 
       () => false,
     );
     if (!isThere) return;
-    await delay(POLL_MS);
+    await delay(LEAVE_POLL_MS);
   }
   throw new ToolError(`${name} is still draining`);
 }

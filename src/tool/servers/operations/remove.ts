@@ -4,15 +4,11 @@ import { command } from '../../command.ts';
 import type { Context } from '../../context.ts';
 import { ToolError } from '../../failure.ts';
 import { argument, flag, toggle } from '../../parameters/index.ts';
+import { REMOVAL_POLL_MS, REMOVAL_REPORT_MS, REMOVAL_TIMEOUT_MS } from '../../time-limits.ts';
 import { formatAge, formatBytes, formatCountOf } from '../../units.ts';
 import { askLeader, documentOf, serverStatistics, type AnsweringServer } from '../all-servers.ts';
 import { askUnsettled, type Unsettled, type UnsettledStream } from './unsettled.ts';
 
-const POLL_MS = 500;
-/** Progress is printed as lines, because `kubectl exec` and scripts have no terminal for a bar. */
-const REPORT_MS = 5_000;
-/** How long no stream may be able to move before the command gives up. Longer than the restart of another server. */
-const TIMEOUT_MS = 60_000;
 const MOST_NAMED = 5;
 
 export const PEER_REMOVE = command({
@@ -81,15 +77,15 @@ async function waitForMoves(node: string, context: Context): Promise<Look> {
         `${node} was removed, but it is offline and has the only replica of ${describe(stranded)}. Start it and repeat this command, or delete these streams and restore them from a backup`,
       );
     }
-    if (nowMs - movingMs > TIMEOUT_MS) {
+    if (nowMs - movingMs > REMOVAL_TIMEOUT_MS) {
       const what = streams.length > 0 ? `it still holds ${describe(streams)}` : 'the cluster has not confirmed that';
       throw new ToolError(`${node} is being removed, but ${what}. Keep its disk, and repeat this command later`);
     }
-    if (state !== undefined && state.total > 0 && nowMs - reportedMs >= REPORT_MS) {
+    if (state !== undefined && state.total > 0 && nowMs - reportedMs >= REMOVAL_REPORT_MS) {
       reportedMs = nowMs;
       context.note(`${formatAge(nowMs - beginMs)}: ${await progress(node, state, context)}`);
     }
-    await delay(POLL_MS);
+    await delay(REMOVAL_POLL_MS);
   }
 }
 

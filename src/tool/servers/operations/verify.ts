@@ -5,6 +5,7 @@ import type { Context } from '../../context.ts';
 import { ToolError } from '../../failure.ts';
 import type { Column } from '../../output/index.ts';
 import { flag, text } from '../../parameters/index.ts';
+import { VERIFY_PAUSE_MS } from '../../time-limits.ts';
 import { formatBytes, formatCount, formatCountOf } from '../../units.ts';
 import { documentOf, serverStatistics, type AnsweringServer } from '../all-servers.ts';
 import { askUnsettled, type UnsettledStream } from './unsettled.ts';
@@ -47,7 +48,6 @@ export interface Verdict {
 
 /** Under load, replicas may change between the answers of two servers. Then all are asked again. */
 const ATTEMPTS = 20;
-const PAUSE_MS = 250;
 
 export const VERIFY = command({
   summary: 'Compare the replicas of all streams by checksums',
@@ -72,7 +72,7 @@ export const VERIFY = command({
     };
     let verdicts = await look();
     for (let attempt = 1; attempt < ATTEMPTS && verdicts.some(isOpen); attempt++) {
-      await delay(PAUSE_MS);
+      await delay(VERIFY_PAUSE_MS);
       verdicts = settle(verdicts, await look());
     }
     const damage = read ? await readDisks(servers, filter, context) : [];

@@ -1,0 +1,31 @@
+/** Owns the time limits of logins and signed claims. */
+import { ABANDONED_MS, assertAscending, CLIENT_TIMEOUT_MS } from '../base/time-limits.ts';
+import { DAY_MS, MAX_TIMER_MS } from '../base/time/units.ts';
+
+// Passwords
+
+/** An idle thread is kept this long for further logins, then ended to save memory. */
+export const IDLE_THREAD_MS = 10_000;
+
+// Claims
+
+/** Time limit for fetching an account's claims from a URL. It ends before the two seconds that a login may take. */
+export const DOWNLOAD_TIMEOUT_MS = 1900;
+/**
+ * Delay of the first attempt to catch up: a starting server needs time to learn of the others. Each further delay is
+ * twice as long.
+ */
+export const FIRST_SYNC_MS = 500;
+export const SYNC_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
+/** Changes of the resolvers within this time cause one round of requests. */
+export const RESOLVERS_SETTLE_MS = 500;
+/** How long the answers of a hub's resolvers are awaited. */
+export const HUB_ANSWERS_MS = ABANDONED_MS;
+/** Longest delay for the next check of an account's expiry: timers do not support much more. */
+export const MAX_REVIEW_MS = DAY_MS;
+/** Shortest time between two requests for an account whose claims have expired. */
+export const RENEWAL_GAP_MS = 1000;
+/** Time limit for telling another node how many clients each account has here. */
+export const CLIENT_COUNTS_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
+
+assertAscending({ MAX_REVIEW_MS, MAX_TIMER_MS });

@@ -1,0 +1,100 @@
+/** Owns the time limits of the cluster. */
+import {
+  assertAscending,
+  CLIENT_TIMEOUT_MS,
+  ELECTION_TIMEOUT_MS,
+  FAILOVER_MS,
+  HEARTBEAT_MS,
+  LEADERLESS_MS,
+  NODE_ANSWER_MS,
+  SLOW_NODE_ANSWER_MS,
+} from '../base/time-limits.ts';
+import { MINUTE_MS } from '../base/time/units.ts';
+
+// Links
+
+/** Time limit for the handshake. It allows for a peer that is busy with its own start. */
+export const GREET_TIMEOUT_MS = 3 * NODE_ANSWER_MS;
+export const LIVENESS_TICK_MS = 250;
+export const STOP_GRACE_MS = 50;
+export const REDIAL_MIN_MS = 100;
+export const REDIAL_MAX_MS = FAILOVER_MS;
+/** A node that was heard within this time is taken to be alive. */
+export const RECENT_CONTACT_MS = 3 * HEARTBEAT_MS;
+
+// Finding the other nodes
+
+/** Longest wait of a starting node. It is reached if a route leads to a machine that neither answers nor refuses. */
+export const FIRST_CONTACT_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
+/** A node drops a reply while the link is not yet up on its side, so the request is repeated after this time. */
+export const ECHO_TIMEOUT_MS = 100;
+/** Interval of the search for nodes that routes lead to and that are not connected. */
+export const PROBE_MS = 250;
+export const SLOW_PROBE_MS = 2000;
+/** Interval of the search once all nodes are connected. It continues because names may resolve to other nodes later. */
+export const PROBE_WHEN_COMPLETE_MS = 10_000;
+
+// Founding and joining
+
+/** After this time any node may propose the founding, not only the one with the smallest name. */
+export const ANY_FOUNDER_AFTER_MS = 6000;
+export const FOUNDING_REQUEST_TIMEOUT_MS = 1500;
+/** Wait between two attempts, drawn from [min, 2 min), so that competing nodes don't repeat at the same time. */
+export const FOUNDING_RETRY_MS = 200;
+/** Nodes that start together have found each other by then. */
+export const FOUNDERS_LATE_MS = 2000;
+/** Far longer than a change of members, which may be waiting for this very node, can hold up the answer. */
+export const JOIN_TIMEOUT_MS = MINUTE_MS;
+export const JOIN_RETRY_MS = 500;
+export const META_CHANGE_RETRY_MS = FAILOVER_MS;
+/**
+ * If a change of the meta group's members takes longer, it probably waits for a failed node, and the next one begins.
+ */
+export const META_CHANGE_TIMEOUT_MS = 10 * FAILOVER_MS;
+
+// The catalogue, and moving streams
+
+/** Time limit for learning from the meta leader how far the catalogue is. */
+export const CATALOGUE_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
+export const CATALOGUE_RETRY_MS = 50;
+export const SETTLE_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
+/** Wait after a failed step of a move: there is no quorum, or no meta leader. */
+export const MOVE_RETRY_MS = 250;
+
+// Rescue
+
+export const RESCUE_WATCH_MS = 1_000;
+/** The time without a leader after which a rescue starts by itself. */
+export const RESCUE_AFTER_MS = 10 * FAILOVER_MS;
+/** A survey takes time with thousands of groups, so it is rare while only an operator or another node can help. */
+export const SURVEY_AGAIN_MS = 10_000;
+/** Interval in which a rescue looks at its progress, and repeats a step. */
+export const RESCUE_POLL_MS = 200;
+export const RESCUE_STEP_TIMEOUT_MS = 10_000;
+/** A rescue gives up a node that is silent for this long, and a node gives up the rescue. */
+export const RESCUE_SILENCE_MS = 15_000;
+/** A wait is given up after this time without progress. */
+export const RESCUE_PATIENCE_MS = 30_000;
+/** A claim ends after this time without a step. Its holder may have failed to release it. */
+export const RESCUE_CLAIM_MS = 45_000;
+/** How long an operator's rescue waits for another one to end. */
+export const OTHER_RESCUE_WAIT_MS = MINUTE_MS;
+/** How long a report waits for streams whose data is being copied. The command waits a little longer. */
+export const REPORT_COPYING_MS = 9 * MINUTE_MS;
+/** How long a report waits for a stream that has lost its leader again. */
+export const REPORT_LEADERLESS_MS = 5_000;
+
+assertAscending({ RECENT_CONTACT_MS, ELECTION_TIMEOUT_MS });
+assertAscending({ REDIAL_MIN_MS, REDIAL_MAX_MS });
+assertAscending({ PROBE_MS, SLOW_PROBE_MS, PROBE_WHEN_COMPLETE_MS });
+assertAscending({ FOUNDING_REQUEST_TIMEOUT_MS, FOUNDERS_LATE_MS, ANY_FOUNDER_AFTER_MS });
+assertAscending({ META_CHANGE_TIMEOUT_MS, JOIN_TIMEOUT_MS });
+assertAscending({ LEADERLESS_MS, RESCUE_AFTER_MS });
+// A rescue that still works keeps its claim, and a second one outlasts the claim of a failed one.
+assertAscending({
+  RESCUE_STEP_TIMEOUT_MS,
+  RESCUE_SILENCE_MS,
+  RESCUE_PATIENCE_MS,
+  RESCUE_CLAIM_MS,
+  OTHER_RESCUE_WAIT_MS,
+});

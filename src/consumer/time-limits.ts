@@ -1,0 +1,113 @@
+/** Owns the time limits of consumers. */
+import {
+  assertAscending,
+  CLIENT_TIMEOUT_MS,
+  ELECTION_TIMEOUT_MS,
+  FAILOVER_MS,
+  HEARTBEAT_MS,
+  LEADER_WAIT_MS,
+  LEADERLESS_MS,
+  NODE_ANSWER_MS,
+  SHORT_POLL_MS,
+  SLOW_NODE_ANSWER_MS,
+} from '../base/time-limits.ts';
+import { DAY_MS, MINUTE_MS } from '../base/time/units.ts';
+
+// Defaults and bounds of a consumer's configuration
+
+export const DEFAULT_ACK_WAIT_MS = 30_000;
+/** An ephemeral consumer without activity is removed after this time. */
+export const DEFAULT_INACTIVE_THRESHOLD_MS = 5000;
+export const DEFAULT_PRIORITY_TIMEOUT_MS = 2 * MINUTE_MS;
+/**
+ * Heartbeat interval of a consumer with `ack_policy: flow_control`, whose acks arrive with the answers to its
+ * heartbeats.
+ */
+export const FLOW_CONTROL_ACK_HEARTBEAT_MS = 1000;
+export const MIN_IDLE_HEARTBEAT_MS = 100;
+export const MIN_REQUEST_EXPIRES_MS = 1;
+export const MAX_JOB_DELAY_MS = 365 * DAY_MS;
+export const MIN_RATE_PERIOD_MS = 1000;
+export const MAX_RATE_PERIOD_MS = DAY_MS;
+
+// Recording progress
+
+/**
+ * If an entry of messages is proposed, progress due within this time is proposed with it: one disk write then covers
+ * both.
+ */
+export const RIDE_ALONG_MS = 2;
+/** Recording delay for progress that a client may soon depend on. More of it fits into one entry after a short wait. */
+export const RECORD_MS = 4;
+/** Recording delay for many deliveries without acks, where frequent entries would slow down a replay. */
+export const RECORD_UNACKED_MS = 20;
+/** Progress that no client waits for, and that no heartbeat took along, is recorded at multiples of this, to share a sync. */
+export const RECORD_MOMENT_MS = HEARTBEAT_MS / 2;
+/**
+ * Recording delay for deliveries, plain acks and ended pull requests, which no client waits for. If they are lost,
+ * messages are redelivered, or the next leader notifies clients that no longer wait. Such a record goes with a
+ * heartbeat, or waits up to 50 ms longer (see progress-recorder.ts).
+ */
+export const RECORD_LAZILY_MS = HEARTBEAT_MS;
+/** If a delivery was held longer than this, the later start of its ack wait is recorded. */
+export const NOTED_HOLD_MS = 20;
+/** Added to every deadline: a timer may fire up to a millisecond early, but a redelivery must never be early. */
+export const SLACK_MS = 1;
+/** An entry whose time is this far from the replicated clock shows that one of the two is wrong. */
+export const FAR_AHEAD_MS = 10_000;
+
+// Delivering
+
+/** Pause of deliveries to a client that reads too slowly. */
+export const CONGESTION_RETRY_MS = SHORT_POLL_MS;
+export const MAX_RATE_SLACK_MS = 50;
+/**
+ * Time after a delivery at which an idle client is asked to confirm it. Confirmed deliveries aren't repeated by a new
+ * leader.
+ */
+export const CONFIRM_AFTER_MS = 5000;
+export const LARGE_PENDING_CHECK_MS = 20;
+/** A request with `no_wait` and without an expiry waits this long for its consumer: enough for an election. */
+export const NO_WAIT_PATIENCE_MS = LEADER_WAIT_MS;
+/** A leader may end a request this long after its expiry, because the status follows messages that wait for a commit. */
+export const LATE_STATUS_MS = CLIENT_TIMEOUT_MS;
+export const SKIPPED_PAUSE_MS = 20;
+export const MAX_SKIPPED_TIMEOUT_MS = 10_000;
+/** Random extra time for pull consumers, so that many of them don't expire at once. */
+export const INACTIVITY_JITTER_MIN_MS = 100;
+export const INACTIVITY_JITTER_MAX_MS = 1000;
+/** Interval after which the deletion of an inactive consumer is proposed again if it still exists. */
+export const DELETION_RETRY_MS = 30_000;
+
+// Changes of leader
+
+/** Wait before the next attempt if the group could not confirm this node's leadership. */
+export const CONFIRMATION_RETRY_MS = 20;
+/** A confirmation that took longer than this may be outdated on arrival. */
+export const STALE_CONFIRMATION_MS = HEARTBEAT_MS;
+/** Longest wait, before leadership is handed over, for the last acks to be replicated. */
+export const HANDOVER_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
+export const UNSENT_CHECK_MS = 1;
+/** Longest wait of an API call for earlier pull requests and acks. Without a quorum or disk space they stay open. */
+export const SETTLE_TIMEOUT_MS = FAILOVER_MS;
+export const WITNESS_RETRY_MS = HEARTBEAT_MS;
+/** Longest time for which consumers deliver nothing, so that their missing messages go out before later ones. */
+export const WITNESS_HOLD_MS = FAILOVER_MS / 2;
+/** How long a last attempt that has timed out waits for a witness: enough for a restarted node to reach the others. */
+export const WITNESS_WAIT_MS = LEADERLESS_MS;
+
+// Dead letters
+
+/** The pause before a dead letter is sent again doubles from the first to the longest. */
+export const FIRST_LETTER_PAUSE_MS = 100;
+export const LONGEST_LETTER_PAUSE_MS = 5000;
+/** The sender's clock may be so far ahead of the target's. */
+export const LETTER_CLOCK_SKEW_US = 30_000_000;
+export const LETTER_LOAD_TIMEOUT_MS = NODE_ANSWER_MS;
+/** A call begins no further page after this time, so that its client hears of the progress. */
+export const REDRIVE_CALL_MS = 500;
+
+assertAscending({ RIDE_ALONG_MS, RECORD_MS, RECORD_UNACKED_MS, RECORD_MOMENT_MS, RECORD_LAZILY_MS });
+assertAscending({ STALE_CONFIRMATION_MS, ELECTION_TIMEOUT_MS });
+assertAscending({ WITNESS_RETRY_MS, WITNESS_HOLD_MS, WITNESS_WAIT_MS });
+assertAscending({ REDRIVE_CALL_MS, CLIENT_TIMEOUT_MS });

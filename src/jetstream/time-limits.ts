@@ -1,0 +1,93 @@
+/** Owns the time limits of JetStream on a node. */
+import {
+  assertAscending,
+  CLIENT_TIMEOUT_MS,
+  FAILOVER_MS,
+  HEARTBEAT_MS,
+  LEADER_WAIT_MS,
+  NODE_ANSWER_MS,
+} from '../base/time-limits.ts';
+import { HOUR_MS } from '../base/time/units.ts';
+
+// The way to a leader
+
+/** Delay before a refused task is repeated, unless there is a new leader earlier. */
+export const REFUSED_RETRY_MS = 20;
+/** Interval of the search for tasks that wait for the answer of a replaced node. */
+export const REPLACED_WATCH_MS = 50;
+/** A replaced leader that this node still hears may not hear this node. It must answer a task within this time. */
+export const REPLACED_TIMEOUT_MS = NODE_ANSWER_MS;
+/**
+ * The notice that a client waits for a stream is repeated, because a replica's node may not have been connected yet.
+ */
+export const AWAITED_REPEAT_MS = HEARTBEAT_MS;
+/** Within this time, a publish is answered, or refused because there is no leader. */
+export const PUBLISH_ANSWER_MS = LEADER_WAIT_MS + 500;
+/** A stream must remember ids for much longer than a publish may wait. */
+export const MIN_WINDOW_TO_REPEAT_MS = 4 * LEADER_WAIT_MS;
+
+// Calls and reads
+
+/** How long a call waits for earlier publishes, which stay open while a stream has no quorum or no disk space. */
+export const EARLIER_PUBLISHES_MS = FAILOVER_MS;
+/** How long a node waits for a stream to become ready before it reports that it can't answer. */
+export const STREAM_READY_MS = FAILOVER_MS;
+/** A read asks again after this time for its confirmation, perhaps of a new leader. A late answer still counts. */
+export const CONFIRM_AGAIN_MS = FAILOVER_MS / 2;
+/** After this time gets are tried again, perhaps at another replica. */
+export const REMOTE_GET_TIMEOUT_MS = NODE_ANSWER_MS;
+/** How long a read waits for a replica that is not up to date. */
+export const CATCH_UP_TIMEOUT_MS = LEADER_WAIT_MS;
+
+// Pulls and acks
+
+/** The usual time within which a leader has recorded a pull request. */
+export const PULL_RECORDING_MS = 20;
+/** Longest wait for the last messages of a former leader that this node still hears. */
+export const LAST_MESSAGES_MS = NODE_ANSWER_MS;
+export const PULL_SWEEP_MS = 200;
+/** A frame has arrived if its node was still heard this much later: otherwise another node would lead by now. */
+export const FRAME_ARRIVED_MS = LEADER_WAIT_MS;
+export const LETTER_PAGE_TIMEOUT_MS = NODE_ANSWER_MS;
+
+// Backups and restores
+
+/** Time limit for the receiver of a backup to subscribe. */
+export const BACKUP_INTEREST_MS = 2_000;
+/** The backup fails if chunks wait and none is acknowledged for this long. */
+export const BACKUP_ACK_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
+/** If a sender is silent for this long, the restore fails. */
+export const RESTORE_IDLE_MS = CLIENT_TIMEOUT_MS;
+export const RESTORE_PART_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
+/** How long a stream may be without a leader before its restore fails. */
+export const RESTORE_LEADERLESS_MS = 3 * RESTORE_PART_TIMEOUT_MS;
+/** How long to wait before the next attempt to delete a stream whose restore failed. */
+export const RESTORE_CLEANING_RETRY_MS = 500;
+
+// Upkeep
+
+/** Interval for fetching the usage from other nodes, as in the reference server. */
+export const USAGE_REFRESH_MS = 1_500;
+export const QUORUM_LOST_INTERVAL_MS = 10_000;
+/** The memory pressure of other nodes is looked up at most this often. */
+export const PRESSURE_FRESH_MS = 20;
+export const SPACE_POLL_MS = 2_000;
+export const REHOMING_POLL_MS = 2_000;
+/** How long publishes wait while a full leader hands its stream to a member with room. */
+export const HANDOVER_TIMEOUT_MS = 2 * FAILOVER_MS;
+/** Delay before another attempt for the same stream. The other members may have no more room. */
+export const HANDOVER_RETRY_MS = 10_000;
+export const BALANCING_PERIOD_MS = 30_000;
+/** A node gives a stream away once in this time at most, whatever brings it back. */
+export const MOVE_AGAIN_MS = HOUR_MS;
+
+assertAscending({
+  REPLACED_WATCH_MS,
+  REPLACED_TIMEOUT_MS,
+  PUBLISH_ANSWER_MS,
+  CLIENT_TIMEOUT_MS,
+  MIN_WINDOW_TO_REPEAT_MS,
+});
+assertAscending({ CONFIRM_AGAIN_MS, REMOTE_GET_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS });
+assertAscending({ HANDOVER_TIMEOUT_MS, LEADER_WAIT_MS, HANDOVER_RETRY_MS });
+assertAscending({ BALANCING_PERIOD_MS, MOVE_AGAIN_MS });

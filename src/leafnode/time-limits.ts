@@ -1,0 +1,42 @@
+/** Owns the time limits of leaf links. */
+import { assertAscending, FAILOVER_MS, SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
+import { MINUTE_MS } from '../base/time/units.ts';
+
+// Opening a link
+
+export const DEFAULT_TLS_TIMEOUT_MS = 2_000;
+/** How long to wait for the other side's INFO with this side's permissions. */
+export const TERMS_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
+export const TOO_OLD_WAIT_MS = 5_000;
+/** Delay after refusals that will be repeated until a configuration is changed. */
+export const REFUSED_WAIT_MS = 30_000;
+/** Time between two looks at links that may be twins. The interest of the other cluster arrives much sooner. */
+export const STANDBY_REVIEW_MS = 2_000;
+
+// An open link
+
+export const LINK_TICK_MS = 500;
+/** On faster connections, `s2_auto` does not compress, because that would save no time. */
+export const FAST_LINK_MS = 10;
+/**
+ * A link that has accepted no data for this long is not fast. It then loses messages instead of stalling publishers.
+ */
+export const FAST_WRITE_MS = 50;
+/** A write that has waited for this long is in a full socket: when it ends, the other side has taken bytes. */
+export const FULL_SOCKET_MS = 400;
+/** A tested link must answer within this time, plus some round trips. */
+export const LINK_TEST_MS = 500;
+/** How long the other side can still read the last line before the connection is destroyed. */
+export const LINGER_MS = 500;
+
+// A cluster of spokes
+
+/** Nodes of a cluster often start together. For this long, a node claims nothing while it can't reach a known one. */
+export const DELEGATE_START_MS = 5_000;
+/** Elections and new streams may make this node a leader at any time. */
+export const MIGRATION_REVIEW_MS = FAILOVER_MS / 2;
+/** Without a link, new requests to a subject are held until none has been open for this long. */
+export const IDLE_SUBJECT_MS = MINUTE_MS;
+export const RELINK_CHECK_MS = 50;
+
+assertAscending({ FAST_WRITE_MS, FULL_SOCKET_MS, LINK_TEST_MS });

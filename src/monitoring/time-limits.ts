@@ -1,0 +1,52 @@
+/** Owns the time limits of monitoring. */
+import { assertAscending, CLIENT_TIMEOUT_MS, FAILOVER_MS, LEADER_WAIT_MS, LEADERLESS_MS } from '../base/time-limits.ts';
+import { SECOND_MS } from '../base/time/units.ts';
+
+// Judging health
+
+/**
+ * Time for a majority that is online to elect a leader. A memory stream that restarts empty takes up to ten seconds.
+ */
+export const ELECTION_GRACE_MS = 20 * FAILOVER_MS;
+/** Busy workers leave shorter gaps between their requests and acks. */
+export const SLOW_AFTER_S = 10;
+/** A consumer that makes no progress for a shorter time may only have no client that fetches messages at the moment. */
+export const STUCK_AFTER_S = 60;
+
+// Measuring
+
+/** Short enough to detect that one turn stalls, and long enough to cost almost nothing. */
+export const LOOP_DELAY_RESOLUTION_MS = 20;
+/** Shortest interval for which a new rate is computed. */
+export const MIN_RATE_INTERVAL_MS = 5_000;
+/** Interval of the samples for the console's charts. */
+export const SAMPLE_INTERVAL_MS = 5_000;
+export const MAX_SAMPLE_PAUSE_MS = 30_000;
+/** A series keeps its place against others for so long after its last activity, so that busy ones don't take turns. */
+export const SERIES_PROTECTED_US = 60e6;
+/** The second measurement comes soon, because the first one shares the link with all that a new link carries. */
+export const FIRST_ROUND_TRIP_DELAY_MS = 1_000;
+export const ROUND_TRIP_DELAY_MS = 30_000;
+export const ROUND_TRIP_TIMEOUT_MS = 10_000;
+
+// HTTP and the console
+
+/** How long idle connections stay open. Probes and exporters send a request every few seconds. */
+export const KEEP_ALIVE_MS = 30_000;
+/** How long a view is reused for other users who request the same. */
+export const VIEW_FRESH_MS = 900;
+export const CONSOLE_LOGIN_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
+/** Longer than the API's own time limit. */
+export const CONSOLE_CALL_TIMEOUT_MS = 2 * LEADER_WAIT_MS;
+
+// Events of the system account
+
+/** The first report comes early, for tools that wait for a starting server. Each further delay is twice as long. */
+export const FIRST_STATSZ_MS = 250;
+export const STATSZ_MS = 10_000;
+export const CONNECTIONS_EVENT_MS = 30_000;
+
+assertAscending({ LEADERLESS_MS, ELECTION_GRACE_MS });
+assertAscending({ slowAfterMs: SLOW_AFTER_S * SECOND_MS, stuckAfterMs: STUCK_AFTER_S * SECOND_MS });
+assertAscending({ SAMPLE_INTERVAL_MS, MAX_SAMPLE_PAUSE_MS });
+assertAscending({ ROUND_TRIP_TIMEOUT_MS, ROUND_TRIP_DELAY_MS });

@@ -1,0 +1,28 @@
+/** Owns the time limits of the process around a server. */
+import { CLIENT_TIMEOUT_MS } from '../base/time-limits.ts';
+
+/** Time limit for the answer to `--health`. A server that needs longer has stalled. */
+export const HEALTH_ANSWER_MS = CLIENT_TIMEOUT_MS;
+/** V8 refuses compiled code that was kept under other options, so they stay as they are until the launcher has kept it. */
+export const V8_OPTIONS_AFTER_MS = 5000;
+
+// Memory
+
+/**
+ * Interval of looking for garbage. It is also the least time between two collections, which then take about a hundredth
+ * of a core.
+ */
+export const GARBAGE_POLL_MS = 5000;
+/** Less processor time than this leaves too little garbage. */
+export const GARBAGE_WORK_MS = 500;
+/**
+ * Time between two readings, by the share of a reserve that is in use. Work that the budget doesn't see, such as reading
+ * large records, can make 30 MiB of garbage in 100 ms.
+ */
+export const MEMORY_POLLS = [
+  { above: -0.5, ms: 10 },
+  { above: -2, ms: 100 },
+  { above: -Infinity, ms: 1000 },
+];
+/** Least pause after a collection, also as a multiple of its duration: if the pressure may have to rise, or to fall. */
+export const COLLECTION_PAUSE = { rise: { ms: 200, times: 2 }, fall: { ms: 2000, times: 20 } };

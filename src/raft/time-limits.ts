@@ -1,0 +1,53 @@
+/** Owns the time limits of Raft. `timing.ts` has the times that a configuration may change. */
+import { assertAscending, FAILOVER_MS, HEARTBEAT_MS, LEADERLESS_MS, NODE_ANSWER_MS } from '../base/time-limits.ts';
+import { MINUTE_MS } from '../base/time/units.ts';
+
+// Catching up
+
+/** A piece may take this much longer than twice the fastest one. Waiting for an earlier sync alone can double the time. */
+export const PIECE_QUEUE_MS = 200;
+/** After this time without a piece, the link may be a different one, and the window starts small again. */
+export const CATCH_UP_IDLE_MS = 2_000;
+/** However often pieces time out, the next one is expected within this time. */
+export const MAX_ASSUMED_DELAY_MS = 15_000;
+/** Entries for a member that has been silent for this long no longer count: its replica may have failed on its node. */
+export const SILENT_MEMBER_MS = 10 * FAILOVER_MS;
+/** A smaller chunk is sent after this time, because a receiver that hears nothing gives up. */
+export const SNAPSHOT_CHUNK_MS = 500;
+export const COMMIT_MOMENT_MS = 500;
+/** After a longer silence of the leader, this replica may have missed many commits. Elections take much less. */
+export const CONTACT_BREAK_MS = 5 * FAILOVER_MS;
+
+// Lost data
+
+/** How long a member's report that it has no data counts. The member repeats it with every beat. */
+export const LOSS_REPORT_MS = 2 * FAILOVER_MS;
+/** How long a group must be unable to elect a leader before it counts as lost, also on a busy machine. */
+export const HOPELESS_MS = 4 * FAILOVER_MS;
+/** A member that reports no persistent pages for this long runs a version without them. */
+export const NO_PAGES_MS = 3_000;
+/**
+ * With relaxed syncs, any disk may have the latest entries after a power cut. So a node that starts waits this long for
+ * all voters, before it helps a mere majority to elect.
+ */
+export const AWAIT_ALL_MS = 5 * FAILOVER_MS;
+/** Shortest interval between two requests for the same entry. */
+export const REPAIR_AGAIN_MS = NODE_ANSWER_MS;
+/** After asking other replicas for records, the compactor gives them this long to answer. */
+export const REPAIR_PAUSE_MS = NODE_ANSWER_MS;
+
+// Upkeep
+
+/** Applying entries stops after this time per turn, so that sockets get their share. */
+export const APPLY_BUDGET_MS = 4;
+export const SURVEY_GAP_MS = 50;
+/** A round waits this long for further erasures. */
+export const ERASE_GATHERING_MS = 100;
+/** A round that met a damaged record is repeated after a pause, which doubles each time. */
+export const FIRST_ERASE_PAUSE_MS = NODE_ANSWER_MS;
+export const MAX_ERASE_PAUSE_MS = 10 * MINUTE_MS;
+
+assertAscending({ PIECE_QUEUE_MS, CATCH_UP_IDLE_MS, MAX_ASSUMED_DELAY_MS });
+assertAscending({ LEADERLESS_MS, CONTACT_BREAK_MS });
+assertAscending({ HEARTBEAT_MS, LOSS_REPORT_MS, LEADERLESS_MS, HOPELESS_MS });
+assertAscending({ APPLY_BUDGET_MS, HEARTBEAT_MS });

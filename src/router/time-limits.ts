@@ -1,0 +1,16 @@
+/** Owns the time limits of the router. */
+import { assertAscending, CLIENT_TIMEOUT_MS, RECONNECT_WAIT_MS } from '../base/time-limits.ts';
+import { SECOND_MS } from '../base/time/units.ts';
+
+/** Shortest time between two removals of expired replies, so that each handles many. */
+export const MIN_REPLY_SWEEP_MS = 50;
+/** Interval of the notices that a client on this node reads slowly. */
+export const SLOW_NOTICE_REPEAT_MS = 20;
+/** How long a notice has its effect. */
+export const SLOW_NOTICE_VALID_MS = 100;
+/** How long a stopping node keeps answers for a client that has left. Clients reconnect sooner, or no longer wait. */
+export const LATE_REPLY_MS = RECONNECT_WAIT_MS + SECOND_MS;
+export const LATE_REPLY_POLL_MS = 10;
+
+assertAscending({ SLOW_NOTICE_REPEAT_MS, SLOW_NOTICE_VALID_MS });
+assertAscending({ LATE_REPLY_MS, CLIENT_TIMEOUT_MS });

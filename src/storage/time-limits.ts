@@ -1,0 +1,26 @@
+/** Owns the time limits of the storage engine. */
+import { assertAscending, HEARTBEAT_MS } from '../base/time-limits.ts';
+
+// Free space
+
+/** A measurement is used for this long before the next one. */
+export const SPACE_FRESH_MS = 20;
+/** Interval of attempts while writes wait for space. */
+export const SPACE_RETRY_MS = 100;
+export const SPACE_POLL_MS = 1000;
+
+// The batch log
+
+/**
+ * Batches are collected for this long, or up to this number or size, before they are added to the index: each update
+ * takes three calls of the thread pool, whatever its size.
+ */
+export const INDEX_GATHERING_MS = 200;
+export const LAGGING_SYNC_MS = 1_000;
+/** Counters of peers get a batch of their own when there was no other for this long. */
+export const PEER_COUNTERS_MS = 2 * HEARTBEAT_MS;
+export const UPKEEP_REVIEW_MS = 1000;
+export const MAX_ERASE_PAUSE_MS = 15_000;
+export const ENCRYPTION_PROGRESS_MS = 10_000;
+
+assertAscending({ SPACE_FRESH_MS, SPACE_RETRY_MS, SPACE_POLL_MS });
