@@ -5,6 +5,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { builtinModules, createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { build, type Plugin } from 'esbuild';
 import { ownVersion, versionLine } from '../src/node/cli/version.ts';
 import { billOfMaterials, bundledPackages, licensesOf } from './bundled-licenses.ts';
@@ -105,7 +106,7 @@ const { metafile } = await build({
   plugins: [requireBuiltIn, requireNative, withoutThreads, namedLatePackages],
   banner: { js: BANNER },
   define: { 'import.meta.url': '__filename', 'import.meta.dirname': '__dirname', BUILT_COMMIT: JSON.stringify(commit) },
-  sourcemap: true,
+  sourcemap: 'external',
   sourcesContent: false,
   legalComments: 'none',
   metafile: true,
@@ -115,6 +116,12 @@ const written = new Set(Object.keys(metafile.outputs).map((path) => resolve(root
 
 checkOrder(metafile.outputs);
 for (const path of written) if (path.endsWith('.js')) writeFileSync(path, toCommonJs(readFileSync(path, 'utf8')));
+
+// Source maps are almost half of the package, and are read only after a crash.
+for (const path of [...written].filter((each) => each.endsWith('.map'))) {
+  writeFileSync(`${path}.gz`, gzipSync(readFileSync(path)));
+  written.add(`${path}.gz`).delete(path);
+}
 
 function write(name: string, content: string): void {
   const path = join(output, name);

@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writ
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { gunzipSync } from 'node:zlib';
 import { sourceStack } from '../../src/base/platform/source-stack.ts';
 import { withServers } from '../harness/server-process.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
@@ -57,9 +58,16 @@ test('every bundled package has its licence, and is listed where audits and imag
   const { components } = read('dist', 'bundled.cdx.json') as { readonly components: readonly PackageFile[] };
   const licenses = readFileSync(join(ROOT, 'dist', 'LICENSES.txt'), 'utf8');
   const maps = readdirSync(join(ROOT, 'dist'), { recursive: true, encoding: 'utf8' }).filter((name) =>
-    name.endsWith('.map'),
+    name.endsWith('.map.gz'),
   );
-  const sources = maps.flatMap((name) => (read('dist', name) as { readonly sources: readonly string[] }).sources);
+  const sources = maps.flatMap(
+    (name) =>
+      (
+        JSON.parse(gunzipSync(readFileSync(join(ROOT, 'dist', name))).toString()) as {
+          readonly sources: readonly string[];
+        }
+      ).sources,
+  );
   // A package's own source map may name hidden folders beside it, which are no packages.
   const bundled = new Set(
     sources.flatMap((source) => /node_modules\/(?:.*\/node_modules\/)?(?:@[^/]+\/)?[^/.@][^/]*/.exec(source) ?? []),

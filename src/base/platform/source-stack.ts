@@ -1,5 +1,5 @@
 /** Owns stack traces that name the original source files instead of the built ones. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload } from 'node:module';
 import { fileURLToPath } from 'node:url';
 
@@ -26,9 +26,13 @@ export function withSourcePlaces(text: string): string {
   });
 }
 
+/** The build compresses its source maps, and the bundles of tests have plain ones. */
 function readMap(path: string): SourceMap | undefined {
   try {
-    return new SourceMap(JSON.parse(readFileSync(path, 'utf8')) as SourceMapPayload);
+    const bytes = existsSync(path)
+      ? readFileSync(path)
+      : process.getBuiltinModule('node:zlib').gunzipSync(readFileSync(`${path}.gz`));
+    return new SourceMap(JSON.parse(bytes.toString()) as SourceMapPayload);
   } catch {
     return undefined; // There is no map, or no file descriptor is left, which may be why the process ends.
   }
