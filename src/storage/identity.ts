@@ -25,7 +25,7 @@ export const DATABASE_DIRECTORY = 'db';
 export const LOG_DIRECTORY = 'log';
 /** Entries are in the batch log, with LevelDB as its index. Records may be packed, and streams have blocks. */
 export const FORMAT = 4;
-/** Format 4 with encrypted values. It is the highest number, which CHANGELOG.md names. */
+/** Format 4 with encrypted values. It is the highest number. */
 export const ENCRYPTED_FORMAT = 5;
 /** Both formats without packs and blocks. A store gets the newer number when it is opened, before it has any. */
 const FORMER_FORMAT = 2;

@@ -6,13 +6,14 @@ import { test } from 'node:test';
 import { parseFlags } from '../../src/node/cli/flags.ts';
 import { usage } from '../../src/node/cli/usage.ts';
 import { ConfigError, planReload, type ServerOptions } from '../../src/config/index.ts';
+import { readManualPage } from '../harness/manual-page.ts';
 import { load } from './fixture.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const SOURCES = join(ROOT, 'src', 'config');
-const PAGE = readFileSync(join(ROOT, 'docs', 'configuration.md'), 'utf8');
+const PAGE = readManualPage(join(ROOT, 'docs', 'configuration.md'));
 
-/** One table of options, in the page or in the source, with the options that are listed under it without a row. */
+/** One table of options, in the page or in the source. */
 interface OptionTable {
   readonly title: string;
   /** Options without effect, and refused ones, have that in front of their name. */
@@ -29,8 +30,8 @@ interface Row {
 
 const REFUSED = 'Refused: ';
 const INERT = 'Accepted without effect: ';
-/** Lines such as "In `tls`, the server refuses to start with these options: `a`, `b` (reason)." */
-const LISTED = /, the server (refuses to start with|accepts but ignores) (?:this option|these options): (.*)$/;
+/** Rows such as "| `a`, `b` | | **refused** |". */
+const MARKED = /\| \*\*(refused|ignored)\*\*/;
 
 function codeIn(text: string): string[] {
   return [...text.matchAll(/`([^`]+)`/g)].map((match) => match[1]!);
@@ -46,14 +47,14 @@ function readPage(): { readonly tables: readonly OptionTable[]; readonly rows: r
   const options = PAGE.slice(PAGE.indexOf('## Server and clients'), PAGE.indexOf('\n## Flags'));
   for (const line of options.split('\n')) {
     const heading = /^##+ (.*)$/.exec(line)?.[1];
-    const [, verb, listed] = LISTED.exec(line) ?? [];
+    const mark = MARKED.exec(line)?.[1];
     const cells = line.split('|').map((cell) => cell.trim());
     if (heading !== undefined) {
       path = codeIn(heading)[0] ?? '';
       table = undefined;
-    } else if (listed !== undefined) {
-      const kind = verb === 'accepts but ignores' ? INERT : REFUSED;
-      for (const name of codeIn(listed.replace(/\([^)]*\)/g, ''))) table!.names.add(`${kind}${name}`);
+    } else if (mark !== undefined) {
+      const kind = mark === 'ignored' ? INERT : REFUSED;
+      for (const name of codeIn(cells[1]!)) table!.names.add(`${kind}${name}`);
     } else if (line.startsWith('|---')) {
       continue;
     } else if (line.startsWith('| `') && table !== undefined && !/\| (Default|Meaning) \|/.test(line)) {

@@ -24,6 +24,8 @@ export interface Difference {
     | 'WebSocket'
     | 'Configuration'
     | 'Monitoring and traces';
+  /** The page lists these first, whatever their topic, because an ordinary application can notice them. */
+  readonly isNoticeable?: true;
   readonly what: string;
   readonly why: string;
   /** States our answer. */
@@ -127,7 +129,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Reading',
-    what: "A direct get is answered with at most 16 MiB; the reference server's limit is 64 MiB.",
+    isNoticeable: true,
+    what: "A batch of direct gets has a [smaller limit](limits.md#limits-of-requests) than the reference server's 64 MiB.",
     why: 'Answers to many clients add up in memory. The end of the batch says how much is left.',
   },
   {
@@ -201,6 +204,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Publishing',
+    isNoticeable: true,
     what: 'A repeated `Nats-Msg-Id` is acknowledged as a duplicate before expected sequences are compared, with any number of replicas.',
     why: 'A publisher that lost the answer and repeats the message learns that it is stored.',
     scenario: REPEATED_WITH_EXPECTATIONS,
@@ -260,6 +264,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
+    isNoticeable: true,
     what: 'A stream that changes to `interest` retention at once removes messages that match no consumer.',
     why: 'The reference server keeps them for ever, although no consumer can get them.',
     scenario: scenario(
@@ -305,6 +310,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
+    isNoticeable: true,
     what: 'The advisory MAX_DELIVERIES comes when the ack wait of the last attempt ends, also if no client pulls.',
     why: 'With more than one attempt, the reference server waits for the next pull request.',
     scenario: scenario(
@@ -370,7 +376,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Publishing',
-    what: 'The messages of an atomic batch have at most 64 MiB together.',
+    what: 'The messages of an atomic batch have a [limit in bytes](limits.md#limits-of-requests) together.',
     why: 'An atomic batch is stored as one log entry.',
   },
   {
@@ -424,6 +430,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
+    isNoticeable: true,
     what: "Open pull requests go on at the next leader, or end with `408` and their unfilled counts. They get neither `409 Leadership Change` nor another server's `409 Server Shutdown`.",
     why: 'With their defaults, client libraries pull again only half a minute after these statuses.',
   },
@@ -477,6 +484,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
+    isNoticeable: true,
     what: 'Times have microseconds, not nanoseconds.',
     why: 'Times are stored as exact floating-point numbers.',
   },
@@ -545,6 +553,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Publishing',
+    isNoticeable: true,
     what: 'A publisher that outruns its stream is slowed down, and never gets `429 Too Many Requests`.',
     why: 'The reference server drops the messages above `max_buffered_msgs`, also those of a publisher that reads no answers.',
   },
@@ -595,6 +604,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Cluster',
+    isNoticeable: true,
     what: 'API calls, acks and pull requests that arrive during an election wait for the new leader.',
     why: 'The reference server drops or refuses them, so clients notice the failover.',
   },
@@ -630,6 +640,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
+    isNoticeable: true,
     what: 'A subscription is allowed if every subject that it matches is allowed. It gets no messages on denied subjects.',
     why: 'The reference server compares wildcards as tokens: `one.>` passes for `one.*`, and a deny of `a.*` forbids `a.>`.',
   },
@@ -735,6 +746,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Publishing',
+    isNoticeable: true,
     what: 'A purge forgets the `Nats-Msg-Id` of the messages that it removes.',
     why: 'A client that purges a stream can fill it again. The reference server answers that the messages are duplicates, and stores nothing.',
   },
@@ -775,6 +787,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
+    isNoticeable: true,
     what: 'A mirror whose origin is created again, or loses messages, stops and keeps what it has.',
     why: 'The reference server later mixes both histories.',
   },
@@ -860,6 +873,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
+    isNoticeable: true,
     what: 'A new filter applies to every message after the last delivery.',
     why: 'The reference server leaves out the messages that it passed under the old filter, at a pull request or a purge.',
   },

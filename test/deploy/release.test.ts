@@ -25,7 +25,7 @@ type Version = Omit<Release, 'commit'>;
 
 /** Returns the version and its formats, in the words of CHANGELOG.md. */
 function entryOf({ version, storeFormats: { plain, encrypted = plain }, protocol, applyLevel }: Version): string[] {
-  return [version, `store ${encrypted}, protocol ${protocol}, apply level ${applyLevel}`];
+  return [version, `store ${plain} (${encrypted} if encrypted), protocol ${protocol}, apply level ${applyLevel}`];
 }
 
 function entriesIn(changelog: string): string[][] {

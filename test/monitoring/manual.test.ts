@@ -1,9 +1,10 @@
-/** The table of metrics in the manual must match the code. `UPDATE=1` rewrites it. */
+/** The table of metrics in the manual must match the code. `UPDATE=1` rewrites it, for `npm run format` to lay out. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { FAMILIES } from '../../src/monitoring/prometheus/index.ts';
+import { readManualPage } from '../harness/manual-page.ts';
 
 const page = join(import.meta.dirname, '..', '..', 'docs', 'monitoring.md');
 const TABLE = /^\| Metric \|.*\n(?:\|.*\n)+/m;
@@ -14,7 +15,7 @@ test('docs/monitoring.md lists every metric with its type, labels and meaning', 
     return `| \`${name}\` | ${type} | ${shown.join(', ')} | ${help.replace(/\.$/, '')} |`;
   });
   const table = ['| Metric | Type | Labels | Meaning |', '|---|---|---|---|', ...rows, ''].join('\n');
-  const text = readFileSync(page, 'utf8');
+  const text = readManualPage(page);
   if (process.env['UPDATE'] === '1')
     writeFileSync(
       page,
