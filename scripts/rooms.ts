@@ -37,8 +37,8 @@ const OTHER_ENTRIES = [
   'server/websocket/index.ts',
 ];
 
-/** The types of the JSON that the console's page gets from the server. */
-const CONSOLE_SHAPES = 'console/shapes.ts';
+/** Files that the server shares with the other programs: the JSON for the console's page, and the names of a bucket. */
+const SHARED_FILES = ['console/shapes.ts', 'kv/bucket.ts'];
 
 /** Both paths are relative to src/. Returns why `importer` must not import `imported`, or undefined if it may. */
 export function importProblem({ importer, imported }: { importer: string; imported: string }): string | undefined {
@@ -48,7 +48,7 @@ export function importProblem({ importer, imported }: { importer: string; import
     const at = RAFT_FOLDERS.indexOf(toFolder);
     return at >= 0 && at < RAFT_FOLDERS.indexOf(fromFolder) ? `raft/${toFolder}/ lies above it` : undefined;
   }
-  if (from === to || (from === 'monitoring' && imported === CONSOLE_SHAPES)) return undefined;
+  if (from === to || (SHARED_FILES.includes(imported) && (from in PROGRAMS || to in PROGRAMS))) return undefined;
   if (!roomsBelow(from).includes(to)) return `${to}/ does not lie below ${from}/ (scripts/rooms.ts)`;
   if (to === 'cluster' && WITHOUT_CLUSTER.includes(from)) return `${from}/ must work without a cluster`;
   if (importer.startsWith('raft/core/') && imported === 'storage/index.ts')

@@ -14,7 +14,7 @@ import { RemoteGets } from './requests/remote-gets.ts';
 import { NodeBackend } from './requests/node-backend.ts';
 import { StreamCaptures } from './publish/stream-captures.ts';
 import { SubmissionExchange } from './publish/submission-exchange.ts';
-import { SeenIndexes } from './requests/seen-indexes.ts';
+import { SeenIndexes } from '../kv/index.ts';
 import { PUBLISH_ANSWER_MS } from './time-limits.ts';
 
 export const WHOLE_API = '$JS.API.>';

@@ -13,6 +13,7 @@ const SHARED_FOLDERS = [
   'config',
   'consumer',
   'jetstream',
+  'kv',
   'leafnode',
   'monitoring',
   'mqtt',

@@ -7,7 +7,7 @@ import type { ClusterNode, TrafficKind } from '../../src/cluster/index.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import type { OpenSubmission } from '../../src/jetstream/publish/open-submission.ts';
 import { SubmissionExchange } from '../../src/jetstream/publish/submission-exchange.ts';
-import { SeenIndexes } from '../../src/jetstream/requests/seen-indexes.ts';
+import { SeenIndexes } from '../../src/kv/seen-indexes.ts';
 import type { StreamInstance, Submission, SubmissionOutcome } from '../../src/stream/index.ts';
 
 const GROUP = 7 as GroupId;

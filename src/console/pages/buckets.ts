@@ -1,4 +1,5 @@
 /** Owns the key-value buckets: which there are, and their keys with the latest values. */
+import { BUCKET_STREAM_PREFIX, isDeletion, keyOfSubject, streamOfBucket } from '../../kv/bucket.ts';
 import type { ShownMessage } from '../shapes.ts';
 import { address, streamAddress, type BucketName } from '../parts/addresses.ts';
 import {
@@ -23,12 +24,8 @@ import { CHANGED, may, request } from '../parts/server.ts';
 import { putKey } from './publishing.ts';
 import { findStream, streamColumns, streamKey } from './streams.ts';
 
-const PREFIX = 'KV_';
-/** Headers of the messages that stand for a deleted or expired key. */
-const MARKERS: ReadonlySet<string> = new Set(['KV-Operation', 'Nats-Marker-Reason']);
-
 export function bucketsPage(): Page {
-  return bucketList({ title: 'Key-value buckets', section: 'buckets', prefix: PREFIX });
+  return bucketList({ title: 'Key-value buckets', section: 'buckets', prefix: BUCKET_STREAM_PREFIX });
 }
 
 /** Lists the streams whose names begin with `prefix`, each with a link to its page in `section`. */
@@ -55,12 +52,12 @@ export function bucketList({ title, section, prefix }: Readonly<Record<'title' |
 }
 
 export function keysPage(name: BucketName): Page {
-  const stream = { account: name.account, stream: PREFIX + name.bucket };
+  const stream = { account: name.account, stream: streamOfBucket(name.bucket) };
   const filter = input({ placeholder: 'all; wildcards * and >' });
   let wanted = '';
   const keyItem = (message: ShownMessage): HTMLDetailsElement => {
-    const key = message.subject.slice(`$KV.${name.bucket}.`.length);
-    const isDeleted = headerLines(fromBase64(message.headers)).some(([header]) => MARKERS.has(header));
+    const key = keyOfSubject({ bucket: name.bucket, subject: message.subject });
+    const isDeleted = isDeletion(headerLines(fromBase64(message.headers)).map(([header]) => header));
     const edit = async (): Promise<void> => {
       await putKey(name, { key, value: editableText(message) });
       list.reset();

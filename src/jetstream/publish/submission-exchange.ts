@@ -11,7 +11,7 @@ import { TRAFFIC, type ClusterNode } from '../../cluster/index.ts';
 import type { GroupId, LogIndex } from '../../raft/index.ts';
 import type { StreamInstance, SubmissionOutcome } from '../../stream/index.ts';
 import { type OpenSubmission, publishMemoryBytes } from './open-submission.ts';
-import type { SeenIndexes } from '../requests/seen-indexes.ts';
+import type { SeenIndexes } from '../../kv/index.ts';
 import type { SubmissionPort } from './stream-ingest.ts';
 import {
   decodeOutcome,

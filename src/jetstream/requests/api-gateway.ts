@@ -22,7 +22,7 @@ import type { NodeBackend } from './node-backend.ts';
 import { API_SERVICE } from './node-backend.ts';
 import type { RemoteGets } from './remote-gets.ts';
 import type { StreamCaptures } from '../publish/stream-captures.ts';
-import type { SeenIndexes } from './seen-indexes.ts';
+import type { SeenIndexes } from '../../kv/index.ts';
 
 /** The reference server's `request_queue_limit`. Requests that wait for a leader don't count. */
 const MAX_REQUESTS_UNDER_WAY = 10_000;

@@ -1,5 +1,5 @@
 /**
- * Owns the fast paths of simple direct gets (simple-gets.ts). This node's replica answers them at once, or after a
+ * Owns the fast paths of simple direct gets (kv/simple-gets.ts). This node's replica answers them at once, or after a
  * confirmation if the stream has linearizable reads (read-confirmations.ts). Without a replica here, they go to another
  * node in batches (remote-gets.ts). All other requests take the normal path of API calls.
  */
@@ -8,7 +8,7 @@ import type { StreamReader } from '../../stream/index.ts';
 import type { Publication, Publisher, Router } from '../../router/index.ts';
 import type { NodeBackend } from './node-backend.ts';
 import type { RemoteGets } from './remote-gets.ts';
-import { endOfName, isDirectGet, isSimple, nameOf, SimpleAnswer } from './simple-gets.ts';
+import { endOfName, isDirectGet, isSimple, nameOf, SimpleAnswer } from '../../kv/index.ts';
 import { WaitingGet, type GetSettler } from './waiting-get.ts';
 
 export interface DirectGetGatewayOptions {

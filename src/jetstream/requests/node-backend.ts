@@ -39,7 +39,7 @@ import type { LocalStreams } from '../local-streams.ts';
 import { RedriveRoute } from '../redrives/redrive-route.ts';
 import type { LeaderBalancer } from '../upkeep/leader-balancer.ts';
 import { ReadableReplicas } from './readable-replicas.ts';
-import type { SeenIndexes } from './seen-indexes.ts';
+import type { SeenIndexes } from '../../kv/index.ts';
 import { VisibleCatalogue } from './visible-catalogue.ts';
 
 /** Name of the request between nodes. */

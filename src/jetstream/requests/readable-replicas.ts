@@ -10,7 +10,7 @@ import { DirectMirrors } from './direct-mirrors.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import type { LocalStream, LocalStreams } from '../local-streams.ts';
 import { ReadConfirmations } from './read-confirmations.ts';
-import type { SeenIndexes } from './seen-indexes.ts';
+import type { SeenIndexes } from '../../kv/index.ts';
 
 export interface ReadableReplicasOptions {
   readonly cluster: ClusterNode;

@@ -23,7 +23,7 @@ import type { AnswerTurns } from './answer-turns.ts';
 import { callLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import type { ReadableReplicas } from './readable-replicas.ts';
-import { endOfName, isDirectGet, isSimple, SimpleAnswer } from './simple-gets.ts';
+import { endOfName, isDirectGet, isSimple, SimpleAnswer } from '../../kv/index.ts';
 import type { WaitingGet } from './waiting-get.ts';
 
 const SERVICE = 'directGets';

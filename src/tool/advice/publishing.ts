@@ -1,5 +1,6 @@
 /** Owns the advice for refused messages: they are too large, or use a feature that their stream doesn't allow. */
 import type { StreamInfo } from '@nats-io/jetstream';
+import { subjectOfKey } from '../../kv/bucket.ts';
 import type { Context } from '../context.ts';
 import { formatBytes } from '../units.ts';
 import type { Advice, Adviser, Failure } from './adviser.ts';
@@ -30,7 +31,7 @@ export function featureIsOff(feature: string, option: string): Adviser {
 /** Returns the configuration of the stream that stores the command's subject or key. */
 async function receivingStream({ input }: Failure, context: Context): Promise<StreamInfo['config'] | undefined> {
   const { subject, bucket, key } = input;
-  const published = typeof bucket === 'string' && typeof key === 'string' ? `$KV.${bucket}.${key}` : subject;
+  const published = typeof bucket === 'string' && typeof key === 'string' ? subjectOfKey({ bucket, key }) : subject;
   if (typeof published !== 'string') return undefined;
   const streams = await (await context.api()).list<StreamInfo>('STREAM.LIST', 'streams', { subject: published });
   return streams.length === 1 ? streams[0]!.config : undefined;

@@ -2,6 +2,7 @@
 import type { Bucket } from '@nats-io/kv';
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
+import { BUCKET_STREAM_PREFIX, bucketOfStream, streamOfBucket, subjectOfBucket } from '../../kv/bucket.ts';
 import type { Context } from '../context.ts';
 import { apiCode, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
 import { argument, bucketArgument, flag } from '../parameters/index.ts';
@@ -11,13 +12,11 @@ export const BUCKET = bucketArgument('BUCKET', 'Name of the bucket');
 export const KEY = argument('KEY', 'Key');
 export const FORCE = flag('Skip the confirmation', { short: 'f' });
 
-const PREFIX = 'KV_';
-
 /** Undefined: no such bucket. */
 export async function findBucket(context: Context, name: string): Promise<StreamInfo | undefined> {
   const api = await context.api();
   try {
-    return await api.request<StreamInfo>(`STREAM.INFO.${PREFIX}${name}`);
+    return await api.request<StreamInfo>(`STREAM.INFO.${streamOfBucket(name)}`);
   } catch (error) {
     if (apiCode(error) === STREAM_NOT_FOUND) return undefined;
     throw error;
@@ -26,7 +25,7 @@ export async function findBucket(context: Context, name: string): Promise<Stream
 
 export async function bucketInfo(context: Context, name: string): Promise<StreamInfo> {
   const info = await findBucket(context, name);
-  if (info === undefined) throw await unknownBucket(context, name, PREFIX);
+  if (info === undefined) throw await unknownBucket(context, name, BUCKET_STREAM_PREFIX);
   return info;
 }
 
@@ -40,14 +39,14 @@ export async function unknownBucket(context: Context, name: string, prefix: stri
 }
 
 /** Lists all buckets. The prefix of a stream's name tells that it is one. */
-export async function listBuckets(context: Context, prefix = PREFIX): Promise<readonly StreamInfo[]> {
+export async function listBuckets(context: Context, prefix = BUCKET_STREAM_PREFIX): Promise<readonly StreamInfo[]> {
   const { found, silent } = await (await context.api()).partialList<StreamInfo>('STREAM.LIST', 'streams');
   context.noteSilent(silent.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length)));
   return found.filter(({ config }) => config.name.startsWith(prefix));
 }
 
 export function bucketName({ config }: StreamInfo): string {
-  return config.name.slice(PREFIX.length);
+  return bucketOfStream(config.name);
 }
 
 /** Opens a bucket, over `connection` if given. @throws {ToolError} if it does not exist */
@@ -64,7 +63,7 @@ export async function openBucket(context: Context, name: string, connection?: Na
   if (!(kv instanceof Bucket)) throw new ToolError(`${name} is a kind of bucket that this program does not support`);
   if (config.mirror !== undefined && config.mirror.external === undefined) {
     // A mirror has the subjects of its origin, and its keys are written to the origin.
-    kv.prefix = `$KV.${config.mirror.name.slice(PREFIX.length)}`;
+    kv.prefix = subjectOfBucket(bucketOfStream(config.mirror.name));
     kv.editPrefix = kv.prefix;
   }
   return kv;

@@ -1,5 +1,6 @@
 /** Owns the text of `kv status`. */
 import type { StreamInfo } from '@nats-io/jetstream';
+import { bucketOfStream } from '../../kv/bucket.ts';
 import type { Context } from '../context.ts';
 import { clusterFacts, metadataFacts } from '../streams/info-text.ts';
 import { settingInForce } from '../streams/settings.ts';
@@ -25,7 +26,7 @@ export function statusText(info: StreamInfo, context: Context): string {
         ['Storage', config.storage + (config.compression === 's2' ? ', compressed' : '')],
         ['Replicas', String(config.num_replicas)],
         ['Reads', settingInForce(config.metadata, 'reads')],
-        ['Mirror of', config.mirror?.name.replace(/^KV_/, '')],
+        ['Mirror of', config.mirror && bucketOfStream(config.mirror.name)],
         ['Created', formatTime(info.created)],
       ],
     },

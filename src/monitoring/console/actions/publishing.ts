@@ -1,13 +1,12 @@
 /** Owns the actions that write a message: a publish to a stream, and a value for a key. */
 import { byteString } from '../../../base/byte-string.ts';
 import { isLiteralSubject, isSubjectSubset } from '../../../base/subjects.ts';
+import { isKey, streamOfBucket, subjectOfKey } from '../../../kv/index.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { Answers, StreamInfo } from '../../../console/shapes.ts';
 import type { SessionRequest, UserSession } from '../user-session.ts';
 import { name, text, type ActionInput } from './input.ts';
 
-/** The characters that client libraries allow in a key. */
-const KEY = /^[-/_=.a-zA-Z0-9]+$/;
 const HEADER_LINE = /^[!-9;-~]+:\P{Cc}*$/u;
 
 /** Publishes `data` (base64) with `headers` (lines of `Name: value`) on a subject of the named stream. */
@@ -22,11 +21,11 @@ export async function publish(session: UserSession, input: ActionInput): Promise
 
 export async function putKey(session: UserSession, input: ActionInput): Promise<Answers['putKey']> {
   const [bucket, key] = [name(input, 'bucket'), text(input, 'key')];
-  if (!KEY.test(key) || !isLiteralSubject(key)) {
+  if (!isKey(key)) {
     throw new ConsoleError(400, 'A key consists of letters, digits and - / _ =, with single dots between its parts');
   }
-  const message = messageOf(`$KV.${bucket}.${key}`, input);
-  await streamWithSubject(session, { stream: `KV_${bucket}`, subject: message.subject });
+  const message = messageOf(subjectOfKey({ bucket, key }), input);
+  await streamWithSubject(session, { stream: streamOfBucket(bucket), subject: message.subject });
   return session.store(message);
 }
 

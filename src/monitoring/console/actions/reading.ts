@@ -1,5 +1,6 @@
 /** Owns the actions that show what a stream holds: messages, whole payloads, keys and subjects. */
 import { parseRfc3339 } from '../../../base/time/rfc3339.ts';
+import { KeyListing } from '../../../kv/index.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { Answers } from '../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';
@@ -55,17 +56,15 @@ export async function readPayloads(session: UserSession, input: ActionInput): Pr
 
 /** Returns keys with their latest values, in the order in which they were written, or with `isNewestFirst` reversed. */
 export async function readKeys(session: UserSession, input: ActionInput): Promise<Answers['keys']> {
-  const bucket = name(input, 'bucket');
-  const stored = new StoredMessages(session, `KV_${bucket}`);
-  const prefix = `$KV.${bucket}.`;
-  const [subjects, from] = [prefix + filter(input, 'key'), sequence(input, 'from')];
-  const test = async ({ seq, subject }: ApiMessage): Promise<boolean> =>
-    (await stored.get({ last_by_subj: subject }))?.seq === seq;
+  const listing = new KeyListing({ bucket: name(input, 'bucket'), keys: filter(input, 'key') });
+  const stored = new StoredMessages(session, listing.stream);
+  const [subjects, from] = [listing.subjects, sequence(input, 'from')];
+  const test = (message: ApiMessage): Promise<boolean> => listing.isCurrent(message, (last) => stored.get(last));
   const terms = { count: MAX_MESSAGES, only: { test, maxScanned: MAX_SCANNED_VALUES } };
   const { messages, ...rest } = await (input['isNewestFirst'] === true
     ? pageOf(stored.newestFirst(subjects, from || Infinity), { ...terms, step: -1 })
     : pageOf(stored.oldestFirst(subjects, from), { ...terms, step: 1 }));
-  return { keys: messages.map((message) => ({ ...message, key: message.subject.slice(prefix.length) })), ...rest };
+  return { keys: messages.map((message) => listing.withKey(message)), ...rest };
 }
 
 interface SubjectsAnswer {

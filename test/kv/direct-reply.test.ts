@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
 import { holdsReplies, REPLY_PREFIX_BYTES } from '../../src/base/reply-run.ts';
 import { formatRfc3339, MAX_RFC3339_BYTES, writeRfc3339 } from '../../src/base/time/rfc3339.ts';
-import { ReplyWriter } from '../../src/kv/index.ts';
+import { ReplyWriter } from '../../src/kv/direct-reply.ts';
 import { emptyStoredMessage, MESSAGE_PREFIX_BYTES, readMessage, type StoredMessage } from '../../src/stream/index.ts';
 import { Random } from '../sim/random.ts';
 import { encodeMessages } from '../stream/stream-fixture.ts';

@@ -9,7 +9,7 @@ import {
   encodeApiResponse,
 } from '../../src/jetstream/requests/api-frames.ts';
 import { decodeOutcome, encodeOutcome } from '../../src/jetstream/publish/submission-frames.ts';
-import { SeenIndexes } from '../../src/jetstream/requests/seen-indexes.ts';
+import { SeenIndexes } from '../../src/kv/seen-indexes.ts';
 
 const GROUP = 7 as GroupId;
 const index = (value: number): LogIndex => value as LogIndex;

@@ -2,11 +2,11 @@
  * Owns the two most frequent forms of a direct get: the last message of a subject without wildcards, and a single
  * sequence. They are parsed without copying, and answered without waiting if the replica has the message in memory.
  */
-import type { Seq } from '../../base/brand.ts';
-import { startsWith } from '../../base/bytes/starts-with.ts';
-import { NOT_FOUND, ReplyWriter } from '../../kv/index.ts';
-import { emptyStoredMessage, type StreamReader } from '../../stream/index.ts';
-import type { Publication } from '../../router/index.ts';
+import type { Seq } from '../base/brand.ts';
+import { startsWith } from '../base/bytes/starts-with.ts';
+import { emptyStoredMessage, type StreamReader } from '../stream/index.ts';
+import { NOT_FOUND } from './direct-get.ts';
+import { ReplyWriter } from './direct-reply.ts';
 
 const PREFIX = Buffer.from('$JS.API.DIRECT.GET.');
 const SEQ_BODY = Buffer.from('{"seq":');
@@ -19,7 +19,14 @@ const CLOSING_BRACE = 0x7d;
 const MAX_SEQ_DIGITS = 15;
 const NO_BYTES = Buffer.alloc(0);
 
-export type GetRequest = Pick<Publication, 'buffer' | 'subjectStart' | 'subjectEnd' | 'payloadStart' | 'payloadEnd'>;
+/** A client's message, in the buffer of its connection. */
+export interface GetRequest {
+  readonly buffer: Buffer;
+  readonly subjectStart: number;
+  readonly subjectEnd: number;
+  readonly payloadStart: number;
+  readonly payloadEnd: number;
+}
 
 export class SimpleAnswer {
   /** The latest answer is in run[0, bytes), as a run of one reply. */

@@ -2,7 +2,7 @@
  * Owns remembering which log entries of each stream clients of this node have seen the effects of, through answers from
  * a leader on another node. Reads on this node must not return anything older.
  */
-import type { GroupId, LogIndex } from '../../raft/index.ts';
+import type { GroupId, LogIndex } from '../raft/index.ts';
 
 export class SeenIndexes {
   readonly #indexes = new Map<GroupId, LogIndex>();
