@@ -31,7 +31,7 @@ const PAGE = 'console.html';
 
 /** The build writes the page to dist/console. This file is in dist/shared, or a source file that a test has loaded. */
 const DIRECTORY = existsSync(join(import.meta.dirname, 'assets.ts'))
-  ? join(import.meta.dirname, '..', '..', '..', '..', 'dist', 'console')
+  ? join(import.meta.dirname, '..', '..', '..', 'dist', 'console')
   : join(import.meta.dirname, '..', 'console');
 
 /** Files by path. The page's links are relative, so that they work after a base path. */
