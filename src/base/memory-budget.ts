@@ -22,7 +22,7 @@ const MIB = 2 ** 20;
 const SHARES = {
   /** Large messages that have not arrived completely. */
   input: 1 / 32,
-  /** Input that was read from paused connections. */
+  /** Input that was read from paused connections, and incomplete messages of leaf links. */
   unparsed: 1 / 8,
   /** Publishes of this node's clients, until they are answered. */
   publishes: 1 / 16,

@@ -99,7 +99,7 @@ export class AcceptingStage extends HandshakeStage {
       login.settled = true;
       login.withdraw = undefined;
       if (this.connection.closed) return;
-      if (hasWaited) this.connection.resume();
+      if (hasWaited) this.connection.transport.gate.resume();
       if (outcome.kind === 'refused') {
         this.#refusedLogin(connect, outcome);
         this.connection.close(outcome.reason, outcome.error);
@@ -109,7 +109,7 @@ export class AcceptingStage extends HandshakeStage {
     });
     if (login.settled) return;
     login.withdraw = withdraw ?? (() => undefined);
-    this.connection.pause();
+    this.connection.transport.gate.pause();
   }
 
   override onError(text: string): void {

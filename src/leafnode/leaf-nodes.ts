@@ -26,7 +26,7 @@ import { dial, type Dialled } from './dial.ts';
 import { readFirstInfo } from './first-line.ts';
 import { LeaderMigration } from './leader-migration.ts';
 import { LeafListener, type Arrival, type LeafListenerParts } from './leaf-listener.ts';
-import { LinkConnection, type LinkAddress, type LinkContext, type LinkLimits } from './link-connection.ts';
+import { type LinkAddress, LinkConnection, type LinkContext, type LinkLimits } from './link-connection.ts';
 import { LinkReplacement } from './link-replacement.ts';
 import type { LinkRights } from './link-rights.ts';
 import type { LinkTerms } from './link-terms.ts';
@@ -115,7 +115,8 @@ export class LeafNodes {
     this.#options = options;
     const pool = new ChunkPool(frontEnd.memoryBudget.shares.leafOutput);
     const refusalLog = new LimitedLog(runtime, logger);
-    this.#context = { runtime, logger, refusalLog, turnEnd: frontEnd.turnEnd, pool, limits: () => this.#limits() };
+    const { turnEnd, clientMemory: memory } = frontEnd;
+    this.#context = { runtime, logger, refusalLog, turnEnd, pool, memory, limits: () => this.#limits() };
     const { listener } = options;
     this.#listener =
       listener &&

@@ -1,25 +1,30 @@
 /**
- * Owns one connection of a leaf link as a stream of operations: reading and writing within limits, pings, and closing.
+ * Owns one connection of a leaf link as a stream of operations: their limits, pings, and its end.
  * The stage of the connection decides what operations mean: first the handshake of either side, then the open link.
  */
 import type { Duplex } from 'node:stream';
 import type { TimestampUs } from '../base/brand.ts';
 import type { LimitedLog } from '../base/limited-log.ts';
 import { type Logger, worded } from '../base/logger.ts';
-import { type Runtime, wallUsAt } from '../base/runtime.ts';
+import { wallUsAt } from '../base/runtime.ts';
 import { LOG_AGAIN_MS } from '../base/time-limits.ts';
-import { type ConnectionLimits, ConnectionLiveness, ConnectionReadGate, type Identity } from '../server/index.ts';
+import {
+  type ConnectionLimits,
+  ConnectionLiveness,
+  type Identity,
+  LEAF_LINK,
+  Transport,
+  type TransportContext,
+  type TransportOwner,
+} from '../server/index.ts';
 import { printable } from '../logging/index.ts';
-import { type ChunkPool, type Message, ProtocolWriter } from '../protocol/index.ts';
-import type { Flushable, TurnEnd } from '../router/index.ts';
+import type { CloseReason, Message } from '../protocol/index.ts';
 import { CompressedStream } from './compression.ts';
 import type { FarServer } from './far-server.ts';
 import { ADDED_HEADER_BYTES, type LinkBounds, LinkParser, type LinkOperations } from './link-parser.ts';
 import { LinkPulse } from './link-pulse.ts';
-import { LINGER_MS, LINK_TEST_MS } from './time-limits.ts';
+import { LINK_TEST_MS } from './time-limits.ts';
 
-/** If more output than this is pending, it is written immediately, not at the end of the turn. */
-const FLUSH_BYTES = 256 * 1024;
 /**
  * Factor for the limit of control lines: permissions and lists of queue groups make them longer than those of clients.
  */
@@ -35,13 +40,10 @@ export type LinkLimits = Pick<
   'maxPayload' | 'maxControlLine' | 'maxPending' | 'maxSubscriptions' | 'pingIntervalMs' | 'pingMax' | 'writeDeadlineMs'
 >;
 
-export interface LinkContext {
-  readonly runtime: Runtime;
+export interface LinkContext extends TransportContext {
   readonly logger: Logger;
   /** For lines that the other server can cause at will. */
   readonly refusalLog: LimitedLog;
-  readonly turnEnd: TurnEnd;
-  readonly pool: ChunkPool;
   readonly limits: () => LinkLimits;
 }
 
@@ -51,49 +53,38 @@ export interface LinkAddress {
   readonly port: number;
 }
 
-export class LinkConnection implements Flushable {
+export class LinkConnection implements TransportOwner {
   readonly address: LinkAddress;
   readonly context: LinkContext;
-  readonly writer: ProtocolWriter;
+  readonly transport: Transport;
+  readonly parser: LinkParser;
   readonly liveness: ConnectionLiveness;
   /** The current limits. They are read from the configuration again at every tick. */
   limits: LinkLimits;
   /** The last error that the other side sent. */
   complaint: string | undefined;
-  readonly #transport: Duplex;
-  readonly #parser: LinkParser;
-  readonly #gate: ConnectionReadGate;
+  readonly #stream: Duplex;
   readonly #onClosed: ((reason: string) => void)[] = [];
   readonly #pulse: LinkPulse;
   /** The limits of the other side's user. */
   #user: Pick<Identity, 'expiry' | 'maxPayload'> = {};
   #farMaxMessageBytes: number | undefined;
-  #parsedBytes = 0;
   #oversizedLoggedMs = -Infinity;
-  #flushPending = false;
   #closed = false;
   #open = false;
 
-  constructor(transport: Duplex, address: LinkAddress, context: LinkContext) {
-    const { runtime, pool } = context;
+  constructor(stream: Duplex, address: LinkAddress, context: LinkContext) {
+    const { runtime } = context;
     const limits = context.limits();
     this.limits = limits;
-    this.#transport = transport;
+    this.#stream = stream;
     this.address = address;
     this.context = context;
     this.liveness = new ConnectionLiveness(runtime, limits);
-    this.writer = new ProtocolWriter(transport, { pool, nowMs: () => runtime.monotonicMs() });
+    // Links are few, so each is charged as if it had every layer.
+    this.transport = new Transport(stream, this, context, { kind: LEAF_LINK, isEncrypted: true, readsAhead: true });
+    this.parser = new LinkParser(NO_OPERATIONS, this.#bounds());
     this.#pulse = new LinkPulse(runtime.monotonicMs());
-    this.#parser = new LinkParser(NO_OPERATIONS, this.#bounds());
-    this.#gate = new ConnectionReadGate({
-      runtime,
-      transport,
-      parser: this.#parser,
-      writer: this.writer,
-      parseOn: () => {
-        this.#parser.resume();
-      },
-    });
   }
 
   /** Name of the link in the log. */
@@ -104,7 +95,7 @@ export class LinkConnection implements Flushable {
 
   /** How this side compresses its output. */
   get compression(): string {
-    return this.#transport instanceof CompressedStream ? this.#transport.modeInUse : 'off';
+    return this.#stream instanceof CompressedStream ? this.#stream.modeInUse : 'off';
   }
 
   get lastActivityUs(): TimestampUs {
@@ -123,28 +114,25 @@ export class LinkConnection implements Flushable {
   /** Starts reading. `stage` handles the operations. */
   begin(stage: LinkOperations): void {
     this.enter(stage);
-    this.#transport.on('data', (chunk: Buffer) => {
-      this.#parsedBytes += chunk.length;
-      this.#gate.chunkArrived(chunk.length);
-      this.liveness.active(this.context.runtime.monotonicMs());
-      this.#parser.feed(chunk);
-    });
-    this.#transport.on('end', () => {
-      this.close('Client Closed');
-    });
-    this.#transport.on('close', () => {
-      this.close('Client Closed');
-    });
-    this.#transport.on('error', (error: Error) => {
-      this.close(error.message);
-      this.#transport.destroy();
-    });
-    // The code that read the bytes before this stage has paused the transport.
-    this.#transport.resume();
+    this.transport.open();
+    // The code that read the bytes before this stage has paused the stream.
+    this.#stream.resume();
+  }
+
+  afterRead(): void {
+    this.liveness.active(this.transport.lastReadMs);
+  }
+
+  onPeerEnd(reason: CloseReason, error?: Error): void {
+    this.close(error?.message ?? reason);
+  }
+
+  onEvicted(reason: CloseReason): void {
+    this.#end(reason);
   }
 
   enter(stage: LinkOperations): void {
-    this.#parser.setOperations(stage);
+    this.parser.setOperations(stage);
   }
 
   /** Call this when the handshake is complete. From now on the other side must answer pings. */
@@ -157,7 +145,7 @@ export class LinkConnection implements Flushable {
 
   limitBy(user: Identity): void {
     this.#user = user;
-    this.#parser.setBounds(this.#bounds());
+    this.parser.setBounds(this.#bounds());
   }
 
   /** False if the message would make the other side close the link. One that names no limit counts as having ours. */
@@ -195,41 +183,17 @@ export class LinkConnection implements Flushable {
     this.#onClosed.push(listener);
   }
 
-  /** Stops parsing until `resume` was called as often as `pause`. */
-  pause(): void {
-    this.#gate.pause();
-  }
-
-  resume(): void {
-    this.#gate.resume();
-  }
-
   /** Sends a line. `text` includes the line end. */
   line(text: string): void {
     if (this.#closed) return;
-    this.writer.line(text);
-    this.gathered();
+    this.transport.writer.line(text);
+    this.transport.gathered();
   }
 
   bytes(line: Buffer): void {
     if (this.#closed) return;
-    this.writer.bytes(line);
-    this.gathered();
-  }
-
-  /**
-   * Call this after writing to `writer`. The output is sent at the end of the turn, or immediately if there is much.
-   */
-  gathered(): void {
-    if (this.writer.gatheredBytes > FLUSH_BYTES) this.writer.flush();
-    if (this.#flushPending) return;
-    this.#flushPending = true;
-    this.context.turnEnd.add(this);
-  }
-
-  flush(): void {
-    this.#flushPending = false;
-    this.writer.flush();
+    this.transport.writer.bytes(line);
+    this.transport.gathered();
   }
 
   tick(nowMs: number): void {
@@ -240,28 +204,31 @@ export class LinkConnection implements Flushable {
       this.close('Authentication Expired', expiry.error);
       return;
     }
-    const { writer, limits } = this;
+    const { transport, limits } = this;
+    const { writer } = transport;
     const pulse = this.#pulse;
     pulse.observe(nowMs, { receivedBytes: this.#receivedBytes, stalledMs: writer.stalledMs(nowMs) });
     if (pulse.isStuck({ deadlineMs: limits.writeDeadlineMs, writeBytes: writer.pendingBytes - writer.gatheredBytes })) {
-      this.destroy('Slow Consumer (Write Deadline)');
+      transport.evict('Slow Consumer (Write Deadline)');
       return;
     }
     if (writer.pendingBytes > 2 * limits.maxPending + MAX_PENDING_LINE_BYTES) {
-      this.destroy('Slow Consumer (Pending Bytes)');
+      transport.evict('Slow Consumer (Pending Bytes)');
       return;
     }
     // The reference server takes a PING for a sign of life, but not +OK.
     if (this.#open && pulse.takeReceipt()) this.line(pulse.getsReceipts ? '+OK\r\n' : 'PING\r\n');
     const { roundTripMs } = this.liveness;
-    if (roundTripMs !== undefined && this.#transport instanceof CompressedStream) {
-      this.#transport.roundTripMeasured(roundTripMs);
+    if (roundTripMs !== undefined && this.#stream instanceof CompressedStream) {
+      this.#stream.roundTripMeasured(roundTripMs);
     }
     const due = this.liveness.check(nowMs, this.#open);
     if (due === 'ping') this.line('PING\r\n');
     if (due === 'stale' && pulse.silentMs >= limits.pingIntervalMs * limits.pingMax) {
       this.close('Stale Connection', 'Stale Connection');
     }
+    // A compressed stream goes on unpacking its last read after the link has paused.
+    transport.chargeInput();
   }
 
   /** Tests a link that may be broken: sends a PING, and closes the link if nothing arrives soon. */
@@ -272,17 +239,9 @@ export class LinkConnection implements Flushable {
     runtime.after(LINK_TEST_MS + TEST_ROUND_TRIPS * (this.liveness.roundTripMs ?? 0), () => {
       // After a stall of this process, the answer is read before deferred work runs.
       runtime.defer(() => {
-        if (this.#receivedBytes === before && !this.#transport.isPaused()) this.close(reason, reason);
+        if (this.#receivedBytes === before && !this.#stream.isPaused()) this.close(reason, reason);
       });
     });
-  }
-
-  /** Closes the connection at once, and discards the pending output. */
-  destroy(reason: string): void {
-    if (this.#closed) return;
-    this.#end(reason);
-    this.writer.discard();
-    this.#transport.destroy();
   }
 
   /**
@@ -292,27 +251,19 @@ export class LinkConnection implements Flushable {
   close(reason: string, error?: string): void {
     if (this.#closed) return;
     this.#end(reason);
-    if (error !== undefined) this.writer.bytes(Buffer.from(`-ERR '${error}'\r\n`));
-    const transport = this.#transport;
-    // Closing with unread input would reset the connection, and the other side would lose the error.
-    this.#gate.open();
-    this.writer.whenDrained(() => transport.end());
-    this.writer.flush();
-    const linger = this.context.runtime.after(LINGER_MS, () => transport.destroy());
-    transport.once('close', () => {
-      linger.cancel();
-    });
+    if (error !== undefined) this.transport.writer.bytes(Buffer.from(`-ERR '${error}'\r\n`));
+    this.transport.close();
   }
 
   get #receivedBytes(): number {
-    return this.#transport instanceof CompressedStream ? this.#transport.receivedBytes : this.#parsedBytes;
+    return this.#stream instanceof CompressedStream ? this.#stream.receivedBytes : this.transport.receivedBytes;
   }
 
   #readLimits(): void {
     const { maxPayload, maxControlLine } = this.limits;
     this.limits = this.context.limits();
     if (this.limits.maxPayload === maxPayload && this.limits.maxControlLine === maxControlLine) return;
-    this.#parser.setBounds(this.#bounds());
+    this.parser.setBounds(this.#bounds());
   }
 
   /** The largest message of a client must still pass after a server has added to it. */
@@ -327,7 +278,6 @@ export class LinkConnection implements Flushable {
 
   #end(reason: string): void {
     this.#closed = true;
-    this.#parser.stop();
     for (const listener of this.#onClosed) listener(reason);
   }
 }

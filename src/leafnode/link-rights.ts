@@ -97,7 +97,7 @@ export class LinkRights implements RightsHolder {
   }
 
   kick(): void {
-    this.#connection.destroy('Kicked');
+    this.#connection.transport.evict('Kicked');
   }
 
   /**

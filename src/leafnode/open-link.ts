@@ -166,7 +166,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   }
 
   get pendingBytes(): number {
-    return this.connection.writer.pendingBytes;
+    return this.connection.transport.writer.pendingBytes;
   }
 
   mayPublish(subject: string): boolean {
@@ -194,11 +194,11 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   }
 
   pause(): void {
-    this.connection.pause();
+    this.connection.transport.gate.pause();
   }
 
   resume(): void {
-    this.connection.resume();
+    this.connection.transport.gate.resume();
   }
 
   mayLeave(message: Message): boolean {
@@ -216,7 +216,8 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   send(message: Message, groups: readonly Buffer[], publisher: Publisher | undefined): boolean {
     const { connection, traffic } = this;
     if (connection.closed || !connection.fits(message)) return false;
-    const { writer, context } = connection;
+    const { transport, context } = connection;
+    const { writer } = transport;
     const { maxPending } = connection.limits;
     const pending = writer.pendingBytes;
     const { share } = context.pool;
@@ -239,7 +240,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     );
     this.#requested(message);
     this.#pulls?.sent(message);
-    connection.gathered();
+    transport.gathered();
     const isNearlyFull = pending > maxPending * STALL_SHARE || (hasBacklog && share.isLow);
     if (isNearlyFull && writer.stalledMs(context.runtime.monotonicMs()) < FAST_WRITE_MS) {
       publisher?.stall?.();

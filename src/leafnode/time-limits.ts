@@ -26,8 +26,6 @@ export const FAST_WRITE_MS = 50;
 export const FULL_SOCKET_MS = 400;
 /** A tested link must answer within this time, plus some round trips. */
 export const LINK_TEST_MS = 500;
-/** How long the other side can still read the last line before the connection is destroyed. */
-export const LINGER_MS = 500;
 
 // A cluster of spokes
 

@@ -9,9 +9,6 @@ export const CONNECT_MS = 10_000;
 export const LEAVE_MS = 2000;
 /** An idle connection is checked at least this often, because the time of day, by which logins expire, may jump. */
 export const MAX_IDLE_MS = 30_000;
-/** A closed connection's transport is destroyed once the client is silent for so long, or after the longer time. */
-export const LINGER_MS = 2000;
-export const MAX_LINGER_MS = 20_000;
 /** Time for the last sessions' records and wills when the server stops. Other nodes do what is left. */
 export const STOP_MS = 3000;
 
@@ -57,7 +54,6 @@ export const STREAM_CHECK_MS = 250;
 export const READ_POLL_MS = 20;
 export const PAGE_HEARTBEAT_MS = 1000;
 
-assertAscending({ LINGER_MS, MAX_LINGER_MS });
 assertAscending({ MAX_REPEAT_MS, DUPLICATE_WINDOW_MS });
 assertAscending({ SHARE_TICK_MS, SHARE_STALL_MS });
 assertAscending({ JANITOR_ROUND_MS, CUT_OFF_MS, NEAR_DEADLINE_MS });

@@ -3,8 +3,6 @@
  */
 import { CR, NINE, SPACE, TAB, ZERO } from './bytes.ts';
 
-/** HPUB has the most arguments: four. A fifth is stored to detect lines with too many. */
-const MAX_ARGUMENTS = 5;
 const MAX_SIZE_DIGITS = 9;
 
 const VERBS = ['PUB', 'HPUB', 'SUB', 'UNSUB', 'PING', 'PONG', 'CONNECT', 'INFO', '+OK', '-ERR'] as const;
@@ -58,50 +56,59 @@ export function argumentsStart(buffer: Buffer, start: number, end: number, verb:
   return at;
 }
 
-/** The arguments of one line, as ranges of its buffer. The object is reused for every line. */
-export class ArgumentList {
+/** The arguments of one line, as ranges of its buffer. */
+class ArgumentList {
   count = 0;
-  readonly starts = new Uint32Array(MAX_ARGUMENTS);
-  readonly ends = new Uint32Array(MAX_ARGUMENTS);
+  /** The start and the end of each argument. Only a line with many queue groups outgrows it. */
+  #bounds = new Int32Array(16);
 
-  /** Splits `buffer[start, end)` at blanks. Arguments after the fifth are ignored. */
+  /** Splits `buffer[start, end)` at blanks. */
   split(buffer: Buffer, start: number, end: number): void {
-    this.count = 0;
-    let at = start;
-    while (at < end && this.count < MAX_ARGUMENTS) {
-      while (at < end && isSeparator(buffer[at]!)) at++;
-      if (at === end) return;
-      this.starts[this.count] = at;
+    let filled = 0;
+    for (let at = start; at < end; at++) {
+      if (isSeparator(buffer[at]!)) continue;
+      if (filled === this.#bounds.length) this.#grow();
+      this.#bounds[filled++] = at;
       while (at < end && !isSeparator(buffer[at]!)) at++;
-      this.ends[this.count++] = at;
+      this.#bounds[filled++] = at;
     }
+    this.count = filled >> 1;
   }
 
   start(i: number): number {
-    return this.starts[i]!;
+    return this.#bounds[2 * i]!;
   }
 
   end(i: number): number {
-    return this.ends[i]!;
+    return this.#bounds[2 * i + 1]!;
   }
 
   /** Returns an argument as a byte string. */
   text(buffer: Buffer, i: number): string {
-    return buffer.toString('latin1', this.starts[i], this.ends[i]);
+    return buffer.toString('latin1', this.start(i), this.end(i));
   }
 
   /** Returns an argument as a size of one to nine decimal digits, or -1 if it is anything else. */
   size(buffer: Buffer, i: number): number {
-    return readSize(buffer, this.starts[i]!, this.ends[i]!);
+    return readSize(buffer, this.start(i), this.end(i));
+  }
+
+  #grow(): void {
+    const larger = new Int32Array(2 * this.#bounds.length);
+    larger.set(this.#bounds);
+    this.#bounds = larger;
   }
 }
 
-export function isSeparator(byte: number): boolean {
-  return byte === SPACE || byte === TAB || byte === CR;
+/** All parsers share one list, so each must have read it before it calls its handler. */
+export const lineArguments = new ArgumentList();
+
+function isSeparator(byte: number): boolean {
+  return byte <= SPACE && (byte === SPACE || byte === TAB || byte === CR);
 }
 
 /** Reads `buffer[start, end)` as a size of one to nine decimal digits. Returns -1 if it is anything else. */
-export function readSize(buffer: Buffer, start: number, end: number): number {
+function readSize(buffer: Buffer, start: number, end: number): number {
   if (end === start || end - start > MAX_SIZE_DIGITS) return -1;
   let size = 0;
   for (let at = start; at < end; at++) {

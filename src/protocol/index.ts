@@ -1,17 +1,12 @@
 /** Public interface of protocol/: the client protocol as bytes, without sockets, subscriptions or time. */
 export { equalBytes, NO_BYTES } from './bytes.ts';
 export { ChunkPool } from './chunk-pool.ts';
+export { ClientParser, type OperationHandler, type ParseFailure, type ParserTerms } from './client-parser.ts';
 export { type ConnectOptions, type Credentials, DEFAULT_OPTIONS, parseConnectOptions } from './connect-options.ts';
-export { isBlank, isSeparator, readSize } from './control-line.ts';
+export { isBlank, lineArguments } from './control-line.ts';
 export { formatInfo, type ServerInfo } from './info.ts';
 export { Message } from './message.ts';
-export {
-  type InputRoom,
-  type OperationHandler,
-  type ParseFailure,
-  type ParserTerms,
-  ProtocolParser,
-} from './parser.ts';
+export { FAILED, INCOMPLETE, type InputRoom, MESSAGE, ProtocolParser } from './parser.ts';
 export type { Publication } from './publication.ts';
 export {
   type CloseReason,

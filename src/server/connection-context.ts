@@ -1,13 +1,12 @@
 /** Owns what all client connections of a server have in common. */
-import type { Runtime } from '../base/runtime.ts';
 import type { ConnectionType } from '../config/index.ts';
 import type { AccountClients } from './account-clients.ts';
-import type { ClientMemory } from './memory/client-memory.ts';
 import type { Authenticator } from './rights/connection-auth.ts';
 import type { ProtocolLog } from '../logging/index.ts';
-import type { ChunkPool, ServerInfo } from '../protocol/index.ts';
+import type { ServerInfo } from '../protocol/index.ts';
 import type { RefusalCounts } from './refusal-counts.ts';
-import type { SubjectRouter, TurnEnd } from '../router/index.ts';
+import type { SubjectRouter } from '../router/index.ts';
+import type { TransportContext } from './transport/transport.ts';
 
 export interface ConnectionLimits {
   readonly maxPayload: number;
@@ -53,14 +52,10 @@ export interface ConnectionStatistics {
   stalledClients: number;
 }
 
-export interface ConnectionContext {
+export interface ConnectionContext extends TransportContext {
   /** How clients reach the listener of these connections. */
   readonly connectionType: ConnectionType;
-  readonly runtime: Runtime;
   readonly router: SubjectRouter;
-  readonly turnEnd: TurnEnd;
-  readonly pool: ChunkPool;
-  readonly memory: ClientMemory;
   readonly limits: ConnectionLimits;
   readonly authenticator: Authenticator;
   readonly accountClients: AccountClients;
@@ -73,6 +68,4 @@ export interface ConnectionContext {
   onConnected(connectionId: number): void;
   /** Called when the connection is closed. Its last output may still be on its way. */
   onClosed(connectionId: number): void;
-  /** Called when the connection's transport is closed as well. */
-  onGone(): void;
 }

@@ -1,19 +1,13 @@
-/**
- * Owns one client connection: its transport, reading, writing and closing.
- *
- * It does not depend on the kind of transport, which may be a TCP socket, a TLS or WebSocket stream, or a pipe in a
- * test.
- */
+/** Owns one connection of a NATS client: the lines that it gets, its time limits, and its end. */
 import type { Duplex } from 'node:stream';
 import type { TimestampUs } from '../base/brand.ts';
 import { worded } from '../base/logger.ts';
 import { wallUsAt } from '../base/runtime.ts';
 import type { StrangerPlace } from '../base/strangers.ts';
 import type { Client } from './client.ts';
-import type { ConnectionContext } from './connection-context.ts';
+import type { ConnectionContext, ConnectionLimits } from './connection-context.ts';
 import { type AuthenticationAttempt, type Identity, mappedCertificate } from './rights/connection-auth.ts';
 import { ConnectionLiveness } from './connection-liveness.ts';
-import { ConnectionReadGate } from './connection-read-gate.ts';
 import {
   type ClientType,
   clientTypeOf,
@@ -23,42 +17,28 @@ import {
 } from './connection-report.ts';
 import { ClientSession, type SessionConnection } from './connection-session.ts';
 import { LastPublishes } from './last-publishes.ts';
-import { ConnectionMemory } from './memory/connection-memory.ts';
 import { OpenQuestions } from './open-questions.ts';
 import {
+  ClientParser,
   type CloseReason,
   type Credentials,
   ERR,
   formatInfo,
   type Message,
   type OperationHandler,
-  ProtocolParser,
-  ProtocolWriter,
+  type ProtocolWriter,
 } from '../protocol/index.ts';
-import { HANDOVER_MS, LINGER_MS, MAX_TICK_MS } from './time-limits.ts';
+import { HANDOVER_MS, MAX_TICK_MS } from './time-limits.ts';
 import { clientLabel } from './trace/client-label.ts';
 import { ClientTrace } from './trace/client-trace.ts';
 import type { ConnectionSecurity } from './tls/index.ts';
 import { TracedOperations } from './trace/traced-operations.ts';
-import {
-  type Flushable,
-  mayPublish,
-  type Publisher,
-  type QueueGroup,
-  type StandIn,
-  type Subscription,
-} from '../router/index.ts';
+import { mayPublish, type Publisher, type QueueGroup, type StandIn, type Subscription } from '../router/index.ts';
+import { type Linger, NATS_CLIENT } from './transport/transport-kinds.ts';
+import { Transport, type TransportOwner } from './transport/transport.ts';
 
-/** If more output than this is collected, it is written immediately, not at the end of the turn. */
-const FLUSH_BYTES = 256 * 1024;
-/** If a client's pending output reaches this share of its limit, publishers to it are stalled. */
-const STALL_SHARE = 0.75;
-/** If a client does not read the server's answers and they reach this share of its limit, it is not read either. */
-const HOLD_SHARE = 0.5;
-/** Even when the node has no room for output, publishers to a client with less pending than this are not stalled. */
-const TRIFLING_BYTES = 1024;
-/** Most bytes accepted from such a client after the end of its connection. Nothing slows it down any more. */
-const MAX_LAST_BYTES = 16 * 1024 * 1024;
+/** A silent client has left no unread input, for which the transport would have to linger. */
+const NO_LINGER: Linger = { quietMs: 0, extendedMs: 0 };
 /** For any other reason the server has thrown the client out, which the log tells. */
 const ORDINARY_ENDS: ReadonlySet<CloseReason> = new Set([
   'Client Closed',
@@ -85,9 +65,11 @@ export interface Incoming {
   readonly credentials?: Partial<Credentials>;
 }
 
-export class ClientConnection implements Client, SessionConnection, Flushable {
+export class ClientConnection implements Client, SessionConnection, TransportOwner {
   readonly connectionId: number;
   readonly host: string;
+  readonly limits: ConnectionLimits;
+  readonly parser: ClientParser;
   readonly liveness: ConnectionLiveness;
   readonly nonce: string | undefined;
   readonly security: ConnectionSecurity | undefined;
@@ -99,32 +81,26 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
   readonly #port: number;
   readonly #forwardedFor: string | undefined;
   readonly #context: ConnectionContext;
-  readonly #transport: Duplex;
-  readonly #parser: ProtocolParser;
+  readonly #transport: Transport;
   readonly #writer: ProtocolWriter;
   readonly #session: ClientSession;
   /** Handles the operations from the parser. */
   #operations: OperationHandler;
-  readonly #gate: ConnectionReadGate;
-  readonly #memory: ConnectionMemory;
   readonly #acceptedMs: number;
   #lastActivityMs: number;
   #stoppedMs: number | undefined;
   #closeReason: CloseReason | undefined;
-  /** Set if the client has ended the connection, perhaps before all of its input was parsed. */
-  #peerEnd: CloseReason | undefined;
-  #isTransportClosed = false;
-  #flushPending = false;
   /** Requests without an answer so far. Undefined until the server prepares to stop. */
   #questions: OpenQuestions | undefined;
   /** After the end of the connection: receives answers for a client that will reconnect to another node. */
   #standIn: StandIn | undefined;
   #afterRead: (() => void) | undefined;
-  #lastBytes = 0;
+  /** The session's count of operations after the last read. */
+  #operationsRead = 0;
   /** Undefined if the log does not include lines about clients. */
   #trace: ClientTrace | undefined;
 
-  constructor(transport: Duplex, incoming: Incoming, context: ConnectionContext) {
+  constructor(stream: Duplex, incoming: Incoming, context: ConnectionContext) {
     const { runtime, limits } = context;
     this.connectionId = incoming.connectionId;
     this.host = incoming.host;
@@ -133,7 +109,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     this.#forwardedFor = incoming.forwardedFor;
     this.place = incoming.place;
     this.#context = context;
-    this.#transport = transport;
+    this.limits = limits;
     this.security = incoming.security;
     this.certificate = incoming.needsCertificate === true ? 'missing' : mappedCertificate(incoming.security);
     this.#greeted = incoming.greeted !== undefined;
@@ -141,34 +117,14 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     this.liveness = new ConnectionLiveness(runtime, limits);
     this.#session = new ClientSession(this, context);
     this.#operations = this.#session;
-    this.#writer = new ProtocolWriter(transport, { pool: context.pool, nowMs: () => runtime.monotonicMs() });
-    this.#gate = new ConnectionReadGate({
-      runtime,
-      transport,
-      parser: {
-        pause: () => {
-          this.#parser.pause();
-        },
-      },
-      writer: this.#writer,
-      parseOn: () => {
-        this.#parse(undefined);
-        if (this.#peerEnd !== undefined) this.#peerEnded(this.#peerEnd);
-      },
-    });
-    this.#memory = new ConnectionMemory(context.memory, {
-      gate: this.#gate,
-      writer: this.#writer,
-      isEncrypted: incoming.security !== undefined,
-      isWebSocket: context.connectionType === 'WEBSOCKET',
-      evict: (why) => {
-        this.#evict(why);
-      },
-    });
-    this.#parser = new ProtocolParser(this.#session, {
+    const isEncrypted = incoming.security !== undefined;
+    const readsAhead = isEncrypted || context.connectionType === 'WEBSOCKET';
+    this.#transport = new Transport(stream, this, context, { kind: NATS_CLIENT, isEncrypted, readsAhead });
+    this.#writer = this.#transport.writer;
+    this.parser = new ClientParser(this.#session, {
       maxControlLine: limits.maxControlLine,
       terms: this.#session.parserTerms,
-      room: this.#memory,
+      room: this.#transport.memory,
     });
     this.#acceptedMs = runtime.monotonicMs();
     this.#lastActivityMs = this.#acceptedMs;
@@ -184,7 +140,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     const userIsSecret = authenticator.expectsToken === true;
     this.#operations =
       traced === undefined ? this.#session : new TracedOperations(this.#session, traced, { userIsSecret });
-    this.#parser.setHandler(this.#operations);
+    this.parser.setHandler(this.#operations);
   }
 
   /** Name of the client in the log. */
@@ -204,35 +160,27 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     this.#trace?.debug('Client connection created');
     this.#context.router.attach(this);
     if (!this.#greeted) this.sendInfo();
-    this.flush();
-    this.#transport.on('data', (chunk: Buffer) => {
-      this.#parse(chunk);
-    });
-    this.#transport.on('end', () => {
-      this.#peerEnded('Client Closed');
-    });
-    this.#transport.on('close', () => {
-      this.#isTransportClosed = true;
-      this.#gate.endHold();
-      if (this.closed) this.#release();
-      else this.#peerEnded('Client Closed');
-    });
-    this.#transport.on('error', (error: NodeJS.ErrnoException) => {
-      this.#peerEnded(error.syscall?.startsWith('write') === true ? 'Write Error' : 'Read Error');
-      this.#transport.destroy();
-    });
+    this.#transport.flush();
+    this.#transport.open();
   }
 
-  /** A client may close right after its last publish, while its login or a receiver of its messages makes it wait. */
-  #peerEnded(reason: CloseReason): void {
-    this.#peerEnd ??= reason;
-    if (!this.#parser.hasBacklog) this.close(this.#peerEnd);
+  afterRead(): void {
+    if (this.#session.operations === this.#operationsRead) return;
+    this.#operationsRead = this.#session.operations;
+    const task = this.#afterRead;
+    this.#afterRead = undefined;
+    task?.();
+    this.#lastActivityMs = this.#transport.silentSinceMs;
+    this.liveness.active(this.#lastActivityMs);
   }
 
-  /** Call this when both the connection and its transport have closed. */
-  #release(): void {
-    this.#memory.releaseAll();
-    this.#context.onGone();
+  onPeerEnd(reason: CloseReason): void {
+    this.close(reason);
+  }
+
+  onEvicted(reason: CloseReason, why?: string): void {
+    if (why === undefined) this.#context.statistics.slowConsumers++;
+    this.#end(reason, why);
   }
 
   get account(): string {
@@ -255,13 +203,8 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     return this.#writer.pendingBytes;
   }
 
-  /** True earlier than local publishers are stalled, because more messages from other nodes are on their way. */
   get isFallingBehind(): boolean {
-    const { limits, memory } = this.#context;
-    const pending = this.#writer.pendingBytes;
-    return (
-      pending > limits.maxPending * HOLD_SHARE || (pending > TRIFLING_BYTES && memory.budget.outputMustWait(pending))
-    );
+    return this.#transport.isFallingBehind;
   }
 
   get closed(): boolean {
@@ -304,7 +247,8 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
   }
 
   deliver(subscription: Subscription, message: Message, publisher: Publisher | undefined): boolean {
-    if (subscription.closed || this.#closeReason !== undefined || this.#isTransportClosed) return false;
+    const transport = this.#transport;
+    if (subscription.closed || this.#closeReason !== undefined || transport.isStreamClosed) return false;
     if (!this.#session.receives(message, subscription.queue)) return false;
     const { traffic } = this.#session;
     traffic.outMessages++;
@@ -317,25 +261,10 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     if (this.#trace !== undefined) {
       this.#trace.delivered(subscription, message, { withHeaders: this.#session.options.headers, isLast });
     }
-    this.#gathered();
-    const { limits, pool } = this.#context;
-    const pending = this.#writer.pendingBytes;
-    if (pending > TRIFLING_BYTES && (pending > limits.maxPending * HOLD_SHARE || pool.isTight))
-      this.#slowDown(publisher);
-    if (pending > limits.maxPending) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
+    transport.gathered();
+    if (publisher === undefined) transport.holdIfBehind();
+    transport.checkBacklog(publisher);
     return true;
-  }
-
-  /** Pauses the source of the last message, if this client's output or that of all clients nears its limit. */
-  #slowDown(publisher: Publisher | undefined): void {
-    const { limits, memory } = this.#context;
-    const pending = this.#writer.pendingBytes;
-    if (publisher === undefined) {
-      const maxPending = Math.min(limits.maxPending, memory.budget.shares.output.fullBytes);
-      if (pending > maxPending * HOLD_SHARE) this.#gate.holdUntilDrained();
-    } else if (pending > limits.maxPending * STALL_SHARE || memory.budget.outputMustWait(pending)) {
-      publisher.stall?.();
-    }
   }
 
   /** Call this when the client has published a message, before that is routed. */
@@ -363,20 +292,20 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
   }
 
   pause(): void {
-    this.#gate.pause();
+    this.#transport.gate.pause();
   }
 
   resume(): void {
-    this.#gate.resume();
+    this.#transport.gate.resume();
   }
 
   /** Like `pause`, but the server still notices when the client disconnects. */
   holdForLogin(): void {
-    this.#gate.pause({ listening: true });
+    this.#transport.gate.pause({ listening: true });
   }
 
   stall(): void {
-    if (this.#gate.stall(this.#context.pool.share.isUsedUp)) this.#context.statistics.stalledClients++;
+    if (this.#transport.gate.stall(this.#context.pool.share.isUsedUp)) this.#context.statistics.stalledClients++;
   }
 
   /** Undefined until the client has logged in. */
@@ -411,7 +340,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
         },
       ),
     );
-    this.#gathered();
+    this.#transport.gathered();
   }
 
   sendError(text: string): void {
@@ -433,26 +362,17 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
 
   /** Call this when CONNECT was accepted or limits changed, because the parser's rules depend on them. */
   termsChanged(): void {
-    this.#parser.setTerms(this.#session.parserTerms);
-  }
-
-  flush(): void {
-    this.#flushPending = false;
-    this.#writer.flush();
+    this.parser.setTerms(this.#session.parserTerms);
   }
 
   /** Does what depends on time: sends PINGs, and closes clients that do not answer, read or log in. */
   tick(nowMs: number): void {
-    const { limits } = this.#context;
     if (this.closed) return;
-    if (this.#writer.stalledMs(nowMs) >= limits.writeDeadlineMs) {
-      this.#closeSlowConsumer('Slow Consumer (Write Deadline)');
-      return;
-    }
-    if (this.#closeIfExpired()) return;
+    this.#transport.tick(nowMs);
+    if (this.closeReason !== undefined || this.#closeIfExpired()) return;
     const { connected, loggingIn } = this.#session;
     const unknown = this.#context.authenticator.anonymous === undefined && !connected && !loggingIn;
-    if (unknown && nowMs - this.#acceptedMs >= limits.authTimeoutMs) {
+    if (unknown && nowMs - this.#acceptedMs >= this.limits.authTimeoutMs) {
       this.close('Authentication Timeout', ERR.authenticationTimeout);
       return;
     }
@@ -487,13 +407,8 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     if (this.closed) return;
     if (error !== undefined) this.#trace?.sent(`-ERR ${error}`);
     this.#end(reason, why);
-    this.#parser.stop();
     if (error !== undefined) this.#writer.line(`-ERR '${error}'\r\n`);
-    // Further input from the client is read and ignored. Closing with unread input would reset the connection, and the
-    // client would lose the error.
-    this.#gate.open();
-    // A silent client has left no such input.
-    this.#finish(reason === 'Stale Connection' ? 0 : LINGER_MS);
+    this.#transport.close(reason === 'Stale Connection' ? NO_LINGER : undefined);
   }
 
   /**
@@ -504,18 +419,14 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     if (this.identity === undefined) this.close(reason);
     if (this.closed) return;
     this.#end(reason);
-    this.#parser.setHandler(new LastPublishes(this.#operations));
-    this.#gate.open();
-    this.#parser.resume();
-    this.#finish(HANDOVER_MS);
+    this.parser.setHandler(new LastPublishes(this.#operations));
+    this.#transport.handOver({ quietMs: HANDOVER_MS, extendedMs: 0 });
   }
 
   /** Closes the connection immediately. Pending output is lost. */
   kick(reason: CloseReason = 'Kicked'): void {
     if (this.closed) return;
     this.#end(reason);
-    this.#parser.stop();
-    this.#writer.discard();
     this.#transport.destroy();
   }
 
@@ -536,7 +447,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
       reason: this.#closeReason,
       roundTripMs: this.liveness.estimatedRoundTripMs,
       pendingBytes: this.pendingBytes,
-      stalls: this.#gate.stalls,
+      stalls: this.#transport.gate.stalls,
       subscriptionCount: subscriptions.count,
       name: options.name,
       lang: options.lang,
@@ -556,27 +467,6 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     });
   }
 
-  /** Parses a new chunk, or without one the input that was held back. */
-  #parse(chunk: Buffer | undefined): void {
-    const before = this.#session.operations;
-    if (chunk === undefined) {
-      this.#parser.resume();
-    } else {
-      this.#gate.chunkArrived(chunk.length);
-      this.#context.memory.budget.allocated(chunk.length);
-      if (this.closed) this.#lastBytes += chunk.length;
-      if (this.#lastBytes > MAX_LAST_BYTES) this.#parser.stop();
-      this.#parser.feed(chunk);
-    }
-    this.#memory.parsed(this.#parser.heldBytes);
-    if (this.#session.operations === before) return;
-    const task = this.#afterRead;
-    this.#afterRead = undefined;
-    task?.();
-    this.#lastActivityMs = this.#context.runtime.monotonicMs();
-    this.liveness.active(this.#lastActivityMs);
-  }
-
   #timeOf(monotonicMs: number): TimestampUs {
     return wallUsAt(this.#context.runtime, monotonicMs);
   }
@@ -586,31 +476,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     if (this.closed) return;
     this.#trace?.sent(operation);
     this.#writer.line(line);
-    this.#gathered();
-  }
-
-  #gathered(): void {
-    if (this.#writer.gatheredBytes > FLUSH_BYTES) this.#writer.flush();
-    const { pool, memory } = this.#context;
-    if (pool.isTight && pool.share.isOverdrawn) memory.closeSlowestReaders();
-    if (this.#flushPending) return;
-    this.#flushPending = true;
-    this.#context.turnEnd.add(this);
-  }
-
-  /** Frees the connection's memory, also if it is closed already and only waits for the client to read. */
-  #evict(why: string | undefined): void {
-    if (why === undefined) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
-    else if (!this.closed) this.#end('Memory Limit Exceeded', why);
-    this.#parser.stop();
-    this.#writer.discard();
-    this.#transport.destroy();
-  }
-
-  #closeSlowConsumer(reason: CloseReason): void {
-    if (this.closed) return;
-    this.#context.statistics.slowConsumers++;
-    this.kick(reason);
+    this.#transport.gathered();
   }
 
   /** Removes the connection from the router and from all counts, so that it gets no more messages. */
@@ -637,17 +503,5 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     router.lateReplies?.clientLeft();
     router.detach(this);
     if (this.#standIn !== undefined) router.attach(this.#standIn);
-    if (this.#isTransportClosed) this.#release();
-  }
-
-  /** Writes the pending output, and destroys the transport if the client has not closed its side in time. */
-  #finish(lingerMs: number): void {
-    const transport = this.#transport;
-    this.#writer.whenDrained(() => transport.end());
-    this.#writer.flush();
-    const linger = this.#context.runtime.after(lingerMs, () => transport.destroy());
-    transport.once('close', () => {
-      linger.cancel();
-    });
   }
 }

@@ -22,7 +22,7 @@ import {
   DEFAULT_LIMITS,
 } from './connection-context.ts';
 import { ConnectionHistory, MAX_REMEMBERED_SUBSCRIPTIONS } from './connection-history.ts';
-import { ClientMemory } from './memory/client-memory.ts';
+import { ClientMemory } from './transport/client-memory.ts';
 import { PlannedClose } from './planned-close.ts';
 import { type ConnectionReport, failedHandshake } from './connection-report.ts';
 import { ClientConnection, type Incoming } from './connection.ts';
@@ -97,6 +97,8 @@ export class FrontEnd {
   readonly router: SubjectRouter;
   readonly turnEnd: TurnEnd;
   readonly memoryBudget: MemoryBudget;
+  /** Shared by the transports of all clients and leaf links. */
+  readonly clientMemory: ClientMemory;
   readonly history: ConnectionHistory;
   readonly statistics: ConnectionStatistics = { total: 0, slowConsumers: 0, staleConnections: 0, stalledClients: 0 };
   /** Counts refused logins and publishes. */
@@ -126,6 +128,7 @@ export class FrontEnd {
     this.router = router;
     this.turnEnd = turnEnd;
     this.memoryBudget = memoryBudget;
+    this.clientMemory = new ClientMemory(memoryBudget, runtime);
     this.history = new ConnectionHistory(this.#limits.maxClosedClients);
     this.#context = {
       connectionType: 'STANDARD',
@@ -133,7 +136,7 @@ export class FrontEnd {
       turnEnd,
       router,
       pool: new ChunkPool(memoryBudget.shares.output),
-      memory: new ClientMemory(memoryBudget, runtime),
+      memory: this.clientMemory,
       limits: this.#limits,
       authenticator: options.authenticator ?? openAuthenticator,
       accountClients: this.accountClients,
@@ -186,7 +189,7 @@ export class FrontEnd {
 
   /** Returns a socket that replaces `accepted`, and whose chunks are valid only during their event. */
   withSharedReads(accepted: Socket): Socket {
-    return withSharedReads(accepted, this.#context.memory);
+    return withSharedReads(accepted, this.clientMemory);
   }
 
   /** Changes limits at once, also for existing connections. Closes surplus connections, chosen at random. */
@@ -410,7 +413,7 @@ export class FrontEnd {
       this.#tickTimer = undefined;
       const nowMs = this.#options.runtime.monotonicMs();
       for (const connection of [...this.#connections.values()]) connection.tick(nowMs);
-      this.#context.memory.review(nowMs);
+      this.clientMemory.review(nowMs);
       if (this.#connections.size > 0) this.#tickLater();
     });
   }

@@ -6,7 +6,6 @@ export { clientUrls } from './client-urls.ts';
 export type { Client, ForeignClient } from './client.ts';
 export type { ConnectionContext, ConnectionLimits } from './connection-context.ts';
 export { ConnectionLiveness } from './connection-liveness.ts';
-export { ConnectionReadGate } from './connection-read-gate.ts';
 export {
   addTraffic,
   type ClientType,
@@ -25,7 +24,6 @@ export {
   type FrontEndOptions,
 } from './front-end.ts';
 export { closeSurplus, reviewLogins } from './login-review.ts';
-export { ConnectionMemory } from './memory/connection-memory.ts';
 export type { LoginRefusal, PublishRefusal, RefusalCounts } from './refusal-counts.ts';
 export {
   type AuthenticationAttempt,
@@ -55,3 +53,5 @@ export {
   peerContextOptions,
   TlsHandshakes,
 } from './tls/index.ts';
+export { LEAF_LINK, MQTT_DEVICE } from './transport/transport-kinds.ts';
+export { Transport, type TransportContext, type TransportOwner } from './transport/transport.ts';

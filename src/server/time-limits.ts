@@ -31,10 +31,13 @@ export const ROUND_TRIP_AGE_MS = HOUR_MS;
 export const STALL_MS = 5;
 /** While the share for output is used up, a client is closed if a write to it has made no progress for this long. */
 export const SHORT_WRITE_DEADLINE_MS = 2_000;
-/** How long a client can still read its last line before its transport is destroyed. */
+/** How long a client or a linked server can still read its last line before its stream is destroyed. */
 export const LINGER_MS = 500;
 /** Replaces `LINGER_MS` for a client whose last messages are still published. */
 export const HANDOVER_MS = 1_000;
+/** The stream of a closed MQTT connection is destroyed once the device is silent for so long, or after the longer time. */
+export const DEVICE_LINGER_MS = 2_000;
+export const MAX_DEVICE_LINGER_MS = 20_000;
 /** Time for clients to read their last bytes when the server stops. */
 export const SHUTDOWN_MS = HANDOVER_MS + 200;
 
@@ -71,5 +74,6 @@ export const MAX_RETURNS_MS = 5_000;
 
 assertAscending({ MIN_TICK_MS, MAX_TICK_MS, SHORT_WRITE_DEADLINE_MS });
 assertAscending({ LINGER_MS, HANDOVER_MS, SHUTDOWN_MS });
+assertAscending({ DEVICE_LINGER_MS, MAX_DEVICE_LINGER_MS });
 assertAscending({ CLOSE_POLL_MS, QUIET_MS, OPEN_PULL_MS, OPEN_REQUEST_MS, CLIENT_TIMEOUT_MS });
 assertAscending({ RETURN_MS, LOGIN_MS, MAX_RETURNS_MS });

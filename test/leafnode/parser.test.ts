@@ -68,6 +68,11 @@ test('every operation of a link is parsed in all of its forms', () => {
   assert.deepEqual(operationsIn([SESSION]), OPERATIONS);
 });
 
+test('a message may name any number of queue groups', () => {
+  const groups = Array.from({ length: 40 }, (_, i) => `G${i}`);
+  assert.deepEqual(operationsIn([`LMSG a + r ${groups.join(' ')} 2\r\nhi\r\n`]), [`a <r> [${groups.join()}] |hi`]);
+});
+
 test('the result does not depend on where the bytes are split', () => {
   const cuts = fc.array(fc.nat(SESSION.length), { maxLength: 30 });
   fc.assert(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import { type Message, type OperationHandler, type ParseFailure, ProtocolParser } from '../../src/protocol/index.ts';
+import { type Message, type OperationHandler, type ParseFailure, ClientParser } from '../../src/protocol/index.ts';
 
 const TERMS = { maxPayload: 1000, headersAllowed: true, connectRequired: false };
 const MAX_CONTROL_LINE = 200;
@@ -58,7 +58,7 @@ class Recorder implements OperationHandler {
 /** Parses `input`, split at the given offsets. Each chunk is a copy, which is overwritten after it was parsed. */
 function parse(input: Buffer, cuts: readonly number[] = []): string[] {
   const recorder = new Recorder();
-  const parser = new ProtocolParser(recorder, { maxControlLine: MAX_CONTROL_LINE, terms: TERMS });
+  const parser = new ClientParser(recorder, { maxControlLine: MAX_CONTROL_LINE, terms: TERMS });
   const ends = [...cuts].sort((a, b) => a - b);
   let start = 0;
   for (const end of [...ends, input.length]) {
@@ -157,7 +157,7 @@ test('pausing at any point loses and changes nothing', () => {
   const whole = parse(SESSION);
   for (let pauseAfter = 1; pauseAfter < whole.length; pauseAfter++) {
     const recorder = new Recorder();
-    const parser = new ProtocolParser(recorder, { maxControlLine: MAX_CONTROL_LINE, terms: TERMS });
+    const parser = new ClientParser(recorder, { maxControlLine: MAX_CONTROL_LINE, terms: TERMS });
     recorder.onNoted = () => {
       if (recorder.operations.length === pauseAfter) parser.pause();
     };
@@ -171,7 +171,7 @@ test('pausing at any point loses and changes nothing', () => {
 
 test('no memory is allocated for a payload that was only announced', () => {
   const terms = { ...TERMS, maxPayload: 900_000_000 };
-  const parser = new ProtocolParser(new Recorder(), { maxControlLine: MAX_CONTROL_LINE, terms });
+  const parser = new ClientParser(new Recorder(), { maxControlLine: MAX_CONTROL_LINE, terms });
   const before = process.memoryUsage().arrayBuffers;
   parser.feed(Buffer.from('PUB a 899999999\r\n'));
   for (let i = 0; i < 100; i++) parser.feed(Buffer.from('x'.repeat(100)));
@@ -180,7 +180,7 @@ test('no memory is allocated for a payload that was only announced', () => {
 
 test('a payload in many small chunks is assembled in linear time', () => {
   const recorder = new Recorder();
-  const parser = new ProtocolParser(recorder, {
+  const parser = new ClientParser(recorder, {
     maxControlLine: MAX_CONTROL_LINE,
     terms: { ...TERMS, maxPayload: 8_000_000 },
   });
@@ -194,7 +194,7 @@ test('a payload in many small chunks is assembled in linear time', () => {
 
 test('a repeated control line is checked again after the rules have changed', () => {
   const recorder = new Recorder();
-  const parser = new ProtocolParser(recorder, { maxControlLine: MAX_CONTROL_LINE, terms: TERMS });
+  const parser = new ClientParser(recorder, { maxControlLine: MAX_CONTROL_LINE, terms: TERMS });
   const publish = Buffer.from('HPUB a 2 4\r\nabcd\r\n');
   parser.feed(publish);
   parser.setTerms({ ...TERMS, headersAllowed: false });
@@ -206,7 +206,7 @@ test('if CONNECT is required, any other first byte is refused', () => {
   for (const input of ['PING\r\n', 'p', 'INFO {}\r\n']) {
     const recorder = new Recorder();
     const terms = { ...TERMS, connectRequired: true };
-    new ProtocolParser(recorder, { maxControlLine: MAX_CONTROL_LINE, terms }).feed(Buffer.from(input));
+    new ClientParser(recorder, { maxControlLine: MAX_CONTROL_LINE, terms }).feed(Buffer.from(input));
     assert.deepEqual(recorder.operations, ['FAILED connectRequired']);
   }
 });

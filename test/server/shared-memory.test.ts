@@ -5,7 +5,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { Writable } from 'node:stream';
 import test, { type TestContext } from 'node:test';
 import { withSharedReads } from '../../src/server/shared-reads.ts';
-import { ChunkPool, ProtocolParser, ProtocolWriter, type Message } from '../../src/protocol/index.ts';
+import { ChunkPool, ClientParser, ProtocolWriter, type Message } from '../../src/protocol/index.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 async function socketPair(t: TestContext): Promise<{ client: Socket; accepted: Socket }> {
@@ -46,15 +46,15 @@ test('a socket that has already read something keeps that input', async (t) => {
   assert.equal(String(await once(withSharedReads(accepted), 'data')), 'early');
 });
 
-function parserFor(onPublish: (message: Message) => void): ProtocolParser {
+function parserFor(onPublish: (message: Message) => void): ClientParser {
   const fail = (): never => assert.fail('only publishes were sent');
-  return new ProtocolParser(
+  return new ClientParser(
     { onPublish, onSubscribe: fail, onUnsubscribe: fail, onPing: fail, onPong: fail, onConnect: fail, onFailure: fail },
     { maxControlLine: 4096, terms: { maxPayload: 2 ** 20, headersAllowed: true, connectRequired: false } },
   );
 }
 
-function feedThroughOneBuffer(parser: ProtocolParser, input: string, readBytes: number): void {
+function feedThroughOneBuffer(parser: ClientParser, input: string, readBytes: number): void {
   const buffer = Buffer.alloc(readBytes);
   for (let at = 0; at < input.length; at += readBytes) {
     parser.feed(buffer.subarray(0, buffer.write(input.slice(at, at + readBytes))));

@@ -12,6 +12,8 @@ import {
   encodeDisconnect,
   type FilterRequest,
   PacketError,
+  type PacketHandler,
+  PacketReader,
   parseFilter,
   PING_RESPONSE,
   type Properties,
@@ -32,9 +34,12 @@ import {
   type ForeignClient,
   type Identity,
   logIn,
+  MQTT_DEVICE,
   refusalText,
   type SubscriptionReport,
   type TrafficCounters,
+  Transport,
+  type TransportOwner,
 } from '../../server/index.ts';
 import { mqttAttempt, type MqttLogin } from '../mqtt-login.ts';
 import { printable, quoted } from '../../logging/index.ts';
@@ -49,7 +54,6 @@ import { DeviceData } from './device-data.ts';
 import type { Device, Ending } from './device.ts';
 import { connackReason, endingOf, failureEnding, isOrdinary, refusalKind, storeEnding } from './endings.ts';
 import { PacketOutput } from './packet-output.ts';
-import { PacketTransport, type TransportOwner } from './packet-transport.ts';
 import { SessionLifecycle } from './session-lifecycle.ts';
 
 /** A CONNECT of this size is read even if `max_payload` is lower. */
@@ -63,9 +67,10 @@ export interface BrokerAccess {
   accountOf(name: string): MqttAccount;
 }
 
-export class MqttConnection implements ForeignClient, Device, TransportOwner {
+export class MqttConnection implements ForeignClient, Device, PacketHandler, TransportOwner {
   readonly connectionId: number;
-  readonly transport: PacketTransport;
+  readonly transport: Transport;
+  readonly parser: PacketReader;
   readonly data: DeviceData;
   readonly traffic: TrafficCounters = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0 };
   identity: Identity | undefined;
@@ -92,9 +97,11 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     this.#context = context;
     this.#broker = broker;
     this.data = new DeviceData(context.memory.budget);
-    this.transport = new PacketTransport(stream, context, this, incoming.security !== undefined);
-    const { reader } = this.transport;
-    reader.maxPacketBytes = Math.min(reader.maxPacketBytes, Math.max(this.maxPayload, SMALL_CONNECT_BYTES));
+    const isEncrypted = incoming.security !== undefined;
+    const readsAhead = isEncrypted || context.connectionType === 'MQTT_WS';
+    this.transport = new Transport(stream, this, context, { kind: MQTT_DEVICE, isEncrypted, readsAhead });
+    this.parser = new PacketReader(this, this.transport.memory);
+    this.parser.maxPacketBytes = Math.min(this.parser.maxPacketBytes, Math.max(this.maxPayload, SMALL_CONNECT_BYTES));
     this.#openedMs = context.runtime.monotonicMs();
   }
 
@@ -147,8 +154,8 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     this.maxPayload = Math.min(this.#context.limits.maxPayload, this.identity?.maxPayload ?? Infinity);
     if (this.identity === undefined) return;
     // Version 5 has been told a limit for the whole packet. In 3.1.1 the topic comes on top.
-    const beside = this.transport.reader.version === 5 ? 0 : PUBLISH_FRAMING_BYTES + this.limits.maxControlLine;
-    this.transport.reader.maxPacketBytes = this.maxPayload + beside;
+    const beside = this.parser.version === 5 ? 0 : PUBLISH_FRAMING_BYTES + this.limits.maxControlLine;
+    this.parser.maxPacketBytes = this.maxPayload + beside;
   }
 
   protocolLogChanged(): void {
@@ -229,6 +236,32 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     return (this.#lifecycle?.session?.deliveries?.subscriptions() ?? []).map(({ subject, queue, delivered }) => {
       return { subject, queue, sid: subject, delivered, max: 0 };
     });
+  }
+
+  // ---- the transport's owner -------------------------------------------------------------------------------------
+
+  afterRead(): void {
+    this.#lifecycle?.intake?.closeBatch();
+    if (!this.closed) this.#lifecycle?.session?.subscribe();
+  }
+
+  beforeFlush(): void {
+    const { transport } = this;
+    const deliveries = this.#lifecycle?.session?.deliveries;
+    deliveries?.flush();
+    PacketOutput.releaseBuffers();
+    if (this.closed || this.outputBytes === 0) return;
+    if (this.outputBytes > this.limits.maxPending) transport.evict('Slow Consumer (Pending Bytes)');
+    else if (deliveries?.isPaused === true) transport.writer.whenDrained(transport.flushSoon.bind(transport));
+  }
+
+  onPeerEnd(reason: CloseReason): void {
+    this.close(reason);
+  }
+
+  onEvicted(reason: CloseReason, why?: string): void {
+    if (why === undefined) this.#context.statistics.slowConsumers++;
+    this.end(endingOf(reason, why));
   }
 
   // ---- packets ---------------------------------------------------------------------------------------------------
@@ -409,18 +442,6 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     if (this.transport.gate.stall(this.#context.pool.share.isUsedUp)) this.#context.statistics.stalledClients++;
   }
 
-  afterRead(): void {
-    this.#lifecycle?.intake?.closeBatch();
-    if (!this.closed) this.#lifecycle?.session?.subscribe();
-  }
-
-  beforeFlush(): boolean {
-    const deliveries = this.#lifecycle?.session?.deliveries;
-    deliveries?.flush();
-    PacketOutput.releaseBuffers();
-    return deliveries?.isPaused === true;
-  }
-
   logRefusal(kind: string, subject: string): void {
     if (kind === 'Publish Violation') this.#context.refusals.publishes.permission++;
     const cause = { kind, source: this.connectionId };
@@ -459,12 +480,12 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     if (this.identity !== undefined) accountClients.leave(this.identity.account, this.connectionId);
     if (this.#lifecycle === undefined) this.data.release();
     else this.#lifecycle.closed();
-    this.transport.finish();
+    this.transport.close();
   }
 
   #sayFarewell({ code, reason, why }: Ending): void {
     const { counters } = this.#broker.context;
-    const version = this.transport.reader.version ?? (code === REASON.unsupportedVersion ? 4 : undefined);
+    const version = this.parser.version ?? (code === REASON.unsupportedVersion ? 4 : undefined);
     if (this.#isAccepted) counters.connections[VERSION_NAMES[this.output.version]]--;
     if (code === REASON.success) return;
     if (!this.#isAccepted) counters.refusedConnects[refusalKind(code)]++;

@@ -1,12 +1,11 @@
 /** Owns the view that the parts of a connection have of it, once its client has logged in. */
 import type { CloseReason } from '../../protocol/index.ts';
-import type { ConnectionLimits, Identity, TrafficCounters } from '../../server/index.ts';
+import type { ConnectionLimits, Identity, TrafficCounters, Transport } from '../../server/index.ts';
 import type { Publisher } from '../../router/index.ts';
 import type { Author } from '../publish/author.ts';
 import type { StoreError } from '../store/store-error.ts';
 import type { DeviceData } from './device-data.ts';
 import type { PacketOutput } from './packet-output.ts';
-import type { PacketTransport } from './packet-transport.ts';
 
 /** Why the broker ends a connection. */
 export interface Ending {
@@ -29,7 +28,7 @@ export interface Device extends Publisher {
   readonly traffic: TrafficCounters;
   /** Output that the client has not read yet. */
   readonly outputBytes: number;
-  readonly transport: PacketTransport;
+  readonly transport: Transport;
   mayPublish(subject: string): boolean;
   /** Reads no further packet until `resume`, but notices if the client disconnects. */
   hold(): void;

@@ -18,9 +18,8 @@ import {
   writePublishStart,
 } from '../core/index.ts';
 import { canSharePayload, type Message, type ProtocolWriter } from '../../protocol/index.ts';
-import type { TrafficCounters } from '../../server/index.ts';
+import type { TrafficCounters, Transport } from '../../server/index.ts';
 import { type BrokerContext, wallMs } from '../context.ts';
-import type { PacketTransport } from './packet-transport.ts';
 
 /** Most aliases in each direction. Those that the broker assigns stay with their first topic. */
 export const MAX_TOPIC_ALIASES = 64;
@@ -36,13 +35,13 @@ export class PacketOutput {
   readonly #writer: ProtocolWriter;
   readonly #context: BrokerContext;
   readonly #traffic: TrafficCounters;
-  readonly #transport: PacketTransport;
+  readonly #transport: Transport;
   readonly #maxAliases: number;
   #aliases: Map<string, number> | undefined;
 
   constructor(
     { version, properties }: Pick<Connect, 'version' | 'properties'>,
-    parts: { transport: PacketTransport; context: BrokerContext; traffic: TrafficCounters },
+    parts: { transport: Transport; context: BrokerContext; traffic: TrafficCounters },
   ) {
     this.version = version;
     this.maxPacketBytes = properties.maximumPacketBytes ?? Infinity;
@@ -56,14 +55,14 @@ export class PacketOutput {
   packet(bytes: Buffer): void {
     if (bytes.length > this.maxPacketBytes) return;
     this.#writer.bytes(bytes);
-    this.#transport.written();
+    this.#transport.gathered();
   }
 
   ack(type: AckType, id: number, reason: number = REASON.success): void {
     const writer = this.#writer;
     const chunk = writer.reserve(MAX_ACK_BYTES);
     writer.wrote(writeAck(chunk, writer.position, type, id, this.version === 5 ? reason : REASON.success));
-    this.#transport.written();
+    this.#transport.gathered();
   }
 
   /** Writes a message of QoS 0 without properties, and allocates nothing. False: it needs `publish`. */
@@ -133,7 +132,7 @@ export class PacketOutput {
     this.#context.counters.sent[qos]++;
     this.#traffic.outMessages++;
     this.#traffic.outBytes += payloadBytes;
-    this.#transport.written();
+    this.#transport.gathered();
   }
 }
 

@@ -44,7 +44,7 @@ export class PacketReader {
   }
 
   /** True if input waits for `resume` that may contain a whole packet. */
-  get hasUnread(): boolean {
+  get hasBacklog(): boolean {
     return this.#heldBytes > 0 && this.#heldBytes >= this.#neededBytes;
   }
 
@@ -63,7 +63,7 @@ export class PacketReader {
   resume(): void {
     if (this.#state !== 'paused') return;
     this.#state = 'reading';
-    if (this.hasUnread) this.#read(this.#held.length === 1 ? this.#held[0]! : Buffer.concat(this.#held));
+    if (this.hasBacklog) this.#read(this.#held.length === 1 ? this.#held[0]! : Buffer.concat(this.#held));
   }
 
   /** Ignores all further input. */

@@ -3,9 +3,9 @@
  * its messages; it is read again when all of them have resumed it.
  */
 import type { Readable } from 'node:stream';
-import type { Runtime } from '../base/runtime.ts';
-import type { ProtocolWriter } from '../protocol/index.ts';
-import { STALL_MS } from './time-limits.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import type { ProtocolWriter } from '../../protocol/index.ts';
+import { STALL_MS } from '../time-limits.ts';
 
 /**
  * How much input is buffered while the connection is read but not parsed. Clients send very little before their login
@@ -13,19 +13,18 @@ import { STALL_MS } from './time-limits.ts';
  */
 const MAX_AHEAD_BYTES = 64 * 1024;
 
-interface Pausable {
-  pause(): void;
+interface Parsing {
+  pauseParsing(): void;
+  /** Continues with the buffered input. */
+  resumeParsing(): void;
 }
 
-export class ConnectionReadGate {
+export class ReadGate {
   /** How often `stall` has paused the connection. */
   stalls = 0;
   readonly #runtime: Runtime;
-  readonly #transport: Readable;
-  readonly #parser: Pausable;
-  readonly #writer: ProtocolWriter;
-  /** Continues parsing the buffered input. */
-  readonly #parseOn: () => void;
+  readonly #stream: Readable;
+  readonly #parsing: Parsing;
   #pauses = 0;
   /** Bytes that arrived since the parser was paused. */
   #aheadBytes = 0;
@@ -34,18 +33,10 @@ export class ConnectionReadGate {
   #held = false;
   #closed = false;
 
-  constructor(options: {
-    readonly runtime: Runtime;
-    readonly transport: Readable;
-    readonly parser: Pausable;
-    readonly writer: ProtocolWriter;
-    readonly parseOn: () => void;
-  }) {
-    this.#runtime = options.runtime;
-    this.#transport = options.transport;
-    this.#parser = options.parser;
-    this.#writer = options.writer;
-    this.#parseOn = options.parseOn;
+  constructor(runtime: Runtime, stream: Readable, parsing: Parsing) {
+    this.#runtime = runtime;
+    this.#stream = stream;
+    this.#parsing = parsing;
   }
 
   get isPaused(): boolean {
@@ -54,7 +45,7 @@ export class ConnectionReadGate {
 
   /**
    * Pauses the input until `resume` was called as often as `pause`. Nothing is lost: the parser can stop in the middle
-   * of a chunk. With `listening` the transport is still read, up to a limit, because only reading shows that a client
+   * of a chunk. With `listening` the stream is still read, up to a limit, because only reading shows that a client
    * has disconnected.
    */
   pause({ listening = false } = {}): void {
@@ -62,8 +53,8 @@ export class ConnectionReadGate {
     this.#pauses++;
     if (this.#pauses > 1) return;
     this.#aheadBytes = 0;
-    this.#parser.pause();
-    if (!listening) this.#transport.pause();
+    this.#parsing.pauseParsing();
+    if (!listening) this.#stream.pause();
   }
 
   resume(): void {
@@ -72,8 +63,8 @@ export class ConnectionReadGate {
     // Deferred: the caller is in the middle of its own work, and there may be much buffered input.
     this.#runtime.defer(() => {
       if (this.#pauses > 0 || this.#closed) return;
-      this.#parseOn();
-      if (this.#pauses === 0) this.#transport.resume();
+      this.#parsing.resumeParsing();
+      if (this.#pauses === 0) this.#stream.resume();
     });
   }
 
@@ -81,7 +72,7 @@ export class ConnectionReadGate {
     this.#stalled = false;
     if (this.#pauses === 0 || this.#closed) return;
     this.#aheadBytes += bytes;
-    if (this.#aheadBytes > MAX_AHEAD_BYTES) this.#transport.pause();
+    if (this.#aheadBytes > MAX_AHEAD_BYTES) this.#stream.pause();
   }
 
   /**
@@ -99,19 +90,15 @@ export class ConnectionReadGate {
     return true;
   }
 
-  /**
-   * Pauses the input until the client has read its pending output. The server's own messages are mostly answers, such
-   * as PubAcks to a client that publishes and does not read them. Pausing its publishes turns a slow consumer into a
-   * slow publisher, which loses nothing.
-   */
-  holdUntilDrained(): void {
+  /** Pauses the input until the peer has read the pending output of `writer`. */
+  holdUntilDrained(writer: ProtocolWriter): void {
     if (this.#held) return;
     this.#held = true;
     this.pause();
-    this.#writer.whenDrained(this.endHold.bind(this));
+    writer.whenDrained(this.endHold.bind(this));
   }
 
-  /** Ends the pause of `holdUntilDrained`. Call it when the transport closes, because the output then never drains. */
+  /** Ends the pause of `holdUntilDrained`. Call it when the stream closes, because the output then never drains. */
   endHold(): void {
     if (!this.#held) return;
     this.#held = false;
@@ -121,6 +108,6 @@ export class ConnectionReadGate {
   /** Reads the rest of the input because the connection ends, even if a receiver has paused it. */
   open(): void {
     this.#closed = true;
-    this.#transport.resume();
+    this.#stream.resume();
   }
 }

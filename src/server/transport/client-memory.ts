@@ -1,10 +1,11 @@
 /**
- * Owns the decisions about memory that concern all clients of a node: how much one read may take, whether another client
- * may connect, and which connections are closed when pausing them is not enough.
+ * Owns the decisions about memory that concern all connections of a node: how much one read may take, whether another
+ * client may connect, and which connections are closed when pausing them is not enough.
  */
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { SHORT_WRITE_DEADLINE_MS } from '../time-limits.ts';
+import type { ProtocolWriter } from '../../protocol/index.ts';
 import { LargeMessages } from './large-messages.ts';
 
 const MIN_READ_BYTES = 2 * 1024;
@@ -14,10 +15,9 @@ const RELIEVED = 3 / 4;
 const ALWAYS_ADMITTED = 256;
 
 export interface MemoryHolder {
-  readonly outputBytes: number;
   readonly unparsedBytes: number;
-  /** How long the client has read nothing although output was pending. */
-  stalledMs(nowMs: number): number;
+  /** Undefined if the connection stays open however slowly its peer reads. */
+  readonly output: Pick<ProtocolWriter, 'pendingBytes' | 'stalledMs'> | undefined;
   /** Both close the connection, which frees its memory at once. */
   evictSlowReader(): void;
   evict(why: string): void;
@@ -54,7 +54,7 @@ export class ClientMemory {
   /** Call this when output has overdrawn its share. */
   closeSlowestReaders(): void {
     const { output } = this.budget.shares;
-    for (const holder of this.#largest(({ outputBytes }) => outputBytes)) {
+    for (const holder of this.#largest((each) => each.output?.pendingBytes ?? 0)) {
       if (output.heldBytes <= output.limitBytes * RELIEVED) return;
       holder.evictSlowReader();
     }
@@ -71,7 +71,9 @@ export class ClientMemory {
   /** Closes clients that read nothing, if their output keeps others from being served. Call it regularly. */
   review(nowMs: number): void {
     if (!this.budget.shares.output.isUsedUp) return;
-    for (const holder of this.#holders) if (holder.stalledMs(nowMs) > SHORT_WRITE_DEADLINE_MS) holder.evictSlowReader();
+    for (const holder of this.#holders) {
+      if ((holder.output?.stalledMs(nowMs) ?? 0) > SHORT_WRITE_DEADLINE_MS) holder.evictSlowReader();
+    }
   }
 
   #largest(bytesOf: (holder: MemoryHolder) => number): MemoryHolder[] {

@@ -5,6 +5,7 @@
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { SHORT_POLL_MS } from '../../base/time-limits.ts';
+import type { ReadGate } from './read-gate.ts';
 
 /**
  * While others wait, a connection is closed if its message makes no progress for about a second, or is incomplete after
@@ -14,19 +15,15 @@ const MAX_SILENT_POLLS = 200;
 const MAX_POLLS = 2000;
 
 export interface LargeSender {
-  /** Grows with every read. */
-  readonly reads: number;
-  /** True while the server doesn't read the connection. */
-  readonly isPaused: boolean;
-  pause(): void;
-  resume(): void;
+  readonly receivedBytes: number;
+  readonly gate: ReadGate;
   /** Closes the connection, which must then call `release`. */
   evict(why: string): void;
 }
 
 interface Reservation {
   readonly bytes: number;
-  reads: number;
+  receivedBytes: number;
   silentPolls: number;
   polls: number;
 }
@@ -53,7 +50,7 @@ export class LargeMessages {
       return true;
     }
     this.#waiting.set(sender, bytes);
-    sender.pause();
+    sender.gate.pause();
     this.#pollLater();
     return false;
   }
@@ -66,7 +63,7 @@ export class LargeMessages {
   release(sender: LargeSender): void {
     this.#budget.shares.input.release(this.reservedBytes(sender));
     this.#reading.delete(sender);
-    if (this.#waiting.delete(sender)) sender.resume();
+    if (this.#waiting.delete(sender)) sender.gate.resume();
     this.#admitWaiting();
   }
 
@@ -78,7 +75,7 @@ export class LargeMessages {
   }
 
   #grant(sender: LargeSender, bytes: number): void {
-    this.#reading.set(sender, { bytes, reads: sender.reads, silentPolls: 0, polls: 0 });
+    this.#reading.set(sender, { bytes, receivedBytes: sender.receivedBytes, silentPolls: 0, polls: 0 });
     this.#budget.shares.input.charge(bytes);
   }
 
@@ -87,7 +84,7 @@ export class LargeMessages {
       if (!this.#hasRoomFor(bytes)) return;
       this.#waiting.delete(sender);
       this.#grant(sender, bytes);
-      sender.resume();
+      sender.gate.resume();
     }
   }
 
@@ -104,9 +101,9 @@ export class LargeMessages {
 
   #evictLaggards(): void {
     for (const [sender, reservation] of this.#reading) {
-      if (sender.isPaused) continue;
-      reservation.silentPolls = sender.reads === reservation.reads ? reservation.silentPolls + 1 : 0;
-      reservation.reads = sender.reads;
+      if (sender.gate.isPaused) continue;
+      reservation.silentPolls = sender.receivedBytes === reservation.receivedBytes ? reservation.silentPolls + 1 : 0;
+      reservation.receivedBytes = sender.receivedBytes;
       if (reservation.silentPolls > MAX_SILENT_POLLS || ++reservation.polls > MAX_POLLS) {
         sender.evict('its large message arrives too slowly, while other clients wait to send theirs');
       }

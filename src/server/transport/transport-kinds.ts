@@ -1,0 +1,41 @@
+/** Owns the table of what differs between the transports of NATS clients, MQTT devices and leaf links. */
+import { DEVICE_LINGER_MS, LINGER_MS, MAX_DEVICE_LINGER_MS } from '../time-limits.ts';
+
+/** How long the peer of a closed connection can still read its last output. */
+export interface Linger {
+  /** The stream is destroyed after this time, unless the peer has sent something meanwhile. */
+  readonly quietMs: number;
+  /** A peer that keeps sending gets further periods of `quietMs`, until this time has passed. */
+  readonly extendedMs: number;
+}
+
+export interface TransportKind {
+  readonly linger: Linger;
+  /**
+   * Whether input that waits in a paused parser is handled before the peer's end is. A client often closes right after
+   * its last publish, while its login or a receiver of its messages makes it wait.
+   */
+  readonly parsesToEnd: boolean;
+  /** Whether the connection is closed when its output takes memory that other connections need. */
+  readonly closesSlowReaders: boolean;
+}
+
+export const NATS_CLIENT: TransportKind = {
+  linger: { quietMs: LINGER_MS, extendedMs: 0 },
+  parsesToEnd: true,
+  closesSlowReaders: true,
+};
+
+/** Devices are often on slow networks. */
+export const MQTT_DEVICE: TransportKind = {
+  linger: { quietMs: DEVICE_LINGER_MS, extendedMs: MAX_DEVICE_LINGER_MS },
+  parsesToEnd: true,
+  closesSlowReaders: true,
+};
+
+/** A link serves many clients. A broken one must be replaced at once, and a slow one drops messages and stays open. */
+export const LEAF_LINK: TransportKind = {
+  linger: NATS_CLIENT.linger,
+  parsesToEnd: false,
+  closesSlowReaders: false,
+};

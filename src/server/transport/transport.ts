@@ -1,0 +1,318 @@
+/**
+ * Owns the bytes of one connection, whether a NATS client, an MQTT device or a leaf link is at its other end: reading
+ * and pausing, writing once per turn, closing a slow reader, and the orderly end of the stream.
+ *
+ * The stream may be a TCP socket, a TLS, WebSocket or compressed stream, or a pipe in a test. The transport's owner knows
+ * the protocol, and supplies the parser.
+ */
+import type { Duplex } from 'node:stream';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import { type ChunkPool, type CloseReason, ProtocolWriter } from '../../protocol/index.ts';
+import type { Flushable, Publisher, TurnEnd } from '../../router/index.ts';
+import type { ClientMemory } from './client-memory.ts';
+import { ConnectionMemory, type StreamLayers } from './connection-memory.ts';
+import { ReadGate } from './read-gate.ts';
+import type { Linger, TransportKind } from './transport-kinds.ts';
+
+/** If more output than this is collected, it is written immediately, not at the end of the turn. */
+const FLUSH_BYTES = 256 * 1024;
+/** If a client's pending output reaches this share of its limit, publishers on this node are stalled. */
+const STALL_SHARE = 0.75;
+/** From this share on, publishers on other nodes are slowed down, and a client that ignores answers is not read. */
+const BEHIND_SHARE = 0.5;
+/** Even when the node has no room for output, a client with less pending than this slows no publisher down. */
+const TRIFLING_BYTES = 1024;
+/** Most bytes that are parsed after a hand-over. Nothing slows the client down any more. */
+const MAX_LAST_BYTES = 16 * 1024 * 1024;
+
+/** Cuts a connection's input into operations, and handles them. */
+export interface InputParser {
+  /** Memory of the input that was fed but not handled yet. */
+  readonly heldBytes: number;
+  /** True if input waits for `resume`. */
+  readonly hasBacklog: boolean;
+  /** `chunk` is valid only during the call. */
+  feed(chunk: Buffer): void;
+  /** Takes effect after the current operation. */
+  pause(): void;
+  resume(): void;
+  /** Drops the held input, and ignores all further input. */
+  stop(): void;
+}
+
+export interface TransportOwner {
+  readonly parser: InputParser;
+  readonly limits: { readonly maxPending: number; readonly writeDeadlineMs: number };
+  /** True from the moment at which the owner begins to close the connection. */
+  readonly closed: boolean;
+  /** The parser has handled a read, or the input that it had held back. */
+  afterRead(): void;
+  /** The output is about to be written, and the owner may add to it. */
+  beforeFlush?(): void;
+  /** The peer has ended the stream, or `error` has. The owner must close the transport. */
+  onPeerEnd(reason: CloseReason, error?: Error): void;
+  /** The transport is about to destroy the stream. `why` is for the log, and undefined for a slow reader. */
+  onEvicted(reason: CloseReason, why?: string): void;
+}
+
+/** The parts that the transports of a listener share. */
+export interface TransportContext {
+  readonly runtime: Runtime;
+  readonly turnEnd: TurnEnd;
+  readonly pool: ChunkPool;
+  readonly memory: ClientMemory;
+  /** Called once for each transport, when both it and its stream have closed. */
+  onGone?(): void;
+}
+
+export class Transport implements Flushable {
+  readonly kind: TransportKind;
+  /** Call `gathered` after adding output. */
+  readonly writer: ProtocolWriter;
+  readonly gate: ReadGate;
+  readonly memory: ConnectionMemory;
+  isStreamClosed = false;
+  receivedBytes = 0;
+  lastReadMs: number;
+  /** Since when the peer has been silent while it could have been heard. */
+  silentSinceMs: number;
+  /** The connection needs no tick before this time. Output and pauses reset it. */
+  idleUntilMs = 0;
+  readonly #stream: Duplex;
+  readonly #owner: TransportOwner;
+  readonly #context: TransportContext;
+  #isClosed = false;
+  /** True once both have closed, and the context knows. */
+  #isGone = false;
+  #isFlushPending = false;
+  /** Set if the peer has ended the stream, perhaps before all of its input was parsed. */
+  #peerEnd: CloseReason | undefined;
+  /** Input that is still parsed although the transport is closed. */
+  #lastBytesLeft = 0;
+  #lingering: Timer | undefined;
+
+  constructor(
+    stream: Duplex,
+    owner: TransportOwner,
+    context: TransportContext,
+    { kind, ...layers }: StreamLayers & { readonly kind: TransportKind },
+  ) {
+    const { runtime, pool } = context;
+    this.kind = kind;
+    this.#stream = stream;
+    this.#owner = owner;
+    this.#context = context;
+    this.writer = new ProtocolWriter(stream, { pool, nowMs: () => runtime.monotonicMs() });
+    this.gate = new ReadGate(runtime, stream, this);
+    this.memory = new ConnectionMemory(context.memory, this, layers);
+    this.lastReadMs = this.silentSinceMs = runtime.monotonicMs();
+  }
+
+  // ---- reading ---------------------------------------------------------------------------------------------------
+
+  /** Starts reading. */
+  open(): void {
+    this.#stream.on('data', (chunk: Buffer) => {
+      this.#read(chunk);
+    });
+    this.#stream.on('end', () => {
+      this.#peerEnded('Client Closed');
+    });
+    this.#stream.on('close', () => {
+      this.isStreamClosed = true;
+      this.#lingering?.cancel();
+      this.gate.endHold();
+      this.#peerEnded('Client Closed');
+      this.#releaseIfGone();
+    });
+    this.#stream.on('error', (error: NodeJS.ErrnoException) => {
+      this.#peerEnded(error.syscall?.startsWith('write') === true ? 'Write Error' : 'Read Error', error);
+      this.#stream.destroy();
+    });
+  }
+
+  /** Only the gate calls this. */
+  pauseParsing(): void {
+    this.idleUntilMs = 0;
+    this.#owner.parser.pause();
+  }
+
+  /** Only the gate calls this. */
+  resumeParsing(): void {
+    this.silentSinceMs = this.#context.runtime.monotonicMs();
+    this.#owner.parser.resume();
+    this.#owner.afterRead();
+    this.chargeInput();
+    if (this.#peerEnd !== undefined) this.#peerEnded(this.#peerEnd);
+  }
+
+  /** Brings the charge for the unparsed input up to date. */
+  chargeInput(): void {
+    this.memory.chargeInput(this.#owner.parser.heldBytes, this.#stream);
+  }
+
+  #read(chunk: Buffer): void {
+    const { runtime, memory } = this.#context;
+    this.silentSinceMs = runtime.monotonicMs();
+    memory.budget.allocated(chunk.length);
+    if (this.#isClosed && (this.#lastBytesLeft -= chunk.length) < 0) {
+      this.#owner.parser.stop();
+      return;
+    }
+    this.lastReadMs = this.silentSinceMs;
+    this.receivedBytes += chunk.length;
+    this.gate.chunkArrived(chunk.length);
+    this.#owner.parser.feed(chunk);
+    this.#owner.afterRead();
+    this.chargeInput();
+  }
+
+  #peerEnded(reason: CloseReason, error?: Error): void {
+    this.#peerEnd ??= reason;
+    if (this.#owner.closed || (this.kind.parsesToEnd && this.#owner.parser.hasBacklog)) return;
+    this.#owner.onPeerEnd(this.#peerEnd, error);
+  }
+
+  // ---- writing ---------------------------------------------------------------------------------------------------
+
+  /** Call this after adding to `writer`. The output leaves at the end of the turn, or at once if there is much. */
+  gathered(): void {
+    if (this.writer.gatheredBytes > FLUSH_BYTES) this.writer.flush();
+    if (this.#context.pool.isTight) this.#makeRoomForOutput();
+    if (!this.#isFlushPending) this.flushSoon();
+  }
+
+  #makeRoomForOutput(): void {
+    const { pool, memory } = this.#context;
+    if (this.kind.closesSlowReaders && pool.share.isOverdrawn) memory.closeSlowestReaders();
+  }
+
+  flushSoon(): void {
+    if (this.#isFlushPending) return;
+    this.#isFlushPending = true;
+    this.#context.turnEnd.add(this);
+  }
+
+  flush(): void {
+    this.#isFlushPending = false;
+    this.idleUntilMs = 0;
+    this.#owner.beforeFlush?.();
+    this.writer.flush();
+  }
+
+  // ---- slow readers ----------------------------------------------------------------------------------------------
+
+  /** True earlier than local publishers are stalled, because more messages from other nodes are on their way. */
+  get isFallingBehind(): boolean {
+    return this.#isAbove(BEHIND_SHARE, this.writer.pendingBytes);
+  }
+
+  /**
+   * Call this for each delivery. It stalls the publisher if this client's output or that of all clients nears its limit,
+   * and evicts the client beyond it. `queuedBytes` wait outside the writer, and are charged to the same share.
+   */
+  checkBacklog(publisher: Publisher | undefined, queuedBytes = 0): void {
+    const isNearLimit = this.writer.pendingBytes > this.#owner.limits.maxPending * STALL_SHARE;
+    if (isNearLimit || queuedBytes > 0 || this.#context.pool.isTight) this.#relieve(publisher, queuedBytes);
+  }
+
+  #relieve(publisher: Publisher | undefined, queuedBytes: number): void {
+    const { share } = this.#context.pool;
+    const bytes = this.writer.pendingBytes + queuedBytes;
+    const lacksMemory = queuedBytes > FLUSH_BYTES ? share.isUsedUp : queuedBytes > 0 && share.isOverdrawn;
+    if (bytes > this.#owner.limits.maxPending || lacksMemory) this.evict('Slow Consumer (Pending Bytes)');
+    else if (this.#isAbove(STALL_SHARE, bytes)) publisher?.stall?.();
+  }
+
+  #isAbove(share: number, bytes: number): boolean {
+    if (bytes <= TRIFLING_BYTES) return false;
+    return bytes > this.#owner.limits.maxPending * share || this.#context.memory.budget.outputMustWait(bytes);
+  }
+
+  /**
+   * Call this for each delivery of the server's own messages. These are mostly answers, such as PubAcks. If a client
+   * leaves many unread, pausing its publishes turns a slow consumer into a slow publisher, which loses nothing.
+   */
+  holdIfBehind(): void {
+    const bytes = this.writer.pendingBytes;
+    if (bytes <= TRIFLING_BYTES) return;
+    const mostBytes = Math.min(this.#owner.limits.maxPending, this.#context.pool.share.fullBytes);
+    if (bytes > mostBytes * BEHIND_SHARE) this.gate.holdUntilDrained(this.writer);
+  }
+
+  /** Evicts the peer if a write has made no progress within the deadline. */
+  tick(nowMs: number): void {
+    if (this.gate.isPaused) this.silentSinceMs = nowMs;
+    if (this.writer.stalledMs(nowMs) >= this.#owner.limits.writeDeadlineMs)
+      this.evict('Slow Consumer (Write Deadline)');
+  }
+
+  /** Sets `idleUntilMs`, unless the transport needs ticks itself. There may be thousands of idle connections. */
+  idleUntil(atMs: number): void {
+    if (!this.gate.isPaused && this.writer.pendingBytes === 0) this.idleUntilMs = atMs;
+  }
+
+  // ---- closing ---------------------------------------------------------------------------------------------------
+
+  /** Parses nothing more, and ends the stream after the pending output. */
+  close(linger = this.kind.linger): void {
+    this.#owner.parser.stop();
+    this.#endStream(linger);
+  }
+
+  /** Like `close`, but the input that the peer sent before it noticed is still parsed. */
+  handOver(linger: Linger): void {
+    this.#lastBytesLeft = MAX_LAST_BYTES;
+    this.gate.open();
+    this.#owner.parser.resume();
+    this.#endStream(linger);
+  }
+
+  /** Closes the stream and frees its memory at once, also if it only lingers. Pending output is lost. */
+  destroy(): void {
+    this.#isClosed = true;
+    this.#owner.parser.stop();
+    this.writer.discard();
+    this.#stream.destroy();
+    this.memory.releaseAll();
+    this.#releaseIfGone();
+  }
+
+  /** Like `destroy`, for a reason that the owner does not know yet. */
+  evict(reason: CloseReason, why?: string): void {
+    if (!this.#owner.closed) this.#owner.onEvicted(reason, why);
+    this.destroy();
+  }
+
+  #endStream(linger: Linger): void {
+    this.#isClosed = true;
+    // Further input is read and ignored. Closing with unread input would reset the connection, and the peer would lose
+    // the last output.
+    this.gate.open();
+    if (this.#stream.destroyed) {
+      this.writer.discard();
+      this.#releaseIfGone();
+      return;
+    }
+    this.writer.whenDrained(() => this.#stream.end());
+    this.writer.flush();
+    this.#linger(linger.quietMs, this.#context.runtime.monotonicMs() + linger.extendedMs);
+  }
+
+  /** A peer that still sends has not read to the end yet. */
+  #linger(quietMs: number, untilMs: number): void {
+    const { runtime } = this.#context;
+    const { silentSinceMs } = this;
+    this.#lingering = runtime.after(quietMs, () => {
+      if (this.silentSinceMs === silentSinceMs || runtime.monotonicMs() >= untilMs) this.#stream.destroy();
+      else this.#linger(quietMs, untilMs);
+    });
+  }
+
+  #releaseIfGone(): void {
+    if (!this.#isClosed || !this.isStreamClosed || this.#isGone) return;
+    this.#isGone = true;
+    this.memory.releaseAll();
+    this.#context.onGone?.();
+  }
+}

@@ -1,0 +1,61 @@
+/** Tests that the input which a leaf link holds is charged to the memory budget, bounded, and released again. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { OpenLink } from '../../src/leafnode/open-link.ts';
+import { until } from '../server/harness.ts';
+import { client, linked, type LinkedServer } from './harness.ts';
+import { Peer, withServer } from './peer.ts';
+
+const HUB = 'leafnodes { port: -1 }';
+const PAYLOAD = 'x'.repeat(400_000);
+const LARGE = `LMSG big ${PAYLOAD.length}\r\n${PAYLOAD}\r\n`;
+const FIRST_PART = 300_000;
+
+async function linkToHub(): Promise<Peer> {
+  const peer = new Peer('hub');
+  await peer.roundTrip('CONNECT {"name":"LEAF","server_id":"N1","remote_account":"$G"}\r\n');
+  return peer;
+}
+
+function unparsedBytes({ frontEnd }: LinkedServer): number {
+  return frontEnd.memoryBudget.shares.unparsed.heldBytes;
+}
+
+test("a link's incomplete message is charged until the rest arrives", () =>
+  withServer(HUB, async (hub) => {
+    const peer = await linkToHub();
+    const subscriber = await client(hub);
+    await subscriber.roundTrip('SUB big 1\r\n');
+    assert.equal(unparsedBytes(hub), 0);
+    peer.send(LARGE.slice(0, FIRST_PART));
+    await until('the charge', () => unparsedBytes(hub) >= FIRST_PART);
+    await peer.roundTrip(LARGE.slice(FIRST_PART));
+    assert.equal(unparsedBytes(hub), 0);
+    await subscriber.expect(`MSG big 1 ${PAYLOAD.length}\r\n${PAYLOAD}\r\n`);
+  }));
+
+test('the input that waits in a paused link is charged until the link is resumed', () =>
+  withServer(HUB, async (hub) => {
+    const peer = await linkToHub();
+    const [link] = hub.leafNodes.links();
+    assert.ok(link instanceof OpenLink);
+    link.connection.transport.gate.pause({ listening: true });
+    peer.send(LARGE);
+    await until('the charge', () => unparsedBytes(hub) >= LARGE.length);
+    link.resume();
+    await peer.roundTrip();
+    assert.equal(unparsedBytes(hub), 0);
+  }));
+
+test('a link whose input overdraws the share is closed, and leaves nothing charged', () =>
+  withServer(HUB, async (hub) => {
+    const { shares, kept } = hub.frontEnd.memoryBudget;
+    const peer = await linkToHub();
+    assert.ok(kept.heldBytes > 0);
+    const heldByOthers = Math.floor(shares.unparsed.fullBytes * 1.5) - FIRST_PART / 2;
+    shares.unparsed.reserve(heldByOthers);
+    await peer.roundTrip('LMSG small 2\r\nhi\r\n');
+    peer.send(LARGE.slice(0, FIRST_PART));
+    await linked(hub, 0);
+    assert.deepEqual([unparsedBytes(hub), kept.heldBytes], [heldByOthers, 0]);
+  }));
