@@ -1,17 +1,18 @@
 /**
- * `npm run bench:age`: one node in 256 MiB stores COUNT messages (default 20,000,000) in batches of one to three over 50
+ * `npm run bench -- age`: one node in 256 MiB stores COUNT messages (default 20,000,000) in batches of one to three over 50
  * streams. Prints its memory and disk, its start after `kill -9`, the replay of a stream (with PEER also the reference
  * server's), and its longest stalls during requests and cleaning. Fails if a figure misses its bound. Linux only.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'nats';
-import { startServers, type ServerProcess } from '../test/harness/server-process.ts';
+import { MILLRACE, startServers, type ServerProcess } from '../test/harness/server-process.ts';
 import { StallProbe } from '../test/harness/stall-probe.ts';
 import { storeSize } from '../test/harness/store-size.ts';
+import { memoryCgroups } from '../test/rig/clusters/cgroups.ts';
+import { MAX_STALL_YARDSTICKS, yardstickMs } from '../test/rig/yardstick.ts';
 import { median } from './contest.ts';
 import { runLoad } from './load-generator.ts';
-import { memoryGroup } from './memory-group.ts';
 import { GROUPS, PAYLOAD_BYTES, SmallBatches } from './small-batches.ts';
 
 const MIB = 2 ** 20;
@@ -27,7 +28,7 @@ const REPLAYS = 3;
 const PULL_BATCH = 500;
 const TIMEOUT_MS = 600_000;
 const SAMPLE_MS = 250;
-const MOST = { growthBytes: 2, startMs: 5000, stallMs: 50, diskPerLiveByte: 1.5, extraDiskBytes: 128 * MIB };
+const MOST = { growthBytes: 2, startYardsticks: 500, diskPerLiveByte: 1.5, extraDiskBytes: 128 * MIB };
 
 const mib = (bytes: number): string => `${(bytes / MIB).toFixed(1)} MiB`;
 
@@ -71,7 +72,7 @@ function addConsumer(node: ServerProcess, name: string, config: object): Promise
 async function fill(node: ServerProcess): Promise<number> {
   // Two publishers keep the server busy while one of them waits for the disk.
   const halves = [0, 1].map((half) => STREAMS.filter((number) => number % 2 === half));
-  const publishers = await Promise.all(halves.map((streams) => SmallBatches.open(node.port, streams)));
+  const publishers = await Promise.all(halves.map((streams) => SmallBatches.open(node.url, streams)));
   const tenths: { all: number; anonymous: number }[] = [];
   let samples: typeof tenths = [];
   const sample = (): void => {
@@ -128,8 +129,10 @@ async function killAndStart(node: ServerProcess, messages: number): Promise<void
     { seq: 1 },
   );
   const tookMs = performance.now() - begin;
-  const took = `${tookMs.toFixed(0)} ms, ${await node.cpuSeconds()} s of processor time`;
-  report('from kill -9 until every stream has served a read', took, tookMs <= MOST.startMs);
+  const usedSeconds = await node.cpuSeconds();
+  const used = (usedSeconds * 1000) / yardstickMs();
+  const took = `${tookMs.toFixed(0)} ms, ${usedSeconds} s of processor time, ${used.toFixed(0)} yardsticks`;
+  report('from kill -9 until every stream has served a read', took, used <= MOST.startYardsticks);
   const found = (await node.document<{ messages: number }>('/jsz')).messages;
   report('messages after the start', `${found} of ${messages}`, found === messages);
 }
@@ -154,7 +157,7 @@ async function reportReplay(node: ServerProcess): Promise<void> {
   try {
     await addStreams(peer.first, [0]);
     // The reference server stores messages one by one, however they arrive.
-    const publisher = await SmallBatches.open(peer.first.port, new Array<number>(STREAMS.length).fill(0));
+    const publisher = await SmallBatches.open(peer.first.url, new Array<number>(STREAMS.length).fill(0));
     await publisher.publishUntil(count);
     publisher.close();
     const theirs = await replayRates(peer.first, count);
@@ -187,7 +190,9 @@ async function reportStalls(node: ServerProcess): Promise<void> {
       await run();
       const took = `${((performance.now() - begin) / 1000).toFixed(1)} s`;
       const stallMs = await probe.take();
-      report(`stall: ${name}`, `${stallMs.toFixed(0)} ms within ${took}`, stallMs <= MOST.stallMs);
+      const stall = stallMs / yardstickMs();
+      const words = `${stallMs.toFixed(0)} ms, ${stall.toFixed(1)} yardsticks, within ${took}`;
+      report(`stall: ${name}`, words, stall <= MAX_STALL_YARDSTICKS);
     }
   } finally {
     await probe.stop();
@@ -208,10 +213,12 @@ async function measure(node: ServerProcess): Promise<void> {
   await reportDisk(node);
 }
 
-const group = memoryGroup(LIMIT_BYTES);
-console.log(`${COUNT} messages of ${PAYLOAD_BYTES} B; ${JETSTREAM}; limit of ${mib(LIMIT_BYTES)} by ${group.kind}`);
+const group = memoryCgroups(['n1'], LIMIT_BYTES);
+const limiter = group === undefined ? 'MILLRACE_MEMORY_LIMIT, which the kernel does not enforce' : 'a cgroup';
+console.log(`${COUNT} messages of ${PAYLOAD_BYTES} B; ${JETSTREAM}; limit of ${mib(LIMIT_BYTES)} by ${limiter}`);
 try {
-  const servers = await startServers({ nodes: 1, jetstream: JETSTREAM, ...group.options });
+  const env = { MILLRACE_MEMORY_LIMIT: String(LIMIT_BYTES) };
+  const servers = await startServers({ nodes: 1, jetstream: JETSTREAM, binary: group?.launcher ?? MILLRACE, env });
   try {
     await measure(servers.first);
   } catch (error) {
@@ -221,5 +228,5 @@ try {
     await servers.stop('SIGKILL');
   }
 } finally {
-  group.remove();
+  group?.remove();
 }

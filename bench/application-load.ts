@@ -7,8 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { AckPolicy, connect } from 'nats';
 import type { Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
+import { RawClient } from '../test/rig/raw-client.ts';
 import { Random } from '../test/sim/random.ts';
-import { LineClient } from './line-client.ts';
 
 const PAYLOAD_BYTES = 512;
 const SUBJECTS_PER_STREAM = 10_000;
@@ -16,6 +16,8 @@ const PUBLISHERS_PER_NODE = 2;
 /** A worker keeps two pull requests of this size open. */
 const PULL_BATCH = 250;
 const PULL = JSON.stringify({ batch: PULL_BATCH, expires: 600e9 });
+/** Otherwise a publish that no stream takes would get an answer, and count as acknowledged. */
+const WITHOUT_503 = { no_responders: false };
 
 export interface LoadPlan {
   /** Messages a second, to all streams together. */
@@ -31,8 +33,8 @@ export interface Latencies {
 
 export class ApplicationLoad {
   readonly #plan: LoadPlan;
-  readonly #publishers: LineClient[] = [];
-  readonly #workers: LineClient[] = [];
+  readonly #publishers: RawClient[] = [];
+  readonly #workers: RawClient[] = [];
   readonly #random = new Random(1);
   #sent = 0;
   /** The current run: its first message, and the planned time of that. */
@@ -47,9 +49,9 @@ export class ApplicationLoad {
   static async prepare(servers: Servers, plan: LoadPlan): Promise<ApplicationLoad> {
     await createStreams(servers, plan.streams);
     const load = new ApplicationLoad(plan);
-    const portOf = (number: number): number => servers.nodes[number % servers.nodes.length]!.port;
-    for (let stream = 0; stream < plan.streams; stream++) await load.#addWorker(portOf(stream), stream);
-    for (let at = 0; at < PUBLISHERS_PER_NODE * servers.nodes.length; at++) await load.#addPublisher(portOf(at), at);
+    const urlOf = (number: number): string => servers.urls[number % servers.nodes.length]!;
+    for (let stream = 0; stream < plan.streams; stream++) await load.#addWorker(urlOf(stream), stream);
+    for (let at = 0; at < PUBLISHERS_PER_NODE * servers.nodes.length; at++) await load.#addPublisher(urlOf(at), at);
     return load;
   }
 
@@ -60,8 +62,9 @@ export class ApplicationLoad {
     const latencies: Latencies = (this.#latencies = { acks: [], deliveries: [] });
     this.#run = { first: this.#sent, startMs: performance.now() };
     while (this.#sent < end) {
-      while (this.#sent < end && this.#lateMs(this.#sent) >= 0) this.#publish(this.#sent++);
-      for (const publisher of this.#publishers) publisher.flush();
+      const due = this.#publishers.map((): number[] => []);
+      while (this.#sent < end && this.#lateMs(this.#sent) >= 0) due[this.#random.below(due.length)]!.push(this.#sent++);
+      for (const [publisher, numbers] of due.entries()) this.#publish(publisher, numbers);
       await sleep(1);
     }
     await waitFor('the last answers', () => Math.min(latencies.acks.length, latencies.deliveries.length) >= count);
@@ -77,44 +80,43 @@ export class ApplicationLoad {
     return performance.now() - this.#run.startMs - ((number - this.#run.first) * 1000) / this.#plan.rate;
   }
 
-  #publish(number: number): void {
-    const random = this.#random;
-    const publisher = random.below(this.#publishers.length);
-    this.#publishers[publisher]!.publish(
-      `s${random.below(this.#plan.streams)}.customer.${random.below(SUBJECTS_PER_STREAM)}`,
-      {
-        reply: `acks.${publisher}.${number}`,
-        header: `Nats-Msg-Id: order-${number}`,
-        payload: `${number} `.padEnd(PAYLOAD_BYTES, 'x'),
-      },
-    );
+  #publish(publisher: number, numbers: readonly number[]): void {
+    const [random, client] = [this.#random, this.#publishers[publisher]!];
+    client.together(() => {
+      for (const number of numbers) {
+        const subject = `s${random.below(this.#plan.streams)}.customer.${random.below(SUBJECTS_PER_STREAM)}`;
+        const options = { reply: `acks.${publisher}.${number}`, headers: `Nats-Msg-Id: order-${number}` };
+        client.publish(subject, `${number} `.padEnd(PAYLOAD_BYTES, 'x'), options);
+      }
+    });
   }
 
-  async #addPublisher(port: number, number: number): Promise<void> {
+  async #addPublisher(url: string, number: number): Promise<void> {
     const inbox = `acks.${number}.`;
-    const publisher = await LineClient.open(port, `${inbox}*`, ({ subject, payload }) => {
+    const publisher = await RawClient.connect(url, WITHOUT_503);
+    publisher.listen(`${inbox}*`, ({ subject, payload }) => {
       if (payload.includes('"error"')) throw new Error(`a publish failed: ${payload}`);
       this.#latencies.acks.push(this.#lateMs(Number(subject.slice(inbox.length))));
     });
     this.#publishers.push(publisher);
   }
 
-  async #addWorker(port: number, stream: number): Promise<void> {
+  async #addWorker(url: string, stream: number): Promise<void> {
     const inbox = `worker.${stream}`;
+    const worker = await RawClient.connect(url, WITHOUT_503);
     let received = 0;
     const pull = (): void => {
-      worker.publish(`$JS.API.CONSUMER.MSG.NEXT.S${stream}.worker`, { reply: inbox, payload: PULL });
+      worker.publish(`$JS.API.CONSUMER.MSG.NEXT.S${stream}.worker`, PULL, { reply: inbox });
     };
-    const worker = await LineClient.open(port, inbox, ({ reply, payload }) => {
+    worker.listen(inbox, ({ replyTo, payload }) => {
       // A status ends a pull request, as when the consumer gets another leader.
-      if (reply === '' || ++received % PULL_BATCH === 0) pull();
-      if (reply === '') return;
+      if (replyTo === '' || ++received % PULL_BATCH === 0) pull();
+      if (replyTo === '') return;
       this.#latencies.deliveries.push(this.#lateMs(Number.parseInt(payload)));
-      worker.publish(reply, { payload: '+ACK' });
+      worker.publish(replyTo, '+ACK');
     });
     pull();
     pull();
-    worker.flush();
     this.#workers.push(worker);
   }
 }

@@ -1,4 +1,4 @@
-/** Owns the list of what `npm run bench` measures: the stream it needs, and how the load generator is called. */
+/** Owns the list of what the benchmark `throughput` measures: the stream it needs, and how the load generator is called. */
 import { type StreamConfig } from 'nats';
 import { BUCKET, CONSUMER_CASES } from './consumer-cases.ts';
 

@@ -1,11 +1,12 @@
 /**
- * `npm run bench:compare -- COMMIT [FILTER]`: runs the cases of `npm run bench` with the server as it is here and as it
+ * `npm run bench -- compare COMMIT [CASE…]`: runs the cases of `throughput` with the server as it is here and as it
  * was at COMMIT, in alternation, and prints ratios. The commit is built in a temporary folder.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { extractSources } from '../test/harness/releases.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const LOCK = 'package-lock.json';
@@ -22,10 +23,8 @@ function nameOf(commit: string): string {
 
 /** Builds the sources of `commit` in `directory`, with its own versions of packages if they differ from the current ones. */
 function buildAt(commit: string, directory: string): void {
-  const archive = `${directory}.tar`;
   mkdirSync(directory);
-  run('git', ['archive', `--output=${archive}`, commit], root);
-  run('tar', ['-xf', archive, '-C', directory], root);
+  extractSources(commit, directory);
   if (readFileSync(join(directory, LOCK)).equals(readFileSync(join(root, LOCK)))) {
     symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
   } else {
@@ -34,16 +33,16 @@ function buildAt(commit: string, directory: string): void {
   run('npm', ['run', '--silent', 'build'], directory);
 }
 
-const [commit, filter = ''] = process.argv.slice(2);
+const [commit, ...cases] = process.argv.slice(2);
 if (commit === undefined) {
-  console.error('usage: npm run bench:compare -- COMMIT [FILTER]');
+  console.error('usage: npm run bench -- compare COMMIT [CASE…]');
   process.exit(2);
 }
 let name: string;
 try {
   name = nameOf(commit);
 } catch {
-  console.error(`bench:compare: there is no commit "${commit}"`);
+  console.error(`there is no commit "${commit}"`);
   process.exit(2);
 }
 const temporary = mkdtempSync(join(tmpdir(), 'millrace-compare-'));
@@ -57,7 +56,7 @@ try {
     BASE: join(directory, 'bin', 'millrace'),
     BASE_NAME: name.slice(0, 7),
   };
-  run(process.execPath, ['--import', 'tsx', join(root, 'bench', 'run.ts'), filter], root, env);
+  run(process.execPath, ['--import', 'tsx', join(root, 'bench', 'throughput.ts'), ...cases], root, env);
 } finally {
   rmSync(temporary, { recursive: true, force: true });
 }

@@ -1,4 +1,4 @@
-/** Owns what `npm run bench` measures of consumers: pulling, replays, many consumers of one stream, watchers, creating them. */
+/** Owns what `throughput` measures of consumers: pulling, replays, many consumers of one stream, watchers, creating them. */
 import { RetentionPolicy } from 'nats';
 import type { BenchCase, ConsumerRequest } from './cases.ts';
 

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:consumers`: what ten thousand consumers on one node cost, a thousand on each stream. How fast they are
+ * `npm run bench -- consumers`: what ten thousand consumers on one node cost, a thousand on each stream. How fast they are
  * created, what they hold in memory and use while nothing happens, how fast a stream with a thousand of them can be
  * published into, and how soon all is back after `kill -9`. SCALE (default 1) multiplies the number of streams.
  */

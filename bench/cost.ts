@@ -1,5 +1,5 @@
 /**
- * `npm run bench:cost -- [LOAD…] [--quick] [--sites] [--node-option=OPTION]`: what one unit of work costs, counted
+ * `npm run bench -- cost [LOAD…] [--quick] [--sites] [--node-option=OPTION]`: what one unit of work costs, counted
  * instead of timed, so that other load on the machine doesn't change the result.
  *
  * Instructions need Linux and Valgrind, and `--quick` leaves them out. `--sites` lists the functions that allocate most.

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:failover [PART…]`: what a publisher and a worker at another node notice when the leader of their stream
+ * `npm run bench -- failover [PART…]`: what a publisher and a worker at another node notice when the leader of their stream
  * changes, and whether it changes without need. TRIES (default 20) changes of each kind; SECONDS (default 60) of calm.
  *
  * | Part | What happens |
@@ -10,12 +10,15 @@
  * | distant | a round trip between nodes takes 80 ms |
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { waitFor } from '../test/harness/wait-for.ts';
+import { connect } from '@nats-io/transport-node';
 import type { ServerProcess, Servers } from '../test/harness/server-process.ts';
-import { CuttableNetwork } from '../test/trials/cuttable-network.ts';
+import { waitFor } from '../test/harness/wait-for.ts';
+import { limitProcessorTime } from '../test/rig/clusters/cgroups.ts';
+import { Network } from '../test/rig/clusters/network.ts';
+import { OUTAGES, type Outage } from '../test/rig/faults/outages.ts';
+import { streamConfig, StreamLoad, type Mark } from '../test/rig/loads/stream-load.ts';
+import { SteadyClient } from '../test/rig/steady-client.ts';
 import { contest, leaderOf, median, type Contestant, type Result } from './contest.ts';
-import { FailoverClients, type Observed } from './failover-clients.ts';
-import { limitProcessorTime } from './processor-group.ts';
 
 const TRIES = Number(process.env['TRIES'] ?? 20);
 const SECONDS = Number(process.env['SECONDS'] ?? 60);
@@ -29,51 +32,81 @@ const ROUND_TRIP_MS = 80;
 const WARM_UP_MS = Number(process.env['WARM_UP_MS'] ?? 3_000);
 /** A planned change is observed for this long after the next leader is known. */
 const AFTERMATH_MS = 500;
+const PUBLISH_EVERY_MS = 10;
+/** After the last ack, the worker has this long for the remaining jobs. It is less than the ack wait. */
+const LAST_JOBS_MS = 5_000;
 
 /** Takes the leader away. Resolves with the function that brings it back. */
-type Change = (
-  leader: ServerProcess,
-  at: Contestant,
-) => Promise<() => Promise<void> | void> | (() => Promise<void> | void);
+type Change = (leader: ServerProcess, at: Contestant) => Promise<() => void>;
 
-const network = new CuttableNetwork();
-const relayed = { relay: (node: string, port: number) => network.relay(node, port) };
-
-function restart(node: ServerProcess): Promise<void> {
-  node.start();
-  return node.ready();
+/** A publisher without ids or repetitions and a worker, on one connection of the official client with its defaults. */
+interface Clients {
+  readonly load: StreamLoad;
+  /** Forgets what was observed until now. */
+  mark(): Mark;
+  /** Stops and closes the clients. Without `settles`, it doesn't wait for the last jobs, so `wasted` may be too high. */
+  finish(mark: Mark, settles: boolean): Promise<Observed>;
 }
 
-const kill: Change = (leader) => {
-  const killed = leader.kill('SIGKILL');
-  return () => killed.then(() => restart(leader));
-};
+/** Times count from the mark. */
+interface Observed {
+  /** Until a message that was published after the mark was acknowledged, and until one was delivered. */
+  readonly nextAckMs: number;
+  readonly nextDeliveryMs: number;
+  readonly ackPauseMs: number;
+  readonly deliveryPauseMs: number;
+  /** Publishes that were refused or not answered. */
+  readonly failed: number;
+  /** Acknowledged messages that were delivered more than once, or not at all. */
+  readonly wasted: number;
+}
 
-const freeze: Change = ({ pid }) => {
-  process.kill(pid!, 'SIGSTOP');
-  return () => void process.kill(pid!, 'SIGCONT');
-};
-
-const blackHole: Change = ({ name }) => {
-  network.cut(name);
-  return () => {
-    network.heal();
+/** Resolves when the first job was delivered. */
+async function startClients({ url }: ServerProcess, stream: string, pauseMs: number): Promise<Clients> {
+  const connection = await connect({ servers: url, ignoreClusterUpdates: true });
+  const client = new SteadyClient();
+  const load = await StreamLoad.open(client, {
+    stream,
+    publishers: [connection],
+    workers: [connection],
+    publishes: 'once',
+    pauseMs,
+  });
+  load.startPublishing();
+  await load.progress(1);
+  return {
+    load,
+    mark() {
+      client.takeTally();
+      load.restartCounts();
+      return load.mark();
+    },
+    async finish(mark, settles) {
+      await load.stop(settles ? LAST_JOBS_MS : 0);
+      load.stopWorkers();
+      await connection.flush();
+      await connection.close();
+      const { acksMs, deliveriesMs } = load.since(mark);
+      return {
+        nextAckMs: Math.min(...acksMs),
+        nextDeliveryMs: Math.min(...deliveriesMs),
+        ackPauseMs: load.pauses!.publishes.ms,
+        deliveryPauseMs: load.pauses!.deliveries.ms,
+        failed: client.tally.failures.length,
+        wasted: load.redeliveries + load.ledger.undelivered().length,
+      };
+    },
   };
-};
+}
+
+function by(outage: Outage, network?: Network): Change {
+  return (leader, { servers }) => outage.begin(leader, { nodes: servers.nodes, network });
+}
 
 const stepDown: Change = async (_leader, { connection }) => {
   await connection.request(`$JS.API.STREAM.LEADER.STEPDOWN.${STREAM}`, '', { timeout: 5_000 });
   return () => undefined;
 };
-
-const stop: Change = async (leader) => {
-  await leader.kill('SIGTERM');
-  return () => restart(leader);
-};
-
-async function addStream({ jsm }: Contestant, name: string): Promise<void> {
-  await waitFor(`stream ${name}`, () => jsm.streams.add({ name, subjects: [name], num_replicas: 3 }));
-}
 
 async function isWhole({ jsm, servers }: Contestant): Promise<boolean> {
   const { cluster } = await jsm.streams.info(STREAM);
@@ -86,24 +119,21 @@ async function observe(at: Contestant, change: Change, isPlanned: boolean, numbe
   await waitFor('all replicas being current', () => isWhole(at));
   const leader = await leaderOf(STREAM, at);
   const entry = at.servers.nodes.filter((node) => node !== leader)[number % 2]!;
-  const clients = await FailoverClients.start(entry.url, STREAM);
-  try {
-    // Not in step with heartbeats, which would give each election the same time.
-    await delay(WARM_UP_MS + Math.random() * 100);
-    clients.mark();
-    const undo = await change(leader, at);
-    if (isPlanned) await delay(AFTERMATH_MS);
-    await waitFor('an ack and a delivery', () => clients.hasRecovered);
-    const observed = await clients.finish(isPlanned);
-    await undo();
-    return observed;
-  } finally {
-    await clients.close();
-  }
+  const clients = await startClients(entry, STREAM, PUBLISH_EVERY_MS);
+  // Not in step with heartbeats, which would give each election the same time.
+  await delay(WARM_UP_MS + Math.random() * 100);
+  const mark = clients.mark();
+  const undo = await change(leader, at);
+  if (isPlanned) await delay(AFTERMATH_MS);
+  await clients.load.progress(1, { mark });
+  const observed = await clients.finish(mark, isPlanned);
+  undo();
+  await leader.ready();
+  return observed;
 }
 
 async function observeAll(at: Contestant, change: Change, isPlanned: boolean): Promise<Observed[]> {
-  await addStream(at, STREAM);
+  await waitFor('the stream', () => at.jsm.streams.add(streamConfig(STREAM) as { name: string }));
   const all: Observed[] = [];
   for (let number = 0; number < TRIES; number++) all.push(await observe(at, change, isPlanned, number));
   return all;
@@ -175,42 +205,44 @@ async function sumOfTerms({ nodes }: Servers): Promise<number> {
 async function calm(at: Contestant, hamper: () => () => void): Promise<Result[]> {
   const { nodes } = at.servers;
   const streams = Array.from({ length: CALM_STREAMS }, (_, number) => `CALM${number}`);
-  const clients: FailoverClients[] = [];
+  const clients: Clients[] = [];
   for (const [number, stream] of streams.entries()) {
-    await addStream(at, stream);
-    clients.push(await FailoverClients.start(nodes[number % nodes.length]!.url, stream, CALM_PUBLISH_EVERY_MS));
+    clients.push(await startClients(nodes[number % nodes.length]!, stream, CALM_PUBLISH_EVERY_MS));
   }
   await delay(WARM_UP_MS);
   const before = await sumOfTerms(at.servers);
-  for (const each of clients) each.mark();
+  const marks = clients.map((each) => each.mark());
   const relieve = hamper();
   await delay(SECONDS * 1000);
   relieve();
-  const all = await Promise.all(clients.map((each) => each.finish(true)));
-  await Promise.all(clients.map((each) => each.close()));
+  const all = await Promise.all(clients.map((each, number) => each.finish(marks[number]!, true)));
   return [['elections', String((await sumOfTerms(at.servers)) - before)], ...harm(all)];
 }
 
 async function throughRelays(
   title: string,
   delayMs: number,
-  measure: (at: Contestant) => Promise<Result[]>,
+  measure: (at: Contestant, network: Network) => Promise<Result[]>,
 ): Promise<void> {
-  network.delayMs = delayMs;
+  const network = new Network(delayMs);
   const identified = (at: Contestant): Promise<Result[]> => {
     if (delayMs === 0) network.identify(at.servers.nodes);
-    return measure(at);
+    return measure(at, network);
   };
-  await contest(title, identified, 3, relayed);
+  await contest(title, identified, 3, { relay: network.relay }).finally(() => {
+    network.close();
+  });
 }
 
 const PARTS: Record<string, () => Promise<void>> = {
-  killed: () => contest(`leader killed, ${TRIES} times`, (at) => failures(at, kill)),
-  frozen: () => contest(`leader frozen, ${TRIES} times`, (at) => failures(at, freeze)),
-  'black-holed': () => throughRelays(`leader black-holed, ${TRIES} times`, 0, (at) => failures(at, blackHole)),
+  killed: () => contest(`leader killed, ${TRIES} times`, (at) => failures(at, by(OUTAGES.kill))),
+  frozen: () => contest(`leader frozen, ${TRIES} times`, (at) => failures(at, by(OUTAGES.freeze))),
+  'black-holed': () =>
+    throughRelays(`leader black-holed, ${TRIES} times`, 0, (at, network) => failures(at, by(OUTAGES.cut, network))),
   'step-down': () =>
     contest(`leader steps down, ${TRIES} times`, async (at) => harm(await observeAll(at, stepDown, true))),
-  stop: () => contest(`leader is stopped, ${TRIES} times`, async (at) => harm(await observeAll(at, stop, true))),
+  stop: () =>
+    contest(`leader is stopped, ${TRIES} times`, async (at) => harm(await observeAll(at, by(OUTAGES.stop), true))),
   starved: () =>
     contest(`${STARVED_CORES * 100} % of a core for three nodes, ${SECONDS} s`, (at) =>
       calm(at, () =>
@@ -229,8 +261,4 @@ const PARTS: Record<string, () => Promise<void>> = {
 const chosen = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PARTS);
 const unknown = chosen.find((name) => !Object.hasOwn(PARTS, name));
 if (unknown !== undefined) throw new Error(`no part is called ${unknown}; there are ${Object.keys(PARTS).join(', ')}`);
-try {
-  for (const name of chosen) await PARTS[name]!();
-} finally {
-  network.close();
-}
+for (const name of chosen) await PARTS[name]!();

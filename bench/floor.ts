@@ -1,5 +1,5 @@
 /**
- * `PEER=/path/to/nats-server npm run bench:floor`: awaited publishes on Millrace, on the reference server with the same
+ * `PEER=/path/to/nats-server npm run bench -- floor`: awaited publishes on Millrace, on the reference server with the same
  * `sync_interval`, and on a bare server (bare-server.ts), in alternation. The bare server shows what Node.js, gRPC and
  * the disk allow on this machine, and so how much of a publish is Millrace's own work.
  */

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:jobs [order|gets]`: the cost of order by key and of linearizable reads, on three nodes with the official
+ * `npm run bench -- jobs [order|gets]`: the cost of order by key and of linearizable reads, on three nodes with the official
  * JavaScript client. Cases run in alternation, and the median counts.
  *
  * RUN_SECONDS (default 5): length of a run. RUNS (default 3). KEYS (default 1000). WORKERS (default 20). IN_FLIGHT (default

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:large [purge|subjects]`: one large stream on one node. `purge`: every form of purge over a million
+ * `npm run bench -- large [purge|subjects]`: one large stream on one node. `purge`: every form of purge over a million
  * messages, and how long another client waits for an answer meanwhile. `subjects`: ten million messages on a million
  * subjects: memory, what questions about many subjects cost, and how soon the stream answers after `kill -9`.
  * SCALE (default 1) multiplies the number of messages and subjects.

@@ -1,12 +1,13 @@
 /**
- * `npm run bench:memory`: what a node holds in memory. With a million small messages stored on three replicas, and while
+ * `npm run bench -- memory`: what a node holds in memory. With a million small messages stored on three replicas, and while
  * a publisher sends as fast as it can and neither reads nor waits for acknowledgements. What it was acknowledged must be
  * stored. SCALE (default 1) multiplies the number of messages.
  */
 import { once } from 'node:events';
-import { connect as dial, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { waitFor } from '../test/harness/wait-for.ts';
+import { RawClient } from '../test/rig/raw-client.ts';
 import { contest, leaderOf, residentMiB, type Contestant, type Result } from './contest.ts';
 import { runLoad } from './load-generator.ts';
 
@@ -28,12 +29,9 @@ interface Flood {
 }
 
 /** Publishes without reading for a while, then reads what there is. */
-async function flood(port: number, at: Contestant): Promise<Flood> {
-  const socket = dial(port, '127.0.0.1');
-  await once(socket, 'connect');
-  socket.on('error', () => undefined);
-  socket.pause();
-  socket.write('CONNECT {"verbose":false,"pedantic":false}\r\nSUB flood.acks 1\r\n');
+async function flood(url: string, at: Contestant): Promise<Flood> {
+  const socket = (await RawClient.connect(url)).detach().pause();
+  socket.write('SUB flood.acks 1\r\n');
   const peak = at.servers.nodes.map(() => 0);
   const ended = performance.now() + FLOOD_MS;
   const writing = writeUntil(ended, socket);
@@ -46,7 +44,7 @@ async function flood(port: number, at: Contestant): Promise<Flood> {
   return { peakMiB: peak, acked: await countAcks(socket) };
 }
 
-async function writeUntil(endMs: number, socket: Socket): Promise<void> {
+async function writeUntil(endMs: number, socket: Duplex): Promise<void> {
   const publish = `PUB ${SUBJECT} flood.acks ${MESSAGE_BYTES}\r\n${'x'.repeat(MESSAGE_BYTES)}\r\n`;
   const chunk = Buffer.from(publish.repeat(CHUNK));
   while (performance.now() < endMs && !socket.destroyed) {
@@ -54,11 +52,11 @@ async function writeUntil(endMs: number, socket: Socket): Promise<void> {
   }
 }
 
-async function countAcks(socket: Socket): Promise<number> {
+async function countAcks(socket: Duplex): Promise<number> {
   let acked = 0;
   let rest = '';
   let lastMs = performance.now();
-  socket.on('data', (bytes) => {
+  socket.on('data', (bytes: Buffer) => {
     lastMs = performance.now();
     const text = rest + bytes.toString('latin1');
     const lines = text.split('\r\n');
@@ -78,8 +76,9 @@ await contest(`${MESSAGES} messages of ${MESSAGE_BYTES} B, 3 replicas`, async (a
   await runLoad('js', leader.port, SUBJECT, MESSAGES, MESSAGE_BYTES, IN_FLIGHT);
   const before = (await at.jsm.streams.info(STREAM)).state.messages;
   const full = await residentMiB(at.servers);
-  const { peakMiB, acked } = await flood(leader.port, at);
+  const { peakMiB, acked } = await flood(leader.url, at);
   const stored = (await at.jsm.streams.info(STREAM)).state.messages - before;
+  if (acked > stored) process.exitCode = 1;
   return [
     ['resident per node, empty', `${empty.join(', ')} MiB`],
     ['resident per node, with the messages', `${full.join(', ')} MiB`],

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:mqtt -- [options]`: MQTT with Millrace, beside the brokers that PEER=/path/to/nats-server and
+ * `npm run bench -- mqtt [options]`: MQTT with Millrace, beside the brokers that PEER=/path/to/nats-server and
  * MOSQUITTO=/usr/sbin/mosquitto name. Each run has fresh servers. The brokers alternate, and the table shows medians.
  *
  *     --cases A,B      one, hundred, qos1, reconnect, crowd; default: these. Also: reconnect-clean

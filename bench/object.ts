@@ -1,5 +1,5 @@
 /**
- * `npx tsx bench/object.ts`: an object of 100 kB in chunks of 9 bytes, stored on one node by both generations of the
+ * `npm run bench -- object`: an object of 100 kB in chunks of 9 bytes, stored on one node by both generations of the
  * official JavaScript client. The later one awaits each chunk. With PEER=/path/to/nats-server, that takes turns with
  * Millrace.
  */

@@ -2,7 +2,7 @@
  * Measures the core alone: three members in one process, no disk, no wire, everything durable at once. What is left is
  * what Raft itself costs per entry, sealing and checking records included.
  *
- *     npx tsx bench/raft-core.ts [seconds per line]
+ *     npm run bench -- raft-core [seconds per line]
  */
 import { performance } from 'node:perf_hooks';
 import type { NodeId } from '../src/base/brand.ts';

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:scale`: what a thousand replicated streams on three nodes cost. How fast they are created, what they
+ * `npm run bench -- scale`: what a thousand replicated streams on three nodes cost. How fast they are created, what they
  * use while nothing happens, and how soon the first publish is acknowledged after all nodes were killed at once.
  * SCALE (default 1) multiplies the number of streams.
  */

@@ -1,9 +1,8 @@
-/** `npm run bench:sizing`: the heap and buffers that one node retains for each subject, id, consumer and so on. */
-import { once } from 'node:events';
-import { connect as connectSocket } from 'node:net';
+/** `npm run bench -- sizing`: the heap and buffers that one node retains for each subject, id, consumer and so on. */
 import { connect, headers } from 'nats';
 import { startServers } from '../test/harness/server-process.ts';
-import { RetentionMeter } from '../test/soak/retained.ts';
+import { RetentionMeter } from '../test/rig/checkers/retained.ts';
+import { RawClient } from '../test/rig/raw-client.ts';
 
 const MESSAGES = 50_000;
 const AT_ONCE = 1000;
@@ -39,9 +38,9 @@ async function times(count: number, task: (number: number) => Promise<unknown>):
 }
 
 async function client(commands: string): Promise<void> {
-  const socket = connectSocket(servers.first.port, '127.0.0.1').unref();
-  socket.on('error', () => undefined).write(`CONNECT {"verbose":false}\r\n${commands}PING\r\n`);
-  for (let data = ''; !data.includes('PONG');) data = String((await once(socket, 'data'))[0]);
+  const raw = await RawClient.connect(servers.first.url);
+  raw.send(commands);
+  await raw.flush();
 }
 
 async function receiveWithoutAcks(): Promise<void> {

@@ -3,8 +3,8 @@
  * three messages for each of its streams, of which the last asks for an ack. The next round follows all acks, so the
  * server can't merge the batches of a stream.
  */
-import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { RawClient } from '../test/rig/raw-client.ts';
 
 export const PAYLOAD_BYTES = 100;
 /** The subjects of a stream are `s<stream>.<group>.<key>`. */
@@ -21,25 +21,22 @@ interface Round {
 
 export class SmallBatches {
   published = 0;
-  readonly #socket: Socket;
+  readonly #socket: Duplex;
   readonly #rounds: readonly Round[];
   readonly #acksPerRound: number;
   #next = 0;
 
-  private constructor(socket: Socket, streams: readonly number[]) {
-    const inbox = `a${socket.localPort}`;
+  private constructor(socket: Duplex, streams: readonly number[]) {
+    const inbox = `a${streams[0]}`;
     this.#socket = socket;
     this.#rounds = buildRounds(streams, inbox);
     this.#acksPerRound = streams.length;
-    socket.write(`CONNECT {"verbose":false}\r\nSUB ${inbox} 1\r\n`);
+    socket.write(`SUB ${inbox} 1\r\n`);
   }
 
-  static async open(port: number, streams: readonly number[]): Promise<SmallBatches> {
-    const socket = connect({ port, host: '127.0.0.1', noDelay: true });
-    await once(socket, 'data');
-    // An error is followed by 'close'.
-    socket.on('error', () => undefined);
-    return new SmallBatches(socket, streams);
+  /** No two publishers at a server may begin with the same stream, whose number names their inbox. */
+  static async open(url: string, streams: readonly number[]): Promise<SmallBatches> {
+    return new SmallBatches((await RawClient.connect(url)).detach(), streams);
   }
 
   /** Publishes whole rounds until `published` has reached `total`. Rejects if a message is refused or the server ends. */

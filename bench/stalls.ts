@@ -1,13 +1,14 @@
 /**
- * `npm run bench:stalls [keys|crowd]`: the most processor time that one node's event loop uses during a PING, while it
+ * `npm run bench -- stalls [keys|crowd]`: the most processor time that one node's event loop uses during a PING, while it
  * handles requests whose work follows the size of something. `keys`: a stream with 5,000,000 subjects. `crowd`: 10,000
- * consumers, 2,000 streams and 2,000 connections. Fails above 50 ms. SCALE (default 1) multiplies these numbers.
+ * consumers, 2,000 streams and 2,000 connections. SCALE (default 1) multiplies these numbers. Fails if a stall is
+ * longer than five yardsticks.
  */
-import { once } from 'node:events';
-import { connect as connectSocket } from 'node:net';
 import { connect, type NatsConnection } from 'nats';
 import { startServers, type ServerProcess } from '../test/harness/server-process.ts';
 import { StallProbe } from '../test/harness/stall-probe.ts';
+import { RawClient } from '../test/rig/raw-client.ts';
+import { MAX_STALL_YARDSTICKS, yardstickMs } from '../test/rig/yardstick.ts';
 import { times } from './contest.ts';
 import { runLoad } from './load-generator.ts';
 
@@ -17,7 +18,6 @@ const CONSUMERS = Math.round(10_000 * SCALE);
 const STREAMS = Math.round(2_000 * SCALE);
 const CONNECTIONS = Math.round(2_000 * SCALE);
 const SUBSCRIPTIONS_EACH = 50;
-const MAX_STALL_MS = 50;
 const AT_ONCE = 20;
 const TIMEOUT_MS = 300_000;
 /** Errors come in the first bytes of an answer. Parsing all of a long one would take the processor from the server. */
@@ -86,11 +86,8 @@ function crowdSteps(client: Client): Step[] {
   const stream = (name: string): Promise<void> =>
     client.api(`STREAM.CREATE.${name}`, { name, subjects: [`${name}.>`] });
   const subscriber = async (number: number): Promise<void> => {
-    const socket = connectSocket(client.node.port, '127.0.0.1').unref();
     const subscriptions = Array.from({ length: SUBSCRIPTIONS_EACH }, (_, sid) => `SUB u.${number}.${sid} ${sid}\r\n`);
-    socket.on('error', () => undefined).write(`CONNECT {"verbose":false}\r\n${subscriptions.join('')}`);
-    await once(socket, 'data');
-    socket.on('data', (data: Buffer) => data.includes('PING') && socket.write('PONG\r\n'));
+    (await RawClient.connect(client.node.url)).send(subscriptions.join(''));
   };
   const consumer = (number: number): Promise<void> =>
     client.consumer('C', `c${number}`, { filter_subject: `C.${number}` });
@@ -126,15 +123,16 @@ async function measure(steps: (client: Client) => Step[]): Promise<void> {
   const connection = await connect({ servers: servers.urls });
   try {
     await probe.take();
-    console.log(row('', 'stall', 'took', 'resident'));
+    console.log(row('', 'stall', 'yardsticks', 'took', 'resident'));
     for (const [name, run] of steps(new Client(servers.first, connection))) {
       const begin = performance.now();
       await run();
       const tookMs = performance.now() - begin;
       const stallMs = await probe.take();
+      const stall = stallMs / yardstickMs();
       const resident = `${Math.round((await servers.first.residentBytes()) / 2 ** 20)} MiB`;
-      console.log(row(name, `${stallMs.toFixed(0)} ms`, `${tookMs.toFixed(0)} ms`, resident));
-      if (stallMs > MAX_STALL_MS) process.exitCode = 1;
+      console.log(row(name, `${stallMs.toFixed(0)} ms`, stall.toFixed(1), `${tookMs.toFixed(0)} ms`, resident));
+      if (stall > MAX_STALL_YARDSTICKS) process.exitCode = 1;
     }
   } finally {
     await Promise.all([probe.stop(), connection.close()]);

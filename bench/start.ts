@@ -1,5 +1,5 @@
 /**
- * `npm run bench:start`: the processor time until a server with JetStream and an empty store greets a client, beside
+ * `npm run bench -- start`: the processor time until a server with JetStream and an empty store greets a client, beside
  * Node.js with nothing but a listener, and with PEER=/path/to/nats-server beside the reference server. Linux only.
  */
 import { spawn } from 'node:child_process';

@@ -1,10 +1,11 @@
 /**
- * `npm run bench:workload`: latencies and costs of an application's load (application-load.ts), on fresh clusters in
+ * `npm run bench -- workload`: latencies and costs of an application's load (application-load.ts), on fresh clusters in
  * alternation. The counts for each message are steady where times are not. bench/README.md has the options.
  */
 import { readFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import { startServers, type ServerOptions, type ServerProcess } from '../test/harness/server-process.ts';
+import { metricsOf } from '../test/rig/clusters/local-nodes.ts';
 import { ApplicationLoad, type LoadPlan } from './application-load.ts';
 import { median, sumOf } from './contest.ts';
 
@@ -37,8 +38,8 @@ async function writeCalls({ pid }: ServerProcess): Promise<number> {
 }
 
 /** NaN for the reference server, which has no such metric. */
-async function syncs({ monitorPort }: ServerProcess): Promise<number> {
-  const metrics = await (await fetch(`http://127.0.0.1:${monitorPort}/metrics`)).text();
+async function syncs(node: ServerProcess): Promise<number> {
+  const metrics = await metricsOf(node);
   return Number(/^millrace_fsync_duration_seconds_count\S* (\d+)/m.exec(metrics)?.[1]);
 }
 

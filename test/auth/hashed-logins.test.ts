@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { hashSync } from 'bcryptjs';
 import { silentLogger } from '../../src/base/logger.ts';
 import { BcryptThreads } from '../../src/auth/login/bcrypt-threads.ts';
-import { RawClient } from '../conformance/raw-client.ts';
+import { RawClient } from '../rig/raw-client.ts';
 import { needsProc } from '../harness/needs-proc.ts';
 import { withServers } from '../harness/server-process.ts';
 

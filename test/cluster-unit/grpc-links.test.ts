@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FRAME, type LinkName } from '../../src/cluster/links.ts';
 import { HAS_IPV6 } from '../harness/has-ipv6.ts';
+import { Relay } from '../rig/relay.ts';
 import { nodeId, startLinks, until, type LinkedNode } from './link-harness.ts';
-import { StallingRelay } from './stalled-relay.ts';
 
 const n1 = nodeId('n1');
 const n2 = nodeId('n2');
@@ -140,16 +140,16 @@ test('after an invalid frame the link is closed, and the node may connect again'
 test('if a network drops all packets without an error, the peer counts as down after a silence, and no frame is lost when it returns', async () => {
   const a = await startLinks('n1');
   const b = await startLinks('n2');
-  const relay = await StallingRelay.start(Number(b.address.split(':')[1]));
+  const relay = await Relay.to(Number(b.address.split(':')[1]));
   try {
-    a.links.connect(n2, relay.address);
+    a.links.connect(n2, `127.0.0.1:${relay.port}`);
     await until('both are up', () => a.links.isUp(n2) && b.links.isUp(n1));
-    relay.stall();
+    relay.hold();
     assert.ok(b.links.send(n1, 'traffic', 40, Buffer.from('held')));
     await until('the silent peer counts as away', () => !a.links.isUp(n2));
     assert.ok((a.links.lastContactMs(n2) ?? 0) > 1000);
     assert.equal(a.links.send(n2, 'control', FRAME.raft, Buffer.from('outdated')), false);
-    relay.resume();
+    relay.release();
     await until('the frame arrives', () => a.heard.length === 4);
     assert.deepEqual(a.heard, ['up n2', 'stalled n2', 'resumed n2', 'n2 40:held']);
   } finally {

@@ -1,7 +1,7 @@
 /** Tests consumers on a real cluster while their leader changes: every waiting pull request gets an answer. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { RawClient, type Subscription } from '../conformance/raw-client.ts';
+import { RawClient, type Subscription } from '../rig/raw-client.ts';
 import { startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 

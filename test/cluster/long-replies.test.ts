@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { AckPolicy, connect, type JsMsg, type NatsConnection } from 'nats';
-import { RawClient, type Reply } from '../conformance/raw-client.ts';
+import { RawClient, type Reply } from '../rig/raw-client.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';

@@ -3,13 +3,13 @@
  * connection, and publishes keep their order.
  */
 import assert from 'node:assert/strict';
-import { connect as dial, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { PATIENT } from '../harness/patience.ts';
 import type { ServerProcess } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { RawClient } from '../rig/raw-client.ts';
 import { FAMILIES, type Client } from './client-families.ts';
 import { readAll, withNodes } from './real-nodes.ts';
 
@@ -26,29 +26,26 @@ const PAUSE_MS = 5;
 class SteadyPublisher {
   published = 0;
   answered = 0;
-  ended = false;
-  readonly #socket: Socket;
+  readonly #client: RawClient;
 
-  constructor({ port }: ServerProcess) {
-    this.#socket = dial({ host: '127.0.0.1', port });
-    this.#socket.on('data', (chunk) => {
-      const answers = chunk.toString('latin1').split('"seq":').length - 1;
-      this.answered += answers;
-      if (answers > 0) {
-        void delay(THINKING_MS).then(() => {
-          this.#publish();
-        });
-      }
+  constructor(client: RawClient) {
+    this.#client = client;
+    client.listen('inbox.*', ({ payload }) => {
+      if (!payload.includes('"seq":')) return;
+      this.answered++;
+      setTimeout(() => {
+        this.#publish();
+      }, THINKING_MS);
     });
-    this.#socket.on('error', () => undefined);
-    this.#socket.on('close', () => (this.ended = true));
-    this.#socket.write('CONNECT {"verbose":false,"headers":true,"no_responders":true}\r\nSUB inbox.* 1\r\n');
     this.#publish();
   }
 
+  get ended(): boolean {
+    return this.#client.closed;
+  }
+
   #publish(): void {
-    if (this.ended || this.#socket.readableEnded) return;
-    this.#socket.write(`PUB s.x inbox.${++this.published} 1\r\nx\r\n`);
+    if (!this.ended) this.#client.publish('s.x', 'x', { reply: `inbox.${++this.published}` });
   }
 }
 
@@ -92,7 +89,7 @@ test('planned stops', (t) =>
         // On a busy machine, a client may send its next publish just as the server closes the connection. This should
         // not happen every time.
         while (unanswered.length < TRIES && unanswered.at(-1) !== 0) {
-          const client = new SteadyPublisher(node);
+          const client = new SteadyPublisher(await RawClient.connect(node.url));
           await waitFor('answers', () => client.answered > 3);
           assert.equal(await node.kill(signal), 0);
           await waitFor('the end of the connection', () => client.ended);

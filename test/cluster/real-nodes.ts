@@ -6,9 +6,11 @@ import { connect, type JetStreamManager, type JsMsg, type NatsConnection, type P
 import { PATIENT, REPEATED } from '../harness/patience.ts';
 import { startServers, type ServerOptions, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { SteadyClient } from '../rig/steady-client.ts';
 
 /** A publish whose leader dies gets no answer. After this time the client repeats it. */
 const PUBLISH_TIMEOUT_MS = 2000;
+const PUBLISH_PATIENCE_MS = 60_000;
 
 export interface RunningNodes {
   readonly servers: Servers;
@@ -49,7 +51,11 @@ export async function killLeader({ servers, asking }: RunningNodes, stream: stri
  */
 export function publishUntilAcked(connection: NatsConnection, subject: string, number: number): Promise<PubAck> {
   const js = connection.jetstream({ timeout: PUBLISH_TIMEOUT_MS });
-  return waitFor(`an ack for ${number}`, () => js.publish(subject, String(number), { msgID: `m-${number}` }));
+  return new SteadyClient({ patienceMs: PUBLISH_PATIENCE_MS }).publish(js, {
+    subject,
+    id: number,
+    payload: `${number}`,
+  });
 }
 
 /** Publishes the numbers 0, 1, 2, ... several at a time, and calls `onAck` with the number acknowledged so far. */

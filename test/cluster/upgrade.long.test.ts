@@ -6,7 +6,8 @@ import assert from 'node:assert/strict';
 import { cp, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
-import { connect, headers, RequestStrategy, StorageType, type NatsConnection, type PubAck } from 'nats';
+import { connect as connectLater } from '@nats-io/transport-node';
+import { connect, headers, RequestStrategy, type NatsConnection, type PubAck } from 'nats';
 import { LEVEL_OF } from '../../src/stream/apply-level.ts';
 import { nextBeat } from '../harness/pace.ts';
 import { PATIENT } from '../harness/patience.ts';
@@ -15,14 +16,15 @@ import { LAST_RELEASE, missingReleases, RELEASES, type Release } from '../harnes
 import { MILLRACE, startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { addDecidedStreams, changeLeaders, DECIDED_STREAMS, requestDecisions } from './decided-requests.ts';
-import { SteadyClients } from './steady-clients.ts';
+import { publishUntilAcked } from './real-nodes.ts';
+import { SteadyStream } from './steady-stream.ts';
 import { contentOf } from './store-content.ts';
 import { assertSettingWaits, assertSettingsWork, storeOldKeys } from './upgraded-settings.ts';
 import { LASTING_STREAMS, PICTURE, writeStore, type WorkInHand } from './written-store.ts';
 
 const REPLICATED = [
-  ['FILES', StorageType.File],
-  ['MEMORY', StorageType.Memory],
+  ['FILES', 'file'],
+  ['MEMORY', 'memory'],
 ] as const;
 
 /** The brackets matter: the log also has random ids, which may contain any three letters. */
@@ -198,22 +200,19 @@ describe('a cluster of the last release', { skip }, () => {
 
   test('nodes are upgraded one by one while clients are active, and all replicas stay equal', async () => {
     const servers = await startServers({ nodes: 3, binary });
-    const connection = await connect({ servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
-    const clients: SteadyClients[] = [];
+    const options = { servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 };
+    const [connection, loaded] = [await connect(options), await connectLater(options)];
+    const clients: SteadyStream[] = [];
     try {
-      const { streams } = await connection.jetstreamManager(PATIENT);
-      for (const [name, storage] of REPLICATED) {
-        await streams.add({ name, storage, subjects: [`${name}.>`], num_replicas: 3, allow_direct: true });
-      }
       await addDecidedStreams(connection);
-      for (const [name] of REPLICATED) clients.push(await SteadyClients.start(connection, name));
+      for (const [name, storage] of REPLICATED) clients.push(await SteadyStream.start(loaded, name, storage));
       for (const [at, node] of servers.nodes.entries()) {
-        await Promise.all(clients.map((each) => each.goOn(20)));
+        await Promise.all(clients.map((each) => each.progress(20)));
         await node.kill('SIGTERM');
         node.binary = MILLRACE;
         node.start();
         await node.ready();
-        await Promise.all(clients.map((each) => each.goOn(20)));
+        await Promise.all(clients.map((each) => each.progress(20)));
         if (node !== servers.nodes.at(-1)) await decideAmongBoth(servers, String(at));
       }
       for (const [at, [name]] of REPLICATED.entries()) {
@@ -222,8 +221,8 @@ describe('a cluster of the last release', { skip }, () => {
       for (const stream of DECIDED_STREAMS) await assertReplicas(servers, stream, new Map());
       for (const node of servers.nodes) assert.doesNotMatch(await node.log(), SIGN_OF_DAMAGE, node.name);
     } finally {
-      for (const each of clients) each.abandon();
-      await connection.close();
+      await Promise.allSettled(clients.map((each) => each.close()));
+      await Promise.all([connection.close(), loaded.close()]);
       await servers.stop('SIGKILL');
     }
   });
@@ -233,13 +232,11 @@ describe('a cluster of the last release', { skip }, () => {
     const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
     const connection = await connect({ servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
     const { streams } = await connection.jetstreamManager(PATIENT);
-    const js = connection.jetstream(PATIENT);
     const acked = new Map<number, number>();
     /** Stores and deletes messages. Then the nodes restart, after which their logs begin at a checkpoint. */
     const change = async (nodes: readonly ServerProcess[]): Promise<void> => {
       const numbers = Array.from({ length: 300 }, (_, at) => (acked.size === 0 ? 0 : 1000) + at);
-      const publish = (number: number): Promise<PubAck> =>
-        waitFor('an ack', () => js.publish(`FILES.${number % 7}`, String(number), { msgID: String(number) }));
+      const publish = (number: number): Promise<PubAck> => publishUntilAcked(connection, `FILES.${number % 7}`, number);
       await publish(numbers[0]!);
       for (const [at, { seq }] of (await Promise.all(numbers.map(publish))).entries()) acked.set(numbers[at]!, seq);
       await streams.deleteMessage('FILES', acked.get(numbers[10]!)!, false);

@@ -1,7 +1,7 @@
 /** Tests job queues on a real cluster: workers whose connections end on any node, and deferred messages in a backup. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { RawClient, type Reply } from '../conformance/raw-client.ts';
+import { RawClient, type Reply } from '../rig/raw-client.ts';
 import { startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { RawClient, type Reply, type Subscription } from './raw-client.ts';
+import { RawClient, type Reply, type Subscription } from '../rig/raw-client.ts';
 
 /** A exports to all accounts, B imports from A, and C from B. D uses the JetStream of A instead of its own. */
 const CONFIG = `

@@ -8,7 +8,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { waitFor } from '../harness/wait-for.ts';
 import { ask, call, heard, listens, startSharers, stopSharers, type Sharers } from './account-steps.ts';
-import type { RawClient, Reply } from './raw-client.ts';
+import type { RawClient, Reply } from '../rig/raw-client.ts';
 
 const NO_RESPONDERS = (subject: string): string => `NATS/1.0 503\r\nNats-Subject: ${subject}\r\n\r\n`;
 /** Time limit for an answer of the service `quick`. */

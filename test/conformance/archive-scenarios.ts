@@ -1,7 +1,7 @@
 /** Owns the expected answers to snapshots and restores of streams. */
 import assert from 'node:assert/strict';
 import { waitFor } from '../harness/wait-for.ts';
-import type { RawClient, Reply } from './raw-client.ts';
+import type { RawClient, Reply } from '../rig/raw-client.ts';
 import {
   ABSENT,
   ANYTHING,

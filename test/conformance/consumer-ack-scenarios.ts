@@ -4,7 +4,7 @@ import { shortHash } from '../../src/base/short-hash.ts';
 import { comesTo, Ear, EXPLICIT, ofC, shown } from './consumer-steps.ts';
 import { ABSENT, answers, ANYTHING, consumer, messages, scenario, SOME_TIME, stream } from './scenario.ts';
 import { becomes } from './timed-steps.ts';
-import type { RawClient, Reply } from './raw-client.ts';
+import type { RawClient, Reply } from '../rig/raw-client.ts';
 import type { Scenario, Step } from './scenario.ts';
 
 const C = stream('C', { subjects: ['c.>'] });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { comesTo, Ear, EXPLICIT, pullsInto, shown } from './consumer-steps.ts';
 import { answers, consumer, messages, scenario, stream } from './scenario.ts';
-import type { RawClient } from './raw-client.ts';
+import type { RawClient } from '../rig/raw-client.ts';
 import type { Scenario, Step } from './scenario.ts';
 
 /** How long a step waits to be sure that nothing arrives. */

@@ -1,7 +1,7 @@
 /** Owns the expected behaviour of consumers: configuration, calls, delivery and acks. */
 import assert from 'node:assert/strict';
 import { waitFor } from '../harness/wait-for.ts';
-import type { Reply } from './raw-client.ts';
+import type { Reply } from '../rig/raw-client.ts';
 import {
   ABSENT,
   answers,

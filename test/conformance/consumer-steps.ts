@@ -1,7 +1,7 @@
 /** Owns the steps for scenarios with consumers: subscribing, expecting messages, and acking them. */
 import assert from 'node:assert/strict';
 import { waitFor } from '../harness/wait-for.ts';
-import type { Reply, Subscription } from './raw-client.ts';
+import type { Reply, Subscription } from '../rig/raw-client.ts';
 import { answers, assertContains } from './scenario.ts';
 import type { Step } from './scenario.ts';
 

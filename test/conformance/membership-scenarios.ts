@@ -1,6 +1,6 @@
 /** Owns the expected answers to calls about where streams are stored: scaling, moving, peers and servers. */
 import { waitFor } from '../harness/wait-for.ts';
-import type { RawClient } from './raw-client.ts';
+import type { RawClient } from '../rig/raw-client.ts';
 import {
   ABSENT,
   answers,

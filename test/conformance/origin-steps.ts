@@ -1,7 +1,7 @@
 /** Owns the steps for mirrors and streams with sources, which wait until messages have been copied. */
 import assert from 'node:assert/strict';
 import { waitFor } from '../harness/wait-for.ts';
-import type { RawClient } from './raw-client.ts';
+import type { RawClient } from '../rig/raw-client.ts';
 import { assertContains, stream } from './scenario.ts';
 import type { Step } from './scenario.ts';
 

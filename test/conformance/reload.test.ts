@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { startServers, withServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { RawClient } from './raw-client.ts';
+import { RawClient } from '../rig/raw-client.ts';
 import { LineClient, nameAndPassword } from './session-scenarios.ts';
 
 /** `[client, what it says before, what it says after, what it hears after]`; `CLOSED`: the server has hung up. */

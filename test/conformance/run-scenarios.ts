@@ -33,7 +33,7 @@ import { NON_ASCII_SCENARIOS } from './non-ascii-scenarios.ts';
 import { ORIGIN_CONFIG_SCENARIOS } from './origin-config-scenarios.ts';
 import { ORIGIN_LIMIT_SCENARIOS } from './origin-limit-scenarios.ts';
 import { PUBLISH_CHECK_SCENARIOS } from './publish-checks-scenarios.ts';
-import { RawClient } from './raw-client.ts';
+import { RawClient } from '../rig/raw-client.ts';
 import { REPUBLISH_SCENARIOS } from './republish-scenarios.ts';
 import { RETENTION_SCENARIOS } from './retention-scenarios.ts';
 import type { Scenario } from './scenario.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { waitFor } from '../harness/wait-for.ts';
-import type { RawClient, Reply } from './raw-client.ts';
+import type { RawClient, Reply } from '../rig/raw-client.ts';
 
 /** How long a step waits to be sure that nothing arrives. */
 const SILENCE_MS = 400;

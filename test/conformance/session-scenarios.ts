@@ -7,6 +7,7 @@ import { connect, type Socket } from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { connectLine } from '../rig/raw-client.ts';
 
 /**
  * `[client, lines to send, lines to receive]`. Clients are named like their user, or `user/1` and `user/2` if there are
@@ -95,16 +96,8 @@ export class LineClient {
     const client = new LineClient(connect(port, '127.0.0.1'));
     await waitFor('INFO', () => /^INFO .*\r\n/.test(client.#received));
     const nonce = /"nonce":"([^"]+)"/.exec(client.#received)?.[1] ?? '';
-    const options = {
-      verbose: false,
-      pedantic: false,
-      headers: true,
-      no_responders: true,
-      protocol: 1,
-      ...credentials(user, nonce),
-    };
     client.#received = '';
-    client.#socket.write(`CONNECT ${JSON.stringify(options)}\r\n`);
+    client.#socket.write(connectLine({ protocol: 1, ...credentials(user, nonce) }));
     return client;
   }
 

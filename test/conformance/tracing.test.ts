@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { listens } from './account-steps.ts';
-import { RawClient } from './raw-client.ts';
+import { RawClient } from '../rig/raw-client.ts';
 
 const CONFIG = `
 accounts {

@@ -2,7 +2,7 @@
  * Owns carrying out the steps of one program on one side. What a step sends depends only on the step and on the state
  * that both sides agreed on before it. A step whose outcome would depend on timing is skipped on both.
  */
-import type { Reply } from '../conformance/raw-client.ts';
+import type { Reply } from '../rig/raw-client.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { BASE_CONSUMER, BASE_STREAM, HOUR_NS, type Json, type Message, type Step, type StepOf } from './program.ts';
 import { statusOf, type Session } from './session.ts';

@@ -1,5 +1,5 @@
 /** Owns the requests of one program to one side: its names, its connection, and answers as plain values. */
-import type { RawClient, Reply } from '../conformance/raw-client.ts';
+import type { RawClient, Reply } from '../rig/raw-client.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { errorCodeOf, type Json, type Message } from './program.ts';
 import type { Side } from './side.ts';

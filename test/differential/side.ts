@@ -1,5 +1,5 @@
 /** Owns one side of a comparison: its long-lived servers, the connections to them, and their restarts. */
-import { RawClient } from '../conformance/raw-client.ts';
+import { RawClient } from '../rig/raw-client.ts';
 import { startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
 
 export interface SideOptions {

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
+import { connectLine } from '../rig/raw-client.ts';
 import type { ServerProcess } from './server-process.ts';
 import { waitFor } from './wait-for.ts';
 
@@ -12,7 +13,7 @@ const PAUSE_MS = 5;
 /** Runs in a thread of its own, so that the work of the caller doesn't delay it. `shared`: the longest stall in microseconds, and the number of PONGs. */
 const PINGER = `
   const { readFileSync } = require('node:fs');
-  const { workerData: { port, schedstat, shared } } = require('node:worker_threads');
+  const { workerData: { port, greeting, schedstat, shared } } = require('node:worker_threads');
   const usedUs = () => parseInt(readFileSync(schedstat, 'latin1')) / 1000;
   const socket = require('node:net').connect({ port, host: '127.0.0.1', noDelay: true });
   let before;
@@ -20,7 +21,7 @@ const PINGER = `
     before = usedUs();
     socket.write('PING\\r\\n');
   };
-  socket.write('CONNECT {"verbose":false}\\r\\nPING\\r\\n');
+  socket.write(greeting + 'PING\\r\\n');
   socket.on('data', (data) => {
     if (data.includes('PING')) socket.write('PONG\\r\\n');
     if (!data.includes('PONG')) return;
@@ -42,7 +43,7 @@ export class StallProbe {
     this.#worker = new Worker(PINGER, {
       eval: true,
       execArgv: [],
-      workerData: { port, schedstat, shared: this.#shared },
+      workerData: { port, greeting: connectLine(), schedstat, shared: this.#shared },
     });
     // The thread ends with an error if the server is killed.
     this.#worker.on('error', () => undefined).on('exit', () => (this.#hasEnded = true));

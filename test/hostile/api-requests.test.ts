@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import fc from '../harness/properties.ts';
-import { RawClient, type Reply } from '../conformance/raw-client.ts';
+import { RawClient, type Reply } from '../rig/raw-client.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 

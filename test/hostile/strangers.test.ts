@@ -16,6 +16,7 @@ import { freePorts } from '../harness/free-ports.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { type Servers, startServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { RawClient } from '../rig/raw-client.ts';
 
 const CONFIG = `console: actions, system_account: SYS, authorization { timeout: 30 }
 accounts {
@@ -104,9 +105,8 @@ test('a probe that connects and closes causes no event and no line, while a refu
 });
 
 test('the log names the user, account, address and subject of a refusal, and why a client was closed', async () => {
-  const socket = connectTcp(servers.first.port, '127.0.0.1').resume();
-  socket.write('CONNECT {"user":"anna","pass":"a","name":"billing"}\r\nSUB payroll 1\r\n');
-  socket.end(`${'PUB orders.secret 0\r\n\r\n'.repeat(1000)}PUB large 601\r\n`);
+  const anna = await RawClient.connect(servers.first.url, { user: 'anna', pass: 'a', name: 'billing' });
+  anna.send(`SUB payroll 1\r\n${'PUB orders.secret 0\r\n\r\n'.repeat(1000)}PUB large 601\r\n`);
   const client = String.raw`127.0.0.1:\d+ - cid:\d+ - "billing" - "APP/user:anna" - `;
   await logged(new RegExp(`${client}maximum payload exceeded`));
   await logged(new RegExp(`${client}Subscription Violation - Subject "payroll"`));

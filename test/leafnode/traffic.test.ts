@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until, type TestClient } from '../server/harness.ts';
+import { connectLine } from '../rig/raw-client.ts';
 import { client, linked, startLinked, wanted, type LinkedServer } from './harness.ts';
 
 const HUB = 'leafnodes { port: -1 }';
@@ -195,8 +196,7 @@ test('the accounts on both sides of a link may have different names, and other a
     },
     async ({ hub, leaf }) => {
       await linked(hub!);
-      const login = (user: string): string =>
-        `CONNECT {"verbose":false,"pedantic":false,"protocol":1,"user":"${user}","pass":"${user}"}\r\n`;
+      const login = (user: string): string => connectLine({ protocol: 1, user, pass: user });
       const { TestClient: Client } = await import('../server/harness.ts');
       const [a, b, c] = await Promise.all([
         Client.connected(hub!, login('a')),

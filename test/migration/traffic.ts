@@ -5,6 +5,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { jetstream, jetstreamManager, type ConsumerMessages, type JetStreamClient } from '@nats-io/jetstream';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
+import { Pulse } from '../rig/ledger.ts';
+import { SteadyClient } from '../rig/steady-client.ts';
 
 const PATIENCE = { timeout: 60_000 };
 const TICK_MS = 20;
@@ -18,6 +20,7 @@ const FETCHED = 50;
 const IN_FLIGHT = 100;
 
 export class Traffic {
+  readonly #client = new SteadyClient({ retryMs: RETRY_MS, patienceMs: LONGEST_MS });
   readonly #urls: readonly string[];
   readonly #perSecond: number;
   readonly #connections: NatsConnection[] = [];
@@ -28,14 +31,13 @@ export class Traffic {
   #publishing = true;
   #working = true;
   #next = 0;
-  #lastAckMs = performance.now();
   /** Server that took the last message. */
   #current = 0;
   readonly orders = new Set<string>();
   readonly jobs = new Set<string>();
   /** Jobs as often as they were worked. */
   readonly worked: string[] = [];
-  longestPauseMs = 0;
+  readonly acks = new Pulse();
 
   constructor(urls: readonly string[], perSecond: number) {
     this.#urls = urls;
@@ -50,7 +52,7 @@ export class Traffic {
         return jetstream(connection, PATIENCE);
       }),
     );
-    this.#lastAckMs = performance.now();
+    this.acks.restart(performance.now());
     this.#running.push(this.#publishSteadily(clients), ...clients.map((client) => this.#work(client)));
   }
 
@@ -91,20 +93,21 @@ export class Traffic {
   async #publish(clients: readonly JetStreamClient[], n: number): Promise<void> {
     const isJob = n % JOB_EVERY === 0;
     const id = `live-${n}`;
-    for (let at = this.#current; ; at = (at + 1) % clients.length) {
-      if (this.#isOver()) throw new Error(`${id} was accepted by no server`);
-      try {
-        await clients[at]!.publish(isJob ? 'jobs.new' : `orders.${n % 7}`, id, { msgID: id, retries: 1, ...PATIENCE });
-        this.#current = at;
-        break;
-      } catch {
-        await delay(RETRY_MS);
-      }
-    }
+    let at = this.#current;
+    // Each attempt after a failure goes to the next server.
+    const publish = async (
+      subject: string,
+      payload: string | Uint8Array,
+      options: { msgID: string },
+    ): Promise<void> => {
+      const tried = at;
+      at = (at + 1) % clients.length;
+      await clients[tried]!.publish(subject, payload, { ...options, retries: 1, ...PATIENCE });
+      this.#current = tried;
+    };
+    await this.#client.publish({ publish }, { subject: isJob ? 'jobs.new' : `orders.${n % 7}`, id, payload: id });
     (isJob ? this.jobs : this.orders).add(id);
-    const now = performance.now();
-    this.longestPauseMs = Math.max(this.longestPauseMs, now - this.#lastAckMs);
-    this.#lastAckMs = now;
+    this.acks.beat(performance.now());
   }
 
   async #work(client: JetStreamClient): Promise<void> {

@@ -182,7 +182,7 @@ for (const way of ['Import', 'Backup and restore', 'Leaf link']) {
         await check(estate, before, traffic);
         context.diagnostic(
           `${before.orders.length + before.jobs.length} messages and ${traffic.accepted} more in ${seconds.toFixed(1)} s; ` +
-            `publishers waited up to ${Math.round(traffic.longestPauseMs)} ms`,
+            `publishers waited up to ${Math.round(traffic.acks.longestPause.ms)} ms`,
         );
         if (way === 'Import') await goBack(estate);
       } finally {

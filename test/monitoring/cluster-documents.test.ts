@@ -1,12 +1,10 @@
 /** Tests the monitoring documents of a real cluster, and the notices to clients when its servers come and go. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { connect as connectTcp } from 'node:net';
 import { after, before, test } from 'node:test';
 import { call } from '../conformance/account-steps.ts';
-import { RawClient } from '../conformance/raw-client.ts';
 import { type ServerProcess, type Servers, startServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { RawClient } from '../rig/raw-client.ts';
 
 const CONFIG = `
 lame_duck_grace_period: "20s"
@@ -132,44 +130,34 @@ test('CONNZ with filter_subject lists the clients that would get such messages',
 });
 
 test('clients get one INFO for each server that goes or comes, and a second SIGUSR2 changes nothing', async () => {
-  const socket = connectTcp(servers.first.port, '127.0.0.1');
-  let received = '';
-  socket.on('data', (chunk: Buffer) => (received += chunk.toString()));
-  const infos = (): { readonly connect_urls?: readonly string[]; readonly ldm?: boolean }[] =>
-    Array.from(received.matchAll(/^INFO (.*)\r$/gm), ([, json]) => JSON.parse(json!) as object);
-  const roundTrip = async (text = ''): Promise<void> => {
-    const pongs = received.split('PONG').length;
-    socket.write(`${text}PING\r\n`);
-    await waitFor('a PONG', () => received.split('PONG').length > pongs);
-  };
+  const client = await RawClient.connect(servers.first.url, { user: 'app', pass: 'app', protocol: 1 });
+  const { infos } = client;
   try {
-    await once(socket, 'connect');
-    await roundTrip('CONNECT {"user":"app","pass":"app","protocol":1,"verbose":false}\r\n');
-    await roundTrip();
-    received = '';
+    await client.flush();
+    infos.length = 0;
     const second = servers.nodes[1]!;
     await second.kill('SIGKILL');
-    await waitFor('an INFO', () => infos().length > 0);
+    await waitFor('an INFO', () => infos.length > 0);
     second.start();
     await second.ready();
-    await waitFor('a second INFO', () => infos().length > 1);
-    await roundTrip();
+    await waitFor('a second INFO', () => infos.length > 1);
+    await client.flush();
     assert.deepEqual(
-      infos().map(({ connect_urls: urls }) => urls?.length),
+      infos.map(({ connect_urls: urls }) => urls?.length),
       [1, 2],
     );
 
     const signals = async (): Promise<number> => (await servers.first.log()).split('user defined signal 2').length - 1;
     process.kill(servers.first.pid!, 'SIGUSR2');
-    await waitFor('the INFO about lame duck mode', () => infos().at(-1)?.ldm);
+    await waitFor('the INFO about lame duck mode', () => infos.at(-1)?.ldm);
     await waitFor('the other node no longer advertises the draining one', async () => {
       const { connect_urls: urls } = await second.document<{ connect_urls: string[] }>('/varz');
       return urls.length === 1;
     });
     process.kill(servers.first.pid!, 'SIGUSR2');
     await waitFor('the second signal is handled', async () => (await signals()) === 2);
-    await roundTrip();
+    await client.flush();
   } finally {
-    socket.destroy();
+    client.close();
   }
 });

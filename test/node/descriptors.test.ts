@@ -4,12 +4,14 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { connect as connectSocket, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { PATIENT } from '../harness/patience.ts';
 import { MILLRACE, startServers } from '../harness/server-process.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { RawClient } from '../rig/raw-client.ts';
 
 const MAX_OPEN_FILES = 150;
 const CLIENTS = 400;
@@ -24,46 +26,35 @@ const MESSAGES = 2_400;
 
 /** A client that connects and disconnects, and tries again immediately when it is refused. */
 class Visitor {
-  readonly #port: number;
-  #socket: Socket | undefined;
+  readonly #url: string;
+  #client: RawClient | undefined;
   #stopped = false;
-  #timer: NodeJS.Timeout | undefined;
   /** How often the server has accepted it, and how often it has refused it with an error. */
   welcomed = 0;
   refused = 0;
 
-  constructor(port: number) {
-    this.#port = port;
-    this.#come();
+  constructor(url: string) {
+    this.#url = url;
+    void this.#keepComing();
   }
 
-  #come(): void {
-    const socket = connectSocket(this.#port, '127.0.0.1');
-    this.#socket = socket;
-    socket.on('error', () => undefined);
-    socket.on('connect', () => socket.write('CONNECT {"verbose":false}\r\nPING\r\n'));
-    socket.on('data', (data: Buffer) => {
-      if (data.includes('PONG')) {
+  async #keepComing(): Promise<void> {
+    while (!this.#stopped) {
+      try {
+        this.#client = await RawClient.connect(this.#url);
         this.welcomed++;
-        setTimeout(() => socket.destroy(), 200 + Math.random() * 400);
+        await delay(200 + Math.random() * 400);
+        this.#client.close();
+      } catch (error) {
+        if (String(error).includes('maximum connections exceeded')) this.refused++;
       }
-      if (data.includes('maximum connections exceeded')) this.refused++;
-    });
-    socket.on('close', () => {
-      if (!this.#stopped)
-        this.#timer = setTimeout(
-          () => {
-            this.#come();
-          },
-          50 + Math.random() * 100,
-        );
-    });
+      await delay(50 + Math.random() * 100);
+    }
   }
 
   stop(): void {
     this.#stopped = true;
-    clearTimeout(this.#timer);
-    this.#socket?.destroy();
+    this.#client?.close();
   }
 }
 
@@ -102,7 +93,7 @@ test('if more clients connect than files may be open, streams still work, and ne
   try {
     const publisher = await connect({ servers: server.url, ...PATIENT });
     const stored = store(publisher);
-    visitors = Array.from({ length: CLIENTS }, () => new Visitor(server.port));
+    visitors = Array.from({ length: CLIENTS }, () => new Visitor(server.url));
     await stored;
     await publisher.close();
     await waitFor('a client being turned away', () => visitors.some(({ refused }) => refused > 0));

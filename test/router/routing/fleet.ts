@@ -1,5 +1,5 @@
 /** Owns what tests need from the servers on which many topologies run at the same time, each in its own accounts. */
-import type { RawClient } from '../../conformance/raw-client.ts';
+import type { RawClient } from '../../rig/raw-client.ts';
 import type { Client } from './topology.ts';
 
 export interface Fleet {

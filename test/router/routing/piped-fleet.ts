@@ -6,7 +6,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { SharedSubjects } from '../../../src/auth/accounts/index.ts';
 import { load } from '../../config/fixture.ts';
-import { RawClient } from '../../conformance/raw-client.ts';
+import { RawClient } from '../../rig/raw-client.ts';
 import { copyingPipe } from '../../harness/pipes.ts';
 import { type LinkedServer, startLinked, TestCluster } from '../../leafnode/harness.ts';
 import type { Fleet } from './fleet.ts';

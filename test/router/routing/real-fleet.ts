@@ -2,20 +2,19 @@
  * Owns a fleet of complete servers, with sockets, gRPC and JetStream. Millrace runs in this process, the reference
  * server in others.
  */
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { emptyOverrides, type LoadedOptions, loadOptions } from '../../../src/config/index.ts';
 import { createLogger } from '../../../src/logging/log.ts';
 import { Server } from '../../../src/node/server.ts';
 import { fastTemporaryFolder } from '../../harness/store-folders.ts';
-import { RawClient } from '../../conformance/raw-client.ts';
 import { freePorts } from '../../harness/free-ports.ts';
 import { ServerProcess } from '../../harness/server-process.ts';
 import { waitFor } from '../../harness/wait-for.ts';
+import { RawClient } from '../../rig/raw-client.ts';
+import { Relay } from '../../rig/relay.ts';
 import type { Fleet } from './fleet.ts';
 import { accountsOf, loginOf, remotesOf, TIMEOUT_S } from './site-config.ts';
 import type { Client, Link, Site, Topology } from './topology.ts';
@@ -43,8 +42,8 @@ export class RealFleet implements Fleet {
   readonly #topologies: readonly Topology[];
   readonly #nodes: Node[] = [];
   readonly #running: Running[] = [];
-  /** For each link that is down at some time, a wire to each node of its hub. */
-  readonly #wires = new Map<Link, Wire[]>();
+  /** For each link that is down at some time, a relay to each node of its hub. */
+  readonly #relays = new Map<Link, Relay[]>();
   #directory = '';
 
   /** `peer`: the executable of the reference server. */
@@ -64,7 +63,10 @@ export class RealFleet implements Fleet {
     }
     for (const { worlds } of this.#topologies) {
       for (const link of worlds[0]!.links.filter((each) => worlds.some(({ links }) => !links.includes(each)))) {
-        this.#wires.set(link, await Promise.all(this.#nodesOf(link.hub.site).map(({ ports }) => Wire.to(ports.leaf))));
+        this.#relays.set(
+          link,
+          await Promise.all(this.#nodesOf(link.hub.site).map(({ ports }) => Relay.to(ports.leaf))),
+        );
       }
     }
     await this.#configure(0);
@@ -83,7 +85,16 @@ export class RealFleet implements Fleet {
       for (const server of this.#running) server.reload?.();
     }
     const up = new Set(this.#topologies.flatMap(({ worlds }) => worlds[step]!.links));
-    for (const [link, wires] of this.#wires) for (const wire of wires) wire.setUp(up.has(link));
+    for (const [link, relays] of this.#relays) {
+      for (const relay of relays) {
+        if (up.has(link)) {
+          relay.release();
+        } else {
+          relay.disconnect();
+          relay.hold();
+        }
+      }
+    }
   }
 
   connect(client: Client): Promise<RawClient> {
@@ -96,7 +107,7 @@ export class RealFleet implements Fleet {
   }
 
   async stop(): Promise<void> {
-    for (const wire of [...this.#wires.values()].flat()) wire.close();
+    for (const relay of [...this.#relays.values()].flat()) relay.close();
     await Promise.all(this.#running.map((server) => server.stop()));
     await rm(this.#directory, { recursive: true, force: true });
   }
@@ -107,7 +118,7 @@ export class RealFleet implements Fleet {
 
   async #configure(step: number): Promise<void> {
     const addressOf = (link: Link, node: number): string =>
-      `${LOOPBACK}:${this.#wires.get(link)?.[node]!.port ?? this.#nodesOf(link.hub.site)[node]!.ports.leaf}`;
+      `${LOOPBACK}:${this.#relays.get(link)?.[node]!.port ?? this.#nodesOf(link.hub.site)[node]!.ports.leaf}`;
     for (const node of this.#nodes) {
       const { site, name, ports } = node;
       const routes = this.#nodesOf(site).map((each) => `nats://${LOOPBACK}:${each.ports.route}`);
@@ -176,58 +187,4 @@ export class RealFleet implements Fleet {
 async function statusOf(response: Response): Promise<number> {
   await response.arrayBuffer();
   return response.status;
-}
-
-/** A way to a port that can be cut. While it is down, new connections wait. */
-class Wire {
-  readonly #listener = createServer();
-  readonly #sockets = new Set<Socket>();
-  readonly #target: number;
-  /** Undefined: the wire is up. */
-  #waiting: Socket[] | undefined;
-
-  static async to(port: number): Promise<Wire> {
-    const wire = new Wire(port);
-    await once(wire.#listener.listen(0, LOOPBACK), 'listening');
-    return wire;
-  }
-
-  private constructor(target: number) {
-    this.#target = target;
-    this.#listener.on('connection', (near) => {
-      this.#keep(near);
-      if (this.#waiting === undefined) this.#join(near);
-      else this.#waiting.push(near);
-    });
-  }
-
-  get port(): number {
-    return (this.#listener.address() as AddressInfo).port;
-  }
-
-  setUp(isUp: boolean): void {
-    if (isUp) for (const near of this.#waiting ?? []) this.#join(near);
-    else for (const socket of this.#sockets) socket.destroy();
-    this.#waiting = isUp ? undefined : [];
-  }
-
-  close(): void {
-    this.setUp(false);
-    this.#listener.close();
-  }
-
-  #join(near: Socket): void {
-    if (near.destroyed) return;
-    const far = this.#keep(connect(this.#target, LOOPBACK));
-    near.pipe(far).pipe(near);
-    near.on('close', () => far.destroy());
-    far.on('close', () => near.destroy());
-  }
-
-  #keep(socket: Socket): Socket {
-    this.#sockets.add(socket);
-    socket.on('error', () => socket.destroy());
-    socket.on('close', () => this.#sockets.delete(socket));
-    return socket.setNoDelay(true);
-  }
 }

@@ -1,5 +1,5 @@
 /** Owns the clients of one topology: they set up its receivers, send its probes, and note what arrives. */
-import type { RawClient, Reply } from '../../conformance/raw-client.ts';
+import type { RawClient, Reply } from '../../rig/raw-client.ts';
 import { waitFor } from '../../harness/wait-for.ts';
 import type { Fleet } from './fleet.ts';
 import type { Difference } from './model.ts';

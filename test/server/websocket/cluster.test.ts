@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withServers } from '../../harness/server-process.ts';
 import { waitFor } from '../../harness/wait-for.ts';
+import { connectLine } from '../../rig/raw-client.ts';
 import { frame, RawWebSocket } from './raw-websocket.ts';
 
 test('WebSocket clients get the WebSocket addresses of all servers, and other clients the others', async () => {
@@ -12,7 +13,7 @@ test('WebSocket clients get the WebSocket addresses of all servers, and other cl
       ports.push((await node.document<{ websocket: { port: number } }>('/varz')).websocket.port);
     }
     const client = await RawWebSocket.open(ports[0]!);
-    client.send(frame('CONNECT {"protocol":1,"verbose":false}\r\nPING\r\n'));
+    client.send(frame(`${connectLine({ protocol: 1 })}PING\r\n`));
     // The other node may join only now: then the client is told once more.
     const urls = await waitFor('the addresses of both', () =>
       [...client.text.matchAll(/"connect_urls":(\[[^\]]+\])/g)]

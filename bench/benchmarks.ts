@@ -1,0 +1,42 @@
+/** Owns the table of benchmarks. Each is a program, whose first lines describe its options. */
+
+export interface Benchmark {
+  /** Its file in this folder. */
+  readonly file: string;
+  /** The words that may follow its name. */
+  readonly usage?: string;
+  readonly summary: string;
+}
+
+/** No name may be part of the name of a case in cases.ts, because other words on the command line choose those. */
+export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
+  throughput: {
+    file: 'throughput.ts',
+    usage: '[CASE…]',
+    summary: 'rates and latencies of core messages, streams, direct gets and consumers',
+  },
+  compare: { file: 'compare.ts', usage: 'COMMIT [CASE…]', summary: 'those cases, here and as they were at a commit' },
+  workload: {
+    file: 'workload.ts',
+    summary: "an application's steady load: latencies, cores, memory, writes and syncs",
+  },
+  cost: { file: 'cost.ts', usage: '[LOAD…]', summary: 'instructions, allocations and calls for one unit of work' },
+  floor: { file: 'floor.ts', usage: '[CASE]', summary: 'awaited publishes, beside a bare server' },
+  start: { file: 'start.ts', summary: 'processor time until a server greets its first client' },
+  failover: { file: 'failover.ts', usage: '[PART…]', summary: 'what clients notice when their leader changes' },
+  scale: { file: 'scale.ts', summary: '1,000 replicated streams' },
+  consumers: { file: 'consumers.ts', summary: '10,000 consumers on one node' },
+  large: { file: 'large.ts', usage: '[purge|subjects]', summary: 'one large stream' },
+  memory: { file: 'memory.ts', summary: 'memory with stored messages, and under a publisher that never reads' },
+  sizing: { file: 'sizing.ts', summary: 'memory for each subject, id, consumer, stream and connection' },
+  age: { file: 'age.ts', summary: 'one small node with 20,000,000 messages; has bounds' },
+  stalls: { file: 'stalls.ts', usage: '[keys|crowd]', summary: 'the longest turns of the event loop; has a bound' },
+  jobs: { file: 'jobs.ts', usage: '[order|gets]', summary: 'the cost of order by key, and of linearizable reads' },
+  mqtt: { file: 'mqtt.ts', summary: 'MQTT flows and crowds of devices, beside other brokers' },
+  leaf: { file: 'leaf.ts', summary: 'messages through a leaf link' },
+  object: { file: 'object.ts', summary: 'an object in very small chunks' },
+  'front-end': { file: 'front-end.ts', summary: 'one layer: connections and the router' },
+  'raft-core': { file: 'raft-core.ts', usage: '[SECONDS]', summary: 'one layer: the core of Raft' },
+  'stream-apply': { file: 'stream-apply.ts', summary: 'one layer: a replica that applies entries' },
+  'pull-consumer': { file: 'consumer.ts', usage: '[MESSAGES [BYTES]]', summary: 'one layer: pulls and acks' },
+};

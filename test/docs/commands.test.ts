@@ -1,0 +1,33 @@
+/** The scripts and benchmarks that the documentation names exist, and a newcomer has few of them to learn. */
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { BENCHMARKS } from '../../bench/benchmarks.ts';
+import { CASES } from '../../bench/cases.ts';
+
+const ROOT = join(import.meta.dirname, '..', '..');
+const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
+const { scripts } = JSON.parse(read('package.json')) as { readonly scripts: Record<string, string> };
+
+test('CONTRIBUTING.md teaches at most fifteen commands, which all exist', () => {
+  const taught = new Set(Array.from(read('CONTRIBUTING.md').matchAll(/\bnpm (?:run )?([\w:]+)/g), ([, name]) => name!));
+  assert.ok(taught.size <= 15, [...taught].join(', '));
+  for (const name of taught) assert.ok(name === 'ci' || name in scripts, name);
+});
+
+test('each benchmark has its file and its line in the manual, and hides no case of the same name', () => {
+  for (const [name, { file }] of Object.entries(BENCHMARKS)) {
+    assert.ok(existsSync(join(ROOT, 'bench', file)), file);
+    assert.match(read('bench/README.md'), new RegExp(`\`${name}[ \`]`));
+    assert.ok(!CASES.some((each) => each.name.includes(name)), name);
+  }
+});
+
+test('each script for a benchmark is an alias of its row', () => {
+  for (const [script, command] of Object.entries(scripts).filter(([name]) => name.startsWith('bench:'))) {
+    const name = script.slice('bench:'.length);
+    assert.ok(name in BENCHMARKS, script);
+    assert.equal(command, `npm run --silent bench -- ${name}`);
+  }
+});

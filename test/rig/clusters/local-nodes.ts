@@ -1,0 +1,86 @@
+/** Owns the clusters whose nodes are processes on loopback, with the network, disks and limits that their faults need. */
+import { join } from 'node:path';
+import { connect, type NatsConnection } from '@nats-io/transport-node';
+import { type ServerOptions, type ServerProcess, type Servers, startServers } from '../../harness/server-process.ts';
+import { RetentionMeter } from '../checkers/retained.ts';
+import type { Rig } from '../trial.ts';
+import { memoryCgroups } from './cgroups.ts';
+import { Network } from './network.ts';
+import { Volumes } from './volumes.ts';
+
+const SLOW_SYNCS = join(import.meta.dirname, '..', '..', 'harness', 'slow-syncs.cjs');
+
+export interface LocalOptions extends ServerOptions {
+  /** `network`: links can be cut. `volumes`: disks can lose power and flip bits, which needs the right to mount. */
+  readonly needs?: 'network' | 'volumes' | undefined;
+  /** Puts each node into a cgroup with this much memory, which needs root. */
+  readonly cgroupBytes?: number;
+  /** Time that is added to each sync. */
+  readonly syncMs?: number;
+}
+
+export interface LocalCluster {
+  readonly servers: Servers;
+  readonly nodes: readonly ServerProcess[];
+  /** Undefined unless the options ask for it. */
+  readonly network: Network | undefined;
+  readonly volumes: Volumes | undefined;
+}
+
+export function localNodes({ needs, cgroupBytes, syncMs = 0, ...options }: LocalOptions) {
+  return async ({ atEnd }: Rig): Promise<LocalCluster> => {
+    const names = Array.from({ length: options.nodes }, (_, at) => `n${at + 1}`);
+    const network = needs === 'network' ? new Network() : undefined;
+    atEnd(() => network?.close());
+    const volumes = needs === 'volumes' ? new Volumes(names) : undefined;
+    atEnd(() => volumes?.remove());
+    const cgroups = cgroupBytes === undefined ? undefined : memoryCgroups(names, cgroupBytes);
+    if (cgroupBytes !== undefined && cgroups === undefined) throw new Error('this process may not create cgroups');
+    atEnd(() => cgroups?.remove());
+    const slowSyncs = { NODE_OPTIONS: `--require ${JSON.stringify(SLOW_SYNCS)}`, SLOW_SYNC_MS: `${syncMs}` };
+    const servers = await startServers({
+      ...options,
+      ...(network && { relay: network.relay }),
+      ...(volumes && { storeRoot: volumes.root }),
+      ...(cgroups && { binary: cgroups.launcher }),
+      ...(syncMs > 0 && { env: { ...options.env, ...slowSyncs } }),
+    });
+    atEnd(() => servers.stop('SIGKILL'));
+    network?.identify(servers.nodes);
+    return { servers, nodes: servers.nodes, network, volumes };
+  };
+}
+
+export interface MeteredCluster extends LocalCluster {
+  readonly meter: RetentionMeter;
+}
+
+/** Three nodes that keep to a memory limit by themselves, and can be asked what they retain. */
+export function meteredNodes(limitBytes: number) {
+  return async (rig: Rig): Promise<MeteredCluster> => {
+    const meter = new RetentionMeter();
+    rig.atEnd(() => {
+      meter.close();
+    });
+    const env = { ...meter.env, MILLRACE_MEMORY_LIMIT: String(limitBytes) };
+    // The list of closed connections would take the whole run to fill.
+    return { ...(await localNodes({ nodes: 3, env, config: 'max_closed_clients: 100' })(rig)), meter };
+  };
+}
+
+/** Returns the text of a node's metrics. */
+export async function metricsOf({ monitorPort }: ServerProcess): Promise<string> {
+  return (await fetch(`http://127.0.0.1:${monitorPort}/metrics`)).text();
+}
+
+/** Returns a connection for the name of each node. Each stays with its node, so every node has a client after a fault. */
+export async function connectToEach({ nodes }: LocalCluster, { atEnd }: Rig): Promise<Map<string, NatsConnection>> {
+  const connections = new Map<string, NatsConnection>();
+  for (const { name, url } of nodes) {
+    const staying = { ignoreClusterUpdates: true, maxReconnectAttempts: -1, reconnectTimeWait: 100 };
+    const connection = await connect({ servers: url, ...staying });
+    atEnd(() => connection.close());
+    connections.set(name, connection);
+  }
+  return connections;
+}

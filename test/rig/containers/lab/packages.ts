@@ -1,0 +1,56 @@
+/** Owns installing the lab's programs into its cache. Nothing else in the test uses the network. */
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from '../../../../scripts/manifest-inputs.ts';
+import { quote, sh } from '../shell.ts';
+
+const DEBIAN = [
+  ...['docker.io', 'docker-cli', 'docker-buildx', 'docker-compose', 'containerd', 'runc', 'etcd-server', 'prometheus'],
+  ...['containernetworking-plugins', 'iptables', 'iproute2', 'conntrack', 'dnsmasq-base', 'tini', 'procps', 'openssl'],
+];
+const KUBERNETES = ['server', 'node', 'client'].map((part) => `kubernetes-${part}=1.34`);
+
+export async function installPackages(cache: string): Promise<void> {
+  mkdirSync(join(cache, 'parts'), { recursive: true });
+  const install = async (what: string, script: string): Promise<void> => {
+    console.log(`Installing ${what} into ${cache} ...`);
+    await sh(script, { cwd: cache });
+  };
+  if (!existsSync(join(cache, 'debian.done'))) {
+    rmSync(join(cache, 'debian'), { recursive: true, force: true });
+    // The mounts of both steps end with their namespaces. The untouched system is kept as the base of the images.
+    await install(
+      'Debian',
+      `unshare --mount debootstrap --variant=minbase trixie debian
+      rm -f debian/var/cache/apt/archives/*.deb
+      tar -C debian -cf parts/slim.tar --exclude ./usr/share/doc --exclude './var/lib/apt/lists/*' --exclude ./etc/resolv.conf .`,
+    );
+    // This tells the packages to start no service.
+    writeFileSync(join(cache, 'debian/usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', { mode: 0o755 });
+    const apt = `apt-get update && apt-get install --yes --no-install-recommends ${DEBIAN.join(' ')} && apt-get clean`;
+    await install(
+      'Docker',
+      `cp /etc/hosts /etc/resolv.conf debian/etc/
+      DEBIAN_FRONTEND=noninteractive unshare --mount --pid --fork --root debian --mount-proc sh -c ${quote(apt)}
+      touch debian.done`,
+    );
+  }
+  const conda = (folder: string, names: readonly string[]): string =>
+    `micromamba create --yes --quiet --channel conda-forge --prefix "$PWD/${folder}" ${names.join(' ')}`;
+  if (!existsSync(join(cache, 'node/bin/node'))) await install('Node.js', conda('node', ['nodejs=24']));
+  if (!existsSync(join(cache, 'tools/bin/kubelet'))) {
+    await install('Kubernetes', conda('tools', [...KUBERNETES, 'kubernetes-helm', 'coredns']));
+  }
+  const lock = join(cache, 'parts/lock.done');
+  if (!existsSync(lock) || !readFileSync(lock).equals(readFileSync(join(ROOT, 'package-lock.json')))) {
+    // The image's build has no network, and finds its packages in this cache.
+    await install(
+      "the project's packages",
+      `mkdir -p parts/modules && cd parts/modules
+      cp ${quote(ROOT)}/package.json ${quote(ROOT)}/package-lock.json .
+      npm ci --ignore-scripts --no-audit --cache ../npm-cache
+      npm config get registry >../registry
+      cp package-lock.json ../lock.done`,
+    );
+  }
+}

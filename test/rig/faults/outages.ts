@@ -1,0 +1,84 @@
+/** Owns the ways in which local nodes go away, and come back. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { ServerProcess } from '../../harness/server-process.ts';
+import type { Random } from '../../sim/random.ts';
+import type { LocalCluster, LocalOptions } from '../clusters/local-nodes.ts';
+
+const FLIPPED_BITS = 5;
+
+export type Surroundings = Pick<LocalCluster, 'nodes'> &
+  Partial<Pick<LocalCluster, 'network' | 'volumes'>> & {
+    readonly random?: Random;
+  };
+
+export interface Outage {
+  readonly needs?: LocalOptions['needs'];
+  /** Whether the outage should end at once, and not when the other nodes have taken over. */
+  readonly isBrief?: boolean;
+  /** Resolves with the function that ends the outage. That starts the nodes again, but doesn't wait for them. */
+  begin(victim: ServerProcess, surroundings: Surroundings): Promise<() => void>;
+}
+
+async function signal(victim: ServerProcess, name: NodeJS.Signals): Promise<() => void> {
+  await victim.kill(name);
+  return () => {
+    victim.start();
+  };
+}
+
+async function cutPower(victims: readonly ServerProcess[], { volumes }: Surroundings): Promise<() => void> {
+  for (const { pid } of victims) process.kill(pid!, 'SIGSTOP');
+  volumes!.losePower(victims.map(({ name }) => name));
+  await Promise.all(victims.map((node) => node.kill('SIGKILL')));
+  for (const { name } of victims) await volumes!.regainPower(name);
+  return () => {
+    for (const node of victims) node.start();
+  };
+}
+
+export type OutageName = 'stop' | 'kill' | 'freeze' | 'cut' | 'power' | 'blackout' | 'flip';
+
+export const OUTAGES: Readonly<Record<OutageName, Outage>> = {
+  stop: { begin: (victim) => signal(victim, 'SIGTERM') },
+
+  kill: { begin: (victim) => signal(victim, 'SIGKILL') },
+
+  freeze: {
+    begin({ pid }) {
+      process.kill(pid!, 'SIGSTOP');
+      return Promise.resolve(() => void process.kill(pid!, 'SIGCONT'));
+    },
+  },
+
+  cut: {
+    needs: 'network',
+    begin({ name }, { network }) {
+      network!.cut(name);
+      return Promise.resolve(() => {
+        network!.heal();
+      });
+    },
+  },
+
+  power: { needs: 'volumes', begin: (victim, surroundings) => cutPower([victim], surroundings) },
+
+  blackout: { needs: 'volumes', isBrief: true, begin: (_, surroundings) => cutPower(surroundings.nodes, surroundings) },
+
+  flip: {
+    needs: 'volumes',
+    isBrief: true,
+    // The victim is always the first node, so that a majority of the disks stays intact.
+    async begin(_, { nodes: [node], volumes, random }) {
+      const end = await signal(node!, 'SIGKILL');
+      volumes!.flipBits(node!.name, FLIPPED_BITS, random!);
+      await delay(1000);
+      return end;
+    },
+  },
+};
+
+/** Kills a node, and resolves when it is healthy again. */
+export async function crash(node: ServerProcess): Promise<void> {
+  (await signal(node, 'SIGKILL'))();
+  await node.ready();
+}
