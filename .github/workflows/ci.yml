@@ -12,26 +12,34 @@ permissions:
 
 jobs:
   check:
-    runs-on: ubuntu-latest
+    strategy:
+      fail-fast: false
+      matrix:
+        # The oldest Node.js that package.json allows, the image's, and the newest.
+        os: [ubuntu-latest]
+        node: ['20.19', '24', '26']
+        include:
+          - { os: macos-latest, node: '24' }
+    runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The tests of upgrades build earlier releases from the history.
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: ${{ matrix.node }}
           cache: npm
       - run: .ci/run
 
   external:
     runs-on: ubuntu-latest
     # The tools come from Debian.
-    container: node:20-bookworm
+    container: node:24-bookworm
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: npm ci --no-audit && npm run test:external
 
   release:
@@ -42,10 +50,10 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 24
           cache: npm
       - name: Compare the tag with the version
         run: |
@@ -57,8 +65,8 @@ jobs:
           echo "VERSION=$version" >>"$GITHUB_ENV"
       - name: Build the package
         run: npm ci --no-audit && npm pack
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
+      - uses: docker/setup-qemu-action@v4
+      - uses: docker/setup-buildx-action@v4
       - name: Build the images, as archives for `docker load`
         run: |
           for arch in amd64 arm64; do

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { parse } from 'yaml';
 import { commitOf } from '../../scripts/commit.ts';
 import { ROOT } from '../../scripts/manifest-inputs.ts';
 import { PROTOCOL_VERSION } from '../../src/cluster/wire.ts';
@@ -117,4 +118,15 @@ test("the image's build finds the commit in the few files that it gets of the re
   write('refs/heads/main', 'c'.repeat(40));
   expect('cccccccc');
   assert.equal(commitOf(root, { MILLRACE_COMMIT: '0123456789' }), '01234567');
+});
+
+test("CI runs on the oldest Node.js that the package allows, on the image's, and on macOS", () => {
+  const { engines } = JSON.parse(read('package.json')) as { readonly engines: { readonly node: string } };
+  const workflow = parse(read('.github/workflows/ci.yml')) as {
+    jobs: { check: { strategy: { matrix: { node: string[]; include: { os: string }[] } } } };
+  };
+  const { node: versions, include } = workflow.jobs.check.strategy.matrix;
+  assert.equal(`>=${versions[0]}`, engines.node);
+  assert.ok(versions.includes(/^ARG NODE=(\d+)$/m.exec(read('Dockerfile'))![1]!));
+  assert.ok(include.some(({ os }) => os.startsWith('macos')));
 });
