@@ -1,78 +1,29 @@
 /**
  * Measures a pull consumer with explicit acks alone: batches of 500 are pulled, delivered, acked one by one and recorded,
- * with an outlet that only counts and a stream that is an array in memory. Prints messages per second.
+ * with an outlet that only counts and a stream whose disk is in memory. Prints messages per second.
  *
- *   npx tsx bench/consumer.ts [messages=2000000] [payload bytes=128]
+ *   npx tsx bench/consumer.ts [messages=1000000] [payload bytes=128]
  */
-import type { NodeId, Seq, TimestampUs } from '../src/base/brand.ts';
 import { silentLogger } from '../src/base/logger.ts';
 import { SystemRuntime } from '../src/base/runtime.ts';
 import { createConsumers, type ConsumerSet, type DeliveryTarget, type Outlet } from '../src/consumer/index.ts';
-import type { LogIndex, Term } from '../src/raft/index.ts';
-import { APPLY_LEVEL, emptyMessageView, type StoredMessage, type StreamCursor } from '../src/stream/index.ts';
+import type { ConsumerHost, StoredMessage } from '../src/stream/index.ts';
 import { consumerConfig } from '../test/consumer/configs.ts';
-import { FakeStream, STATUS_FOLLOWER, encodeMessage } from '../test/consumer/fake-stream.ts';
-import { plainStreamConfig } from '../test/harness/stream-config.ts';
+import { encodeMessage, openFixture } from '../test/stream/stream-fixture.ts';
 
 const BATCH = 500;
 /** How long an entry of progress takes to commit: as long as a group commit on a good disk. */
 const COMMIT_MS = 1;
 
-const messages = Number(process.argv[2] ?? 2_000_000);
+const messages = Number(process.argv[2] ?? 1_000_000);
 const payloadBytes = Number(process.argv[3] ?? 128);
 const message = encodeMessage('orders.new', 'x'.repeat(payloadBytes));
 const runtime = new SystemRuntime();
-
-/** Every sequence holds the same message; only how many there are is state. */
-class EndlessStream extends FakeStream {
-  override isLive(seq: Seq): boolean {
-    return seq <= messages;
-  }
-
-  override read(seq: Seq, into: StoredMessage): 'message' {
-    place(into, seq);
-    return 'message';
-  }
-
-  override openCursor(): StreamCursor {
-    const view: StoredMessage = { ...emptyMessageView(), seq: 0 as Seq, timestampUs: 0 as TimestampUs };
-    let position = 1;
-    return {
-      view,
-      get position() {
-        return position as Seq;
-      },
-      advance: () => {
-        if (position > messages) return 'end';
-        place(view, position++);
-        return 'message';
-      },
-      seek: (to) => {
-        position = to;
-      },
-      countPending: () => messages - position + 1,
-      setFilter: () => undefined,
-      close: () => undefined,
-    };
-  }
-}
-
-function place(into: StoredMessage, seq: number): void {
-  into.buffer = message;
-  into.subjectStart = 12;
-  into.headersStart = 22;
-  into.payloadStart = 22;
-  into.end = message.length;
-  into.seq = seq as Seq;
-  into.timestampUs = (1_700_000_000_000_000 + seq) as TimestampUs;
-}
 
 /** A client that acks every message of a batch when it has the whole batch, then pulls the next. */
 class Client implements Outlet {
   consumers!: ConsumerSet;
   delivered = 0;
-  entries = 0;
-  entryBytes = 0;
   readonly #acks: Buffer[] = Array.from({ length: BATCH }, () => Buffer.alloc(128));
   readonly #ackBytes = new Int32Array(BATCH);
   #gathered = 0;
@@ -149,36 +100,27 @@ async function run(): Promise<void> {
     finish = resolve;
   });
   const client = new Client(finish);
-  const stream: EndlessStream = new EndlessStream(plainStreamConfig(), {
-    propose: (entry) => {
-      client.entries++;
-      if (entry.kind === 'progress') client.entryBytes += entry.body.length;
-      runtime.after(COMMIT_MS, () => {
-        stream.apply(entry, { timestampUs: runtime.wallUs(), level: APPLY_LEVEL, ownProposal: true });
-      });
-      return true;
-    },
-  });
-  const consumers = createConsumers(stream, { runtime, outlet: client, logger: silentLogger });
-  stream.consumerMachine = consumers;
-  client.consumers = consumers;
-  stream.status = {
-    ...STATUS_FOLLOWER,
-    role: 'leader',
-    ready: true,
-    term: 1 as Term,
-    voters: ['n1' as NodeId],
-    commitIndex: 0 as LogIndex,
-  };
-  consumers.statusChanged(stream.status);
-  await consumers.create(consumerConfig({ maxAckPending: 10_000 }), '');
+  const createConsumerMachine = (host: ConsumerHost): ConsumerSet =>
+    (client.consumers = createConsumers(host, { runtime, outlet: client, logger: silentLogger }));
+  const { stream, group, machine } = await openFixture({}, { createConsumerMachine });
+  for (let stored = 0; stored < messages; stored += BATCH) {
+    const count = Math.min(BATCH, messages - stored);
+    stream.submit({ messages: Buffer.concat(Array<Buffer>(count).fill(message)), count, settle: () => undefined });
+    await group.run();
+  }
+  const committing = setInterval(() => void group.run(), COMMIT_MS);
+  await client.consumers.create(consumerConfig({ maxAckPending: 10_000 }), '');
+  const before = group.entries.size;
   const startedMs = runtime.monotonicMs();
   client.pull();
   await finished;
   const seconds = (runtime.monotonicMs() - startedMs) / 1000;
-  consumers.close();
+  clearInterval(committing);
+  machine.close();
+  const entries = [...group.entries.values()].slice(before);
+  const bytes = entries.reduce((sum, { body }) => sum + body.length, 0);
   console.log(
-    `${Math.round(messages / seconds)} messages/s, ${client.entries} entries of ${Math.round(client.entryBytes / client.entries)} bytes`,
+    `${Math.round(messages / seconds)} messages/s, ${entries.length} entries of ${Math.round(bytes / entries.length)} bytes`,
   );
 }
 

@@ -39,7 +39,7 @@ test('an ack with a reply subject is answered once it is committed, and so is th
   group.ack(message!.reply, '+ACK', 'answer');
   group.ack(message!.reply, '', 'again');
   assert.deepEqual(await group.run(50), []);
-  group.heal();
+  await group.heal();
   assert.deepEqual(
     (await group.run(0)).map((sent) => [sent.to, sent.payload]),
     [
@@ -60,7 +60,7 @@ test('an ack sent again while the first one is being committed is answered only 
   await group.run(6);
   group.ack(message!.reply, '', 'answer');
   assert.deepEqual(await group.run(50), []);
-  group.heal();
+  await group.heal();
   assert.deepEqual(summary(await group.run(0)), ['answer']);
 });
 
@@ -160,7 +160,7 @@ test('+TERM ends redelivery, publishes an advisory with the reason, and is answe
   const sent = await group.run(20);
   assert.deepEqual(summary(sent), ['$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED.S.C']);
   assert.equal(advisories(sent)[0]!['reason'], 'no use');
-  group.heal();
+  await group.heal();
   assert.deepEqual(summary(await group.run(0)), ['answer']);
   group.pull();
   assert.deepEqual(await group.run(500), []);
@@ -207,7 +207,7 @@ test('deleting a message that awaits its ack publishes a "terminated" advisory; 
   const group = await groupWith({}, 4);
   group.pull({ batch: 3 });
   await group.run(10);
-  group.remove(2);
+  await group.remove(2);
   const sent = await group.run(0);
   assert.equal(advisories(sent)[0]!['reason'], 'Unacknowledged message was deleted');
   assert.equal(group.info().numAckPending, 2);
@@ -221,9 +221,9 @@ test('a message deleted before its delivery was committed awaits no ack on any r
   const group = await groupWith({}, 2, { replicas: 3 });
   group.pull({ batch: 2 });
   await group.run(0);
-  group.remove(1);
+  await group.remove(1);
   await group.run(50);
-  group.failOver({ lose: false });
+  await group.failOver({ lose: false });
   assert.equal(group.info().numAckPending, 1);
   assert.equal(group.info().delivered.streamSeq, 2);
   assert.deepEqual(floorOf(group), [1, 1]);
@@ -249,7 +249,7 @@ test('the ack time in metrics is precise to a microsecond, after a leader change
   const [first] = ackTime(await group.run(10)) as number[];
   assert.ok(first! % 1e6 !== 0 && first! <= 20.25e6, `${first!} ns`);
   await group.run(100);
-  group.failOver({ lose: false });
+  await group.failOver({ lose: false });
   group.ack(sent[1]!.reply);
   const [second] = ackTime(await group.run(10)) as number[];
   assert.ok(second! % 1e6 === 0 && second! >= 100e6, `${second!} ns`);

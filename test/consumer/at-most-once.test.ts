@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ByteWriter } from '../../src/consumer/state/compact-bytes.ts';
-import type { FakeGroup } from './fake-group.ts';
+import type { ConsumerGroup } from './consumer-group.ts';
 import { attempts, groupWith, place } from './scenario.ts';
 
 const UNACKED = { ackPolicy: 'none', maxAckPending: 0 } as const;
 
 /** Pulls batches one after another, and returns the stream sequences of their messages. */
-async function fetch(group: FakeGroup, rounds: number, batch: number): Promise<number[]> {
+async function fetch(group: ConsumerGroup, rounds: number, batch: number): Promise<number[]> {
   const seqs: number[] = [];
   for (let round = 1; round <= rounds; round++) {
     group.pull({ batch });
@@ -21,20 +21,20 @@ async function fetch(group: FakeGroup, rounds: number, batch: number): Promise<n
 }
 
 /** Commits steps of the first consumer, in the bytes that version 0.1 wrote, and restarts the next leader. */
-async function failOverAfter(group: FakeGroup, steps: readonly number[]): Promise<void> {
+async function failOverAfter(group: ConsumerGroup, steps: readonly number[]): Promise<void> {
   const entry = new ByteWriter();
   for (const versionClockAndId of [1, 0, 1]) entry.number(versionClockAndId);
   entry.bytes(Buffer.from(steps));
-  group.propose({ kind: 'progress', body: entry.copy() });
-  group.heal();
+  assert.ok(group.leader.host.proposeProgress(entry.copy()));
+  await group.heal();
   await group.restart(1);
-  group.failOver({ lose: false });
+  await group.failOver({ lose: false });
 }
 
 test('after a crash, the next leader of a busy consumer without acks neither skips nor repeats a message', async () => {
   const group = await groupWith(UNACKED, 2000, { replicas: 3 });
   await fetch(group, 8, 50);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.deepEqual(await fetch(group, 1, 1), [401]);
 });
 

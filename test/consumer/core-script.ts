@@ -25,7 +25,7 @@
  * core wants from its host. `recorded` lists the steps as they stand in the log.
  */
 import assert from 'node:assert/strict';
-import type { NodeId, Seq, TimestampUs } from '../../src/base/brand.ts';
+import type { Seq, TimestampUs } from '../../src/base/brand.ts';
 import { NOTHING_HELD } from '../../src/base/setting-keys.ts';
 import { RECEIPT_PREFIX } from '../../src/base/worker-receipt.ts';
 import type { Advisory } from '../../src/consumer/advisories.ts';
@@ -44,13 +44,12 @@ import { RunningDigest } from '../../src/consumer/state/running-digest.ts';
 import { ByteReader, ByteWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { replaySteps, type ProgressSteps } from '../../src/consumer/state/progress-log.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
-import { APPLY_LEVEL, type ConsumerMachine } from '../../src/stream/index.ts';
+import type { LoggedOperation } from '../../src/stream/entries/operation-applier.ts';
+import type { StreamOperation } from '../../src/stream/index.ts';
 import { parseCommand, type ScriptRun } from '../harness/golden-scripts.ts';
-import { plainStreamConfig } from '../harness/stream-config.ts';
+import { type Fixture, openFixture, START_US } from '../stream/stream-fixture.ts';
 import { consumerConfig } from './configs.ts';
-import { FakeStream, STATUS_FOLLOWER, encodeMessage, type FakeEntry } from './fake-stream.ts';
 
-const EPOCH_US = 1_700_000_000_000_000;
 const NS_PER_MS = 1e6;
 const NOTHING = Buffer.alloc(0);
 /** Deliveries per turn: no script needs more. */
@@ -67,7 +66,8 @@ export class ConsumerScript implements ScriptRun {
   #nowMs = 0;
   #wakeAtMs = Infinity;
   readonly #effects = new ConsumerEffects();
-  readonly #stream = new FakeStream(plainStreamConfig(), { propose: () => assert.fail('a core proposes nothing') });
+  /** The stream whose messages the core delivers. */
+  #fixture!: Fixture;
   readonly #targets = new Map<string, Target>();
   readonly #refusing = new Set<string>();
   /** The last delivery of each message: attempts and consumer sequence. */
@@ -83,18 +83,17 @@ export class ConsumerScript implements ScriptRun {
     return events;
   }
 
-  command(line: string): void {
+  async command(line: string): Promise<void> {
     const { name, args, options } = parseCommand(line);
-    if (name === 'consumer') this.#core = this.#create(options);
+    if (name === 'consumer') this.#core = await this.#create(options);
     assert.ok(this.#core !== undefined, 'a script begins with "consumer"');
     if (name === 'failover') this.#core = this.#failOver(this.#core);
-    else if (name !== 'consumer') this.#act(this.#core, name, args, options);
+    else if (name !== 'consumer') await this.#act(this.#core, name, args, options);
     this.#report(this.#core);
   }
 
-  #create(options: ReadonlyMap<string, string>): ConsumerCore {
-    const voters = options.has('followers') ? ['n1', 'n2', 'n3'] : ['n1'];
-    this.#stream.status = { ...STATUS_FOLLOWER, voters: voters as NodeId[] };
+  async #create(options: ReadonlyMap<string, string>): Promise<ConsumerCore> {
+    this.#fixture = await openFixture({}, { members: options.has('followers') ? 3 : 1 });
     const identity = { id: 1, name: 'C', createdUs: 0 as TimestampUs };
     return this.#lead(new ReplicatedConsumer(identity, this.#configWith(options), 1));
   }
@@ -120,18 +119,18 @@ export class ConsumerScript implements ScriptRun {
   #lead(replicated: ReplicatedConsumer): ConsumerCore {
     const { config } = replicated;
     const environment = {
-      stream: this.#stream,
+      stream: this.#fixture.host,
       nowMs: () => this.#nowMs,
       runtime: {
         monotonicMs: () => this.#nowMs,
-        wallUs: () => (EPOCH_US + this.#nowMs * 1000) as TimestampUs,
+        wallUs: () => (START_US + this.#nowMs * 1000) as TimestampUs,
         random: () => 0,
       },
       replies: { ack: '$JS.ACK.S.', flowControl: '$JS.FC.S.' },
       congested: () => false,
       isShortOfMemory: () => false,
       watchWorker: (worker: string, onChange: () => void) => Object.assign(this.#target(worker), { onChange }),
-      knows: (level: number) => this.#stream.rulesAreKnown(level),
+      knows: () => true,
       terminationsHeard: () => true,
     };
     const onReady = (): void => {
@@ -140,9 +139,9 @@ export class ConsumerScript implements ScriptRun {
     // `leave` and `return` call `interestChanged` themselves.
     const host = { effects: this.#effects, onReady, onInterestChange: () => undefined };
     const core = new ConsumerCore(replicated, environment, host);
-    this.#stream.consumerMachine = {
-      registry: { size: 1 },
+    Object.assign(this.#fixture.consumerMachine, {
       term: {
+        ...this.#fixture.consumerMachine.term,
         messagesStored: (first: Seq, last: Seq) => {
           if (core.config.filterSubjects.length > 0) core.recountPending();
           else core.stored(first, last, last - first + 1);
@@ -156,13 +155,18 @@ export class ConsumerScript implements ScriptRun {
         replicated.removeBelow(seq);
         core.removedBelow(seq, false);
       },
-    } as unknown as ConsumerMachine;
+    });
     core.start();
     if (config.deliverSubject !== '') core.bind(this.#target(config.deliverSubject));
     return core;
   }
 
-  #act(core: ConsumerCore, name: string, args: readonly string[], options: ReadonlyMap<string, string>): void {
+  async #act(
+    core: ConsumerCore,
+    name: string,
+    args: readonly string[],
+    options: ReadonlyMap<string, string>,
+  ): Promise<void> {
     const [first = ''] = args;
     switch (name) {
       case 'configure':
@@ -170,13 +174,13 @@ export class ConsumerScript implements ScriptRun {
         core.configure(core.ledger.replicated.config);
         return;
       case 'store':
-        this.#store(Array<string>(Number(first)).fill('s'), options);
+        await this.#store(Array<string>(Number(first)).fill('s'), options);
         return;
       case 'publish':
-        this.#store(args, options);
+        await this.#store(args, options);
         return;
       case 'limit':
-        this.#apply({ kind: 'removeBelow', seq: Number(first) });
+        await this.#execute({ op: 'expire', below: Number(first) });
         return;
       case 'dead':
         this.#events.push(`dead: ${JSON.stringify(core.takeDead())}`);
@@ -188,7 +192,7 @@ export class ConsumerScript implements ScriptRun {
         this.#events.push(infoText(core.info()));
         return;
       case 'remove':
-        this.#stream.removeMessage(Number(first) as Seq);
+        await this.#execute({ op: 'deleteMessage', seq: Number(first), erase: false });
         return;
       case 'pull':
         core.pull(
@@ -251,17 +255,23 @@ export class ConsumerScript implements ScriptRun {
     }
   }
 
-  #store(subjects: readonly string[], headers: ReadonlyMap<string, string>): void {
-    const before = this.#stream.state().lastSeq;
-    const lines = [...headers].map(([name, value]) => `${name}: ${value}\r\n`).join('');
-    const block = lines === '' ? '' : `NATS/1.0\r\n${lines}\r\n`;
-    const messages = subjects.map((subject, at) => encodeMessage(subject, `m${before + at + 1}`, block));
-    this.#apply({ kind: 'store', messages });
+  async #store(subjects: readonly string[], headers: ReadonlyMap<string, string>): Promise<void> {
+    const { stream, runtime, submit, group } = this.#fixture;
+    const before = stream.state().lastSeq;
+    runtime.advance(this.#nowMs - (runtime.wallUs() - START_US) / 1000);
+    submit(
+      subjects.map((subject, at) => ({
+        subject,
+        headers: Object.fromEntries(headers),
+        payload: `m${before + at + 1}`,
+      })),
+    );
+    await group.run();
   }
 
-  #apply(entry: FakeEntry): void {
-    const timestampUs = (EPOCH_US + this.#nowMs * 1000) as TimestampUs;
-    this.#stream.apply(entry, { timestampUs, level: APPLY_LEVEL, ownProposal: true });
+  async #execute(operation: LoggedOperation): Promise<void> {
+    void this.#fixture.stream.execute(operation as StreamOperation);
+    await this.#fixture.group.run();
   }
 
   #target(subject: string): Target {
@@ -313,7 +323,7 @@ export class ConsumerScript implements ScriptRun {
     core.ledger.log.takeInto(entry);
     const steps: string[] = [];
     const bytes = new ByteReader(entry.copy()).bytes();
-    const replica = { stream: this.#stream, digest: new RunningDigest(), release: () => undefined };
+    const replica = { stream: this.#fixture.host, digest: new RunningDigest(), release: () => undefined };
     replaySteps(new ByteReader(bytes), stepTexts(steps));
     replaySteps(new ByteReader(bytes), stepsOf(core.ledger.replicated, 0 as TimestampUs, replica));
     this.#events.push(`recorded: ${steps.join(', ')}`);

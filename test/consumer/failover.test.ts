@@ -33,7 +33,7 @@ test('a new leader continues after the last recorded delivery, and keeps attempt
   group.ack(sent[1]!.reply, '', 'answer');
   await group.run(20);
   assertEqualReplicas(group);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.equal(group.info().numAckPending, 2);
   assert.equal(group.info().numPending, 2);
   group.pull({ batch: 10 });
@@ -47,7 +47,7 @@ test('an ordered consumer goes on after the last message that its client has, an
     group.pull({ batch: 3 });
     const last = (await group.run(20)).at(-1)!;
     group.quorum = true;
-    group.failOver({ lose: true });
+    await group.failOver({ lose: true });
     const timeUs = Number(last.reply.split('.').at(-2)!.slice(0, -3)) + timeErrorUs;
     group.consumers.withdrawPulls('C', 'inbox', { ...place(last), timeUs });
     group.pull({ batch: 1 });
@@ -74,7 +74,7 @@ test('pull requests that are withdrawn get neither a message nor a status', asyn
 
 test('the first delivery of a new leader already says how many messages remain', async () => {
   const group = await groupWith({}, 4, { replicas: 3 });
-  group.failOver({ lose: false });
+  await group.failOver({ lose: false });
   group.pull({ batch: 2 });
   const sent = await group.run(20);
   assert.deepEqual(
@@ -92,7 +92,7 @@ test('a delivery that was not recorded before a failover is repeated, unless its
   group.ack(sent[0]!.reply, '', 'answer');
   assert.deepEqual(await group.run(20), []);
   group.quorum = true;
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   group.ack(sent[0]!.reply, '', 'answer');
   assert.deepEqual(
     (await group.run(20)).map(({ to }) => to),
@@ -107,7 +107,7 @@ test('pull requests that were waiting get "409 Leadership Change" from the new l
   group.pull({ expires: 30 * SECOND_NS }, 'a');
   group.pull({ expires: 30 * SECOND_NS }, 'b');
   await group.run(200);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.deepEqual(
     (await group.run(1)).map((sent) => [sent.to, sent.headers]),
     [
@@ -116,7 +116,7 @@ test('pull requests that were waiting get "409 Leadership Change" from the new l
     ],
   );
   await group.run(500);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.deepEqual(await group.run(10), []);
   assertEqualReplicas(group);
 });
@@ -125,7 +125,7 @@ test('a pull request that had waited for only 10 ms also gets "409 Leadership Ch
   const group = await groupWith({}, 0, { replicas: 3 });
   group.pull({ expires: 30 * SECOND_NS }, 'a');
   await group.run(10);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.deepEqual(
     (await group.run(1)).map(({ to, headers }) => [to, headers]),
     [['a', 'NATS/1.0 409 Leadership Change\r\n\r\n']],
@@ -140,7 +140,7 @@ test('a deposed leader sends nothing, answers nothing and keeps no subscriptions
   group.quorum = false;
   group.ack(message!.reply, '', 'answer');
   group.quorum = true;
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   old.outlet.take();
   await group.run(3000);
   assert.deepEqual(old.outlet.take(), []);
@@ -153,10 +153,10 @@ test('a leader whose lease has run out delivers nothing until a quorum confirms 
   group.pull({ batch: 1 });
   assert.deepEqual(attempts(await group.run(20)), ['1#1']);
   const answer = question();
-  group.leader.stream.doubts = answer.promise;
+  group.leader.doubts = answer.promise;
   group.pull({ batch: 5, expires: 5 * SECOND_NS });
   assert.deepEqual(await group.run(500), []);
-  group.leader.stream.doubts = undefined;
+  group.leader.doubts = undefined;
   answer.resolve();
   assert.deepEqual(attempts(await group.run(20)), ['1#2', '2#1']);
 });
@@ -167,40 +167,40 @@ test('a delivery whose record is committed is still held back until a leader wit
   group.pull({ batch: 1, expires: 5 * SECOND_NS });
   await group.run(20);
   const answer = question();
-  group.leader.stream.doubts = answer.promise;
-  group.heal();
+  group.leader.doubts = answer.promise;
+  await group.heal();
   assert.deepEqual(await group.run(200), []);
-  group.leader.stream.doubts = undefined;
+  group.leader.doubts = undefined;
   answer.resolve();
   assert.deepEqual(attempts(await group.run(20)), ['1#1']);
 });
 
 test('a leader that was paused does not trust a confirmation requested before the pause', async () => {
   const group = await groupWith({ ackWaitMs: 100 }, 1, { replicas: 3 });
-  const { stream, outlet } = group.leader;
+  const { leader } = group;
   const late = question();
-  stream.doubts = late.promise;
+  leader.doubts = late.promise;
   group.pull({ batch: 1, expires: 5 * SECOND_NS });
   await group.run(500);
   const deposed = Promise.reject(new UnavailableError('notLeader', 'not the leader any more'));
   deposed.catch(() => undefined);
-  stream.doubts = deposed;
+  leader.doubts = deposed;
   late.resolve();
   await group.run(50);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   await group.run(200);
-  assert.deepEqual(attempts(outlet.take()), []);
+  assert.deepEqual(attempts(leader.outlet.take()), []);
 });
 
 test('a leader deposed during a leadership check delivers again once re-elected, even if that check never ends', async () => {
   const group = await groupWith({}, 1, { replicas: 3 });
-  const { stream } = group.leader;
-  stream.doubts = new Promise(() => undefined);
+  const { leader } = group;
+  leader.doubts = new Promise(() => undefined);
   group.pull({ batch: 1 });
   await group.run(20);
-  group.failOver({ lose: true });
-  stream.doubts = undefined;
-  group.failOver({ lose: true, to: 0 });
+  await group.failOver({ lose: true });
+  leader.doubts = undefined;
+  await group.failOver({ lose: true, to: 0 });
   group.pull({ batch: 1 });
   assert.deepEqual(attempts(await group.run(20)), ['1#1']);
 });
@@ -211,7 +211,7 @@ test('max_deliver counts attempts across leader changes', async () => {
   for (let round = 0; round < 8; round++) {
     group.pull({ batch: 5, expires: SECOND_NS });
     seen.push(...attempts(await group.run(70)));
-    group.failOver({ lose: true });
+    await group.failOver({ lose: true });
   }
   assert.deepEqual(seen.at(-1), '1#3');
   assert.ok(seen.length <= 5);
@@ -230,7 +230,7 @@ test('a restored replica has the same state and digest, and can lead', async () 
   const before = group.info();
   await group.restart(1);
   assertEqualReplicas(group);
-  group.failOver({ lose: true, to: 1 });
+  await group.failOver({ lose: true, to: 1 });
   const after = group.info();
   assert.deepEqual(
     [after.delivered.streamSeq, after.ackFloor.streamSeq, after.numAckPending, after.numRedelivered, after.numPending],
@@ -281,9 +281,9 @@ test('replicas forget pull requests that have ended, so a new leader sends them 
   await group.run(500);
   await group.run(1000);
   group.outlet.leave('left');
-  group.store('a');
+  await group.store('a');
   await group.run(500);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.deepEqual(await group.run(10), []);
 });
 
@@ -296,7 +296,7 @@ test('before a planned leader change all acks are recorded and deliveries stop',
   await group.settle(group.consumers.term!.beforeHandover());
   assert.equal(group.consumers.term!.serving, false);
   assert.deepEqual(await group.run(20), []);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.deepEqual([group.info().ackFloor.streamSeq, group.info().numAckPending, group.info().numPending], [3, 0, 1]);
 });
 
@@ -318,20 +318,20 @@ test('a planned leader change does not wait for a quorum that does not answer', 
   group.ack(sent!.reply);
   await group.settle(group.consumers.term!.beforeHandover());
   group.quorum = true;
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.equal(group.info().numAckPending, 1);
 });
 
 for (const retention of ['limits', 'interest'] as const) {
   test(`a durable consumer without acks sends only what is recorded (${retention} retention)`, async () => {
     const group = await groupWith({ ackPolicy: 'none' }, 0, { replicas: 3, stream: { retention } });
-    group.storeMany(4);
+    await group.storeMany(4);
     const received: string[] = [];
     for (let round = 0; round < 2; round++) {
       group.pull({ batch: 2 });
       const before = received.length;
       while (received.length === before) received.push(...attempts(await group.run(1)));
-      group.failOver({ lose: true });
+      await group.failOver({ lose: true });
     }
     assert.deepEqual(received, ['1#1', '2#1', '3#1', '4#1']);
   });
@@ -344,12 +344,12 @@ test('the times of the last delivery and ack outlast a change of leader and a re
   assert.deepEqual(times(), [false, false]);
   group.pull({ batch: 1 });
   const [sent] = await group.run(20);
-  group.failOver({ lose: false, to: 1 });
+  await group.failOver({ lose: false, to: 1 });
   assert.deepEqual(times(), [true, false]);
   group.ack(sent!.reply);
   await group.run(150);
   await group.restart(2);
-  group.failOver({ lose: false, to: 2 });
+  await group.failOver({ lose: false, to: 2 });
   assert.deepEqual(times(), [true, true]);
 });
 
@@ -365,7 +365,7 @@ test('a heartbeat takes a plain ack along, and a publish does not wait for it', 
     await group.run(60);
     group.consumers.term!.recorder[event]();
     await group.run(10);
-    group.failOver({ lose: true });
+    await group.failOver({ lose: true });
     assert.equal(group.info().ackFloor.streamSeq, ackFloor, event);
   }
 });
@@ -376,12 +376,12 @@ test('a plain ack is recorded within 150 ms, and a confirmed ack at once togethe
   const [first, second, third] = await group.run(20);
   group.ack(first!.reply);
   await group.run(150 + 10);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.equal(group.info().ackFloor.streamSeq, 1);
   await group.run(20);
   group.ack(second!.reply);
   group.ack(third!.reply, '+ACK', 'answer');
   await group.run(10);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.equal(group.info().ackFloor.streamSeq, 3);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConsumerConfig } from '../../src/consumer/index.ts';
 import { consumerConfig } from './configs.ts';
-import { FakeGroup } from './fake-group.ts';
+import { ConsumerGroup } from './consumer-group.ts';
 import type { Sent } from './fake-outlet.ts';
 import { attempts, groupWith } from './scenario.ts';
 
@@ -17,18 +17,18 @@ const BETWEEN_MS = 2345;
 async function twoLives(
   config: Partial<ConsumerConfig> = {},
   replicas = 1,
-): Promise<{ readonly group: FakeGroup; readonly former: readonly string[]; readonly current: readonly string[] }> {
+): Promise<{ readonly group: ConsumerGroup; readonly former: readonly string[]; readonly current: readonly string[] }> {
   const stream = { retention: 'workqueue' } as const;
   const before = await groupWith(config, MESSAGES, { stream });
-  const group = new FakeGroup({ replicas, stream });
+  const group = await ConsumerGroup.open({ replicas, stream });
   await group.run(BETWEEN_MS);
-  group.storeMany(MESSAGES);
+  await group.storeMany(MESSAGES);
   await group.create(consumerConfig(config));
   const [former, current] = await Promise.all([repliesOf(before), repliesOf(group)]);
   return { group, former, current };
 }
 
-async function repliesOf(group: FakeGroup): Promise<string[]> {
+async function repliesOf(group: ConsumerGroup): Promise<string[]> {
   group.pull({ batch: MESSAGES });
   const replies = (await group.run(20)).filter((sent: Sent) => sent.kind === 'message').map(({ reply }) => reply);
   assert.equal(replies.length, MESSAGES);
@@ -57,7 +57,7 @@ for (const ackPolicy of ['explicit', 'all'] as const) {
 
   test(`a new leader also ignores acks for messages of the deleted stream, with ack_policy ${ackPolicy}`, async () => {
     const { group, former, current } = await twoLives({ ackPolicy }, 3);
-    group.failOver({ lose: false });
+    await group.failOver({ lose: false });
     for (const reply of former) group.ack(reply);
     await group.run(50);
     assert.equal(group.leader.stream.state().messages, MESSAGES);
@@ -77,7 +77,7 @@ test('a +WPI for a message of a deleted stream does not delay redelivery in its 
 
 test('with ack_policy all, an ack for a deleted message covers earlier ones, but an ack from a deleted stream does not', async () => {
   const { group, former, current } = await twoLives({ ackPolicy: 'all' });
-  group.remove(3);
+  await group.remove(3);
   group.ack(former[2]!);
   await group.run(20);
   assert.equal(group.info().numAckPending, 4);

@@ -4,8 +4,9 @@ import { test } from 'node:test';
 import type { ConsumerConfig, DeadLetterBatch, DeadLetterResult, JobSettings } from '../../src/consumer/index.ts';
 import { withWorker } from '../../src/base/worker-header.ts';
 import { LEVEL_OF } from '../../src/stream/index.ts';
+import { encodeHeaders } from '../stream/stream-fixture.ts';
 import { consumerConfig } from './configs.ts';
-import { FakeGroup } from './fake-group.ts';
+import { ConsumerGroup } from './consumer-group.ts';
 import { attempts, groupWith, MS_NS } from './scenario.ts';
 
 const HOUR_MS = 3_600_000;
@@ -17,18 +18,18 @@ const JOBS: JobSettings = {
 };
 
 test('a wider filter on a work queue delivers the skipped jobs, and leaves running, delayed and dead ones alone', async () => {
-  const group = new FakeGroup({ replicas: 3, stream: { retention: 'workqueue' } });
+  const group = await ConsumerGroup.open({ replicas: 3, stream: { retention: 'workqueue' } });
   const config = (filter: string): ConsumerConfig =>
     consumerConfig({ ackWaitMs: HOUR_MS, filterSubjects: [filter], jobs: JOBS });
   await group.create(config('eu.*'));
-  group.store('us.new', 'eu.running', 'eu.delayed', 'eu.terminated', 'us.later');
+  await group.store('us.new', 'eu.running', 'eu.delayed', 'eu.terminated', 'us.later');
   group.pull({ batch: 3 });
   const [running, delayed, terminated] = (await group.run(10)).filter(({ kind }) => kind === 'message');
   group.ack(delayed!.reply, '-NAK');
   group.ack(terminated!.reply, '+TERM');
   assert.equal((await group.create(config('*.*'))).numPending, 2);
   await group.restart(1);
-  group.failOver({ lose: false });
+  await group.failOver({ lose: false });
   assert.equal(group.info().numPending, 2);
   group.ack(running!.reply);
   group.pull({ batch: 9 });
@@ -53,8 +54,10 @@ for (const jobs of [JOBS, undefined]) {
 }
 
 test('beside version 0.1, checkpoints keep their form, and naks still outlast a change of leader', async () => {
-  const group = await groupWith({ maxDeliver: 5, jobs: { ...JOBS, nakDelaysMs: [] } }, 3, { replicas: 3 });
-  for (const { stream } of group.replicas) stream.knownLevel = LEVEL_OF.reservations;
+  const group = await groupWith({ maxDeliver: 5, jobs: { ...JOBS, nakDelaysMs: [] } }, 3, {
+    replicas: 3,
+    knownLevel: LEVEL_OF.reservations,
+  });
   group.pull({ batch: 3 });
   const [plain, delayed, terminated] = await group.run(10);
   group.ack(plain!.reply, '-NAK');
@@ -68,16 +71,16 @@ test('beside version 0.1, checkpoints keep their form, and naks still outlast a 
     Infinity,
   );
   assert.deepEqual(versions, [1, 3]);
-  group.failOver({ lose: false });
+  await group.failOver({ lose: false });
   group.pull({ batch: 3 });
   const [again] = await group.run(10);
   assert.deepEqual(attempts([again!]), ['1#2']);
   group.ack(again!.reply);
   // After the upgrade, an edit no longer moves the delay that the log has as a shifted ack wait.
-  for (const { stream } of group.replicas) stream.knownLevel = Infinity;
+  group.knownLevel = Infinity;
   await group.create({ ...group.info().config, ackWaitMs: 1000 });
   await group.run(10);
-  group.failOver({ lose: false });
+  await group.failOver({ lose: false });
   group.pull();
   assert.deepEqual(attempts(await group.run(59_000)), []);
   assert.deepEqual(attempts(await group.run(1000)), ['2#2']);
@@ -87,10 +90,9 @@ test('a stream remembers its redriven jobs through a checkpoint, and only those 
   const group = await groupWith({}, 0, { replicas: 3 });
   await group.settle(group.consumers.announceRedrive(['redrive.a', 'redrive.b']));
   await group.restart(1);
-  for (const { consumers } of group.replicas)
-    for (const id of ['redrive.a', 'redrive.c']) consumers.registry.redriveArrived(id, true);
+  for (const id of ['redrive.a', 'redrive.c']) await group.store(['s', '', encodeHeaders({ 'Nats-Msg-Id': id })]);
   await group.restart(1);
-  group.failOver({ lose: false });
+  await group.failOver({ lose: false });
   await group.settle(group.consumers.announceRedrive(['redrive.a']));
   assert.deepEqual(
     ['a', 'b', 'c'].map((name) => group.consumers.registry.redrives.stateOf(`redrive.${name}`)),
@@ -106,8 +108,8 @@ test('a dead letter is retried in the next round, however many before it can nev
         isMended && seq === 1000 ? (stored++, { kind: 'stored' }) : { kind: 'refused', problem: 'no' },
       ),
     );
-  const group = new FakeGroup({ deadLetters: { store } });
-  group.storeMany(1000);
+  const group = await ConsumerGroup.open({ deadLetters: { store } });
+  await group.storeMany(1000);
   await group.create(consumerConfig({ jobs: JOBS }));
   group.pull({ batch: 1000 });
   for (const { kind, reply } of await group.run(10)) if (kind === 'message') group.ack(reply, '+TERM');
@@ -118,10 +120,12 @@ test('a dead letter is retried in the next round, however many before it can nev
 });
 
 test("a worker's limit outlasts a change of leader although the version of a replica that is down is unknown", async () => {
-  const group = await groupWith({ jobs: { ...JOBS, maxPerWorker: 1 } }, 3, { replicas: 3 });
-  for (const { stream } of group.replicas) stream.knownLevel = LEVEL_OF.reservations;
+  const group = await groupWith({ jobs: { ...JOBS, maxPerWorker: 1 } }, 3, {
+    replicas: 3,
+    knownLevel: LEVEL_OF.reservations,
+  });
   const pull = async (): Promise<string[]> => {
-    group.failOver({ lose: false });
+    await group.failOver({ lose: false });
     group.pull({ batch: 3 }, 'inbox', 'C', withWorker('', 'w'));
     return attempts(await group.run(10));
   };

@@ -16,7 +16,7 @@ import { test } from '../harness/computing-test.ts';
 import { faulty, withFaulty } from '../sim/faulty.ts';
 import { Random } from '../sim/random.ts';
 import { consumerConfig } from './configs.ts';
-import { FakeGroup } from './fake-group.ts';
+import { ConsumerGroup, type ConsumerGroupOptions } from './consumer-group.ts';
 import type { Sent } from './fake-outlet.ts';
 import { JobPromises, type Attempt } from './job-promises.ts';
 import { MS_NS, place } from './scenario.ts';
@@ -31,7 +31,8 @@ const FILTERS = [[], ['jobs.a.*'], ['jobs.b.*'], ['jobs.a.*', 'jobs.c.*']];
 
 class JobHistory {
   readonly #random: Random;
-  readonly #group: FakeGroup;
+  readonly #options: ConsumerGroupOptions;
+  #group!: ConsumerGroup;
   readonly #promises: JobPromises;
   readonly #maxDeliver: number;
   readonly #isQueue: boolean;
@@ -54,13 +55,14 @@ class JobHistory {
     this.#isQueue = seed % 2 === 1;
     this.#releases = seed % 3 === 0;
     const stream = { retention: this.#isQueue ? 'workqueue' : 'limits' } as const;
-    this.#group = new FakeGroup({ replicas: 3, seed, stream, deadLetters });
+    this.#options = { replicas: 3, seed, stream, deadLetters };
     this.#maxDeliver = this.#random.pick([2, 3, 50]);
     this.#config = this.#drawConfig();
     this.#promises = new JobPromises(this.#config, (seq) => this.#isOver(seq));
   }
 
   async run(): Promise<void> {
+    this.#group = await ConsumerGroup.open(this.#options);
     await this.#group.create(this.#config);
     for (let count = 0; count < ACTIONS; count++) {
       await this.#act();
@@ -99,12 +101,12 @@ class JobHistory {
     const random = this.#random;
     const group = this.#group;
     const dice = random.integer(0, 100);
-    if (dice < 12) this.#store(random.integer(1, 10));
+    if (dice < 12) await this.#store(random.integer(1, 10));
     else if (dice < 38) this.#pull(random.pick(WORKERS));
     else if (dice < 72) await this.#work();
     else if (dice < 75) this.#expire(random.integer(1, this.#promises.count + 2));
     else if (dice < 78) this.#takesLetters = !this.#takesLetters;
-    else if (dice < 81) this.#crash();
+    else if (dice < 81) await this.#crash();
     else if (dice < 84) await this.#handOver();
     else if (dice < 88) await group.restart((group.leaderAt + random.integer(1, 3)) % 3);
     else if (dice < 91) await (this.#isQueue ? this.#widen() : this.#edit({ ...this.#config, filterSubjects: [] }));
@@ -115,13 +117,13 @@ class JobHistory {
 
   // ---- clients --------------------------------------------------------------------------------------------------
 
-  #store(count: number): void {
+  async #store(count: number): Promise<void> {
     const subjects = Array.from(
       { length: count },
       () => `jobs.${this.#random.pick(['a', 'b', 'c'])}.k${this.#random.integer(0, 6)}`,
     );
     for (const subject of subjects) this.#promises.stored(subject);
-    this.#group.store(...subjects);
+    await this.#group.store(...subjects);
   }
 
   #pull(worker: string): void {
@@ -190,14 +192,14 @@ class JobHistory {
 
   // ---- operators and faults -------------------------------------------------------------------------------------
 
-  #crash(): void {
+  async #crash(): Promise<void> {
     if (this.#releases) this.#kill(this.#random.pick(WORKERS));
-    else this.#failOver(true);
+    else await this.#failOver(true);
   }
 
-  #failOver(isCrash: boolean): void {
+  async #failOver(isCrash: boolean): Promise<void> {
     const { outlet, time } = this.#group;
-    this.#group.failOver({ lose: true });
+    await this.#group.failOver({ lose: true });
     this.#observe(outlet.take());
     if (isCrash) this.#promises.crashed(time.nowMs);
   }
@@ -206,7 +208,7 @@ class JobHistory {
     await this.#during(this.#group.consumers.term!.beforeHandover());
     // The receipts of the last deliveries are recorded too.
     if (this.#releases) await this.#pass(8);
-    this.#failOver(false);
+    await this.#failOver(false);
   }
 
   /** Pauses the consumer around the change, so that it is clear which configuration a delivery was made under. */

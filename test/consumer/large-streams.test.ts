@@ -14,26 +14,26 @@ function keys(from: number, to: number): Publish[] {
 }
 
 test('a watcher of many keys starts at the moment of its creation, counts right, and frees its list once it is read', async () => {
-  const leader = new Leader({ maxMsgsPerSubject: 1 });
+  const leader = await Leader.open({ maxMsgsPerSubject: 1 });
   const { stream } = leader;
-  leader.publish(keys(0, KEYS));
-  leader.publish(keys(0, 10));
+  await leader.publish(keys(0, KEYS));
+  await leader.publish(keys(0, 10));
   const created = leader.create({ deliverPolicy: 'last_per_subject', ackPolicy: 'none' });
-  leader.group.run();
+  await leader.group.run();
   // The list is not complete yet, and neither is it when the checkpoint begins.
-  leader.publish(keys(KEYS - 5000, KEYS + 3));
+  await leader.publish(keys(KEYS - 5000, KEYS + 3));
   const pages = new Map<string, Buffer>();
-  checkpoint(stream, pages);
+  await checkpoint(leader.machine, pages);
   const info = await leader.settled(created);
   assert.ok(info.ok);
   assert.equal(info.value.numPending, KEYS + 3);
   assert.deepEqual((await leader.pull('C', 1))[0], { attempts: 1, seq: 11, consumerSeq: 1, pending: KEYS + 2 });
 
-  const restored = new Leader({ maxMsgsPerSubject: 1 });
-  await restored.settled(restored.stream.restore({ appliedIndex: stream.appliedIndex, pages: sortedPages(pages) }));
+  const restored = await Leader.open({ maxMsgsPerSubject: 1 });
+  await restored.settled(restored.machine.restore({ appliedIndex: stream.appliedIndex, pages: sortedPages(pages) }));
   assert.equal(restored.consumers.info('C')?.numPending, KEYS + 3);
 
-  leader.publish(keys(20_000, 20_100));
+  await leader.publish(keys(20_000, 20_100));
   await leader.settled(stream.execute({ op: 'purge', filter: undefined, seq: KEYS - 5001, keep: undefined }));
   const { messages } = stream.state();
   assert.equal(leader.consumers.info('C')?.numPending, messages);
@@ -48,14 +48,14 @@ test('a watcher of many keys starts at the moment of its creation, counts right,
   const listPages = (): number => [...pages.keys()].filter((key) => key.length === 10).length;
   assert.equal(listPages(), 3);
   leader.runtime.advance(10_000);
-  leader.group.run();
-  checkpoint(stream, pages);
+  await leader.group.run();
+  await checkpoint(leader.machine, pages);
   assert.equal(listPages(), 0);
 });
 
 test('a purge takes smaller steps where many messages match its filter', async () => {
-  const leader = new Leader();
-  leader.publish(keys(0, 8000));
+  const leader = await Leader.open();
+  await leader.publish(keys(0, 8000));
   const purge = async (filter: string): Promise<{ steps: number; left: number }> => {
     const { stream } = leader;
     const before = stream.appliedIndex;
@@ -67,9 +67,9 @@ test('a purge takes smaller steps where many messages match its filter', async (
 });
 
 test('with many consumers, a purge takes smaller steps, and each consumer hears of the messages that concern it', async () => {
-  const leader = new Leader();
+  const leader = await Leader.open();
   const names = Array.from({ length: 200 }, (_, i) => `c${i}`);
-  leader.publish(keys(0, 2000));
+  await leader.publish(keys(0, 2000));
   const filterOf = (i: number): string[] => (i % 2 === 0 ? ['k.*'] : [`k.${i}`]);
   await leader.settled(Promise.all(names.map((name, i) => leader.create({ name, filterSubjects: filterOf(i) }))));
   await leader.pull('c0', 5);
@@ -97,8 +97,8 @@ test('with many consumers, a purge takes smaller steps, and each consumer hears 
 });
 
 test('more pending messages than one search covers are all redelivered or given up', async () => {
-  const leader = new Leader();
-  leader.publish(keys(0, KEYS));
+  const leader = await Leader.open();
+  await leader.publish(keys(0, KEYS));
   await leader.settled(leader.create({ maxAckPending: -1, maxDeliver: 1, ackWaitMs: 60_000 }));
   await leader.pull('C', KEYS);
   assert.equal(leader.consumers.info('C')?.numAckPending, KEYS);

@@ -1,13 +1,13 @@
 /** Tests what workers see of a change of leader: no lost delivery, no forgotten nak, no unanswered ack. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FakeGroup } from './fake-group.ts';
+import type { ConsumerGroup } from './consumer-group.ts';
 import type { Sent } from './fake-outlet.ts';
 import { attempts, groupWith } from './scenario.ts';
 
 const THREE = { replicas: 3 };
 
-async function pulled(group: FakeGroup, batch: number, waitMs = 10): Promise<Sent[]> {
+async function pulled(group: ConsumerGroup, batch: number, waitMs = 10): Promise<Sent[]> {
   group.pull({ batch, no_wait: true });
   return (await group.run(waitMs)).filter(({ kind }) => kind === 'message');
 }
@@ -16,11 +16,11 @@ test('a handover sends every message whose delivery is recorded, also if the lea
   const group = await groupWith({ maxDeliver: 3 }, 5, THREE);
   group.pull({ batch: 2 });
   await group.run(0);
-  group.leader.stream.doubts = new Promise((resolve) => group.time.schedule(30, resolve));
+  group.leader.doubts = new Promise((resolve) => group.time.schedule(30, resolve));
   group.pull({ batch: 2 });
   await group.settle(group.consumers.term!.beforeHandover());
   assert.deepEqual(attempts(group.outlet.take()), ['1#1', '2#1']);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.deepEqual(attempts(await pulled(group, 5)), ['3#1', '4#1', '5#1']);
 });
 
@@ -36,7 +36,7 @@ test('a leader that stays after all serves the pulls that waited during the hand
 test('the ack of a delivery that a crashed leader had not recorded is answered, and its message stays done', async () => {
   const group = await groupWith({}, 4, THREE);
   const [, second, third] = await pulled(group, 3, 1);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.equal(group.info().delivered.streamSeq, 0);
   group.ack(second!.reply, '+ACK', 'first');
   group.ack(second!.reply, '+ACK', 'again');
@@ -46,7 +46,7 @@ test('the ack of a delivery that a crashed leader had not recorded is answered, 
     ['first', 'again'],
   );
   assert.deepEqual(attempts(await pulled(group, 9)), ['1#2', '4#1']);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.ok(!attempts(await pulled(group, 9)).some((attempt) => attempt.startsWith('2#')));
 });
 
@@ -54,7 +54,7 @@ test('such an ack waits for room under max_ack_pending, and its message is not s
   const group = await groupWith({ maxAckPending: 1 }, 3, THREE);
   group.ack((await pulled(group, 1, 1))[0]!.reply);
   const [second] = await pulled(group, 1, 1);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   group.ack(second!.reply, '+ACK', 'answer');
   const [first] = await pulled(group, 1);
   assert.deepEqual(attempts([first!]), ['1#2']);
@@ -68,7 +68,7 @@ test('such an ack waits for room under max_ack_pending, and its message is not s
 
 test('an ack from before a reset does not skip its message', async () => {
   const group = await groupWith({}, 2, THREE);
-  group.failOver({ lose: false });
+  await group.failOver({ lose: false });
   const [, second] = await pulled(group, 2);
   await group.settle(group.consumers.reset('C', 1));
   group.ack(second!.reply);
@@ -80,7 +80,7 @@ test('a replica does not build the filter of a consumer again when it becomes th
   const group = await groupWith({ filterSubjects }, 1, THREE);
   const openCursor = t.mock.method(group.replicas[1]!.stream, 'openCursor');
   for (const to of [1, 2, 1]) {
-    group.failOver({ lose: false, to });
+    await group.failOver({ lose: false, to });
     await pulled(group, 1);
   }
   const filters = openCursor.mock.calls.map(({ arguments: [{ filter }] }) => filter);

@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import type { ConsumerConfig } from '../../src/consumer/index.ts';
 import { consumerConfig } from './configs.ts';
-import { FakeGroup } from './fake-group.ts';
+import { ConsumerGroup } from './consumer-group.ts';
 import { advisories, groupWith, summary } from './scenario.ts';
 
 async function errorOf(
-  group: FakeGroup,
+  group: ConsumerGroup,
   config: Partial<ConsumerConfig>,
   action: 'create' | 'update' | '' = '',
 ): Promise<string> {
@@ -16,7 +16,7 @@ async function errorOf(
 }
 
 test('creating and deleting a consumer publishes advisories, and consumer names are listed sorted', async () => {
-  const group = new FakeGroup();
+  const group = await ConsumerGroup.open();
   for (const name of ['b', 'C', 'a']) await group.create(consumerConfig({ name, durableName: name }));
   assert.deepEqual(group.consumers.registry.names(), ['C', 'a', 'b']);
   assert.equal(group.consumers.registry.size, 3);
@@ -67,7 +67,7 @@ test('an update that changes a fixed field is refused, with the name of the firs
 
 test("a change of filters keeps the consumer's position and counts its pending messages again", async () => {
   const group = await groupWith();
-  group.store('a', 'b', 'a', 'b', 'b');
+  await group.store('a', 'b', 'a', 'b', 'b');
   group.pull();
   await group.run(5);
   const info = await group.create(consumerConfig({ filterSubjects: ['b'] }), 'update');
@@ -75,7 +75,7 @@ test("a change of filters keeps the consumer's position and counts its pending m
 });
 
 test('consumers of a work queue may not overlap, and a stream limits its number of consumers', async () => {
-  const queue = new FakeGroup({ stream: { retention: 'workqueue', maxConsumers: 2 } });
+  const queue = await ConsumerGroup.open({ stream: { retention: 'workqueue', maxConsumers: 2 } });
   await queue.create(consumerConfig({ name: 'A', filterSubjects: ['a.*'] }));
   assert.equal(
     await errorOf(queue, { name: 'B' }),
@@ -94,11 +94,11 @@ test('consumers of a work queue may not overlap, and a stream limits its number 
 });
 
 test('each deliver policy starts at the right message', async () => {
-  const group = new FakeGroup();
+  const group = await ConsumerGroup.open();
   const times: number[] = [];
   for (const subject of ['a', 'b', 'a', 'c', 'b']) {
     times.push(group.leader.runtime.wallUs());
-    group.store(subject);
+    await group.store(subject);
     await group.run(10);
   }
   const starts: [Partial<ConsumerConfig>, delivered: number, pending: number][] = [
@@ -120,10 +120,10 @@ test('each deliver policy starts at the right message', async () => {
 });
 
 test('last_per_subject delivers the last message of each subject in order, then newly stored ones', async () => {
-  const group = new FakeGroup();
-  group.store(['a', 'a1'], ['b', 'b1'], ['a', 'a2'], ['c', 'c1'], ['b', 'b2']);
+  const group = await ConsumerGroup.open();
+  await group.store(['a', 'a1'], ['b', 'b1'], ['a', 'a2'], ['c', 'c1'], ['b', 'b2']);
   await group.create(consumerConfig({ deliverPolicy: 'last_per_subject', filterSubjects: ['>'] }));
-  group.store(['a', 'a3']);
+  await group.store(['a', 'a3']);
   group.outlet.take();
   group.pull({ batch: 10 });
   assert.deepEqual(summary(await group.run(5)), ['inbox a2', 'inbox c1', 'inbox b2', 'inbox a3']);
@@ -174,7 +174,7 @@ test("a pull consumer is deleted after its client left, even if that client's pu
 
 test('if several clients create the same push consumer at once, the first succeeds and the others are refused', async () => {
   for (const deliverGroup of ['', 'workers']) {
-    const group = new FakeGroup({ replicas: 3 });
+    const group = await ConsumerGroup.open({ replicas: 3 });
     const created = ['a', 'b', 'c'].map((deliverSubject) => {
       group.outlet.listen(deliverSubject, deliverGroup || undefined);
       return group.consumers.create(consumerConfig({ deliverSubject, deliverGroup }), '');
@@ -189,7 +189,7 @@ test('if several clients create the same push consumer at once, the first succee
 });
 
 test('a client can take over a push consumer that is being created for a subject without subscribers', async () => {
-  const group = new FakeGroup();
+  const group = await ConsumerGroup.open();
   group.outlet.listen('b');
   const created = ['a', 'b'].map((deliverSubject) => group.consumers.create(consumerConfig({ deliverSubject }), ''));
   const results = await group.settle(Promise.all(created));
@@ -215,7 +215,7 @@ test('deleting a stream ends waiting pull requests with "409 Consumer Deleted"',
 });
 
 test('deleting a stream with many consumers spreads their advisories over several turns', async () => {
-  const group = new FakeGroup();
+  const group = await ConsumerGroup.open();
   const names = Array.from({ length: 300 }, (_, number) => `c${number}`);
   for (const name of names) await group.create(consumerConfig({ name, durableName: name }));
   await group.run(1);
@@ -250,13 +250,13 @@ test('a paused consumer delivers nothing until the pause ends or it is resumed',
 });
 
 test('a pause stays in force after a configuration update and a leader change', async () => {
-  const group = new FakeGroup({ replicas: 3 });
-  group.storeMany(1);
+  const group = await ConsumerGroup.open({ replicas: 3 });
+  await group.storeMany(1);
   const pauseUntilUs = (group.leader.runtime.wallUs() + 2_000_000) as TimestampUs;
   await group.create(consumerConfig({ pauseUntilUs }));
   await group.create(consumerConfig({ maxAckPending: 5 }), 'update');
   assert.equal(group.info().config.pauseUntilUs, pauseUntilUs);
-  group.failOver({ lose: false });
+  await group.failOver({ lose: false });
   group.pull();
   await group.run(1000);
   assert.equal(group.info().delivered.streamSeq, 0);

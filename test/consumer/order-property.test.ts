@@ -6,7 +6,7 @@ import { Dispatcher } from '../../src/consumer/core/dispatcher.ts';
 import type { ArchivedConsumerState, ConsumerConfig, JobSettings } from '../../src/consumer/index.ts';
 import { Random } from '../sim/random.ts';
 import { consumerConfig } from './configs.ts';
-import { FakeGroup } from './fake-group.ts';
+import { ConsumerGroup, type ConsumerGroupOptions } from './consumer-group.ts';
 import type { Sent } from './fake-outlet.ts';
 import { MS_NS, place } from './scenario.ts';
 
@@ -21,7 +21,8 @@ const DEAD_LETTER = { prefix: 'dlq', onMaxDeliver: true, onTerm: true };
 /** One random history of a consumer with order by key. No stream takes its dead letters, so they hold their keys. */
 class OrderedLife {
   readonly #random: Random;
-  readonly #group: FakeGroup;
+  readonly #options: ConsumerGroupOptions;
+  #group!: ConsumerGroup;
   readonly #keyCount: number;
   #config: ConsumerConfig;
   /** The key of each message, by its sequence less one. */
@@ -37,12 +38,13 @@ class OrderedLife {
     this.#random = random;
     this.#keyCount = random.pick([3, 40, 40]);
     const retention = random.pick(['limits', 'interest', 'workqueue'] as const);
-    this.#group = new FakeGroup({ replicas: 3, seed, stream: { retention } });
+    this.#options = { replicas: 3, seed, stream: { retention } };
     const limits = { maxDeliver: random.pick([-1, -1, 3]), maxAckPending: random.pick([4, 1000, 1000]) };
     this.#config = consumerConfig({ ackWaitMs: ACK_WAIT_MS, ...limits, jobs: this.#drawJobs() });
   }
 
   async run(): Promise<void> {
+    this.#group = await ConsumerGroup.open(this.#options);
     await this.#group.create(this.#config);
     for (let count = 0; count < ACTIONS; count++) {
       await this.#act();
@@ -66,12 +68,12 @@ class OrderedLife {
     const random = this.#random;
     const group = this.#group;
     const dice = random.integer(0, 100);
-    if (dice < 10) this.#store(random.integer(1, 12));
+    if (dice < 10) await this.#store(random.integer(1, 12));
     else if (dice < 25) this.#pull(random.integer(1, 4));
     else if (dice < 60) this.#answer();
-    else if (dice < 64) group.remove(random.integer(1, this.#keys.length + 2));
-    else if (dice < 66) group.removeBelow(random.integer(1, this.#keys.length + 2));
-    else if (dice < 70) this.#failOver(random.chance(0.7));
+    else if (dice < 64) await group.remove(random.integer(1, this.#keys.length + 2));
+    else if (dice < 66) await group.removeBelow(random.integer(1, this.#keys.length + 2));
+    else if (dice < 70) await this.#failOver(random.chance(0.7));
     else if (dice < 75) await group.restart((group.leaderAt + random.integer(1, 3)) % 3);
     else if (dice < 78) await this.#configure(this.#drawJobs());
     else if (dice < 84) await this.#rushAndFail();
@@ -80,20 +82,20 @@ class OrderedLife {
 
   /** Keeps workers busy, and lets the leader fail right after a delivery. */
   async #rushAndFail(): Promise<void> {
-    this.#store(50);
+    await this.#store(50);
     for (let round = 0; round < 12; round++) {
       await this.#pass(2);
       this.#ackAll();
       for (let worker = 0; worker < 3; worker++) this.#pull(1);
     }
     await this.#pass(0);
-    this.#failOver(true);
+    await this.#failOver(true);
   }
 
   /** The former leader may send messages while it commits its last entries. */
-  #failOver(lose: boolean): void {
+  async #failOver(lose: boolean): Promise<void> {
     const { outlet } = this.#group;
-    this.#group.failOver({ lose });
+    await this.#group.failOver({ lose });
     this.#observe(outlet.take());
   }
 
@@ -103,10 +105,10 @@ class OrderedLife {
     await this.#group.create(this.#config);
   }
 
-  #store(count: number): void {
+  async #store(count: number): Promise<void> {
     const keys = Array.from({ length: count }, () => `k${this.#random.integer(0, this.#keyCount)}`);
     this.#keys.push(...keys);
-    this.#group.store(...keys);
+    await this.#group.store(...keys);
   }
 
   #pull(batch: number): void {

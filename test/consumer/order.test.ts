@@ -9,8 +9,8 @@ import { messageKey } from '../../src/consumer/order/message-key.ts';
 import { AscendingSet } from '../../src/consumer/state/ascending-set.ts';
 import { emptyMessageView, readMessage } from '../../src/stream/index.ts';
 import { consumerConfig } from './configs.ts';
-import type { FakeGroup } from './fake-group.ts';
-import { encodeMessage } from './fake-stream.ts';
+import type { ConsumerGroup } from './consumer-group.ts';
+import { encodeMessage } from '../stream/stream-fixture.ts';
 import { attempts, groupWith, MS_NS } from './scenario.ts';
 
 const NO_SETTINGS: JobSettings = { nakDelaysMs: [], maxDelayed: 0, releaseAfterDisconnectMs: 0 };
@@ -27,7 +27,10 @@ function keyOf(by: OrderKey, subject: string, headers = ''): string {
 }
 
 /** Pulls what is available, and returns the deliveries with their ack subjects. */
-async function fetch(group: FakeGroup, name = 'C'): Promise<{ readonly got: string[]; readonly replies: string[] }> {
+async function fetch(
+  group: ConsumerGroup,
+  name = 'C',
+): Promise<{ readonly got: string[]; readonly replies: string[] }> {
   group.pull({ batch: 100, expires: 20 * MS_NS }, 'inbox', name);
   const sent = (await group.run(30)).filter(({ kind }) => kind === 'message');
   return { got: attempts(sent), replies: sent.map(({ reply }) => reply) };
@@ -100,7 +103,7 @@ test('an ascending set agrees with a plain one after any additions and deletions
 test('an interest stream keeps a deferred message that its other consumer has acked', async () => {
   const group = await groupWith({ jobs: BY_SUBJECT }, 0, { stream: { retention: 'interest' } });
   await group.create(consumerConfig({ name: 'D', durableName: 'D' }));
-  group.store('a', 'a', 'b');
+  await group.store('a', 'a', 'b');
   const { got, replies } = await fetch(group);
   assert.deepEqual(got, ['1#1', '3#1']);
   for (const reply of [...replies, ...(await fetch(group, 'D')).replies]) group.ack(reply);
@@ -115,32 +118,33 @@ test('an interest stream keeps a deferred message that its other consumer has ac
 test('a new leader delivers no new message before it has read the keys of the others from disk', async () => {
   const group = await groupWith({ jobs: BY_HEADER }, 0, { replicas: 3 });
   const keyed = (key: string): [string, string, string] => ['s', '', block(`Key: ${key}`)];
-  group.store(keyed('a'), keyed('a'));
+  await group.store(keyed('a'), keyed('a'));
+  const first = group.leader.stream.appliedIndex;
   await fetch(group);
-  group.store(keyed('a'), keyed('b'));
-  group.replicas[1]!.stream.onDisk.add(1);
-  group.failOver({ lose: false, to: 1 });
+  await group.store(keyed('a'), keyed('b'));
+  const arrive = group.leaveOnDisk(group.replicas[1]!, first);
+  await group.failOver({ lose: false, to: 1 });
   assert.deepEqual((await fetch(group)).got, []);
-  group.leader.stream.arrive();
+  arrive();
   assert.deepEqual((await fetch(group)).got, ['4#1']);
 });
 
 test('when a limit removes thousands of deferred messages, the rest keep their order', async () => {
   const group = await groupWith({ jobs: BY_SUBJECT });
-  group.storeMany(9000, 'a');
-  group.store('b', 'b');
+  await group.storeMany(9000, 'a');
+  await group.store('b', 'b');
   assert.deepEqual((await fetch(group)).got, ['1#1', '9001#1']);
-  group.removeBelow(8999);
+  await group.removeBelow(8999);
   assert.deepEqual((await fetch(group)).got, ['8999#1']);
   assert.equal(group.info().jobs?.numPassedOver, 2);
 });
 
 test('order that is switched on lets new messages wait for those that are out', async () => {
   const group = await groupWith();
-  group.store('a', 'a');
+  await group.store('a', 'a');
   const { replies } = await fetch(group);
   await group.create(consumerConfig({ jobs: BY_SUBJECT }));
-  group.store('a');
+  await group.store('a');
   group.ack(replies[1]!);
   assert.deepEqual((await fetch(group)).got, []);
   group.ack(replies[0]!);
@@ -149,7 +153,7 @@ test('order that is switched on lets new messages wait for those that are out', 
 
 test('a work queue whose consumer gets a wider filter delivers the deferred and the skipped messages', async () => {
   const group = await groupWith({ jobs: BY_SUBJECT, filterSubjects: ['a'] }, 0, { stream: { retention: 'workqueue' } });
-  group.store('a', 'a', 'b', 'a');
+  await group.store('a', 'a', 'b', 'a');
   group.ack((await fetch(group)).replies[0]!);
   await group.create(consumerConfig({ jobs: BY_SUBJECT, filterSubjects: ['a', 'b'] }));
   assert.deepEqual((await fetch(group)).got, ['2#1', '3#1']);
@@ -158,7 +162,7 @@ test('a work queue whose consumer gets a wider filter delivers the deferred and 
 test('a reset keeps the dead messages before its start, and they still hold their keys', async () => {
   const deadLetter = { prefix: 'dlq', onMaxDeliver: true, onTerm: true };
   const group = await groupWith({ jobs: { ...BY_SUBJECT, deadLetter } }, 0, { stream: { retention: 'interest' } });
-  group.store('a', 'b', 'a');
+  await group.store('a', 'b', 'a');
   for (const reply of (await fetch(group)).replies) group.ack(reply, '+TERM');
   assert.ok((await group.settle(group.consumers.reset('C', 2))).ok);
   assert.deepEqual((await fetch(group)).got, ['2#1']);

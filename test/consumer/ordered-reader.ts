@@ -5,21 +5,21 @@
  */
 import type { ConsumerConfig } from '../../src/consumer/index.ts';
 import { consumerConfig } from './configs.ts';
-import type { FakeGroup } from './fake-group.ts';
+import type { ConsumerGroup } from './consumer-group.ts';
 import type { Sent } from './fake-outlet.ts';
 import { place } from './scenario.ts';
 
 export class OrderedReader {
   /** Stream sequences of the messages that the client handed to its application, in that order. */
   readonly seen: number[] = [];
-  readonly #group: FakeGroup;
+  readonly #group: ConsumerGroup;
   readonly #filterSubjects: readonly string[];
   #serial = 0;
   #lastConsumerSeq = 0;
   /** Messages sent to the client that have not arrived yet. */
   #underWay: Sent[] = [];
 
-  constructor(group: FakeGroup, filterSubjects: readonly string[]) {
+  constructor(group: ConsumerGroup, filterSubjects: readonly string[]) {
     this.#group = group;
     this.#filterSubjects = filterSubjects;
   }

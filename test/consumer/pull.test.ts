@@ -33,7 +33,7 @@ test('a waiting pull request gets a message as soon as it is stored', async () =
   const group = await groupWith();
   group.pull({ expires: SECOND_NS });
   assert.deepEqual(await group.run(100), []);
-  group.store(['s', 'late']);
+  await group.store(['s', 'late']);
   assert.deepEqual(summary(await group.run(1)), ['inbox late']);
 });
 
@@ -56,7 +56,7 @@ test('waiting pull requests take turns, one message each', async () => {
   group.pull({ batch: 2 }, 'B');
   group.pull({ batch: 1 }, 'C1');
   await group.run(5);
-  group.storeMany(6);
+  await group.storeMany(6);
   const sent = await group.run(5);
   assert.deepEqual(summary(sent), ['A m1', 'B m2', 'C1 m3', 'A m4', 'B m5', 'A m6']);
 });
@@ -68,7 +68,7 @@ test('a no_wait pull gets 404 when no messages are left, at once or after the la
     (await group.run(0)).map((sent) => sent.headers),
     ['NATS/1.0 404 No Messages\r\n\r\n'],
   );
-  group.storeMany(2);
+  await group.storeMany(2);
   group.pull({ no_wait: true, batch: 5 });
   assert.deepEqual(summary(await group.run(1)), ['inbox m1', 'inbox m2', 'inbox NATS/1.0 404 No Messages']);
 });
@@ -77,7 +77,7 @@ test('a no_wait pull with an expiry waits for a first message, and ends when the
   const group = await groupWith();
   group.pull({ no_wait: true, batch: 5, expires: SECOND_NS });
   assert.deepEqual(await group.run(500), []);
-  group.storeMany(1);
+  await group.storeMany(1);
   assert.deepEqual(summary(await group.run(1)), ['inbox m1', 'inbox NATS/1.0 404 No Messages']);
 });
 
@@ -162,7 +162,7 @@ test('while memory is short, the default limits apply to waiting pulls and pendi
   group.outlet.isShortOfMemory = true;
   for (let count = 0; count <= 512; count++) group.pull({ batch: 3 }, `inbox${count}`);
   assert.deepEqual(summary(await group.run(1)), ['inbox512 NATS/1.0 409 Exceeded MaxWaiting']);
-  group.storeMany(1100);
+  await group.storeMany(1100);
   assert.equal((await group.run(10)).length, 1000);
   group.outlet.isShortOfMemory = false;
   group.pull({}, 'later');
@@ -179,7 +179,7 @@ test('pulls beyond max_waiting are refused, silently if they have heartbeats; re
   assert.deepEqual(await group.run(1), []);
   group.outlet.leave('a');
   group.pull({ expires: SECOND_NS }, 'e');
-  group.storeMany(2);
+  await group.storeMany(2);
   assert.deepEqual(summary(await group.run(1)), ['b m1', 'e m2']);
 });
 
@@ -192,7 +192,7 @@ test('a waiting pull request survives a reconnect of its client, even if heartbe
   group.pull({ no_wait: true }, 'other');
   assert.deepEqual(summary(await group.run(10)), ['other NATS/1.0 404 No Messages']);
   group.outlet.listen('inbox');
-  group.storeMany(1);
+  await group.storeMany(1);
   assert.deepEqual(summary(await group.run(10)), ['inbox m1']);
 });
 
@@ -203,11 +203,11 @@ test('a waiting request of a departed client ends with the next message or the n
     await group.run(100);
     group.outlet.leave('inbox');
     await group.run(100);
-    if (happens === 'message') group.storeMany(1);
+    if (happens === 'message') await group.storeMany(1);
     else group.info();
     await group.run(10);
     group.outlet.listen('inbox');
-    group.storeMany(1);
+    await group.storeMany(1);
     assert.deepEqual(await group.run(10), []);
     assert.equal(group.info().numWaiting, 0);
   }
@@ -242,11 +242,12 @@ test('a client that reads too slowly gets nothing more until it has caught up', 
 });
 
 test('messages that must be read from disk are delivered as soon as they are read', async () => {
-  const group = await groupWith({}, 2);
-  group.leader.stream.onDisk.add(1);
+  const group = await groupWith();
+  await group.storeMany(2);
+  const arrive = group.leaveOnDisk(group.leader, group.leader.stream.appliedIndex);
   group.pull({ batch: 2 });
   assert.deepEqual(await group.run(5), []);
-  group.leader.stream.arrive();
+  arrive();
   assert.deepEqual(summary(await group.run(1)), ['inbox m1', 'inbox m2']);
 });
 
@@ -272,7 +273,7 @@ test('at max_ack_pending no new message is delivered until another one is acked'
 
 test('a consumer delivers, and counts in num_pending, only messages that match its filters', async () => {
   const group = await groupWith({ filterSubjects: ['a.*', 'b.>'] });
-  group.store(['a.1', 'one'], ['c', 'no'], ['b.x.y', 'two'], ['a.1.2', 'no'], ['a.2', 'three']);
+  await group.store(['a.1', 'one'], ['c', 'no'], ['b.x.y', 'two'], ['a.1.2', 'no'], ['a.2', 'three']);
   assert.equal(group.info().numPending, 3);
   group.pull({ batch: 5 });
   const sent = await group.run(1);
@@ -281,14 +282,14 @@ test('a consumer delivers, and counts in num_pending, only messages that match i
     sent.map((one) => place(one).pending),
     [2, 1, 0],
   );
-  group.store(['a.9', 'four'], ['c', 'no']);
+  await group.store(['a.9', 'four'], ['c', 'no']);
   assert.deepEqual(summary(await group.run(1)), ['inbox four']);
   assert.equal(group.info().numPending, 0);
 });
 
 test('headers_only leaves out the payload and gives its size in a header', async () => {
   const group = await groupWith({ headersOnly: true });
-  group.store(['s', 'hello'], ['s', 'hey', 'NATS/1.0\r\nA: b\r\n\r\n']);
+  await group.store(['s', 'hello'], ['s', 'hey', 'NATS/1.0\r\nA: b\r\n\r\n']);
   group.pull({ batch: 2 });
   const sent = await group.run(1);
   assert.deepEqual(
@@ -303,7 +304,7 @@ test('headers_only leaves out the payload and gives its size in a header', async
 test('replay_policy original keeps the pauses between the stored messages', async () => {
   const group = await groupWith();
   for (let count = 0; count < 3; count++) {
-    group.store(['s', `m${count + 1}`]);
+    await group.store(['s', `m${count + 1}`]);
     await group.run(300);
   }
   await group.settle(group.consumers.delete('C'));
@@ -320,8 +321,8 @@ test('messages before a start sequence that is still to come are not counted in 
   for (const filterSubjects of [[], ['a']]) {
     const group = await groupWith({ deliverPolicy: 'by_start_sequence', optStartSeq: 4, filterSubjects }, 0);
     assert.equal(group.info().numPending, 0);
-    group.store('a', 'a');
-    group.store('a', 'a', 'a');
+    await group.store('a', 'a');
+    await group.store('a', 'a', 'a');
     assert.equal(group.info().numPending, 2);
     group.pull({ batch: 5 });
     assert.deepEqual(

@@ -13,7 +13,7 @@ test('a push consumer delivers only while its subject has a plain subscriber, no
   assert.deepEqual(summary(await group.run(1)), ['d m1', 'd m2']);
   assert.equal(group.info().pushBound, true);
   group.outlet.leave('d');
-  group.store(['s', 'm3']);
+  await group.store(['s', 'm3']);
   assert.deepEqual(await group.run(50), []);
   group.outlet.listen('d');
   assert.deepEqual(summary(await group.run(1)), ['d m3']);
@@ -47,7 +47,7 @@ test('a push consumer sends idle heartbeats while it has a subscriber and nothin
 test('a push consumer requests flow control at half its window, stalls when it is full, and doubles it when answered', async () => {
   const group = await groupWith({ deliverSubject: 'd', flowControl: true, idleHeartbeatMs: 100, ackPolicy: 'none' });
   group.outlet.listen('d');
-  for (let count = 0; count < 80; count++) group.store(['s', 'x'.repeat(100 * 1024)]);
+  for (let count = 0; count < 80; count++) await group.store(['s', 'x'.repeat(100 * 1024)]);
   const sent = await group.run(50);
   const at = sent.findIndex((one) => one.kind === 'status');
   assert.equal(at, 11);
@@ -67,7 +67,7 @@ test('a rate limit spreads the messages of a push consumer over time', async () 
   const group = await groupWith({ deliverSubject: 'd', rateLimitBps: 80_000, ackPolicy: 'none' }, 0, {
     stream: { maxMsgSize: 6000 },
   });
-  for (let count = 0; count < 4; count++) group.store(['s', 'x'.repeat(5000)]);
+  for (let count = 0; count < 4; count++) await group.store(['s', 'x'.repeat(5000)]);
   group.outlet.listen('d');
   const times: number[] = [];
   const start = group.time.nowMs;
@@ -127,7 +127,7 @@ describe('deliveries to an ordered consumer that its client has not confirmed', 
     const group = await groupWith(ORDERED, 5, { replicas: 3 });
     for (const replica of group.replicas) replica.outlet.listen('d');
     assert.deepEqual(attempts(await group.run(500)), ['1#1', '2#1', '3#1', '4#1', '5#1']);
-    group.failOver({ lose: false });
+    await group.failOver({ lose: false });
     const again = await group.run(500);
     assert.deepEqual(
       again.map((one) => [place(one).seq, place(one).consumerSeq]),
@@ -137,16 +137,16 @@ describe('deliveries to an ordered consumer that its client has not confirmed', 
 
   test('are confirmed 5 s later by a flow control request, and then not repeated by a new leader', async () => {
     const group = await groupWith({ ...ORDERED, filterSubjects: ['b'] }, 0, { replicas: 3 });
-    group.store(['a', 'm1'], ['b', 'm2'], ['a', 'm3'], ['b', 'm4']);
+    await group.store(['a', 'm1'], ['b', 'm2'], ['a', 'm3'], ['b', 'm4']);
     for (const replica of group.replicas) replica.outlet.listen('d');
     const sent = await group.run(5100);
     assert.deepEqual(summary(sent), ['d m2', 'd m4', 'd NATS/1.0 100 FlowControl Request']);
     group.consumers.flowControl('C', sent.at(-1)!.reply, Buffer.alloc(0));
     await group.run(50);
-    group.failOver({ lose: true });
+    await group.failOver({ lose: true });
     assert.deepEqual(await group.run(3000), []);
     assert.deepEqual([group.info().delivered.consumerSeq, group.info().delivered.streamSeq], [2, 4]);
-    group.store(['b', 'm5']);
+    await group.store(['b', 'm5']);
     assert.deepEqual(
       (await group.run(10)).map((one) => [place(one).seq, place(one).consumerSeq]),
       [[5, 3]],
@@ -158,7 +158,7 @@ describe('deliveries to an ordered consumer that its client has not confirmed', 
     group.outlet.listen('d');
     assert.deepEqual(summary(await group.run(500)), ['d m1', 'd m2', 'd m3']);
     group.outlet.leave('d');
-    group.store(['s', 'm4']);
+    await group.store(['s', 'm4']);
     assert.deepEqual(await group.run(100), []);
     group.outlet.listen('d');
     assert.deepEqual(summary(await group.run(100)), ['d m1', 'd m2', 'd m3', 'd m4']);

@@ -1,56 +1,59 @@
-/** Owns a real stream with real consumers, as the leader of a fake group and on a clock that the test moves. */
+/** Owns a stream with consumers and a single replica, for tests that move its clock and commit its entries by hand. */
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { TimestampUs } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { createConsumers, type ConsumerConfig, type ConsumerSet } from '../../src/consumer/index.ts';
-import { createStream, type StreamConfig } from '../../src/stream/index.ts';
+import type { StreamConfig } from '../../src/stream/index.ts';
 import { plainStreamConfig } from '../harness/stream-config.ts';
-import { FakeGroup } from '../stream/fake-group.ts';
-import { encodeMessages, FakeRuntime, START_US, type Publish } from '../stream/stream-fixture.ts';
+import { encodeMessages, FakeRuntime, type Fixture, openFixture, type Publish } from '../stream/stream-fixture.ts';
 import { consumerConfig } from './configs.ts';
 import { FakeOutlet } from './fake-outlet.ts';
 import { place } from './scenario.ts';
 
 export class Leader {
-  readonly group = new FakeGroup();
-  readonly runtime = new FakeRuntime();
-  readonly outlet = new FakeOutlet();
-  readonly stream: ReturnType<typeof createStream>;
-  consumers!: ConsumerSet;
+  readonly group: Fixture['group'];
+  readonly runtime: FakeRuntime;
+  readonly stream: Fixture['stream'];
+  readonly machine: Fixture['machine'];
+  readonly outlet: FakeOutlet;
+  readonly consumers: ConsumerSet;
   /** Ack subjects of the messages of the last `pull`. */
   replies: readonly string[] = [];
 
-  constructor(config: Partial<StreamConfig> = {}) {
-    const { group, runtime, outlet } = this;
-    const common = { runtime, logger: silentLogger };
-    this.stream = createStream({
-      ...common,
-      account: 'A',
-      config: plainStreamConfig(config),
-      revision: 1,
-      createdUs: START_US as TimestampUs,
-      group,
-      createConsumerMachine: (host) => (this.consumers = createConsumers(host, { ...common, outlet })),
+  static async open(config: Partial<StreamConfig> = {}): Promise<Leader> {
+    const parts = { runtime: new FakeRuntime(), outlet: new FakeOutlet(), logger: silentLogger };
+    let consumers!: ConsumerSet;
+    const fixture = await openFixture(plainStreamConfig(config), {
+      runtime: parts.runtime,
+      createConsumerMachine: (host) => (consumers = createConsumers(host, parts)),
     });
-    group.attach(this.stream);
+    return new Leader(fixture, parts.outlet, consumers);
+  }
+
+  private constructor(fixture: Fixture, outlet: FakeOutlet, consumers: ConsumerSet) {
+    this.group = fixture.group;
+    this.runtime = fixture.runtime;
+    this.stream = fixture.stream;
+    this.machine = fixture.machine;
+    this.outlet = outlet;
+    this.consumers = consumers;
   }
 
   /** Stores the messages as one entry. */
-  publish(messages: readonly Publish[]): void {
+  async publish(messages: readonly Publish[]): Promise<void> {
     this.stream.submit({
       messages: encodeMessages(messages),
       count: messages.length,
       settle: () => undefined,
     });
-    this.group.run();
+    await this.group.run();
   }
 
   /** Commits entries and lets time pass until `isDone`. */
   async until(isDone: () => boolean): Promise<void> {
     for (let turns = 0; !isDone(); turns++) {
       assert.ok(turns < 5000);
-      this.group.run();
+      await this.group.run();
       this.runtime.advance(1);
       await nextTurn();
     }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq } from '../../src/base/brand.ts';
 import { consumerConfig } from './configs.ts';
-import { FakeGroup } from './fake-group.ts';
+import { ConsumerGroup } from './consumer-group.ts';
 import { advisories, attempts, groupWith, place, summary } from './scenario.ts';
 
 const MAX_DELIVERIES = '$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES.S.C';
@@ -85,11 +85,11 @@ test('with max_deliver, each attempt is committed before it is sent, and its ack
   group.pull({ batch: 3 });
   group.quorum = false;
   assert.deepEqual(attempts(await group.run(1000)), []);
-  group.heal();
+  await group.heal();
   assert.deepEqual(attempts(await group.run(90)), ['1#1']);
   group.quorum = false;
   assert.deepEqual(attempts(await group.run(1000)), []);
-  group.heal();
+  await group.heal();
   assert.deepEqual(attempts(await group.run(10)), ['1#2']);
 });
 
@@ -100,7 +100,7 @@ test('with max_deliver, an ack that arrives while the next attempt is being comm
   group.quorum = false;
   await group.run(100);
   group.ack(message!.reply, '', 'answer');
-  group.heal();
+  await group.heal();
   assert.deepEqual(summary(await group.run(500)), ['answer']);
 });
 
@@ -111,7 +111,7 @@ test('an attempt committed for a client that has left goes to the next client, a
   await group.run(10);
   group.outlet.leave('left');
   group.pull({}, 'next');
-  group.heal();
+  await group.heal();
   const sent = await group.run(10);
   assert.deepEqual([summary(sent), attempts(sent)], [['next m1'], ['1#1']]);
 });
@@ -136,7 +136,7 @@ test('a system clock that jumps two hours ahead causes no early redelivery', asy
   group.pull({ batch: 5 });
   await group.run(200);
   for (const { runtime } of group.replicas) runtime.wallOffsetUs = 7_200_000_000;
-  group.failOver({ lose: false });
+  await group.failOver({ lose: false });
   group.pull({ batch: 5 });
   assert.deepEqual(attempts(await group.run(790)), []);
   assert.deepEqual(attempts(await group.run(30)), ['1#2']);
@@ -171,7 +171,7 @@ test('an advisory names each message that a stream limit removed while it awaite
   const group = await groupWith({}, 4);
   group.pull({ batch: 3 });
   await group.run(20);
-  group.removeBelow(3);
+  await group.removeBelow(3);
   const told = advisories(await group.run(20));
   assert.deepEqual(
     told.map((one) => [one['type'], one['stream_seq'], one['consumer_seq'], one['deliveries'], one['reason']]),
@@ -195,8 +195,8 @@ test('with ack_policy all, a late ack for a message without attempts left remove
   group.pull({ batch: 2 });
   await group.run(10);
   // Once no message awaits an ack, the floor rises above the first message.
-  group.remove(2);
-  group.remove(3);
+  await group.remove(2);
+  await group.remove(3);
   assert.deepEqual([group.info().ackFloor.streamSeq, group.info().numAckPending], [3, 0]);
   group.ack(first!.reply, '', 'answer');
   assert.equal(summary(await group.run(20)).at(-1), 'answer');
@@ -204,12 +204,12 @@ test('with ack_policy all, a late ack for a message without attempts left remove
 });
 
 test('with last_per_subject, removing an acked message does not change num_pending', async () => {
-  const group = new FakeGroup();
-  group.store('a', 'b', 'c');
+  const group = await ConsumerGroup.open();
+  await group.store('a', 'b', 'c');
   await group.create(consumerConfig({ deliverPolicy: 'last_per_subject' }));
   group.pull();
   const first = (await group.run(1)).find(({ kind }) => kind === 'message');
   group.ack(first!.reply);
-  group.remove(1);
+  await group.remove(1);
   assert.equal(group.info().numPending, 2);
 });

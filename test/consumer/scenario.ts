@@ -1,8 +1,7 @@
 /** Owns short forms with which consumer tests set up a group and read what it sent. */
 import type { ConsumerConfig } from '../../src/consumer/index.ts';
-import type { StreamConfig } from '../../src/stream/index.ts';
 import { consumerConfig } from './configs.ts';
-import { FakeGroup } from './fake-group.ts';
+import { ConsumerGroup, type ConsumerGroupOptions } from './consumer-group.ts';
 import type { Sent } from './fake-outlet.ts';
 
 export const MS_NS = 1_000_000;
@@ -12,11 +11,14 @@ export const SECOND_NS = 1_000_000_000;
 export async function groupWith(
   config: Partial<ConsumerConfig> = {},
   messages = 0,
-  options: { readonly replicas?: number; readonly stream?: Partial<StreamConfig> } = {},
-): Promise<FakeGroup> {
-  const group = new FakeGroup(options);
-  if (messages > 0) group.storeMany(messages);
+  options: ConsumerGroupOptions = {},
+): Promise<ConsumerGroup> {
+  const group = await ConsumerGroup.open(options);
+  // Such a stream keeps only the messages that a consumer already wants.
+  const needsConsumer = options.stream?.retention === 'interest';
+  if (messages > 0 && !needsConsumer) await group.storeMany(messages);
   await group.create(consumerConfig(config));
+  if (messages > 0 && needsConsumer) await group.storeMany(messages);
   group.outlet.take();
   return group;
 }

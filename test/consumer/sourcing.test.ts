@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConsumerConfig } from '../../src/consumer/index.ts';
 import { consumerConfig } from './configs.ts';
-import { FakeGroup } from './fake-group.ts';
+import { ConsumerGroup } from './consumer-group.ts';
 import { attempts, groupWith, place, summary } from './scenario.ts';
 
 const PUSH: Partial<ConsumerConfig> = {
@@ -14,7 +14,7 @@ const PUSH: Partial<ConsumerConfig> = {
 const BY_FLOW: Partial<ConsumerConfig> = { ...PUSH, ackPolicy: 'flow_control', ackWaitMs: 0 };
 const DIRECT: Partial<ConsumerConfig> = { ...PUSH, ackPolicy: 'none', durableName: '', direct: true, sourcing: true };
 
-function answer(group: FakeGroup, request: string, seq: number, consumerSeq: number): void {
+function answer(group: ConsumerGroup, request: string, seq: number, consumerSeq: number): void {
   const headers = `NATS/1.0\r\nNats-Last-Stream: ${seq}\r\nNats-Last-Consumer: ${consumerSeq}\r\n\r\n`;
   group.consumers.flowControl('C', request, Buffer.from(headers));
 }
@@ -28,7 +28,7 @@ test('messages acknowledged by flow control stay so after a leader change, and n
   assert.deepEqual(attempts(sent), ['1#1', '2#1', '3#1', '4#1']);
   answer(group, sent.at(-1)!.reply, 3, 3);
   assert.deepEqual(attempts(await group.run(20)), ['5#1', '6#1']);
-  group.failOver({ lose: true });
+  await group.failOver({ lose: true });
   assert.deepEqual(attempts(await group.run(120_000)), []);
   const info = group.info();
   assert.deepEqual([info.ackFloor.streamSeq, info.numAckPending], [3, 3]);
@@ -54,19 +54,19 @@ test('an answer to an earlier flow control request acknowledges nothing', async 
 });
 
 test('a direct consumer writes nothing to the log, and ends when its leader does', async () => {
-  const group = new FakeGroup({ replicas: 3 });
-  group.storeMany(3);
+  const group = await ConsumerGroup.open({ replicas: 3 });
+  await group.storeMany(3);
   group.outlet.listen('d');
-  const entries = group.committed.length;
+  const entries = group.leader.tap.entries.size;
   await group.create(consumerConfig(DIRECT));
   assert.deepEqual(attempts(await group.run(20)), ['1#1', '2#1', '3#1']);
-  group.storeMany(1);
+  await group.storeMany(1);
   assert.deepEqual(attempts(await group.run(20)), ['4#1']);
-  assert.equal(group.committed.length, entries + 1);
+  assert.equal(group.leader.tap.entries.size, entries + 1);
   assert.deepEqual(group.consumers.registry.names(), []);
   assert.equal(group.consumers.registry.size, 0);
   assert.equal(group.info().delivered.streamSeq, 4);
-  group.failOver({ lose: false });
+  await group.failOver({ lose: false });
   assert.equal(group.consumers.info('C'), undefined);
 });
 

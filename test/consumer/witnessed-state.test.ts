@@ -30,14 +30,13 @@ test('a checkpoint keeps the witnesses of each latest delivery, the schedule of 
 });
 
 test('beside version 0.2, an attempt that reached nobody still counts', async () => {
-  const group = await groupWith({ maxDeliver: 3 }, 1, { replicas: 3 });
-  for (const { stream } of group.replicas) stream.knownLevel = LEVEL_OF.witnesses - 1;
+  const group = await groupWith({ maxDeliver: 3 }, 1, { replicas: 3, knownLevel: LEVEL_OF.witnesses - 1 });
   group.quorum = false;
   group.pull({}, 'left');
   await group.run(10);
   group.outlet.leave('left');
   group.pull({}, 'next');
-  group.heal();
+  await group.heal();
   assert.deepEqual(attempts(await group.run(10)), ['1#2']);
 });
 

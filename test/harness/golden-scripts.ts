@@ -14,7 +14,7 @@ interface Block {
 
 /** Runs the commands of one script. */
 export interface ScriptRun {
-  command(line: string): void;
+  command(line: string): Promise<void> | void;
   /** Returns the events since the last call. */
   takeEvents(): string[];
 }
@@ -49,8 +49,8 @@ export function testScripts(folder: string, begin: () => ScriptRun): void {
   for (const file of files) {
     const path = join(folder, file);
     const blocks = parseScript(readFileSync(path, 'utf8'));
-    test(`${file}: ${blocks[0]?.commands.split('\n')[0] ?? ''}`, () => {
-      const happened = runScript(blocks, begin());
+    test(`${file}: ${blocks[0]?.commands.split('\n')[0] ?? ''}`, async () => {
+      const happened = await runScript(blocks, begin());
       if (process.env['UPDATE'] === '1') writeFileSync(path, formatScript(happened));
       else assert.equal(formatScript(happened), formatScript(blocks));
     });
@@ -73,9 +73,11 @@ function formatScript(blocks: readonly Block[]): string {
 }
 
 /** Returns the blocks with the events that really happened. */
-function runScript(blocks: readonly Block[], run: ScriptRun): Block[] {
-  return blocks.map(({ commands }) => {
-    for (const line of commands.split('\n')) if (!line.startsWith('#')) run.command(line);
-    return { commands, expected: run.takeEvents().join('\n') };
-  });
+async function runScript(blocks: readonly Block[], run: ScriptRun): Promise<Block[]> {
+  const happened: Block[] = [];
+  for (const { commands } of blocks) {
+    for (const line of commands.split('\n')) if (!line.startsWith('#')) await run.command(line);
+    happened.push({ commands, expected: run.takeEvents().join('\n') });
+  }
+  return happened;
 }

@@ -25,7 +25,7 @@ const GROUP = 7 as GroupId;
 /** Longer than any election timeout. */
 const SILENCE_MS = 10_000;
 const ON_REQUEST = { afterBytes: Infinity, afterEntries: Infinity, replayBytesPerNode: Infinity, trailingEntries: 0 };
-const COMPACTION_MS = 2000;
+const COMPACTION_MS = 500;
 /** Far more than a commit or an election takes. */
 const MAX_STEPS = 100;
 
@@ -99,7 +99,7 @@ export class ScriptedGroup {
   #waiting: Waiting[] = [];
   /** Number of commits in progress. Nothing waits meanwhile. */
   #commits = 0;
-  /** The former leader during an election: its disk stands still, and it hears only from its successor. */
+  /** The former leader during an election: its disk stands still, it reaches no member, and hears only its successor. */
   #cutOff: Member | undefined;
   /** The exception of a state machine, which has stopped its group. */
   #failure: Error | undefined;
@@ -121,15 +121,13 @@ export class ScriptedGroup {
     this.#commits++;
     this.#release();
     await this.#quiet(() => this.#commits--);
-    if (this.#cutOff === undefined) return;
-    this.#cutOff = undefined;
-    await this.commit();
   }
 
-  /** Lets pass only the writes and frames that wait now. With a single member, that commits one write. */
-  async step(): Promise<void> {
+  /** Lets pass only the writes and frames that wait now, or the oldest `count` of them. */
+  async step(count = Infinity): Promise<void> {
     await this.#quiet();
-    this.#release();
+    const oldest = this.#waiting.slice(0, count);
+    this.#release((waiting) => oldest.includes(waiting) && this.#mayPass(waiting));
     await this.#quiet();
   }
 
@@ -154,22 +152,24 @@ export class ScriptedGroup {
     await this.step();
     for (const member of this.#members) if (member !== former) member.process.skippedMs += SILENCE_MS;
     candidate.group.step({ kind: 'electionTimeout' });
-    for (let steps = 0; !candidate.group.isLeader; steps++) {
+    for (let steps = 0; !candidate.group.isLeader || former?.group.isLeader === true; steps++) {
       assert.ok(steps < MAX_STEPS, `${candidate.node} is not elected`);
       await this.step();
     }
+    this.#cutOff = undefined;
     this.leaderAt = at;
   }
 
-  /** Stops a member in order, which takes a checkpoint, and starts it again. The others commit nothing meanwhile. */
+  /** Stops a member in order, which takes a checkpoint, and starts it again. Commits all that waits. */
   async restart(at: number, whileDown?: () => void): Promise<void> {
     const member = this.#members[at]!;
+    await this.commit();
     const { host } = member;
     member.host = undefined;
-    this.#release((each) => each.member === member && !each.isFrame);
     await host!.shutdown({ transferLeaderships: false });
     whileDown?.();
     await this.#open(member, false);
+    await this.commit();
   }
 
   /** Lets a single member take a checkpoint, and delete or trim the records that its state machine no longer needs. */
@@ -179,6 +179,7 @@ export class ScriptedGroup {
     await this.commit();
     await group.checkpoint();
     await time.run(COMPACTION_MS);
+    group.storage.uncache(group.lastApplied);
     await this.#quiet(() => this.#commits--);
   }
 
@@ -218,7 +219,7 @@ export class ScriptedGroup {
 
   #send(from: Member, to: NodeId, frame: Buffer): void {
     const receiver = this.#members.find(({ node }) => node === to)!;
-    if (from === this.#cutOff || (receiver === this.#cutOff && !from.group.isLeader)) return;
+    if (from.group.isLeader ? from === this.#cutOff : receiver === this.#cutOff) return;
     // The sender may reuse its buffer, and the receiver may keep the frame.
     const copy = Buffer.from(frame);
     const proceed = (): void => {

@@ -5,7 +5,7 @@ import { StreamSourcing } from '../../src/sourcing/index.ts';
 import type { Seq } from '../../src/base/brand.ts';
 import type { StreamConfig, StreamSource } from '../../src/stream/index.ts';
 import { plainSource } from '../harness/stream-config.ts';
-import { openFixture, readAll, type Fixture } from '../stream/stream-fixture.ts';
+import { openFixture, readAll, type Fixture, THREE, type FixtureOptions } from '../stream/stream-fixture.ts';
 import { Random } from '../sim/random.ts';
 import { FakeUpstream } from './fake-upstream.ts';
 
@@ -20,8 +20,8 @@ interface Taking extends Fixture {
   readonly pass: (ms: number) => Promise<void>;
 }
 
-function take(config: Partial<StreamConfig>): Taking {
-  const fixture = openFixture(config);
+async function take(config: Partial<StreamConfig>, options?: FixtureOptions): Promise<Taking> {
+  const fixture = await openFixture(config, options);
   const upstream = new FakeUpstream();
   const { stream, runtime, group } = fixture;
   const sourcing = new StreamSourcing({ stream, port: upstream, runtime, logger: silentLogger, domain: '' });
@@ -31,7 +31,7 @@ function take(config: Partial<StreamConfig>): Taking {
       runtime.advance(Math.min(10, left));
       await settled();
       upstream.answer();
-      group.run();
+      await group.run();
       await settled();
     }
   };
@@ -43,8 +43,10 @@ function settled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-const mirroring = (config: Partial<StreamConfig> = {}): Taking => take({ mirror: ORIGIN, subjects: [], ...config });
-const sourcing = (config: Partial<StreamConfig> = {}): Taking => take({ sources: [ORIGIN], subjects: [], ...config });
+const mirroring = (config: Partial<StreamConfig> = {}): Promise<Taking> =>
+  take({ mirror: ORIGIN, subjects: [], ...config });
+const sourcing = (config: Partial<StreamConfig> = {}): Promise<Taking> =>
+  take({ sources: [ORIGIN], subjects: [], ...config });
 
 function numbered(count: number, from = 1): { subject: string; payload: string }[] {
   return Array.from({ length: count }, (_, i) => ({ subject: 'up.x', payload: String(from + i) }));
@@ -54,7 +56,7 @@ const payloads = (taking: Taking): string[] =>
   readAll(taking.stream).map((shown) => shown.slice(shown.lastIndexOf(' ') + 1));
 
 test('a mirror requests messages as the reference server does, and stores them with their original sequences', async () => {
-  const taking = mirroring();
+  const taking = await mirroring();
   const { upstream, stream, pass } = taking;
   upstream.messages = [...numbered(2), undefined, ...numbered(1, 4)];
   await pass(20);
@@ -68,7 +70,7 @@ test('a mirror requests messages as the reference server does, and stores them w
 });
 
 test('a mirror counts as caught up when it lacks fewer than ten messages, while its origin is reachable', async () => {
-  const { upstream, pass, sourcing: mirrored } = mirroring();
+  const { upstream, pass, sourcing: mirrored } = await mirroring();
   upstream.messages = numbered(20);
   assert.equal(mirrored.mirrorProgress(), 'unknown');
   await pass(20);
@@ -84,7 +86,7 @@ test('a mirror counts as caught up when it lacks fewer than ten messages, while 
 });
 
 test('after a missing delivery, a mirror creates a new consumer that starts after its last stored message', async () => {
-  const { upstream, pass, ...taking } = mirroring();
+  const { upstream, pass, ...taking } = await mirroring();
   upstream.messages = numbered(5);
   await pass(20);
   upstream.deliver(2);
@@ -98,7 +100,7 @@ test('after a missing delivery, a mirror creates a new consumer that starts afte
 });
 
 test('a mirror also creates a new consumer if a heartbeat reveals a loss, or if the origin falls silent', async () => {
-  const { upstream, pass } = mirroring();
+  const { upstream, pass } = await mirroring();
   upstream.messages = numbered(1);
   await pass(20);
   upstream.deliver(1, () => true);
@@ -110,7 +112,7 @@ test('a mirror also creates a new consumer if a heartbeat reveals a loss, or if 
 });
 
 test('if its origin is replaced by another stream of the same name, a mirror that opts in starts again once that has messages', async () => {
-  const taking = mirroring({ followsNewOrigin: true });
+  const taking = await mirroring({ followsNewOrigin: true });
   const { upstream, stream, pass, consumerMachine } = taking;
   upstream.messages = numbered(5);
   await pass(20);
@@ -139,7 +141,7 @@ test('if its origin is replaced by another stream of the same name, a mirror tha
 
 for (const storage of ['file', 'memory'] as const) {
   test(`a mirror asks an origin that knows only identities for its storage, and follows only memory: ${storage}`, async () => {
-    const taking = mirroring();
+    const taking = await mirroring();
     const { upstream, pass, sourcing: mirrored } = taking;
     upstream.messages = numbered(2);
     await pass(20);
@@ -158,7 +160,7 @@ for (const storage of ['file', 'memory'] as const) {
 }
 
 test('a mirror takes nothing from a consumer that was created again on another stream behind its back', async () => {
-  const taking = mirroring({ mirror: FAR_ORIGIN });
+  const taking = await mirroring({ mirror: FAR_ORIGIN });
   const { upstream, pass } = taking;
   upstream.messages = numbered(2);
   await pass(20);
@@ -173,7 +175,7 @@ test('a mirror takes nothing from a consumer that was created again on another s
 });
 
 test('a flow control request is answered only when all earlier messages are stored', async () => {
-  const { upstream, pass, runtime, group } = mirroring();
+  const { upstream, pass, runtime, group } = await mirroring();
   upstream.messages = numbered(3);
   await pass(20);
   upstream.deliver(3);
@@ -181,7 +183,7 @@ test('a flow control request is answered only when all earlier messages are stor
   runtime.advance(10);
   await settled();
   assert.deepEqual(upstream.published, []);
-  group.run();
+  await group.run();
   await settled();
   assert.deepEqual(upstream.published, [
     ['$JS.FC.UP.C.1', 'NATS/1.0\r\nNats-Last-Consumer: 3\r\nNats-Last-Stream: 3\r\n\r\n'],
@@ -189,7 +191,7 @@ test('a flow control request is answered only when all earlier messages are stor
 });
 
 test("a stream that was too full for a source's messages continues with the first refused one", async () => {
-  const taking = sourcing({ discard: 'new', maxMsgs: 2 });
+  const taking = await sourcing({ discard: 'new', maxMsgs: 2 });
   const { upstream, pass, stream } = taking;
   upstream.messages = numbered(4);
   await pass(20);
@@ -205,7 +207,7 @@ test("a stream that was too full for a source's messages continues with the firs
 });
 
 test('if a source is deleted and created again, all its new messages are stored', async () => {
-  const taking = sourcing();
+  const taking = await sourcing();
   const { upstream, pass } = taking;
   upstream.messages = numbered(3);
   await pass(20);
@@ -221,7 +223,7 @@ test('if a source is deleted and created again, all its new messages are stored'
 });
 
 test('an older server gets a request without the options that it does not support', async () => {
-  const { upstream, pass, sourcing: ways } = mirroring();
+  const { upstream, pass, sourcing: ways } = await mirroring();
   upstream.refusal = { code: 412, err_code: 10185, description: 'JetStream minimum api level required' };
   await pass(20);
   assert.equal(ways.info()[0]?.error?.errCode, 10185);
@@ -234,17 +236,17 @@ test('an older server gets a request without the options that it does not suppor
 });
 
 test('after a change of leaders and back, messages from a source are not stored twice', async () => {
-  const taking = sourcing();
+  const taking = await take({ sources: [ORIGIN], subjects: [] }, THREE);
   const { upstream, pass, group, sourcing: ways, stream } = taking;
   upstream.messages = numbered(6);
   await pass(20);
   upstream.deliver(3);
   await pass(20);
   upstream.deliver(2);
-  group.changeStatus({ role: 'follower', ready: false });
+  await group.depose();
   ways.statusChanged(stream.status);
   await pass(20);
-  group.changeStatus({ role: 'leader', ready: true, term: 2 as never });
+  await group.reelect();
   ways.statusChanged(stream.status);
   await pass(3000);
   upstream.deliver(10);
@@ -256,7 +258,7 @@ for (const kind of ['mirror', 'source'] as const) {
   test(`with any messages lost on the way, a ${kind} stores every message once and in order`, async () => {
     for (let seed = 1; seed <= 40; seed++) {
       const random = new Random(seed);
-      const taking = kind === 'mirror' ? mirroring() : sourcing();
+      const taking = kind === 'mirror' ? await mirroring() : await sourcing();
       const { upstream, pass } = taking;
       for (let round = 0; round < 12; round++) {
         upstream.messages.push(...numbered(random.integer(0, 4), upstream.messages.length + 1));
@@ -281,7 +283,7 @@ for (const kind of ['mirror', 'source'] as const) {
 }
 
 test('a mirror reports that its link is down, and asks again within a moment of its return, however long that takes', async () => {
-  const { upstream, runtime, pass, sourcing: mirrored } = mirroring({ mirror: FAR_ORIGIN });
+  const { upstream, runtime, pass, sourcing: mirrored } = await mirroring({ mirror: FAR_ORIGIN });
   await pass(20);
   upstream.setLinked(false);
   assert.match(mirrored.info()[0]!.error!.description, /nothing receives \$JS\.hub\.API\.CONSUMER\.CREATE\.UP/);
@@ -295,7 +297,7 @@ test('a mirror reports that its link is down, and asks again within a moment of 
 });
 
 test('receivers that come and go cause at most one request a second, and none while deliveries arrive', async () => {
-  const { upstream, runtime, pass } = mirroring({ mirror: FAR_ORIGIN });
+  const { upstream, runtime, pass } = await mirroring({ mirror: FAR_ORIGIN });
   const churn = (): void => {
     for (let i = 0; i < 100; i++) {
       runtime.advance(50);
@@ -311,7 +313,7 @@ test('receivers that come and go cause at most one request a second, and none wh
 });
 
 test('a source waits longer with each attempt that brings nothing, so that a large message passes a slow link', async () => {
-  const { upstream, runtime, pass, ...taking } = sourcing({ sources: [FAR_ORIGIN] });
+  const { upstream, runtime, pass, ...taking } = await sourcing({ sources: [FAR_ORIGIN] });
   upstream.messages = numbered(1);
   await pass(20);
   runtime.advance(10_300);
@@ -327,7 +329,7 @@ test('a source waits longer with each attempt that brings nothing, so that a lar
 });
 
 test('a source reports answers to flow control that have no effect, until messages arrive again', async () => {
-  const { upstream, runtime, pass, sourcing: sourced } = sourcing({ sources: [FAR_ORIGIN] });
+  const { upstream, runtime, pass, sourcing: sourced } = await sourcing({ sources: [FAR_ORIGIN] });
   const errorAfter = async (ms: number): Promise<string | undefined> => {
     runtime.advance(ms);
     upstream.beat('$JS.FC.UP.C.1');

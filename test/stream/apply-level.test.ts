@@ -8,7 +8,6 @@ import {
   baseConfig,
   checkpoint,
   encodeHeaders,
-  FakeRuntime,
   openFixture,
   readAll,
   sortedPages,
@@ -20,59 +19,51 @@ import { pass } from './timed.ts';
 const ORIGIN = plainSource('O');
 
 /** A stream whose members know the rules up to `members.level`. */
-function withMembers(members: { readonly level: number }): Fixture {
+async function withMembers(members: { readonly level: number }): Promise<Fixture> {
   const knowsRules = (_: unknown, level: number): boolean => level <= members.level;
-  return openFixture(
-    { allowRollupHdrs: true },
-    new FakeRuntime(),
-    undefined,
-    undefined,
-    undefined,
-    undefined,
-    knowsRules,
-  );
+  return openFixture({ allowRollupHdrs: true }, { knowsRules });
 }
 
 /** Publishes a rollup on `a.*` in one entry with a match, and returns the subjects that are left. */
-function rollUp({ submit, group, stream }: Fixture): string[] {
+async function rollUp({ submit, group, stream }: Fixture): Promise<string[]> {
   submit([{ subject: 'a.2' }, { subject: 'a.*', headers: { 'Nats-Rollup': 'sub' } }, { subject: 'a.3' }]);
-  group.run();
+  await group.run();
   return readAll(stream).map((message) => message.split(' ')[1]!);
 }
 
-test('a rollup on a subject with a wildcard removes all earlier matches, also those of its own batch', () => {
-  const fixture = withMembers({ level: 3 });
-  for (const subject of ['a.1', 'b', 'a.*', 'a.1.x']) fixture.publish(subject);
-  assert.deepEqual(rollUp(fixture), ['b', 'a.1.x', 'a.*', 'a.3']);
+test('a rollup on a subject with a wildcard removes all earlier matches, also those of its own batch', async () => {
+  const fixture = await withMembers({ level: 3 });
+  for (const subject of ['a.1', 'b', 'a.*', 'a.1.x']) await fixture.publish(subject);
+  assert.deepEqual(await rollUp(fixture), ['b', 'a.1.x', 'a.*', 'a.3']);
 });
 
-test('the expected sequence of a subject with a wildcard is that of the last match', () => {
-  const { publish } = withMembers({ level: 3 });
-  for (const subject of ['a.1', 'a.2', 'b']) publish(subject);
-  assert.deepEqual(publish('a.*', { 'Nats-Expected-Last-Subject-Sequence': '2' }), { stream: 'S', seq: 4 });
+test('the expected sequence of a subject with a wildcard is that of the last match', async () => {
+  const { publish } = await withMembers({ level: 3 });
+  for (const subject of ['a.1', 'a.2', 'b']) await publish(subject);
+  assert.deepEqual(await publish('a.*', { 'Nats-Expected-Last-Subject-Sequence': '2' }), { stream: 'S', seq: 4 });
 });
 
-test('a full interest stream that discards new messages accepts one that no consumer needs', () => {
-  const { publish, consumerMachine } = openFixture({ retention: 'interest', discard: 'new', maxMsgs: 1 });
+test('a full interest stream that discards new messages accepts one that no consumer needs', async () => {
+  const { publish, consumerMachine } = await openFixture({ retention: 'interest', discard: 'new', maxMsgs: 1 });
   consumerMachine.interest = (subject) => subject === 'wanted';
-  publish('wanted');
-  assert.deepEqual(publish('other'), { stream: 'S', seq: 2 });
-  assert.match(JSON.stringify(publish('wanted')), /maximum messages exceeded/);
+  await publish('wanted');
+  assert.deepEqual(await publish('other'), { stream: 'S', seq: 2 });
+  assert.match(JSON.stringify(await publish('wanted')), /maximum messages exceeded/);
 });
 
-test('a leader uses new rules only when all members know them, and keeps them from then on', () => {
+test('a leader uses new rules only when all members know them, and keeps them from then on', async () => {
   const members = { level: 2 };
-  const fixture = withMembers(members);
-  assert.deepEqual(rollUp(fixture), ['a.2', 'a.*', 'a.3']);
+  const fixture = await withMembers(members);
+  assert.deepEqual(await rollUp(fixture), ['a.2', 'a.*', 'a.3']);
   members.level = 3;
-  assert.deepEqual(rollUp(fixture), ['a.*', 'a.3']);
+  assert.deepEqual(await rollUp(fixture), ['a.*', 'a.3']);
   members.level = 0;
-  assert.deepEqual(rollUp(fixture), ['a.*', 'a.3']);
+  assert.deepEqual(await rollUp(fixture), ['a.*', 'a.3']);
 });
 
 /** A mirror without `allow_msg_ttl` that has copied one message for each of `ttls`. */
 async function mirrorOf(ttls: readonly string[], maxAgeMs: number): Promise<Fixture> {
-  const fixture = openFixture({ mirror: ORIGIN, maxAgeMs });
+  const fixture = await openFixture({ mirror: ORIGIN, maxAgeMs });
   const writer = new PlacedBatchWriter();
   for (const [at, ttl] of ttls.entries()) {
     const headers = Buffer.from(encodeHeaders({ 'Nats-TTL': ttl }));
@@ -83,7 +74,7 @@ async function mirrorOf(ttls: readonly string[], maxAgeMs: number): Promise<Fixt
     });
   }
   const placed = fixture.stream.place(writer.take());
-  fixture.group.run();
+  await fixture.group.run();
   await placed;
   return fixture;
 }
@@ -105,32 +96,34 @@ test('a copied message that never expires is removed by max_age while the stream
 });
 
 /** Publishes the same id after each pause, and returns whether the stream took it for a duplicate. */
-function duplicatesAfter({ publish, runtime }: Fixture, pausesMs: readonly number[]): boolean[] {
-  return pausesMs.map((pauseMs) => {
+async function duplicatesAfter({ publish, runtime }: Fixture, pausesMs: readonly number[]): Promise<boolean[]> {
+  const found: boolean[] = [];
+  for (const pauseMs of pausesMs) {
     runtime.advance(pauseMs);
-    return (publish('a', { 'Nats-Msg-Id': 'one' }) as { duplicate?: boolean }).duplicate === true;
-  });
+    found.push(((await publish('a', { 'Nats-Msg-Id': 'one' })) as { duplicate?: boolean }).duplicate === true);
+  }
+  return found;
 }
 
 test("the ids of MQTT's messages age only while the log moves, from level 5 on, and also after a checkpoint", async () => {
   const HOUR_MS = 3_600_000;
-  const open = (name: string, level: number): Fixture => {
+  const open = async (name: string, level: number): Promise<Fixture> => {
     const knowsRules = (_: unknown, asked: number): boolean => asked <= level;
     const config = { name, duplicateWindowMs: 5000 };
-    return openFixture(config, new FakeRuntime(), undefined, undefined, undefined, undefined, knowsRules);
+    return openFixture(config, { knowsRules });
   };
-  assert.deepEqual(duplicatesAfter(open('S', 5), [0, HOUR_MS]), [false, false]);
-  assert.deepEqual(duplicatesAfter(open('$MQTT_msgs', 4), [0, HOUR_MS]), [false, false]);
+  assert.deepEqual(await duplicatesAfter(await open('S', 5), [0, HOUR_MS]), [false, false]);
+  assert.deepEqual(await duplicatesAfter(await open('$MQTT_msgs', 4), [0, HOUR_MS]), [false, false]);
 
-  const live = open('$MQTT_msgs', 5);
-  assert.deepEqual(duplicatesAfter(live, [0, HOUR_MS]), [false, true]);
+  const live = await open('$MQTT_msgs', 5);
+  assert.deepEqual(await duplicatesAfter(live, [0, HOUR_MS]), [false, true]);
   const pages = new Map<string, Buffer>();
-  checkpoint(live.machine, pages);
-  const restored = open('$MQTT_msgs', 5);
-  for (const [index, entry] of live.group.entries) restored.group.entries.set(index, entry);
+  await checkpoint(live.machine, pages);
+  const restored = await open('$MQTT_msgs', 5);
+  await restored.group.continueLog(live.group);
   await restored.machine.restore({ appliedIndex: live.group.status.lastApplied, pages: sortedPages(pages) });
-  assert.deepEqual(duplicatesAfter(live, [HOUR_MS, 500, 1000]), [true, true, false]);
+  assert.deepEqual(await duplicatesAfter(live, [HOUR_MS, 500, 1000]), [true, true, false]);
   const later = [...live.group.entries].filter(([index]) => !restored.group.entries.has(index));
-  restored.group.commit(later.map(([, entry]) => entry));
+  await restored.group.replay(later.map(([, entry]) => entry));
   assert.equal(restored.machine.digest(), live.machine.digest());
 });

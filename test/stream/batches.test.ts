@@ -5,9 +5,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import type { Term } from '../../src/raft/index.ts';
 import { parseFastReply } from '../../src/stream/batches/fast-reply.ts';
-import { encodeMessages, openFixture, readAll, type Fixture, type Publish } from './stream-fixture.ts';
+import { encodeMessages, openFixture, readAll, type Fixture, type Publish, THREE } from './stream-fixture.ts';
 
 function member(id: string, seq: number, more: Readonly<Record<string, string>> = {}): Publish {
   return { subject: 'a', headers: { 'Nats-Batch-Id': id, 'Nats-Batch-Sequence': String(seq), ...more } };
@@ -41,36 +40,34 @@ function submitFast(
   return told;
 }
 
-test('an atomic batch is one log entry, separate from messages before and after it', () => {
-  const { group, submit, stream } = openFixture({ allowAtomic: true });
+test('an atomic batch is one log entry, separate from messages before and after it', async () => {
+  const { group, submit, stream } = await openFixture({ allowAtomic: true });
   const result = submit([{ subject: 'b' }, member('u', 1), member('u', 2, COMMIT), { subject: 'c' }]);
-  group.run();
+  await group.run();
   assert.equal(group.entries.size, 3);
   assert.deepEqual(replies(result), ['', '{"stream":"S","seq":3,"batch":"u","count":2}', '{"stream":"S","seq":4}']);
   assert.deepEqual(readAll(stream), ['1 b ', '2 a ', '3 a ', '4 c ']);
 });
 
-test('a refused batch changes nothing, neither on the leader nor on a follower', () => {
-  const { group, submit, stream, machine } = openFixture({ allowAtomic: true });
+test('a refused batch changes nothing, neither on the leader nor on a follower', async () => {
+  const { group, submit, stream, machine, followers } = await openFixture({ allowAtomic: true }, { members: 2 });
   const result = submit([member('u', 1), member('u', 2, { ...COMMIT, 'Nats-Expected-Stream': 'T' })]);
-  group.run();
+  await group.run();
   assert.equal(errorCode(replies(result)[1]), 10060);
-  const follower = openFixture({ allowAtomic: true });
-  follower.group.commit([...group.entries.values()]);
   assert.equal(stream.state().lastSeq, 0);
-  assert.equal(follower.machine.digest(), machine.digest());
+  assert.equal(followers[0]!.machine.digest(), machine.digest());
 });
 
-test('a change of leader ends open batches', () => {
-  const { group, submit } = openFixture({ allowAtomic: true });
+test('a change of leader ends open batches', async () => {
+  const { group, submit } = await openFixture({ allowAtomic: true }, THREE);
   submit([member('u', 1)]);
-  group.changeStatus({ role: 'follower', term: 2 as Term });
-  group.changeStatus({ role: 'leader', term: 3 as Term });
+  await group.depose();
+  await group.reelect();
   assert.equal(errorCode(replies(submit([member('u', 2, COMMIT)]))[0]), 10176);
 });
 
-test('a batch that receives no messages for 10 s is ended', () => {
-  const { submit, runtime } = openFixture({ allowAtomic: true });
+test('a batch that receives no messages for 10 s is ended', async () => {
+  const { submit, runtime } = await openFixture({ allowAtomic: true });
   submit([member('u', 1)]);
   runtime.advance(9_000);
   assert.deepEqual(replies(submit([member('u', 2)])), ['']);
@@ -78,15 +75,15 @@ test('a batch that receives no messages for 10 s is ended', () => {
   assert.equal(errorCode(replies(submit([member('u', 3, COMMIT)]))[0]), 10176);
 });
 
-test('if it is not known whether a batch was stored, its last message gets no reply', () => {
-  const { group, submit } = openFixture({ allowAtomic: true });
+test('if it is not known whether a batch was stored, its last message gets no reply', async () => {
+  const { group, submit } = await openFixture({ allowAtomic: true }, THREE);
   const result = submit([member('u', 1), member('u', 2, COMMIT)]);
-  group.changeStatus({ role: 'follower', term: 2 as Term });
+  await group.depose();
   assert.deepEqual(replies(result), ['', undefined]);
 });
 
-test('in a fast batch without gaps, no message after a refused one is stored', () => {
-  const fixture = openFixture({ allowBatched: true });
+test('in a fast batch without gaps, no message after a refused one is stored', async () => {
+  const fixture = await openFixture({ allowBatched: true });
   const wrong = { 'Nats-Expected-Last-Sequence': '99' };
   const told = submitFast(fixture, [
     { reply: '_I.a.5.fail.1.0.$FI' },
@@ -94,7 +91,7 @@ test('in a fast batch without gaps, no message after a refused one is stored', (
     { reply: '_I.a.5.fail.3.1.$FI' },
     { reply: '_I.a.5.fail.4.2.$FI' },
   ]);
-  fixture.group.run();
+  await fixture.group.run();
   assert.equal(fixture.stream.state().messages, 1);
   assert.deepEqual(
     told.map((text) => errorCode(text) ?? text),
@@ -102,12 +99,12 @@ test('in a fast batch without gaps, no message after a refused one is stored', (
   );
 });
 
-test('messages of a fast batch that arrive while others are being committed share the next log entry', () => {
-  const fixture = openFixture({ allowBatched: true });
+test('messages of a fast batch that arrive while others are being committed share the next log entry', async () => {
+  const fixture = await openFixture({ allowBatched: true });
   submitFast(fixture, [{ reply: '_I.a.5.ok.1.0.$FI' }]);
   for (let seq = 2; seq <= 4; seq++) submitFast(fixture, [{ reply: `_I.a.5.ok.${seq}.1.$FI` }]);
   const told = submitFast(fixture, [{ reply: '_I.a.5.ok.5.2.$FI' }]);
-  fixture.group.run();
+  await fixture.group.run();
   assert.equal(fixture.group.entries.size, 2);
   assert.deepEqual(told, ['{"stream":"S","seq":5,"batch":"a","count":5}']);
 });
@@ -122,26 +119,24 @@ test('any reply subject of a fast batch is parsed to valid values or refused', (
   );
 });
 
-test('with any batch headers, every message gets one outcome, and a follower ends up with the same stream', () => {
+test('with any batch headers, every message gets one outcome, and a follower ends up with the same stream', async () => {
   const header = fc.record({
     id: fc.constantFrom('u', 'v', '', 'k'.repeat(65), '\u{1f4e6}'),
     seq: fc.oneof(fc.integer({ min: -1, max: 4 }).map(String), fc.constantFrom('', 'x', '1e3', '18446744073709551616')),
     commit: fc.constantFrom('', '1', 'eob', 'x'),
     more: fc.constantFrom({}, { 'Nats-Msg-Id': 'm' }, { 'Nats-Rollup': 'sub' }, { 'Nats-Expected-Last-Sequence': '0' }),
   });
-  fc.assert(
-    fc.property(fc.array(header, { minLength: 1, maxLength: 12 }), (headers) => {
-      const fixture = openFixture({ allowAtomic: true, allowRollupHdrs: true });
-      const follower = openFixture({ allowAtomic: true, allowRollupHdrs: true });
+  await fc.assert(
+    fc.asyncProperty(fc.array(header, { minLength: 1, maxLength: 12 }), async (headers) => {
+      const fixture = await openFixture({ allowAtomic: true, allowRollupHdrs: true }, { members: 2 });
       const messages = headers.map(({ id, seq, commit, more }) => ({
         subject: 'a',
         headers: { 'Nats-Batch-Id': id, 'Nats-Batch-Sequence': seq, 'Nats-Batch-Commit': commit, ...more },
       }));
       const result = fixture.submit(messages);
-      fixture.group.run();
+      await fixture.group.run();
       assert.equal(result.outcome?.kind, 'applied');
-      follower.group.commit([...fixture.group.entries.values()]);
-      assert.equal(follower.machine.digest(), fixture.machine.digest());
+      assert.equal(fixture.followers[0]!.machine.digest(), fixture.machine.digest());
       assert.equal(readAll(fixture.stream).length, fixture.stream.state().messages);
     }),
     { numRuns: 200 },

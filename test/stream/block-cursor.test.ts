@@ -2,10 +2,9 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { test } from 'node:test';
-import type { NodeId, Seq } from '../../src/base/brand.ts';
-import type { LogIndex } from '../../src/raft/index.ts';
+import type { Seq } from '../../src/base/brand.ts';
 import { emptyStoredMessage, subjectFilter, type CursorStep, type StreamCursor } from '../../src/stream/index.ts';
-import { checkpoint, describe, openFixture, sortedPages } from './stream-fixture.ts';
+import { checkpoint, describe, openFixture, sortedPages, THREE, nthEntry, type Fixture } from './stream-fixture.ts';
 
 function drain(cursor: StreamCursor): [string[], CursorStep] {
   const found: string[] = [];
@@ -16,44 +15,39 @@ function drain(cursor: StreamCursor): [string[], CursorStep] {
   }
 }
 
-function open(
-  fixture: ReturnType<typeof openFixture>,
-  position = 1,
-  subjects: string[] = [],
-  onReady = (): void => undefined,
-) {
+function open(fixture: Fixture, position = 1, subjects: string[] = [], onReady = (): void => undefined) {
   const filter = subjectFilter(subjects);
   return fixture.stream.openCursor({ position: position as Seq, filter, onReady });
 }
 
-test('a cursor at the end of a stream continues with messages published later', () => {
-  const fixture = openFixture();
+test('a cursor at the end of a stream continues with messages published later', async () => {
+  const fixture = await openFixture();
   const cursor = open(fixture);
   assert.deepEqual(drain(cursor), [[], 'end']);
-  fixture.publish('a', {}, '1');
+  await fixture.publish('a', {}, '1');
   assert.deepEqual(drain(cursor), [['1 a 1'], 'end']);
-  fixture.publish('a', {}, '2');
+  await fixture.publish('a', {}, '2');
   assert.deepEqual(drain(cursor), [['2 a 2'], 'end']);
 });
 
-test('a cursor at the end of a stream keeps no record in memory', () => {
-  const fixture = openFixture();
-  fixture.publish('a');
+test('a cursor at the end of a stream keeps no record in memory', async () => {
+  const fixture = await openFixture();
+  await fixture.publish('a');
   const cursor = open(fixture);
   drain(cursor);
   assert.equal(cursor.view.buffer.length, 0);
 });
 
 test('a cursor skips messages that are removed while it reads', async () => {
-  const fixture = openFixture();
+  const fixture = await openFixture();
   fixture.submit([1, 2, 3, 4].map((i) => ({ subject: 'a', payload: `${i}` })));
-  fixture.group.run();
-  for (const payload of ['5', '6']) fixture.publish('a', {}, payload);
+  await fixture.group.run();
+  for (const payload of ['5', '6']) await fixture.publish('a', {}, payload);
   const cursor = open(fixture);
   assert.equal(cursor.advance(), 'message');
   for (const seq of [2, 3, 5]) {
     const result = fixture.stream.execute({ op: 'deleteMessage', seq, erase: false });
-    fixture.group.run();
+    await fixture.group.run();
     await result;
   }
   assert.equal(cursor.countPending(), 2);
@@ -61,10 +55,10 @@ test('a cursor skips messages that are removed while it reads', async () => {
 });
 
 test('a cursor waits while a record is read from disk, and other cursors continue meanwhile', async () => {
-  const fixture = openFixture();
-  fixture.publish('a', {}, '1');
-  fixture.publish('b', {}, '2');
-  fixture.group.coldRecords.add(1 as LogIndex);
+  const fixture = await openFixture();
+  await fixture.publish('a', {}, '1');
+  await fixture.publish('b', {}, '2');
+  fixture.group.coldRecords.add(nthEntry(1));
   let ready = 0;
   const cursor = open(fixture, 1, [], () => ready++);
   assert.equal(cursor.advance(), 'wait');
@@ -84,11 +78,11 @@ test('a cursor waits while a record is read from disk, and other cursors continu
 });
 
 test('a cursor reports a damaged record as lost, and continues after it', async () => {
-  const fixture = openFixture();
+  const fixture = await openFixture();
   fixture.submit([{ subject: 'a' }, { subject: 'a' }]);
-  fixture.group.run();
-  fixture.publish('b', {}, '3');
-  fixture.group.corruptRecords.add(1 as LogIndex);
+  await fixture.group.run();
+  await fixture.publish('b', {}, '3');
+  fixture.group.corruptRecords.add(nthEntry(1));
   const cursor = open(fixture);
   assert.equal(cursor.advance(), 'wait');
   await setImmediate();
@@ -98,10 +92,10 @@ test('a cursor reports a damaged record as lost, and continues after it', async 
 });
 
 test('if other replicas have a damaged record too, a cursor waits until it is repaired', async () => {
-  const fixture = openFixture();
-  fixture.group.changeStatus({ voters: ['n1', 'n2', 'n3'] as NodeId[] });
-  fixture.publish('a', {}, '1');
-  fixture.group.corruptRecords.add(1 as LogIndex);
+  const fixture = await openFixture({}, THREE);
+  await fixture.publish('a', {}, '1');
+  const index = fixture.group.status.lastApplied;
+  fixture.group.corruptRecords.add(index);
   const cursor = open(fixture);
   assert.equal(cursor.advance(), 'wait');
   await setImmediate();
@@ -109,25 +103,28 @@ test('if other replicas have a damaged record too, a cursor waits until it is re
   await setImmediate();
   assert.equal(cursor.advance(), 'wait');
   fixture.group.corruptRecords.clear();
-  fixture.group.coldRecords.add(1 as LogIndex);
+  fixture.group.coldRecords.add(index);
   fixture.runtime.advance(100);
   await setImmediate();
   assert.deepEqual(drain(cursor), [['1 a 1'], 'end']);
 });
 
-test('a cursor with a filter reads only records that contain a matching message', () => {
-  const fixture = openFixture();
-  for (const subject of ['a', 'b.1', 'a', 'b.2', 'a']) fixture.publish(subject);
-  for (const index of [1, 3, 5]) fixture.group.corruptRecords.add(index as LogIndex);
+test('a cursor with a filter reads only records that contain a matching message', async () => {
+  const fixture = await openFixture();
+  for (const subject of ['a', 'b.1', 'a', 'b.2', 'a']) await fixture.publish(subject);
+  for (const index of [1, 3, 5]) fixture.group.corruptRecords.add(nthEntry(index));
   assert.deepEqual(drain(open(fixture, 1, ['b.*'])), [['2 b.1 ', '4 b.2 '], 'end']);
   assert.deepEqual(drain(open(fixture, 3, ['b.1', 'b.2'])), [['4 b.2 '], 'end']);
 });
 
-test('a long search for a rare subject pauses so that other tasks can run', () => {
-  const fixture = openFixture();
+test('a long search for a rare subject pauses so that other tasks can run', async () => {
+  const fixture = await openFixture();
   const batch = Array.from({ length: 10_000 }, (_, i) => ({ subject: `a.${i % 2}` }));
-  for (let i = 0; i < 6; i++) fixture.submit(batch);
-  fixture.publish('z.1', {}, 'found');
+  for (let i = 0; i < 6; i++) {
+    fixture.submit(batch);
+    await fixture.group.run();
+  }
+  await fixture.publish('z.1', {}, 'found');
   let ready = 0;
   const cursor = open(fixture, 1, ['z.*', 'y.*'], () => ready++);
   assert.equal(cursor.advance(), 'wait');
@@ -136,11 +133,11 @@ test('a long search for a rare subject pauses so that other tasks can run', () =
   assert.deepEqual(drain(cursor), [['60001 z.1 found'], 'end']);
 });
 
-test('a rejected message in a batch does not shift the sequences of the messages after it', () => {
-  const fixture = openFixture();
+test('a rejected message in a batch does not shift the sequences of the messages after it', async () => {
+  const fixture = await openFixture();
   const wrong = { subject: 'x', headers: { 'Nats-Expected-Stream': 'T' } };
   fixture.submit([wrong, { subject: 'a', payload: '1' }, wrong, wrong, { subject: 'b', payload: '2' }]);
-  fixture.group.run();
+  await fixture.group.run();
   assert.deepEqual(drain(open(fixture)), [['1 a 1', '2 b 2'], 'end']);
   const into = emptyStoredMessage();
   assert.equal(
@@ -151,16 +148,16 @@ test('a rejected message in a batch does not shift the sequences of the messages
 });
 
 test("a cursor continues after the stream's state was replaced by a checkpoint", async () => {
-  const source = openFixture();
-  for (const payload of ['1', '2', '3']) source.publish('a', {}, payload);
+  const source = await openFixture();
+  for (const payload of ['1', '2', '3']) await source.publish('a', {}, payload);
   const pages = new Map<string, Buffer>();
-  checkpoint(source.machine, pages);
-  const fixture = openFixture();
+  await checkpoint(source.machine, pages);
+  const fixture = await openFixture();
   const cursor = open(fixture, 2, ['a']);
   assert.deepEqual(drain(cursor), [[], 'end']);
   cursor.seek(2 as Seq);
-  for (const [index, entry] of source.group.entries) fixture.group.entries.set(index, entry);
-  await fixture.machine.restore({ appliedIndex: 3 as LogIndex, pages: sortedPages(pages) });
+  await fixture.group.continueLog(source.group);
+  await fixture.machine.restore({ appliedIndex: nthEntry(3), pages: sortedPages(pages) });
   assert.deepEqual(drain(cursor), [['2 a 2', '3 a 3'], 'end']);
   assert.equal(cursor.countPending(), 0);
 });

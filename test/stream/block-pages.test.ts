@@ -37,18 +37,18 @@ test('the summary of a block admits each of its subjects and few others, in at m
   }
 });
 
-test('each message of a batch has a time of its own, so a start just after one time skips only that message', () => {
-  const { submit, group, stream } = openFixture();
+test('each message of a batch has a time of its own, so a start just after one time skips only that message', async () => {
+  const { submit, group, stream } = await openFixture();
   submit([{ subject: 'a' }, { subject: 'a' }, { subject: 'a' }]);
   submit([{ subject: 'a' }]);
-  group.run();
+  await group.run();
   const after = (seq: number): number => stream.seqAtTime((stream.timeOf(seq as Seq) + 1) as never);
   assert.deepEqual([1, 2, 3, 4].map(after), [2, 3, 4, 5]);
 });
 
 test('a checkpoint that is converted for an earlier version and back has the same messages', async () => {
   const random = new Random(4);
-  const source = openFixture({ retention: 'interest', allowMsgTtl: true, maxMsgsPerSubject: 40 });
+  const source = await openFixture({ retention: 'interest', allowMsgTtl: true, maxMsgsPerSubject: 40 });
   source.consumerMachine.interest = (subject) => subject !== 's.0';
   const headers = [{}, {}, { 'Nats-TTL': '1h' }, { 'Nats-Expected-Stream': 'other' }];
   for (let entry = 0; entry < 1500; entry++) {
@@ -59,18 +59,18 @@ test('a checkpoint that is converted for an earlier version and back has the sam
         payload: 'p'.repeat(random.below(20)),
       })),
     );
-    source.group.run();
+    await source.group.run();
   }
   const pages = new Map<string, Buffer>();
-  checkpoint(source.machine, pages);
-  source.group.compact();
+  await checkpoint(source.machine, pages);
+  await source.group.compact();
   const former = new Map<string, Buffer>();
   for await (const [key, value] of source.machine.formerFormat!.convert(sortedPages(pages))) {
     assert.ok(key[0]! < 0x80, 'earlier versions refuse pages that they do not know');
     former.set(key.toString('latin1'), value);
   }
-  const target = openFixture();
-  target.group.continueLog(source.group);
+  const target = await openFixture();
+  await target.group.continueLog(source.group);
   await target.machine.restore({ appliedIndex: source.group.status.lastApplied, pages: sortedPages(former) });
   assert.deepEqual(readAll(target.stream), readAll(source.stream));
   assert.deepEqual(target.stream.state(), source.stream.state());

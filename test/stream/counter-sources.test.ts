@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
 import type { TimestampUs } from '../../src/base/brand.ts';
-import type { Term } from '../../src/raft/index.ts';
 import { markSourced, readMessage, emptyMessageView, type SubmissionOutcome } from '../../src/stream/index.ts';
 import {
   encodeMessages,
@@ -18,8 +17,8 @@ import {
   type Publish,
 } from './stream-fixture.ts';
 
-const open = (runtime = new FakeRuntime()): Fixture =>
-  openFixture({ allowMsgCounter: true, subjects: ['sum'] }, runtime);
+const open = (runtime = new FakeRuntime(), members = 1): Promise<Fixture> =>
+  openFixture({ allowMsgCounter: true, subjects: ['sum'] }, { runtime, members });
 
 /** A runtime whose clock advances by 2 ms at every look, once `isCreeping` is set. */
 class CreepingRuntime extends FakeRuntime {
@@ -94,8 +93,7 @@ const MOVE: fc.Arbitrary<Move> = fc.oneof(
 /** One counter with several source streams, each of which may send messages again. */
 class Feeding {
   readonly #totals: readonly (readonly number[])[];
-  readonly #fixture = open();
-  #term = 1;
+  readonly #fixture: Fixture;
   /**
    * Publishes without an outcome so far. `#published` and `#own` below count the stored ones and add up their values.
    */
@@ -103,11 +101,12 @@ class Feeding {
   #published = 0;
   #own = 0;
 
-  constructor(increments: readonly (readonly number[])[]) {
+  constructor(fixture: Fixture, increments: readonly (readonly number[])[]) {
+    this.#fixture = fixture;
     this.#totals = increments.map((list) => list.map((_, at) => list.slice(0, at + 1).reduce((a, b) => a + b, 0)));
   }
 
-  move(move: Move): void {
+  async move(move: Move): Promise<void> {
     const { group } = this.#fixture;
     switch (move.kind) {
       case 'send':
@@ -117,29 +116,26 @@ class Feeding {
         this.#publishes.push({ by: move.by, result: this.#fixture.submit([increment(move.by)]) });
         return;
       case 'commit':
-        group.commit(group.pending.splice(0));
+        await group.step();
         return;
-      case 'depose': {
-        const underWay = group.pending.splice(0);
-        group.changeStatus({ role: 'follower', term: ++this.#term as Term });
-        if (!move.isLost && underWay.length > 0) group.commit(underWay);
+      case 'depose':
+        await group.depose(move.isLost ? 'lost' : 'inherited');
         this.#settle({ isUnknownStored: !move.isLost });
-        group.changeStatus({ role: 'leader', term: ++this.#term as Term });
-      }
+        await group.reelect();
     }
   }
 
   /**
    * Lets each source send all that is missing, then checks that the counter is the sum of all sources and publishes.
    */
-  end(): void {
+  async end(): Promise<void> {
     const { group } = this.#fixture;
-    group.run();
+    await group.run();
     this.#settle({ isUnknownStored: false });
-    this.#totals.forEach((totals, source) => {
+    for (const [source, totals] of this.#totals.entries()) {
       this.#send(source, totals.length, 0);
-      group.run();
-    });
+      await group.run();
+    }
     const expected = this.#totals.reduce((sum, totals) => sum + (totals.at(-1) ?? 0), this.#own);
     assert.equal(lastTotal(this.#fixture), expected);
     const taken = this.#totals.reduce((sum, totals) => sum + totals.length, this.#published);
@@ -166,32 +162,32 @@ class Feeding {
   }
 }
 
-test('a counter is the sum of its sources and its own increments, with any repeated messages and leader changes', () => {
-  fc.assert(
-    fc.property(
+test('a counter is the sum of its sources and its own increments, with any repeated messages and leader changes', async () => {
+  await fc.assert(
+    fc.asyncProperty(
       fc.tuple(INCREMENTS, INCREMENTS, INCREMENTS),
       fc.array(MOVE, { maxLength: 40 }),
-      (increments, moves) => {
-        const feeding = new Feeding(increments);
-        for (const move of moves) feeding.move(move);
-        feeding.end();
+      async (increments, moves) => {
+        const feeding = new Feeding(await open(undefined, 3), increments);
+        for (const move of moves) await feeding.move(move);
+        await feeding.end();
       },
     ),
   );
 });
 
-test('a message of a source that arrives again while the first copy is being committed counts once', () => {
-  const fixture = open();
+test('a message of a source that arrives again while the first copy is being committed counts once', async () => {
+  const fixture = await open();
   const first = submitSourced(fixture, [brought('A', 1, 1)]);
   const again = submitSourced(fixture, [brought('A', 1, 1), brought('A', 2, 3)]);
   const onceMore = submitSourced(fixture, [brought('A', 2, 3), brought('B', 1, 10)]);
-  fixture.group.run();
+  await fixture.group.run();
   assert.deepEqual([first, again, onceMore].map(errors), [[undefined], [undefined, undefined], [undefined, undefined]]);
   assert.deepEqual(readAll(fixture.stream), ['1 sum {"val":"1"}', '2 sum {"val":"3"}', '3 sum {"val":"13"}']);
 });
 
-test('an invalid message stops its own source, but not the other sources', () => {
-  const fixture = open();
+test('an invalid message stops its own source, but not the other sources', async () => {
+  const fixture = await open();
   const result = submitSourced(fixture, [
     brought('A', 1, 1),
     { ...brought('A', 2, 2), payload: 'x' },
@@ -200,50 +196,50 @@ test('an invalid message stops its own source, but not the other sources', () =>
     brought('C', 1, 5, { 'Nats-Incr': 'x' }),
     brought('D', 1, 5, { 'Nats-Incr': '' }),
   ]);
-  fixture.group.run();
+  await fixture.group.run();
   assert.deepEqual(errors(result), [undefined, 10172, 10077, undefined, 10171, 10169]);
   assert.deepEqual(readAll(fixture.stream), ['1 sum {"val":"1"}', '2 sum {"val":"11"}']);
   const position = fixture.stream.sourcePosition('A > >');
   assert.equal(position?.seq, 1);
   const after = submitSourced(fixture, [brought('A', 2, 2), brought('A', 3, 3)]);
-  fixture.group.run();
+  await fixture.group.run();
   assert.deepEqual(errors(after), [undefined, undefined]);
   assert.equal(lastTotal(fixture), 13);
 });
 
-test('a message from a source is skipped permanently if its message id was stored before', () => {
+test('a message from a source is skipped permanently if its message id was stored before', async () => {
   const id = { 'Nats-Msg-Id': 'm' };
   for (const together of [true, false]) {
-    const fixture = open();
+    const fixture = await open();
     const messages = [brought('A', 1, 1, id), brought('B', 1, 10, id)];
     for (const part of together ? [messages] : messages.map((message) => [message])) {
       submitSourced(fixture, part);
-      fixture.group.run();
+      await fixture.group.run();
     }
     assert.deepEqual(readAll(fixture.stream), ['1 sum {"val":"1"}']);
     assert.equal(fixture.stream.sourcePosition('B > >')?.seq, 1);
     submitSourced(fixture, [brought('B', 2, 12)]);
-    fixture.group.run();
+    await fixture.group.run();
     assert.equal(lastTotal(fixture), 13);
   }
 });
 
-test('a message from a source is skipped even if its id leaves the duplicate window while it is being committed', () => {
+test('a message from a source is skipped even if its id leaves the duplicate window while it is being committed', async () => {
   const runtime = new CreepingRuntime();
-  const fixture = open(runtime);
+  const fixture = await open(runtime);
   const id = { 'Nats-Msg-Id': 'm' };
   submitSourced(fixture, [brought('A', 1, 1, id)]);
-  fixture.group.run();
+  await fixture.group.run();
   runtime.advance(119_999);
   runtime.isCreeping = true;
   submitSourced(fixture, [brought('B', 1, 10, id)]);
-  fixture.group.run();
+  await fixture.group.run();
   assert.deepEqual(readAll(fixture.stream), ['1 sum {"val":"1"}']);
 });
 
-test('source streams may be called __proto__ or constructor', () => {
-  const fixture = open();
+test('source streams may be called __proto__ or constructor', async () => {
+  const fixture = await open();
   submitSourced(fixture, [brought('__proto__', 1, 3), brought('constructor', 1, 4), brought('__proto__', 2, 5)]);
-  fixture.group.run();
+  await fixture.group.run();
   assert.equal(lastTotal(fixture), 9);
 });

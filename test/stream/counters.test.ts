@@ -5,17 +5,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import type { Term } from '../../src/raft/index.ts';
 import { addCounts, parseCount, readCounter } from '../../src/stream/counters/counter-value.ts';
-import { openFixture, readOne, type Fixture, type Publish } from './stream-fixture.ts';
+import { openFixture, readOne, type Fixture, type Publish, THREE, type FixtureOptions } from './stream-fixture.ts';
 
 const increment = (subject: string, by: number | string, headers: Readonly<Record<string, string>> = {}): Publish => ({
   subject,
   headers: { 'Nats-Incr': String(by), ...headers },
 });
 
-function openCounters(): Fixture {
-  return openFixture({ allowMsgCounter: true, subjects: ['>'] });
+async function openCounters(options?: FixtureOptions): Promise<Fixture> {
+  return openFixture({ allowMsgCounter: true, subjects: ['>'] }, options);
 }
 
 /** The replies to a submission's messages: new values, or error codes. */
@@ -47,46 +46,46 @@ test('reading any payload as a counter value gives a number or nothing', () => {
   );
 });
 
-test('increments of one subject that share a log entry add up in order', () => {
-  const { group, submit, stream } = openCounters();
+test('increments of one subject that share a log entry add up in order', async () => {
+  const { group, submit, stream } = await openCounters();
   const first = submit([increment('a', 1), increment('b', 5), increment('a', 2)]);
   const second = submit([increment('a', 4), increment('a', 'x')]);
   const third = submit([increment('b', -6)]);
-  group.run();
+  await group.run();
   assert.deepEqual([answers(first), answers(second), answers(third)], [['1', '5', '3'], ['7', 10171], ['-1']]);
   assert.equal(readOne(stream, 4), '4 a {"val":"7"}');
 });
 
-test('increments that arrive while an entry is being committed wait, and then share the next entry', () => {
-  const { group, submit } = openCounters();
+test('increments that arrive while an entry is being committed wait, and then share the next entry', async () => {
+  const { group, submit } = await openCounters();
   submit([increment('a', 1)]);
   const waiting = [submit([increment('a', 1)]), submit([increment('a', 1)])];
   assert.equal(group.pending.length, 1);
-  group.commit(group.pending.splice(0));
+  await group.step();
   assert.equal(group.pending.length, 1);
-  group.run();
+  await group.run();
   assert.deepEqual(waiting.map(answers), [['2'], ['3']]);
   assert.equal(group.entries.size, 2);
 });
 
 test('an increment after a purge starts from zero, even if the purge is still being committed', async () => {
-  const { group, submit, stream } = openCounters();
+  const { group, submit, stream } = await openCounters();
   submit([increment('a', 7)]);
-  group.run();
+  await group.run();
   const purged = stream.execute({ op: 'purge', filter: 'a', seq: undefined, keep: undefined });
   const behind = submit([increment('a', 1)]);
-  group.run();
+  await group.run();
   await purged;
   assert.deepEqual(answers(behind), ['1']);
 });
 
-test('an increment repeated with the same message id counts once', () => {
-  const { group, submit } = openCounters();
+test('an increment repeated with the same message id counts once', async () => {
+  const { group, submit } = await openCounters();
   const id = { 'Nats-Msg-Id': 'm' };
   const both = submit([increment('a', 1, id), increment('a', 1, id), increment('a', 1)]);
-  group.run();
+  await group.run();
   const later = submit([increment('a', 1, id), increment('a', 1)]);
-  group.run();
+  await group.run();
   assert.deepEqual(
     [answers(both), answers(later)],
     [
@@ -96,60 +95,60 @@ test('an increment repeated with the same message id counts once', () => {
   );
 });
 
-test('an increment with the same message id counts again after the duplicate window, even on an idle stream', () => {
-  const { group, submit, runtime } = openCounters();
+test('an increment with the same message id counts again after the duplicate window, even on an idle stream', async () => {
+  const { group, submit, runtime } = await openCounters();
   const id = { 'Nats-Msg-Id': 'm' };
   submit([increment('a', 1, id)]);
-  group.run();
+  await group.run();
   runtime.advance(120_001);
   const later = submit([increment('a', 1, id)]);
-  group.run();
+  await group.run();
   assert.deepEqual(answers(later), ['2']);
 });
 
 test('a value that is only on disk is read before it is incremented', async () => {
-  const { group, submit } = openCounters();
+  const { group, submit } = await openCounters();
   submit([increment('a', 3), increment('b', 4)]);
-  group.run();
+  await group.run();
   // Simulates a restart of the node, after which no values are in memory.
-  const reopened = openCounters();
-  reopened.group.commit([...group.entries.values()]);
+  const reopened = await openCounters();
+  await reopened.group.replay(group.entries.values());
   for (const index of group.entries.keys()) reopened.group.coldRecords.add(index);
   const result = reopened.submit([increment('b', 1), increment('a', 1)]);
   assert.equal(reopened.group.pending.length, 0);
   await new Promise((resolve) => setImmediate(resolve));
-  reopened.group.run();
+  await reopened.group.run();
   assert.deepEqual(answers(result), ['5', '4']);
 });
 
 test('a damaged value makes increments fail for its own subject only', async () => {
-  const { group, submit } = openCounters();
+  const { group, submit } = await openCounters();
   submit([increment('a', 3)]);
-  group.run();
-  const reopened = openCounters();
-  reopened.group.commit([...group.entries.values()]);
+  await group.run();
+  const reopened = await openCounters();
+  await reopened.group.replay(group.entries.values());
   for (const index of group.entries.keys()) reopened.group.corruptRecords.add(index);
   const result = reopened.submit([increment('a', 1), increment('b', 1)]);
   await new Promise((resolve) => setImmediate(resolve));
-  reopened.group.run();
+  await reopened.group.run();
   assert.deepEqual(answers(result), [10172, '1']);
 });
 
-test('when a leader is deposed, waiting increments are refused, and those being committed get no answer', () => {
-  const { group, submit } = openCounters();
+test('when a leader is deposed, waiting increments are refused, and those being committed get no answer', async () => {
+  const { group, submit } = await openCounters(THREE);
   const inFlight = submit([increment('a', 1)]);
   const waiting = submit([increment('a', 1)]);
-  group.changeStatus({ role: 'follower', term: 2 as Term });
+  await group.depose();
   assert.deepEqual(inFlight.outcome, { kind: 'unknown' });
   assert.deepEqual(waiting.outcome, { kind: 'refused', reason: 'notLeader' });
 });
 
-test('a new leader accepts no increments before it has applied all entries of earlier leaders', () => {
-  const { group, submit } = openCounters();
-  group.changeStatus({ term: 2 as Term, ready: false });
+test('a new leader accepts no increments before it has applied all entries of earlier leaders', async () => {
+  const { group, submit } = await openCounters(THREE);
+  await group.campaign();
+  assert.deepEqual([group.status.role, group.status.ready], ['leader', false]);
   const result = submit([increment('a', 1)]);
   assert.equal(group.pending.length, 0);
-  group.changeStatus({ ready: true });
-  group.run();
+  await group.run();
   assert.deepEqual(answers(result), ['1']);
 });

@@ -123,17 +123,17 @@ test('many ids that expire together are forgotten at once, and freed over the ne
   assert.ok(window.memoryBytes < full / 10, `${window.memoryBytes} of ${full} bytes`);
 });
 
-test('the leader of an idle stream proposes one entry that frees its expired ids', () => {
-  const { submit, group, runtime, machine, stream } = openFixture({ duplicateWindowMs: 120_000 });
+test('the leader of an idle stream proposes one entry that frees its expired ids', async () => {
+  const { submit, group, runtime, machine, stream } = await openFixture({ duplicateWindowMs: 120_000 });
   submit(Array.from({ length: 2000 }, (_, i) => ({ subject: 'a', headers: { 'Nats-Msg-Id': `id-${i}` } })));
   const pages = new Map<string, Buffer>();
-  const idPagesAfter = (ms: number): number => {
-    group.run();
+  const idPagesAfter = async (ms: number): Promise<number> => {
+    await group.run();
     runtime.advance(ms);
-    group.run();
-    checkpoint(machine, pages);
+    await group.run();
+    await checkpoint(machine, pages);
     return [...pages.keys()].filter((key) => key.charCodeAt(0) === DEDUPE_PAGES).length;
   };
-  assert.deepEqual([idPagesAfter(119_000), idPagesAfter(3000), idPagesAfter(600_000)], [4, 0, 0]);
+  assert.deepEqual([await idPagesAfter(119_000), await idPagesAfter(3000), await idPagesAfter(600_000)], [4, 0, 0]);
   assert.deepEqual([group.entries.size, stream.state().messages], [2, 2000]);
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseMessageTtl } from '../../src/stream/expiry/message-ttl.ts';
-import { checkpoint, headersOf, openFixture, readAll, sortedPages } from './stream-fixture.ts';
+import { checkpoint, headersOf, openFixture, readAll, sortedPages, THREE } from './stream-fixture.ts';
 import { pass } from './timed.ts';
 
 const ttl = (value: string): Record<string, string> => ({ 'Nats-TTL': value });
@@ -28,11 +28,11 @@ test('the Nats-TTL header accepts seconds, a duration of at least one second, or
 });
 
 test('a message is readable until its time to live has passed, and is removed then', async () => {
-  const fixture = openFixture({ allowMsgTtl: true });
+  const fixture = await openFixture({ allowMsgTtl: true });
   const { publish, stream } = fixture;
-  publish('a', ttl('2'));
-  publish('b', ttl('1'));
-  publish('c');
+  await publish('a', ttl('2'));
+  await publish('b', ttl('1'));
+  await publish('c');
   await pass(fixture, 900);
   assert.deepEqual(readAll(stream), ['1 a ', '2 b ', '3 c ']);
   await pass(fixture, 500);
@@ -42,23 +42,23 @@ test('a message is readable until its time to live has passed, and is removed th
 });
 
 test('a message with a short time to live expires before an older message with a long one', async () => {
-  const fixture = openFixture({ allowMsgTtl: true, maxAgeMs: 3_600_000 });
-  fixture.publish('a', ttl('1h'));
+  const fixture = await openFixture({ allowMsgTtl: true, maxAgeMs: 3_600_000 });
+  await fixture.publish('a', ttl('1h'));
   await pass(fixture, 250);
-  fixture.publish('b', ttl('1'));
+  await fixture.publish('b', ttl('1'));
   await pass(fixture, 1500);
   assert.deepEqual(readAll(fixture.stream), ['1 a ']);
 });
 
 test('max_age limits longer times to live, except "never"', async () => {
-  const fixture = openFixture({ allowMsgTtl: true, maxAgeMs: 2000 });
+  const fixture = await openFixture({ allowMsgTtl: true, maxAgeMs: 2000 });
   const { publish, stream } = fixture;
-  publish('a', ttl('never'));
-  publish('b', ttl('1h'));
-  publish('c');
+  await publish('a', ttl('never'));
+  await publish('b', ttl('1h'));
+  await publish('c');
   await pass(fixture, 1000);
-  publish('d', ttl('never'));
-  publish('e');
+  await publish('d', ttl('never'));
+  await publish('e');
   await pass(fixture, 1500);
   assert.deepEqual(readAll(stream), ['1 a ', '4 d ', '5 e ']);
   await pass(fixture, 1000);
@@ -66,10 +66,10 @@ test('max_age limits longer times to live, except "never"', async () => {
 });
 
 test('after a restart from a checkpoint, messages still expire at their times to live', async () => {
-  const fixture = openFixture({ allowMsgTtl: true });
-  for (let i = 0; i < 20; i++) fixture.publish(`s.${i}`, ttl(String(1 + (i % 3))));
+  const fixture = await openFixture({ allowMsgTtl: true });
+  for (let i = 0; i < 20; i++) await fixture.publish(`s.${i}`, ttl(String(1 + (i % 3))));
   const pages = new Map<string, Buffer>();
-  checkpoint(fixture.machine, pages);
+  await checkpoint(fixture.machine, pages);
   await fixture.machine.restore({ appliedIndex: fixture.group.status.lastApplied, pages: sortedPages(pages) });
   await pass(fixture, 1500);
   assert.equal(fixture.stream.state().messages, 13);
@@ -78,25 +78,25 @@ test('after a restart from a checkpoint, messages still expire at their times to
 });
 
 test('a new leader removes at once all messages that have expired meanwhile', async () => {
-  const fixture = openFixture({ allowMsgTtl: true, maxAgeMs: 0 });
-  fixture.publish('a', ttl('1'));
-  fixture.group.changeStatus({ role: 'follower' });
+  const fixture = await openFixture({ allowMsgTtl: true, maxAgeMs: 0 }, THREE);
+  await fixture.publish('a', ttl('1'));
+  await fixture.group.depose();
   await pass(fixture, 5000, 1000);
   assert.equal(fixture.stream.state().messages, 1);
-  fixture.group.changeStatus({ role: 'leader' });
+  await fixture.group.reelect();
   await pass(fixture, 500);
   assert.equal(fixture.stream.state().messages, 0);
 });
 
 test('setting the clock forward makes no message expire early, and new messages expire on time', async () => {
-  const fixture = openFixture({ allowMsgTtl: true, maxAgeMs: 20_000 });
+  const fixture = await openFixture({ allowMsgTtl: true, maxAgeMs: 20_000 });
   for (const subject of ['a', 'b', 'c', 'd']) {
-    fixture.publish(subject, subject === 'd' ? ttl('10') : {});
+    await fixture.publish(subject, subject === 'd' ? ttl('10') : {});
     await pass(fixture, 1000);
   }
   fixture.runtime.wallAheadMs = 7_200_000;
-  fixture.publish('after');
-  fixture.publish('short', ttl('2'));
+  await fixture.publish('after');
+  await fixture.publish('short', ttl('2'));
   await pass(fixture, 1750);
   assert.deepEqual(readAll(fixture.stream), ['1 a ', '2 b ', '3 c ', '4 d ', '5 after ', '6 short ']);
   await pass(fixture, 750);
@@ -112,12 +112,12 @@ test('setting the clock forward makes no message expire early, and new messages 
 });
 
 test('after the clock is set back, messages still expire, and none of them early', async () => {
-  const fixture = openFixture({ allowMsgTtl: true, maxAgeMs: 20_000 });
-  fixture.publish('before');
+  const fixture = await openFixture({ allowMsgTtl: true, maxAgeMs: 20_000 });
+  await fixture.publish('before');
   await pass(fixture, 5000);
   fixture.runtime.wallAheadMs = -3_600_000;
-  fixture.publish('after');
-  fixture.publish('short', ttl('5'));
+  await fixture.publish('after');
+  await fixture.publish('short', ttl('5'));
   await pass(fixture, 4750);
   assert.deepEqual(readAll(fixture.stream), ['1 before ', '2 after ', '3 short ']);
   await pass(fixture, 1250);
@@ -129,12 +129,12 @@ test('after the clock is set back, messages still expire, and none of them early
 });
 
 test('when the last message of a subject expires, a delete marker replaces it, and expires without another marker', async () => {
-  const fixture = openFixture({ allowMsgTtl: true, allowRollupHdrs: true, subjectDeleteMarkerTtlMs: 3000 });
+  const fixture = await openFixture({ allowMsgTtl: true, allowRollupHdrs: true, subjectDeleteMarkerTtlMs: 3000 });
   const { publish, stream } = fixture;
-  publish('a', ttl('3'));
-  publish('a', ttl('3'));
-  publish('b');
-  publish('b', ttl('3'));
+  await publish('a', ttl('3'));
+  await publish('a', ttl('3'));
+  await publish('b');
+  await publish('b', ttl('3'));
   await pass(fixture, 3500);
   assert.deepEqual(readAll(stream), ['3 b ', '5 a ']);
   assert.equal(
@@ -147,16 +147,16 @@ test('when the last message of a subject expires, a delete marker replaces it, a
 
 test('max_age also leaves delete markers, but not for a subject whose last message is itself a purge marker', async () => {
   const config = { allowMsgTtl: true, allowRollupHdrs: true, subjectDeleteMarkerTtlMs: 60_000, maxAgeMs: 1000 };
-  const fixture = openFixture(config);
-  fixture.publish('a');
-  fixture.publish('k', { 'KV-Operation': 'PURGE', 'Nats-Rollup': 'sub' });
+  const fixture = await openFixture(config);
+  await fixture.publish('a');
+  await fixture.publish('k', { 'KV-Operation': 'PURGE', 'Nats-Rollup': 'sub' });
   await pass(fixture, 1500);
   assert.deepEqual(readAll(fixture.stream), ['3 a ']);
 });
 
 test('a delete marker does not replace a message that was published while the marker was being committed', async () => {
-  const fixture = openFixture({ allowMsgTtl: true, allowRollupHdrs: true, subjectDeleteMarkerTtlMs: 1000 });
-  fixture.publish('a', ttl('1'));
+  const fixture = await openFixture({ allowMsgTtl: true, allowRollupHdrs: true, subjectDeleteMarkerTtlMs: 1000 });
+  await fixture.publish('a', ttl('1'));
   fixture.submit([{ subject: 'a', payload: 'new' }]);
   fixture.runtime.advance(1250);
   await Promise.resolve();
@@ -164,25 +164,25 @@ test('a delete marker does not replace a message that was published while the ma
   assert.deepEqual(readAll(fixture.stream), ['2 a new']);
 });
 
-test('a time to live shorter than that of delete markers is raised to it, in whole seconds', () => {
+test('a time to live shorter than that of delete markers is raised to it, in whole seconds', async () => {
   const config = { allowMsgTtl: true, subjectDeleteMarkerTtlMs: 3000 };
-  const fixture = openFixture(config);
-  fixture.publish('a', { A: 'b', 'Nats-TTL': '1s', C: 'd' });
-  fixture.publish('a', { 'Nats-TTL': '1h30m' });
-  fixture.publish('a', { 'Nats-TTL': 'never' });
+  const fixture = await openFixture(config);
+  await fixture.publish('a', { A: 'b', 'Nats-TTL': '1s', C: 'd' });
+  await fixture.publish('a', { 'Nats-TTL': '1h30m' });
+  await fixture.publish('a', { 'Nats-TTL': 'never' });
   assert.equal(headersOf(fixture, 1), 'NATS/1.0\r\nA: b\r\nC: d\r\nNats-TTL: 3\r\n\r\n');
   assert.equal(headersOf(fixture, 2), 'NATS/1.0\r\nNats-TTL: 1h30m\r\n\r\n');
   assert.equal(headersOf(fixture, 3), 'NATS/1.0\r\nNats-TTL: never\r\n\r\n');
-  const single = openFixture({ ...config, maxMsgsPerSubject: 1 });
-  single.publish('a', { 'Nats-TTL': '1s' });
+  const single = await openFixture({ ...config, maxMsgsPerSubject: 1 });
+  await single.publish('a', { 'Nats-TTL': '1s' });
   assert.equal(headersOf(single, 1), 'NATS/1.0\r\nNats-TTL: 1s\r\n\r\n');
 });
 
 test('if more messages expire than one log entry may remove, the next entry follows at once', async () => {
-  const fixture = openFixture({ allowMsgTtl: true });
+  const fixture = await openFixture({ allowMsgTtl: true });
   const many = Array.from({ length: 10_000 }, (_, i) => ({ subject: `s.${i % 100}`, headers: ttl('1') }));
   fixture.submit(many);
-  fixture.group.run();
+  await fixture.group.run();
   await pass(fixture, 1250);
   await pass(fixture, 250);
   assert.equal(fixture.stream.state().messages, 0);

@@ -1,29 +1,37 @@
 /** Tests lowering the limits of a large stream: messages are removed in several steps, the same on every replica. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeMessages, openFixture, baseConfig, checkpoint, sortedPages, type Fixture } from './stream-fixture.ts';
+import {
+  encodeMessages,
+  openFixture,
+  baseConfig,
+  checkpoint,
+  sortedPages,
+  type Fixture,
+  THREE,
+} from './stream-fixture.ts';
 import { pass } from './timed.ts';
 
 const MESSAGES = 60_000;
 
 /** Stores messages on ten subjects in turn, with 1000 messages per log entry. */
-function fill(fixture: Fixture): void {
+async function fill(fixture: Fixture): Promise<void> {
   const batch = encodeMessages(Array.from({ length: 1000 }, (_, i) => ({ subject: `s.${i % 10}` })));
   for (let stored = 0; stored < MESSAGES; stored += 1000) {
     fixture.stream.submit({ messages: batch, count: 1000, settle: () => undefined });
-    fixture.group.run();
+    await fixture.group.run();
   }
 }
 
 async function update(fixture: Fixture, limits: Partial<typeof baseConfig>): Promise<void> {
   const done = fixture.stream.execute({ op: 'configure', config: { ...baseConfig, ...limits }, revision: 2 });
-  fixture.group.commit(fixture.group.pending.splice(0, 1));
+  await fixture.group.step();
   await done;
 }
 
 test('after max_msgs_per_subject is lowered, messages are removed in steps, also while others are published', async () => {
-  const fixture = openFixture();
-  fill(fixture);
+  const fixture = await openFixture();
+  await fill(fixture);
   await update(fixture, { maxMsgsPerSubject: 5 });
   assert.ok(fixture.stream.state().messages > 50);
   fixture.submit([{ subject: 's.0' }]);
@@ -33,38 +41,37 @@ test('after max_msgs_per_subject is lowered, messages are removed in steps, also
 });
 
 test('after max_msgs is lowered, messages are removed in steps, and publishes do not wait for that', async () => {
-  const fixture = openFixture();
-  fill(fixture);
+  const fixture = await openFixture();
+  await fill(fixture);
   await update(fixture, { maxMsgs: 10 });
   const before = fixture.stream.state().messages;
   assert.ok(before > 10);
-  fixture.publish('s.0');
+  await fixture.publish('s.0');
   await pass(fixture, 250);
   assert.equal(fixture.stream.state().messages, 10);
 });
 
 test('lowering a limit continues after a restart from a checkpoint between two steps', async () => {
-  const fixture = openFixture();
-  fill(fixture);
+  const fixture = await openFixture({}, THREE);
+  await fill(fixture);
   await update(fixture, { maxMsgsPerSubject: 5 });
-  fixture.group.changeStatus({ role: 'follower' });
-  fixture.group.pending.length = 0;
+  await fixture.group.depose();
   const pages = new Map<string, Buffer>();
-  checkpoint(fixture.machine, pages);
+  await checkpoint(fixture.machine, pages);
   const restored = fixture.machine.restore({
     appliedIndex: fixture.group.status.lastApplied,
     pages: sortedPages(pages),
   });
   await pass(fixture, 50, 1);
   await restored;
-  fixture.group.changeStatus({ role: 'leader' });
+  await fixture.group.reelect();
   await pass(fixture, 250);
   assert.equal(fixture.stream.state().messages, 50);
 });
 
 test('after a change to retention "interest", messages without a consumer are removed in steps', async () => {
-  const fixture = openFixture();
-  fill(fixture);
+  const fixture = await openFixture();
+  await fill(fixture);
   fixture.consumerMachine.interest = (subject) => subject === 's.3';
   await update(fixture, { retention: 'interest' });
   await pass(fixture, 250);

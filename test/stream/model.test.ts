@@ -12,7 +12,16 @@ import { ENTRY_OPERATION, entryKind, entryPayload } from '../../src/stream/entri
 import type { LoggedOperation } from '../../src/stream/entries/operation-applier.ts';
 import { Random } from '../sim/random.ts';
 import { StreamModel, type ModelMessage, type ModelOutcome } from '../sim/models/stream-model.ts';
-import { baseConfig, checkpoint, describe, openFixture, readAll, sortedPages, type Fixture } from './stream-fixture.ts';
+import {
+  baseConfig,
+  checkpoint,
+  describe,
+  openFixture,
+  readAll,
+  sortedPages,
+  type Fixture,
+  type Follower,
+} from './stream-fixture.ts';
 
 const SEEDS = Number(process.env['SIM_SEEDS'] ?? 12);
 const STEPS = 150;
@@ -55,8 +64,8 @@ function randomMessage(random: Random, model: StreamModel): ModelMessage {
 
 /** The stream, its model, a follower that applies the same entries, and the pages of the last checkpoint. */
 class Run {
-  readonly leader: Fixture;
-  readonly follower: Fixture;
+  leader!: Fixture;
+  follower!: Follower;
   readonly model: StreamModel;
   readonly pages = new Map<string, Buffer>();
   readonly #random: Random;
@@ -66,11 +75,14 @@ class Run {
     this.#random = new Random(seed);
     this.#config = randomConfig(this.#random);
     this.model = new StreamModel(this.#config);
+  }
+
+  async start(): Promise<void> {
     const purgeStep = this.#random.pick([undefined, 1, 7]);
     // Without a cache, the leader reads a block from its page whenever it has used another one in between.
     const reads = new ReadBudget({ blockBytes: 0, blockSlots: this.#random.pick([4, 16, 64]) });
-    this.leader = openFixture(this.#config, undefined, undefined, undefined, purgeStep, reads);
-    this.follower = openFixture(this.#config);
+    this.leader = await openFixture(this.#config, { ...(purgeStep && { purgeStep }), reads, members: 2 });
+    this.follower = this.leader.followers[0]!;
     this.#wantSome(this.leader);
     this.#wantSome(this.follower);
     this.model.needs = this.leader.consumerMachine.interest;
@@ -80,14 +92,14 @@ class Run {
     const random = this.#random;
     if (random.chance(0.3)) this.leader.runtime.advance(random.integer(1, 900));
     const action = random.next();
-    if (action < 0.8) this.publish();
+    if (action < 0.8) await this.publish();
     else if (action < 0.9) await this.#delete();
     else if (action < 0.94) await this.#purge();
     else if (action < 0.96) await this.#configure();
     else await this.#checkpointAndRestore();
   }
 
-  publish(): void {
+  async publish(): Promise<void> {
     const random = this.#random;
     // The model's answer may depend on the previous message, so each message is created only after the model has seen
     // that one.
@@ -101,7 +113,7 @@ class Run {
     const cut = random.integer(1, messages.length + 1);
     const results = [this.leader.submit(messages.slice(0, cut))];
     if (cut < messages.length) results.push(this.leader.submit(messages.slice(cut)));
-    this.#replicate();
+    await this.#replicate();
     const outcomes = results.flatMap(({ outcome }, part) => {
       assert.equal(outcome?.kind, 'applied');
       const replies = new Map(outcome.exceptions.map(({ ordinal, reply }) => [ordinal, reply]));
@@ -177,8 +189,8 @@ class Run {
       if (!random.chance(0.2)) return;
       disturbances++;
       // Entries that are already proposed are applied first.
-      this.#replicate();
-      if (random.chance(0.5)) this.publish();
+      await this.#replicate();
+      if (random.chance(0.5)) await this.publish();
       else await this.#checkpointAndRestore();
     });
     if (disturbances > 0) return;
@@ -203,19 +215,19 @@ class Run {
     const appliedIndex = leader.group.status.lastApplied;
     let more = 5;
     const durable = random.chance(0.8);
-    const between = (): void => {
-      if (more-- > 0) this.publish();
+    const between = async (): Promise<void> => {
+      if (more-- > 0) await this.publish();
     };
-    checkpoint(leader.machine, pages, { between, stepBytes: random.pick([1, 500]), durable });
+    await checkpoint(leader.machine, pages, { between, stepBytes: random.pick([1, 500]), durable });
     if (!durable) return;
-    const restored = openFixture(this.#config);
+    const restored = await openFixture(this.#config);
     this.#wantSome(restored);
-    for (const [index, entry] of leader.group.entries) restored.group.entries.set(index, entry);
+    await restored.group.continueLog(leader.group);
     await restored.machine.restore({ appliedIndex, pages: sortedPages(pages) });
     assert.equal(restored.machine.digest(), digest);
     assert.deepEqual(readAll(restored.stream), before);
     assert.deepEqual(restored.consumerMachine.restored, leader.consumerMachine.pagesWritten);
-    restored.group.commit([...leader.group.entries.values()].filter(({ index }) => index > appliedIndex));
+    restored.machine.apply([...leader.group.entries.values()].filter(({ index }) => index > appliedIndex));
     assert.equal(restored.machine.digest(), leader.machine.digest());
     assert.deepEqual(restored.stream.state(), leader.stream.state());
     assert.deepEqual(readAll(restored.stream), readAll(leader.stream));
@@ -226,7 +238,7 @@ class Run {
     let result: unknown;
     void this.leader.stream.execute(operation).then((settled) => (result = settled));
     for (;;) {
-      this.#replicate();
+      await this.#replicate();
       this.leader.runtime.advance(0);
       await immediate();
       if (result !== undefined) return result;
@@ -234,13 +246,11 @@ class Run {
     }
   }
 
-  #replicate(): void {
-    while (this.leader.group.pending.length > 0) {
-      const entries = this.leader.group.pending.splice(0);
-      this.leader.group.commit(entries);
-      this.follower.group.commit(entries);
-      for (const { body } of entries) this.#follow(body);
-    }
+  async #replicate(): Promise<void> {
+    const { group } = this.leader;
+    const before = group.entries.size;
+    await group.run();
+    for (const { body } of [...group.entries.values()].slice(before)) this.#follow(body);
   }
 
   /** The leader decides how many messages each step of a purge removes, so the model reads the steps from the log. */
@@ -252,7 +262,7 @@ class Run {
     this.model.purge({ ...operation, ...(filter !== undefined && { matches: matcherOf(filter) }) });
   }
 
-  #wantSome({ consumerMachine }: Fixture): void {
+  #wantSome({ consumerMachine }: Follower): void {
     consumerMachine.interest = (subject) => !subject.startsWith('k');
   }
 }
@@ -283,6 +293,7 @@ function outcomeOf(reply: string): ModelOutcome {
 for (let seed = 1; seed <= SEEDS; seed++) {
   test(`a stream and its restored checkpoints agree with a simple model (SIM_SEED=${seed})`, async () => {
     const run = new Run(seed);
+    await run.start();
     for (let step = 0; step < STEPS; step++) {
       await run.step();
       await run.check();

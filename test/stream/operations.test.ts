@@ -4,18 +4,27 @@ import { test } from 'node:test';
 import { INSUFFICIENT_RESOURCES } from '../../src/base/api-errors.ts';
 import { setImmediate as immediate } from 'node:timers/promises';
 import { UnavailableError } from '../../src/base/errors.ts';
-import type { NodeId, Seq, TimestampUs } from '../../src/base/brand.ts';
-import type { LogIndex } from '../../src/raft/index.ts';
+import type { Seq, TimestampUs } from '../../src/base/brand.ts';
 import type { OperationResult, StreamOperation } from '../../src/stream/index.ts';
-import { baseConfig, checkpoint, openFixture, readAll, sortedPages, START_US, type Fixture } from './stream-fixture.ts';
+import {
+  baseConfig,
+  checkpoint,
+  openFixture,
+  readAll,
+  sortedPages,
+  START_US,
+  type Fixture,
+  THREE,
+  nthEntry,
+} from './stream-fixture.ts';
 import { pass } from './timed.ts';
 
 async function run({ stream, group }: Fixture, operation: StreamOperation): Promise<OperationResult> {
   const result = stream.execute(operation);
-  group.run();
+  await group.run();
   // A purge with `keep` first searches the messages to keep, and proposes its first entry later.
   await immediate();
-  group.run();
+  await group.run();
   return result;
 }
 
@@ -30,9 +39,9 @@ function purge(fixture: Fixture, options: { filter?: string; seq?: number; keep?
 }
 
 /** A stream with messages 1 to 6 on the subjects a, b, a, b, a, b. */
-function six(config: Parameters<typeof openFixture>[0] = {}): Fixture {
-  const fixture = openFixture(config);
-  for (let i = 0; i < 6; i++) fixture.publish(i % 2 === 0 ? 'a' : 'b');
+async function six(...terms: Parameters<typeof openFixture>): Promise<Fixture> {
+  const fixture = await openFixture(...terms);
+  for (let i = 0; i < 6; i++) await fixture.publish(i % 2 === 0 ? 'a' : 'b');
   return fixture;
 }
 
@@ -56,7 +65,7 @@ const PURGES = [
 ];
 for (const { name, options, left, purged } of PURGES) {
   test(`purge by ${name} leaves ${left.length} of six messages`, async () => {
-    const fixture = six();
+    const fixture = await six();
     assert.deepEqual(await purge(fixture, options), { kind: 'done', purged });
     assert.deepEqual(seqs(fixture), left);
     assert.equal(fixture.stream.state().lastSeq, 6);
@@ -65,8 +74,7 @@ for (const { name, options, left, purged } of PURGES) {
 }
 
 test('a large purge takes several log entries, and keeps messages published in between', async () => {
-  const fixture = openFixture({}, undefined, undefined, undefined, 2);
-  for (let i = 0; i < 6; i++) fixture.publish(i % 2 === 0 ? 'a' : 'b');
+  const fixture = await six({}, { purgeStep: 2 });
   const { stream, group } = fixture;
   let purged: OperationResult | undefined;
   void stream.execute({ op: 'purge', filter: 'a', seq: undefined, keep: undefined }).then((result) => {
@@ -75,8 +83,8 @@ test('a large purge takes several log entries, and keeps messages published in b
   let entries = 0;
   while (purged === undefined) {
     entries += group.pending.length;
-    group.run();
-    fixture.publish('a');
+    await group.run();
+    await fixture.publish('a');
     await immediate();
     assert.equal(group.pending.length, 0, 'the next step waits for another turn of the event loop');
     await nextTurn(fixture);
@@ -87,10 +95,10 @@ test('a large purge takes several log entries, and keeps messages published in b
 });
 
 test('a purge up to a sequence after the last message moves the stream to that sequence', async () => {
-  const fixture = six();
+  const fixture = await six();
   await purge(fixture, { seq: 100 });
   assert.deepEqual([fixture.stream.state().firstSeq, fixture.stream.state().lastSeq], [100, 99]);
-  assert.deepEqual(fixture.publish('a'), { stream: 'S', seq: 100 });
+  assert.deepEqual(await fixture.publish('a'), { stream: 'S', seq: 100 });
 });
 
 test('a purge is refused if it has both seq and keep, if the stream is sealed, or if deny_purge is set', async () => {
@@ -98,9 +106,9 @@ test('a purge is refused if it has both seq and keep, if the stream is sealed, o
     const result = await purge(fixture, options);
     return result.kind === 'error' && [result.error.code, result.error.errCode, result.error.description];
   };
-  assert.deepEqual(await code(six(), { seq: 2, keep: 2 }), [400, 10003, 'bad request']);
-  assert.deepEqual(await code(openFixture({ sealed: true })), [400, 10109, 'invalid operation on sealed stream']);
-  assert.deepEqual(await code(six({ denyPurge: true })), [500, 10110, 'stream purge not permitted']);
+  assert.deepEqual(await code(await six(), { seq: 2, keep: 2 }), [400, 10003, 'bad request']);
+  assert.deepEqual(await code(await openFixture({ sealed: true })), [400, 10109, 'invalid operation on sealed stream']);
+  assert.deepEqual(await code(await six({ denyPurge: true })), [500, 10110, 'stream purge not permitted']);
 });
 
 test("deleting a message gives the reference server's errors, and does not change the last sequence", async () => {
@@ -108,7 +116,7 @@ test("deleting a message gives the reference server's errors, and does not chang
     const result = await run(fixture, { op: 'deleteMessage', seq, erase: false });
     return result.kind === 'error' ? [result.error.errCode, result.error.description] : result.purged;
   };
-  const fixture = six();
+  const fixture = await six();
   assert.equal(await remove(fixture, 3), 1);
   assert.equal(await remove(fixture, 6), 1);
   assert.equal(fixture.stream.state().lastSeq, 6);
@@ -116,48 +124,46 @@ test("deleting a message gives the reference server's errors, and does not chang
   assert.deepEqual(await remove(fixture, 3), [10043, 'sequence 3 not found']);
   assert.deepEqual(await remove(fixture, 7), [10057, 'stream store EOF']);
   assert.deepEqual(await remove(fixture, 0), [10057, 'no message found']);
-  assert.deepEqual(await remove(six({ storage: 'memory' }), 7), [10043, 'sequence 7 not found']);
-  assert.deepEqual(await remove(six({ denyDelete: true }), 3), [10057, 'message delete not permitted']);
+  assert.deepEqual(await remove(await six({ storage: 'memory' }), 7), [10043, 'sequence 7 not found']);
+  assert.deepEqual(await remove(await six({ denyDelete: true }), 3), [10057, 'message delete not permitted']);
 });
 
 test('a secure delete removes the payload from the record, and the messages next to it stay readable', async () => {
-  const fixture = openFixture();
+  const fixture = await openFixture();
   fixture.submit([
     { subject: 'a', payload: 'keep-me' },
     { subject: 'a', payload: 'secret' },
     { subject: 'a', payload: 'too' },
   ]);
-  fixture.group.run();
+  await fixture.group.run();
   await run(fixture, { op: 'deleteMessage', seq: 2, erase: true });
-  assert.deepEqual(fixture.machine.records!.erasures, [{ at: 2, first: 1, last: 1 }]);
-  checkpoint(fixture.machine, new Map());
-  fixture.group.compact();
+  assert.deepEqual(fixture.machine.records!.erasures, [{ at: nthEntry(2), first: nthEntry(1), last: nthEntry(1) }]);
+  await fixture.group.compact();
   const [entry] = fixture.group.entries.values();
   assert.equal(entry!.record.includes('secret'), false);
   assert.deepEqual(readAll(fixture.stream), ['1 a keep-me', '3 a too']);
 });
 
 test("a secure delete rewrites the record only after a checkpoint, when the record can't be applied again", async () => {
-  const fixture = openFixture();
+  const fixture = await openFixture();
   fixture.submit([
     { subject: 'a', payload: 'keep-me' },
     { subject: 'a', payload: 'secret' },
   ]);
-  fixture.group.run();
-  checkpoint(fixture.machine, new Map());
+  await fixture.group.run();
+  await checkpoint(fixture.machine, new Map());
   await run(fixture, { op: 'deleteMessage', seq: 2, erase: true });
-  checkpoint(fixture.machine, new Map(), { durable: false });
-  fixture.group.compact();
-  assert.ok([...fixture.group.entries.values()][0]!.record.includes('secret'));
-  checkpoint(fixture.machine, new Map());
-  fixture.group.compact();
+  await checkpoint(fixture.machine, new Map(), { durable: false });
+  const [stored] = fixture.group.entries.values();
+  assert.ok(fixture.machine.records!.needed(stored!.index).trim(stored!).includes('secret'));
+  await fixture.group.compact();
   const [entry] = fixture.group.entries.values();
   assert.equal(entry!.record.includes('secret'), false);
   assert.deepEqual(readAll(fixture.stream), ['1 a keep-me']);
 });
 
-test('a record with mostly removed messages is rewritten without them, and without rejected ones', () => {
-  const fixture = openFixture({ maxMsgsPerSubject: 1 });
+test('a record with mostly removed messages is rewritten without them, and without rejected ones', async () => {
+  const fixture = await openFixture({ maxMsgsPerSubject: 1 });
   const payload = 'p'.repeat(1_000);
   const wrong = { 'Nats-Expected-Stream': 'T' };
   const batch = Array.from({ length: 20 }, (_, i) => ({
@@ -166,17 +172,16 @@ test('a record with mostly removed messages is rewritten without them, and witho
     ...(i === 3 && { headers: wrong }),
   }));
   fixture.submit(batch);
-  fixture.group.run();
-  for (let i = 0; i < 18; i++) fixture.publish(`s.${i}`, {}, 'new');
-  checkpoint(fixture.machine, new Map());
-  fixture.group.compact();
+  await fixture.group.run();
+  for (let i = 0; i < 18; i++) await fixture.publish(`s.${i}`, {}, 'new');
+  await fixture.group.compact();
   const [entry] = fixture.group.entries.values();
   assert.ok(entry!.record.length < 10_000);
   assert.deepEqual(readAll(fixture.stream).slice(0, 2), [`18 s.18 ${payload}`, `19 s.19 ${payload}`]);
 });
 
 test('a lowered limit removes messages in the order of their sequences', async () => {
-  const fixture = six();
+  const fixture = await six();
   fixture.consumerMachine.events.length = 0;
   await run(fixture, { op: 'configure', config: { ...baseConfig, maxMsgsPerSubject: 1 }, revision: 2 });
   assert.deepEqual(
@@ -186,7 +191,7 @@ test('a lowered limit removes messages in the order of their sequences', async (
 });
 
 test('a lowered limit applies at once', async () => {
-  const fixture = six();
+  const fixture = await six();
   await run(fixture, { op: 'configure', config: { ...baseConfig, maxMsgsPerSubject: 2 }, revision: 2 });
   assert.deepEqual(seqs(fixture), [3, 4, 5, 6]);
   await run(fixture, { op: 'configure', config: { ...baseConfig, maxMsgs: 1 }, revision: 3 });
@@ -196,71 +201,71 @@ test('a lowered limit applies at once', async () => {
 });
 
 test('a configuration with an old revision is ignored', async () => {
-  const fixture = six();
+  const fixture = await six();
   await run(fixture, { op: 'configure', config: { ...baseConfig, maxMsgs: 1 }, revision: 1 });
   assert.equal(seqs(fixture).length, 6);
 });
 
 test('after a change to retention "interest", messages that no consumer needs are removed', async () => {
-  const fixture = six();
+  const fixture = await six();
   fixture.consumerMachine.interest = (subject) => subject === 'b';
   await run(fixture, { op: 'configure', config: { ...baseConfig, retention: 'interest' }, revision: 2 });
   assert.deepEqual(seqs(fixture), [2, 4, 6]);
 });
 
-test('a message expires exactly at max_age, by a log entry that the leader proposes', () => {
-  const fixture = openFixture({ maxAgeMs: 1_000 });
-  fixture.publish('a');
+test('a message expires exactly at max_age, by a log entry that the leader proposes', async () => {
+  const fixture = await openFixture({ maxAgeMs: 1_000 });
+  await fixture.publish('a');
   fixture.runtime.advance(600);
-  fixture.publish('b');
-  fixture.group.run();
+  await fixture.publish('b');
+  await fixture.group.run();
   fixture.runtime.advance(399);
   assert.equal(fixture.group.pending.length, 0);
   fixture.runtime.advance(1);
   assert.equal(fixture.group.pending.length, 1);
-  fixture.group.run();
+  await fixture.group.run();
   assert.deepEqual(seqs(fixture), [2]);
 });
 
-test('a follower proposes no expiry, but does so when it becomes leader', () => {
-  const fixture = openFixture({ maxAgeMs: 1_000 });
-  fixture.publish('a');
-  fixture.group.changeStatus({ role: 'follower', leader: 'n2' as NodeId });
+test('a follower proposes no expiry, but does so when it becomes leader', async () => {
+  const fixture = await openFixture({ maxAgeMs: 1_000 }, THREE);
+  await fixture.publish('a');
+  await fixture.group.depose();
   fixture.runtime.advance(5_000);
   assert.equal(fixture.group.pending.length, 0);
-  fixture.group.changeStatus({ role: 'leader' });
+  await fixture.group.reelect();
   fixture.runtime.advance(250);
-  fixture.group.run();
+  await fixture.group.run();
   assert.deepEqual(seqs(fixture), []);
 });
 
 test('the consumer machine is told of stored messages, of single removals with their subject, and of purges as a whole', async () => {
-  const fixture = openFixture({ maxMsgsPerSubject: 2 });
+  const fixture = await openFixture({ maxMsgsPerSubject: 2 });
   fixture.submit([{ subject: 'a' }, { subject: 'b' }, { subject: 'a' }, { subject: 'a' }]);
-  fixture.group.run();
+  await fixture.group.run();
   assert.deepEqual(fixture.consumerMachine.events.splice(0), ['stored 2-4']);
-  fixture.publish('a');
+  await fixture.publish('a');
   assert.deepEqual(fixture.consumerMachine.events.splice(0), ['removed 3 a', 'stored 5-5']);
   await purge(fixture, { seq: 5 });
   assert.deepEqual(fixture.consumerMachine.events.splice(0), ['below 5']);
 });
 
 test('an operation of the consumer machine may remove messages, and returns its result', async () => {
-  const fixture = six();
+  const fixture = await six();
   const { host } = fixture;
   fixture.consumerMachine.onOperation = (body) => {
     host.removeMessage(2 as Seq);
     return `did ${body.toString()}`;
   };
   const result = host.proposeOperation(Buffer.from('it'));
-  fixture.group.run();
+  await fixture.group.run();
   assert.equal(await result, 'did it');
   assert.deepEqual(seqs(fixture), [1, 3, 4, 5, 6]);
 });
 
 test('a node that does not lead refuses operations', async () => {
-  const fixture = six();
-  fixture.group.changeStatus({ role: 'follower' });
+  const fixture = await six({}, THREE);
+  await fixture.group.depose();
   await assert.rejects(
     fixture.stream.execute({ op: 'deleteMessage', seq: 1, erase: false }),
     (error) => error instanceof UnavailableError && error.safeToRetry,
@@ -268,73 +273,79 @@ test('a node that does not lead refuses operations', async () => {
 });
 
 test('log entries without live messages are released once, and only after a durable checkpoint', async () => {
-  const fixture = six();
+  const fixture = await six();
   const records = fixture.machine.records!;
-  const needed = (): number[] => Array.from(records.needed(1 as LogIndex).entries, ({ index }) => index);
-  checkpoint(fixture.machine, new Map());
+  const needed = (): number[] => Array.from(records.needed(nthEntry(1)).entries, ({ index }) => index);
+  await checkpoint(fixture.machine, new Map());
   await purge(fixture, { seq: 3 });
   assert.ok(records.releasedBytes > 0);
-  checkpoint(fixture.machine, new Map(), { durable: false });
-  assert.deepEqual([records.takeReleased().ranges(), needed()], [[], [1, 2, 3, 4, 5, 6]]);
-  checkpoint(fixture.machine, new Map());
-  assert.deepEqual([records.takeReleased().ranges(), needed()], [[[1, Infinity]], [3, 4, 5, 6]]);
+  await checkpoint(fixture.machine, new Map(), { durable: false });
+  assert.deepEqual([records.takeReleased().ranges(), needed()], [[], [1, 2, 3, 4, 5, 6].map(nthEntry)]);
+  await checkpoint(fixture.machine, new Map());
+  assert.deepEqual(
+    [records.takeReleased().ranges(), needed()],
+    [[[nthEntry(1), Infinity]], [3, 4, 5, 6].map(nthEntry)],
+  );
   assert.deepEqual([records.takeReleased().ranges(), records.releasedBytes], [[], 0]);
 });
 
-test('a time is mapped to the first message at or after it, and a new stream reports its first and last sequence', () => {
-  const fixture = openFixture();
+test('a time is mapped to the first message at or after it, and a new stream reports its first and last sequence', async () => {
+  const fixture = await openFixture();
   assert.deepEqual([fixture.stream.state().firstSeq, fixture.stream.state().lastSeq], [0, 0]);
-  fixture.publish('a');
+  await fixture.publish('a');
   fixture.runtime.advance(1_000);
-  fixture.publish('b');
+  await fixture.publish('b');
   const at = (ms: number): number => fixture.stream.seqAtTime((START_US + ms * 1000) as TimestampUs);
   assert.deepEqual([at(-5), at(0), at(1), at(1_000), at(1_001)], [1, 1, 2, 2, 3]);
-  const later = openFixture({ firstSeq: 50 }).stream.state();
+  const later = (await openFixture({ firstSeq: 50 })).stream.state();
   assert.deepEqual([later.firstSeq, later.lastSeq], [50, 49]);
 });
 
 test('on a full disk, publishes are refused, but deletes and purges still work', async () => {
   let room = true;
-  const { stream, group, publish, submit } = openFixture({}, undefined, undefined, {
-    isShortOfMemory: () => false,
-    shortage: () => (room ? undefined : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: 0 }),
-    holds: () => undefined,
-  });
-  publish('a');
-  publish('b');
+  const { stream, group, publish, submit } = await openFixture(
+    {},
+    {
+      gate: {
+        isShortOfMemory: () => false,
+        shortage: () => (room ? undefined : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: 0 }),
+        holds: () => undefined,
+      },
+    },
+  );
+  await publish('a');
+  await publish('b');
   room = false;
   const refused = { error: { code: 503, err_code: 10023, description: 'insufficient resources' }, stream: 'S', seq: 0 };
-  assert.deepEqual(publish('a'), refused);
+  assert.deepEqual(await publish('a'), refused);
   const { outcome } = submit([{ subject: 'a' }, { subject: 'b' }]);
   assert.equal(outcome?.kind === 'applied' && outcome.exceptions.length, 2);
 
   const deleted = stream.execute({ op: 'deleteMessage', seq: 1, erase: false });
   const purged = stream.execute({ op: 'purge', filter: undefined, seq: undefined, keep: undefined });
-  group.run();
+  await group.run();
   assert.equal((await deleted).kind, 'done');
   assert.deepEqual(await purged, { kind: 'done', purged: 1 });
 
   room = true;
-  assert.deepEqual(publish('a'), { stream: 'S', seq: 3 });
+  assert.deepEqual(await publish('a'), { stream: 'S', seq: 3 });
 });
 
 test('a purge is completed by the next leader if its leader is deposed, also after a restore from a checkpoint', async () => {
   for (const isRestored of [false, true]) {
-    const fixture = openFixture({}, undefined, undefined, undefined, 2);
-    for (let i = 0; i < 6; i++) fixture.publish(i % 2 === 0 ? 'a' : 'b');
+    const fixture = await six({}, { ...THREE, purgeStep: 2 });
     const { stream, group } = fixture;
     const answer = stream.execute({ op: 'purge', filter: 'a', seq: undefined, keep: undefined });
     const refused = assert.rejects(answer, UnavailableError);
-    group.run();
+    await group.run();
     await nextTurn(fixture);
-    group.pending.length = 0;
-    group.changeStatus({ role: 'follower' });
+    await group.depose();
     await refused;
     assert.deepEqual(seqs(fixture), [2, 3, 4, 5, 6]);
     if (isRestored) await restoreFromCheckpoint(fixture);
-    group.changeStatus({ role: 'leader' });
+    await group.reelect();
     for (let turn = 0; turn < 5; turn++) {
-      group.run();
+      await group.run();
       await nextTurn(fixture);
     }
     assert.deepEqual(seqs(fixture), [2, 4, 6]);
@@ -344,7 +355,7 @@ test('a purge is completed by the next leader if its leader is deposed, also aft
 async function restoreFromCheckpoint(fixture: Fixture): Promise<void> {
   const { machine, group } = fixture;
   const pages = new Map<string, Buffer>();
-  checkpoint(machine, pages);
+  await checkpoint(machine, pages);
   const restored = machine.restore({ appliedIndex: group.status.lastApplied, pages: sortedPages(pages) });
   await pass(fixture, 50, 1);
   await restored;

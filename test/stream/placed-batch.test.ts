@@ -27,7 +27,7 @@ async function place({ stream, group }: Fixture, messages: readonly Placed[]): P
     });
   }
   batches.push(stream.place(writer.take()));
-  group.run();
+  await group.run();
   return Math.max(...(await Promise.all(batches)));
 }
 
@@ -43,7 +43,7 @@ function timeOf({ stream }: Fixture, seq: number): number {
 const at = (ms: number): number => START_US + ms * 1000;
 
 test('messages copied from another stream keep their sequences and times, and the gaps count as deleted', async () => {
-  const fixture = openFixture({ restoring: true });
+  const fixture = await openFixture({ restoring: true });
   const last = await place(fixture, [
     { seq: 4, timeUs: at(0), subject: 'a' },
     { seq: 5, timeUs: at(7), subject: 'b' },
@@ -73,7 +73,7 @@ test('messages copied from another stream keep their sequences and times, and th
 });
 
 test('looking up a time within a copied batch finds the next message', async () => {
-  const fixture = openFixture({ restoring: true });
+  const fixture = await openFixture({ restoring: true });
   await place(fixture, [
     { seq: 1, timeUs: at(0), subject: 'a' },
     { seq: 2, timeUs: at(10), subject: 'a' },
@@ -84,7 +84,7 @@ test('looking up a time within a copied batch finds the next message', async () 
 });
 
 test('a batch that is copied twice, or overlaps stored messages, stores each message once', async () => {
-  const fixture = openFixture({ restoring: true });
+  const fixture = await openFixture({ restoring: true });
   const messages = [1, 2, 3, 4].map((seq) => ({ seq, timeUs: at(seq), subject: 'a' }));
   await place(fixture, messages.slice(0, 3));
   await place(fixture, messages.slice(0, 3));
@@ -94,35 +94,35 @@ test('a batch that is copied twice, or overlaps stored messages, stores each mes
 });
 
 test('a stream that is neither a mirror nor being restored ignores copied messages', async () => {
-  const fixture = openFixture();
-  fixture.publish('a');
+  const fixture = await openFixture();
+  await fixture.publish('a');
   const last = await place(
     fixture,
     [1, 2, 3].map((seq) => ({ seq, timeUs: at(seq), subject: 'b' })),
   );
   assert.equal(last, 1);
   assert.equal(readAll(fixture.stream).length, 1);
-  assert.deepEqual(fixture.publish('a'), { stream: 'S', seq: 2 });
+  assert.deepEqual(await fixture.publish('a'), { stream: 'S', seq: 2 });
 });
 
 test('an empty copied batch can raise the next sequence, but not lower it', async () => {
-  const { stream, group, publish } = openFixture({ restoring: true });
+  const { stream, group, publish } = await openFixture({ restoring: true });
   for (const next of [10, 3]) {
     const placed = stream.place(emptyPlacedBatch(next as Seq));
-    group.run();
+    await group.run();
     assert.equal(await placed, 9);
   }
-  assert.deepEqual(publish('a'), { stream: 'S', seq: 10 });
+  assert.deepEqual(await publish('a'), { stream: 'S', seq: 10 });
 });
 
 test("copied messages are subject to the stream's limits, and expire by their original times", async () => {
-  const fixture = openFixture({ restoring: true, maxMsgs: 3, maxAgeMs: 1000 });
+  const fixture = await openFixture({ restoring: true, maxMsgs: 3, maxAgeMs: 1000 });
   const messages = [1, 2, 3, 4, 5].map((seq) => ({ seq, timeUs: at(seq * 400), subject: 'a' }));
   await place(fixture, messages);
   assert.deepEqual(readAll(fixture.stream), ['3 a p3', '4 a p4', '5 a p5']);
   for (let ms = 0; ms < 2_700; ms += 300) {
     fixture.runtime.advance(300);
-    fixture.group.run();
+    await fixture.group.run();
     // The leader schedules the next expiry only after the last one has completed.
     await setImmediate();
   }
@@ -136,7 +136,7 @@ test('a stream with messages copied from another one is the same after a restore
   });
   await fc.assert(
     fc.asyncProperty(gaps, async (steps) => {
-      const live = openFixture({ restoring: true });
+      const live = await openFixture({ restoring: true });
       let seq = 0;
       let timeUs = START_US;
       const messages = steps.map(([gap, pause, subject]) => ({
@@ -146,9 +146,9 @@ test('a stream with messages copied from another one is the same after a restore
       }));
       await place(live, messages);
       const pages = new Map<string, Buffer>();
-      checkpoint(live.machine, pages);
-      const restored = openFixture({ restoring: true });
-      restored.group.continueLog(live.group);
+      await checkpoint(live.machine, pages);
+      const restored = await openFixture({ restoring: true });
+      await restored.group.continueLog(live.group);
       const appliedIndex = live.group.status.lastApplied;
       await restored.machine.restore({ appliedIndex, pages: sortedPages(pages) });
       assert.deepEqual(restored.stream.state(), live.stream.state());
@@ -166,12 +166,12 @@ const MIRROR = plainSource('O');
 async function becomeNormal({ stream, group }: Fixture, changes: Partial<StreamConfig> = {}): Promise<void> {
   const config = { ...baseConfig, ...changes };
   const configured = stream.execute({ op: 'configure', config, revision: 2 });
-  group.run();
+  await group.run();
   await configured;
 }
 
 test('a mirror that becomes a normal stream remembers only the message ids within its duplicate window', async () => {
-  const fixture = openFixture({ mirror: MIRROR, subjects: [], duplicateWindowMs: 1000 });
+  const fixture = await openFixture({ mirror: MIRROR, subjects: [], duplicateWindowMs: 1000 });
   fixture.runtime.advance(5000);
   await place(fixture, [
     { seq: 1, timeUs: at(100), subject: 'a', id: 'early' },
@@ -181,8 +181,8 @@ test('a mirror that becomes a normal stream remembers only the message ids withi
   ]);
   const { publish } = fixture;
   await becomeNormal(fixture, { duplicateWindowMs: 1000 });
-  assert.deepEqual(publish('a', { 'Nats-Msg-Id': 'late' }), { stream: 'S', seq: 2, duplicate: true });
-  assert.deepEqual(publish('a', { 'Nats-Msg-Id': 'early' }), { stream: 'S', seq: 4 });
+  assert.deepEqual(await publish('a', { 'Nats-Msg-Id': 'late' }), { stream: 'S', seq: 2, duplicate: true });
+  assert.deepEqual(await publish('a', { 'Nats-Msg-Id': 'early' }), { stream: 'S', seq: 4 });
 });
 
 for (const { what, before } of [
@@ -190,18 +190,18 @@ for (const { what, before } of [
   { what: 'a stream was restored', before: { restoring: true as const } },
 ]) {
   test(`after ${what}, new messages are not older than the copied ones, on any node`, async () => {
-    const fixture = openFixture(before);
+    const fixture = await openFixture(before);
     const aheadMs = 3_600_000;
     await place(fixture, [{ seq: 1, timeUs: at(aheadMs), subject: 'a' }]);
     await becomeNormal(fixture);
     const pages = new Map<string, Buffer>();
-    checkpoint(fixture.machine, pages);
-    const other = openFixture(before);
-    other.group.continueLog(fixture.group);
+    await checkpoint(fixture.machine, pages);
+    const other = await openFixture(before);
+    await other.group.continueLog(fixture.group);
     await other.machine.restore({ appliedIndex: fixture.group.status.lastApplied, pages: sortedPages(pages) });
     for (const each of [fixture, other]) {
       each.runtime.advance(1000);
-      assert.deepEqual(each.publish('a'), { stream: 'S', seq: 2 });
+      assert.deepEqual(await each.publish('a'), { stream: 'S', seq: 2 });
       assert.equal(timeOf(each, 2), at(aheadMs + 900));
       assert.equal(each.stream.seqAtTime(at(aheadMs + 1) as TimestampUs), 2);
     }

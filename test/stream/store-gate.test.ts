@@ -14,7 +14,7 @@ interface Node extends Fixture {
   readonly held: () => number;
 }
 
-function onNode(roomBytes: number, config: Partial<StreamConfig> = {}): Node {
+async function onNode(roomBytes: number, config: Partial<StreamConfig> = {}): Promise<Node> {
   let held = 0;
   const gate = {
     isShortOfMemory: () => false,
@@ -28,15 +28,15 @@ function onNode(roomBytes: number, config: Partial<StreamConfig> = {}): Node {
       held = bytes;
     },
   };
-  return { ...openFixture(config, undefined, undefined, gate), held: () => held };
+  return { ...(await openFixture(config, { gate })), held: () => held };
 }
 
 const isRefused = (reply: unknown): boolean => (reply as { error?: { err_code: number } }).error?.err_code === 10023;
 
-test('if a batch exceeds the free space, the messages that fit are stored, and the others are refused', () => {
-  const { submit, stream, group, held } = onNode(1000);
+test('if a batch exceeds the free space, the messages that fit are stored, and the others are refused', async () => {
+  const { submit, stream, group, held } = await onNode(1000);
   const result = submit(Array.from({ length: 15 }, () => ({ subject: 'a', payload: BODY })));
-  group.run();
+  await group.run();
   const { outcome } = result;
   assert.equal(stream.state().messages, 10);
   assert.equal(held(), 1000);
@@ -50,43 +50,44 @@ test('if a batch exceeds the free space, the messages that fit are stored, and t
 });
 
 test('a message takes up space from the moment it is proposed until it is deleted', async () => {
-  const { publish, stream, group, held } = onNode(250);
-  assert.ok(!isRefused(publish('a', {}, BODY)));
-  assert.ok(!isRefused(publish('a', {}, BODY)));
-  assert.ok(isRefused(publish('a', {}, BODY)));
+  const { publish, stream, group, held } = await onNode(250);
+  assert.ok(!isRefused(await publish('a', {}, BODY)));
+  assert.ok(!isRefused(await publish('a', {}, BODY)));
+  assert.ok(isRefused(await publish('a', {}, BODY)));
   const deleted = stream.execute({ op: 'deleteMessage', seq: 1, erase: false });
-  group.run();
+  await group.run();
   await deleted;
   assert.equal(held(), 100);
-  assert.ok(!isRefused(publish('a', {}, BODY)));
+  assert.ok(!isRefused(await publish('a', {}, BODY)));
 });
 
-test('on a full node, a stream at its own limit still accepts messages, because it removes as many', () => {
+test('on a full node, a stream at its own limit still accepts messages, because it removes as many', async () => {
   for (const config of [{ maxBytes: 500 }, { maxMsgs: 5 }]) {
-    const { publish, stream } = onNode(500, config);
-    for (let count = 0; count < 20; count++) assert.ok(!isRefused(publish('a', {}, BODY)), JSON.stringify(config));
+    const { publish, stream } = await onNode(500, config);
+    for (let count = 0; count < 20; count++)
+      assert.ok(!isRefused(await publish('a', {}, BODY)), JSON.stringify(config));
     assert.deepEqual([stream.state().messages, stream.state().lastSeq], [5, 20]);
   }
-  const full = onNode(500, { maxBytes: 1000 });
-  for (let count = 0; count < 5; count++) full.publish('a', {}, BODY);
-  assert.ok(isRefused(full.publish('a', {}, BODY)));
+  const full = await onNode(500, { maxBytes: 1000 });
+  for (let count = 0; count < 5; count++) await full.publish('a', {}, BODY);
+  assert.ok(isRefused(await full.publish('a', {}, BODY)));
 });
 
-test('while memory is short, a large stream takes only messages that add no subject and no id', () => {
+test('while memory is short, a large stream takes only messages that add no subject and no id', async () => {
   let isShort = false;
   const gate = { shortage: () => undefined, holds: () => undefined, isShortOfMemory: () => isShort };
-  const open = (config: Partial<StreamConfig>): Fixture => {
+  const open = async (config: Partial<StreamConfig>): Promise<Fixture> => {
     isShort = false;
-    const fixture = openFixture(config, undefined, undefined, gate);
+    const fixture = await openFixture(config, { gate });
     fixture.submit(Array.from({ length: 1024 }, (_, i) => ({ subject: `k.${i}`, headers: { 'Nats-Msg-Id': `${i}` } })));
-    fixture.group.run();
+    await fixture.group.run();
     isShort = true;
     return fixture;
   };
-  const { submit, group, stream } = open({ subjectTransform: { src: 'in.*', dest: 'k.$1' } });
+  const { submit, group, stream } = await open({ subjectTransform: { src: 'in.*', dest: 'k.$1' } });
   const withId = (id: string): Publish => ({ subject: 'k.2', headers: { 'Nats-Msg-Id': id } });
   const result = submit([{ subject: 'k.new' }, { subject: 'k.1' }, withId('new'), withId('5'), { subject: 'in.3' }]);
-  group.run();
+  await group.run();
   assert.ok(result.outcome?.kind === 'applied');
   assert.deepEqual(
     result.outcome.exceptions.map(({ ordinal, reply }) => [ordinal, isRefused(JSON.parse(reply!))]),
@@ -97,6 +98,6 @@ test('while memory is short, a large stream takes only messages that add no subj
     ],
   );
   assert.deepEqual(readAll(stream, 1025), ['1025 k.1 ', '1026 k.3 ']);
-  assert.ok(!isRefused(open({ maxMsgs: 1024 }).publish('k.new')));
-  assert.ok(!isRefused(openFixture({}, undefined, undefined, gate).publish('k.new', { 'Nats-Msg-Id': 'new' })));
+  assert.ok(!isRefused(await (await open({ maxMsgs: 1024 })).publish('k.new')));
+  assert.ok(!isRefused(await (await openFixture({}, { gate })).publish('k.new', { 'Nats-Msg-Id': 'new' })));
 });

@@ -1,27 +1,25 @@
-/** Owns setting up a stream over a `FakeGroup`, with a clock that tests control. */
+/** Owns setting up a stream on a real Raft group, whose commits and elections tests script, with a clock that they move. */
 import assert from 'node:assert/strict';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { Runtime, Timer } from '../../src/base/runtime.ts';
-import type { PageSink, StateMachine } from '../../src/raft/index.ts';
+import type { LogIndex, PageSink, StateMachine } from '../../src/raft/index.ts';
 import {
   createStream,
   emptyStoredMessage,
-  MESSAGE_PREFIX_BYTES,
   storedMessageBytes,
   writeMessagePrefix,
   type ConsumerHost,
-  type ReadBudget,
   type StoredMessage,
   type StreamConfig,
   type ConsumerMachine,
   type StreamInstance,
   type StreamOptions,
   type SubmissionOutcome,
-  type StoreGate,
 } from '../../src/stream/index.ts';
 import { plainStreamConfig } from '../harness/stream-config.ts';
-import { FakeGroup } from './fake-group.ts';
+import { openGroup, ScriptedGroup } from '../raft/scripted-group.ts';
+import { StreamGroup } from './stream-group.ts';
 
 export const START_US = 1_700_000_000_000_000;
 
@@ -174,63 +172,89 @@ export function encodeHeaders(headers: Readonly<Record<string, string>> = {}): s
   return lines.length === 0 ? '' : `NATS/1.0\r\n${lines.join('')}\r\n`;
 }
 
+/** `headers`: a whole header block. */
+export function encodeMessage(subject: string, payload: string, headers = ''): Buffer {
+  const lengths = {
+    subject: Buffer.byteLength(subject),
+    headers: Buffer.byteLength(headers),
+    payload: Buffer.byteLength(payload),
+  };
+  const bytes = Buffer.alloc(storedMessageBytes(lengths.subject, lengths.headers, lengths.payload));
+  bytes.write(subject + headers + payload, writeMessagePrefix(bytes, 0, lengths));
+  return bytes;
+}
+
 export function encodeMessages(messages: readonly Publish[]): Buffer {
   return Buffer.concat(
-    messages.map(({ subject, headers, payload = '' }) => {
-      const parts = [Buffer.from(subject), Buffer.from(encodeHeaders(headers)), Buffer.from(payload)] as const;
-      const [subjectBytes, headersBytes, payloadBytes] = [parts[0].length, parts[1].length, parts[2].length];
-      const buffer = Buffer.alloc(storedMessageBytes(subjectBytes, headersBytes, payloadBytes));
-      writeMessagePrefix(buffer, 0, { subject: subjectBytes, headers: headersBytes, payload: payloadBytes });
-      Buffer.concat(parts).copy(buffer, MESSAGE_PREFIX_BYTES);
-      return buffer;
-    }),
+    messages.map(({ subject, headers, payload = '' }) => encodeMessage(subject, payload, encodeHeaders(headers))),
   );
 }
 
+/** The index of a stream's first, second, ... entry. The log begins with the leader's empty one. */
+export function nthEntry(number: number): LogIndex {
+  return (number + 1) as LogIndex;
+}
+
+export interface Follower {
+  readonly machine: StateMachine;
+  readonly consumerMachine: RecordingConsumers;
+}
+
 export interface Fixture {
-  readonly group: FakeGroup;
+  readonly group: StreamGroup;
   readonly runtime: FakeRuntime;
   readonly consumerMachine: RecordingConsumers;
   readonly stream: StreamInstance;
   readonly machine: StateMachine;
   readonly host: ConsumerHost;
+  /** The stream on the other members. */
+  readonly followers: readonly Follower[];
   /** Submits the messages together. Their outcome is set once the group has committed them. */
   readonly submit: (messages: readonly Publish[]) => { outcome: SubmissionOutcome | undefined };
   /** Publishes one message, and returns the parsed reply. */
-  readonly publish: (subject: string, headers?: Readonly<Record<string, string>>, payload?: string) => unknown;
+  readonly publish: (subject: string, headers?: Readonly<Record<string, string>>, payload?: string) => Promise<unknown>;
 }
 
-export function openFixture(
-  config: Partial<StreamConfig> = {},
-  runtime = new FakeRuntime(),
-  domain?: string,
-  gate?: StoreGate,
-  purgeStep?: number,
-  reads?: ReadBudget,
-  knowsRules?: StreamOptions['knowsRules'],
-): Fixture {
-  const group = new FakeGroup();
+export interface FixtureOptions extends Partial<
+  Pick<StreamOptions, 'domain' | 'gate' | 'purgeStep' | 'reads' | 'knowsRules' | 'createConsumerMachine'>
+> {
+  readonly runtime?: FakeRuntime;
+  /** Default: 1. */
+  readonly members?: number;
+  /** See `KeyValueDisk.overlapBytes`. */
+  readonly overlapBytes?: number;
+}
+
+/** For tests in which the leader changes. */
+export const THREE: FixtureOptions = { members: 3 };
+
+export async function openFixture(config: Partial<StreamConfig> = {}, options: FixtureOptions = {}): Promise<Fixture> {
+  const { runtime = new FakeRuntime(), members = 1, overlapBytes, createConsumerMachine, ...rest } = options;
   const consumerMachine = new RecordingConsumers();
-  let host: ConsumerHost | undefined;
-  const stream = createStream({
-    account: 'A',
-    config: { ...baseConfig, ...config },
-    revision: 1,
-    createdUs: START_US as TimestampUs,
-    group,
-    runtime,
-    logger: silentLogger,
-    domain,
-    createConsumerMachine: (offered) => {
-      host = offered;
-      return consumerMachine;
-    },
-    ...(gate && { gate }),
-    ...(purgeStep !== undefined && { purgeStep }),
-    ...(reads && { reads }),
-    ...(knowsRules && { knowsRules }),
+  const createdUs = START_US as TimestampUs;
+  const common = { account: 'A', config: { ...baseConfig, ...config }, revision: 1, createdUs, logger: silentLogger };
+  const followers: Follower[] = [];
+  let group!: StreamGroup;
+  let host!: ConsumerHost;
+  let stream!: StateMachine & StreamInstance;
+  const open = openGroup((handle, at) => {
+    if (at > 0) return (followers[at - 1] = followerOf({ ...common, group: handle })).machine;
+    group = new StreamGroup(handle, raft);
+    stream = createStream({
+      ...common,
+      ...rest,
+      group: handle,
+      runtime,
+      createConsumerMachine: (offered) => {
+        host = offered;
+        return createConsumerMachine?.(offered) ?? consumerMachine;
+      },
+    });
+    group.watch(stream);
+    return stream;
   });
-  group.attach(stream);
+  const raft: ScriptedGroup = new ScriptedGroup({ members, overlapBytes, open });
+  await raft.start();
   consumerMachine.events.length = 0;
   const submit: Fixture['submit'] = (messages) => {
     const result: { outcome: SubmissionOutcome | undefined } = { outcome: undefined };
@@ -250,11 +274,12 @@ export function openFixture(
     consumerMachine,
     stream,
     machine: stream,
-    host: host!,
+    host,
+    followers,
     submit,
-    publish(subject, headers, payload) {
+    async publish(subject, headers, payload) {
       const result = submit([{ subject, ...(headers && { headers }), ...(payload !== undefined && { payload }) }]);
-      group.run();
+      await group.run();
       const { outcome } = result;
       if (outcome?.kind !== 'applied') return outcome;
       const exception = outcome.exceptions[0];
@@ -263,6 +288,19 @@ export function openFixture(
         : (JSON.parse(exception.reply!) as unknown);
     },
   };
+}
+
+/** Creates the stream of another member. As the leader it proposes nothing, and tells of each commit at once. */
+function followerOf(options: Omit<StreamOptions, 'runtime' | 'createConsumerMachine'>): Follower {
+  const consumerMachine = new RecordingConsumers();
+  const machine = createStream({
+    ...options,
+    runtime: new FakeRuntime(),
+    createConsumerMachine: () => consumerMachine,
+  });
+  options.group.propose = nothing;
+  machine.followersMayLag = () => false;
+  return { machine, consumerMachine };
 }
 
 /** The messages from sequence `from` on, as text, up to the first that is not in memory. */
@@ -288,18 +326,18 @@ export function readOne(stream: StreamInstance, seq: number): string {
 /**
  * Writes a checkpoint in small steps, and runs `between` after each. `pages` changes only if the checkpoint is durable.
  */
-export function checkpoint(
+export async function checkpoint(
   machine: StateMachine,
   pages: Map<string, Buffer>,
-  options: { readonly between?: () => void; readonly stepBytes?: number; readonly durable?: boolean } = {},
-): void {
+  options: { readonly between?: () => Promise<void>; readonly stepBytes?: number; readonly durable?: boolean } = {},
+): Promise<void> {
   machine.beginCheckpoint();
   const written: [string, Buffer | undefined][] = [];
   const sink: PageSink = {
     put: (key, value) => written.push([key.toString('latin1'), Buffer.from(value)]),
     delete: (key) => written.push([key.toString('latin1'), undefined]),
   };
-  while (!machine.writePages(sink, options.stepBytes ?? 65_536)) options.between?.();
+  while (!machine.writePages(sink, options.stepBytes ?? 65_536)) await options.between?.();
   const durable = options.durable ?? true;
   if (durable) {
     for (const [key, value] of written) {

@@ -2,35 +2,34 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StorageError } from '../../src/base/errors.ts';
-import type { LogIndex } from '../../src/raft/index.ts';
-import { checkpoint, openFixture, readAll, sortedPages, type Fixture } from './stream-fixture.ts';
+import { checkpoint, openFixture, readAll, sortedPages, type Fixture, nthEntry } from './stream-fixture.ts';
 
-function saved(fixture: Fixture): Map<string, Buffer> {
+async function saved(fixture: Fixture): Promise<Map<string, Buffer>> {
   const pages = new Map<string, Buffer>();
-  checkpoint(fixture.machine, pages);
+  await checkpoint(fixture.machine, pages);
   return pages;
 }
 
 function restore(fixture: Fixture, pages: ReadonlyMap<string, Buffer>): Promise<void> {
-  return fixture.machine.restore({ appliedIndex: 1 as LogIndex, pages: sortedPages(pages) });
+  return fixture.machine.restore({ appliedIndex: nthEntry(1), pages: sortedPages(pages) });
 }
 
-function filled(): Fixture {
-  const fixture = openFixture();
+async function filled(): Promise<Fixture> {
+  const fixture = await openFixture();
   fixture.submit([
     { subject: 'a', payload: '1' },
     { subject: 'b', payload: '22' },
     { subject: 'a', payload: '3' },
   ]);
-  fixture.group.run();
+  await fixture.group.run();
   return fixture;
 }
 
 const isCorrupt = (error: unknown): boolean => error instanceof StorageError && error.code === 'STORAGE_CORRUPT';
 
 test('a stream restored from a checkpoint without pages is empty', async () => {
-  const fixture = filled();
-  const digest = openFixture().machine.digest();
+  const fixture = await filled();
+  const digest = (await openFixture()).machine.digest();
   await restore(fixture, new Map());
   assert.equal(fixture.stream.state().messages, 0);
   assert.equal(fixture.stream.state().lastSeq, 0);
@@ -38,20 +37,20 @@ test('a stream restored from a checkpoint without pages is empty', async () => {
 });
 
 test('restoring a checkpoint replaces the previous content of a stream', async () => {
-  const target = openFixture();
-  target.publish('old', {}, 'gone');
-  const source = filled();
-  for (const [index, entry] of source.group.entries) target.group.entries.set(index, entry);
-  await restore(target, saved(source));
+  const target = await openFixture();
+  await target.publish('old', {}, 'gone');
+  const source = await filled();
+  await target.group.continueLog(source.group);
+  await restore(target, await saved(source));
   assert.deepEqual(readAll(target.stream), ['1 a 1', '2 b 22', '3 a 3']);
   assert.equal(target.machine.digest(), source.machine.digest());
 });
 
 test('readers see the old content during a restore, and after one that failed', async () => {
-  const target = openFixture();
-  target.publish('old', {}, 'still here');
+  const target = await openFixture();
+  await target.publish('old', {}, 'still here');
   const before = target.stream.state();
-  const pages = saved(filled());
+  const pages = await saved(await filled());
   async function* watched(): AsyncGenerator<readonly [Buffer, Buffer]> {
     for await (const page of sortedPages(pages)) {
       assert.deepEqual(readAll(target.stream), ['1 old still here']);
@@ -60,32 +59,36 @@ test('readers see the old content during a restore, and after one that failed', 
     }
     throw new StorageError('STORAGE_CORRUPT', 'the last page');
   }
-  const restored = target.machine.restore({ appliedIndex: 1 as LogIndex, pages: watched() });
+  const restored = target.machine.restore({ appliedIndex: nthEntry(1), pages: watched() });
   await assert.rejects(restored, isCorrupt);
   assert.deepEqual(readAll(target.stream), ['1 old still here']);
 });
 
 test('a checkpoint page that is missing, cut short or unknown is reported as corruption', async () => {
-  const pages = saved(filled());
+  const pages = await saved(await filled());
   for (const key of pages.keys()) {
     if (key.startsWith('@') || key.startsWith('!')) continue;
     const without = new Map(pages);
     without.delete(key);
     await assert.rejects(
-      restore(openFixture(), without),
+      restore(await openFixture(), without),
       isCorrupt,
       `without ${Buffer.from(key, 'latin1').toString('hex')}`,
     );
     if (key === ' ') continue;
     const cut = new Map(pages).set(key, pages.get(key)!.subarray(0, -1));
-    await assert.rejects(restore(openFixture(), cut), isCorrupt, `cut ${Buffer.from(key, 'latin1').toString('hex')}`);
+    await assert.rejects(
+      restore(await openFixture(), cut),
+      isCorrupt,
+      `cut ${Buffer.from(key, 'latin1').toString('hex')}`,
+    );
   }
-  await assert.rejects(restore(openFixture(), new Map(pages).set('?', Buffer.alloc(3))), isCorrupt);
+  await assert.rejects(restore(await openFixture(), new Map(pages).set('?', Buffer.alloc(3))), isCorrupt);
 });
 
-test('a checkpoint writes only pages that have changed', () => {
-  const fixture = filled();
-  saved(fixture);
-  const pages = saved(fixture);
+test('a checkpoint writes only pages that have changed', async () => {
+  const fixture = await filled();
+  await saved(fixture);
+  const pages = await saved(fixture);
   assert.deepEqual([...pages.keys()].sort(), [' ', '@k']);
 });

@@ -2,63 +2,69 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UnavailableError } from '../../src/base/errors.ts';
-import type { LogIndex, Term } from '../../src/raft/index.ts';
-import { checkpoint, openFixture, readAll, sortedPages } from './stream-fixture.ts';
+import { checkpoint, openFixture, readAll, sortedPages, THREE } from './stream-fixture.ts';
 import { pass } from './timed.ts';
 
 const REFUSED = { kind: 'refused', reason: 'notLeader' };
 
-test('a follower refuses a submission as a whole, even if a leader would answer one of its messages with an error', () => {
-  const { submit, group } = openFixture({ allowAtomic: true });
+test('a follower refuses a submission as a whole, even if a leader would answer one of its messages with an error', async () => {
+  const { submit, group } = await openFixture({ allowAtomic: true }, THREE);
   const incomplete = { subject: 'a', headers: { 'Nats-Batch-Id': 'u', 'Nats-Batch-Sequence': '2' } };
   assert.equal(submit([incomplete]).outcome?.kind, 'applied');
-  group.changeStatus({ role: 'follower', term: 2 as Term });
+  await group.depose();
   assert.deepEqual(submit([incomplete, { subject: 'b' }]).outcome, REFUSED);
 });
 
 test('expired messages whose removal was lost with its leader are removed in the next term of the same node', async () => {
-  const fixture = openFixture({ allowMsgTtl: true });
+  const fixture = await openFixture({ allowMsgTtl: true }, THREE);
   const { group, runtime, stream } = fixture;
-  fixture.publish('a', { 'Nats-TTL': '1' });
+  await fixture.publish('a', { 'Nats-TTL': '1' });
   runtime.advance(1500);
   assert.equal(group.pending.length, 1, 'the removal is proposed');
-  group.pending.length = 0;
-  group.changeStatus({ role: 'follower', term: 2 as Term });
-  group.changeStatus({ role: 'leader', term: 3 as Term });
+  await group.depose();
+  await group.reelect();
   await pass(fixture, 500);
   assert.equal(stream.state().messages, 0);
 });
 
 test('a stream that lost all memory has an identity in every later term, even if the first leader was deposed early', async () => {
-  const { group, stream } = openFixture({ storage: 'memory' });
+  const { group, stream } = await openFixture({ storage: 'memory' }, THREE);
   const before = await stream.identity();
-  group.startedAfterMemoryLoss = true;
-  group.changeStatus({ term: 2 as Term });
-  const early = stream.identity();
-  const entries = group.pending.splice(0);
-  group.changeStatus({ role: 'follower', term: 3 as Term });
-  await assert.rejects(early, UnavailableError);
+  Object.defineProperty(group.handle, 'startedAfterMemoryLoss', { value: true });
+  await group.campaign();
+  await group.untilReady();
+  assert.equal(group.pending.length, 1, 'the identity is proposed');
+  const early = assert.rejects(stream.identity(), UnavailableError);
+  await group.depose('inherited');
+  await early;
   await assert.rejects(stream.identity(), UnavailableError);
-  group.commit(entries);
-  group.changeStatus({ role: 'leader', term: 4 as Term });
+  await group.campaign();
+  await group.untilReady();
   assert.equal(group.pending.length, 0, 'the identity stays the one of the first leader');
   assert.notEqual(await stream.identity(), before);
 });
 
 test('a node that is elected while it restores its state accepts publishes once that is complete', async () => {
-  const source = openFixture();
-  source.publish('a', {}, 'old');
+  const source = await openFixture({}, THREE);
+  await source.publish('a', {}, 'old');
   const pages = new Map<string, Buffer>();
-  checkpoint(source.machine, pages);
+  await checkpoint(source.machine, pages);
 
-  const { machine, stream, group, submit } = openFixture();
-  group.commit([...source.group.entries.values()]);
-  group.changeStatus({ role: 'follower', term: 2 as Term });
-  const restored = machine.restore({ appliedIndex: 1 as LogIndex, pages: sortedPages(pages) });
-  group.changeStatus({ role: 'leader', term: 3 as Term });
+  const { machine, stream, group, submit } = await openFixture({}, THREE);
+  await group.replay(source.group.entries.values());
+  await group.depose();
+  let read!: () => void;
+  const disk = new Promise<void>((resolve) => (read = resolve));
+  async function* slowly(): AsyncGenerator<readonly [Buffer, Buffer]> {
+    await disk;
+    yield* sortedPages(pages);
+  }
+  const restored = machine.restore({ appliedIndex: source.group.status.lastApplied, pages: slowly() });
+  await group.reelect();
   assert.deepEqual(submit([{ subject: 'b' }]).outcome, REFUSED);
+  read();
   await restored;
   submit([{ subject: 'b', payload: 'new' }]);
-  group.run();
+  await group.run();
   assert.deepEqual(readAll(stream), ['1 a old', '2 b new']);
 });

@@ -1,8 +1,8 @@
 /** Owns letting time pass for streams whose leader acts by the clock. */
 import type { Fixture } from './stream-fixture.ts';
 
-/** More than the number of promise callbacks between a timer and its proposal. */
-const TURNS = 400;
+/** More than the number of turns of the event loop that the work of one step takes. */
+const TURNS = 20;
 
 /** Advances the clock by `ms` in steps, and commits everything that is proposed in each step. */
 export async function pass({ runtime, group }: Fixture, ms: number, stepMs = 250): Promise<void> {
@@ -14,8 +14,7 @@ export async function pass({ runtime, group }: Fixture, ms: number, stepMs = 250
 
 async function settle(group: Fixture['group'], runtime: Fixture['runtime']): Promise<void> {
   for (let turn = 0; turn < TURNS; turn++) {
-    group.run();
-    await Promise.resolve();
-    if (turn % 20 === 0) runtime.advance(0);
+    await group.run();
+    runtime.advance(0);
   }
 }

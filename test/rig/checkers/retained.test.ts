@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConsumerConfig } from '../../../src/consumer/index.ts';
 import { Leader } from '../../consumer/real-leader.ts';
-import { checkpoint, type Publish } from '../../stream/stream-fixture.ts';
+import type { Publish } from '../../stream/stream-fixture.ts';
 import { heapCensus, type Census } from './heap-census.ts';
 import { slope, slopeError } from './slope.ts';
 
@@ -22,62 +22,62 @@ const NO_BYTES = Buffer.alloc(0);
 // One small buffer would keep a whole pool alive.
 Buffer.poolSize = 0;
 
-/** A stream that keeps a checkpoint, and of its log only what that needs. */
-class Aging extends Leader {
-  readonly #pages = new Map<string, Buffer>();
-
-  async pass(minutes: number): Promise<void> {
-    for (let minute = 0; minute < minutes; minute++) {
-      this.runtime.advance(MINUTE_MS);
-      await this.settled(Promise.resolve());
-      this.group.run();
-    }
-    checkpoint(this.stream, this.#pages);
-    this.group.compact();
-    this.outlet.take();
+/** Lets minutes pass. Then the stream keeps a checkpoint, and of its log only what that needs. */
+async function age(stream: Leader, minutes: number): Promise<void> {
+  for (let minute = 0; minute < minutes; minute++) {
+    stream.runtime.advance(MINUTE_MS);
+    await stream.settled(Promise.resolve());
+    await stream.group.run();
   }
+  await stream.group.compact();
+  stream.outlet.take();
 }
 
 class Application {
-  readonly events = new Aging({ maxAgeMs: MINUTE_MS, duplicateWindowMs: MINUTE_MS });
-  readonly jobs = new Aging({ retention: 'workqueue' });
-  readonly bucket = new Aging({
-    subjects: ['b.>'],
-    allowRollupHdrs: true,
-    maxMsgsPerSubject: 1,
-    maxMsgs: 60,
-    allowMsgTtl: true,
-    allowMsgSchedules: true,
-  });
-  readonly counters = new Aging({ maxMsgs: 48, allowMsgCounter: true });
-  readonly streams = [this.events, this.jobs, this.bucket, this.counters];
+  readonly streams: readonly [events: Leader, jobs: Leader, bucket: Leader, counters: Leader];
   #serial = 0;
 
-  async start(): Promise<void> {
-    await this.jobs.settled(this.jobs.create({}));
+  static async start(): Promise<Application> {
+    const events = await Leader.open({ maxAgeMs: MINUTE_MS, duplicateWindowMs: MINUTE_MS });
+    const jobs = await Leader.open({ retention: 'workqueue' });
+    const bucket = await Leader.open({
+      subjects: ['b.>'],
+      allowRollupHdrs: true,
+      maxMsgsPerSubject: 1,
+      maxMsgs: 60,
+      allowMsgTtl: true,
+      allowMsgSchedules: true,
+    });
+    const counters = await Leader.open({ maxMsgs: 48, allowMsgCounter: true });
+    await jobs.settled(jobs.create({}));
     // It acks nothing, so its messages run out of attempts.
-    await this.events.settled(this.events.create({ maxDeliver: 1, ackWaitMs: 1000 }));
+    await events.settled(events.create({ maxDeliver: 1, ackWaitMs: 1000 }));
+    return new Application([events, jobs, bucket, counters]);
+  }
+
+  constructor(streams: Application['streams']) {
+    this.streams = streams;
   }
 
   async round(): Promise<void> {
-    const { events, jobs, bucket, counters } = this;
-    events.publish(
+    const [events, jobs, bucket, counters] = this.streams;
+    await events.publish(
       this.#batch((id) => ({ subject: `e.${'x'.repeat(id % 97)}${id}`, headers: { 'Nats-Msg-Id': `${id}` } })),
     );
     await events.pull('C', MESSAGES_PER_ROUND);
-    jobs.publish(this.#batch((id) => ({ subject: `j.${id}` })));
+    await jobs.publish(this.#batch((id) => ({ subject: `j.${id}` })));
     await jobs.pull('C', MESSAGES_PER_ROUND);
     this.#ack(jobs);
     const due = new Date(bucket.runtime.wallUs() / 1000 + 1000).toISOString();
     const kinds = [{}, { 'Nats-TTL': '30' }, { 'Nats-Schedule': `@at ${due}`, 'Nats-Schedule-Target': 'b.fired' }];
-    bucket.publish(this.#batch((id) => ({ subject: `b.${id}`, headers: kinds[id % kinds.length]! })));
-    counters.publish(this.#batch((id) => ({ subject: `c.${id}`, headers: { 'Nats-Incr': '+1' } })));
+    await bucket.publish(this.#batch((id) => ({ subject: `b.${id}`, headers: kinds[id % kinds.length]! })));
+    await counters.publish(this.#batch((id) => ({ subject: `c.${id}`, headers: { 'Nats-Incr': '+1' } })));
     await this.#watch(bucket, { deliverPolicy: 'last_per_subject', filterSubjects: ['b.*'] });
-    const scratch = new Aging();
-    scratch.publish(this.#batch((id) => ({ subject: `s.${id}` })));
+    const scratch = await Leader.open();
+    await scratch.publish(this.#batch((id) => ({ subject: `s.${id}` })));
     await this.#watch(scratch, {});
-    scratch.stream.close();
-    for (const stream of this.streams) await stream.pass(2);
+    scratch.machine.close();
+    for (const stream of this.streams) await age(stream, 2);
   }
 
   #batch(make: (id: number) => Publish): Publish[] {
@@ -85,13 +85,13 @@ class Application {
   }
 
   /** A client reads a little, and leaves its consumer behind. */
-  async #watch(stream: Aging, config: Partial<ConsumerConfig>): Promise<void> {
+  async #watch(stream: Leader, config: Partial<ConsumerConfig>): Promise<void> {
     const name = `visitor${++this.#serial}`;
     await stream.settled(stream.create({ ...config, name, durableName: '', inactiveThresholdMs: 5000 }));
     await stream.pull(name, 3);
   }
 
-  #ack(stream: Aging): void {
+  #ack(stream: Leader): void {
     for (const reply of stream.replies) {
       const subject = Buffer.from(reply);
       const tokens = { subject, start: '$JS.ACK.S.C.'.length, end: subject.length, open: false };
@@ -110,8 +110,7 @@ test('the error of a slope follows the scatter of the series, and not its growth
 });
 
 test('memory and checkpoints do not grow with the messages, ids, subjects, consumers and streams that are gone', async () => {
-  const application = new Application();
-  await application.start();
+  const application = await Application.start();
   const after = async (rounds: number): Promise<Census> => {
     for (let round = 0; round < rounds; round++) await application.round();
     return heapCensus();

@@ -13,7 +13,7 @@ import {
   type SubmissionException,
   type SubmissionOutcome,
 } from '../../../src/stream/index.ts';
-import { encodeMessage } from '../../consumer/fake-stream.ts';
+import { encodeMessage } from '../../stream/stream-fixture.ts';
 import {
   checkContent,
   LogChecker,

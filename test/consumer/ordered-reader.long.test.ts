@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Random } from '../sim/random.ts';
-import { FakeGroup } from './fake-group.ts';
+import { ConsumerGroup } from './consumer-group.ts';
 import { OrderedReader } from './ordered-reader.ts';
 
 const SEEDS = 60;
@@ -18,14 +18,14 @@ const seeds = only === undefined ? Array.from({ length: SEEDS }, (_, at) => at +
 for (const seed of seeds) {
   test(`a client with an ordered consumer gets each message once, including the last (SIM_SEED=${seed})`, async () => {
     const random = new Random(seed);
-    const group = new FakeGroup({ replicas: 3, seed });
+    const group = await ConsumerGroup.open({ replicas: 3, seed });
     const filters = random.pick([[], ['a']]);
     const reader = new OrderedReader(group, filters);
     const wanted: number[] = [];
     let stored = 0;
-    const store = (): void => {
+    const store = async (): Promise<void> => {
       const subject = random.pick(SUBJECTS);
-      group.store([subject, 'm']);
+      await group.store([subject, 'm']);
       stored++;
       if (filters.length === 0 || subject === 'a') wanted.push(stored);
     };
@@ -37,10 +37,10 @@ for (const seed of seeds) {
     await reader.begin();
     for (let action = 0; action < ACTIONS; action++) {
       const dice = random.next();
-      if (dice < 0.5) for (let count = random.integer(1, 6); count > 0; count--) store();
+      if (dice < 0.5) for (let count = random.integer(1, 6); count > 0; count--) await store();
       else if (dice < 0.62) {
         await reader.receive(random.integer(0, 4));
-        group.failOver({ lose: random.chance(0.5) });
+        await group.failOver({ lose: random.chance(0.5) });
         reader.lose();
       } else if (dice < 0.68) {
         reader.disconnect();

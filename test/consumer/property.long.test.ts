@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Seq } from '../../src/base/brand.ts';
 import { SubjectMatcher } from '../../src/base/subjects.ts';
 import type { ConsumerInfo } from '../../src/consumer/index.ts';
 import { ConsumerModel } from '../sim/models/consumer-model.ts';
 import { PinModel } from '../sim/models/pin-model.ts';
 import { Random } from '../sim/random.ts';
 import { consumerConfig } from './configs.ts';
-import { FakeGroup } from './fake-group.ts';
+import { ConsumerGroup } from './consumer-group.ts';
 import type { Sent } from './fake-outlet.ts';
 import { place } from './scenario.ts';
 
@@ -24,11 +25,12 @@ const CLIENTS = 3;
 /** One random history of a group with a single consumer; every step is checked against the model. */
 class Life {
   readonly random: Random;
-  readonly group: FakeGroup;
+  group!: ConsumerGroup;
   readonly model: ConsumerModel;
   readonly pins: PinModel;
   /** The pin id that each client last received. */
   readonly #pinOf = new Map<number, string>();
+  readonly #seed: number;
   #client = 0;
   readonly config;
   #pulls = 0;
@@ -37,6 +39,7 @@ class Life {
   #delivered = 0;
 
   constructor(seed: number) {
+    this.#seed = seed;
     this.random = new Random(seed);
     this.config = consumerConfig({
       ackWaitMs: this.random.pick([50, 200, 1000]),
@@ -50,15 +53,17 @@ class Life {
         priorityTimeoutMs: this.random.pick([50, 1000]),
       }),
     });
-    const retention = this.random.pick(['limits', 'limits', 'interest', 'workqueue'] as const);
-    this.group = new FakeGroup({ replicas: 3, seed, stream: { retention } });
     this.model = new ConsumerModel(this.config);
     this.pins = new PinModel((violation) => this.model.violations.push(violation));
   }
 
   async run(): Promise<void> {
-    this.#store();
+    const retention = this.random.pick(['limits', 'limits', 'interest', 'workqueue'] as const);
+    this.group = await ConsumerGroup.open({ replicas: 3, seed: this.#seed, stream: { retention } });
+    await this.#store();
     await this.group.create(this.config);
+    // A stream with interest retention has kept none of the earlier messages.
+    await this.#store();
     for (let count = 0; count < ACTIONS; count++) {
       await this.#act();
       this.#check();
@@ -71,14 +76,14 @@ class Life {
     // Messages sent before this action are recorded first, so that they are not taken for its effect.
     this.#observe(group.outlet.take());
     const dice = random.integer(0, 100);
-    if (dice < 15) this.#store();
+    if (dice < 15) await this.#store();
     else if (dice < 40) this.#pull();
     else if (dice < 65) this.#ack();
-    else if (dice < 68) group.remove(random.integer(1, this.#lastSeq + 1));
-    else if (dice < 69) group.removeBelow(random.integer(1, this.#lastSeq + 1));
-    else if (dice < 72) this.#failOver();
+    else if (dice < 68) await group.remove(random.integer(1, this.#lastSeq + 1));
+    else if (dice < 69) await group.removeBelow(random.integer(1, this.#lastSeq + 1));
+    else if (dice < 72) await this.#failOver();
     else if (dice < 75) group.quorum = false;
-    else if (dice < 79) group.heal();
+    else if (dice < 79) await group.heal();
     else if (dice < 80) await group.restart((group.leaderAt + 1) % 3);
     else if (dice < 82) group.outlet.takesOnly.set(this.#inbox(), 1);
     else if (dice < 84) await this.#reset();
@@ -112,9 +117,9 @@ class Life {
     return this.group.leader.stream.state().lastSeq;
   }
 
-  #store(): void {
+  async #store(): Promise<void> {
     const count = this.random.integer(1, 12);
-    this.group.store(...Array.from({ length: count }, () => this.random.pick(SUBJECTS)));
+    await this.group.store(...Array.from({ length: count }, () => this.random.pick(SUBJECTS)));
   }
 
   #inbox(): string {
@@ -175,10 +180,10 @@ class Life {
     }
   }
 
-  #failOver(): void {
+  async #failOver(): Promise<void> {
     const { outlet } = this.group;
     this.group.quorum = true;
-    this.group.failOver({ lose: this.random.chance(0.7), to: this.random.integer(0, 3) });
+    await this.group.failOver({ lose: this.random.chance(0.7), to: this.random.integer(0, 3) });
     this.#observe(outlet.take());
     this.model.leaderChanged();
   }
@@ -223,8 +228,9 @@ class Life {
 
   #wanted(seq: number): boolean {
     const { filterSubjects } = this.config;
-    const filter = filterSubjects.length === 0 ? undefined : new SubjectMatcher(filterSubjects);
-    return this.group.leader.stream.matches(seq, filter);
+    const subject = this.group.leader.stream.subjectOf(seq as Seq);
+    if (subject === undefined) return false;
+    return filterSubjects.length === 0 || new SubjectMatcher(filterSubjects).matches(subject, 0, subject.length);
   }
 
   /**
@@ -232,7 +238,7 @@ class Life {
    * remain unacked.
    */
   async #settle(): Promise<void> {
-    this.group.heal();
+    await this.group.heal();
     this.group.outlet.takesOnly.clear();
     this.model.outstanding.length = 0;
     for (let round = 0; round < SETTLING_ROUNDS && this.#unsettled; round++) {
