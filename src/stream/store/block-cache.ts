@@ -19,6 +19,7 @@ export class BlockCache {
   /** Memory of each loaded block, oldest first. */
   readonly #blocks = new Map<CachedBlock, number>();
   #bytes = 0;
+  #isEvicting = false;
 
   constructor(maxBytes: number, blockSlots = BLOCK_SLOTS) {
     this.blockSlots = blockSlots;
@@ -33,11 +34,14 @@ export class BlockCache {
   grew(block: CachedBlock, bytes: number): void {
     this.#blocks.set(block, (this.#blocks.get(block) ?? 0) + bytes);
     this.#bytes += bytes;
-    if (this.#bytes <= this.#maxBytes) return;
+    // A block may grow while it is unloaded, to encode its page. Two such blocks would evict each other without end.
+    if (this.#bytes <= this.#maxBytes || this.#isEvicting) return;
+    this.#isEvicting = true;
     for (const oldest of this.#blocks.keys()) {
-      if (this.#bytes <= this.#maxBytes * SHARE_KEPT) return;
+      if (this.#bytes <= this.#maxBytes * SHARE_KEPT) break;
       if (oldest !== block) oldest.unload();
     }
+    this.#isEvicting = false;
   }
 
   /** The block has dropped its columns. */
