@@ -12,6 +12,7 @@ import type { Witnesses } from './consume/witnesses.ts';
 import type { Advisories } from './upkeep/advisories.ts';
 import type { LeaderRoute } from './leader-route.ts';
 import type { LocalStreams } from './local-streams.ts';
+import type { StreamFactories } from './stream-opener.ts';
 
 export interface JetStreamServiceOptions {
   readonly cluster: ClusterNode;
@@ -44,6 +45,7 @@ export interface JetStreamServiceOptions {
   /** Whether the disk is almost full. */
   readonly lowOnSpace: () => boolean;
   readonly memory: NodeMemory;
+  readonly factories?: StreamFactories | undefined;
   readonly memoryBudget: MemoryBudget;
   readonly batchLimits: Partial<BatchLimits>;
   /** Counts refused publishes. */

@@ -30,7 +30,14 @@ import type { UpstreamNetwork } from './upkeep/upstream-network.ts';
 /** Revision of the configuration with which a stream's log starts. */
 const FIRST_REVISION = 1;
 
+export interface StreamFactories {
+  readonly createStream: typeof createStream;
+  readonly createConsumers: typeof createConsumers;
+}
+
 interface Options {
+  /** Undefined: streams and their consumers are created directly. */
+  readonly factories?: StreamFactories | undefined;
   readonly cluster: ClusterNode;
   readonly streams: LocalStreams;
   readonly router: Router;
@@ -108,6 +115,7 @@ export class StreamOpener {
     const logger = this.#options.logger.child({ account: assignment.account, stream: assignment.name });
     const outlet = new RouterOutlet(router, assignment.account, this.#options.memoryBudget, this.#outlets);
     const deadLetters = this.#options.deadLetters(assignment.account);
+    const factories = this.#options.factories ?? { createStream, createConsumers };
     let consumers: ConsumerSet | undefined;
     let sourcing: StreamSourcing | undefined = undefined;
     let ledTerm: Term | undefined;
@@ -122,7 +130,7 @@ export class StreamOpener {
       const status = { ...instance.status, leader: cluster.node };
       advisories.consumerQuorumLost(current(), name, consumerReplicas(status, replicas));
     };
-    const instance: StateMachine & StreamInstance = createStream({
+    const instance: StateMachine & StreamInstance = factories.createStream({
       account: assignment.account,
       // Not the current configuration: the log starts with the first one, and contains all later changes.
       config: assignedConfig({ config: assignment.firstConfig ?? assignment.config }),
@@ -133,7 +141,7 @@ export class StreamOpener {
       runtime,
       logger,
       createConsumerMachine: (host) =>
-        (consumers = createConsumers(host, {
+        (consumers = factories.createConsumers(host, {
           runtime,
           outlet,
           deadLetters,

@@ -285,6 +285,7 @@ export class Server {
       runtime: this.#runtime,
       logger: this.#logger,
       accounts: this.#logins.accounts,
+      factories: this.#machine.factories,
       budget: this.#budget,
       refusals: this.#frontEnd.refusals,
     };

@@ -99,7 +99,7 @@ export function createStream(options: StreamOptions): StateMachine & StreamInsta
   return new Stream(options);
 }
 
-class Stream extends StreamReads implements StateMachine, StreamInstance, ConsumerHost {
+export class Stream extends StreamReads implements StateMachine, StreamInstance, ConsumerHost {
   readonly formerFormat = FORMER_CHECKPOINT;
   readonly clock: StreamClock;
   protected replica: StreamReplica;

@@ -2,6 +2,8 @@
  * Owns the faults of machines and of the network, and storms of them. Each fault begins, lasts a while and ends by
  * itself. The faults of a storm overlap, so any number of nodes may be out of service at once.
  */
+import { api, streamInfo } from './clients/jetstream.ts';
+import { NO_FRAME_FAULTS } from './machine/frame-faults.ts';
 import type { ServerNode } from './server-node.ts';
 import type { Stage } from './stage.ts';
 import type { World } from './world.ts';
@@ -9,6 +11,14 @@ import type { World } from './world.ts';
 const MIB = 1024 * 1024;
 /** No planned stop may take longer, even among other faults. */
 const STOP_MS = 60_000;
+const HOUR_MS = 3_600_000;
+/** A node writes within this time, unless it is idle. */
+const NEXT_SYNC_MS = 500;
+/** Longer than an election and the first writes under the new leader. */
+const DEPOSING_MS = 1000;
+/** How long processor time stays scarce, and how long a process runs between two pauses meanwhile. */
+const SCARCE_MS = 2000;
+const RUNNING_MS = 2;
 
 /** Cuts the nodes off from the other nodes, but not from clients. Returns a function that mends the cuts. */
 export function isolate(world: World, nodes: readonly ServerNode[]): () => void {
@@ -24,10 +34,29 @@ export function isolate(world: World, nodes: readonly ServerNode[]): () => void 
 export class Storm {
   readonly stage: Stage;
   readonly #taken = new Set<ServerNode>();
+  readonly #scale: number;
   #isReshaping = false;
+  #faults = 0;
 
-  constructor(stage: Stage) {
+  /** `scale`: factor for the durations of faults, and for the pauses before them. */
+  constructor(stage: Stage, scale = 1) {
     this.stage = stage;
+    this.#scale = scale;
+  }
+
+  /** True if the caller's fault is the only one that has not ended. */
+  get isAbating(): boolean {
+    return this.#faults === 1;
+  }
+
+  /** Runs a fault after a random pause. */
+  async strike(name: string, fault: Fault): Promise<void> {
+    const { world, random, history } = this.stage;
+    this.#faults++;
+    await world.sleep(random.pick([50, 1000, 3000]) * random.next() * this.#scale);
+    history.count(`fault ${name}`);
+    await fault(this);
+    this.#faults--;
   }
 
   /** Waits for a blink, for about an election, or for longer than a link may be silent. */
@@ -37,7 +66,7 @@ export class Storm {
 
   durationMs(): number {
     const { random } = this.stage;
-    return random.pick([100, 1000, 1000, 4000, 4000, 7000]) * (0.2 + random.next());
+    return random.pick([100, 1000, 1000, 4000, 4000, 7000]) * (0.2 + random.next()) * this.#scale;
   }
 
   /** A random node, and another one. */
@@ -68,13 +97,13 @@ export class Storm {
 export type Fault = (storm: Storm) => Promise<void>;
 
 /** Ends a node's process in some way, and starts it again later. */
-function outage(
+export function outage(
   storm: Storm,
-  end: (node: ServerNode) => Promise<unknown> | undefined,
+  end: (node: ServerNode, stage: Stage) => Promise<unknown> | undefined,
   node: ServerNode,
 ): Promise<void> {
   const run = async (): Promise<void> => {
-    await end(node);
+    await end(node, storm.stage);
     await storm.lasts();
     node.start();
   };
@@ -89,6 +118,43 @@ function cutPower(node: ServerNode): undefined {
   node.cutPower();
 }
 
+/** All machines lose power. Often none of them has written any of its cache. */
+async function blackout(storm: Storm): Promise<void> {
+  const { world, random } = storm.stage;
+  const keptShare = random.pick([0, 0.5]);
+  const cut = (node: ServerNode): undefined => {
+    node.cutPower(keptShare);
+  };
+  await Promise.all(world.nodes.map((node) => outage(storm, cut, node)));
+}
+
+/** The node stops by itself when a sync fails. */
+async function failSync(node: ServerNode, { world, random, history }: Stage): Promise<void> {
+  history.note('DISK', `of ${node.name} fails`);
+  node.volume.failingSync = random.pick(['applied', 'lost'] as const);
+  await world.sleep(NEXT_SYNC_MS);
+  node.volume.failingSync = undefined;
+  if (node.isRunning) node.kill();
+}
+
+/** The ways in which a process ends without a warning. */
+export const SUDDEN_ENDS = [kill, cutPower, failSync];
+
+function freezeFor({ world }: Stage, node: ServerNode, durationMs: number): Promise<void> {
+  node.freeze(durationMs);
+  return world.sleep(durationMs);
+}
+
+/** As under a quota, the process runs for short times. Most pauses between them are short, and a few much longer. */
+export async function starve(stage: Stage, node: ServerNode, longestPauseMs: number, forMs: number): Promise<void> {
+  const { world, random } = stage;
+  const endMs = world.nowMs + forMs;
+  while (world.nowMs < endMs) {
+    await freezeFor(stage, node, random.next() ** 3 * longestPauseMs);
+    await world.sleep(RUNNING_MS);
+  }
+}
+
 async function duringCut(storm: Storm, what: string, mend: () => void): Promise<void> {
   storm.stage.history.note('NETWORK', what);
   await storm.lasts();
@@ -99,9 +165,24 @@ async function duringCut(storm: Storm, what: string, mend: () => void): Promise<
 export const MACHINE_FAULTS = {
   crash: (storm) => outage(storm, kill, storm.pair()[0]),
   powerCut: (storm) => outage(storm, cutPower, storm.pair()[0]),
+  failedSync: (storm) => outage(storm, failSync, storm.pair()[0]),
 
-  async blackout(storm) {
-    await Promise.all(storm.stage.world.nodes.map((node) => outage(storm, cutPower, node)));
+  blackout,
+
+  /** The votes for a new leader are on disk, and its first entry may not be. */
+  async blackoutAfterElection(storm) {
+    const { world, random, history, operator, streams } = storm.stage;
+    const sinceMs = world.nowMs;
+    void api(operator.admin, `STREAM.LEADER.STEPDOWN.${random.pick(streams)}`);
+    while (world.nowMs < sinceMs + DEPOSING_MS && !history.hasNoted('group.leader', sinceMs)) await world.sleep(2);
+    await blackout(storm);
+  },
+
+  /** Most nodes restart, often too quickly for a surviving leader to notice. */
+  async majorityLoss(storm) {
+    const { world, random } = storm.stage;
+    const lost = random.shuffled(world.nodes).slice(0, Math.ceil(world.nodes.length / 2));
+    await Promise.all(lost.map((node) => outage(storm, random.pick([kill, cutPower]), node)));
   },
 
   /** A node loses power again while it starts, or while it catches up. */
@@ -125,12 +206,35 @@ export const MACHINE_FAULTS = {
     return outage(storm, stop, storm.pair()[0]);
   },
 
-  freeze: (storm) =>
-    storm.withNode((node) => {
-      const durationMs = storm.durationMs();
-      node.freeze(durationMs);
-      return storm.stage.world.sleep(durationMs);
-    }),
+  freeze: (storm) => storm.withNode((node) => freezeFor(storm.stage, node, storm.durationMs())),
+
+  async freezeAll(storm) {
+    const { world, random } = storm.stage;
+    const longestMs = random.pick([400, 1500]);
+    const freeze = (node: ServerNode) => freezeFor(storm.stage, node, random.integer(longestMs / 2, longestMs));
+    await Promise.all(world.nodes.map((node) => storm.withNode(freeze, [node])));
+  },
+
+  async scarceTime(storm) {
+    const { world, random } = storm.stage;
+    const nodes = random.chance(0.7) ? world.nodes : [random.pick(world.nodes)];
+    const longestPauseMs = random.pick([300, 900, 1500]);
+    const pause = (node: ServerNode) => starve(storm.stage, node, longestPauseMs, SCARCE_MS);
+    await Promise.all(nodes.map((node) => storm.withNode(pause, [node])));
+  },
+
+  /** A stream's leader is frozen and cut off, so that it wakes up deposed and doesn't know it. */
+  async frozenLeader(storm) {
+    const { stage } = storm;
+    const { world, random, operator } = stage;
+    const leader = (await streamInfo(operator.admin, random.pick(stage.streams)))?.cluster?.leader;
+    const depose = async (node: ServerNode): Promise<void> => {
+      const mend = isolate(world, [node]);
+      await freezeFor(stage, node, DEPOSING_MS);
+      await duringCut(storm, `${node.name} cut off`, mend);
+    };
+    if (leader !== undefined) await storm.withNode(depose, [world.node(leader)]);
+  },
 
   partition(storm) {
     const { world, random } = storm.stage;
@@ -175,6 +279,18 @@ export const MACHINE_FAULTS = {
     });
   },
 
+  badFrames(storm) {
+    const { world, random } = storm.stage;
+    const { frameFaults } = world.network;
+    frameFaults.receiver = random.pick([undefined, undefined, random.pick(world.nodes).name]);
+    frameFaults.lossChance = random.pick([0.05, 0.3]);
+    frameFaults.duplicateChance = random.pick([0, 0.3]);
+    frameFaults.maxDelayMs = random.pick([2, 20, 100]);
+    return duringCut(storm, `bad frames ${JSON.stringify(frameFaults)}`, () =>
+      Object.assign(frameFaults, NO_FRAME_FAULTS),
+    );
+  },
+
   async slowDisk(storm) {
     const { history, random } = storm.stage;
     const [{ name, volume }] = storm.pair();
@@ -203,14 +319,20 @@ export const MACHINE_FAULTS = {
       if (!node.isRunning) node.start();
     }),
 
-  clockJump(storm) {
-    storm.pair()[0].setClock(storm.stage.random.pick([-600_000, -3000, 3000, 600_000]));
-    return Promise.resolve();
-  },
+  clockJump: settingClock([-600_000, -3000, 3000, 600_000]),
+  clockLeap: settingClock([-2 * HOUR_MS, -1000, 0, 2000, 2 * HOUR_MS]),
 } satisfies Record<string, Fault>;
 
+/** The node's clock stays wrong by one of these offsets. */
+function settingClock(offsetsMs: readonly number[]): Fault {
+  return (storm) => {
+    storm.pair()[0].setClock(storm.stage.random.pick(offsetsMs));
+    return Promise.resolve();
+  };
+}
+
 /** The paths between one node and the others, in both directions. */
-function pathsOf({ nodes, network }: World, { host }: ServerNode) {
+export function pathsOf({ nodes, network }: World, { host }: ServerNode) {
   const others = nodes.filter((node) => node.host !== host);
   return others.flatMap((other) => [network.path(host, other.host), network.path(other.host, host)]);
 }

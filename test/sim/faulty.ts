@@ -27,3 +27,8 @@ export async function withFaulty([{ prototype }, members]: Faulty, run: () => Pr
     Object.defineProperties(prototype, own);
   }
 }
+
+/** Like `withFaulty`, for several classes. */
+export function withAllFaulty(changes: readonly Faulty[], run: () => Promise<void>): Promise<void> {
+  return changes.reduce((inner, change) => () => withFaulty(change, inner), run)();
+}

@@ -50,6 +50,13 @@ export class History {
     if (this.violations.length < MAX_VIOLATIONS) this.violations.push(`at ${seconds(this.#time.nowMs)} s: ${text}`);
   }
 
+  /** Returns a function with which a checker reports violations about `subject`. */
+  complainAbout(subject: string): (violation: string) => void {
+    return (violation) => {
+      this.violation(`${subject}: ${violation}`);
+    };
+  }
+
   /** Reports a violation unless `holds`. */
   check(holds: boolean, broken: () => string): void {
     if (!holds) this.violation(broken());

@@ -1,5 +1,5 @@
 /**
- * Prints which share of the server's lines the simulation of whole servers loads, and how much of that code its first
+ * Prints which share of the server's lines the simulation loads, and how much of that code its first
  * seeds execute. It fails below the wanted share.
  *
  *     npm run sim:lines -- [--seeds N]
@@ -22,8 +22,8 @@ const session = new Session();
 session.connect();
 await session.post('Profiler.enable');
 await session.post('Profiler.startPreciseCoverage', { detailed: true, callCount: true });
-const { planOf, simulateServers } = await import('./simulation.ts');
-for (let seed = 1; seed <= Number(values.seeds); seed++) await simulateServers(planOf(seed));
+const { simulate } = await import('./simulation.ts');
+for (let seed = 1; seed <= Number(values.seeds); seed++) await simulate('clients', seed);
 const scripts = new Map((await session.post('Profiler.takePreciseCoverage')).result.map((each) => [each.url, each]));
 
 /** One flag for each character of the compiled file. Inner ranges come after the ranges that contain them. */

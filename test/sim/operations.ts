@@ -1,13 +1,17 @@
 /**
  * Owns what an operator does to a running cluster, among the other faults: new disks, moved leaders, and changes of
- * membership. The operator follows docs/operations.md, and takes a copy of the data away only from a healthy cluster.
+ * membership. The operator follows docs/operations.md, and takes a copy of the data away only from a healthy cluster. So
+ * do the other faults here, which damage a disk or empty a node's memory.
  */
 import { api, settledMembers, streamInfo } from './clients/jetstream.ts';
-import type { Fault } from './faults.ts';
+import { type Fault, outage, SUDDEN_ENDS } from './faults.ts';
+import { DAMAGES, flushIndex } from './machine/damage.ts';
 import type { Stage } from './stage.ts';
 
 /** Time for one step. It includes waiting for the end of the other faults. */
 const STEP_MS = 90_000;
+/** Time that a node needs after its start to hear from its peers which writes it has lost. */
+const INQUIRY_MS = 500;
 
 function healthy({ world, operator }: Stage, nodes = world.nodes): Promise<boolean> {
   return world.within(
@@ -25,6 +29,13 @@ function settled(stage: Stage, stream: string, isWanted?: (members: string[]) =>
   });
 }
 
+/** Waits until the cluster is healthy. Returns false if a stream has too few replicas to lose one. */
+async function canSpareNode(stage: Stage): Promise<boolean> {
+  await healthy(stage);
+  for (const stream of stage.streams) if ((await settled(stage, stream)).length < 3) return false;
+  return true;
+}
+
 async function scale(stage: Stage, stream: string, replicas: number): Promise<void> {
   const { world, operator, history } = stage;
   history.note('OPERATOR', `scales ${stream} to ${replicas}`);
@@ -38,6 +49,37 @@ async function scale(stage: Stage, stream: string, replicas: number): Promise<vo
 }
 
 export const OPERATIONS = {
+  /** A node restarts while all others have their memory. */
+  loneCrash: (storm) =>
+    storm.alone(async () => {
+      await healthy(storm.stage);
+      await outage(storm, storm.stage.random.pick(SUDDEN_ENDS), storm.pair()[0]);
+    }),
+
+  /** A node's disk loses its latest synced writes, or has a hole or a flipped bit after a power cut. */
+  damage: (storm) =>
+    storm.alone(async () => {
+      const { stage } = storm;
+      const { world, random, history } = stage;
+      if (!(await canSpareNode(stage))) return;
+      await storm.withNode(async (node) => {
+        flushIndex(node.volume);
+        const earlier = node.volume.copy();
+        await world.sleep(100 * random.next());
+        node.cutPower();
+        const [name, damage] = random.pick([...Object.entries(DAMAGES), ['lostEnd', undefined] as const]);
+        node.volume = damage === undefined ? earlier : node.volume.copy();
+        damage?.(node.volume, random);
+        node.isDamaged = true;
+        history.note('DISK', `of ${node.name} is damaged: ${name}`);
+        history.count(`damage ${name}`);
+        // No node can notice a loss while the only peer that knows of it is away.
+        await world.within(STEP_MS, 'the other faults have ended', () => storm.isAbating);
+        node.start();
+        await world.sleep(INQUIRY_MS);
+      });
+    }),
+
   /** Up to three nodes get a new disk, each when the previous one has been repaired. */
   newDisks: (storm) =>
     storm.alone(async () => {
@@ -98,13 +140,31 @@ export const OPERATIONS = {
       await settled(stage, stream, (now) => !isAccepted || !now.includes(peer));
     }),
 
+  /** An impatient operator scales and moves streams, and cancels that, without waiting for the results. */
+  reshuffle: (storm) =>
+    storm.alone(async () => {
+      const { world, random, operator, history, streams } = storm.stage;
+      if (world.nodes.some(({ isDamaged }) => isDamaged)) await healthy(storm.stage);
+      for (let round = random.integer(2, 6); round > 0; round--) {
+        const stream = random.pick(streams);
+        const info = await streamInfo(operator.admin, stream);
+        if (info?.cluster?.leader === undefined) continue;
+        const { leader, replicas = [], desired } = info.cluster;
+        const scaling = ['UPDATE', { ...info.config, num_replicas: random.pick([1, 3, 3, 5]) }] as const;
+        const moving = ['PEER.REMOVE', { peer: random.pick([leader, ...replicas.map(({ name }) => name)]) }] as const;
+        const [call, body] = desired && random.chance(0.4) ? ['CANCEL_MOVE'] : random.pick([scaling, moving]);
+        history.note('OPERATOR', `calls ${call} for ${stream}`);
+        if (await api(operator.admin, `STREAM.${call}.${stream}`, body)) history.count(`calls of ${call}`);
+        await world.sleep(random.pick([5, 400]) * random.next());
+      }
+    }),
+
   /** One of five nodes fails and is removed. Later it joins again, with its old disk or with a new one. */
   removeNode: (storm) =>
     storm.alone(async () => {
       const { stage } = storm;
       const { world, operator, random } = stage;
-      if (world.nodes.length < 5) return;
-      await healthy(stage);
+      if (world.nodes.length < 5 || !(await canSpareNode(stage))) return;
       await storm.withNode(async (node) => {
         stage.hasLostNode = true;
         node.cutPower();

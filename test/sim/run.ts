@@ -1,83 +1,85 @@
 /**
- * Runs seeds of the simulation of whole servers, and prints a command that replays each failure:
+ * Runs seeds of the simulation, and prints a command that replays each failure:
  *
- *     npm run sim:servers -- [--seeds N] [--from M] [--verbose] [--traffic] [--devices] [--workers] [--disasters] [--plant BUG]
+ *     npm run sim -- [--seeds N] [--from M] [--KIND] [--duration MS] [--plant BUG] [--verbose] [--traffic]
  *
- * With `--devices`, every seed has MQTT devices in place of its other workloads, and with `--workers` workers.
- * With `--disasters`, every seed stands for a run in which disks are lost or rolled back (disasters/).
- * With `--plant`, the servers have one of the bugs in planted-bugs.ts, and the run ends at the first failure.
+ * A flag such as `--devices` or `--disasters` names the kind of run (plan.ts). Without one, the kinds take turns.
+ * With `--plant`, the servers have one of the bugs in planted/, and the search ends when its symptom shows.
  */
 import { parseArgs } from 'node:util';
-import { disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
-import type { History } from './history.ts';
-import { PLANTED_BUGS, type PlantedBug, withBug } from './planted-bugs.ts';
-import { devicesPlanOf, planOf, simulateServers, workersPlanOf } from './simulation.ts';
+import { withAllFaulty } from './faulty.ts';
+import { PLANTED_BUGS } from './planted/all.ts';
+import { type PlantedBug, symptomIn } from './planted/planted-bug.ts';
+import { type Kind, KINDS, simulate } from './simulation.ts';
 import type { World } from './world.ts';
 
 const PROGRESS_SEEDS = 100;
 const SHOWN_TRAFFIC_CHARS = 400;
+const FLAG = { type: 'boolean' } as const;
 
 const { values } = parseArgs({
   options: {
+    ...(Object.fromEntries(KINDS.map((kind) => [kind, FLAG])) as Record<Kind, typeof FLAG>),
     seeds: { type: 'string', default: '200' },
     from: { type: 'string', default: '1' },
-    verbose: { type: 'boolean', default: false },
-    devices: { type: 'boolean', default: false },
-    workers: { type: 'boolean', default: false },
-    disasters: { type: 'boolean', default: false },
+    duration: { type: 'string' },
     plant: { type: 'string' },
+    verbose: { type: 'boolean', default: false },
     traffic: { type: 'boolean', default: false },
   },
 });
-const from = Number(values.from);
 const bug = new Map<string | undefined, PlantedBug>(Object.entries(PLANTED_BUGS)).get(values.plant);
 if (values.plant !== undefined && bug === undefined)
   throw new Error(`--plant: one of ${Object.keys(PLANTED_BUGS).join(', ')}`);
-const kind = bug?.needs ?? (['devices', 'workers', 'disasters'] as const).find((name) => values[name]);
+const flagged = values.taking && values.moving ? 'takingMoving' : KINDS.find((kind) => values[kind]);
+const changes = { ...bug?.plan, ...(values.duration !== undefined && { durationMs: Number(values.duration) }) };
 let seeds = 0;
 const failed: number[] = [];
 const counts = new Map<string, number>();
 const durations = new Map<string, number[]>();
 
-function prepare({ history }: World): void {
+/** Unless a flag names the kind, odd seeds have clients of all sorts, and even ones go through the other kinds. */
+function kindOf(seed: number): Kind {
+  const others = KINDS.filter((kind) => kind !== 'clients');
+  return bug?.kind ?? flagged ?? (seed % 2 === 1 ? 'clients' : others[(seed / 2) % others.length]!);
+}
+
+function prepare({ history }: World, plan: object): void {
+  if (values.verbose || values.traffic) console.log(JSON.stringify(plan));
   if (!values.traffic) return;
   history.traffic = (client, direction, text) => {
     history.note(client, `${direction} ${JSON.stringify(text.replace(/x{20,}/g, '…').slice(0, SHOWN_TRAFFIC_CHARS))}`);
   };
 }
 
-async function simulate(seed: number): Promise<readonly [plan: object, History]> {
-  if (kind === 'disasters') {
-    const plan = disasterPlanOf(seed);
-    return [plan, await simulateDisasters(plan, prepare)];
-  }
-  const plan = (kind === 'devices' ? devicesPlanOf : kind === 'workers' ? workersPlanOf : planOf)(seed);
-  return [plan, await simulateServers(plan, prepare)];
-}
-
 async function runSeed(seed: number): Promise<void> {
-  const [plan, history] = await simulate(seed);
+  const kind = kindOf(seed);
+  const history = await simulate(kind, seed, { changes, prepare });
   for (const [what, count] of history.counts) counts.set(what, (counts.get(what) ?? 0) + count);
   for (const [what, each] of history.durations) durations.set(what, [...(durations.get(what) ?? []), ...each]);
-  if (values.verbose || values.traffic) console.log([JSON.stringify(plan), ...history.lines()].join('\n'));
+  if (values.verbose || values.traffic) console.log(history.lines().join('\n'));
   if (values.verbose) console.log(`digest ${history.digest}`);
-  if (history.violations.length > 0) {
-    failed.push(seed);
-    console.log(`seed ${seed}: ${history.violations[0]}`);
-    console.log(
-      `  replay: npm run sim:servers -- --seeds 1 --from ${seed} --verbose${kind ? ` --${kind}` : ''}${bug ? ` --plant ${values.plant}` : ''}`,
-    );
+  const [first] = history.violations;
+  const violation = bug === undefined ? first : symptomIn(history, bug);
+  if (violation === undefined) {
+    if (first !== undefined) console.log(`seed ${seed}, which doesn't count: ${first}`);
+    return;
   }
+  failed.push(seed);
+  const how = bug === undefined ? `--${kind}` : `--plant ${values.plant}`;
+  const duration = values.duration === undefined ? '' : ` --duration ${values.duration}`;
+  console.log(`seed ${seed}: ${violation}`);
+  console.log(`  replay: npm run sim -- --seeds 1 --from ${seed} ${how}${duration} --verbose`);
 }
 
 async function runSeeds(): Promise<void> {
   while (seeds < Number(values.seeds) && (bug === undefined || failed.length === 0)) {
-    await runSeed(from + seeds++);
+    await runSeed(Number(values.from) + seeds++);
     if (seeds % PROGRESS_SEEDS === 0) console.log(`${seeds} seeds, ${failed.length} failed`);
   }
 }
 
-await (bug === undefined ? runSeeds() : withBug(bug, runSeeds));
+await withAllFaulty(bug?.changes ?? [], runSeeds);
 
 console.log(
   [...counts]

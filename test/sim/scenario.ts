@@ -1,5 +1,6 @@
 /** Owns tests that play one written sequence of events on simulated servers, and the steps that they share. */
 import assert from 'node:assert/strict';
+import type { CheckpointPolicy } from '../../src/raft/index.ts';
 import { test } from '../harness/computing-test.ts';
 import { addStream, readStream, streamInfo } from './clients/jetstream.ts';
 import type { History } from './history.ts';
@@ -10,21 +11,24 @@ import { World, type WorldOptions } from './world.ts';
 
 const SHOWN_LINES = 60;
 
-export function assertNoViolation(history: History): void {
+/** `replay`: the command that repeats the run. */
+export function assertNoViolation(history: History, replay = ''): void {
   if (history.violations.length === 0) return;
-  assert.fail([...history.lines().slice(-SHOWN_LINES), '', ...history.violations].join('\n'));
+  assert.fail([...history.lines().slice(-SHOWN_LINES), '', ...history.violations, replay].join('\n'));
+}
+
+export interface ScenarioOptions extends Omit<WorldOptions, 'seed'> {
+  /** Attaches the inspector, with these changes to the policy for checkpoints. */
+  readonly inspected?: Partial<CheckpointPolicy>;
 }
 
 /** Declares a test whose `script` runs on a healthy cluster. `SIM_SEED` chooses other timings for it. */
-export function scenario(
-  title: string,
-  options: Omit<WorldOptions, 'seed'>,
-  script: (stage: Stage) => Promise<void>,
-): void {
+export function scenario(title: string, options: ScenarioOptions, script: (stage: Stage) => Promise<void>): void {
   test(title, async () => {
     const world = new World({ ...options, seed: Number(process.env['SIM_SEED'] ?? 1) });
     await world.run(async () => {
       const stage = new Stage(world);
+      if (options.inspected !== undefined) stage.inspector.attach(options.inspected);
       for (const node of world.nodes) node.start();
       await stage.healthy();
       await script(stage);

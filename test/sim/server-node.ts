@@ -7,6 +7,7 @@ import { StorageError } from '../../src/base/errors.ts';
 import { emptyOverrides, type LoadedOptions, loadOptions } from '../../src/config/index.ts';
 import type { ServerLog, ServerLogger } from '../../src/logging/log.ts';
 import { OwnMetrics } from '../../src/monitoring/prometheus/index.ts';
+import type { Factories } from '../../src/node/assembly/machine.ts';
 import { Server } from '../../src/node/server.ts';
 import { exceptionsInFields } from '../harness/logged-exceptions.ts';
 import type { Random } from './random.ts';
@@ -21,7 +22,9 @@ import { Volume } from './machine/volume.ts';
 export const STORE_DIRECTORY = '/';
 /** Clocks of machines differ in speed by up to twice this share. */
 const MAX_DRIFT = 0.01;
-/** Events that report damage. No simulated fault damages data, so a repair would hide a bug. */
+/** Time after which a supervisor starts a process again that has stopped because of damaged data. */
+const RESTART_MS = 100;
+/** Events that report damage. Unless a fault has damaged the node's data, a repair would hide a bug. */
 const DAMAGE = /damaged|digest|brokenChain|unreadable|readFailed|group\.failed|(frame|record)\.refused/i;
 
 export interface NodeSurroundings {
@@ -37,8 +40,12 @@ export class ServerNode {
   isShortOfMemory = false;
   /** The size of the process while it is short of memory, of a limit of 1024. */
   shortageMiB = 880;
-  /** True if the script has damaged the node's data, so that the log may say so. */
+  /** True if the node's data was damaged, so that the log may say so, and a process may stop because of that. */
   isDamaged = false;
+  /** Speed of the monotonic clock. Undefined: nearly right, and a little different for each process. */
+  clockRate: number | undefined;
+  /** Set by the inspector. */
+  factories: ((process: Process) => Factories) | undefined;
   /** The events that its processes have logged, and the wordings of those that have one. */
   readonly logged = new Set<string>();
   /** Called with each line of the log. */
@@ -64,6 +71,10 @@ export class ServerNode {
     return this.#running !== undefined;
   }
 
+  get fastestClockRate(): number {
+    return this.clockRate ?? 1 + MAX_DRIFT;
+  }
+
   /** The server's own part of `/metrics`. Undefined: no process runs. Never resolves if the process ends meanwhile. */
   scrape(): Promise<string> | undefined {
     if (this.#running === undefined) return undefined;
@@ -83,13 +94,15 @@ export class ServerNode {
     return held.filter(([share, bytes]) => share !== 'kept' && bytes !== 0).map((entry) => entry.join(' '));
   }
 
-  /** Switches the machine on if it is off, and starts a process. */
+  /** Switches the machine on if it is off, and starts a process unless one runs. */
   start(): void {
+    if (this.isRunning) return;
     const { time, network } = this.#around;
     const random = this.#random;
     this.#note('starts');
     network.powerOn(this.host);
-    const process = new Process(this.host, time, random.fork(), 1 + MAX_DRIFT * (2 * random.next() - 1));
+    const forked = random.fork();
+    const process = new Process(this.host, time, forked, this.clockRate ?? 1 + MAX_DRIFT * (2 * random.next() - 1));
     process.wallOffsetUs = this.#wallOffsetUs;
     const server = new Server({
       options: this.#readOptions().options,
@@ -101,6 +114,7 @@ export class ServerNode {
         volume: this.volume,
         writesCanSync: random.chance(0.8),
         processMiB: () => (this.isShortOfMemory ? this.shortageMiB : 64),
+        factories: this.factories?.(process),
       }),
       readOptions: this.#readOptions.bind(this),
       drained: this.#exit.bind(this, process),
@@ -123,11 +137,12 @@ export class ServerNode {
     if (this.#running !== undefined) this.#exit(this.#running.process);
   }
 
-  cutPower(): void {
+  /** Each unsynced write survives with the chance `keptShare`. */
+  cutPower(keptShare = 0.5): void {
     this.#note('loses power');
     this.#around.network.powerOff(this.host);
     if (this.#running !== undefined) this.#exit(this.#running.process);
-    this.volume.root.losePower(this.#random);
+    this.volume.root.losePower(this.#random, keptShare);
   }
 
   /** No process may be running. */
@@ -174,9 +189,12 @@ export class ServerNode {
   #fail(process: Process, error: Error): void {
     if (!process.isAlive) return;
     const reason = errorWithClass(error);
-    // A node may give up on a disk that has no room for its small files.
-    if (reason.includes('ENOSPC')) this.#note('gives up', { reason });
-    else if (this.onRefusal !== undefined && error instanceof StorageError && error.code === 'STORAGE_IDENTITY') {
+    // A node may give up on a disk that fails, or has no room for its small files.
+    if (/EIO|ENOSPC/.test(reason)) this.#note('gives up', { reason });
+    else if (this.isDamaged && error instanceof StorageError) {
+      this.#note('gives up', { reason });
+      this.#around.time.schedule(RESTART_MS, this.start.bind(this));
+    } else if (this.onRefusal !== undefined && error instanceof StorageError && error.code === 'STORAGE_IDENTITY') {
       this.#note('refuses its store', { reason });
       this.onRefusal(reason);
     } else this.#around.history.violation(`${this.name} gave up: ${reason}`);

@@ -1,98 +1,53 @@
 /**
- * Owns one random run of whole servers: the plan that a seed stands for, and its course. The cluster starts, the
- * workloads begin, drills time a change of leader, and storms of faults follow each other. Then everything must work.
+ * Owns the course of one random run. The cluster starts, the workloads begin, drills time a change of leader, and storms
+ * of faults follow each other. Then everything must work.
  */
-import { Random } from './random.ts';
-import { type DrillName, Drills } from './drills.ts';
-import { MACHINE_FAULTS, Storm } from './faults.ts';
+import { disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
+import { Drills } from './drills.ts';
+import { Storm } from './faults.ts';
 import type { History } from './history.ts';
-import { OPERATIONS } from './operations.ts';
+import { FAULTS, type Plan, PLAN_KINDS, type PlanKind, planOf, WORKLOADS } from './plan.ts';
 import { Stage } from './stage.ts';
-import { bucket } from './workloads/bucket.ts';
-import { consumers } from './workloads/consumers.ts';
-import { coreMessages } from './workloads/core-messages.ts';
-import { devices } from './workloads/devices.ts';
-import { jobQueue } from './workloads/job-queue.ts';
-import { newStream, passingStreams } from './workloads/new-streams.ts';
-import { observer } from './workloads/observer.ts';
-import { streams } from './workloads/streams.ts';
-import { workers } from './workloads/workers.ts';
+import { modelledStreams } from './workloads/modelled/modelled-streams.ts';
 import { World } from './world.ts';
-
-const WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, passingStreams };
-const FAULTS = { ...MACHINE_FAULTS, ...OPERATIONS };
 
 /** Time for what no client waits for: the last entries on followers, and requests whose clients have given up. */
 const SETTLING_MS = 10_000;
+const MAX_FAULTS_PER_STORM = 4;
+/** The workloads run without faults at first, so that there is something to lose. */
+const CALM_MS = 400;
 
-const SEEDS_PER_DEVICE_RUN = 7;
-const FIRST_DEVICE_SEED = 5;
-const SEEDS_PER_WORKER_RUN = 3;
+export type Kind = PlanKind | 'disasters';
+export const KINDS: readonly Kind[] = [...PLAN_KINDS, 'disasters'];
 
-type FaultName = keyof typeof FAULTS;
-
-export interface Plan {
-  readonly seed: number;
-  readonly nodes: 3 | 5;
-  /** Mean delay of the network, and mean duration of a sync, without faults. */
-  readonly delayMs: number;
-  readonly syncMs: number;
-  readonly workloads: readonly (keyof typeof WORKLOADS)[];
-  /** Whether the nodes are MQTT brokers too, with the workload of devices. */
-  readonly hasDevices: boolean;
-  /** Whether workers of several kinds are held to the deadline too. */
-  readonly hasWorkers: boolean;
-  readonly drills: readonly DrillName[];
-  /** The faults of a storm overlap. The next storm begins when they have ended. */
-  readonly storms: readonly (readonly FaultName[])[];
+export interface RunOptions {
+  /** Replace parts of the seed's plan. Disasters have plans of their own, and ignore these. */
+  readonly changes?: Partial<Plan> | undefined;
+  /** Called before the first event. */
+  readonly prepare?: (world: World, plan: object) => void;
 }
 
-const namesOf = <T extends object>(table: T): (keyof T)[] => Object.keys(table) as (keyof T)[];
-
-/** Each run uses a few of the workloads and faults. That keeps it cheap, and makes it repeat the same fault. */
-export function planOf(seed: number): Plan {
-  const random = new Random(~seed).fork();
-  const some = <T>(items: readonly T[], from: number, to: number): T[] =>
-    random.shuffled(items).slice(0, random.integer(from, to + 1));
-  const faults = some(namesOf(FAULTS), 2, 5);
-  const storm = (): FaultName[] => Array.from({ length: random.integer(1, 5) }, () => random.pick(faults));
-  const failure = random.pick<DrillName>(['stop', 'kill', 'powerCut', 'freeze', 'blackHole']);
-  return {
-    seed,
-    nodes: random.chance(0.25) ? 5 : 3,
-    delayMs: random.pick([0.1, 0.5, 4]),
-    syncMs: random.pick([0.3, 2, 8]),
-    workloads: some(namesOf(WORKLOADS), 1, 3),
-    hasDevices: seed % SEEDS_PER_DEVICE_RUN === FIRST_DEVICE_SEED,
-    hasWorkers: seed % SEEDS_PER_WORKER_RUN === 0,
-    // After a node has failed, the others are more patient with it for a while. So only one failure is timed.
-    drills: random.pick<DrillName[]>([[], [], ['stepDown'], [failure], ['stepDown', 'stepDown', failure]]),
-    storms: Array.from({ length: random.integer(1, 4) }, storm),
-  };
-}
-
-/** The plan of the seed, with MQTT devices in place of its other workloads. */
-export function devicesPlanOf(seed: number): Plan {
-  return { ...planOf(seed), hasDevices: true, hasWorkers: false, workloads: [] };
-}
-
-/** The same with workers. */
-export function workersPlanOf(seed: number): Plan {
-  return { ...planOf(seed), hasDevices: false, hasWorkers: true, workloads: [] };
-}
-
-/** `prepare` is called before the first event. */
-export async function simulateServers(plan: Plan, prepare?: (world: World) => void): Promise<History> {
-  const world = new World({ ...plan, mqtt: plan.hasDevices ? '' : undefined });
+export async function simulate(kind: Kind, seed: number, { changes, prepare }: RunOptions = {}): Promise<History> {
+  if (kind === 'disasters') {
+    const plan = disasterPlanOf(seed);
+    return simulateDisasters(plan, (world) => prepare?.(world, plan));
+  }
+  const plan = planOf(kind, seed, changes);
+  const world = new World({ ...plan, mqtt: plan.workloads.includes('devices') ? '' : undefined });
   world.network.delayMs = plan.delayMs;
-  for (const node of world.nodes) node.volume.syncMs = plan.syncMs;
-  prepare?.(world);
+  for (const node of world.nodes) {
+    node.volume.syncMs = plan.syncMs;
+    if (plan.clockDrift > 0) node.clockRate = 1 + plan.clockDrift * world.random.pick([-1, 0, 1]);
+    if (plan.clocksBehindMs > 0) node.setClock(-plan.clocksBehindMs);
+  }
+  prepare?.(world, plan);
   await world.run(() => play(new Stage(world), plan));
   return world.history;
 }
 
 async function play(stage: Stage, plan: Plan): Promise<void> {
-  const { world, operator, history } = stage;
+  const { world, history } = stage;
+  stage.inspector.attach(plan.checkpoints);
   for (const node of world.nodes) {
     // These faults must heal by Raft's own rules. A rescue would hide that they don't.
     node.onLog = (event) => {
@@ -101,19 +56,35 @@ async function play(stage: Stage, plan: Plan): Promise<void> {
     node.start();
   }
   await stage.healthy();
-  const drills = await Drills.setUp(stage);
-  const workloads = [newStream, observer, ...plan.workloads.map((name) => WORKLOADS[name])];
-  if (plan.hasDevices) workloads.push(devices);
-  if (plan.hasWorkers) workloads.push(workers);
+  const drills = plan.drills && (await Drills.setUp(stage));
+  const workloads = plan.workloads.map((name) => WORKLOADS[name]);
+  if (plan.streams.length > 0) workloads.push(modelledStreams(plan));
   const checks = await Promise.all(workloads.map((start) => start(stage)));
-  for (const name of plan.drills) await drills.run(name);
-  const storm = new Storm(stage);
-  for (const faults of plan.storms) await Promise.all(faults.map((name) => strike(storm, name)));
+  for (const name of plan.drills ?? []) await drills?.run(name);
+  await rage(stage, plan);
 
   stage.endFaults();
   const endedMs = world.nowMs;
-  await Promise.all([drills.finish(), stage.healthy(), ...checks.map((check) => check())]);
-  history.measure('recovery', world.nowMs - endedMs);
+  await Promise.all([drills?.finish(), stage.healthy(), ...checks.map((check) => check())]);
+  if (plan.streams.length === 0) history.measure('recovery', world.nowMs - endedMs);
+  await checkAtRest(stage);
+  history.measure('run', world.nowMs);
+}
+
+/** The faults of a storm overlap. The next storm begins when they have ended. */
+async function rage(stage: Stage, { faults, faultScale, durationMs }: Plan): Promise<void> {
+  const { world, random } = stage;
+  await world.sleep(CALM_MS);
+  const endMs = world.nowMs + durationMs;
+  const storm = new Storm(stage, faultScale);
+  if (faults.length === 0) await world.sleep(durationMs);
+  while (faults.length > 0 && world.nowMs < endMs) {
+    const names = Array.from({ length: random.integer(1, MAX_FAULTS_PER_STORM + 1) }, () => random.pick(faults));
+    await Promise.all(names.map((name) => storm.strike(name, FAULTS[name])));
+  }
+}
+
+async function checkAtRest({ world, operator }: Stage): Promise<void> {
   await world.within(
     SETTLING_MS,
     () => `the replicas agree (${operator.problem})`,
@@ -123,12 +94,4 @@ async function play(stage: Stage, plan: Plan): Promise<void> {
     const what = (): string => `${node.name} has released its memory (${node.bytesInTransit().join(', ')})`;
     await world.within(SETTLING_MS, what, () => node.bytesInTransit().length === 0);
   }
-  history.measure('run', world.nowMs);
-}
-
-async function strike(storm: Storm, name: FaultName): Promise<void> {
-  const { world, random, history } = storm.stage;
-  await world.sleep(random.pick([50, 1000, 3000]) * random.next());
-  history.count(`fault ${name}`);
-  await FAULTS[name](storm);
 }

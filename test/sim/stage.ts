@@ -4,6 +4,7 @@ import { Client, type ClientOptions } from './clients/client.ts';
 import { addConsumer, addStream } from './clients/jetstream.ts';
 import { Operator } from './clients/operator.ts';
 import type { History } from './history.ts';
+import { Inspector } from './inspector.ts';
 import type { World } from './world.ts';
 
 /** After the last fault has ended, all old and new work must be done within this time. */
@@ -17,7 +18,9 @@ export class Stage {
   readonly history: History;
   readonly random: Random;
   readonly operator: Operator;
-  /** Replicated file streams that last for the whole run. Faults may change their members. */
+  /** It sees nothing until it is attached. */
+  readonly inspector: Inspector;
+  /** Streams that last for the whole run. Faults may change their members. */
   readonly streams: string[] = [];
   /** True once a node has lost its disk or was removed, and with it any stream that has one replica. */
   hasLostNode = false;
@@ -29,6 +32,7 @@ export class Stage {
     this.history = world.history;
     this.random = world.random;
     this.operator = new Operator(world);
+    this.inspector = new Inspector(world);
   }
 
   get faultsAreOver(): boolean {

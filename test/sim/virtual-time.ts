@@ -142,9 +142,6 @@ export class SimulatedRuntime implements Runtime {
   #stalledUntilMs = 0;
   /** Error of the wall clock. */
   wallOffsetUs = 0;
-  /** An artificial bug: the monotonic clock stops while the process is paused. */
-  clockStopsWithProcess = false;
-  #stalledMs = 0;
 
   constructor(time: VirtualTime, random: Random, rate = 1) {
     this.#time = time;
@@ -158,9 +155,7 @@ export class SimulatedRuntime implements Runtime {
 
   /** Pauses the process. Its clocks continue. */
   stall(durationMs: number): void {
-    const untilMs = this.#time.nowMs + durationMs;
-    this.#stalledMs += Math.max(0, untilMs - Math.max(this.#stalledUntilMs, this.#time.nowMs));
-    this.#stalledUntilMs = untilMs;
+    this.#stalledUntilMs = this.#time.nowMs + durationMs;
   }
 
   /** Runs `task` at once, or after the current pause. */
@@ -175,7 +170,7 @@ export class SimulatedRuntime implements Runtime {
   }
 
   monotonicMs(): number {
-    return (this.#time.nowMs - (this.clockStopsWithProcess ? this.#stalledMs : 0)) * this.#rate;
+    return this.#time.nowMs * this.#rate;
   }
 
   wallUs(): TimestampUs {

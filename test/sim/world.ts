@@ -88,13 +88,14 @@ export class World {
     limitMs: number,
     what: string | (() => string),
     attempt: () => Promise<T | undefined | false> | T | undefined | false,
+    pollMs = POLL_MS,
   ): Promise<T> {
     const endMs = this.nowMs + limitMs;
     for (;;) {
       const result = await attempt();
       if (result !== undefined && result !== false) return result;
       if (this.nowMs >= endMs) throw new Overdue(`overdue: ${typeof what === 'string' ? what : what()}`);
-      await this.sleep(POLL_MS);
+      await this.sleep(pollMs);
     }
   }
 

@@ -131,6 +131,12 @@ export class SimulatedDisk {
     return [...found].sort(([a], [b]) => (a < b ? -1 : 1));
   }
 
+  /** Like `entriesIn`, in the form of `KeyValueDisk.entries`. */
+  async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
+    await Promise.resolve();
+    for (const [key, value] of this.entriesIn(range)) yield [Buffer.from(key, 'hex'), Buffer.from(value)];
+  }
+
   async write(batch: DiskBatch, sync: boolean): Promise<void> {
     if (!(batch instanceof Batch)) throw new Error('a batch goes to the disk that made it');
     await this.faults.delay?.();

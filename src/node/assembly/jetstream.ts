@@ -12,7 +12,7 @@ import type {
   ServerOptions,
   StorageBudget,
 } from '../../config/index.ts';
-import { JetStreamService, WHOLE_API } from '../../jetstream/index.ts';
+import { JetStreamService, type StreamFactories, WHOLE_API } from '../../jetstream/index.ts';
 import type { ServerLogger } from '../../logging/index.ts';
 import type { OpenNode } from './node.ts';
 import type { ServerState } from './server-state.ts';
@@ -34,6 +34,7 @@ export interface JetStreamParts {
   readonly runtime: Runtime;
   readonly logger: ServerLogger;
   readonly accounts: AccountRegistry;
+  readonly factories: StreamFactories | undefined;
   /** The current limits for storage, which a reload may raise. Undefined: JetStream is not configured. */
   readonly budget: StorageBudget | undefined;
   /** Counts refused publishes. */
@@ -92,6 +93,7 @@ export function createJetStream(
     },
     lowOnSpace: () => storage.lowOnSpace,
     memory,
+    factories: parts.factories,
     hasFileLimit: jetStream === undefined || jetStream.maxFileBytes !== undefined,
     batchLimits: limits.batch,
     refusals: parts.refusals,

@@ -4,6 +4,7 @@
  */
 import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
 import { type PeerNetwork, systemNetwork } from '../../cluster/index.ts';
+import type { createRaftHost } from '../../raft/index.ts';
 import { type StoreDevices, systemDevices } from '../../storage/index.ts';
 import {
   type AcceptConnection,
@@ -15,7 +16,13 @@ import {
 } from '../../server/index.ts';
 import type { CreateWebSocketAcceptor } from '../../server/websocket/index.ts';
 import { type MemoryMeter, ProcessMemory } from '../memory/process-memory.ts';
+import type { StreamFactories } from '../../jetstream/index.ts';
 import type { LeafNetwork } from '../../leafnode/index.ts';
+
+/** The functions that create a node's replicated parts. The simulator wraps them, so that its checkers can look inside. */
+export interface Factories extends StreamFactories {
+  readonly createRaftHost: typeof createRaftHost;
+}
 
 export interface Machine {
   readonly runtime: Runtime;
@@ -31,6 +38,8 @@ export interface Machine {
   readonly leafLinks?: LeafNetwork;
   readonly memory: MemoryMeter;
   readonly createIdentity: () => ServerIdentity;
+  /** Undefined: the parts are created directly. */
+  readonly factories?: Factories | undefined;
 }
 
 /** The machine on which this process runs. */

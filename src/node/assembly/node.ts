@@ -69,7 +69,8 @@ export async function openNode(options: ServerOptions, parts: NodeParts): Promis
   const links = clusterOptions && (await openLinks(options, named, parts));
   const storage = await (jetStream === undefined ? openVolatileStorage(named) : openStorage(jetStream, named, machine));
   const transport = links?.raft ?? NO_TRANSPORT;
-  const host = createRaftHost({ ...named, transport, storage, metrics, memoryBudget, onFatal: fatal });
+  const createHost = machine.factories?.createRaftHost ?? createRaftHost;
+  const host = createHost({ ...named, transport, storage, metrics, memoryBudget, onFatal: fatal });
   late.cluster = await joinCluster(options, { named, machine, host, links, fatal });
   return { cluster: late.cluster, storage, links };
 }

@@ -67,8 +67,8 @@ export class IndexContent {
     return copy;
   }
 
-  losePower(random: Random): void {
-    this.#keep(this.#unsynced.filter(() => random.chance(0.5)));
+  losePower(random: Random, keptShare: number): void {
+    this.#keep(this.#unsynced.filter(() => random.chance(keptShare)));
     this.#unsynced = [];
     this.#values = new Map();
     this.#sorted.clear();

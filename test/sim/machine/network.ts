@@ -4,6 +4,7 @@
  */
 import type { Random } from '../random.ts';
 import type { VirtualTime } from '../virtual-time.ts';
+import { type FrameFaults, NO_FRAME_FAULTS } from './frame-faults.ts';
 import type { Process } from './process.ts';
 
 /** Bytes that the kernel accepts from a writer before the receiver has read them. */
@@ -19,6 +20,8 @@ export class Path {
   cuts = 0;
   extraDelayMs = 0;
   bytesPerMs = Infinity;
+  /** Time between two reads of a busy receiver, which gets its data in bursts. 0: it reads at once. */
+  burstMs = 0;
   /** Pipes that share `bytesPerMs`, and until when each is sending. */
   readonly sending = new Map<object, number>();
 }
@@ -176,6 +179,8 @@ export class Network {
   readonly time: VirtualTime;
   /** Mean delay in one direction, without faults. */
   delayMs = 0.2;
+  /** They affect only the nodes that the inspector is attached to. */
+  readonly frameFaults: FrameFaults = { ...NO_FRAME_FAULTS };
   readonly #random: Random;
   readonly #paths = new Map<string, Map<string, Path>>();
   readonly #listeners = new Map<string, Listener>();
@@ -250,8 +255,9 @@ export class Network {
 
   /** For sockets: when a segment that is sent now arrives, if its path is not thin. */
   arrivalMs(socket: Socket): number {
-    const { extraDelayMs } = this.path(socket.host, socket.peer.host);
-    return this.time.nowMs + extraDelayMs + this.delayMs * (0.5 + this.#random.next());
+    const { extraDelayMs, burstMs } = this.path(socket.host, socket.peer.host);
+    const atMs = this.time.nowMs + extraDelayMs + this.delayMs * (0.5 + this.#random.next());
+    return burstMs === 0 ? atMs : Math.ceil(atMs / burstMs) * burstMs;
   }
 
   /** For sockets: sends a part of a segment over a thin path, and returns how long that takes. Connections share evenly. */

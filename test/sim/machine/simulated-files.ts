@@ -27,10 +27,13 @@ export class SimulatedFiles implements FileSystem {
     return this.#process.sleep(CALL_MS * 2 * this.#process.random());
   }
 
-  /** Calls `done` after the time of one sync. */
+  /** Calls `done` after the time of one sync. @throws EIO */
   async sync(done: () => void): Promise<void> {
     await this.#process.sleep(this.#volume.syncMs * (0.5 + this.#process.random()));
-    done();
+    const { failingSync } = this.#volume;
+    this.#volume.failingSync = undefined;
+    if (failingSync !== 'lost') done();
+    if (failingSync !== undefined) throw failure('EIO', 'sync');
   }
 
   /** @throws ENOENT, ENOTDIR */

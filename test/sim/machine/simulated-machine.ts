@@ -1,7 +1,7 @@
 /** Owns putting together the `Machine` on which one simulated server process runs. */
 import { encodeNkey, RAW_KEY_BYTES } from '../../../src/base/nkey.ts';
 import { NodeLinks } from '../../../src/cluster/transport/node-links.ts';
-import type { Machine } from '../../../src/node/assembly/machine.ts';
+import type { Factories, Machine } from '../../../src/node/assembly/machine.ts';
 import type { ServerIdentity } from '../../../src/server/server-identity.ts';
 import type { MemoryMeter } from '../../../src/node/memory/process-memory.ts';
 import type { Network } from './network.ts';
@@ -21,9 +21,11 @@ export interface MachineParts {
   /** See `FileSystem.writesCanSync`. */
   readonly writesCanSync: boolean;
   readonly processMiB: () => number;
+  readonly factories?: Factories | undefined;
 }
 
-export function simulatedMachine({ process, network, volume, writesCanSync, processMiB }: MachineParts): Machine {
+export function simulatedMachine(parts: MachineParts): Machine {
+  const { process, network, volume, writesCanSync, processMiB, factories } = parts;
   const files = new SimulatedFiles(volume, process, writesCanSync);
   return {
     runtime: process,
@@ -41,6 +43,7 @@ export function simulatedMachine({ process, network, volume, writesCanSync, proc
     },
     memory: memoryMeter(processMiB),
     createIdentity: () => identityOf(process),
+    factories,
   };
 }
 

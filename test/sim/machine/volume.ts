@@ -5,7 +5,7 @@
 import type { Random } from '../random.ts';
 import type { IndexContent } from './index-content.ts';
 
-const PAGE = 4096;
+export const PAGE = 4096;
 const ZEROS = Buffer.alloc(1024 * 1024);
 
 /** Pages never change, so that the cache and the disk can share them. Undefined: a page of zeros. */
@@ -95,9 +95,10 @@ export class File {
     return copy;
   }
 
-  losePower(random: Random): void {
-    for (const page of this.#dirty) if (random.chance(0.5)) this.#durablePages[page] = this.#pages[page];
-    const length = random.chance(0.5) ? this.length : this.#durableLength;
+  /** Each unsynced page survives with the chance `keptShare`. */
+  losePower(random: Random, keptShare = 0.5): void {
+    for (const page of this.#dirty) if (random.chance(keptShare)) this.#durablePages[page] = this.#pages[page];
+    const length = random.chance(keptShare) ? this.length : this.#durableLength;
     this.#pages = [...this.#durablePages];
     this.length = Math.max(length, this.#pages.length * PAGE);
     this.truncate(length);
@@ -139,11 +140,11 @@ export class Directory {
     return copy;
   }
 
-  losePower(random: Random): void {
-    if (random.chance(0.5)) this.names = this.#durableNames;
+  losePower(random: Random, keptShare = 0.5): void {
+    if (random.chance(1 - keptShare)) this.names = this.#durableNames;
     this.sync();
-    this.index?.losePower(random);
-    for (const each of this.names.values()) each.losePower(random);
+    this.index?.losePower(random, keptShare);
+    for (const each of this.names.values()) each.losePower(random, keptShare);
   }
 }
 
@@ -155,6 +156,8 @@ export class Volume {
   foreignBytes = 0;
   /** Mean duration of a sync. */
   syncMs = 1;
+  /** Lets the next sync report a failure, after it has made the data durable or without that. */
+  failingSync: 'applied' | 'lost' | undefined;
 
   constructor(root = new Directory()) {
     this.root = root;

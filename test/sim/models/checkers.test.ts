@@ -181,6 +181,9 @@ const GOOD: Readonly<Record<string, History>> = {
     checker.reborn(node('n1'), false);
     checker.said(GROUP, vote('n1', 'n3', 4));
   },
+  'a refused vote, and a vote for another candidate in the same term': (complain) => {
+    said(complain, { ...vote('n1', 'n2', 3), voteGranted: false } as PeerMessage, vote('n1', 'n3', 3));
+  },
   'a log that all apply alike, one of them from a checkpoint': (complain) => {
     const checker = new LogChecker(complain);
     for (const name of ['n1', 'n2']) {

@@ -1,0 +1,197 @@
+/**
+ * Owns looking inside the servers of a run. It checks Raft's invariants on every frame that a node sends and on every
+ * entry that a replica applies, and shows the replicas of a stream to the model that watches it.
+ */
+import { createConsumers, type ConsumerSet, type Outlet } from '../../src/consumer/index.ts';
+import {
+  createRaftHost,
+  type CheckpointPolicy,
+  type Entry,
+  type GroupHandle,
+  type LogIndex,
+  type RaftHost,
+  type RaftTransport,
+  type StateMachine,
+} from '../../src/raft/index.ts';
+import type { NodeId } from '../../src/base/brand.ts';
+import { decodeFrame } from '../../src/raft/wire/frame.ts';
+import { isNodeFrame } from '../../src/raft/wire/node-frame.ts';
+import type { Factories } from '../../src/node/assembly/machine.ts';
+import type { KeyValueDisk } from '../../src/storage/index.ts';
+import { chainChecksum } from '../../src/storage/format/record.ts';
+import { createStream, ReadBudget, type StreamConfig, type StreamInstance } from '../../src/stream/index.ts';
+import { withFrameFaults } from './machine/frame-faults.ts';
+import type { Process } from './machine/process.ts';
+import type { Volume } from './machine/volume.ts';
+import { LogChecker, PromiseChecker } from './models/checkers.ts';
+import type { ServerNode } from './server-node.ts';
+import type { World } from './world.ts';
+
+/** Messages that one entry of a purge removes from a modelled stream. So few that most purges need several entries. */
+const PURGE_STEP = 7;
+const BLOCK_CACHE_BYTES = 16 * 1024;
+
+/** One process of a node. */
+export interface Inside {
+  readonly node: NodeId;
+  readonly process: Process;
+  readonly host: RaftHost;
+  readonly disk: KeyValueDisk;
+}
+
+/** A stream in one process. */
+export interface Replica extends Inside {
+  readonly handle: GroupHandle;
+  readonly instance: StreamInstance;
+  readonly consumers: ConsumerSet;
+}
+
+/** Follows all replicas of one stream. */
+export interface StreamWatcher {
+  /** A process opens a replica. Returns the outlet of its consumers, in place of the server's own. */
+  opening?(inside: Inside, outlet: Outlet): Outlet;
+  /** The first replica is about to apply this entry. */
+  committed?(entry: Entry): void;
+  applied?(replica: Replica, index: LogIndex): void;
+  /** The replica has loaded the state after entry `index`. */
+  restored?(replica: Replica, index: LogIndex): void;
+  statusChanged?(): void;
+}
+
+interface InspectedStream {
+  readonly log: LogChecker;
+  readonly watcher: StreamWatcher | undefined;
+  replicas: Replica[];
+}
+
+export class Inspector {
+  readonly #world: World;
+  readonly #promises: PromiseChecker;
+  readonly #watcherMakers = new Map<string, (config: StreamConfig, log: LogChecker) => StreamWatcher>();
+  readonly #streams = new Map<string, InspectedStream>();
+  /** The latest process of each node, and the disk on which it started. */
+  readonly #latest = new Map<ServerNode, Inside & { readonly volume: Volume }>();
+
+  constructor(world: World) {
+    this.#world = world;
+    this.#promises = new PromiseChecker(world.history.complainAbout('Raft'));
+  }
+
+  /**
+   * Inspects the processes that start from now on. No stream's name may be used twice, and no rescue may happen.
+   * With `checkpoints`, the nodes follow that policy, and let even the smallest writes overlap.
+   */
+  attach(checkpoints?: Partial<CheckpointPolicy>): void {
+    for (const node of this.#world.nodes) node.factories = (process) => this.#factories(node, process, checkpoints);
+  }
+
+  /** Call it before the stream is created. `make` gets the stream's first configuration, with the server's defaults. */
+  watch(stream: string, make: (config: StreamConfig, log: LogChecker) => StreamWatcher): void {
+    this.#watcherMakers.set(stream, make);
+  }
+
+  /** The processes that run now, and have opened their store. */
+  get processes(): Inside[] {
+    return [...this.#latest.values()].filter(({ process }) => process.isAlive);
+  }
+
+  /** The replicas that take part in replication now. */
+  replicasOf(stream: string): Replica[] {
+    const replicas = this.#streams.get(stream)?.replicas ?? [];
+    return replicas.filter(({ process, host, handle }) => process.isAlive && host.group(handle.id) === handle);
+  }
+
+  #factories(node: ServerNode, process: Process, checkpoints: Partial<CheckpointPolicy> | undefined): Factories {
+    const inside = (): Inside => this.#latest.get(node)!;
+    // Small blocks, of another size on each node, and a cache that holds few of them.
+    const blockSlots = 8 * (this.#world.nodes.indexOf(node) + 1);
+    const smallSizes = { purgeStep: PURGE_STEP, reads: new ReadBudget({ blockSlots, blockBytes: BLOCK_CACHE_BYTES }) };
+    return {
+      createRaftHost: (options) => {
+        const { disk } = options.storage;
+        if (checkpoints !== undefined) Object.assign(disk, { overlapBytes: 1 });
+        this.#promises.reborn(options.node, this.#latest.get(node)?.volume !== node.volume);
+        const transport = withFrameFaults(options.transport, this.#world.network.frameFaults, process);
+        const checked = this.#checked(options.node, process, transport);
+        const host = createRaftHost({ ...options, transport: checked, ...(checkpoints && { checkpoints }) });
+        this.#latest.set(node, { node: options.node, process, host, disk, volume: node.volume });
+        return host;
+      },
+      createStream: (options) => {
+        const stream = this.#inspected(options.config);
+        if (stream === undefined) return createStream(options);
+        let consumers: ConsumerSet | undefined;
+        const instance = createStream({
+          ...options,
+          ...(stream.watcher && smallSizes),
+          createConsumerMachine: (host) => (consumers = options.createConsumerMachine(host) as ConsumerSet),
+        });
+        const replica = { ...inside(), handle: options.group, instance, consumers: consumers! };
+        stream.replicas = [...stream.replicas.filter((other) => other.node !== replica.node), replica];
+        intercept(instance, replica, stream);
+        return instance;
+      },
+      createConsumers: (host, options) => {
+        const outlet = this.#streams.get(host.config.name)?.watcher?.opening?.(inside(), options.outlet);
+        return createConsumers(host, { ...options, ...(outlet && { outlet }) });
+      },
+    };
+  }
+
+  /** Undefined for a stream without a model that may start again empty: one in memory, or one with a single replica. */
+  #inspected(config: StreamConfig): InspectedStream | undefined {
+    const { name, storage, numReplicas } = config;
+    const make = this.#watcherMakers.get(name);
+    if (make === undefined && (storage === 'memory' || numReplicas === 1)) return undefined;
+    if (!this.#streams.has(name)) {
+      const log = new LogChecker(this.#world.history.complainAbout(name));
+      this.#streams.set(name, { log, watcher: make?.(config, log), replicas: [] });
+    }
+    return this.#streams.get(name);
+  }
+
+  #checked(from: NodeId, process: Process, transport: RaftTransport): RaftTransport {
+    return {
+      ...transport,
+      send: (to, frame, link) => {
+        if (!process.isAlive) return;
+        const messages = isNodeFrame(frame) ? [] : decodeFrame(frame, { from, to });
+        if (typeof messages === 'string') this.#world.history.violation(`${from} sent a bad frame: ${messages}`);
+        else for (const { group, message } of messages) this.#promises.said(group, message);
+        transport.send(to, frame, link);
+      },
+    };
+  }
+}
+
+/** Makes the state machine report each of its changes. */
+function intercept(machine: StateMachine, replica: Replica, { log, watcher }: InspectedStream): void {
+  const { node } = replica;
+  const apply = machine.apply.bind(machine);
+  const restore = machine.restore.bind(machine);
+  const statusChanged = machine.statusChanged.bind(machine);
+  const applyChecked = (entries: readonly Entry[]): void => {
+    for (const entry of entries) {
+      const { index, term, record } = entry;
+      if (log.applying(node, { index, term, checksum: chainChecksum(record) })) watcher?.committed?.(entry);
+    }
+    apply(entries);
+    const { index } = entries.at(-1)!;
+    log.applied(node, index, machine.digest());
+    watcher?.applied?.(replica, index);
+  };
+  machine.apply = (entries) => {
+    // A model is compared with the replica after each entry.
+    if (watcher === undefined) applyChecked(entries);
+    else for (const entry of entries) applyChecked([entry]);
+  };
+  machine.restore = async (checkpoint) => {
+    await restore(checkpoint);
+    watcher?.restored?.(replica, checkpoint.appliedIndex);
+    log.restored(node, checkpoint.appliedIndex, machine.digest());
+  };
+  machine.statusChanged = (status) => {
+    watcher?.statusChanged?.();
+    statusChanged(status);
+  };
+}

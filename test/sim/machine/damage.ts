@@ -1,0 +1,77 @@
+/** Owns the ways in which synced data gets damaged on the disk of a machine that is switched off. */
+import type { Random } from '../random.ts';
+import type { IndexContent } from './index-content.ts';
+import { Directory, File, PAGE, type Volume } from './volume.ts';
+
+/** A hole is near the end of the log, where the index may not have the data yet. */
+const LATEST_PAGES = 12;
+/** The keys of the node's journal and of its groups (src/storage/keys.ts). */
+const JOURNAL = { from: Buffer.of(0, 3), to: Buffer.of(0, 4) };
+const GROUPS = { from: Buffer.of(1), to: Buffer.of(2) };
+/** Values of this size are positions in the log. Only LevelDB's own checksums protect them, and its twin has none. */
+const POSITION_BYTES = 16;
+
+interface Page {
+  readonly file: File;
+  readonly offset: number;
+  readonly bytes: Buffer;
+}
+
+export const DAMAGES = {
+  holeInLog({ root }, random) {
+    const page = random.pick(logPages(root).slice(-LATEST_PAGES));
+    page.bytes.fill(0);
+    store(page);
+  },
+
+  flipInLog({ root }, random) {
+    const page = random.pick(logPages(root));
+    flipBit(page.bytes.subarray(0, page.bytes.findLastIndex(Boolean) + 1), random);
+    store(page);
+  },
+
+  flipInIndex({ root }, random) {
+    const index = indexIn(root);
+    const entries = [...index.entries(JOURNAL), ...index.entries(GROUPS)];
+    const [key, value] = random.pick(entries.filter(([, { length }]) => length > 0 && length !== POSITION_BYTES));
+    index.write([[key, flipBit(Buffer.from(value), random)]]);
+    index.beginSync()();
+  },
+} satisfies Record<string, (volume: Volume, random: Random) => void>;
+
+/** Makes the index durable, as LevelDB may at any time. A node can't rebuild an empty index from a log with a hole. */
+export function flushIndex({ root }: Volume): void {
+  indexIn(root).beginSync()();
+}
+
+function indexIn(root: Directory): IndexContent {
+  return directories(root).find(({ index }) => index !== undefined)!.index!;
+}
+
+function directories(directory: Directory): Directory[] {
+  const inner = [...directory.names.values()].filter((each) => each instanceof Directory);
+  return [directory, ...inner.flatMap(directories)];
+}
+
+/** Copies of the pages of the batch log that hold data, oldest first. */
+function logPages(root: Directory): Page[] {
+  const named = directories(root).flatMap(({ names }) => [...names]);
+  const zeros = Buffer.alloc(PAGE);
+  return named.flatMap(([name, file]) => {
+    if (!(file instanceof File) || !name.endsWith('.log')) return [];
+    const content = file.content();
+    const offsets = Array.from({ length: Math.floor(content.length / PAGE) }, (_, page) => page * PAGE);
+    const pages = offsets.map((offset) => ({ file, offset, bytes: content.subarray(offset, offset + PAGE) }));
+    return pages.filter(({ bytes }) => !bytes.equals(zeros));
+  });
+}
+
+function store({ file, offset, bytes }: Page): void {
+  file.write([bytes], offset, PAGE);
+  file.beginSync()();
+}
+
+function flipBit(bytes: Buffer, random: Random): Buffer {
+  bytes[random.below(bytes.length)]! ^= 1 << random.below(8);
+  return bytes;
+}

@@ -1,0 +1,231 @@
+/** Owns the kinds of random runs, and the plan that a seed stands for: machines, workloads and faults. */
+import type { CheckpointPolicy } from '../../src/raft/index.ts';
+import type { StreamConfig } from '../../src/stream/index.ts';
+import type { DrillName } from './drills.ts';
+import { MACHINE_FAULTS } from './faults.ts';
+import { OPERATIONS } from './operations.ts';
+import { Random } from './random.ts';
+import { bucket } from './workloads/bucket.ts';
+import { consumers } from './workloads/consumers.ts';
+import { coreMessages } from './workloads/core-messages.ts';
+import { devices } from './workloads/devices.ts';
+import { deadLetters, jobQueue } from './workloads/job-queue.ts';
+import { drawJobSettings } from './workloads/modelled/consumer-plan.ts';
+import { drawScheduling, drawStream, type ModelPlan, NO_MODELS } from './workloads/modelled/stream-plan.ts';
+import { drawTakers } from './workloads/modelled/taker-plan.ts';
+import { newStream, passingStreams } from './workloads/new-streams.ts';
+import { observer } from './workloads/observer.ts';
+import { replicaReads } from './workloads/replica-reads.ts';
+import { streams } from './workloads/streams.ts';
+import { workers } from './workloads/workers.ts';
+
+const MIXED_WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, passingStreams };
+export const WORKLOADS = { ...MIXED_WORKLOADS, newStream, observer, devices, workers, deadLetters, replicaReads };
+export const FAULTS = { ...MACHINE_FAULTS, ...OPERATIONS };
+
+type WorkloadName = keyof typeof WORKLOADS;
+export type FaultName = keyof typeof FAULTS;
+
+export interface Plan extends ModelPlan {
+  readonly seed: number;
+  readonly nodes: number;
+  /** Mean delay of the network, and mean duration of a sync, without faults. */
+  readonly delayMs: number;
+  readonly syncMs: number;
+  /** Undefined: the policy of production. See `Inspector.attach`. */
+  readonly checkpoints?: Partial<CheckpointPolicy>;
+  readonly workloads: readonly WorkloadName[];
+  /** Undefined: the run has no clients that time a change of leader. */
+  readonly drills?: readonly DrillName[];
+  /** Each storm draws from these. A name that is listed twice is twice as likely. */
+  readonly faults: readonly FaultName[];
+  /** Factor for the duration of each fault, and for the pause before it. */
+  readonly faultScale: number;
+  /** New storms begin for this long. */
+  readonly durationMs: number;
+}
+
+const SEEDS_PER_DEVICE_RUN = 7;
+const FIRST_DEVICE_SEED = 5;
+const SEEDS_PER_WORKER_RUN = 3;
+/**
+ * Largest relative error d of a clock for which leases are safe. A lease lasts 4/5 of the time in which followers elect
+ * no other leader, and (1 - d) / (1 + d) = 4/5 for d = 1/9.
+ */
+const LEASE_CLOCK_DRIFT = 1 / 9;
+const TWO_HOURS_MS = 7_200_000;
+
+/** The faults under which clients are held to their deadlines. */
+const IN_SERVICE: readonly FaultName[] = [
+  ...(['crash', 'powerCut', 'blackout', 'crashLoop', 'plannedStop', 'freeze', 'slowDisk', 'fullDisk'] as const),
+  ...(['partition', 'cutPair', 'oneWayCut', 'delay', 'thinLink', 'clockJump'] as const),
+  ...(['newDisks', 'moveLeaders', 'moveMetaLeader', 'rescale', 'replaceReplica', 'removeNode'] as const),
+];
+const ENDING_PROCESSES: readonly FaultName[] = ['crash', 'powerCut', 'blackout', 'blackoutAfterElection', 'failedSync'];
+const ROUGH: readonly FaultName[] = [
+  ...ENDING_PROCESSES,
+  ...(['damage', 'slowDisk', 'clockLeap', 'badFrames', 'partition', 'oneWayCut', 'moveLeaders'] as const),
+];
+/** After these, a deposed leader may not know yet that it is deposed. */
+const ISOLATING: readonly FaultName[] = ['partition', 'oneWayCut', 'badFrames', 'crash', 'moveLeaders', 'clockLeap'];
+/** Lack of processor time, and faults with similar symptoms. */
+const STARVING: readonly FaultName[] = ['freeze', 'freezeAll', 'scarceTime', 'scarceTime', 'slowDisk'];
+/** These can leave a stream without a leader when a message becomes due. */
+const LEADERLESS: readonly FaultName[] = ['crash', 'blackout', 'partition', 'moveLeaders', 'freeze'];
+const BESIDE_MEMORY_LOSS: readonly FaultName[] = ['crash', 'partition', 'badFrames', 'slowDisk'];
+
+type Draw = (random: Random, seed: number) => Plan;
+
+/** A few workloads meet a few kinds of faults. That keeps a run cheap, and makes it repeat the same fault. */
+const clients: Draw = (random, seed) => {
+  const some = <T>(items: readonly T[], from: number, to: number): T[] =>
+    random.shuffled(items).slice(0, random.integer(from, to + 1));
+  const failure = random.pick<DrillName>(['stop', 'kill', 'powerCut', 'freeze', 'blackHole']);
+  const workloads = some(Object.keys(MIXED_WORKLOADS) as WorkloadName[], 1, 3);
+  if (seed % SEEDS_PER_DEVICE_RUN === FIRST_DEVICE_SEED) workloads.push('devices');
+  if (seed % SEEDS_PER_WORKER_RUN === 0) workloads.push('workers');
+  return {
+    ...NO_MODELS,
+    seed,
+    nodes: random.chance(0.25) ? 5 : 3,
+    delayMs: random.pick([0.1, 0.5, 4]),
+    syncMs: random.pick([0.3, 2, 8]),
+    workloads: ['newStream', 'observer', ...workloads],
+    // After a node has failed, the others are more patient with it for a while. So only one failure is timed.
+    drills: random.pick<DrillName[]>([[], [], ['stepDown'], [failure], ['stepDown', 'stepDown', failure]]),
+    faults: some(IN_SERVICE, 2, 5),
+    faultScale: 1,
+    durationMs: random.pick([1, 6000, 12_000]),
+  };
+};
+
+function onlyWith(workload: WorkloadName): Draw {
+  return (random, seed) => ({ ...clients(random, seed), workloads: ['newStream', 'observer', workload] });
+}
+
+/** Short, dense faults hit one or two busy streams, which are compared with their models after every entry. */
+const models: Draw = (random, seed) => {
+  const nodes = random.chance(0.85) ? 3 : 5;
+  return {
+    ...NO_MODELS,
+    seed,
+    nodes,
+    delayMs: 1,
+    syncMs: random.pick([1, 12]),
+    checkpoints: random.pick([
+      { afterEntries: 10, trailingEntries: 2, packBytes: 2048 },
+      { afterEntries: 60, trailingEntries: 10, packBytes: 8192 },
+      {},
+    ]),
+    workloads: [],
+    streams: Array.from({ length: random.chance(0.7) ? 1 : 2 }, (_, at) => drawStream(random, `S${at}`, nodes)),
+    faults: ROUGH.filter(() => random.chance(0.5)),
+    faultScale: random.pick([0.1, 0.3]),
+    durationMs: 1500,
+  };
+};
+
+/** Returns a kind of run that changes the plans of another one. */
+function like(base: Draw, change: (plan: Plan, random: Random) => Partial<Plan>): Draw {
+  return (random, seed) => {
+    const plan = base(random, seed);
+    return { ...plan, ...change(plan, random) };
+  };
+}
+
+function changed(plan: Plan, change: (config: StreamConfig) => Partial<StreamConfig>): StreamConfig[] {
+  return plan.streams.map((config) => ({ ...config, ...change(config) }));
+}
+
+/** Five nodes, with streams on some of them. All are file streams, because a single replica may restart. */
+function onTheMove(plan: Plan, random: Random): Partial<Plan> {
+  const others: FaultName[] = [...plan.faults, 'freeze', 'removeNode'];
+  return {
+    nodes: 5,
+    streams: changed(plan, () => ({ storage: 'file', numReplicas: random.pick([1, 3]) })),
+    faults: [...others, ...others.map(() => 'reshuffle' as const)],
+  };
+}
+
+const moving = like(models, onTheMove);
+
+const taking = like(models, (plan, random) => {
+  const origins = changed(plan, () => ({ retention: 'limits' }));
+  return { streams: [...origins, ...drawTakers(random, origins, plan.nodes)], durationMs: 3000 };
+});
+
+const drifting = like(models, () => ({ clockDrift: LEASE_CLOCK_DRIFT, faults: ISOLATING }));
+
+const starved = like(models, (_plan, random) => ({
+  faults: random.chance(0.5) ? STARVING : [...STARVING, ...ISOLATING],
+  durationMs: 4000,
+}));
+
+/** In some runs the clocks are wrong at first, as on machines that boot before their time service. */
+const timing = like(models, (plan, random) => ({
+  streams: plan.streams.map((config) => drawScheduling(random, config)),
+  hasDailyJobs: true,
+  clocksBehindMs: random.pick([0, TWO_HOURS_MS]),
+  faults: LEADERLESS,
+}));
+
+const blackouts = like(models, (plan, random) => ({
+  streams: changed(plan, ({ retention }) => ({
+    storage: 'memory',
+    retention: random.pick([retention, 'workqueue', 'interest'] as const),
+  })),
+  mayLoseMemory: true,
+  faults: ['blackout', 'blackout', ...BESIDE_MEMORY_LOSS],
+  durationMs: 3000,
+}));
+
+/** Some runs are long enough for the streams to recover between two losses. */
+const survivors = like(blackouts, (_plan, random) => ({
+  faults: ['majorityLoss', 'moveLeaders', ...BESIDE_MEMORY_LOSS, ...(random.chance(0.2) ? ['blackout' as const] : [])],
+  ...(random.chance(0.3) && { durationMs: 15_000, faultScale: 1 }),
+}));
+
+const anyModels: Draw = (random, seed) =>
+  random.pick([models, models, moving, drifting, starved, survivors])(random, seed);
+
+/** One stream with frequent changes of its leader. A work queue allows no consumer without acks. */
+const replays = like(models, (plan) => ({
+  streams: changed(plan, ({ retention }) => (retention === 'workqueue' ? { retention: 'interest' } : {})).slice(0, 1),
+  hasReplays: true,
+  faults: LEADERLESS,
+}));
+
+const KINDS = {
+  clients,
+  devices: onlyWith('devices'),
+  workers: onlyWith('workers'),
+  models,
+  moving,
+  taking,
+  takingMoving: like(taking, onTheMove),
+  drifting,
+  starved,
+  timing,
+  blackouts,
+  survivors,
+  reading: like(anyModels, ({ faults }) => ({ workloads: ['replicaReads'], faults: [...faults, 'frozenLeader'] })),
+  jobs: like(anyModels, (_plan, random) => ({ jobs: drawJobSettings(random) })),
+  replays,
+  // The search for an earlier copy of a dead letter allows for clocks that differ by seconds, not by hours.
+  deadLetters: like(models, ({ faults }) => ({
+    streams: [],
+    workloads: ['deadLetters'],
+    faults: ['crash', 'freeze', ...faults.filter((name) => name !== 'clockLeap')],
+  })),
+} satisfies Record<string, Draw>;
+
+export type PlanKind = keyof typeof KINDS;
+export const PLAN_KINDS = Object.keys(KINDS) as PlanKind[];
+
+/** `changes` replace what the seed has drawn. */
+export function planOf(kind: PlanKind, seed: number, changes: Partial<Plan> = {}): Plan {
+  const plan = { ...KINDS[kind](new Random(~seed).fork(), seed), ...changes };
+  if (plan.mayLoseMemory || plan.streams.every(({ storage }) => storage === 'file')) return plan;
+  // A memory stream keeps its messages only if its nodes restart one at a time.
+  return { ...plan, faults: plan.faults.map((name) => (ENDING_PROCESSES.includes(name) ? 'loneCrash' : name)) };
+}

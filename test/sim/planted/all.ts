@@ -1,0 +1,6 @@
+/** Owns the table of all bugs that are put into the real server, to show that the simulation finds them. */
+import { CLUSTER_BUGS } from './cluster-bugs.ts';
+import { CONSUMER_BUGS } from './consumer-bugs.ts';
+import { STREAM_BUGS } from './stream-bugs.ts';
+
+export const PLANTED_BUGS = { ...CLUSTER_BUGS, ...STREAM_BUGS, ...CONSUMER_BUGS };

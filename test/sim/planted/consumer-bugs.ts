@@ -1,0 +1,225 @@
+/** Owns the planted bugs of consumers, job queues, dead letters and MQTT sessions. */
+import type { TimestampUs } from '../../../src/base/brand.ts';
+import { WorkerWatch } from '../../../src/consumer/acks/worker-watch.ts';
+import { Dispatcher } from '../../../src/consumer/core/dispatcher.ts';
+import type { DeadLetterPort, DeadLetterResult, JobSettings } from '../../../src/consumer/index.ts';
+import { ProgressRecorder } from '../../../src/consumer/leader/progress-recorder.ts';
+import { KeyQueues } from '../../../src/consumer/order/key-queues.ts';
+import { JobState } from '../../../src/consumer/state/job-state.ts';
+import { Ledger } from '../../../src/consumer/state/ledger.ts';
+import { ProgressLog } from '../../../src/consumer/state/progress-log.ts';
+import { RouterOutlet } from '../../../src/jetstream/consume/consumer-outlet.ts';
+import { DeadLetterRoute } from '../../../src/jetstream/consume/dead-letter-route.ts';
+import { PullCarrier } from '../../../src/jetstream/consume/pull-carrier.ts';
+import { Dispatch } from '../../../src/mqtt/publish/dispatch.ts';
+import { Consumers } from '../../../src/mqtt/store/consumers.ts';
+import { HeldMessages } from '../../../src/mqtt/store/held-messages.ts';
+import { faulty, type Faulty, sound } from '../faulty.ts';
+import type { Plan } from '../plan.ts';
+import type { PlantedBug } from './planted-bug.ts';
+
+const answerWhenRecorded = sound(ProgressRecorder, 'answerWhenRecorded');
+const checkWorkers = sound(WorkerWatch, 'check');
+const portFor = sound(DeadLetterRoute, 'portFor');
+const NEVER_US = Number.MAX_SAFE_INTEGER as TimestampUs;
+
+const SENDS_AT_ONCE = faulty(Dispatcher, {
+  get recordsFirst() {
+    return false;
+  },
+});
+const SHARED_KEY = faulty(KeyQueues, { isBusy: () => false });
+const BY_SUBJECT = { order: { by: { kind: 'subject' }, window: 1000 } } as const;
+/** Slow disks keep dead letters in flight for long, and the leaders of both streams fail meanwhile. */
+const LETTERS_IN_FLIGHT: Partial<Plan> = { faults: ['crash', 'frozenLeader'], syncMs: 30, durationMs: 5000 };
+
+/** These bugs show without faults. */
+function withJobs(jobs: Partial<JobSettings>): Pick<PlantedBug, 'kind' | 'plan'> {
+  const settings = { nakDelaysMs: [], maxDelayed: 0, releaseAfterDisconnectMs: 0, ...jobs };
+  return { kind: 'models', plan: { faults: [], jobs: settings } };
+}
+
+function withDeadLetterPort(change: (port: DeadLetterPort) => DeadLetterPort): Faulty {
+  return faulty(DeadLetterRoute, {
+    portFor(account) {
+      return change(portFor.call(this, account));
+    },
+  });
+}
+
+function takingAsStored(kind: DeadLetterResult['kind']): Faulty {
+  return withDeadLetterPort((port) => ({
+    store: async (batch) => (await port.store(batch)).map((each) => (each.kind === kind ? { kind: 'stored' } : each)),
+  }));
+}
+
+export const CONSUMER_BUGS = {
+  rashAck: {
+    what: 'a double ack is answered before it is on record',
+    changes: [
+      faulty(ProgressRecorder, {
+        answerWhenRecorded(consumer, reply) {
+          answerWhenRecorded.call(this, { ...consumer, log: new ProgressLog() }, reply);
+        },
+      }),
+    ],
+    symptom: /the ack of \d+ was confirmed, and the log does not say so/,
+    kind: 'models',
+    plan: { faults: [] },
+    seed: 1,
+  },
+  unrecordedDelivery: {
+    what: 'a consumer without acks sends a message before its delivery is recorded',
+    changes: [SENDS_AT_ONCE],
+    symptom: /came before it was in the log/,
+    kind: 'replays',
+    seed: 1,
+  },
+  droppedPulls: {
+    what: 'a change of leader drops the open pull requests',
+    changes: [faulty(PullCarrier, { carry: () => undefined }), faulty(RouterOutlet, { status: () => true })],
+    symptom: /a default consume\(\) on .* has no delivery/,
+    kind: 'clients',
+    plan: { workloads: [], drills: ['stepDown'] },
+    seed: 1,
+  },
+
+  unrecordedJob: {
+    what: 'a job is sent before the ack ahead of it is committed',
+    changes: [SENDS_AT_ONCE],
+    symptom: /came as attempt \d+, and the log says|the log has not ended \d+ of the same key/,
+    ...withJobs(BY_SUBJECT),
+    seed: 1,
+  },
+  sharedKeyInLog: {
+    what: 'a second message of a key is recorded as delivered while the first is out',
+    changes: [SHARED_KEY],
+    symptom: /is delivered before \d+ of the same key has ended/,
+    ...withJobs(BY_SUBJECT),
+    seed: 1,
+  },
+  sharedKey: {
+    what: 'a worker gets a job while another one of its key is out',
+    changes: [SHARED_KEY],
+    symptom: /began before \S+ of the same key/,
+    kind: 'clients',
+    plan: { workloads: ['jobQueue'], drills: [], faults: [], durationMs: 5000 },
+    seed: 1,
+  },
+  overlookedDeferrals: {
+    what: 'retention and removals overlook deferred messages',
+    changes: [faulty(JobState, { has: () => false })],
+    symptom: /consumers are .*"deferred":\[\d.*, and should be/,
+    ...withJobs(BY_SUBJECT),
+    seed: 1,
+  },
+  hastyNak: {
+    what: 'a nak does not wait for its delay',
+    changes: [
+      faulty(Ledger, {
+        delay(seq) {
+          this.redelivery.push(seq);
+        },
+      }),
+    ],
+    symptom: /came again [\d.]+ ms early/,
+    ...withJobs({ nakDelaysMs: [150] }),
+    seed: 1,
+  },
+  liftedLimit: {
+    what: 'a delayed message lifts the limit of pending acks',
+    changes: [
+      faulty(Ledger, {
+        get full() {
+          return this.room <= 0 && (this.state.jobs?.delayed.size ?? 0) === 0;
+        },
+      }),
+    ],
+    symptom: /\d+ are pending|\d+ wait for acks/,
+    ...withJobs({ nakDelaysMs: [500], maxDelayed: 1 }),
+    seed: 1,
+  },
+  earlyRelease: {
+    what: "a worker's messages are released before their time",
+    changes: [
+      faulty(WorkerWatch, {
+        check() {
+          checkWorkers.call(this);
+          this.release(Infinity);
+        },
+      }),
+    ],
+    symptom: /came again [\d.]+ ms early/,
+    ...withJobs({ releaseAfterDisconnectMs: 1000 }),
+    seed: 2,
+  },
+  noRelease: {
+    what: "a worker's messages are never released",
+    changes: [
+      faulty(WorkerWatch, {
+        get dueMs() {
+          return Infinity;
+        },
+      }),
+    ],
+    symptom: /stays with a worker that is gone/,
+    ...withJobs({ releaseAfterDisconnectMs: 50 }),
+    seed: 1,
+  },
+
+  refusedLetter: {
+    what: 'a refused dead letter ends its message',
+    changes: [takingAsStored('refused')],
+    symptom: /neither done nor a dead letter/,
+    kind: 'deadLetters',
+    plan: { faults: [] },
+    seed: 2,
+  },
+  unansweredLetter: {
+    what: 'a dead letter without an answer ends its message',
+    changes: [takingAsStored('unknown')],
+    symptom: /neither done nor a dead letter/,
+    kind: 'deadLetters',
+    plan: LETTERS_IN_FLIGHT,
+    seed: 4,
+  },
+  repeatedLetter: {
+    what: 'a repeated dead letter relies on the duplicate window alone',
+    changes: [withDeadLetterPort((port) => ({ store: (batch) => port.store({ ...batch, sinceUs: NEVER_US }) }))],
+    symptom: /two dead letters/,
+    kind: 'deadLetters',
+    plan: LETTERS_IN_FLIGHT,
+    seed: 1,
+  },
+
+  forgottenQueue: {
+    what: 'a resumed session starts at the newest message',
+    changes: [
+      faulty(Consumers, {
+        async confirmSession(record, window) {
+          await this.remove(this.nameOf(record.key));
+          return this.putSession(record, window);
+        },
+      }),
+    ],
+    symptom: /got message \d+ of \S+ after|messages of data/,
+    kind: 'devices',
+    plan: { drills: [], faults: [], durationMs: 8000 },
+    seed: 1,
+  },
+  repeatedRelease: {
+    what: 'a released message of QoS 2 stays held, and is published again with the next use of its packet id',
+    changes: [
+      faulty(HeldMessages, { remove: () => Promise.resolve() }),
+      faulty(Dispatch, {
+        publishOnce(message, author) {
+          return this.published(message, author);
+        },
+      }),
+    ],
+    symptom: /got message \d+ of \S+ twice/,
+    kind: 'devices',
+    plan: { drills: [], faults: [], durationMs: 8000 },
+    seed: 1,
+  },
+} satisfies Record<string, PlantedBug>;

@@ -1,0 +1,39 @@
+/** Owns what a planted bug is, and the search for a run that shows its symptom. */
+import assert from 'node:assert/strict';
+import { test } from '../../harness/computing-test.ts';
+import { type Faulty, withAllFaulty } from '../faulty.ts';
+import type { History } from '../history.ts';
+import type { Plan } from '../plan.ts';
+import { type Kind, simulate } from '../simulation.ts';
+
+/** Most seeds that may pass before one must show the symptom. */
+const LUCKY_SEEDS = 60;
+
+export interface PlantedBug {
+  readonly what: string;
+  readonly changes: readonly Faulty[];
+  /** The violation that it causes. No other one counts as finding it. */
+  readonly symptom: RegExp;
+  /** The runs that find it: their kind, and changes of their plans that make the symptom likely. */
+  readonly kind: Kind;
+  readonly plan?: Partial<Plan>;
+  /** A seed that is known to find it. */
+  readonly seed: number;
+}
+
+export function symptomIn({ violations }: History, { symptom }: PlantedBug): string | undefined {
+  return violations.find((violation) => symptom.test(violation));
+}
+
+/** Declares a test that tries the known seed. A change of the server changes all runs, so it then tries others. */
+export function testFound(bug: PlantedBug): void {
+  const search = async (): Promise<void> => {
+    for (const seed of new Set([bug.seed, ...Array.from({ length: LUCKY_SEEDS }, (_, at) => at + 1)])) {
+      if (symptomIn(await simulate(bug.kind, seed, { changes: bug.plan }), bug) === undefined) continue;
+      if (seed !== bug.seed) console.log(`To save time, give "seed: ${seed}" to the planted bug "${bug.what}".`);
+      return;
+    }
+    assert.fail(`no run has shown ${String(bug.symptom)}`);
+  };
+  test(`the simulation finds a planted bug: ${bug.what}`, () => withAllFaulty(bug.changes, search));
+}

@@ -1,0 +1,11 @@
+/** Tests more seeds of the runs in which clients outlast faults, and in which nodes lose their memory or their disks. */
+import { seedsFrom, testReplay, testRuns } from './runs.ts';
+
+testRuns({
+  clients: [1, 3, 4, 6, 7],
+  blackouts: seedsFrom(2, 24),
+  survivors: [2, 3, 4],
+  deadLetters: [2],
+  disasters: [1, 3, 4, 13, 17, 250],
+});
+testReplay('clients', 2);

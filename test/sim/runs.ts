@@ -1,0 +1,57 @@
+/** Owns the tests of random runs, which both tiers declare with seeds of their own. */
+import assert from 'node:assert/strict';
+import { test } from '../harness/computing-test.ts';
+import { assertNoViolation } from './scenario.ts';
+import { type Kind, simulate } from './simulation.ts';
+
+/** The promise of each kind of run, and the counts that show that its runs put it to the test. */
+const PROMISES: Readonly<Record<Kind, readonly [promise: string, ...counts: string[]]>> = {
+  clients: ['servers keep their promises to clients under faults', 'publishes done'],
+  devices: ['MQTT devices keep their sessions and messages', 'MQTT publishes of QoS 2'],
+  workers: ['no worker waits for its ack wait', 'workers that never waited'],
+  models: ['replicas agree with their models, and recover without help', 'modelled publishes', 'modelled deliveries'],
+  moving: ['streams change their members without losing acknowledged messages', 'calls of UPDATE'],
+  taking: ['mirrors and sources have each message once and in order', 'modelled publishes'],
+  takingMoving: ['mirrors and sources have each message once and in order while they move', 'fault reshuffle'],
+  drifting: ['no lease outlives its leader if clocks run at different speeds', 'modelled publishes'],
+  starved: ['a cluster with too little processor time keeps its guarantees', 'fault scarceTime'],
+  timing: ['jobs run after clocks were corrected, even if they became due without a leader', 'modelled publishes'],
+  blackouts: ['memory streams restart with their durable consumers, and serve them', 'memory streams begun again'],
+  survivors: ['memory streams begin again after most of their nodes restarted', 'memory streams begun again'],
+  reading: ['no replica answers a linearizable read with an old state', 'gets at followers'],
+  jobs: ['job queues keep the order of their keys and the times of their retries', 'modelled deliveries'],
+  replays: ['a busy consumer without acks delivers no message twice', 'modelled deliveries'],
+  deadLetters: ['every job is done or has exactly one dead letter', 'dead letters'],
+  disasters: ['data that still exists comes back'],
+};
+
+/** Declares a test for each kind. Its seeds together must reach the counts of the kind, and `moreCounts`. */
+export function testRuns(seeds: Partial<Record<Kind, readonly number[]>>, moreCounts: readonly string[] = []): void {
+  for (const [kind, ofKind] of Object.entries(seeds) as [Kind, readonly number[]][]) {
+    const [promise, ...counts] = PROMISES[kind];
+    test(`${promise} (--${kind})`, async () => {
+      const reached = new Set<string>();
+      for (const seed of ofKind) {
+        const history = await simulate(kind, seed);
+        assertNoViolation(history, `npm run sim -- --seeds 1 --from ${seed} --${kind} --verbose`);
+        for (const what of history.counts.keys()) reached.add(what);
+      }
+      for (const what of [...counts, ...moreCounts]) assert.ok(reached.has(what), `no run has counted "${what}"`);
+    });
+  }
+}
+
+export function seedsFrom(first: number, count: number): number[] {
+  return Array.from({ length: count }, (_, at) => first + at);
+}
+
+/** Declares a test that two runs have the same log, and the same bytes for each client at the same times. */
+export function testReplay(kind: Kind, seed: number): void {
+  test(`a seed replays exactly (--${kind})`, async () => {
+    const [first, second] = [await simulate(kind, seed), await simulate(kind, seed)];
+    assertNoViolation(first);
+    assert.deepEqual(second.lines(), first.lines());
+    assert.equal(second.digest, first.digest);
+    assert.ok((first.counts.get('modelled publishes') ?? Infinity) > 20);
+  });
+}

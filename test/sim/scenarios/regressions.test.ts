@@ -1,0 +1,271 @@
+/** Tests sequences in which random runs have found defects. Each test also shows that it has reached its branch. */
+import assert from 'node:assert/strict';
+import type { NodeId } from '../../../src/base/brand.ts';
+import { StorageError } from '../../../src/base/errors.ts';
+import { Handle } from '../../../src/raft/group/group-handle.ts';
+import { MemoryLoss } from '../../../src/raft/group/repair/memory-loss.ts';
+import { ColdRecords, GroupStorage } from '../../../src/storage/index.ts';
+import { api, settledMembers } from '../clients/jetstream.ts';
+import { faulty, sound, withAllFaulty, withFaulty } from '../faulty.ts';
+import type { Replica } from '../inspector.ts';
+import { NO_FRAME_FAULTS } from '../machine/frame-faults.ts';
+import { contentOf, createStream, publishAll, scenario } from '../scenario.ts';
+import type { ServerNode } from '../server-node.ts';
+import type { Stage } from '../stage.ts';
+import { PublishHistory } from '../workloads/publish-history.ts';
+
+const INSPECTED = { nodes: 3, inspected: {} };
+/** A follower that misses a few entries needs a checkpoint. */
+const SHORT_LOGS = { nodes: 3, inspected: { afterEntries: 10, trailingEntries: 2 } };
+const HOUR_MS = 3_600_000;
+
+interface Cast {
+  readonly leader: ServerNode;
+  readonly follower: ServerNode;
+  readonly third: ServerNode;
+  readonly publish: (messages: number) => Promise<void>;
+}
+
+/** Creates the stream S on all nodes. Its leader also leads the catalogue, and has the administrator's connection. */
+async function castOf(stage: Stage, config: object = {}): Promise<Cast> {
+  const { world, operator } = stage;
+  const [leader, follower, third] = [
+    operator.admin.node,
+    ...world.nodes.filter((node) => node !== operator.admin.node),
+  ];
+  await createStream(stage, 'S', { num_replicas: world.nodes.length, ...config });
+  await api(operator.system, 'META.LEADER.STEPDOWN', { placement: { preferred: leader.name } });
+  await lead(stage, leader);
+  const history = new PublishHistory(stage, 'S');
+  const publish = (messages: number) => publishAll(stage, history, { messages, inFlight: 1 });
+  return { leader, follower: follower!, third: third!, publish };
+}
+
+async function lead(stage: Stage, { name }: ServerNode): Promise<void> {
+  const { admin } = stage.operator;
+  await stage.eventually(`${name} leads S`, async () => {
+    if ((await settledMembers(admin, 'S'))?.[0] === name) return true;
+    await api(admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: name } });
+    return false;
+  });
+}
+
+function replicaOn({ inspector }: Stage, { name }: ServerNode): Replica {
+  return inspector.replicasOf('S').find(({ node }) => node === name)!;
+}
+
+/** The node gets no frames of Raft until the returned function is called. Its links stay up. */
+function deafen({ world }: Stage, { name }: ServerNode): () => void {
+  Object.assign(world.network.frameFaults, { receiver: name, lossChance: 1, maxDelayMs: 1 });
+  return () => Object.assign(world.network.frameFaults, NO_FRAME_FAULTS);
+}
+
+/** Publishes while the follower hears nothing, until the leader's log no longer reaches it. */
+async function leaveBehind(stage: Stage, { follower, publish }: Cast): Promise<void> {
+  const mend = deafen(stage, follower);
+  await publish(40);
+  await stage.world.sleep(2000);
+  mend();
+}
+
+scenario('a follower reports the position of a checkpoint only when it has its state', SHORT_LOGS, async (stage) => {
+  const restores: { readonly index: number; readonly reported: number }[] = [];
+  stage.inspector.watch('S', () => ({
+    restored: ({ handle }, index) => restores.push({ index, reported: handle.status.lastApplied }),
+  }));
+  const cast = await castOf(stage);
+  await leaveBehind(stage, cast);
+  const { index, reported } = await stage.eventually('the follower has got a checkpoint', () => restores[0]);
+  assert.ok(reported < index, `it reported ${reported} while it restored ${index}`);
+  await lead(stage, cast.follower);
+  await contentOf(stage, 'S', 40);
+});
+
+scenario('a record that no replica can read does not keep a checkpoint from being sent', SHORT_LOGS, async (stage) => {
+  const cast = await castOf(stage);
+  const { id, status } = replicaOn(stage, cast.leader).handle;
+  const damagedIndex = status.lastApplied + 5;
+  const readRecord = sound(Handle, 'readRecord');
+  const unreadable = faulty(Handle, {
+    readRecord(index) {
+      const isDamaged = this.id === id && index === damagedIndex;
+      return isDamaged
+        ? Promise.reject(new StorageError('STORAGE_CORRUPT', 'a bit flipped'))
+        : readRecord.call(this, index);
+    },
+  });
+  const scan = sound(ColdRecords, 'scan');
+  const unlisted = faulty(ColdRecords, {
+    async *scan(...range) {
+      for await (const found of scan.apply(this, range))
+        yield typeof found !== 'number' && found.index === damagedIndex ? found.index : found;
+    },
+  });
+  for (const node of stage.world.nodes) node.isDamaged = true;
+  await withAllFaulty([unreadable, unlisted], async () => {
+    await leaveBehind(stage, cast);
+    await stage.eventually('a transfer fails', () => cast.leader.logged.has('snapshot.unreadable'));
+    await stage.eventually(
+      'the next one succeeds',
+      () => replicaOn(stage, cast.follower).instance.state().lastSeq === 40,
+    );
+  });
+});
+
+scenario(
+  'a follower refuses a checkpoint whose stored entries a late append has deleted',
+  SHORT_LOGS,
+  async (stage) => {
+    const { world } = stage;
+    const cast = await castOf(stage);
+    const append = sound(GroupStorage, 'append');
+    let lateAppends = 0;
+    const counting = faulty(GroupStorage, {
+      append(batch, entries) {
+        if (this.staged !== undefined) lateAppends++;
+        append.call(this, batch, entries);
+      },
+    });
+    await withFaulty(counting, async () => {
+      // Two messages keep the follower's disk busy. The third waits for them, and so will the chunks.
+      cast.follower.volume.syncMs = 10_000;
+      for (let count = 0; count < 3; count++) {
+        await cast.publish(1);
+        await world.sleep(200);
+      }
+      cast.follower.volume.syncMs = 1;
+      await leaveBehind(stage, cast);
+      await lead(stage, cast.follower);
+    });
+    assert.equal(lateAppends, 1);
+    await contentOf(stage, 'S', 43);
+  },
+);
+
+scenario('a follower learns of its lost writes from a peer that got none of its promises', INSPECTED, async (stage) => {
+  const { world } = stage;
+  const { leader, follower, third, publish } = await castOf(stage);
+  await world.sleep(2000);
+  const earlier = follower.volume.copy();
+  await publish(3);
+  await world.sleep(500);
+  for (const node of [leader, follower]) node.cutPower();
+  follower.volume = earlier;
+  const informers: unknown[] = [];
+  follower.onLog = (event, { peer }) => event === 'node.amnesia' && informers.push(peer);
+  follower.start();
+  await world.sleep(2000);
+  assert.deepEqual(informers, [third.name]);
+  leader.start();
+  await contentOf(stage, 'S', 3);
+});
+
+scenario('messages expire under a leader whose clock is hours behind the log', INSPECTED, async (stage) => {
+  const { follower, publish } = await castOf(stage, { max_age: 1e9 });
+  follower.setClock(-2 * HOUR_MS);
+  await publish(3);
+  await lead(stage, follower);
+  const { instance, process } = replicaOn(stage, follower);
+  const { messages, lastTimestampUs } = instance.state();
+  assert.equal(messages, 3);
+  assert.ok(lastTimestampUs - process.wallUs() > 1000 * HOUR_MS);
+  await stage.world.within(2000, 'the messages expire', () => instance.state().messages === 0);
+});
+
+scenario('a new leader refuses a purge until it has applied all that was acknowledged', INSPECTED, async (stage) => {
+  const { world } = stage;
+  const { leader, publish } = await castOf(stage);
+  await publish(3);
+  for (const node of world.nodes) node.volume.syncMs = 20;
+  leader.kill();
+  const elected = (): Replica | undefined =>
+    stage.inspector.replicasOf('S').find(({ handle }) => handle.status.role === 'leader');
+  const { instance } = await world.within(5000, 'another node leads', elected, 1);
+  const purge = { op: 'purge', filter: undefined, seq: undefined, keep: undefined } as const;
+  await assert.rejects(instance.execute(purge), /not ready yet/);
+  await stage.eventually('it is ready', () => instance.status.ready);
+  assert.deepEqual(await instance.execute(purge), { kind: 'done', purged: 3 });
+});
+
+scenario(
+  'a leader with an outdated catalogue does not take a group back to its former members',
+  INSPECTED,
+  async (stage) => {
+    const { world, operator } = stage;
+    const { leader } = await castOf(stage);
+    assert.ok(await api(operator.admin, 'STREAM.UPDATE.S', { name: 'S', num_replicas: 1 }));
+    await stage.eventually('S has one replica', () => stage.inspector.replicasOf('S').length === 1);
+    const { handle } = replicaOn(stage, leader);
+    const former = { voters: world.nodes.map(({ name }) => name as NodeId), learners: [], generation: 0 };
+    await assert.rejects(handle.changeMembership(former));
+    assert.deepEqual([handle.status.voters, handle.status.learners], [[leader.name], []]);
+  },
+);
+
+async function expectConsumers(stage: Stage, names: readonly string[]): Promise<void> {
+  await stage.healthy();
+  for (const node of stage.world.nodes) {
+    await lead(stage, node);
+    const known = await api<{ consumers: string[] }>(stage.operator.admin, 'CONSUMER.NAMES.S');
+    assert.deepEqual(known?.consumers, names, node.name);
+  }
+}
+
+scenario('a memory stream keeps its consumers if the reports of their pages come late', { nodes: 3 }, async (stage) => {
+  const { world } = stage;
+  await castOf(stage, { storage: 'memory' });
+  await stage.addConsumer('S.kept', {});
+  let lateReports = 0;
+  const late = faulty(MemoryLoss, {
+    persistentAt() {
+      lateReports++;
+      return [];
+    },
+  });
+  for (const node of world.nodes) node.kill();
+  await withFaulty(late, async () => {
+    for (const node of world.nodes) node.start();
+    await stage.eventually('the members have reported their loss several times', () => lateReports > 30);
+  });
+  assert.ok(world.nodes.every(({ logged }) => !logged.has('group.beginsAgainEmpty')));
+  await expectConsumers(stage, ['kept']);
+});
+
+scenario('a member passes on no pages of a memory stream while it writes newer ones', { nodes: 5 }, async (stage) => {
+  const { world } = stage;
+  const { follower: oldest, third: middle } = await castOf(stage, { storage: 'memory' });
+  for (const [name, next] of [
+    ['a', oldest],
+    ['b', middle],
+    ['c', undefined],
+  ] as const) {
+    await stage.addConsumer(`S.${name}`, {});
+    await world.sleep(200);
+    next?.kill();
+  }
+  for (const node of world.nodes) node.kill();
+  const persistentAt = sound(MemoryLoss, 'persistentAt');
+  const writers = new Set<MemoryLoss>();
+  const answers: unknown[] = [];
+  const watched = faulty(MemoryLoss, {
+    persistentAt(from, notice, group) {
+      // The oldest member can ask only the middle one, whose disk becomes slow when the newest pages reach it.
+      if (from === oldest.name && !writers.has(this)) return [];
+      const actions = persistentAt.call(this, from, notice, group);
+      if (writers.size === 0 && actions[0]?.kind === 'write') {
+        writers.add(this);
+        middle.volume.syncMs = 2000;
+      }
+      if (from !== oldest.name || actions[0]?.kind !== 'run') return actions;
+      answers.push(actions[0].actions[Symbol.asyncIterator]().next());
+      return [];
+    },
+  });
+  await withFaulty(watched, async () => {
+    for (const node of world.nodes) node.start();
+    await stage.eventually('the oldest member has asked the writing one', () => answers.length > 0);
+  });
+  assert.deepEqual(await answers[0], { done: true, value: undefined });
+  middle.volume.syncMs = 1;
+  await expectConsumers(stage, ['a', 'b', 'c']);
+});

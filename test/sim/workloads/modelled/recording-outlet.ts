@@ -1,0 +1,88 @@
+/**
+ * Owns handing the messages of a modelled stream's consumers to their clients, at once and without losses. Messages for
+ * mirrors and sources go to the server's own outlet.
+ */
+import type { DeliveryTarget, Outlet } from '../../../../src/consumer/index.ts';
+import type { Process } from '../../machine/process.ts';
+
+export interface ReceivedMessage {
+  readonly seq: number;
+  readonly payload: string;
+  readonly reply: string;
+  readonly pin?: string | undefined;
+}
+
+export interface ClientInbox {
+  message(to: string, message: ReceivedMessage): void;
+  /** The consumer has sent a flow control request with this reply subject. */
+  flowAsked(subject: string): void;
+  /** The consumer has published an answer to an ack, or an advisory. */
+  published(subject: string): void;
+  /** See `Outlet.watchWorker`. */
+  watchWorker(worker: string, onChange: () => void): DeliveryTarget;
+}
+
+/** Mirrors and sources receive their messages on subjects of the server. */
+function isTaker({ subject }: Pick<DeliveryTarget, 'subject'>): boolean {
+  return subject.startsWith('$JS.');
+}
+
+export class RecordingOutlet implements Outlet {
+  readonly #clients: ClientInbox;
+  readonly #server: Outlet;
+  readonly #process: Process;
+
+  constructor(clients: ClientInbox, server: Outlet, process: Process) {
+    this.#clients = clients;
+    this.#server = server;
+    this.#process = process;
+  }
+
+  /** Undefined once the process has ended. */
+  get #inbox(): ClientInbox | undefined {
+    return this.#process.isAlive ? this.#clients : undefined;
+  }
+
+  openTarget(...[subject, options]: Parameters<Outlet['openTarget']>): DeliveryTarget {
+    if (isTaker({ subject })) return this.#server.openTarget(subject, options);
+    return { subject, interested: true, close: () => undefined };
+  }
+
+  watchWorker(worker: string, onChange: () => void): DeliveryTarget {
+    return this.#clients.watchWorker(worker, () => {
+      this.#process.whenAwake(onChange);
+    });
+  }
+
+  deliver(...delivery: Parameters<Outlet['deliver']>): boolean {
+    const [target, { seq, buffer, payloadStart, end }, reply, replyBytes] = delivery;
+    if (isTaker(target)) return this.#server.deliver(...delivery);
+    const payload = buffer.toString('utf8', payloadStart, end);
+    this.#inbox?.message(target.subject, { seq, payload, reply: reply.toString('utf8', 0, replyBytes) });
+    return true;
+  }
+
+  /** Delivers a message with changed headers, for example with the id of a pinned client. */
+  deliverParts(...delivery: Parameters<Outlet['deliverParts']>): boolean {
+    const [target, { headers, payload, reply }] = delivery;
+    if (isTaker(target)) return this.#server.deliverParts(...delivery);
+    const pin = /\r\nNats-Pin-Id: (\w*)\r\n/.exec(headers.toString())?.[1];
+    this.#inbox?.message(target.subject, { seq: Number(reply.split('.')[5]), payload: payload.toString(), reply, pin });
+    return true;
+  }
+
+  status(target: DeliveryTarget, headers: Buffer, reply?: string): boolean {
+    if (isTaker(target)) return this.#server.status(target, headers, reply);
+    const asked = reply ?? /\r\nNats-Consumer-Stalled: (\S+)\r\n/.exec(headers.toString())?.[1];
+    if (asked !== undefined) this.#inbox?.flowAsked(asked);
+    return true;
+  }
+
+  publish(subject: string): void {
+    this.#inbox?.published(subject);
+  }
+
+  congested(target: DeliveryTarget): boolean {
+    return isTaker(target) && this.#server.congested(target);
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * Owns the workload of linearizable direct gets through every node, beside a busy writer. A get sees every write that any
+ * client knew of when it was sent, and has one answer. After the faults, each node answers them.
+ */
+import type { Client } from '../clients/client.ts';
+import { ATTEMPT_MS, outcomeOf, type PubAck } from '../clients/jetstream.ts';
+import { headerOf } from '../clients/message-reader.ts';
+import { ReadChecker } from '../models/checkers.ts';
+import type { Stage, Workload } from '../stage.ts';
+
+const STREAM = 'COUNTER';
+const GET = `$JS.API.DIRECT.GET.${STREAM}.${STREAM}`;
+
+export const replicaReads: Workload = async (stage) => {
+  const { world, history, random } = stage;
+  const reads = new ReadChecker(history.complainAbout('linearizable gets'));
+  const terms = { allow_direct: true, max_msgs: 1, metadata: { 'millrace.reads': 'linearizable' } };
+  await stage.addStream(STREAM, { ...terms, num_replicas: world.nodes.length });
+  const readers = world.nodes.map((node) => new Reader(stage, stage.client('reader', { node, stays: true }), reads));
+  const write = async ({ client }: Reader): Promise<boolean> => {
+    const outcome = outcomeOf<PubAck>(await client.request(STREAM, '', { timeoutMs: ATTEMPT_MS }));
+    if (outcome.kind === 'done') reads.knows(outcome.value.seq);
+    return outcome.kind === 'done';
+  };
+  await stage.eventually(`${STREAM} has a message`, () => write(random.pick(readers)));
+  const read = (): void => {
+    random.pick(readers).read();
+  };
+  const running = stage.repeat('reading', 15, () => {
+    const writer = random.pick(readers);
+    // The followers are furthest behind just after an acknowledgement.
+    if (random.chance(0.5) && writer.client.isConnected) void write(writer).then(read);
+    else read();
+    return Promise.resolve();
+  });
+
+  return async () => {
+    await running();
+    for (const reader of readers) {
+      const { name } = reader.client.node;
+      const { confirmed } = reader;
+      await stage.eventually(`${name} answers a linearizable get`, () => {
+        reader.read();
+        return reader.confirmed > confirmed;
+      });
+      await stage.eventually(`every get through ${name} has an answer`, () => reader.isServed);
+    }
+  };
+};
+
+class Reader {
+  readonly client: Client;
+  /** The number of gets that were answered with a message. */
+  confirmed = 0;
+  readonly #stage: Stage;
+  readonly #reads: ReadChecker;
+  /** The gets of the present connection that have no answer yet, by their reply subject. */
+  readonly #open = new Map<string, { readonly finish: (seq: number) => void; readonly isLocal: boolean }>();
+  readonly #answered = new Set<string>();
+  #sent = 0;
+
+  constructor(stage: Stage, client: Client, reads: ReadChecker) {
+    const { history } = stage;
+    this.client = client;
+    this.#stage = stage;
+    this.#reads = reads;
+    client.onReconnect(() => {
+      this.#open.clear();
+    });
+    client.subscribe(`${client.name}.*`, (answer) => {
+      const get = this.#open.get(answer.subject);
+      history.check(!this.#answered.has(answer.subject), () => `a get through ${client.node.name} got a second answer`);
+      this.#answered.add(answer.subject);
+      this.#open.delete(answer.subject);
+      if (get === undefined || (answer.status !== 0 && answer.status !== 404)) return;
+      this.confirmed++;
+      get.finish(Number(headerOf(answer, 'Nats-Sequence') ?? 0));
+      if (this.#replica?.handle.status.role === 'follower') history.count('gets at followers');
+    });
+  }
+
+  /** A get that its node has passed on to another one may be lost with that. */
+  get isServed(): boolean {
+    return ![...this.#open.values()].some(({ isLocal }) => isLocal);
+  }
+
+  read(): void {
+    if (!this.client.isConnected) return;
+    const reply = `${this.client.name}.${++this.#sent}`;
+    this.#open.set(reply, { finish: this.#reads.begin(), isLocal: this.#replica?.instance.status.current === true });
+    this.client.publish(GET, '', { reply });
+  }
+
+  get #replica() {
+    return this.#stage.inspector.replicasOf(STREAM).find(({ node }) => node === this.client.node.name);
+  }
+}
