@@ -17,6 +17,8 @@ export declare function startCluster(options?: ClusterOptions): Promise<Cluster>
 export type Listener = boolean | number;
 
 export interface ServerOptions {
+  /** A store opens only under the name that made it. Default: `standalone`, which fits a server that had no name. */
+  readonly name?: string | undefined;
   /**
    * Text of a configuration file. Its server name, store, log destination and addresses for clients, monitoring and the
    * cluster are replaced. Other listeners move to loopback, and keep their ports unless an option here sets them.
@@ -42,7 +44,7 @@ export interface ServerOptions {
   readonly executable?: string | undefined;
 }
 
-export interface ClusterOptions extends ServerOptions {
+export interface ClusterOptions extends Omit<ServerOptions, 'name'> {
   /** Default: 3. */
   readonly nodes?: number | undefined;
   /** The first node's port for the other nodes. Default: free ports. */

@@ -28,7 +28,11 @@ export interface NodeSettings {
 export function configurationOf({ name, ports, routes, folder, userFile }: NodeSettings): string {
   const lines = ['jetstream: enabled'];
   if (userFile !== undefined) lines.push(`include ${JSON.stringify(userFile)}`, ...neutralising(ports));
-  lines.push(`server_name: ${name}`, `listen: ${address(ports.client)}`, `ports_file_dir: ${JSON.stringify(folder)}`);
+  lines.push(
+    `server_name: ${JSON.stringify(name)}`,
+    `listen: ${address(ports.client)}`,
+    `ports_file_dir: ${JSON.stringify(folder)}`,
+  );
   if (ports.monitoring !== undefined) lines.push(`http: ${address(ports.monitoring)}`);
   if (ports.cluster !== undefined) {
     const urls = JSON.stringify(routes.map((port) => `nats://${LOOPBACK}:${port}`));

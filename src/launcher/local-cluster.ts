@@ -29,7 +29,8 @@ export class LocalCluster implements Cluster {
     const { nodes: count = DEFAULT_NODES, monitoring } = options;
     if (!Number.isInteger(count) || count < 1) throw new RangeError(`nodes must be 1 or more, but got ${count}`);
     return Site.open({ ...options, monitoring: typeof monitoring === 'number' ? monitoring : true }, async (site) => {
-      const cluster = new LocalCluster(await site.plan(count), site);
+      const names = Array.from({ length: count }, (_, index) => `n${index + 1}`);
+      const cluster = new LocalCluster(await site.plan(names), site);
       await Promise.all(cluster.nodes.map((node) => node.start()));
       return cluster;
     });

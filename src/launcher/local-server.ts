@@ -4,12 +4,15 @@ import type { Server, ServerOptions } from './api.ts';
 import { LocalNode } from './local-node.ts';
 import { type NodePlan, Site } from './site.ts';
 
+/** A server without a name writes this one into its store. */
+const DEFAULT_NAME = 'standalone';
+
 export class LocalServer extends LocalNode implements Server {
   readonly #site: Site;
 
   static launch(options: ServerOptions): Promise<LocalServer> {
     return Site.open(options, async (site) => {
-      const plan = (await site.plan(1))[0]!;
+      const plan = (await site.plan([options.name ?? DEFAULT_NAME]))[0]!;
       const server = new LocalServer({ ...plan, storeDir: resolve(options.storeDir ?? plan.storeDir) }, site);
       await server.start();
       return server;

@@ -49,14 +49,14 @@ export class Site {
     ({ guard: this.#guard, folder: this.folder } = Guard.withFolder(tmpdir()));
   }
 
-  /** Reserves ports for `count` nodes, and writes their configurations. A single node runs without a cluster. */
-  async plan(count: number): Promise<NodePlan[]> {
+  /** Reserves ports for the nodes, and writes their configurations. A single node runs without a cluster. */
+  async plan(names: readonly string[]): Promise<NodePlan[]> {
     const { options, folder } = this;
     const all: NodePorts[] = [];
-    for (let index = 0; index < count; index++) {
+    for (const index of names.keys()) {
       all.push({
         client: (await this.#port(options.port ?? true, index))!,
-        cluster: await this.#port(count > 1 && (options.clusterPort ?? true), index),
+        cluster: await this.#port(names.length > 1 && (options.clusterPort ?? true), index),
         monitoring: await this.#port(options.monitoring, index),
         mqtt: await this.#port(options.mqtt, index),
         websocket: await this.#port(options.websocket, index),
@@ -65,7 +65,7 @@ export class Site {
     const routes = all.flatMap(({ cluster }) => cluster ?? []);
     const userFile = this.#userFile();
     return all.map((ports, index) => {
-      const name = `n${index + 1}`;
+      const name = names[index]!;
       const configFile = join(folder, `${name}.conf`);
       writeFileSync(configFile, configurationOf({ name, ports, routes, folder, userFile }));
       return { name, ports, configFile, storeDir: resolve(options.storeDir ?? folder, name) };
@@ -100,7 +100,7 @@ export class Site {
     const { config, configFile } = this.options;
     if (config === undefined) return configFile === undefined ? undefined : resolve(configFile);
     if (configFile !== undefined) throw new TypeError('give either config or configFile, not both');
-    const file = join(this.folder, 'config');
+    const file = join(this.folder, 'config.txt');
     writeFileSync(file, config);
     return file;
   }

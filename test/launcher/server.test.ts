@@ -10,6 +10,7 @@ import { isFree, PortReservation } from '../../src/launcher/ports.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
+import { withProcesses } from '../harness/watched-process.ts';
 
 const portOf = (url: string | undefined): number => Number(new URL(url!).port);
 
@@ -47,12 +48,15 @@ test('a server keeps its port and data through a kill and a stop, and leaves not
   await assert.rejects(server.start(), /can't start again/);
 });
 
-test('a given store is kept, and a second server on it gets the message of its lock', async () => {
+test('the store of a server without a name opens and is kept, and a second server on it gets the message of its lock', async () => {
   const storeDir = join(temporaryDirectory('launcher'), 'a "quoted" store');
+  await withProcesses(async (start) => {
+    await start('-p', '-1', '-js', '-sd', storeDir).logged('Server is ready');
+  });
   {
     await using first = await startServer({ storeDir });
     await store(first);
-    await assert.rejects(startServer({ storeDir }), /^Error: n1 ended with exit code 1 .*\n.*\[FTL\].* in use/);
+    await assert.rejects(startServer({ storeDir }), /^Error: standalone ended with exit code 1 .*\n.*\[FTL\].* in use/);
   }
   await using second = await startServer({ storeDir });
   assert.equal(await store(second), 2);
@@ -74,6 +78,7 @@ test("a production configuration keeps its logins and settings, but not the mach
   const lines: string[] = [];
   await using server = await startServer({
     configFile: join(folder, 'server.conf'),
+    name: 'hub',
     env: { SECRET: 'secret' },
     mqtt: true,
     websocket: true,
@@ -87,6 +92,7 @@ test("a production configuration keeps its logins and settings, but not the mach
   const varz = (await (await fetch(`${server.monitoringUrl!}/varz`)).json()) as Listening &
     Record<'mqtt' | 'websocket' | 'leaf', Listening> & { readonly jetstream: { readonly config: Listening } };
   const hosts = [varz['host'], varz['http_host'], varz.mqtt['host'], varz.websocket['host'], varz.leaf['host']];
+  assert.equal(varz['server_name'], 'hub');
   assert.deepEqual([...new Set(hosts)], ['127.0.0.1']);
   assert.deepEqual(
     [varz.mqtt['port'], varz.websocket['port'], varz.leaf['port']],
@@ -95,7 +101,7 @@ test("a production configuration keeps its logins and settings, but not the mach
   assert.deepEqual([varz.mqtt['max_ack_pending'], varz.jetstream.config['max_storage']], [7, 5 * 2 ** 20]);
   for (const named of [port, httpPort, clusterPort, mqttPort]) assert.equal(await isFree(named!), true);
   assert.deepEqual(readdirSync(folder).sort(), ['server.conf', 'users.conf']);
-  assert.ok(lines.some((line) => /^n1: .*Listening for client connections/.test(line)));
+  assert.ok(lines.some((line) => /^hub: .*Listening for client connections/.test(line)));
 });
 
 test("a failed start rejects with the server's message, and leaves no folder", async () => {
@@ -103,10 +109,10 @@ test("a failed start rejects with the server's message, and leaves no folder", a
     () => assert.fail('the server started'),
     (reason: unknown) => String(reason),
   );
-  const [, folder] = /millrace: (.*)\/config:2:1: unknown field "max_paylod"/.exec(error) ?? assert.fail(error);
+  const [, folder] = /millrace: (.*)\/config\.txt:2:1: unknown field "max_paylod"/.exec(error) ?? assert.fail(error);
   assert.equal(existsSync(folder!), false);
   await assert.rejects(startServer({ executable: '/no/such/server' }), /\/no\/such\/server/);
-  await assert.rejects(startServer({ timeoutMs: 1 }), /n1 was not ready after 1 ms/);
+  await assert.rejects(startServer({ timeoutMs: 1 }), /standalone was not ready after 1 ms/);
   await assert.rejects(startServer({ port: 70_000 }), /ports must be from 1 to 65535/);
   await assert.rejects(startServer({ config: '', configFile: 'a' }), /not both/);
 });
