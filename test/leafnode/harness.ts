@@ -116,7 +116,6 @@ export function startLinked(
   config: string,
   cluster?: TestCluster,
   watcher?: (frontEnd: FrontEnd, options: ServerOptions) => LinkWatcher,
-  pipe?: () => [Duplex, Duplex],
 ): LinkedServer {
   const { options } = load(`server_name: ${name}\n${config}`);
   const runtime = new ManualRuntime(name.length + name.charCodeAt(name.length - 1));
@@ -144,7 +143,7 @@ export function startLinked(
     cluster: cluster?.node(node),
     ...(watcher !== undefined && { watcher: watcher(frontEnd, options) }),
     dial: async (url) => {
-      const transport = reach(url, pipe);
+      const transport = reach(url);
       return { transport, info: readInfo(parseObject(await firstLine(transport))!) };
     },
   });
@@ -173,10 +172,10 @@ export function startLinked(
 }
 
 /** Returns a pipe to a server, which handles it like an accepted connection. */
-export function reach({ host }: Pick<LeafUrl, 'host'>, pipe: () => [Duplex, Duplex] = duplexPair): Duplex {
+export function reach({ host }: Pick<LeafUrl, 'host'>): Duplex {
   const server = servers.get(host);
   if (server === undefined) throw new Error(`${host} is not there`);
-  const [near, far] = pipe();
+  const [near, far] = duplexPair();
   near.on('close', () => far.destroy());
   far.on('close', () => near.destroy());
   near.on('error', () => near.destroy());

@@ -5,9 +5,9 @@
 import { Random } from '../../sim/random.ts';
 import type { Fleet } from './fleet.ts';
 import type { Difference } from './model.ts';
-import { PipedFleet } from './piped-fleet.ts';
 import { randomTopology, times } from './random-topology.ts';
 import { RealFleet } from './real-fleet.ts';
+import { SimulatedFleet } from './simulated-fleet.ts';
 import type { Site, World } from './topology.ts';
 import { Trial } from './trial.ts';
 
@@ -22,7 +22,7 @@ export interface BatchOptions {
   readonly only?: number | undefined;
   /** The number of nodes of each site. Undefined: chosen by the seed. */
   readonly nodes?: readonly number[] | undefined;
-  readonly servers: 'piped' | 'millrace' | 'reference' | 'mixed';
+  readonly servers: 'simulated' | 'millrace' | 'reference' | 'mixed';
   /** The executable of the reference server. */
   readonly peer?: string | undefined;
   /** How long a world may disagree on real servers. */
@@ -41,25 +41,28 @@ export async function runBatch(options: BatchOptions): Promise<BatchResult> {
   const seeds = options.only === undefined ? times(options.topologies, (i) => options.seed * 1000 + i) : [options.only];
   const topologies = seeds.map((seed) => randomTopology(seed, sites));
   const fleet =
-    options.servers === 'piped' ? new PipedFleet(sites, topologies) : new RealFleet(sites, topologies, options.peer);
+    options.servers === 'simulated'
+      ? new SimulatedFleet(sites, topologies)
+      : new RealFleet(sites, topologies, options.peer);
   const all = topologies.map((topology) => new Trial(topology, fleet));
   const result: BatchResult = { failures: [], skipped: [], probes: 0 };
-  try {
-    await fleet.start();
-    await Promise.all(all.map((trial) => trial.createFeed()));
-    let trials = all;
-    for (const step of topologies[0]!.worlds.keys()) {
-      await fleet.enter(step);
-      await Promise.all(trials.map((trial) => trial.enter(trial.topology.worlds[step]!)));
-      for (const { probes } of trials) result.probes += probes;
-      const failed = await disagreeing(trials, fleet, options.servers === 'piped' ? 0 : options.patienceMs);
-      result.failures.push(...failed.map((trial) => describe(trial, trial.topology.worlds[step]!, sites)));
-      trials = trials.filter((trial) => !failed.includes(trial));
+  const faults = await fleet.run(async () => {
+    try {
+      await Promise.all(all.map((trial) => trial.createFeed()));
+      let trials = all;
+      for (const step of topologies[0]!.worlds.keys()) {
+        await fleet.enter(step);
+        await Promise.all(trials.map((trial) => trial.enter(trial.topology.worlds[step]!)));
+        for (const { probes } of trials) result.probes += probes;
+        const failed = await disagreeing(trials, fleet, options.servers === 'simulated' ? 0 : options.patienceMs);
+        result.failures.push(...failed.map((trial) => describe(trial, trial.topology.worlds[step]!, sites)));
+        trials = trials.filter((trial) => !failed.includes(trial));
+      }
+    } finally {
+      await Promise.all(all.map((trial) => trial.close()));
     }
-  } finally {
-    await Promise.all(all.map((trial) => trial.close()));
-    await fleet.stop();
-  }
+  });
+  result.failures.push(...faults.map((fault) => `batch ${options.seed}: ${fault}`));
   result.skipped.push(...all.flatMap(({ skipped }) => skipped));
   return result;
 }

@@ -30,7 +30,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   },
   {
     what: 'a node serves queue groups for which it was not chosen',
-    shownBy: 1008,
+    shownBy: 1000,
     plant: () => replace(RoutedFrameReader.prototype, 'names', () => true),
   },
   {

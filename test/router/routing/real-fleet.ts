@@ -16,12 +16,11 @@ import { waitFor } from '../../harness/wait-for.ts';
 import { RawClient } from '../../rig/raw-client.ts';
 import { Relay } from '../../rig/relay.ts';
 import type { Fleet } from './fleet.ts';
-import { accountsOf, loginOf, remotesOf, TIMEOUT_S } from './site-config.ts';
+import { configOf, cutLinks, loginOf } from './site-config.ts';
 import type { Client, Link, Site, Topology } from './topology.ts';
 
 const LOOPBACK = '127.0.0.1';
 const PAUSE_MS = 25;
-const STORE_BYTES = 64 * 1024 * 1024;
 
 interface Node {
   readonly site: Site;
@@ -53,7 +52,17 @@ export class RealFleet implements Fleet {
     this.#peer = peer;
   }
 
-  async start(): Promise<void> {
+  async run(script: () => Promise<void>): Promise<readonly string[]> {
+    try {
+      await this.#start();
+      await script();
+      return [];
+    } finally {
+      await this.#stop();
+    }
+  }
+
+  async #start(): Promise<void> {
     this.#directory = await mkdtemp(join(fastTemporaryFolder(), 'millrace-routing-'));
     for (const site of this.#sites) {
       for (let node = 0; node < site.nodes; node++) {
@@ -61,13 +70,8 @@ export class RealFleet implements Fleet {
         this.#nodes.push({ site, node, name: `${site.name}${node}`, ports: { client, monitor, route, leaf } });
       }
     }
-    for (const { worlds } of this.#topologies) {
-      for (const link of worlds[0]!.links.filter((each) => worlds.some(({ links }) => !links.includes(each)))) {
-        this.#relays.set(
-          link,
-          await Promise.all(this.#nodesOf(link.hub.site).map(({ ports }) => Relay.to(ports.leaf))),
-        );
-      }
+    for (const link of cutLinks(this.#topologies)) {
+      this.#relays.set(link, await Promise.all(this.#nodesOf(link.hub.site).map(({ ports }) => Relay.to(ports.leaf))));
     }
     await this.#configure(0);
     await Promise.all(this.#nodes.map((node) => this.#run(node)));
@@ -106,7 +110,11 @@ export class RealFleet implements Fleet {
     return delay(PAUSE_MS);
   }
 
-  async stop(): Promise<void> {
+  async retry(what: string, attempt: () => Promise<void>): Promise<void> {
+    await waitFor(what, () => attempt().then(() => true));
+  }
+
+  async #stop(): Promise<void> {
     for (const relay of [...this.#relays.values()].flat()) relay.close();
     await Promise.all(this.#running.map((server) => server.stop()));
     await rm(this.#directory, { recursive: true, force: true });
@@ -117,30 +125,18 @@ export class RealFleet implements Fleet {
   }
 
   async #configure(step: number): Promise<void> {
-    const addressOf = (link: Link, node: number): string =>
+    const hubOf = (link: Link, node: number): string =>
       `${LOOPBACK}:${this.#relays.get(link)?.[node]!.port ?? this.#nodesOf(link.hub.site)[node]!.ports.leaf}`;
     for (const node of this.#nodes) {
       const { site, name, ports } = node;
-      const routes = this.#nodesOf(site).map((each) => `nats://${LOOPBACK}:${each.ports.route}`);
+      const routes = this.#nodesOf(site).map((each) => `${LOOPBACK}:${each.ports.route}`);
       const store = join(this.#directory, name);
       await mkdir(store, { recursive: true });
+      const places = { store, client: `${LOOPBACK}:${ports.client}`, leaf: `${LOOPBACK}:${ports.leaf}`, routes, hubOf };
       const config = {
-        server_name: name,
-        listen: `${LOOPBACK}:${ports.client}`,
+        ...configOf(node, this.#topologies, step, places),
         http: `${LOOPBACK}:${ports.monitor}`,
         log_file: `${store}.log`,
-        jetstream: { store_dir: store, domain: site.name, max_mem: STORE_BYTES, max_file: STORE_BYTES },
-        cluster: site.nodes > 1 ? { name: site.name, listen: `${LOOPBACK}:${ports.route}`, routes } : undefined,
-        leafnodes: {
-          listen: `${LOOPBACK}:${ports.leaf}`,
-          no_advertise: true,
-          reconnect: '500ms',
-          authorization: { timeout: TIMEOUT_S },
-          remotes: remotesOf(node, this.#topologies, addressOf),
-        },
-        accounts: accountsOf(site, this.#topologies, step),
-        authorization: { timeout: TIMEOUT_S },
-        system_account: 'SYS',
       };
       await writeFile(`${store}.conf`, JSON.stringify(config, undefined, 1));
     }

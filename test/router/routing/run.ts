@@ -1,5 +1,5 @@
 /**
- * Runs random topologies against the model: `npm run routing -- --batches 100`. `--servers` is `piped`, `millrace`, or
+ * Runs random topologies against the model: `npm run routing -- --batches 100`. `--servers` is `simulated`, `millrace`, or
  * with PEER, the reference server's executable, `reference` or `mixed`. `--only SEED` repeats one topology, and
  * `--planted` checks that each planted bug is found. `--nodes 2,1,1` sets the sizes of up to four sites.
  */
@@ -13,7 +13,7 @@ const { values } = parseArgs({
     first: { type: 'string', default: '1' },
     batches: { type: 'string', default: '1' },
     topologies: { type: 'string', default: '50' },
-    servers: { type: 'string', default: 'piped' },
+    servers: { type: 'string', default: 'simulated' },
     patience: { type: 'string', default: '20' },
     nodes: { type: 'string' },
     only: { type: 'string' },
@@ -27,7 +27,8 @@ const options: BatchOptions = {
   only,
   nodes: values.nodes?.split(',').map(Number),
   topologies: Number(values.topologies),
-  servers: values.servers as BatchOptions['servers'],
+  // `piped` is the former name.
+  servers: (values.servers === 'piped' ? 'simulated' : values.servers) as BatchOptions['servers'],
   peer: process.env['PEER'],
   patienceMs: Number(values.patience) * 1000,
 };

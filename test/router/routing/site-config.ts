@@ -13,14 +13,60 @@ import {
 
 const PASSWORD = 'p';
 /** For handshakes. Long, because hundreds of them begin together, on a machine that may be busy. */
-export const TIMEOUT_S = 120;
+const TIMEOUT_S = 120;
+export const RECONNECT_MS = 500;
+const STORE_BYTES = 64 * 1024 * 1024;
+
+/** Where a node keeps its data, and its addresses as `host:port`. */
+interface Places {
+  readonly store: string;
+  readonly client: string;
+  readonly leaf: string;
+  /** Those of all nodes of the site. */
+  readonly routes: readonly string[];
+  /** Returns the address at which a link reaches a node of its hub. */
+  readonly hubOf: (link: Link, hubNode: number) => string;
+}
+
+/** Returns the configuration of one node in each topology's world with the number `step`. */
+export function configOf(
+  { site, node }: { readonly site: Site; readonly node: number },
+  topologies: readonly Topology[],
+  step: number,
+  { store, client, leaf, routes, hubOf }: Places,
+): object {
+  const cluster = { name: site.name, listen: routes[node], routes: routes.map((route) => `nats://${route}`) };
+  return {
+    server_name: `${site.name}${node}`,
+    listen: client,
+    jetstream: { store_dir: store, domain: site.name, max_mem: STORE_BYTES, max_file: STORE_BYTES },
+    cluster: site.nodes > 1 ? cluster : undefined,
+    leafnodes: {
+      listen: leaf,
+      no_advertise: true,
+      reconnect: `${RECONNECT_MS}ms`,
+      authorization: { timeout: TIMEOUT_S },
+      remotes: remotesOf({ site, node }, topologies, hubOf),
+    },
+    accounts: accountsOf(site, topologies, step),
+    authorization: { timeout: TIMEOUT_S },
+    system_account: 'SYS',
+  };
+}
+
+/** Returns the links that are down in some world. */
+export function cutLinks(topologies: readonly Topology[]): Link[] {
+  return topologies.flatMap(({ worlds }) =>
+    worlds[0]!.links.filter((link) => worlds.some(({ links }) => !links.includes(link))),
+  );
+}
 
 export function loginOf({ place, isRestricted }: Client): { readonly user: string; readonly pass: string } {
   return { user: userOf(place, isRestricted ? 'restricted' : 'client'), pass: PASSWORD };
 }
 
 /** Returns the accounts of a site in each topology's world with this number. */
-export function accountsOf(site: Site, topologies: readonly Topology[], step: number): Record<string, object> {
+function accountsOf(site: Site, topologies: readonly Topology[], step: number): Record<string, object> {
   const accounts = topologies.flatMap(({ places, worlds }) =>
     places
       .filter((place) => place.site === site)
@@ -60,18 +106,18 @@ function accountOf(place: Place, world: World, all: readonly Link[]): object {
   };
 }
 
-/** Returns the remotes of one node. `addressOf` returns the address at which a link reaches a node of its hub. */
-export function remotesOf(
+/** Returns the remotes of one node. */
+function remotesOf(
   { site, node }: { readonly site: Site; readonly node: number },
   topologies: readonly Topology[],
-  addressOf: (link: Link, hubNode: number) => string,
+  hubOf: Places['hubOf'],
 ): object[] {
   return topologies
     .flatMap(({ worlds }) => worlds[0]!.links)
     .filter(({ spoke }) => spoke.site === site)
     .flatMap((link) =>
       link.remotes[node]!.map((hubNode) => ({
-        url: `nats-leaf://${userOf(link.hub, 'link', link.spoke)}:${PASSWORD}@${addressOf(link, hubNode)}`,
+        url: `nats-leaf://${userOf(link.hub, 'link', link.spoke)}:${PASSWORD}@${hubOf(link, hubNode)}`,
         account: link.spoke.name,
         compression: 'off',
         first_info_timeout: `${TIMEOUT_S}s`,

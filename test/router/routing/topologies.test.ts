@@ -5,7 +5,7 @@ import { type BatchOptions, runBatch } from './batch.ts';
 import { PLANTED_BUGS } from './planted-bugs.ts';
 
 const peer = process.env['PEER'];
-const PIPED: BatchOptions = { seed: 1, topologies: 25, servers: 'piped', patienceMs: 0 };
+const SIMULATED: BatchOptions = { seed: 1, topologies: 25, servers: 'simulated', patienceMs: 0 };
 const REAL: BatchOptions = { seed: 1, topologies: 6, nodes: [1, 1], servers: 'millrace', peer, patienceMs: 60_000 };
 
 async function assertAgrees(options: BatchOptions): Promise<void> {
@@ -14,7 +14,7 @@ async function assertAgrees(options: BatchOptions): Promise<void> {
   assert.ok(probes > options.topologies * 20, `only ${probes} probes`);
 }
 
-test('random topologies of clusters, links, imports and mappings agree with the model', () => assertAgrees(PIPED));
+test('random topologies of clusters, links, imports and mappings agree with the model', () => assertAgrees(SIMULATED));
 
 test('random topologies on complete servers, with streams and consumers, agree with the model', () =>
   assertAgrees(REAL));
@@ -30,7 +30,8 @@ for (const servers of ['reference', 'mixed'] as const) {
 for (const { what, shownBy, plant } of PLANTED_BUGS) {
   test(`the model finds a planted bug: ${what}`, async (t) => {
     t.after(plant());
-    const { failures } = await runBatch({ ...PIPED, only: shownBy });
+    const { failures } = await runBatch({ ...SIMULATED, only: shownBy });
     assert.equal(failures.length, 1);
+    assert.match(failures[0]!, /^topology /);
   });
 }

@@ -1,6 +1,5 @@
 /** Owns the clients of one topology: they set up its receivers, send its probes, and note what arrives. */
 import type { RawClient, Reply } from '../../rig/raw-client.ts';
-import { waitFor } from '../../harness/wait-for.ts';
 import type { Fleet } from './fleet.ts';
 import type { Difference } from './model.ts';
 import { times } from './random-topology.ts';
@@ -256,12 +255,11 @@ export class Trial {
   /** Calls the API until it succeeds, or fails with `harmless` because an earlier attempt has succeeded. */
   async #call(client: Client, call: string, body: object | undefined, harmless?: number): Promise<void> {
     const connection = await this.#connect(client);
-    await waitFor(`${call} in ${client.place.name}`, async () => {
+    await this.#fleet.retry(`${call} in ${client.place.name}`, async () => {
       const text = body === undefined ? '' : JSON.stringify(body);
       const [reply] = await connection.request(`$JS.API.${call}`, text, { timeoutMs: CALL_TIMEOUT_MS });
       const { error } = JSON.parse(reply!.payload) as { readonly error?: { readonly err_code: number } };
       if (error !== undefined && error.err_code !== harmless) throw new Error(reply!.payload);
-      return true;
     });
   }
 

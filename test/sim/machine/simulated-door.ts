@@ -41,7 +41,7 @@ export function simulatedDial(network: Network, process: Process): typeof dial {
   };
 }
 
-function streamOf(socket: Socket): Duplex {
+export function streamOf(socket: Socket): Duplex {
   const stream = new Duplex({
     read() {
       socket.resume();
