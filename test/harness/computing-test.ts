@@ -6,6 +6,9 @@
 import { test as report } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 
+/** A flag of V8. Much code becomes hot, but not for long. With less inlining, optimising it pays sooner. */
+export const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=200';
+
 interface Declared {
   readonly title: string;
   readonly body: () => Promise<void> | void;
@@ -19,8 +22,7 @@ export function test(title: string, body: Declared['body']): void {
 }
 
 async function runAll(): Promise<void> {
-  // Much code becomes hot, but not for long. With less inlining, optimising it pays sooner.
-  setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
+  setFlagsFromString(LESS_INLINING);
   process.once('exit', failUnsettled);
   const outcomes: Promise<void>[] = [];
   for (const { body } of declared) {

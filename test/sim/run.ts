@@ -6,92 +6,12 @@
  * A flag such as `--devices` or `--disasters` names the kind of run (plan.ts). Without one, the kinds take turns.
  * With `--plant`, the servers have one of the bugs in planted/, and the search ends when its symptom shows.
  */
-import { parseArgs } from 'node:util';
-import { withAllFaulty } from './faulty.ts';
-import { PLANTED_BUGS } from './planted/all.ts';
-import { type PlantedBug, symptomIn } from './planted/planted-bug.ts';
-import { type Kind, KINDS, simulate } from './simulation.ts';
-import type { World } from './world.ts';
+import { spawnSync } from 'node:child_process';
+import { dirname, join } from 'node:path';
+import { LESS_INLINING } from '../harness/computing-test.ts';
+import { bundleTests } from '../harness/test-bundle.ts';
 
-const PROGRESS_SEEDS = 100;
-const SHOWN_TRAFFIC_CHARS = 400;
-const FLAG = { type: 'boolean' } as const;
-
-const { values } = parseArgs({
-  options: {
-    ...(Object.fromEntries(KINDS.map((kind) => [kind, FLAG])) as Record<Kind, typeof FLAG>),
-    seeds: { type: 'string', default: '200' },
-    from: { type: 'string', default: '1' },
-    duration: { type: 'string' },
-    plant: { type: 'string' },
-    verbose: { type: 'boolean', default: false },
-    traffic: { type: 'boolean', default: false },
-  },
-});
-const bug = new Map<string | undefined, PlantedBug>(Object.entries(PLANTED_BUGS)).get(values.plant);
-if (values.plant !== undefined && bug === undefined)
-  throw new Error(`--plant: one of ${Object.keys(PLANTED_BUGS).join(', ')}`);
-const flagged = values.taking && values.moving ? 'takingMoving' : KINDS.find((kind) => values[kind]);
-const changes = { ...bug?.plan, ...(values.duration !== undefined && { durationMs: Number(values.duration) }) };
-let seeds = 0;
-const failed: number[] = [];
-const counts = new Map<string, number>();
-const durations = new Map<string, number[]>();
-
-/** Unless a flag names the kind, odd seeds have clients of all sorts, and even ones go through the other kinds. */
-function kindOf(seed: number): Kind {
-  const others = KINDS.filter((kind) => kind !== 'clients');
-  return bug?.kind ?? flagged ?? (seed % 2 === 1 ? 'clients' : others[(seed / 2) % others.length]!);
-}
-
-function prepare({ history }: World, plan: object): void {
-  if (values.verbose || values.traffic) console.log(JSON.stringify(plan));
-  if (!values.traffic) return;
-  history.traffic = (client, direction, text) => {
-    history.note(client, `${direction} ${JSON.stringify(text.replace(/x{20,}/g, '…').slice(0, SHOWN_TRAFFIC_CHARS))}`);
-  };
-}
-
-async function runSeed(seed: number): Promise<void> {
-  const kind = kindOf(seed);
-  const history = await simulate(kind, seed, { changes, prepare });
-  for (const [what, count] of history.counts) counts.set(what, (counts.get(what) ?? 0) + count);
-  for (const [what, each] of history.durations) durations.set(what, [...(durations.get(what) ?? []), ...each]);
-  if (values.verbose || values.traffic) console.log(history.lines().join('\n'));
-  if (values.verbose) console.log(`digest ${history.digest}`);
-  const [first] = history.violations;
-  const violation = bug === undefined ? first : symptomIn(history, bug);
-  if (violation === undefined) {
-    if (first !== undefined) console.log(`seed ${seed}, which doesn't count: ${first}`);
-    return;
-  }
-  failed.push(seed);
-  const how = bug === undefined ? `--${kind}` : `--plant ${values.plant}`;
-  const duration = values.duration === undefined ? '' : ` --duration ${values.duration}`;
-  console.log(`seed ${seed}: ${violation}`);
-  console.log(`  replay: npm run sim -- --seeds 1 --from ${seed} ${how}${duration} --verbose`);
-}
-
-async function runSeeds(): Promise<void> {
-  while (seeds < Number(values.seeds) && (bug === undefined || failed.length === 0)) {
-    await runSeed(Number(values.from) + seeds++);
-    if (seeds % PROGRESS_SEEDS === 0) console.log(`${seeds} seeds, ${failed.length} failed`);
-  }
-}
-
-await withAllFaulty(bug?.changes ?? [], runSeeds);
-
-console.log(
-  [...counts]
-    .sort()
-    .map(([what, count]) => `${what}: ${count}`)
-    .join(', '),
-);
-for (const [what, each] of [...durations].sort()) {
-  const at = (share: number): string => each.sort((a, b) => a - b)[Math.ceil(share * each.length) - 1]!.toFixed(0);
-  console.log(`${what}: median ${at(0.5)} ms, longest ${at(1)} ms, of ${each.length}`);
-}
-const { user, system } = process.cpuUsage();
-const cost = `${((user + system) / 1000 / seeds).toFixed(0)} ms of processor time each`;
-console.log(`${seeds} seeds, ${cost}, ${failed.length} failed${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`);
-process.exitCode = failed.length > 0 ? 1 : 0;
+// Seeds run faster from a bundle, in a process without the loader of TypeScript, which wraps every function.
+const bundled = await bundleTests(dirname(import.meta.dirname), [join(import.meta.dirname, 'seeds.ts')]);
+const args = [LESS_INLINING, '--enable-source-maps', join(bundled, 'sim', 'seeds.mjs'), ...process.argv.slice(2)];
+process.exitCode = spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;
