@@ -23,7 +23,7 @@ export default {
   categories: { correctness: 'off' },
   // Lint needs all types anyway, so it also reports the compiler's errors.
   options: { typeAware: true, typeCheck: true, reportUnusedDisableDirectives: 'error' },
-  ignorePatterns: ['src/cluster/generated/'],
+  ignorePatterns: ['proto/generated/'],
   rules: RULES_FOR_ALL,
   overrides: [
     { files: ['**/*.ts'], rules: RULES_FOR_TYPESCRIPT },

@@ -9,8 +9,8 @@ import type { NodeId } from '../src/base/brand.ts';
 import { RaftCore } from '../src/raft/core/core.ts';
 import { Effects } from '../src/raft/core/effects.ts';
 import { makeMembership } from '../src/storage/format/membership.ts';
-import { decodeFrame, encodeFrame } from '../src/raft/wire/frame.ts';
-import type { PeerMessage } from '../src/raft/messages.ts';
+import { decodeRaft, encodeRaft } from '../src/cluster/wire/raft-frames.ts';
+import type { GroupMessage, PeerMessage } from '../src/raft/messages.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../src/storage/format/record.ts';
 import type { GroupId, LogIndex, Term } from '../src/raft/types.ts';
 
@@ -61,7 +61,7 @@ class Bench {
 
   #carry(message: PeerMessage): PeerMessage {
     if (!this.#overTheWire) return message;
-    const decoded = decodeFrame(encodeFrame([{ group: GROUP, message }]), message);
+    const decoded = decodeRaft(encodeRaft([{ group: GROUP, message }]), message) as readonly GroupMessage[] | string;
     if (typeof decoded === 'string') throw new Error(decoded);
     return decoded[0]!.message;
   }

@@ -27,7 +27,7 @@ const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
 const WITHOUT_CLUSTER = ['consumer', 'kv', 'sourcing'];
 
 /** The folders of raft/. Each may import only the later ones. */
-const RAFT_FOLDERS = ['host', 'group', 'wire', 'core'];
+const RAFT_FOLDERS = ['host', 'group', 'core'];
 
 /** A room is imported through its index.ts, or through one of these files. The files of base/ are imported one by one. */
 const OTHER_ENTRIES = [

@@ -105,10 +105,10 @@ export interface ServerLimits {
 
 /** The sum over all replicas in the cluster. It may be seconds old. */
 export interface AccountUsage extends TierUsage {
-  /** The usage by the number of replicas, as `R1` or `R3`. Nodes of the first version don't report it. */
+  /** The usage by the number of replicas, as `R1` or `R3`. */
   readonly tiers?: Readonly<Record<string, TierUsage>>;
-  /** The API calls that the other nodes have handled. Nodes of the first version don't report them either. */
-  readonly callsElsewhere?: { readonly total: number; readonly errors: number };
+  /** The API calls that the other nodes have handled. */
+  readonly callsElsewhere?: { readonly total: number; readonly errors: number } | undefined;
 }
 
 export interface TierUsage {
@@ -183,7 +183,7 @@ export interface RedriveStreams extends RedrivePorts {
   prefixOf(
     stream: string,
     consumer: string,
-  ): Promise<{ readonly exists: boolean; readonly prefix?: string } | undefined>;
+  ): Promise<{ readonly exists: boolean; readonly prefix?: string | undefined } | undefined>;
 }
 
 export interface ApiArchives {

@@ -1,4 +1,4 @@
-/** Owns a node of a cluster: it connects links, known nodes, the meta group, leaders, interest and requests. */
+/** Owns a node of a cluster: it connects links, known nodes, the meta group, leaders, interest and calls. */
 import { formatAddress, type Address } from '../base/address.ts';
 import type { NodeId } from '../base/brand.ts';
 import { UnavailableError, StorageError } from '../base/errors.ts';
@@ -25,15 +25,13 @@ import { MetaMember } from './meta/meta-member.ts';
 import type { ClusterNodeOptions, PeerOptions } from './options.ts';
 import { uniqueTagOf } from './catalogue/placement.ts';
 import { Reconfigurator } from './reconfigurator.ts';
-import { Requests } from './requests.ts';
+import { Calls } from './calls.ts';
 import { ClusterRescue } from './rescue/rescue.ts';
 import { RECENT_CONTACT_MS, SETTLE_TIMEOUT_MS } from './time-limits.ts';
-import type { AvailableRoom, ClusterNode, NodeInfo, RequestHandler, StreamAssignment, TrafficKind } from './types.ts';
+import type { AvailableRoom, ClusterNode, NodeInfo, StreamAssignment, TrafficKind } from './types.ts';
 
 const INSTANCE_CHARS = 16;
 const NO_BODY = Buffer.alloc(0);
-/** Name of the request by which a stream's leader reports that its group has reached its new members. */
-const SETTLE_SERVICE = 'cluster.settle';
 
 type TrafficListener = (from: NodeId, frame: Buffer) => void;
 
@@ -44,6 +42,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   readonly host: RaftHost;
   readonly catalogue: CatalogueState;
   readonly meta: MetaMember;
+  readonly calls: Calls;
   readonly leaders: LeaderTable;
   readonly interest: InterestTable;
   readonly rescue: ClusterRescue | undefined;
@@ -54,7 +53,6 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   readonly #firstContact: FirstContact;
   readonly #keeper: MetaKeeper;
   readonly #entry: MetaEntry;
-  readonly #requests: Requests;
   readonly #reconfigurator: Reconfigurator;
   readonly #currency: CatalogueCurrency;
   readonly #traffic: (TrafficListener | undefined)[] = [];
@@ -78,7 +76,10 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#logger = logger;
     this.#runtime = runtime;
     const peersUp = (): Iterable<NodeId> => this.#linked;
-    this.#requests = new Requests(node, (to, kind, body) => this.#sendTraffic(to, kind, body), runtime);
+    this.calls = new Calls(node, runtime, {
+      protocolOf: (peer) => this.#links.protocolOf(peer),
+      send: (to, kind, body) => this.#sendTraffic(to, kind, body),
+    });
     this.leaders = new LeaderTable(node, this.#links, runtime, peersUp);
     this.interest = new InterestTable(this.#links, runtime, peersUp);
     this.#knownNodes = new KnownNodes({
@@ -118,7 +119,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     });
     this.#firstContact = new FirstContact({
       runtime,
-      requests: this.#requests,
+      calls: this.calls,
       peers: () =>
         this.#knownNodes.hasSearched
           ? this.#knownNodes
@@ -146,13 +147,12 @@ export class ClusteredNode implements ClusterNode, LinkListener {
       isUp: (peer) => this.#up.has(peer),
       zoneOf: (peer) => uniqueTagOf(this.#candidate(peer), options.placementRules?.uniqueTag ?? ''),
       metaId: () => this.#knownNodes.self.metaId,
-      hasFirstVersion: () => [...this.#up].some((peer) => this.#knownNodes.descriptionOf(peer)?.applyLevel === 0),
     });
     this.#entry = new MetaEntry({
       knownNodes: this.#knownNodes,
       meta: this.meta,
       keeper: this.#keeper,
-      requests: this.#requests,
+      calls: this.calls,
       runtime,
       logger,
       state: peers.state,
@@ -166,7 +166,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     });
     this.#currency = new CatalogueCurrency({
       runtime,
-      requests: this.#requests,
+      calls: this.calls,
       status: () => this.meta.status,
       leader: () => this.leaders.leaderOf(META_GROUP),
       barrier: () => this.meta.writer.barrier(),
@@ -188,9 +188,11 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     const isUp = (peer: NodeId): boolean => this.isUp(peer);
     const leaderOf = (group: GroupId): NodeId | undefined => this.leaders.leaderOf(group);
     this.rescue = peers.jetstream
-      ? new ClusterRescue({ ...parts, host: this.host, requests: this.#requests, runtime, logger, isUp, leaderOf })
+      ? new ClusterRescue({ ...parts, host: this.host, calls: this.calls, runtime, logger, isUp, leaderOf })
       : undefined;
-    this.#requests.serve(SETTLE_SERVICE, (_from, body) => this.#settleHere(body));
+    this.calls.serve('settle', async (settled) => {
+      await this.meta.writer.change({ kind: 'settleStream', ...settled });
+    });
     this.catalogue.onChange(({ previous, current }) => {
       const { group } = (current ?? previous)!;
       this.#reconfigurator.review(group);
@@ -303,14 +305,6 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     return this.#links.pendingBytes(to, 'traffic');
   }
 
-  request(to: NodeId, service: string, body: Buffer, timeoutMs: number): Promise<Buffer> {
-    return this.#requests.request(to, service, body, timeoutMs);
-  }
-
-  serve(service: string, handler: RequestHandler): void {
-    this.#requests.serve(service, handler);
-  }
-
   async stop(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -379,7 +373,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   }
 
   #unreached(node: NodeId): void {
-    this.#requests.lost(node);
+    this.calls.lost(node);
     this.#firstContact.settle(node);
     if (!this.#up.delete(node)) return;
     this.host.linkChanged(node, false);
@@ -403,12 +397,12 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   #handleFrame(from: NodeId, kind: number, body: Buffer): boolean {
     switch (kind) {
       case FRAME.raft:
-        this.host.receive(from, body);
+        this.#receiveRaft(from, body);
         return true;
       case FRAME.request:
-        return this.#requests.received(from, body);
+        return this.calls.received(from, body);
       case FRAME.reply:
-        return this.#requests.replied(from, body);
+        return this.calls.replied(from, body);
       case FRAME.leaderships:
         return this.leaders.receive(from, body);
       case FRAME.nodes:
@@ -422,6 +416,13 @@ export class ClusteredNode implements ClusterNode, LinkListener {
         this.#traffic[kind - FRAME.traffic]?.(from, body);
         return true;
     }
+  }
+
+  /** Raft repeats what is lost, so a frame with a defect does not close the link. */
+  #receiveRaft(from: NodeId, body: Buffer): void {
+    const frame = this.#links.protocolOf(from).decodeRaft(body, { from, to: this.node });
+    if (typeof frame === 'string') this.#logger.warn({ from, defect: frame }, 'frame.refused');
+    else this.host.receive(from, frame);
   }
 
   // --- Internals ---
@@ -471,14 +472,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   async #settle({ account, name, generation }: StreamAssignment): Promise<void> {
     const leader = this.leaders.leaderOf(META_GROUP);
     if (leader === undefined) throw new UnavailableError('notLeader', 'there is no meta leader');
-    const body = Buffer.from(JSON.stringify({ account, name, generation }));
-    await this.#requests.request(leader, SETTLE_SERVICE, body, SETTLE_TIMEOUT_MS);
-  }
-
-  async #settleHere(body: Buffer): Promise<Buffer> {
-    const told = JSON.parse(body.toString()) as { account: string; name: string; generation: number };
-    await this.meta.writer.change({ kind: 'settleStream', ...told });
-    return NO_BODY;
+    await this.calls.call(leader, 'settle', { account, name, generation }, SETTLE_TIMEOUT_MS);
   }
 
   #parseRoutes(routes: readonly string[]): Address[] {

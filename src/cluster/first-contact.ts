@@ -5,16 +5,12 @@
 import type { NodeId } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
-import type { Requests } from './requests.ts';
+import type { Calls } from './calls.ts';
 import { ECHO_TIMEOUT_MS, FIRST_CONTACT_TIMEOUT_MS } from './time-limits.ts';
-
-/** A request with an empty answer, which shows that the node's earlier traffic has arrived. */
-export const ECHO_SERVICE = 'cluster.echo';
-const NO_BODY = Buffer.alloc(0);
 
 export interface FirstContactOptions {
   readonly runtime: Runtime;
-  readonly requests: Pick<Requests, 'request' | 'serve'>;
+  readonly calls: Pick<Calls, 'call' | 'serve'>;
   /** Returns the other nodes that this one has heard of. Undefined: its first search is still running. */
   readonly peers: () => readonly NodeId[] | undefined;
 }
@@ -30,7 +26,7 @@ export class FirstContact {
   constructor(options: FirstContactOptions) {
     this.#options = options;
     this.#reached = new Promise((resolve) => (this.#resolve = resolve));
-    options.requests.serve(ECHO_SERVICE, () => Promise.resolve(NO_BODY));
+    options.calls.serve('echo', () => undefined);
   }
 
   /** Resolves when the peers are reached, or after `FIRST_CONTACT_TIMEOUT_MS`. */
@@ -47,9 +43,8 @@ export class FirstContact {
   async up(node: NodeId): Promise<void> {
     while (this.#resolve !== undefined && !this.#settled.has(node)) {
       try {
-        await this.#options.requests.request(node, ECHO_SERVICE, NO_BODY, ECHO_TIMEOUT_MS);
+        await this.#options.calls.call(node, 'echo', {}, ECHO_TIMEOUT_MS);
       } catch (error) {
-        // A node of the first version replies that it has no such service.
         if (error instanceof UnavailableError && error.reason === 'timeout') continue;
       }
       this.settle(node);

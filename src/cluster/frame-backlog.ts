@@ -8,7 +8,7 @@ import type { NodeId } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { FRAME } from './links.ts';
 import { TRAFFIC, type InterestNotice } from './types.ts';
-import { decodeInterests } from './wire.ts';
+import { decodeInterests } from './wire/link-frames.ts';
 
 /** Interests that are applied for one node in one turn. */
 const INTERESTS_PER_TURN = 512;

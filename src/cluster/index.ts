@@ -5,7 +5,7 @@
  *     const links = await createLinks({ node, clusterName, listen, ... });
  *     const host = await createRaftHost({ transport: links.raft, ... });      // raft/
  *     const cluster = await createCluster({ host, peers: { links, routes, ... }, ... });
- *     cluster.catalogue.onChange(...); cluster.onTraffic(...); cluster.serve(...);   // before the start
+ *     cluster.catalogue.onChange(...); cluster.onTraffic(...); cluster.calls.serve(...);   // before the start
  *     await cluster.start();
  *
  * A standalone server omits `createLinks` and `peers`, and its host's transport drops all frames. gRPC and protobuf are
@@ -19,8 +19,9 @@ import { StandaloneNode } from './standalone-node.ts';
 import type { ClusterNode } from './types.ts';
 
 export * from './types.ts';
+export type { Answer, CallHandler, CallName, Question } from './call-table.ts';
+export type { RescuedEnd } from './rescue/step-messages.ts';
 export { holdersOf } from './catalogue/catalogue-state.ts';
-export { ECHO_SERVICE } from './first-contact.ts';
 export { HeldGroups } from './held-groups.ts';
 export { hasTag } from './catalogue/placement.ts';
 export { fileState, volatileState, type DurableState } from './node-state.ts';

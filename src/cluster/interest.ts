@@ -6,7 +6,7 @@ import type { NodeId } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { FRAME, type Links } from './links.ts';
 import type { InterestExchange, InterestNotice } from './types.ts';
-import { encodeInterests } from './wire.ts';
+import { encodeInterests } from './wire/link-frames.ts';
 
 /** Interests per frame of the full table: some hundred KiB. */
 const INTERESTS_PER_FRAME = 4096;

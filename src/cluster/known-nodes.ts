@@ -11,7 +11,7 @@ import { ConfiguredRoutes, type Resolve } from './configured-routes.ts';
 import { FRAME, type Description, type Links } from './links.ts';
 import { PROBE_MS, PROBE_WHEN_COMPLETE_MS, SLOW_PROBE_MS } from './time-limits.ts';
 import type { NodeInfo } from './types.ts';
-import { decodeNodes, encodeNodes } from './wire.ts';
+import { decodeNodes, encodeNodes } from './wire/link-frames.ts';
 
 export interface KnownNodesOptions {
   readonly links: Links;

@@ -7,7 +7,7 @@ import type { Runtime } from '../base/runtime.ts';
 import type { GroupId, GroupStatus, Term } from '../raft/index.ts';
 import { FRAME, type Links } from './links.ts';
 import type { Leaders } from './types.ts';
-import { decodeLeaderships, encodeLeaderships, type Leadership } from './wire.ts';
+import { decodeLeaderships, encodeLeaderships, type Leadership } from './wire/link-frames.ts';
 
 type LeaderListener = (group: GroupId, leader: NodeId | undefined) => void;
 

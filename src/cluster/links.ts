@@ -5,6 +5,7 @@
 import type { NodeId } from '../base/brand.ts';
 import type { MemoryPressure } from '../base/memory-pressure.ts';
 import type { RaftTransport } from '../raft/index.ts';
+import type { Protocol } from './wire/protocol.ts';
 
 /** Each link has its own connections, so that none can delay another. */
 export const LINKS = ['control', 'traffic', 'bulk'] as const;
@@ -50,7 +51,7 @@ export interface Description {
   /** Bytes that streams may still store on the node; undefined if it has not reported them. */
   readonly availableFileBytes?: number | undefined;
   readonly availableMemoryBytes?: number | undefined;
-  /** The newest rules by which the node applies stream entries; 0 for those of the first version. */
+  /** The newest rules by which the node applies stream entries. */
   readonly applyLevel: number;
   /** True if the node currently stores no further messages of this kind. */
   readonly filesFull?: boolean | undefined;
@@ -107,6 +108,8 @@ export interface Links {
   /** Closes the link and stops connecting. */
   disconnect(node: NodeId): void;
 
+  /** The protocol that the latest handshake with the node has chosen. */
+  protocolOf(node: NodeId): Protocol;
   isUp(node: NodeId): boolean;
   lastContactMs(node: NodeId): number | undefined;
   /**

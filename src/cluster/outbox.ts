@@ -7,7 +7,7 @@
  */
 import { dropFirst } from '../base/collections.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { encodePacket } from './packet.ts';
+import { encodePacket } from './wire/packet.ts';
 
 /** A packet is complete at this size. A single larger frame still forms one packet. */
 const PACKET_BYTES = 1024 * 1024;

@@ -3,12 +3,13 @@
  * neither gRPC nor protobuf.
  */
 import type { NodeId } from '../base/brand.ts';
-import { UnavailableError, StorageError } from '../base/errors.ts';
+import { StorageError } from '../base/errors.ts';
 import { META_GROUP } from '../raft/index.ts';
 import type { GroupId, GroupStatus, RaftHost } from '../raft/index.ts';
+import { Calls } from './calls.ts';
 import type { ClusterNodeOptions } from './options.ts';
 import { MetaMember } from './meta/meta-member.ts';
-import type { ClusterNode, Leaders, NodeInfo, RequestHandler, WatchedCatalogue } from './types.ts';
+import type { ClusterNode, Leaders, NodeInfo, WatchedCatalogue } from './types.ts';
 
 export class StandaloneNode implements ClusterNode {
   readonly node: NodeId;
@@ -18,6 +19,7 @@ export class StandaloneNode implements ClusterNode {
   readonly host: RaftHost;
   readonly catalogue: WatchedCatalogue;
   readonly meta: MetaMember;
+  readonly calls: Calls;
   readonly leaders: Leaders = {
     leaderOf: (group) => this.#leaders.get(group),
     termOf: (group) => this.host.group(group)?.status.term ?? 0,
@@ -27,7 +29,6 @@ export class StandaloneNode implements ClusterNode {
   readonly #options: ClusterNodeOptions;
   readonly #leaders = new Map<GroupId, NodeId | undefined>();
   readonly #leaderListeners: ((group: GroupId, leader: NodeId | undefined) => void)[] = [];
-  readonly #handlers = new Map<string, RequestHandler>();
   #clientUrls: readonly string[];
   #tags: readonly string[];
   #ready: (() => void) | undefined;
@@ -37,6 +38,7 @@ export class StandaloneNode implements ClusterNode {
     this.clusterName = options.clusterName;
     this.host = options.host;
     this.#options = options;
+    this.calls = new Calls(options.node, options.runtime);
     this.#clientUrls = options.clientUrls;
     this.#tags = options.tags ?? [];
     this.meta = new MetaMember(options.host, {
@@ -148,16 +150,6 @@ export class StandaloneNode implements ClusterNode {
 
   pendingTraffic(): number {
     return 0;
-  }
-
-  async request(to: NodeId, service: string, body: Buffer): Promise<Buffer> {
-    const handler = to === this.node ? this.#handlers.get(service) : undefined;
-    if (handler === undefined) throw new UnavailableError('unreachable', `${to} has no service ${service}`);
-    return handler(this.node, body);
-  }
-
-  serve(service: string, handler: RequestHandler): void {
-    this.#handlers.set(service, handler);
   }
 
   async stop(): Promise<void> {

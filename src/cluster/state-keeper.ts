@@ -2,7 +2,7 @@
 import { crc32c } from '../base/bytes/checksum.ts';
 import { StorageError } from '../base/errors.ts';
 import { EMPTY_NODE_STATE, type DurableState, type NodeState } from './node-state.ts';
-import { decodeNodeState, encodeNodeState } from './wire.ts';
+import { decodeNodeState, encodeNodeState } from './wire/link-frames.ts';
 
 const CHECKSUM_BYTES = 4;
 

@@ -6,6 +6,8 @@
 import type { NodeId, TimestampUs } from '../base/brand.ts';
 import type { MemoryPressure } from '../base/memory-pressure.ts';
 import type { GroupId, GroupStatus, RaftHost } from '../raft/index.ts';
+import type { Calls } from './calls.ts';
+import type { RescuedEnd } from './rescue/step-messages.ts';
 
 export interface NodeInfo {
   readonly node: NodeId;
@@ -18,10 +20,7 @@ export interface NodeInfo {
   /** The random id of the node's process. Undefined for a standalone server, and for a node that was never seen. */
   readonly instance?: string | undefined;
   readonly jetstream: boolean;
-  /**
-   * The newest rules by which the node applies stream entries; 0 for those of the first version, or if the node was
-   * never seen.
-   */
+  /** The newest rules by which the node applies stream entries; 0 if the node was never seen. */
   readonly applyLevel: number;
   /** Tags that a stream's placement may require. */
   readonly tags: readonly string[];
@@ -162,8 +161,6 @@ export const TRAFFIC = {
 } as const;
 export type TrafficKind = (typeof TRAFFIC)[keyof typeof TRAFFIC];
 
-export type RequestHandler = (from: NodeId, body: Buffer) => Promise<Buffer>;
-
 export interface AvailableRoom {
   /** Bytes that existing streams have not reserved. */
   readonly fileBytes: number;
@@ -175,12 +172,6 @@ export interface AvailableRoom {
   /** Bytes that all streams may reserve together. */
   readonly fileLimitBytes: number;
   readonly memoryLimitBytes: number;
-}
-
-/** The last message that a stream had when it was rescued. Both are 0 if it never had one. */
-export interface RescuedEnd {
-  readonly lastSeq: number;
-  readonly lastTimestampUs: number;
 }
 
 /** A stream without a leader, before or after a rescue. */
@@ -303,6 +294,7 @@ export interface ClusterNode {
   readonly catalogue: WatchedCatalogue;
   readonly meta: MetaGroup;
   readonly leaders: Leaders;
+  readonly calls: Pick<Calls, 'call' | 'serve'>;
   /** Undefined on a standalone server. */
   readonly interest: InterestExchange | undefined;
   /** Port for connections from other nodes; undefined before the start, and on a standalone server. */
@@ -311,8 +303,8 @@ export interface ClusterNode {
   readonly rescue: Rescue | undefined;
 
   /**
-   * Connects to other nodes, and takes part in the meta group as soon as one exists. Register listeners and services
-   * before. Resolves when the node listens; on a standalone server, when the meta group is ready.
+   * Connects to other nodes, and takes part in the meta group as soon as one exists. Register listeners and serve
+   * calls before. Resolves when the node listens; on a standalone server, when the meta group is ready.
    */
   start(): Promise<void>;
   /** Resolves when the started node knows the interest of the other nodes that are running, within a few seconds. */
@@ -379,13 +371,6 @@ export interface ClusterNode {
   isResponsive(node: NodeId): boolean;
   /** Bytes that wait to be sent to `to` on the traffic link. */
   pendingTraffic(to: NodeId): number;
-
-  /**
-   * Sends a request on the traffic link and resolves with the answer. Rejects with an UnavailableError if the node
-   * is not connected, the link breaks, or the time is over.
-   */
-  request(to: NodeId, service: string, body: Buffer, timeoutMs: number): Promise<Buffer>;
-  serve(service: string, handler: RequestHandler): void;
 
   /** Stops the node, after transferring its leaderships. */
   stop(): Promise<void>;

@@ -1,46 +1,76 @@
-/** Owns requests with one answer on their way to a leader: API calls, and the parts of a restored archive. */
+/** Owns the one way to make a call of the cluster's table to a stream's leader, on whichever node that is. */
 import type { NodeId } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
-import { LeaderTask, type Lane, type TaskResult } from './leader-route.ts';
+import { LEADER_WAIT_MS } from '../base/time-limits.ts';
+import type { Answer, CallName, ClusterNode, Question } from '../cluster/index.ts';
+import type { GroupId } from '../raft/index.ts';
+import { LeaderTask, type Lane, type LeaderRoute, type TaskResult } from './leader-route.ts';
 
-/** The memory that a waiting request needs in addition to its bytes. */
+/** The memory that a waiting call needs in addition to its bytes. */
 const OVERHEAD_BYTES = 2 * 1024;
 
-export interface LeaderCallOptions<Answer> {
+export interface LeaderQuestion<C extends CallName> {
+  readonly group: GroupId;
+  readonly call: C;
+  /** A function gets the time limit of each attempt. */
+  readonly question: Question<C> | ((timeoutMs: number) => Question<C>);
+  /** The memory that the question holds while it waits. */
   readonly bytes: number;
   /** See `LeaderTask.mayRepeat`. */
   readonly mayRepeat: boolean;
-  /**
-   * Asks a node, which may be this one. Resolves with undefined if the node does not lead: then the request has had no
-   * effect. Rejects with `UnavailableError` if there was no answer.
-   */
-  readonly ask: (node: NodeId) => Promise<Answer | undefined>;
-  /** How long the request may wait for a leader. */
+  /** How long the call may wait for a leader. */
   readonly maxWaitMs?: number;
+  /** How long another node has for its answer. Default: what is left of `maxWaitMs`. */
+  readonly timeoutMs?: number;
+  /** For a call that other nodes than the leader can answer: see `LeaderRoute.openLane`. */
+  readonly findNode?: () => NodeId | undefined;
+  /** Runs around each attempt, for example to wait for memory first. */
+  readonly around?: (node: NodeId, attempt: () => Promise<Answer<C>>) => Promise<Answer<C>>;
 }
 
 /**
- * Resolves with the answer, or with undefined if there is none: no leader accepted the request in time, or a leader
- * failed while it handled a request that must not be repeated.
+ * Waits for a leader, makes the call, and repeats it while nodes refuse it or answer with undefined. Resolves with
+ * undefined if no leader accepted the call in time, or if one failed while it handled a call that must not be repeated.
  */
-export function callLeader<Answer>(lane: Lane, options: LeaderCallOptions<Answer>): Promise<Answer | undefined> {
+export function askLeader<C extends CallName>(
+  { cluster, route }: { readonly cluster: Pick<ClusterNode, 'calls'>; readonly route: LeaderRoute },
+  terms: LeaderQuestion<C>,
+): Promise<Answer<C> | undefined> {
+  const { call, question, around, maxWaitMs = LEADER_WAIT_MS } = terms;
+  const deadlineMs = route.nowMs() + maxWaitMs;
+  const attempt = (node: NodeId): Promise<Answer<C>> => {
+    const timeoutMs = terms.timeoutMs ?? Math.max(1, deadlineMs - route.nowMs());
+    return cluster.calls.call(node, call, typeof question === 'function' ? question(timeoutMs) : question, timeoutMs);
+  };
+  const ask = around === undefined ? attempt : (node: NodeId) => around(node, () => attempt(node));
   return new Promise((resolve, reject) => {
-    lane.send(new LeaderCall(options, { resolve, reject }), options.maxWaitMs);
+    route.openLane(terms.group, terms.findNode).send(new LeaderCall(terms, ask, { resolve, reject }), maxWaitMs);
   });
 }
 
-interface Caller<Answer> {
-  resolve(answer: Answer | undefined): void;
+/** Resolves when the tasks that wait in the lane have gone to a leader, or after the time of an election. */
+export function whenPassed(lane: Lane): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    lane.send(new LeaderCall({ bytes: 0, mayRepeat: true }, () => Promise.resolve(true), { resolve, reject }));
+  });
+}
+
+interface Caller<T> {
+  resolve(answer: T | undefined): void;
   reject(error: unknown): void;
 }
 
-class LeaderCall<Answer> extends LeaderTask {
+class LeaderCall<T> extends LeaderTask {
   readonly bytes: number;
   readonly mayRepeat: boolean;
-  readonly #ask: LeaderCallOptions<Answer>['ask'];
-  readonly #caller: Caller<Answer>;
+  readonly #ask: (node: NodeId) => Promise<T>;
+  readonly #caller: Caller<T>;
 
-  constructor({ bytes, mayRepeat, ask }: LeaderCallOptions<Answer>, caller: Caller<Answer>) {
+  constructor(
+    { bytes, mayRepeat }: Pick<LeaderTask, 'bytes' | 'mayRepeat'>,
+    ask: (node: NodeId) => Promise<T>,
+    caller: Caller<T>,
+  ) {
     super();
     this.bytes = bytes + OVERHEAD_BYTES;
     this.mayRepeat = mayRepeat;

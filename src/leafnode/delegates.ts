@@ -21,9 +21,6 @@ export const INTERNAL_SUBJECTS = '$MILLRACE.>';
 const LINKED = '$MILLRACE.LEAF.LINKED.';
 const CLAIMS = '$MILLRACE.LEAF.CLAIMS.';
 const ELECTED = '$MILLRACE.LEAF.SPEAKS.';
-/** Nodes need no handler for it: a refusal is an answer, too. */
-const SERVICE = 'leaf-speaker';
-const NO_BODY = Buffer.alloc(0);
 
 interface Hub {
   /** Hash of the hub's name, which is the last token of all subjects. */
@@ -41,7 +38,7 @@ export interface DelegatesOptions {
   readonly account: AccountSubjects;
   readonly runtime: Runtime;
   /** Undefined if there are no other nodes. */
-  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'onNodesChange' | 'request'> | undefined;
+  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'onNodesChange' | 'calls'> | undefined;
 }
 
 export class Delegates implements InterestWatcher {
@@ -123,7 +120,7 @@ export class Delegates implements InterestWatcher {
   /** Waits until every other node has seen this node's claim, and this node all earlier ones. */
   async #decide(hub: Hub, cluster: NonNullable<DelegatesOptions['cluster']>): Promise<void> {
     const others = cluster.nodes().filter(({ node, up }) => up && node !== cluster.node);
-    await Promise.allSettled(others.map(({ node }) => cluster.request(node, SERVICE, NO_BODY, SLOW_NODE_ANSWER_MS)));
+    await Promise.allSettled(others.map(({ node }) => cluster.calls.call(node, 'echo', {}, SLOW_NODE_ANSWER_MS)));
     const { withdraw } = hub;
     // The connection to the hub has ended.
     if (withdraw === undefined) return;

@@ -4,7 +4,6 @@
  * the hub nor answer it. If no node is linked, leaders stay where they are.
  */
 import type { NodeId } from '../base/brand.ts';
-import { textsIn, parseObject } from '../base/json-fields.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import { NODE_ANSWER_MS } from '../base/time-limits.ts';
 import type { ClusterNode } from '../cluster/index.ts';
@@ -12,11 +11,8 @@ import { META_GROUP, type GroupHandle } from '../raft/index.ts';
 import type { Remote } from './remote.ts';
 import { MIGRATION_REVIEW_MS } from './time-limits.ts';
 
-const SERVICE = 'leaf.accounts';
-const NO_BODY = Buffer.alloc(0);
-
 export interface LeaderMigrationParts {
-  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'host' | 'catalogue' | 'request' | 'serve'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'host' | 'catalogue' | 'calls'>;
   readonly runtime: Runtime;
   readonly remotes: () => Iterable<Pick<Remote, 'options' | 'unlinkedMs'>>;
 }
@@ -28,9 +24,7 @@ export class LeaderMigration {
 
   constructor(parts: LeaderMigrationParts) {
     this.#parts = parts;
-    parts.cluster.serve(SERVICE, () =>
-      Promise.resolve(Buffer.from(JSON.stringify({ linked: this.#linkedAccounts() }))),
-    );
+    parts.cluster.calls.serve('leafAccounts', () => ({ linked: this.#linkedAccounts() }));
   }
 
   /** Call it when the remotes have changed. */
@@ -83,8 +77,8 @@ export class LeaderMigration {
     const linked = new Map<NodeId, readonly string[]>();
     const others = cluster.nodes().filter(({ node, up }) => up && node !== cluster.node);
     const answers = others.map(async ({ node }) => {
-      const answer = await cluster.request(node, SERVICE, NO_BODY, NODE_ANSWER_MS);
-      linked.set(node, textsIn(parseObject(answer) ?? {}, 'linked'));
+      const answer = await cluster.calls.call(node, 'leafAccounts', {}, NODE_ANSWER_MS);
+      linked.set(node, answer.linked);
     });
     await Promise.allSettled(answers);
     return linked;

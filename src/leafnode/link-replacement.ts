@@ -2,14 +2,11 @@
  * Owns ending the old link of a server that has linked again, at any node of this cluster. The old link may have broken
  * without a sign on this side. Until it ends, it takes its share of the messages for queue groups, and loses them.
  */
-import { numberIn, textIn, parseObject } from '../base/json-fields.ts';
 import { SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { OpenLink } from './open-link.ts';
 
-const SERVICE = 'leaf.linked';
 const DUPLICATE = 'Duplicate Remote LeafNode Connection';
-const NO_BODY = Buffer.alloc(0);
 
 /** The properties that distinguish an accepted link from others. */
 interface LinkKey {
@@ -28,14 +25,8 @@ export class LinkReplacement {
   constructor(links: () => Iterable<OpenLink>, cluster: ClusterNode | undefined) {
     this.#links = links;
     this.#cluster = cluster;
-    cluster?.serve(SERVICE, (_from, body) => {
-      const fields = parseObject(body) ?? {};
-      this.#linkedElsewhere({
-        route: textIn(fields, 'route'),
-        remote: textIn(fields, 'remote'),
-        attempt: numberIn(fields, 'attempt'),
-      });
-      return Promise.resolve(NO_BODY);
+    cluster?.calls.serve('leafLinked', (key) => {
+      this.#linkedElsewhere(key);
     });
   }
 
@@ -54,11 +45,10 @@ export class LinkReplacement {
     }
     const cluster = this.#cluster;
     if (cluster === undefined) return;
-    const body = Buffer.from(JSON.stringify(key));
     for (const { node, up } of cluster.nodes()) {
       if (!up || node === cluster.node) continue;
-      // A node that misses the notice, or is too old for it, finds its link stale later.
-      cluster.request(node, SERVICE, body, SLOW_NODE_ANSWER_MS).catch(() => undefined);
+      // A node that misses the notice finds its link stale later.
+      cluster.calls.call(node, 'leafLinked', key, SLOW_NODE_ANSWER_MS).catch(() => undefined);
     }
   }
 

@@ -6,17 +6,13 @@
 import type { NodeId } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
 import { type Runtime, type Timer, wallUsAt } from '../base/runtime.ts';
-import type { ClusterNode } from '../cluster/index.ts';
+import type { Answer, ClusterNode, Question } from '../cluster/index.ts';
 import { FIRST_ROUND_TRIP_DELAY_MS, ROUND_TRIP_DELAY_MS, ROUND_TRIP_TIMEOUT_MS } from './time-limits.ts';
-
-const SERVICE = 'monitoring.serverId';
-const REACHED_SERVICE = 'monitoring.reached';
-const NO_BODY = Buffer.alloc(0);
 
 export interface RouteObservation {
   readonly id: number;
   readonly sinceUs: number;
-  /** Undefined until the node has answered. A node of the first version doesn't tell it. */
+  /** Undefined until the node has answered. */
   readonly serverId: string | undefined;
   readonly rttUs: number | undefined;
 }
@@ -31,7 +27,7 @@ interface Route {
   timer?: Timer;
 }
 
-type Cluster = Pick<ClusterNode, 'node' | 'nodes' | 'request' | 'serve' | 'onNodesChange'>;
+type Cluster = Pick<ClusterNode, 'node' | 'nodes' | 'calls' | 'onNodesChange'>;
 
 export class RouteWatch {
   readonly #cluster: Cluster;
@@ -45,8 +41,8 @@ export class RouteWatch {
   constructor(cluster: Cluster, { runtime, serverId }: { readonly runtime: Runtime; readonly serverId: string }) {
     this.#cluster = cluster;
     this.#runtime = runtime;
-    cluster.serve(SERVICE, () => Promise.resolve(Buffer.from(serverId)));
-    cluster.serve(REACHED_SERVICE, () => Promise.resolve(Buffer.from([...this.#routes.keys()].join('\n'))));
+    cluster.calls.serve('serverId', () => ({ serverId }));
+    cluster.calls.serve('reachedNodes', () => ({ nodes: [...this.#routes.keys()] }));
     cluster.onNodesChange(() => {
       this.#review();
     });
@@ -87,19 +83,18 @@ export class RouteWatch {
 
   async #measure(node: NodeId, route: Route, nextDelayMs: number): Promise<void> {
     const sentMs = this.#runtime.monotonicMs();
-    const serverId = await this.#ask(node, SERVICE);
-    if (serverId !== undefined) route.serverId = serverId;
-    // A node of an earlier version answers that it has no such service, which takes a round trip as well.
+    const answer = await this.#ask(node, 'serverId');
+    if (answer !== undefined) route.serverId = answer.serverId;
     route.rttUs = Math.round((this.#runtime.monotonicMs() - sentMs) * 1000);
-    route.reached = (await this.#ask(node, REACHED_SERVICE))?.split('\n') ?? [];
+    route.reached = (await this.#ask(node, 'reachedNodes'))?.nodes ?? [];
     if (this.#routes.get(node) !== route) return;
     route.timer = this.#runtime.after(nextDelayMs, () => void this.#measure(node, route, ROUND_TRIP_DELAY_MS));
   }
 
   /** Undefined: there was no answer. */
-  async #ask(node: NodeId, service: string): Promise<string | undefined> {
+  async #ask<C extends 'serverId' | 'reachedNodes'>(node: NodeId, call: C): Promise<Answer<C> | undefined> {
     try {
-      return (await this.#cluster.request(node, service, NO_BODY, ROUND_TRIP_TIMEOUT_MS)).toString();
+      return await this.#cluster.calls.call(node, call, {} as Question<C>, ROUND_TRIP_TIMEOUT_MS);
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
       return undefined;

@@ -1,10 +1,11 @@
 /**
- * Owns the messages between members of a group, under the paper's names. Their encoding is in frame.ts.
+ * Owns the messages between members of a group, under the paper's names. On the wire they are those of
+ * proto/raft.proto.
  *
  * `from` and `to` are not transmitted: each link connects two nodes that have authenticated each other.
  */
 import type { NodeId } from '../base/brand.ts';
-import type { Entry, GroupId, LogIndex, Term } from './types.ts';
+import type { Entry, GroupId, LogIndex, Membership, Term } from '../storage/format/index.ts';
 
 interface Addressed {
   readonly from: NodeId;
@@ -95,9 +96,16 @@ export interface InstallSnapshot extends Addressed {
   readonly lastIncludedTerm: Term;
   /** Distinguishes attempts; chosen by the sender. */
   readonly transfer: number;
-  /** Description of the checkpoint, defined by the host. */
-  readonly body: Buffer;
+  /** These two complete the checkpoint's `SnapshotPoint`. */
+  readonly checksum: number;
+  readonly membership: Membership;
+  /** The state machine's digest at the checkpoint. */
+  readonly digest: number;
+  /** The entries that belong to the checkpoint are among these. */
+  readonly entries: readonly IndexRange[];
 }
+
+export type IndexRange = readonly [first: number, last: number];
 
 export interface InstallSnapshotReply extends Addressed {
   readonly kind: 'installSnapshotReply';
@@ -106,8 +114,8 @@ export interface InstallSnapshotReply extends Addressed {
   readonly transfer: number;
   /** Progress of the receiver, in units defined by the host. */
   readonly position: number;
-  /** Describes the data that the receiver already has, or its reason for refusing. The host defines the format. */
-  readonly body: Buffer;
+  /** With `accepted`, the offered entries that the receiver lacks. */
+  readonly missing: readonly IndexRange[];
 }
 
 export type PeerMessage =

@@ -16,6 +16,7 @@ import type {
   PageSink,
   Term,
 } from '../storage/format/index.ts';
+import type { RaftFrame } from './frames.ts';
 import type { KeptRecords } from './kept-records.ts';
 
 export {
@@ -427,7 +428,7 @@ export interface RaftHost {
   /** Deletes the group and all its data on this node. Only after the catalogue's decision is committed and applied. */
   destroyGroup(id: GroupId): Promise<void>;
   /** Handles a frame that `from` sent with `RaftTransport.send`. */
-  receive(from: NodeId, frame: Buffer): void;
+  receive(from: NodeId, frame: RaftFrame): void;
   /** False if `node` has been silent for so long that its groups elect other leaders. */
   isAlive(node: NodeId): boolean;
   /** The link to `node` was established or broke. Hibernating groups depend on this to detect failures. */
@@ -441,8 +442,11 @@ export interface RaftHost {
  * dropped.
  */
 export interface RaftTransport {
-  /** `control`: votes, heartbeats, appends. `bulk`: snapshots, which may be slow and must not delay `control`. */
-  send(to: NodeId, frame: Buffer, link: 'control' | 'bulk'): void;
+  /**
+   * Encodes the frame before it returns, because the host reuses it. `control`: votes, heartbeats, appends. `bulk`:
+   * snapshots, which may be slow and must not delay `control`.
+   */
+  send(to: NodeId, frame: RaftFrame, link: 'control' | 'bulk'): void;
   /** Bytes that wait on the link, so that the sender can pause. */
   pendingBytes(to: NodeId, link: 'control' | 'bulk'): number;
 }

@@ -30,8 +30,6 @@ export interface TestNode {
 }
 
 interface StartOptions extends Partial<PeerOptions> {
-  /** 0 simulates a node of the first version. */
-  readonly applyLevel?: number;
   /** Makes `zone:` the unique tag, and gives the node this value of it. */
   readonly zone?: string;
   /** The node whose disk this one has. */
@@ -106,7 +104,6 @@ export class TestCluster {
       ...parts,
       host,
       version: '0',
-      applyLevel: options.applyLevel ?? 1,
       ...(options.zone !== undefined && {
         tags: [`zone:${options.zone}`],
         placementRules: { uniqueTag: 'zone:', maxReplicated: 0 },

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UnavailableError } from '../../src/base/errors.ts';
-import { silentLogger, type Logger } from '../../src/base/logger.ts';
+import type { CallName } from '../../src/cluster/index.ts';
+import { silentLogger } from '../../src/base/logger.ts';
 import { TRAFFIC, type ClusterNode } from '../../src/cluster/index.ts';
 import { META_GROUP, type GroupId, type GroupStatus } from '../../src/raft/index.ts';
 import { streamCreation, TestCluster, upNodes } from './cluster-harness.ts';
@@ -197,23 +198,22 @@ test('a request to another node is answered, refused or times out, or fails when
     await cluster.start(1);
     await cluster.start(2, {
       prepare: (node) => {
-        node.serve('echo', (from, body) => Promise.resolve(Buffer.concat([Buffer.from(`${from}:`), body])));
-        node.serve('silent', () => new Promise(() => undefined));
-        node.serve('follower', () => Promise.reject(new UnavailableError('notLeader', 'ask n3')));
-        node.serve('broken', () => Promise.reject(new Error('disk')));
+        node.calls.serve('serverId', (_question, from) => ({ serverId: `asked by ${from}` }));
+        node.calls.serve('reachedNodes', () => new Promise(() => undefined));
+        node.calls.serve('leaderLoad', () => Promise.reject(new UnavailableError('notLeader', 'ask n3')));
+        node.calls.serve('leafAccounts', () => Promise.reject(new Error('disk')));
       },
     });
     const { cluster: first } = cluster.node('n1');
     await cluster.until('they are linked', () => upNodes(cluster.node('n1')).length === 2);
-    const ask = (service: string, timeoutMs = 5000): Promise<Buffer> =>
-      first.request(n2, service, Buffer.from('x'), timeoutMs);
-    assert.equal((await ask('echo')).toString(), 'n1:x');
-    await assert.rejects(ask('nobody'), { name: 'UnavailableError', safeToRetry: true });
-    await assert.rejects(ask('follower'), { message: 'ask n3', safeToRetry: true });
-    await assert.rejects(ask('broken'), { message: 'disk', safeToRetry: false });
-    await assert.rejects(ask('silent', 20), { safeToRetry: false, message: /did not answer/ });
-    await assert.rejects(first.request(n4, 'echo', Buffer.alloc(0), 100), { safeToRetry: true });
-    const lost = assert.rejects(ask('silent'), { safeToRetry: false, message: /link to n2 broke/ });
+    const ask = (call: CallName, timeoutMs = 5000): Promise<unknown> => first.calls.call(n2, call, {}, timeoutMs);
+    assert.deepEqual(await ask('serverId'), { serverId: 'asked by n1' });
+    await assert.rejects(ask('usage'), { name: 'UnavailableError', safeToRetry: true });
+    await assert.rejects(ask('leaderLoad'), { message: 'ask n3', safeToRetry: true });
+    await assert.rejects(ask('leafAccounts'), { message: 'disk', safeToRetry: false });
+    await assert.rejects(ask('reachedNodes', 20), { safeToRetry: false, message: /did not answer/ });
+    await assert.rejects(first.calls.call(n4, 'echo', {}, 100), { safeToRetry: true });
+    const lost = assert.rejects(ask('reachedNodes'), { safeToRetry: false, message: /link to n2 broke/ });
     await cluster.stop('n2');
     await lost;
     await assert.rejects(ask('echo'), { safeToRetry: true, message: /not connected/ });
@@ -241,18 +241,20 @@ test('interest reaches a node before a request or answer that depends on it', ()
     await cluster.start(2, {
       prepare: (node) => {
         const subscribe = gathering(node);
-        node.serve('open', (_from, body) => {
+        node.calls.serve('consoleView', ({ json: body }) => {
           heard.push(`asked ${body.toString()}`);
           subscribe('upload');
-          return Promise.resolve(Buffer.from('upload'));
+          return { json: Buffer.from('upload') };
         });
       },
     });
     await cluster.until('they are linked', () => upNodes(cluster.node('n1')).length === 2);
     ask('inbox');
-    const answer = await cluster.node('n1').cluster.request(n2, 'open', Buffer.from('inbox'), 30_000);
+    const answer = await cluster
+      .node('n1')
+      .cluster.calls.call(n2, 'consoleView', { json: Buffer.from('inbox') }, 30_000);
     assert.deepEqual(
-      [...heard, `answered ${answer.toString()}`],
+      [...heard, `answered ${answer.json.toString()}`],
       ['inbox', 'asked inbox', 'upload', 'answered upload'],
     );
   }));
@@ -316,26 +318,6 @@ test('a node without JetStream learns of leaders and streams, but does not vote 
     assert.deepEqual([leader.catalogue.nodes(), cluster.meta.learners], [[n1, n2], [n3]]);
     await cluster.stop('n3');
     await cluster.until('it is forgotten', () => cluster.meta.learners.length === 0);
-  }));
-
-test('a node without JetStream must wait until no node runs the first version, which would let it vote', () =>
-  TestCluster.run(3, async (cluster) => {
-    await Promise.all([cluster.start(1, { expectedNodes: 2 }), cluster.start(2, { expectedNodes: 2, applyLevel: 0 })]);
-    await cluster.untilFormed(['n1', 'n2']);
-    if (cluster.leader!.node !== n1) await cluster.leader!.host.group(META_GROUP)!.transferLeadership(n1);
-    const refusals: string[] = [];
-    const logger: Logger = {
-      ...silentLogger,
-      info: (fields) => void refusals.push(JSON.stringify(fields)),
-      debug: (fields) => void refusals.push(JSON.stringify(fields)),
-    };
-    await cluster.start(3, { jetstream: false, logger });
-    await cluster.until('it was refused', () => refusals.some((text) => text.includes('until all nodes are upgraded')));
-    assert.deepEqual([[...cluster.meta.voters].sort(), cluster.meta.learners], [[n1, n2], []]);
-    const previous = await cluster.stop('n2');
-    await cluster.start(2, { previous });
-    await cluster.untilFormed(['n3']);
-    assert.deepEqual(cluster.meta.learners, [n3]);
   }));
 
 test('a node finds another one by a route that it is given while it runs, and tells it of its new tags', () =>

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { CatalogueMachine } from '../../src/cluster/catalogue/catalogue-machine.ts';
 import { CatalogueState } from '../../src/cluster/catalogue/catalogue-state.ts';
 import { assess, mayRescueItself, type Situation, unknownGroups } from '../../src/cluster/rescue/situation.ts';
-import type { NodeSurvey } from '../../src/cluster/rescue/survey.ts';
+import type { NodeSurvey } from '../../src/cluster/rescue/step-messages.ts';
 import { type Entry, type GroupId, type LogEnd, META_GROUP, type Standing, type Term } from '../../src/raft/index.ts';
 import { RECORD_HEADER_BYTES } from '../../src/storage/format/index.ts';
 import { nodeId } from './link-harness.ts';

@@ -13,10 +13,10 @@ function starting() {
   const runtime = new ManualRuntime();
   const failures: ((error: Error) => void)[] = [];
   const state = { peers: undefined as NodeId[] | undefined, isReached: false };
-  const request = (): Promise<Buffer> => new Promise((_, reject) => failures.push(reject));
+  const call = (): Promise<never> => new Promise((_, reject) => failures.push(reject));
   const contact = new FirstContact({
     runtime,
-    requests: { request, serve: () => undefined },
+    calls: { call, serve: () => undefined },
     peers: () => state.peers,
   });
   void contact.reached().then(() => (state.isReached = true));
@@ -36,7 +36,7 @@ test('a node waits for its first search, and until each peer has replied or coul
   void contact.up(n2);
   failures[0]!(new UnavailableError('timeout', 'no reply'));
   assert.equal(await isReached(), false);
-  failures[1]!(new UnavailableError('unreachable', 'a node of the first version has no such service'));
+  failures[1]!(new UnavailableError('unreachable', 'n2 is not connected'));
   assert.equal(await isReached(), true);
 });
 

@@ -8,7 +8,7 @@ import { Formation } from '../../src/cluster/meta/formation.ts';
 import type { MetaGroup } from '../../src/cluster/meta/formation-protocol.ts';
 import type { Description } from '../../src/cluster/links.ts';
 import { EMPTY_NODE_STATE, type NodeState } from '../../src/cluster/node-state.ts';
-import type { RequestHandler } from '../../src/cluster/types.ts';
+import type { Answer, CallHandler, Question } from '../../src/cluster/index.ts';
 import { Random } from '../sim/random.ts';
 import { describe, nodeId } from './link-harness.ts';
 
@@ -66,7 +66,7 @@ interface SimNode {
   readonly name: NodeId;
   /** Survives restarts. */
   durable: NodeState;
-  handler: RequestHandler | undefined;
+  handler: CallHandler<'form'> | undefined;
   formation: Formation | undefined;
   formed: MetaGroup | undefined;
 }
@@ -129,11 +129,11 @@ class FormationSim {
           if (node.formation === formation) node.durable = saved;
         },
       },
-      requests: {
-        serve: (_service, handler) => {
-          node.handler = handler;
+      calls: {
+        serve: (_call, handler) => {
+          node.handler = handler as never;
         },
-        request: (to, _service, body) => this.#request(node, to, body),
+        call: (to, _call, question) => this.#request(node, to, question as never) as never,
       },
       formed: (group) => {
         node.formed = group;
@@ -174,12 +174,12 @@ class FormationSim {
     });
   }
 
-  async #request(from: SimNode, to: NodeId, body: Buffer): Promise<Buffer> {
+  async #request(from: SimNode, to: NodeId, question: Question<'form'>): Promise<Answer<'form'>> {
     const target = this.nodes.find(({ name }) => name === to)!;
     await this.#delay(50);
     const lost = (): boolean => from.name !== to && (this.#cut.has(to) || this.runtime.random() < this.#loss);
     if (lost() || target.handler === undefined) throw new UnavailableError('linkLost', 'lost');
-    const reply = await target.handler(from.name, body);
+    const reply = await target.handler(question, from.name);
     await this.#delay(50);
     if (lost()) throw new UnavailableError('linkLost', 'lost');
     return reply;

@@ -6,7 +6,7 @@ import type { NodeId } from '../../src/base/brand.ts';
 import { FrameBacklog } from '../../src/cluster/frame-backlog.ts';
 import { FRAME } from '../../src/cluster/links.ts';
 import { TRAFFIC } from '../../src/cluster/types.ts';
-import { encodeInterests } from '../../src/cluster/wire.ts';
+import { encodeInterests } from '../../src/cluster/wire/link-frames.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const INTERESTS = 2_000;

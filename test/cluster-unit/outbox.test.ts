@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setImmediate as turnEnd } from 'node:timers/promises';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { Outbox } from '../../src/cluster/outbox.ts';
-import { decodePacket } from '../../src/cluster/packet.ts';
+import { decodePacket } from '../../src/cluster/wire/packet.ts';
 
 const MIB = 1024 * 1024;
 

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { Description } from '../../src/cluster/links.ts';
-import { encodePacket } from '../../src/cluster/packet.ts';
+import { encodePacket } from '../../src/cluster/wire/packet.ts';
 import type { IntakeEvents } from '../../src/cluster/transport/endpoint.ts';
 import { PeerLink } from '../../src/cluster/transport/peer-link.ts';
 import { Random } from '../sim/random.ts';

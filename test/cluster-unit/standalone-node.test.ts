@@ -8,9 +8,12 @@ import { nodeId } from './link-harness.ts';
 test('a standalone node leads itself, is its only peer, and answers its own requests', () =>
   TestCluster.run(1, async (cluster) => {
     const { cluster: node } = await cluster.start(1, { isStandalone: true });
-    node.serve('echo', (from, body) => Promise.resolve(Buffer.concat([Buffer.from(`${from}:`), body])));
-    assert.equal((await node.request(node.node, 'echo', Buffer.from('x'), 100)).toString(), 'n1:x');
-    await assert.rejects(node.request(nodeId('n2'), 'echo', Buffer.alloc(0), 100), { safeToRetry: true });
+    node.calls.serve('consoleView', ({ json }, from) => ({ json: Buffer.concat([Buffer.from(`${from}:`), json]) }));
+    assert.equal(
+      (await node.calls.call(node.node, 'consoleView', { json: Buffer.from('x') }, 100)).json.toString(),
+      'n1:x',
+    );
+    await assert.rejects(node.calls.call(nodeId('n2'), 'echo', {}, 100), { safeToRetry: true });
     assert.equal(node.send(nodeId('n2'), TRAFFIC.acks, Buffer.alloc(0)), false);
     assert.deepEqual([node.leaders.leaderOf(META_GROUP), node.catalogue.nodes()], ['n1', ['n1']]);
     assert.deepEqual(

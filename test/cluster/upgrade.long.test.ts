@@ -298,6 +298,26 @@ describe('a cluster of the last release', { skip }, () => {
     }
   });
 
+  test('a node of an earlier release is refused, and both sides log why', async () => {
+    const earlier = RELEASES.findLast(({ version }) => version !== LAST_RELEASE.version)!;
+    const servers = await startServers({ nodes: 3, binary: await executableOf(earlier) });
+    const [upgraded, old] = servers.nodes as [ServerProcess, ServerProcess];
+    try {
+      await upgraded.kill('SIGTERM');
+      const { length: earlierChars } = await upgraded.log();
+      upgraded.binary = MILLRACE;
+      upgraded.start();
+      const reason = new RegExp(
+        `${old.name} runs version ${earlier.version}.*too old for this cluster: upgrade every node to ${LAST_RELEASE.version} first`,
+      );
+      for (const node of [upgraded, old])
+        await waitFor(`the reason on ${node.name}`, async () => reason.test(await node.log()));
+      assert.doesNotMatch((await upgraded.log()).slice(earlierChars), /peer\.up/);
+    } finally {
+      await servers.stop('SIGKILL');
+    }
+  });
+
   test('a cluster whose disks were rolled back rescues itself only once its last node is upgraded', async () => {
     const servers = await startServers({ nodes: 3, binary });
     const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];

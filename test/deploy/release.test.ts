@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { commitOf } from '../../scripts/commit.ts';
 import { ROOT } from '../../scripts/manifest-inputs.ts';
-import { PROTOCOL_VERSION } from '../../src/cluster/wire.ts';
+import { PROTOCOL_VERSION } from '../../src/cluster/wire/versions.ts';
 import { ENCRYPTED_FORMAT, FORMAT } from '../../src/storage/identity.ts';
 import { APPLY_LEVEL } from '../../src/stream/index.ts';
 import { findRelease, LAST_RELEASE, RELEASES, type Release } from '../harness/releases.ts';

@@ -10,6 +10,7 @@ const SHARED_FOLDERS = [
   'api',
   'base',
   'cluster-unit',
+  'cluster-unit/wire',
   'config',
   'consumer',
   'jetstream',

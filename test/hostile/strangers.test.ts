@@ -11,7 +11,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { GrpcEndpoint } from '../../src/cluster/transport/grpc-endpoint.ts';
-import { OLDEST_PROTOCOL_VERSION, PROTOCOL_VERSION } from '../../src/cluster/wire.ts';
+import { OLDEST_PROTOCOL_VERSION, PROTOCOL_VERSION } from '../../src/cluster/wire/versions.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { type Servers, startServers } from '../harness/server-process.ts';

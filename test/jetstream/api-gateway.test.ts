@@ -14,7 +14,6 @@ import type { GroupId } from '../../src/raft/index.ts';
 import type { ApiResponse } from '../../src/api/index.ts';
 import { LeaderRoute } from '../../src/jetstream/leader-route.ts';
 import { ApiGateway } from '../../src/jetstream/requests/api-gateway.ts';
-import { encodeApiResponse } from '../../src/jetstream/requests/api-frames.ts';
 import type { Publication, Publisher } from '../../src/router/types.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 
@@ -51,10 +50,12 @@ class Bench {
         onChange: (listener: (group: GroupId) => void) => (this.#leaderChanged = listener),
       },
       isResponsive: () => true,
-      request: (to: NodeId) => {
-        this.asked.push(to);
-        const said = next(this.says.there);
-        return said instanceof Error ? Promise.reject(said) : Promise.resolve(encodeApiResponse(said));
+      calls: {
+        call: (to: NodeId) => {
+          this.asked.push(to);
+          const said = next(this.says.there);
+          return said instanceof Error ? Promise.reject(said) : Promise.resolve(said === LEADERLESS ? undefined : said);
+        },
       },
     };
     const parts = {

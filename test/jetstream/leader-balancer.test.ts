@@ -30,7 +30,7 @@ class Cluster {
   readonly disabled = new Set<NodeId>();
   moves = 0;
   readonly #time = new VirtualTime();
-  readonly #services = new Map<NodeId, () => Promise<Buffer>>();
+  readonly #handlers = new Map<NodeId, () => unknown>();
   readonly #listeners = new Map<NodeId, (from: NodeId, frame: Buffer) => void>();
 
   /** The first node leads all streams. */
@@ -66,8 +66,10 @@ class Cluster {
       cluster: {
         node,
         nodes: () => NODES.map((each) => ({ node: each, up: true, tags: [each] })),
-        serve: (_: string, answer: () => Promise<Buffer>) => this.#services.set(node, answer),
-        request: (to: NodeId) => this.#services.get(to)!(),
+        calls: {
+          serve: (_: string, answer: () => unknown) => this.#handlers.set(node, answer),
+          call: (to: NodeId) => Promise.resolve(this.#handlers.get(to)!()),
+        },
         onTraffic: (_: number, listener: () => void) => this.#listeners.set(node, listener),
         send: (to: NodeId, _: number, frame: Buffer) => this.#listeners.get(to)?.(node, frame),
       },

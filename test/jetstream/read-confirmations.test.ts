@@ -17,7 +17,7 @@ const GROUP = 7 as GroupId;
 class Follower {
   readonly time = new VirtualTime();
   readonly outcomes: string[] = [];
-  readonly questions: ((answer: Buffer) => void)[] = [];
+  readonly questions: ((answer: never) => void)[] = [];
   leader: NodeId | undefined = 'n2' as NodeId;
   hasReplica = true;
   readonly #runtime = new SimulatedRuntime(this.time, new Random(1));
@@ -26,7 +26,12 @@ class Follower {
     whenApplied: (index, timeoutMs) => this.#waiters.wait(index, timeoutMs),
   };
   readonly #confirmations = new ReadConfirmations({
-    cluster: { serve: () => undefined, request: () => new Promise((resolve) => this.questions.push(resolve)) },
+    cluster: {
+      calls: {
+        serve: () => undefined,
+        call: () => new Promise((resolve) => this.questions.push(resolve)),
+      },
+    },
     route: new LeaderRoute(
       {
         node: 'n1' as NodeId,
@@ -44,9 +49,7 @@ class Follower {
   }
 
   answer(question: number, index: number): Promise<void> {
-    const answer = Buffer.alloc(8);
-    answer.writeDoubleBE(index);
-    return this.#turn(() => this.questions[question]?.(answer));
+    return this.#turn(() => this.questions[question]?.({ index } as never));
   }
 
   apply(index: number): Promise<void> {

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import { MemoryBudget } from '../../src/base/memory-budget.ts';
+import type { Answer, Question } from '../../src/cluster/index.ts';
+import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { RemoteGets, type RemoteGetsOptions } from '../../src/jetstream/requests/remote-gets.ts';
 import type { StoredMessage } from '../../src/stream/index.ts';
 import { Random } from '../sim/random.ts';
@@ -13,16 +15,13 @@ const ASSIGNMENT = { account: '$G', name: 'S', group: 7, members: ['n1'] };
 const MESSAGE = { buffer: Buffer.alloc(MIB, 'm'), headersStart: 1, payloadStart: 1, end: MIB, seq: 1 };
 
 /** A question with one get. */
-function question(subject: string, body: string): Buffer {
-  const header = Buffer.alloc(20);
-  header.writeUInt32BE(ASSIGNMENT.group);
-  header.writeUInt32BE(subject.length, 12);
-  header.writeUInt32BE(body.length, 16);
-  return Buffer.concat([header, Buffer.from(subject + body)]);
+function question(subject: string, body: string): Question<'directGets'> {
+  const columns = { requests: Buffer.from(subject + body), subjectBytes: [subject.length], bodyBytes: [body.length] };
+  return { group: ASSIGNMENT.group as GroupId, index: 0 as LogIndex, ...columns };
 }
 
 /** Returns the function with which a replica of large messages, whose links are idle, answers questions. */
-function replica(time: VirtualTime): (from: NodeId, question: Buffer) => Promise<Buffer> {
+function replica(time: VirtualTime): (question: Question<'directGets'>, from: NodeId) => Promise<Answer<'directGets'>> {
   const handlers: ReturnType<typeof replica>[] = [];
   const read = (_seq: number, into: StoredMessage): string => {
     Object.assign(into, MESSAGE);
@@ -32,7 +31,9 @@ function replica(time: VirtualTime): (from: NodeId, question: Buffer) => Promise
     cluster: {
       node: 'n1',
       catalogue: { streamOfGroup: () => ASSIGNMENT, stream: () => ASSIGNMENT },
-      serve: (_service: string, handler: ReturnType<typeof replica>) => handlers.push(handler),
+      calls: {
+        serve: (_call: string, handler: ReturnType<typeof replica>) => handlers.push(handler),
+      },
       pendingTraffic: () => 0,
     },
     replicas: { caughtUp: () => true, currentReplica: () => ({ config: ASSIGNMENT, hasApplied: () => true, read }) },
@@ -48,8 +49,8 @@ test('questions that arrive together get no more answers than the share for othe
   const answer = replica(time);
   const answered = async (count: number): Promise<number> => {
     const asked = Array.from({ length: count }, () => question('$JS.API.DIRECT.GET.S', '{"seq":1}'));
-    const answers = await Promise.all(asked.map((each) => answer('n2' as NodeId, each)));
-    return answers.filter(({ length }) => length > MIB).length;
+    const answers = await Promise.all(asked.map((each) => answer(each, 'n2' as NodeId)));
+    return answers.filter(({ replies }) => replies.length > MIB).length;
   };
   assert.equal(await answered(60), 8);
   await time.run(1);

@@ -2,12 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq } from '../../src/base/brand.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
-import {
-  decodeApiRequest,
-  decodeApiResponse,
-  encodeApiRequest,
-  encodeApiResponse,
-} from '../../src/jetstream/requests/api-frames.ts';
 import { decodeOutcome, encodeOutcome } from '../../src/jetstream/publish/submission-frames.ts';
 import { SeenIndexes } from '../../src/kv/seen-indexes.ts';
 
@@ -33,23 +27,5 @@ test("every answer to a publish includes the leader's progress", () => {
     { kind: 'unknown' },
   ] as const) {
     assert.deepEqual(decodeOutcome(encodeOutcome({ ...frame, outcome })), { ...frame, outcome });
-  }
-});
-
-test('answers from leaders include their progress, and requests include the progress that the answer needs', () => {
-  const body = Buffer.from('{}');
-  const progress = { group: GROUP, appliedIndex: index(41) };
-  const headers = Buffer.from('NATS/1.0\r\n\r\n');
-  for (const response of [
-    { kind: 'json', body, headers, progress },
-    { kind: 'json', body, headers: undefined, progress },
-    { kind: 'json', body, headers, progress: undefined },
-  ] as const) {
-    assert.deepEqual(decodeApiResponse(encodeApiResponse(response)), response);
-  }
-  const envelope = { group: 0, revision: 0, timeoutMs: 0 };
-  const request = { account: 'A', subject: 's', headers, body, forwarded: false };
-  for (const each of [request, { ...request, notBefore: index(41) }]) {
-    assert.deepEqual(decodeApiRequest(encodeApiRequest(each, envelope)), { request: each, envelope });
   }
 });

@@ -3,7 +3,7 @@ import { type Duplex, duplexPair } from 'node:stream';
 import type { NodeId } from '../../src/base/brand.ts';
 import { parseObject } from '../../src/base/json-fields.ts';
 import { silentLogger } from '../../src/base/logger.ts';
-import type { ClusterNode, NodeInfo, RequestHandler } from '../../src/cluster/index.ts';
+import type { ClusterNode, NodeInfo } from '../../src/cluster/index.ts';
 import { AccountRegistry } from '../../src/auth/accounts/index.ts';
 import { createFrontEnd, type FrontEnd, type LoneFrontEndOptions } from '../../src/server/front-end.ts';
 import { reviewLogins } from '../../src/server/login-review.ts';
@@ -20,7 +20,7 @@ export class TestCluster {
   readonly name: string;
   readonly #members = new Map<NodeId, FrontEnd>();
   /** By node and name of the service. */
-  readonly #services = new Map<string, RequestHandler>();
+  readonly #handlers = new Map<string, (question: never, from: NodeId) => unknown>();
   /** The messages between nodes, in order, while the network is held. */
   #held: (() => void)[] | undefined;
 
@@ -77,19 +77,21 @@ export class TestCluster {
       catalogue: { streams: () => [], onChange: () => undefined } as unknown as ClusterNode['catalogue'],
       nodes: () => Array.from(this.#members.keys(), (name) => ({ node: name, up: true }) as NodeInfo),
       onNodesChange: () => undefined,
-      serve: (service, handler) => this.#services.set(`${self} ${service}`, handler),
-      request: (to, service, body) => {
-        this.#members.get(self)!.turnEnd.flushFirst();
-        return new Promise((resolve) => {
-          this.#pass(() => {
-            // The answer comes after everything that the other node has announced.
-            this.#members.get(to)?.turnEnd.flushFirst();
-            const answer = this.#services.get(`${to} ${service}`)?.(self, body);
+      calls: {
+        serve: (call, handler) => this.#handlers.set(`${self} ${call}`, handler),
+        call: (to, call, question) => {
+          this.#members.get(self)!.turnEnd.flushFirst();
+          return new Promise((resolve) => {
             this.#pass(() => {
-              resolve(answer ?? Buffer.alloc(0));
+              // The answer comes after everything that the other node has announced.
+              this.#members.get(to)?.turnEnd.flushFirst();
+              const answer = this.#handlers.get(`${to} ${call}`)?.(question as never, self);
+              this.#pass(() => {
+                resolve(answer as never);
+              });
             });
           });
-        });
+        },
       },
     };
     return node as ClusterNode;

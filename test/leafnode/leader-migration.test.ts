@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import type { RequestHandler } from '../../src/cluster/index.ts';
+import type { CallHandler } from '../../src/cluster/index.ts';
 import { META_GROUP } from '../../src/raft/index.ts';
 import { LeaderMigration, type LeaderMigrationParts } from '../../src/leafnode/leader-migration.ts';
 import { load } from '../config/fixture.ts';
@@ -21,7 +21,7 @@ async function transfers(migrate: string, unlinkedMs: readonly (number | undefin
   const remote = `url: "nats://hub", account: A, jetstream_cluster_migrate: ${migrate}`;
   const [options] = load(`accounts { A {} }\nleafnodes { remotes: [{ ${remote} }] }`).options.leafNodes!.remotes;
   const runtime = new ManualRuntime();
-  const handlers = new Map<NodeId, RequestHandler>();
+  const handlers = new Map<NodeId, CallHandler<'leafAccounts'>>();
   const moved: string[] = [];
   const led = GROUPS.map(({ id, name, voters }) => ({
     id,
@@ -34,8 +34,10 @@ async function transfers(migrate: string, unlinkedMs: readonly (number | undefin
       nodes: () => NODES.map((name) => ({ node: name, up: true })),
       host: { groups: () => (i === 0 ? led : []) },
       catalogue: { streamOfGroup: (group: number) => GROUPS.find(({ id }) => id === group) },
-      serve: (_service: string, handler: RequestHandler) => handlers.set(node, handler),
-      request: (to: NodeId, _service: string, body: Buffer) => handlers.get(to)!(node, body),
+      calls: {
+        serve: (_call: string, handler: CallHandler<'leafAccounts'>) => handlers.set(node, handler),
+        call: (to: NodeId) => handlers.get(to)!({}, node),
+      },
     } as unknown as LeaderMigrationParts['cluster'];
     new LeaderMigration({
       cluster,

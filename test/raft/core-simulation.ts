@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { CommitRule } from '../../src/raft/core/input.ts';
 import { makeMembership } from '../../src/storage/format/membership.ts';
-import { decodeFrame, encodeFrame } from '../../src/raft/wire/frame.ts';
-import type { PeerMessage } from '../../src/raft/messages.ts';
+import { decodeRaft, encodeRaft } from '../../src/cluster/wire/raft-frames.ts';
+import type { GroupMessage, PeerMessage } from '../../src/raft/messages.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../../src/storage/format/record.ts';
 import { CoreChecks } from './core-checks.ts';
 import { CoreStalls } from './core-stalls.ts';
@@ -213,7 +213,7 @@ export class CoreSimulation {
   /** Every eighth seed encodes and decodes each message, so that these runs test the codec too. */
   #overTheWire(message: PeerMessage): PeerMessage {
     if (this.#options.seed % 8 !== 0) return message;
-    const decoded = decodeFrame(encodeFrame([{ group: GROUP, message }]), message);
+    const decoded = decodeRaft(encodeRaft([{ group: GROUP, message }]), message) as readonly GroupMessage[] | string;
     if (typeof decoded === 'string') throw new Error(`frame refused: ${decoded}`);
     return decoded[0]!.message;
   }

@@ -9,7 +9,7 @@ import type { NodeView } from '../../src/raft/group/node-view.ts';
 import { DigestVote } from '../../src/raft/group/repair/digest-vote.ts';
 import { DEFAULT_TIMING } from '../../src/raft/timing.ts';
 import type { GroupId, LogIndex } from '../../src/raft/types.ts';
-import type { DigestNotice } from '../../src/raft/wire/node-frame.ts';
+import type { DigestNotice } from '../../src/raft/frames.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const GROUP = 7 as GroupId;

@@ -14,6 +14,8 @@ import {
   type StateMachine,
 } from '../../src/raft/index.ts';
 import type { GroupHost } from '../../src/raft/group/group-host.ts';
+import { decodeRaft, encodeRaft } from '../../src/cluster/wire/raft-frames.ts';
+import type { RaftFrame } from '../../src/raft/frames.ts';
 import type { Group } from '../../src/raft/group/group.ts';
 import { type DiskBatch, NodeStorage } from '../../src/storage/index.ts';
 import { MemoryDisk } from '../../src/storage/memory/memory-disk.ts';
@@ -217,11 +219,11 @@ export class ScriptedGroup {
     member.host = host;
   }
 
-  #send(from: Member, to: NodeId, frame: Buffer): void {
+  #send(from: Member, to: NodeId, frame: RaftFrame): void {
     const receiver = this.#members.find(({ node }) => node === to)!;
     if (from.group.isLeader ? from === this.#cutOff : receiver === this.#cutOff) return;
-    // The sender may reuse its buffer, and the receiver may keep the frame.
-    const copy = Buffer.from(frame);
+    // The sender may reuse its frame, and the receiver may keep the copy.
+    const copy = decodeRaft(encodeRaft(frame), { from: from.node, to }) as RaftFrame;
     const proceed = (): void => {
       receiver.process.soon(() => receiver.host?.receive(from.node, copy));
     };

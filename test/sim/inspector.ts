@@ -10,12 +10,12 @@ import {
   type GroupHandle,
   type LogIndex,
   type RaftHost,
+  type GroupMessage,
   type RaftTransport,
   type StateMachine,
 } from '../../src/raft/index.ts';
 import type { NodeId } from '../../src/base/brand.ts';
-import { decodeFrame } from '../../src/raft/wire/frame.ts';
-import { isNodeFrame } from '../../src/raft/wire/node-frame.ts';
+import { decodeRaft, encodeRaft } from '../../src/cluster/wire/raft-frames.ts';
 import type { Factories } from '../../src/node/assembly/machine.ts';
 import type { KeyValueDisk } from '../../src/storage/index.ts';
 import { chainChecksum } from '../../src/storage/format/record.ts';
@@ -155,9 +155,9 @@ export class Inspector {
       ...transport,
       send: (to, frame, link) => {
         if (!process.isAlive) return;
-        const messages = isNodeFrame(frame) ? [] : decodeFrame(frame, { from, to });
+        const messages = 'kind' in frame ? [] : decodeRaft(encodeRaft(frame), { from, to });
         if (typeof messages === 'string') this.#world.history.violation(`${from} sent a bad frame: ${messages}`);
-        else for (const { group, message } of messages) this.#promises.said(group, message);
+        else for (const { group, message } of messages as readonly GroupMessage[]) this.#promises.said(group, message);
         transport.send(to, frame, link);
       },
     };

@@ -1,6 +1,7 @@
 /** Tests how a node that was away catches up, with real hosts on virtual time and a thin link to that node. */
 import assert from 'node:assert/strict';
 import type { NodeId } from '../../src/base/brand.ts';
+import { encodeRaft } from '../../src/cluster/wire/raft-frames.ts';
 import { type HeldGroup, LogHolds } from '../../src/raft/group/catch-up/log-holds.ts';
 import { LogSizes } from '../../src/raft/group/log-sizes.ts';
 import type { CheckpointPolicy, GroupId, LogIndex } from '../../src/raft/index.ts';
@@ -24,6 +25,8 @@ class Sites extends HostCluster {
   constructor(groups: number, checkpoints: Partial<CheckpointPolicy> = {}) {
     super({ nodes: 3, checkpoints });
     this.#groups = Array.from({ length: groups }, (_, at) => (GROUP + 1 + at) as GroupId);
+    // A link keeps the order of its frames. With random delays, a short last chunk would overtake the one before it.
+    this.network.faults.minDelayMs = this.network.faults.maxDelayMs;
     const transportOf = this.network.transportOf.bind(this.network);
     this.network.transportOf = (from) => {
       const plain = transportOf(from);
@@ -33,8 +36,9 @@ class Sites extends HostCluster {
         send: (to, frame, link) => {
           if (to !== this.far.id) plain.send(to, frame, link);
           else if (this.far.host !== undefined && !(this.losesChunks && link === 'bulk')) {
-            runtime.after(this.#queue(frame), () => {
-              plain.send(to, frame, link);
+            const copy = 'kind' in frame ? frame : [...frame];
+            runtime.after(this.#queue(encodeRaft(frame)), () => {
+              plain.send(to, copy, link);
             });
           }
         },

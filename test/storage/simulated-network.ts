@@ -1,6 +1,7 @@
 /** Owns the simulated network, with seeded loss, delay, duplication, reordering, one-way cuts and partitions. */
 import type { NodeId } from '../../src/base/brand.ts';
-import type { RaftTransport } from '../../src/raft/index.ts';
+import { decodeRaft, encodeRaft } from '../../src/cluster/wire/raft-frames.ts';
+import type { RaftFrame, RaftTransport } from '../../src/raft/index.ts';
 import type { Random } from '../sim/random.ts';
 import type { VirtualTime } from '../sim/virtual-time.ts';
 
@@ -17,7 +18,7 @@ export interface NetworkFaults {
 }
 
 export interface Receiver {
-  receive(from: NodeId, frame: Buffer): void;
+  receive(from: NodeId, frame: RaftFrame): void;
 }
 
 export class SimulatedNetwork {
@@ -54,7 +55,7 @@ export class SimulatedNetwork {
   transportOf(node: NodeId): RaftTransport {
     return {
       send: (to, frame) => {
-        this.#send(node, to, frame);
+        this.#send(node, to, encodeRaft(frame));
       },
       pendingBytes: () => 0,
     };
@@ -114,10 +115,8 @@ export class SimulatedNetwork {
 
   #send(from: NodeId, to: NodeId, frame: Buffer): void {
     if (this.#random.chance(this.faults.lossProbability)) return;
-    // Copy the frame: the sender may reuse its buffer, and the receiver may keep the frame.
-    const copy = Buffer.from(frame);
-    this.#deliverLater(from, to, copy);
-    if (this.#random.chance(this.faults.duplicateProbability)) this.#deliverLater(from, to, copy);
+    this.#deliverLater(from, to, frame);
+    if (this.#random.chance(this.faults.duplicateProbability)) this.#deliverLater(from, to, frame);
   }
 
   #deliverLater(from: NodeId, to: NodeId, frame: Buffer): void {
@@ -128,7 +127,9 @@ export class SimulatedNetwork {
     this.#time.schedule(waitMs, () => {
       if (receiver === undefined || this.#receivers.get(to) !== receiver || this.isCut(from, to)) return;
       this.framesDelivered++;
-      receiver.receive(from, frame);
+      const decoded = decodeRaft(frame, { from, to });
+      if (typeof decoded === 'string') throw new Error(`${from} sent a bad frame: ${decoded}`);
+      receiver.receive(from, decoded);
     });
   }
 }

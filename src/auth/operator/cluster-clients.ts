@@ -11,9 +11,6 @@ import type { FrontEnd, OtherServers } from '../../server/index.ts';
 import { ERR } from '../../protocol/index.ts';
 import { CLIENT_COUNTS_TIMEOUT_MS } from '../time-limits.ts';
 
-const SERVICE = 'accounts.clients';
-const NO_BODY = Buffer.alloc(0);
-
 interface Clients {
   readonly count: number;
   /** When the newest of them connected. */
@@ -23,11 +20,11 @@ interface Clients {
 interface Report {
   /** Whether accounts that the report does not name have no clients on the node. */
   readonly isComplete: boolean;
-  readonly accounts: readonly (readonly [account: string, clients: Clients])[];
+  readonly accounts: readonly (Clients & { readonly account: string })[];
 }
 
 export interface ClusterClientsOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'isUp' | 'request' | 'serve' | 'onNodesChange'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'isUp' | 'calls' | 'onNodesChange'>;
   readonly frontEnd: FrontEnd;
   readonly runtime: Runtime;
   /** Returns the most clients that the account may have. Negative: any number. */
@@ -47,9 +44,8 @@ export class ClusterClients implements OtherServers {
   constructor(options: ClusterClientsOptions) {
     this.#options = options;
     options.frontEnd.accountClients.others = this;
-    options.cluster.serve(SERVICE, (from, body) => {
-      this.#receive(from, JSON.parse(body.toString()) as Report);
-      return Promise.resolve(NO_BODY);
+    options.cluster.calls.serve('accountClients', (report, from) => {
+      this.#receive(from, report);
     });
     options.cluster.onNodesChange(() => {
       this.#nodesChanged();
@@ -95,11 +91,13 @@ export class ClusterClients implements OtherServers {
 
   #report(to: readonly NodeId[], named: Iterable<string>, { isComplete }: Pick<Report, 'isComplete'>): void {
     if (to.length === 0) return;
-    const report: Report = { isComplete, accounts: Array.from(named, (account) => [account, this.#here(account)]) };
-    const body = Buffer.from(JSON.stringify(report));
+    const report: Report = {
+      isComplete,
+      accounts: Array.from(named, (account) => ({ account, ...this.#here(account) })),
+    };
     for (const node of to) {
-      this.#options.cluster.request(node, SERVICE, body, CLIENT_COUNTS_TIMEOUT_MS).catch(() => {
-        // A node of the first version has no such service. A node whose link broke gets a complete report later.
+      this.#options.cluster.calls.call(node, 'accountClients', report, CLIENT_COUNTS_TIMEOUT_MS).catch(() => {
+        // A node whose link broke gets a complete report later.
       });
     }
   }
@@ -115,7 +113,7 @@ export class ClusterClients implements OtherServers {
   #receive(from: NodeId, { isComplete, accounts }: Report): void {
     const known = (isComplete ? undefined : this.#reported.get(from)) ?? new Map<string, Clients>();
     this.#reported.set(from, known);
-    for (const [account, clients] of accounts) {
+    for (const { account, ...clients } of accounts) {
       if (clients.count > 0) known.set(account, clients);
       else known.delete(account);
       this.#closeSurplus(account);

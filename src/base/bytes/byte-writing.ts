@@ -125,6 +125,13 @@ export function writeVarint(target: Buffer, at: number, value: number): number {
   return to + 1;
 }
 
+/** The bytes that `writeVarint` needs for `value`. */
+export function varintBytes(value: number): number {
+  let bytes = 1;
+  for (let bound = 0x80; value >= bound; bound *= 0x80) bytes++;
+  return bytes;
+}
+
 /** A copy of `source[start, end)` that may be kept for long. One from Node's pool would keep 8 KiB alive. */
 export function unpooledCopy(source: Buffer, start = 0, end = source.length): Buffer {
   const copy = Buffer.alloc(end - start);

@@ -1,7 +1,4 @@
-/**
- * Owns the messages by which nodes form the meta group. formation.ts sends them, wire.ts encodes them, node-state.ts
- * stores them.
- */
+/** Owns the messages by which nodes form the meta group. formation.ts sends them, and node-state.ts stores them. */
 import type { NodeId } from '../../base/brand.ts';
 
 /** Most voters of the meta group. Further nodes are learners, because a larger quorum would slow down every change. */

@@ -22,23 +22,22 @@ import {
   MAX_META_VOTERS,
   type Ballot,
   type FormationReply,
+  type FormationRequest,
   type MetaGroup,
 } from './formation-protocol.ts';
 import { randomBase62 } from '../catalogue/group-name.ts';
 import type { KnownNodes } from '../known-nodes.ts';
 import type { Description } from '../links.ts';
-import type { Requests } from '../requests.ts';
+import type { Calls } from '../calls.ts';
 import type { StateKeeper } from '../state-keeper.ts';
-import { decodeFormationReply, decodeFormationRequest, encodeFormationReply, encodeFormationRequest } from '../wire.ts';
 
-const FORMATION_SERVICE = 'cluster.form';
 /** Each failed attempt doubles that wait, up to this many times: on slow machines, attempts would overlap for ever. */
 const MAX_DOUBLINGS = 4;
 const META_ID_CHARS = 16;
 
 export interface FormationOptions {
   readonly knownNodes: Pick<KnownNodes, 'self' | 'known' | 'connected' | 'descriptionOf'>;
-  readonly requests: Pick<Requests, 'request' | 'serve'>;
+  readonly calls: Pick<Calls, 'call' | 'serve'>;
   readonly keeper: Pick<StateKeeper, 'state' | 'update'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
@@ -65,7 +64,7 @@ export class Formation {
   constructor(options: FormationOptions) {
     this.#options = options;
     this.#startedMs = options.runtime.monotonicMs();
-    options.requests.serve(FORMATION_SERVICE, (_from, body) => this.#answer(body));
+    options.calls.serve('form', (request) => this.#answer(request));
   }
 
   /** Ends this node's part: it has a meta group, or will never have one. */
@@ -160,16 +159,11 @@ export class Formation {
    * Returns the replies of the nodes that granted the request, in the order asked. From the others, only their promised
    * ballots are used.
    */
-  async #ask(
-    nodes: readonly NodeId[],
-    request: Parameters<typeof encodeFormationRequest>[0],
-  ): Promise<Map<NodeId, FormationReply>> {
-    const body = encodeFormationRequest(request);
+  async #ask(nodes: readonly NodeId[], request: FormationRequest): Promise<Map<NodeId, FormationReply>> {
     const granted = new Map<NodeId, FormationReply>();
     const asked = nodes.map(async (node) => {
       try {
-        const answer = await this.#options.requests.request(node, FORMATION_SERVICE, body, FOUNDING_REQUEST_TIMEOUT_MS);
-        return decodeFormationReply(answer);
+        return await this.#options.calls.call(node, 'form', request, FOUNDING_REQUEST_TIMEOUT_MS);
       } catch {
         // The node is unreachable or too slow: it counts as not granted, and is asked again in the next attempt.
         return undefined;
@@ -182,17 +176,16 @@ export class Formation {
     return granted;
   }
 
-  async #answer(body: Buffer): Promise<Buffer> {
-    const request = decodeFormationRequest(body);
+  async #answer(request: FormationRequest): Promise<FormationReply> {
     const { keeper } = this.#options;
     let granted = false;
-    if (request?.step === 'formed' && request.value !== undefined) {
+    if (request.step === 'formed' && request.value !== undefined) {
       granted = this.#learn(request.value);
-    } else if (request?.ballot !== undefined && !this.#done) {
+    } else if (request.ballot !== undefined && !this.#done) {
       granted = await this.#vote(request.ballot, request.step === 'accept' ? request.value : undefined);
     }
     const { promised, acceptedBallot, accepted } = keeper.state;
-    return encodeFormationReply({ granted, promised, acceptedBallot, accepted });
+    return { granted, promised, acceptedBallot, accepted };
   }
 
   /** Answers phase 1 (without a value) or phase 2 (with a value). */

@@ -18,25 +18,18 @@ import type { MetaMember } from './meta-member.ts';
 import { StoredIdentity } from './stored-identity.ts';
 import type { DurableState } from '../node-state.ts';
 import { Renaming } from '../renaming.ts';
-import type { Requests } from '../requests.ts';
+import type { Calls } from '../calls.ts';
 import { StateKeeper } from '../state-keeper.ts';
 import { UNNAMED_NODE } from '../types.ts';
-import { decodeJoinReply, encodeJoinReply } from '../wire.ts';
 
-const JOIN_SERVICE = 'cluster.join';
-/** Request of a node without JetStream to receive the catalogue, so that it can serve its clients. */
-const OBSERVE_SERVICE = 'cluster.observe';
-/** Request of a restarted node that still has its part of the group, and may have been removed while it was down. */
-const COME_BACK_SERVICE = 'cluster.comeBack';
 const META_ID_CHARS = 16;
 const ALL_GROUPS = 0xffff_ffff;
-const NO_BODY = Buffer.alloc(0);
 
 export interface MetaEntryOptions {
   readonly knownNodes: KnownNodes;
   readonly meta: MetaMember;
   readonly keeper: MetaKeeper;
-  readonly requests: Requests;
+  readonly calls: Calls;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly state: DurableState;
@@ -71,12 +64,9 @@ export class MetaEntry {
   constructor(options: MetaEntryOptions) {
     this.#options = options;
     this.#startedMs = options.runtime.monotonicMs();
-    options.requests.serve(JOIN_SERVICE, async (from) => encodeJoinReply(await options.keeper.join(from)));
-    options.requests.serve(OBSERVE_SERVICE, async (from) => encodeJoinReply(await options.keeper.observe(from)));
-    options.requests.serve(COME_BACK_SERVICE, async (from) => {
-      await options.keeper.comeBack(from);
-      return NO_BODY;
-    });
+    options.calls.serve('join', (_question, from) => options.keeper.join(from));
+    options.calls.serve('observe', (_question, from) => options.keeper.observe(from));
+    options.calls.serve('comeBack', (_question, from) => options.keeper.comeBack(from));
   }
 
   /** Loads the stored state. Resolves with the addresses of other nodes before the restart. @throws {StorageError} */
@@ -168,11 +158,11 @@ export class MetaEntry {
   }
 
   #prepareFormation(): void {
-    const { knownNodes, requests, runtime, logger } = this.#options;
+    const { knownNodes, calls, runtime, logger } = this.#options;
     const keeper = this.#keeper!;
     this.#formation = new Formation({
       knownNodes,
-      requests,
+      calls,
       keeper,
       runtime,
       logger,
@@ -298,12 +288,12 @@ export class MetaEntry {
 
   /** Asks the leader to confirm this node's membership, once per process and as soon as a leader is known. */
   async #confirmMembership(): Promise<void> {
-    const { knownNodes, metaLeader, requests, logger } = this.#options;
+    const { knownNodes, metaLeader, calls, logger } = this.#options;
     const leader = metaLeader();
     if (this.#joining || leader === undefined) return;
     this.#joining = true;
     try {
-      if (leader !== knownNodes.self.node) await requests.request(leader, COME_BACK_SERVICE, NO_BODY, JOIN_TIMEOUT_MS);
+      if (leader !== knownNodes.self.node) await calls.call(leader, 'comeBack', {}, JOIN_TIMEOUT_MS);
       this.#isUnconfirmed = false;
     } catch (error) {
       logger.debug({ leader, reason: String(error) }, 'meta.comeBackFailed');
@@ -346,16 +336,14 @@ export class MetaEntry {
 
   /** Asks the meta leader to admit this node. Nothing of an earlier membership is stored on it. */
   async #join(metaId: string): Promise<void> {
-    const { knownNodes, metaLeader, requests, logger } = this.#options;
+    const { knownNodes, metaLeader, calls, logger } = this.#options;
     if (this.#joining || this.#entered || this.#stopped) return;
     this.#joining = true;
     const leader = metaLeader();
     if (leader !== undefined && leader !== knownNodes.self.node && !this.#isHeldBack) {
       try {
-        const service = knownNodes.self.jetstream ? JOIN_SERVICE : OBSERVE_SERVICE;
-        const reply = await requests.request(leader, service, NO_BODY, JOIN_TIMEOUT_MS);
-        const group = decodeJoinReply(reply);
-        if (group?.id === metaId && this.#mayJoin(metaId)) await this.#open(group);
+        const group = await calls.call(leader, knownNodes.self.jetstream ? 'join' : 'observe', {}, JOIN_TIMEOUT_MS);
+        if (group.id === metaId && this.#mayJoin(metaId)) await this.#open(group);
       } catch (error) {
         // The leader may have lost its quorum, its leadership or the link. The loop repeats the request.
         logger.debug({ leader, reason: String(error) }, 'meta.joinFailed');

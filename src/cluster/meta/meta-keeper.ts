@@ -30,11 +30,6 @@ export interface MetaKeeperOptions {
   /** Returns the node's value of `unique_tag`. Undefined: it has none, or is not known. */
   readonly zoneOf: (node: NodeId) => string | undefined;
   readonly metaId: () => string;
-  /**
-   * Returns whether a node of the first version is connected. As meta leader, it would consider every learner a node
-   * that stores streams, and give it a vote.
-   */
-  readonly hasFirstVersion: () => boolean;
 }
 
 export class MetaKeeper {
@@ -57,12 +52,11 @@ export class MetaKeeper {
   /** Admits a node without JetStream. @throws {UnavailableError} */
   observe(node: NodeId): Promise<MetaGroup> {
     return this.#inTurn(() => {
-      const { meta, hasFirstVersion } = this.#options;
+      const { meta } = this.#options;
       if (meta.catalogue.hasNode(node)) {
         const reason = `${node} holds streams: remove it from the cluster before it runs without them`;
         throw new UnavailableError('refused', reason);
       }
-      if (hasFirstVersion()) throw new UnavailableError('refused', `${node} has to wait until all nodes are upgraded`);
       return this.#addLearner(node);
     });
   }

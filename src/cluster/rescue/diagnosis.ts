@@ -4,7 +4,8 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { type GroupId, type LogEnd, META_GROUP, type Standing } from '../../raft/index.ts';
-import type { NodeSurvey, Surveys } from './survey.ts';
+import type { NodeSurvey } from './step-messages.ts';
+import type { Surveys } from './survey.ts';
 
 /** `empty`: the node's store is younger than the group, and has nothing of it. `closed`: the group is not open yet. */
 export type Condition = Standing['condition'] | 'empty' | 'closed' | 'silent';

@@ -6,7 +6,8 @@ import { REPORT_COPYING_MS, REPORT_LEADERLESS_MS, RESCUE_POLL_MS } from '../time
 import type { RescuedStream, RescueReport } from '../types.ts';
 import { nodesThatAre } from './diagnosis.ts';
 import { type DiagnosedStream, type Situation, unknownGroups } from './situation.ts';
-import { type Outcome, type RescueSteps, STOPPED } from './steps.ts';
+import type { Outcome } from './step-messages.ts';
+import { type RescueSteps, STOPPED } from './steps.ts';
 
 export interface ReportSources {
   readonly steps: Pick<RescueSteps, 'ask'>;
@@ -85,8 +86,8 @@ async function askLeaders(
   const ask = async (node: NodeId): Promise<(readonly [GroupId, Outcome])[]> => {
     const groups = streams.filter((_, at) => leaders[at] === node).map(({ group }) => group);
     // If the node has failed, its streams count as stopped.
-    const answers = await steps.ask(node, 'outcomes', { groups }).catch(() => []);
-    return groups.map((group, at) => [group, answers[at] ?? STOPPED]);
+    const answer = await steps.ask(node, 'outcomes', { groups }).catch(() => undefined);
+    return groups.map((group, at) => [group, answer?.outcomes[at] ?? STOPPED]);
   };
   return (await Promise.all(Array.from(new Set(leaders), ask))).flat();
 }

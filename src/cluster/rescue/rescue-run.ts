@@ -173,6 +173,6 @@ export class RescueRun {
   }
 
   #ask<S extends Step>(node: NodeId, step: S, question: Omit<Question<S>, 'id'>): Promise<Answer<S>> {
-    return this.#options.steps.ask(node, step, { ...question, id: this.#options.id });
+    return this.#options.steps.ask(node, step, { ...question, id: this.#options.id } as Question<S>);
   }
 }

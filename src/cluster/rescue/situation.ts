@@ -2,7 +2,8 @@
 import type { NodeId } from '../../base/brand.ts';
 import { type GroupId, META_GROUP } from '../../raft/index.ts';
 import { diagnose, type Diagnosis, isMajority, needsNoOperator, nodesThatAre } from './diagnosis.ts';
-import { type CatalogueSurvey, groupsOf, type ListedStream, type Surveys } from './survey.ts';
+import type { CatalogueSurvey, ListedStream } from './step-messages.ts';
+import { groupsOf, type Surveys } from './survey.ts';
 
 export type DiagnosedStream = ListedStream & Diagnosis;
 

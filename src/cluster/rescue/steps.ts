@@ -5,17 +5,16 @@
 import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
-import { type Appointment, type GroupCare, type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
+import { type GroupCare, type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import type { MetaEntry } from '../meta/meta-entry.ts';
 import type { MetaKeeper } from '../meta/meta-keeper.ts';
 import type { MetaMember } from '../meta/meta-member.ts';
-import type { Requests } from '../requests.ts';
+import type { Calls } from '../calls.ts';
 import { RESCUE_CLAIM_MS, RESCUE_POLL_MS, RESCUE_SILENCE_MS, RESCUE_STEP_TIMEOUT_MS } from '../time-limits.ts';
-import type { RescuedEnd } from '../types.ts';
 import { isMajority } from './diagnosis.ts';
-import { type CatalogueSurvey, type NodeSurvey, surveyCatalogue, surveyNode } from './survey.ts';
+import type { Claimed, Outcome, Reassignment, RescuedEnd, StepAnswers, StepQuestions } from './step-messages.ts';
+import { surveyCatalogue, surveyNode } from './survey.ts';
 
-const SERVICE = 'cluster.rescue';
 const SILENCES: readonly UnavailableError['reason'][] = ['unreachable', 'linkLost', 'timeout'];
 
 /** The reason of the refusal while another rescue holds the claim. */
@@ -26,7 +25,7 @@ export interface StepsOptions {
   readonly meta: MetaMember;
   readonly entry: MetaEntry;
   readonly keeper: MetaKeeper;
-  readonly requests: Requests;
+  readonly calls: Calls;
   readonly runtime: Runtime;
   readonly isUp: (node: NodeId) => boolean;
   /** Returns a text that changes when the node restarts. */
@@ -34,43 +33,13 @@ export interface StepsOptions {
   readonly endOf: (group: GroupId) => RescuedEnd | undefined;
 }
 
-/** `waits`: the leader is bringing a majority up to date. */
-export interface Outcome {
-  readonly state: 'serves' | 'waits' | 'stopped';
-  readonly end: RescuedEnd | undefined;
-}
-
 export const STOPPED: Outcome = { state: 'stopped', end: undefined };
 
-/** `id` names the rescue, and becomes the cluster's identity. Steps with it need the claim. */
-type Claimed<T = object> = T & { readonly id: string };
+export type Step = keyof StepQuestions;
+export type Question<S extends Step> = StepQuestions[S];
+export type Answer<S extends Step> = S extends keyof StepAnswers ? StepAnswers[S] : unknown;
 
-interface StepTable {
-  survey(question: { readonly id?: string | undefined }): Promise<NodeSurvey>;
-  catalogue(question: { readonly id?: string | undefined }): Promise<CatalogueSurvey>;
-  outcomes(question: { readonly groups: readonly GroupId[] }): Promise<Outcome[]>;
-  claim(question: Claimed, from: NodeId): void;
-  release(question: { readonly id: string }): void;
-  prepare(question: Claimed<{ readonly survivors: readonly NodeId[]; readonly nextGroup: GroupId }>): Promise<void>;
-  commit(question: Claimed): Promise<void>;
-  fence(question: Claimed<{ readonly groups: readonly GroupId[] }>): Promise<void>;
-  discard(question: Claimed<{ readonly group: GroupId }>): Promise<void>;
-  appoint(question: Claimed<Appointment & { readonly group: GroupId }>): Promise<void>;
-  /** This step and the next one are for the meta leader. */
-  remove(question: Claimed<{ readonly node: NodeId }>): Promise<void>;
-  reassign(question: Claimed<Reassignment>): Promise<void>;
-}
-
-export interface Reassignment {
-  readonly group: GroupId;
-  readonly members: readonly NodeId[];
-  /** Default: the configuration stays as it is. */
-  readonly numReplicas?: number;
-}
-
-export type Step = keyof StepTable;
-export type Question<S extends Step> = Parameters<StepTable[S]>[0];
-export type Answer<S extends Step> = Awaited<ReturnType<StepTable[S]>>;
+type StepTable = { readonly [S in Step]: (question: Question<S>, from: NodeId) => Answer<S> | Promise<Answer<S>> };
 
 interface Claim {
   readonly id: string;
@@ -87,11 +56,10 @@ export class RescueSteps {
 
   constructor(options: StepsOptions) {
     this.#options = options;
-    options.requests.serve(SERVICE, async (from, body) => {
-      const { step, question } = JSON.parse(body.toString()) as { step: Step; question: object };
+    options.calls.serve('rescue', async (asked, from) => {
+      const [step, question] = Object.entries(asked)[0] as [Step, object];
       if (needsClaim(step, question)) this.#renew(question.id);
-      const answer: unknown = await this.#table[step](question as never, from);
-      return Buffer.from(JSON.stringify({ answer }));
+      return { [step]: await this.#table[step](question as never, from) };
     });
   }
 
@@ -114,21 +82,20 @@ export class RescueSteps {
   }
 
   async #askOnce<S extends Step>(node: NodeId, step: S, question: Question<S>): Promise<Answer<S>> {
-    const { requests, runtime } = this.#options;
-    const body = Buffer.from(JSON.stringify({ step, question }));
-    // Requests to this node itself have no time limit of their own.
-    const reply = await new Promise<Buffer>((resolve, reject) => {
+    const { calls, runtime } = this.#options;
+    // Calls to this node itself have no time limit of their own.
+    const answers = await new Promise<Partial<Record<Step, unknown>>>((resolve, reject) => {
       const timer = runtime.after(RESCUE_STEP_TIMEOUT_MS, () => {
         reject(new UnavailableError('timeout', `${node} did not answer in ${RESCUE_STEP_TIMEOUT_MS} ms`));
       });
-      void requests
-        .request(node, SERVICE, body, RESCUE_STEP_TIMEOUT_MS)
+      void calls
+        .call(node, 'rescue', { [step]: question }, RESCUE_STEP_TIMEOUT_MS)
         .then(resolve, reject)
         .finally(() => {
           timer.cancel();
         });
     });
-    return (JSON.parse(reply.toString()) as { answer: Answer<S> }).answer;
+    return answers[step] as Answer<S>;
   }
 
   /** Ends the claim of a node that has failed. Call it regularly, and when a node has connected or disconnected. */
@@ -147,7 +114,7 @@ export class RescueSteps {
       return surveyNode(host, entry, meta.status?.ready === true);
     },
     catalogue: async () => surveyCatalogue(await this.#options.meta.catalogueAtEnd()),
-    outcomes: ({ groups }) => Promise.resolve(groups.map((group) => this.#outcomeOf(group))),
+    outcomes: ({ groups }) => ({ outcomes: groups.map((group) => this.#outcomeOf(group)) }),
     claim: ({ id }, holder) => {
       if (this.#claim !== undefined) throw new UnavailableError('refused', CLAIMED);
       const nowMs = this.#options.runtime.monotonicMs();

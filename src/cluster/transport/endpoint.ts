@@ -4,7 +4,7 @@
  */
 import type { Description } from '../links.ts';
 import type { PeerTlsOptions } from '../options.ts';
-import type { Hello } from '../wire.ts';
+import type { Hello } from '../wire/link-frames.ts';
 
 /** Largest frame: a record (MAX_RECORD_BYTES in raft/) or the largest message, with its envelope. */
 export const MAX_FRAME_BYTES = 88 * 1024 * 1024;

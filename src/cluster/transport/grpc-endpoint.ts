@@ -19,7 +19,14 @@ import type { LinkOptions, PeerTlsOptions } from '../options.ts';
 import { type Endpoint, type EndpointHandler, type Intake, type IntakeEvents, Refusal } from './endpoint.ts';
 import { GREET_TIMEOUT_MS } from '../time-limits.ts';
 import { NOT_PINNED, PeerCredentials } from './peer-credentials.ts';
-import { decodeDescription, decodeHello, decodeNodes, encodeDescription, encodeHello, type Hello } from '../wire.ts';
+import {
+  decodeDescription,
+  decodeHello,
+  decodeNodes,
+  encodeDescription,
+  encodeHello,
+  type Hello,
+} from '../wire/link-frames.ts';
 
 const HELLO_KEY = 'millrace-hello-bin';
 const WELCOME_KEY = 'millrace-welcome-bin';

@@ -11,7 +11,9 @@ import { MAX_FRAME_BYTES, Refusal, type Acceptance, type Endpoint } from './endp
 import { FRAME, type Approach, type Description, type LinkListener, type LinkName, type Links } from '../links.ts';
 import type { LinkOptions, PeerTlsOptions } from '../options.ts';
 import { isEssential, PeerLink } from './peer-link.ts';
-import { encodeNodes, OLDEST_PROTOCOL_VERSION, PROTOCOL_VERSION, type Hello } from '../wire.ts';
+import { encodeNodes, type Hello } from '../wire/link-frames.ts';
+import type { Protocol } from '../wire/protocol.ts';
+import { CURRENT_PROTOCOL, OLDEST_PROTOCOL_VERSION, PROTOCOL_VERSION, protocolFor } from '../wire/versions.ts';
 
 /** Limits the memory that a faulty peer can make this node use. Clusters have few nodes. */
 const MAX_PEERS = 1024;
@@ -21,7 +23,7 @@ const FRAME_COPIES = 3;
 export class NodeLinks implements Links {
   readonly raft: RaftTransport = {
     send: (to, frame, link) => {
-      this.send(to, link, FRAME.raft, frame);
+      this.send(to, link, FRAME.raft, this.protocolOf(to).encodeRaft(frame));
     },
     pendingBytes: (to, link) => this.pendingBytes(to, link),
   };
@@ -71,6 +73,10 @@ export class NodeLinks implements Links {
   disconnect(node: NodeId): void {
     this.#peers.get(node)?.disconnect('disconnected');
     this.#peers.delete(node);
+  }
+
+  protocolOf(node: NodeId): Protocol {
+    return this.#peers.get(node)?.protocol ?? CURRENT_PROTOCOL;
   }
 
   isUp(node: NodeId): boolean {
@@ -173,11 +179,12 @@ export class NodeLinks implements Links {
 
   #attached(hello: Hello, remoteHost: string, listener: LinkListener): Acceptance {
     if (hello.link === undefined) throw new Refusal('refused');
-    const from = this.#introduce(hello, remoteHost);
+    const { from, protocol } = this.#introduce(hello, remoteHost);
     if (from.node === this.#options.node) throw new Refusal('this is the server itself');
     const peer = this.#peer(from.node, from.address);
     if (peer === undefined) throw new Refusal('too many peers');
     peer.expect(hello);
+    peer.protocol = protocol;
     return {
       welcome: listener.describe(),
       open: (outlet) => {
@@ -190,7 +197,7 @@ export class NodeLinks implements Links {
   }
 
   /** Checks the whole handshake and refuses peers that fail it. A peer without the secret doesn't even get a reason. */
-  #introduce(hello: Hello, remoteHost: string): Description {
+  #introduce(hello: Hello, remoteHost: string): { readonly from: Description; readonly protocol: Protocol } {
     if (this.#stopped) throw new Refusal('refused');
     const refusal = (reason: string, told = reason): Refusal => {
       const fields = { address: remoteHost, node: hello.from.node, reason };
@@ -199,9 +206,8 @@ export class NodeLinks implements Links {
     };
     if (!timingSafeEqual(digest(hello.secret), this.#secretDigest))
       throw refusal("the cluster's user or password is wrong", 'refused');
-    if (hello.protocol < OLDEST_PROTOCOL_VERSION || hello.oldestProtocol > PROTOCOL_VERSION) {
-      throw refusal(`protocol ${hello.protocol} is not spoken here`);
-    }
+    const protocol = protocolFor(hello);
+    if (typeof protocol === 'string') throw refusal(protocol);
     const clusterName = this.#clusterName || hello.cluster;
     if (hello.cluster !== '' && hello.cluster !== clusterName) throw refusal('this is another cluster');
     if (hello.to !== '' && hello.to !== this.#options.node) throw new Refusal(`this is ${this.#options.node}`);
@@ -216,7 +222,7 @@ export class NodeLinks implements Links {
     if (refused !== undefined) throw new Refusal(refused);
     this.#clusterName = clusterName;
     this.#listener!.introduced(from);
-    return from;
+    return { from, protocol };
   }
 }
 

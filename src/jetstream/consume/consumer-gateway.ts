@@ -16,7 +16,7 @@ import { ackKind, parsePullRequest, repeatedNak, requestTimeout, type ConsumerSe
 import { META_GROUP, type GroupId } from '../../raft/index.ts';
 import { noRespondersStatus } from '../../protocol/index.ts';
 import type { Flushable, Publisher, Router, ServiceHandler, TurnEnd } from '../../router/index.ts';
-import { callLeader } from '../leader-call.ts';
+import { whenPassed } from '../leader-call.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';
 import { PULL_RECORDING_MS } from '../time-limits.ts';
 import { splitAckAndPull } from './ack-and-pull.ts';
@@ -303,7 +303,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   /** Resolves when the messages that wait for the stream's leader are sent, or after the time of an election. */
   async passed(group: GroupId): Promise<void> {
     const lane = this.#waitingIn(this.#lanes, group);
-    if (lane !== undefined) await callLeader(lane, { bytes: 0, mayRepeat: true, ask: () => Promise.resolve(true) });
+    if (lane !== undefined) await whenPassed(lane);
     await this.sent();
   }
 

@@ -16,16 +16,14 @@ import {
 import type { GroupId } from '../../raft/index.ts';
 import { emptyMessageView, readMessage, type StreamInstance } from '../../stream/index.ts';
 import { assignedConfig } from '../../api/index.ts';
-import { callLeader } from '../leader-call.ts';
+import { askLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
-import { decodeBatch, decodeResults, encodeBatch, encodeResults } from './dead-letter-frames.ts';
 
-const SERVICE = 'deadLetters';
 /** While so many bytes of dead letters are in flight from this node, further ones fail and are retried. */
 const MAX_BYTES_IN_FLIGHT = 64 * 1024 * 1024;
 
 export interface DeadLetterRouteOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'request' | 'serve'> & {
+  readonly cluster: Pick<ClusterNode, 'calls'> & {
     readonly catalogue: Pick<WatchedCatalogue, 'streams' | 'onChange'>;
   };
   readonly route: LeaderRoute;
@@ -50,9 +48,10 @@ export class DeadLetterRoute {
     options.cluster.catalogue.onChange(({ previous, current }) => {
       this.#targets.delete((current ?? previous)!.account);
     });
-    options.cluster.serve(SERVICE, async (_from, frame) => {
-      const { group, batch } = decodeBatch(frame);
-      return encodeResults(await this.#storeHere(group, batch));
+    options.cluster.calls.serve('storeDeadLetters', async ({ group, ...batch }) => {
+      const target = options.localStream(group);
+      const results = target && (await this.#intake.store(target, batch));
+      return results && { results };
     });
   }
 
@@ -100,26 +99,23 @@ export class DeadLetterRoute {
   }
 
   async #storeIn({ group, name }: StreamAssignment, batch: DeadLetterBatch): Promise<readonly DeadLetterResult[]> {
-    const { cluster, route } = this.#options;
     if (this.#bytesInFlight >= MAX_BYTES_IN_FLIGHT)
       return batch.letters.map(() => ({ kind: 'refused', problem: 'too many dead letters are in flight' }));
     const bytes = batch.letters.reduce((sum, { message }) => sum + message.length, 0);
     this.#bytesInFlight += bytes;
-    const results = await callLeader(route.openLane(group), {
+    const answer = await askLeader(this.#options, {
+      group,
+      call: 'storeDeadLetters',
+      question: { group, ...batch },
       bytes,
       // The sender repeats, and then tells the target to look for an earlier copy.
       mayRepeat: false,
-      ask: async (leader) =>
-        leader === cluster.node
-          ? this.#storeHere(group, batch)
-          : decodeResults(await cluster.request(leader, SERVICE, encodeBatch(group, batch), ABANDONED_MS)),
+      timeoutMs: ABANDONED_MS,
     });
     this.#bytesInFlight -= bytes;
-    return results ?? batch.letters.map(() => ({ kind: 'unknown', problem: `stream ${name}: no leader has answered` }));
-  }
-
-  async #storeHere(group: GroupId, batch: DeadLetterBatch): Promise<readonly DeadLetterResult[] | undefined> {
-    const target = this.#options.localStream(group);
-    return target && this.#intake.store(target, batch);
+    return (
+      answer?.results ??
+      batch.letters.map(() => ({ kind: 'unknown', problem: `stream ${name}: no leader has answered` }))
+    );
   }
 }

@@ -10,7 +10,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { ECHO_SERVICE, type ClusterNode } from '../../cluster/index.ts';
+import type { ClusterNode } from '../../cluster/index.ts';
 import {
   CONSUMER_DELETED,
   essentialHeaders,
@@ -47,7 +47,7 @@ export interface ConsumerWay {
 }
 
 export interface PullCarrierOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'leaders' | 'request'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'leaders' | 'calls'>;
   readonly route: LeaderRoute;
   readonly router: Pick<Router, 'watchInboxes' | 'receiverHere' | 'publish' | 'flushSoon'>;
   readonly runtime: Runtime;
@@ -160,7 +160,7 @@ export class PullCarrier {
     let echo = this.#lastMessages.get(node);
     if (echo === undefined) {
       // The answer takes the same link as the messages. Without an answer, the requests move on all the same.
-      echo = cluster.request(node, ECHO_SERVICE, NO_BYTES, LAST_MESSAGES_MS).catch(() => undefined);
+      echo = cluster.calls.call(node, 'echo', {}, LAST_MESSAGES_MS).catch(() => undefined);
       this.#lastMessages.set(node, echo);
       runtime.soon(() => this.#lastMessages.delete(node));
     }

@@ -13,16 +13,8 @@ import type { RouteHandle, Router } from '../../router/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
 import { DeliveryWitness } from './delivery-witness.ts';
 
-const WITNESS_SERVICE = 'consumer.witness';
 /** Names stand in the log, so they have only the first characters of a process's random id. */
 const NAME_CHARS = 7;
-
-interface Question {
-  readonly witness: string;
-  readonly group: GroupId;
-  readonly term: number;
-  readonly consumerIds: readonly number[];
-}
 
 interface Options {
   readonly cluster: ClusterNode;
@@ -64,12 +56,11 @@ export class Witnesses {
    * leader must have them before it gives their messages to other workers.
    */
   serve(acksSent: (group: GroupId) => Promise<void>): void {
-    this.#cluster.serve(WITNESS_SERVICE, async (_from, body) => {
-      const { witness, group, term, consumerIds } = JSON.parse(body.toString()) as Question;
+    this.#cluster.calls.serve('witness', async ({ witness, group, term, consumerIds }) => {
       const isAsked = witness === this.#names.get(this.#cluster.node);
       const marks = isAsked ? this.#own.testify(group, term, consumerIds) : [];
       await acksSent(group);
-      return Buffer.from(JSON.stringify(marks));
+      return { marks };
     });
   }
 
@@ -89,10 +80,8 @@ export class Witnesses {
         return cluster.isResponsive(node) ? 'responsive' : 'silent';
       },
       ask: async (witness, term, consumerIds) => {
-        const question = Buffer.from(JSON.stringify({ witness, group, term, consumerIds } satisfies Question));
-        const answer = await cluster.request(this.#nodeOf(witness)!, WITNESS_SERVICE, question, NODE_ANSWER_MS);
-        // JSON has written Infinity as null.
-        const marks = JSON.parse(answer.toString()) as (number | null)[];
+        const question = { witness, group, term, consumerIds };
+        const { marks } = await cluster.calls.call(this.#nodeOf(witness)!, 'witness', question, NODE_ANSWER_MS);
         return consumerIds.map((_id, at) => marks[at] ?? Infinity);
       },
     };

@@ -5,7 +5,7 @@
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { ABANDONED_MS, LEADER_WAIT_MS } from '../../base/time-limits.ts';
-import type { ClusterNode } from '../../cluster/index.ts';
+import type { Answer, ClusterNode } from '../../cluster/index.ts';
 import type { Logger } from '../../base/logger.ts';
 import { type Api, type ApiResponse, mayRepeat, routed, type RoutedRequest } from '../../api/index.ts';
 import type { Publication, Publisher, Router, ServiceHandler } from '../../router/index.ts';
@@ -13,13 +13,11 @@ import { EARLIER_PUBLISHES_MS } from '../time-limits.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import { SenderQuota } from '../sender-quota.ts';
 import { answerBytes, type AnswerTurns } from './answer-turns.ts';
-import { decodeApiResponse, encodeApiRequest } from './api-frames.ts';
 import type { ConsumerGateway } from '../consume/consumer-gateway.ts';
-import { callLeader } from '../leader-call.ts';
+import { askLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import { DirectGetGateway } from './direct-get-gateway.ts';
 import type { NodeBackend } from './node-backend.ts';
-import { API_SERVICE } from './node-backend.ts';
 import type { RemoteGets } from './remote-gets.ts';
 import type { StreamCaptures } from '../publish/stream-captures.ts';
 import type { SeenIndexes } from '../../kv/index.ts';
@@ -33,7 +31,9 @@ const PURGE_PREFIX = '$JS.API.STREAM.PURGE.';
 /** Memory of an open request: its objects, and its bytes as buffer, text and parsed value. */
 const REQUEST_BYTES = 4 * 1024;
 const REQUEST_COPIES = 4;
-const NO_ENVELOPE = { group: 0, revision: 0, timeoutMs: 0 };
+
+/** Makes the call to a node. Rejects with `UnavailableError` if that fails. */
+type Attempt = () => Promise<Answer<'api'>>;
 
 export class ApiGateway implements ServiceHandler {
   readonly #api: Api;
@@ -136,14 +136,21 @@ export class ApiGateway implements ServiceHandler {
     const arrivedMs = this.#route.nowMs();
     const earlier = this.#earlierMessages(request);
     if (earlier.length > 0) await this.#counted(Promise.all(earlier));
-    // The node that answers need not lead a stream. It is looked for again before each attempt.
-    const lane = this.#route.openLane(this.#api.groupFor(request), () => this.#api.nodeFor(request));
-    const response = await callLeader(lane, {
-      bytes: body.length + headers.length,
-      mayRepeat: mayRepeat(request),
-      ask: (node) => this.#askInTurn(node, request, publisher),
-      maxWaitMs: Math.max(LEADER_WAIT_MS - (this.#route.nowMs() - arrivedMs), EARLIER_PUBLISHES_MS),
-    });
+    const response = await askLeader(
+      { cluster: this.#cluster, route: this.#route },
+      {
+        group: this.#api.groupFor(request),
+        call: 'api',
+        question: request,
+        bytes: body.length + headers.length,
+        mayRepeat: mayRepeat(request),
+        timeoutMs: ABANDONED_MS,
+        // The node that answers need not lead a stream. It is looked for again before each attempt.
+        findNode: () => this.#api.nodeFor(request),
+        around: (node, attempt) => this.#askInTurn(node, request, publisher, attempt),
+        maxWaitMs: Math.max(LEADER_WAIT_MS - (this.#route.nowMs() - arrivedMs), EARLIER_PUBLISHES_MS),
+      },
+    );
     return response ?? (await this.#answerWithoutLeader(request, publisher));
   }
 
@@ -173,33 +180,29 @@ export class ApiGateway implements ServiceHandler {
 
   async #answerWithoutLeader(request: RoutedRequest, publisher: Publisher): Promise<ApiResponse> {
     const node = this.#api.nodeWithoutLeader(request);
+    if (node === undefined) return this.#api.unavailable(request);
     // A forwarded request does not wait for the leader again.
-    const response =
-      node && (await this.#askInTurn(node, { ...request, forwarded: true }, publisher).catch(() => undefined));
+    const forwarded = { ...request, forwarded: true };
+    const attempt: Attempt = () => this.#cluster.calls.call(node, 'api', forwarded, ABANDONED_MS);
+    const response = await this.#askInTurn(node, forwarded, publisher, attempt).catch(() => undefined);
     return response ?? this.#api.unavailable(request);
   }
 
-  /** Like `#ask`. A call that reads first waits until there is memory for its answer. */
-  #askInTurn(node: NodeId, request: RoutedRequest, publisher: Publisher): Promise<ApiResponse | undefined> {
-    if (request.endpoint.onlyReads !== true) return this.#ask(node, request);
+  /** Resolves with undefined if the node could not handle the request. A call that reads first waits for memory. */
+  #askInTurn(node: NodeId, request: RoutedRequest, publisher: Publisher, attempt: Attempt): Promise<Answer<'api'>> {
+    // The handler of the call would wait for memory a second time.
+    const ask: Attempt = () => this.#counted(node === this.#cluster.node ? this.#handleHere(request) : attempt());
+    if (request.endpoint.onlyReads !== true) return ask();
     const budget = this.#budget;
     const receiver = { key: publisher.connectionId, mustWait: () => budget.outputMustWait(publisher.outputBytes ?? 0) };
-    return this.#turns.run<ApiResponse | undefined>(receiver, answerBytes(request, budget), (isLate) =>
-      isLate && publisher.closed === true ? Promise.resolve({ kind: 'none' }) : this.#ask(node, request),
+    return this.#turns.run<Answer<'api'>>(receiver, answerBytes(request, budget), (isLate) =>
+      isLate && publisher.closed === true ? Promise.resolve({ kind: 'none' }) : ask(),
     );
   }
 
-  /** Resolves with undefined if the node could not handle the request. Rejects with `UnavailableError` if it failed. */
-  async #ask(node: NodeId, request: RoutedRequest): Promise<ApiResponse | undefined> {
-    const isHere = node === this.#cluster.node;
-    const response = await this.#counted(isHere ? this.#api.handle(request) : this.#askPeer(node, request));
+  async #handleHere(request: RoutedRequest): Promise<Answer<'api'>> {
+    const response = await this.#api.handle(request);
     return response.kind === 'leaderless' ? undefined : response;
-  }
-
-  async #askPeer(node: NodeId, request: RoutedRequest): Promise<ApiResponse> {
-    const frame = encodeApiRequest(request, NO_ENVELOPE);
-    const answer = await this.#cluster.request(node, API_SERVICE, frame, ABANDONED_MS);
-    return decodeApiResponse(answer) ?? { kind: 'none' };
   }
 
   #publish(response: ApiResponse, request: RoutedRequest, reply: string, publisher: Publisher): void {

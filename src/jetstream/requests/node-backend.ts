@@ -3,8 +3,8 @@ import type { NodeId } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type { Catalogue, ClusterNode, StreamAssignment } from '../../cluster/index.ts';
-import { META_GROUP, type GroupId } from '../../raft/index.ts';
+import type { Answer, Catalogue, ClusterNode, Question, StreamAssignment } from '../../cluster/index.ts';
+import { META_GROUP } from '../../raft/index.ts';
 import {
   type AccountLimits,
   type ApiBackend,
@@ -23,16 +23,9 @@ import type { Router } from '../../router/index.ts';
 import { STREAM_READY_MS } from '../time-limits.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import type { ClusterUsage } from '../upkeep/cluster-usage.ts';
-import {
-  decodeApiRequest,
-  decodeApiResponse,
-  encodeApiRequest,
-  encodeApiResponse,
-  type ApiEnvelope,
-} from './api-frames.ts';
 import { answerBytes, AnswerTurns } from './answer-turns.ts';
 import { ArchiveService } from './archives/archive-service.ts';
-import { callLeader } from '../leader-call.ts';
+import { askLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import { newestRulesAreKnown } from '../apply-rules.ts';
 import type { LocalStreams } from '../local-streams.ts';
@@ -41,17 +34,6 @@ import type { LeaderBalancer } from '../upkeep/leader-balancer.ts';
 import { ReadableReplicas } from './readable-replicas.ts';
 import type { SeenIndexes } from '../../kv/index.ts';
 import { VisibleCatalogue } from './visible-catalogue.ts';
-
-/** Name of the request between nodes. */
-export const API_SERVICE = 'api';
-
-const NO_ANSWER: ApiResponse = { kind: 'none' };
-
-/** A request for a stream's leader. */
-interface LeaderQuestion {
-  readonly request: RoutedRequest;
-  readonly envelope: ApiEnvelope;
-}
 
 export interface NodeBackendOptions {
   readonly cluster: ClusterNode;
@@ -124,7 +106,7 @@ export class NodeBackend implements ApiBackend {
     this.archives = new ArchiveService({ ...options, backend: this });
     this.redrives = new RedriveRoute(options);
     this.api = new Api(this, options.logger);
-    this.cluster.serve(API_SERVICE, (from, body) => this.#answerPeer(from, body));
+    this.cluster.calls.serve('api', (question, from) => this.#answerCall(question, from));
   }
 
   /** Call it when the cluster has started. */
@@ -160,47 +142,29 @@ export class NodeBackend implements ApiBackend {
     request: ApiRequest,
     timeoutMs: number,
   ): Promise<JsonResponse | undefined> {
-    const deadlineMs = this.runtime.monotonicMs() + timeoutMs;
     const call = routed({ ...request, forwarded: true });
     invariant(call !== undefined, `${request.subject} is a call`);
-    const isRepeatable = mayRepeat(call);
-    const response = await callLeader(this.#route.openLane(group), {
-      bytes: request.body.length + request.headers.length,
-      mayRepeat: isRepeatable,
-      ask: async (leader) => {
-        const leftMs = Math.max(1, deadlineMs - this.runtime.monotonicMs());
-        const envelope = { group, revision, timeoutMs: Math.min(leftMs, STREAM_READY_MS) };
-        const answer = await this.#askNode(leader, { request: call, envelope }, leftMs);
-        // A node of an earlier version also sends no answer if it is not ready yet.
-        return answer?.kind === 'none' && isRepeatable ? undefined : answer;
+    const response = await askLeader(
+      { cluster: this.cluster, route: this.#route },
+      {
+        group,
+        call: 'api',
+        question: (leftMs) => ({ ...call, leader: { group, revision, timeoutMs: Math.min(leftMs, STREAM_READY_MS) } }),
+        bytes: request.body.length + request.headers.length,
+        mayRepeat: mayRepeat(call),
+        maxWaitMs: timeoutMs,
       },
-      maxWaitMs: timeoutMs,
-    });
+    );
     return response?.kind === 'json' ? response : undefined;
   }
 
-  /** Resolves with undefined if the node does not lead the stream, or is not ready in time. */
-  async #askNode(node: NodeId, question: LeaderQuestion, timeoutMs: number): Promise<ApiResponse | undefined> {
-    if (node === this.node) return this.#answerWhenReady(question);
-    const frame = encodeApiRequest(question.request, question.envelope);
-    const response = decodeApiResponse(await this.cluster.request(node, API_SERVICE, frame, timeoutMs));
-    return response?.kind === 'leaderless' ? undefined : (response ?? NO_ANSWER);
-  }
-
-  async #answerWhenReady({ request, envelope }: LeaderQuestion): Promise<ApiResponse | undefined> {
-    const { group, revision, timeoutMs } = envelope;
-    const local = await this.#streams.whenReady(group as GroupId, revision, timeoutMs);
-    const response = local && (await this.api.handle(request));
-    return response?.kind === 'leaderless' ? undefined : response;
-  }
-
-  async #answerPeer(from: NodeId, frame: Buffer): Promise<Buffer> {
-    const decoded = decodeApiRequest(frame);
-    const request = decoded && routed(decoded.request);
-    if (request === undefined) return encodeApiResponse(NO_ANSWER);
-    const { envelope } = decoded!;
-    if (envelope.group === 0) return encodeApiResponse(await this.#handleInTurn(from, request));
-    return encodeApiResponse((await this.#answerWhenReady({ request, envelope })) ?? { kind: 'leaderless' });
+  /** Resolves with undefined if this node does not lead the stream, or is not ready in time. */
+  async #answerCall({ leader, ...question }: Question<'api'>, from: NodeId): Promise<Answer<'api'>> {
+    const request = routed(question);
+    if (request === undefined) return { kind: 'none' };
+    if (leader && !(await this.#streams.whenReady(leader.group, leader.revision, leader.timeoutMs))) return undefined;
+    const response = await (leader ? this.api.handle(request) : this.#handleInTurn(from, request));
+    return response.kind === 'leaderless' ? undefined : response;
   }
 
   /**

@@ -6,22 +6,17 @@
  * One question serves all reads that waited when it was sent. A read that arrives later needs the next question,
  * because a write may have been acknowledged in between.
  */
-import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { GroupId, LogIndex } from '../../raft/index.ts';
 import type { StreamInstance } from '../../stream/index.ts';
 import type { ReadOutcome } from '../../api/index.ts';
-import { callLeader } from '../leader-call.ts';
 import { LEADER_WAIT_MS } from '../../base/time-limits.ts';
-import type { LeaderRoute } from '../leader-route.ts';
 import { CONFIRM_AGAIN_MS } from '../time-limits.ts';
+import { askLeader } from '../leader-call.ts';
+import type { LeaderRoute } from '../leader-route.ts';
 
-/** Name of the request between nodes. Question: `u32 group`. Answer: `f64 index`. */
-export const READ_INDEX_SERVICE = 'readIndex';
-const QUESTION_BYTES = 4;
-const ANSWER_BYTES = 8;
 /** Limit for the memory of all waiting reads of a node. Further reads are refused at once. */
 export const MAX_WAITING_BYTES = 32 * 1024 * 1024;
 /** The memory that a waiting read needs in addition to its bytes. */
@@ -43,7 +38,7 @@ export interface ReadCounts {
 }
 
 export interface ReadConfirmationsOptions {
-  readonly cluster: Pick<ClusterNode, 'request' | 'serve'>;
+  readonly cluster: Pick<ClusterNode, 'calls'>;
   readonly route: LeaderRoute;
   readonly runtime: Runtime;
   /** Returns this node's replica, unless it has none, or one that must not answer for the stream. */
@@ -77,7 +72,7 @@ export class ReadConfirmations {
   /** Connects to the cluster, which must not have been started yet. */
   constructor(options: ReadConfirmationsOptions) {
     this.#options = options;
-    options.cluster.serve(READ_INDEX_SERVICE, (_from, question) => this.#answer(question));
+    options.cluster.calls.serve('readIndex', async ({ group }) => ({ index: await this.#readIndex(group) }));
   }
 
   /** Lets a read wait for the next question about the stream. A read at a leader with a lease needs none. */
@@ -141,34 +136,28 @@ export class ReadConfirmations {
 
   /** Resolves with true once this node's replica has applied all that was committed at the time of the call. */
   async #catchUp(group: GroupId): Promise<boolean> {
-    const { route, replica } = this.#options;
-    const index = await callLeader(route.openLane(group), {
-      bytes: QUESTION_BYTES,
+    const answer = await askLeader(this.#options, {
+      group,
+      call: 'readIndex',
+      question: { group },
+      bytes: 0,
       mayRepeat: true,
-      ask: (leader) => this.#readIndexAt(leader, group),
       maxWaitMs: CONFIRM_AGAIN_MS,
+      timeoutMs: LEADER_WAIT_MS,
+      around: (_leader, attempt) => {
+        this.counts.questions++;
+        return attempt();
+      },
     });
-    return index !== undefined && (replica(group)?.whenApplied(index, LEADER_WAIT_MS) ?? false);
-  }
-
-  /** @throws {UnavailableError} */
-  async #readIndexAt(leader: NodeId, group: GroupId): Promise<LogIndex | undefined> {
-    const question = Buffer.allocUnsafe(QUESTION_BYTES);
-    question.writeUInt32BE(group);
-    this.counts.questions++;
-    const answer = await this.#options.cluster.request(leader, READ_INDEX_SERVICE, question, LEADER_WAIT_MS);
-    return answer.length === ANSWER_BYTES ? (answer.readDoubleBE() as LogIndex) : undefined;
+    return answer !== undefined && (this.#options.replica(group)?.whenApplied(answer.index, LEADER_WAIT_MS) ?? false);
   }
 
   /** Answers the question of a replica. @throws {UnavailableError} unless this node leads the stream. */
-  async #answer(question: Buffer): Promise<Buffer> {
-    const stream =
-      question.length === QUESTION_BYTES ? this.#options.replica(question.readUInt32BE() as GroupId) : undefined;
+  async #readIndex(group: GroupId): Promise<LogIndex> {
+    const stream = this.#options.replica(group);
     if (stream === undefined) throw new UnavailableError('notLeader', 'this node has no current replica');
     await stream.readBarrier();
-    const answer = Buffer.allocUnsafe(ANSWER_BYTES);
-    answer.writeDoubleBE(stream.appliedIndex);
-    return answer;
+    return stream.appliedIndex;
   }
 }
 

@@ -1,45 +1,39 @@
 /**
- * Owns simple direct gets for a stream without a replica on this node. Those of one turn go to a replica in one frame,
- * and come back in one. A get that the replica can't answer at once then takes the normal path of API calls, as do all
- * gets of a frame that fails or that a node of an earlier version refuses.
- *
- *     question   u32 group | f64 index that the replica must have applied | for each get: u32 bytes of the subject
- *                | u32 bytes of the body | subject | body
- *     answer     for each of the first gets: u32 bytes, 0 if it has no answer | a run of one reply
+ * Owns simple direct gets for a stream without a replica on this node. Those of one turn go to a replica in one call.
+ * A get that the replica can't answer at once then takes the normal path of API calls, as do all
+ * gets of a call that fails.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { MemoryBudget } from '../../base/memory-budget.ts';
-import { readUint32, writeUint32 } from '../../base/bytes/big-endian.ts';
 import { copyBytes, enlarged } from '../../base/bytes/byte-writing.ts';
 import { holdsReplies } from '../../base/reply-run.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
+import type { Answer, ClusterNode, Question, StreamAssignment } from '../../cluster/index.ts';
 import type { GroupId, LogIndex } from '../../raft/index.ts';
 import type { StreamReader } from '../../stream/index.ts';
 import { assignedConfig } from '../../api/index.ts';
 import type { Router } from '../../router/index.ts';
 import { REMOTE_GET_TIMEOUT_MS } from '../time-limits.ts';
 import type { AnswerTurns } from './answer-turns.ts';
-import { callLeader } from '../leader-call.ts';
+import { askLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import type { ReadableReplicas } from './readable-replicas.ts';
 import { endOfName, isDirectGet, isSimple, SimpleAnswer } from '../../kv/index.ts';
 import type { WaitingGet } from './waiting-get.ts';
 
-const SERVICE = 'directGets';
-const QUESTION_HEADER_BYTES = 12;
-const GET_HEADER_BYTES = 8;
-const LENGTH_BYTES = 4;
 /** A frame leaves at once with this many gets, so that the replica works while this node reads further ones. */
 const GETS_PER_FRAME = 256;
 /** Above this number of gets without an answer, further ones take the normal path, which has limits of its own. */
 const MAX_OPEN_GETS = 8192;
 /** An answer ends with the message that takes it beyond this size. */
 const MAX_ANSWER_BYTES = 1024 * 1024;
-const NO_ANSWERS = Buffer.alloc(0);
+const NO_ANSWERS: Answers = { replies: Buffer.alloc(0), replyBytes: [] };
+
+type Gets = Question<'directGets'>;
+type Answers = Answer<'directGets'>;
 
 export interface RemoteGetsOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'request' | 'serve' | 'pendingTraffic'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'calls' | 'pendingTraffic'>;
   readonly route: LeaderRoute;
   readonly replicas: Pick<ReadableReplicas, 'caughtUp' | 'currentReplica' | 'seenIndex'>;
   readonly router: Pick<Router, 'publishReplies' | 'flushSoon'>;
@@ -60,7 +54,7 @@ export class RemoteGets {
   /** Connects to the cluster, which must not have been started yet. */
   constructor(options: RemoteGetsOptions) {
     this.#options = options;
-    options.cluster.serve(SERVICE, (from, question) => this.#answerPeer(from, question));
+    options.cluster.calls.serve('directGets', (question, from) => this.#answerPeer(from, question));
   }
 
   /** False if the stream's gets need the normal path. While its members change, some of them may lack its data. */
@@ -86,14 +80,22 @@ export class RemoteGets {
   };
 
   async #send(assignment: StreamAssignment, gets: readonly WaitingGet[]): Promise<void> {
-    const { cluster, replicas, route, turns, memoryBudget } = this.#options;
-    const question = encodeQuestion(assignment.group, replicas.seenIndex(assignment), gets);
-    const lane = route.openLane(assignment.group, () => this.#chooseReplica(assignment));
-    const ask = (replica: NodeId) => cluster.request(replica, SERVICE, question, REMOTE_GET_TIMEOUT_MS);
-    const receiver = { key: SERVICE, mustWait: () => memoryBudget.outputMustWait(0) };
+    const { replicas, turns, memoryBudget } = this.#options;
+    const { group } = assignment;
+    const question = questionOf(group, replicas.seenIndex(assignment), gets);
+    const receiver = { key: 'directGets', mustWait: () => memoryBudget.outputMustWait(0) };
     // The normal path handles whatever failed.
     const answers = await turns.run(receiver, MAX_ANSWER_BYTES, () =>
-      callLeader(lane, { bytes: question.length, mayRepeat: false, ask, maxWaitMs: 0 }),
+      askLeader(this.#options, {
+        group,
+        call: 'directGets',
+        question,
+        bytes: question.requests.length,
+        mayRepeat: false,
+        maxWaitMs: 0,
+        timeoutMs: REMOTE_GET_TIMEOUT_MS,
+        findNode: () => this.#chooseReplica(assignment),
+      }),
     );
     this.#open -= gets.length;
     this.#publish(assignment.account, gets, answers ?? NO_ANSWERS);
@@ -105,26 +107,23 @@ export class RemoteGets {
     return holders[Math.floor(runtime.random() * holders.length)];
   }
 
-  #publish(account: string, gets: readonly WaitingGet[], answers: Buffer): void {
+  #publish(account: string, gets: readonly WaitingGet[], { replies, replyBytes }: Answers): void {
     const { router } = this.#options;
-    let at = 0;
-    for (const get of gets) {
-      const start = at + LENGTH_BYTES;
-      at = start + (start <= answers.length ? readUint32(answers, at) : 0);
-      const run = answers.subarray(start, at);
+    for (let number = 0, at = 0; number < gets.length; number++) {
+      const get = gets[number]!;
+      const run = replies.subarray(at, (at += replyBytes[number] ?? 0));
       if (run.length === 0 || !holdsReplies(run)) get.settle('noReplica');
       else router.publishReplies(account, get.buffer, get.replyStart, get.replyEnd, run, run.length);
     }
     router.flushSoon();
   }
 
-  async #answerPeer(from: NodeId, question: Buffer): Promise<Buffer> {
+  async #answerPeer(from: NodeId, question: Gets): Promise<Answers> {
     const { cluster, replicas, memoryBudget, runtime } = this.#options;
-    if (question.length < QUESTION_HEADER_BYTES) return NO_ANSWERS;
-    const assignment = cluster.catalogue.streamOfGroup(readUint32(question, 0) as GroupId);
+    const assignment = cluster.catalogue.streamOfGroup(question.group);
     if (assignment?.members.includes(cluster.node) !== true) return NO_ANSWERS;
     const { account, name, group } = assignment;
-    const index = question.readDoubleBE(4) as LogIndex;
+    const { index } = question;
     await replicas.caughtUp(account, name, index);
     // The normal path waits for the link, and for memory.
     const unsentBytes = cluster.pendingTraffic(from) + this.#answeredBytes;
@@ -135,48 +134,40 @@ export class RemoteGets {
     if (!isSame || !stream.hasApplied(index)) return NO_ANSWERS;
     const answers = this.#answersOf(stream, question);
     if (this.#answeredBytes === 0) runtime.defer(() => (this.#answeredBytes = 0));
-    this.#answeredBytes += answers.length;
+    this.#answeredBytes += answers.replies.length;
     return answers;
   }
 
-  #answersOf(stream: StreamReader, question: Buffer): Buffer {
+  #answersOf(stream: StreamReader, { requests, subjectBytes, bodyBytes }: Gets): Answers {
     const answer = this.#answer;
-    const get = {
-      buffer: question,
-      subjectStart: 0,
-      subjectEnd: 0,
-      payloadStart: 0,
-      payloadEnd: QUESTION_HEADER_BYTES,
-    };
-    let answers: Buffer = Buffer.allocUnsafe(4 * question.length);
+    const get = { buffer: requests, subjectStart: 0, subjectEnd: 0, payloadStart: 0, payloadEnd: 0 };
+    const replyBytes: number[] = [];
+    let replies: Buffer = Buffer.allocUnsafe(4 * requests.length);
     let end = 0;
-    while (get.payloadEnd + GET_HEADER_BYTES <= question.length && end < MAX_ANSWER_BYTES) {
-      const at = get.payloadEnd;
-      get.subjectStart = at + GET_HEADER_BYTES;
-      get.subjectEnd = get.payloadStart = get.subjectStart + readUint32(question, at);
-      get.payloadEnd = get.payloadStart + readUint32(question, at + 4);
-      if (get.payloadEnd > question.length || !isDirectGet(get)) break;
+    for (let number = 0; number < subjectBytes.length && end < MAX_ANSWER_BYTES; number++) {
+      get.subjectStart = get.payloadEnd;
+      get.subjectEnd = get.payloadStart = get.subjectStart + subjectBytes[number]!;
+      get.payloadEnd = get.payloadStart + (bodyBytes[number] ?? 0);
+      if (get.payloadEnd > requests.length || !isDirectGet(get)) break;
       const nameEnd = endOfName(get);
       const bytes = isSimple(get, nameEnd) && answer.write(stream, get, nameEnd) ? answer.bytes : 0;
-      if (end + LENGTH_BYTES + bytes > answers.length) answers = enlarged(answers, end, end + LENGTH_BYTES + bytes);
-      writeUint32(answers, bytes, end);
-      end = copyBytes(answers, end + LENGTH_BYTES, answer.run, 0, bytes);
+      if (end + bytes > replies.length) replies = enlarged(replies, end, end + bytes);
+      replyBytes.push(bytes);
+      end = copyBytes(replies, end, answer.run, 0, bytes);
     }
-    return answers.subarray(0, end);
+    return { replies: replies.subarray(0, end), replyBytes };
   }
 }
 
-function encodeQuestion(group: GroupId, index: LogIndex, gets: readonly WaitingGet[]): Buffer {
-  let bytes = QUESTION_HEADER_BYTES;
-  for (const get of gets) bytes += GET_HEADER_BYTES + get.subjectEnd + get.payloadEnd - get.payloadStart;
-  const question = Buffer.allocUnsafe(bytes);
-  writeUint32(question, group, 0);
-  let at = question.writeDoubleBE(index, 4);
+function questionOf(group: GroupId, index: LogIndex, gets: readonly WaitingGet[]): Gets {
+  let bytes = 0;
+  for (const get of gets) bytes += get.subjectEnd + get.payloadEnd - get.payloadStart;
+  const requests = Buffer.allocUnsafe(bytes);
+  let at = 0;
   for (const { buffer, subjectEnd, payloadStart, payloadEnd } of gets) {
-    writeUint32(question, subjectEnd, at);
-    writeUint32(question, payloadEnd - payloadStart, at + 4);
-    at = copyBytes(question, at + GET_HEADER_BYTES, buffer, 0, subjectEnd);
-    at = copyBytes(question, at, buffer, payloadStart, payloadEnd);
+    at = copyBytes(requests, at, buffer, 0, subjectEnd);
+    at = copyBytes(requests, at, buffer, payloadStart, payloadEnd);
   }
-  return question;
+  const subjectBytes = gets.map((get) => get.subjectEnd);
+  return { group, index, requests, subjectBytes, bodyBytes: gets.map((get) => get.payloadEnd - get.payloadStart) };
 }

@@ -6,31 +6,23 @@ import type { LocalStreams } from '../local-streams.ts';
 import { summaryOf } from '../stream-summary.ts';
 import { ALL_STREAMS, type Storage } from './store-totals.ts';
 
-const SERVICE = 'usage';
-
-interface NodeUsage extends AccountUsage {
-  /** The sizes of the node's streams without `max_bytes`, by group. Nodes of version 0.2 don't report them. */
-  readonly unlimited?: readonly (readonly [group: number, bytes: number])[];
-}
-
 export class ClusterUsage {
   readonly #cluster: ClusterNode;
   readonly #streams: LocalStreams;
   /** By account: the latest `unlimited` of the other nodes. Missing if one of them did not report that. */
-  readonly #unlimited = new Map<string, ReadonlyMap<number, number>>();
+  readonly #unlimited = new Map<string, Readonly<Partial<Record<string, number>>>>();
   /** Returns the account's calls that this node has handled. The API sets it when it starts. */
   callsHere: ((account: string) => AccountUsage['callsElsewhere']) | undefined;
 
   constructor(cluster: ClusterNode, streams: LocalStreams) {
     this.#cluster = cluster;
     this.#streams = streams;
-    cluster.serve(SERVICE, (_from, body) => {
-      const account = body.toString();
+    cluster.calls.serve('usage', ({ account }) => {
       const unlimited = [...streams.all()]
         .filter(({ instance }) => instance.account === account && instance.config.maxBytes <= 0)
         .map(({ assignment, instance }) => [assignment.group, instance.state().bytes] as const);
-      const usage = { ...this.#here(account), callsElsewhere: this.callsHere?.(account), unlimited };
-      return Promise.resolve(Buffer.from(JSON.stringify(usage)));
+      const { tiers = {}, ...usage } = this.#here(account);
+      return { ...usage, tiers, callsElsewhere: this.callsHere?.(account), unlimited: Object.fromEntries(unlimited) };
     });
   }
 
@@ -43,13 +35,15 @@ export class ClusterUsage {
     const others = this.#cluster
       .nodes()
       .filter(({ node }) => node !== this.#cluster.node && this.#cluster.isResponsive(node));
-    const answers = others.map(({ node }) =>
-      this.#cluster.request(node, SERVICE, Buffer.from(account), SLOW_NODE_ANSWER_MS),
-    );
+    const answers = others.map(({ node }) => this.#cluster.calls.call(node, 'usage', { account }, SLOW_NODE_ANSWER_MS));
     const answered = (await Promise.allSettled(answers)).filter((answer) => answer.status === 'fulfilled');
-    const usages = answered.map(({ value }) => JSON.parse(value.toString()) as NodeUsage);
+    const usages = answered.map(({ value }) => value);
     if (usages.some(({ unlimited }) => unlimited === undefined)) this.#unlimited.delete(account);
-    else this.#unlimited.set(account, new Map(usages.flatMap(({ unlimited = [] }) => unlimited)));
+    else
+      this.#unlimited.set(
+        account,
+        Object.fromEntries(usages.flatMap(({ unlimited = {} }) => Object.entries(unlimited))),
+      );
     return sumOfUsage(usages);
   }
 
@@ -61,7 +55,7 @@ export class ClusterUsage {
       const { maxBytes, numReplicas } = assignedConfig(stream);
       if (stream.storage !== storage || (tier !== ALL_STREAMS && tier !== numReplicas)) continue;
       const held = this.#streams.get(stream.group)?.instance.state().bytes;
-      const bytes = maxBytes > 0 ? maxBytes : (held ?? (told === undefined ? Infinity : (told.get(stream.group) ?? 0)));
+      const bytes = maxBytes > 0 ? maxBytes : (held ?? (told === undefined ? Infinity : (told[stream.group] ?? 0)));
       sum += bytes * numReplicas;
     }
     return sum;

@@ -9,21 +9,24 @@ import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
-import { hasTag, TRAFFIC, type ClusterNode, type NodeInfo, type StreamAssignment } from '../../cluster/index.ts';
+import {
+  hasTag,
+  TRAFFIC,
+  type Answer,
+  type ClusterNode,
+  type NodeInfo,
+  type StreamAssignment,
+} from '../../cluster/index.ts';
 import type { GroupId, Term } from '../../raft/index.ts';
 import type { LocalStream, LocalStreams } from '../local-streams.ts';
 import { BALANCING_PERIOD_MS, MOVE_AGAIN_MS } from '../time-limits.ts';
 import { chooseMoves, MIN_LOAD, type MovableStream } from './leader-moves.ts';
 
-/** Asks a node for its load. The answer is an `f64`, or empty if the node accepts no leaderships now. */
-const SERVICE = 'leaderLoad';
-const LOAD_BYTES = 8;
 /** `u32 group | f64 term`: an operator chooses the leader of this term. */
 const NOTICE_BYTES = 12;
-const NOTHING = Buffer.alloc(0);
 
 export interface LeaderBalancerOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'request' | 'serve' | 'send' | 'onTraffic'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'calls' | 'send' | 'onTraffic'>;
   readonly streams: Pick<LocalStreams, 'all' | 'get'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
@@ -54,7 +57,7 @@ export class LeaderBalancer {
   /** Connects to the cluster, which must not have been started yet. */
   constructor(options: LeaderBalancerOptions) {
     this.#options = options;
-    options.cluster.serve(SERVICE, () => Promise.resolve(this.#describeLoad()));
+    options.cluster.calls.serve('leaderLoad', () => this.#describeLoad());
     options.cluster.onTraffic(TRAFFIC.chosenLeader, (_from, notice) => {
       const group = notice.length === NOTICE_BYTES ? (notice.readUInt32BE(0) as GroupId) : undefined;
       if (group !== undefined) this.#chosenTerms.set(group, notice.readDoubleBE(4) as Term);
@@ -109,22 +112,20 @@ export class LeaderBalancer {
   }
 
   /** Reports the higher of the latest loads, so that a pause is not taken for free capacity. */
-  #describeLoad(): Buffer {
+  #describeLoad(): Answer<'leaderLoad'> {
     const { streams, runtime, isEnabled } = this.#options;
     const nowMs = runtime.monotonicMs();
-    if (!this.#acceptsLeaderships || !isEnabled() || nowMs < this.#askedUntilMs) return NOTHING;
+    if (!this.#acceptsLeaderships || !isEnabled() || nowMs < this.#askedUntilMs) return undefined;
     let load = 0;
     for (const { assignment, instance } of streams.all()) {
       const led = this.#led.get(assignment.group);
       const isMeasured = led?.term === instance.status.term && led.loads.length > 0;
       // The load of a stream that was just handed over is not known yet. A new stream has none.
-      if (instance.status.role === 'leader' && !isMeasured && instance.status.term > 1) return NOTHING;
+      if (instance.status.role === 'leader' && !isMeasured && instance.status.term > 1) return undefined;
       if (isMeasured) load += Math.max(...led.loads);
     }
     this.#askedUntilMs = nowMs + NODE_ANSWER_MS;
-    const answer = Buffer.allocUnsafe(LOAD_BYTES);
-    answer.writeDoubleBE(load);
-    return answer;
+    return { messagesPerSecond: load };
   }
 
   async #review(): Promise<void> {
@@ -145,10 +146,10 @@ export class LeaderBalancer {
   async #askLoads(nodes: ReadonlySet<NodeId>): Promise<ReadonlyMap<NodeId, number>> {
     const loads = new Map<NodeId, number>();
     const questions = [...nodes].map(async (node) => {
-      const answer = await this.#options.cluster.request(node, SERVICE, NOTHING, NODE_ANSWER_MS);
-      if (answer.length === LOAD_BYTES) loads.set(node, answer.readDoubleBE());
+      const answer = await this.#options.cluster.calls.call(node, 'leaderLoad', {}, NODE_ANSWER_MS);
+      if (answer !== undefined) loads.set(node, answer.messagesPerSecond);
     });
-    // A node that is too busy to answer, or of an earlier version, gets nothing.
+    // A node that is too busy to answer gets nothing.
     await Promise.allSettled(questions);
     return loads;
   }

@@ -12,7 +12,7 @@ const EMPTY: ViewPart = { rows: [], total: 0 };
 /** The other servers of the cluster. */
 export interface ConsolePeers {
   nodes(): readonly { readonly name: string; readonly version: string; readonly isUp: boolean }[];
-  /** Rejects if the server does not answer, or has a version without the console. */
+  /** Rejects if the server does not answer. */
   ask(node: string, body: Buffer): Promise<Buffer>;
 }
 
@@ -83,7 +83,7 @@ export class Gathering {
     try {
       return JSON.parse((await this.#peers.ask(node, body)).toString('utf8')) as ViewPart;
     } catch {
-      // The server is down, too busy, or has a version without the console. The page says which servers are missing.
+      // The server is down or too busy. The page says which servers are missing.
       return undefined;
     }
   }

@@ -11,7 +11,6 @@ import { ConsoleEntry, type MonitoringSources } from '../../monitoring/index.ts'
 import type { SubjectRouter } from '../../router/index.ts';
 import type { ServerState } from './server-state.ts';
 
-const SERVICE = 'console.view';
 const SWITCHED_OFF = { enabled: false, messages: false, actions: false };
 
 export function createConsole(
@@ -34,14 +33,16 @@ export function createConsole(
     loginRefused: () => refusals.logins.credentials++,
     peers: {
       nodes: () => sources.loads.nodes(),
-      ask: (node, body) =>
-        cluster()?.request(node as NodeId, SERVICE, body, SLOW_NODE_ANSWER_MS) ??
-        Promise.reject(new Error('no cluster')),
+      async ask(node, json) {
+        const answer = await cluster()?.calls.call(node as NodeId, 'consoleView', { json }, SLOW_NODE_ANSWER_MS);
+        if (answer === undefined) throw new Error('no cluster');
+        return answer.json;
+      },
     },
   });
 }
 
 /** Answers requests of other nodes' consoles. `cluster` must not have been started yet. */
 export function serveConsole(cluster: ClusterNode, console: ConsoleEntry): void {
-  cluster.serve(SERVICE, (_from, body) => console.answerPeer(body));
+  cluster.calls.serve('consoleView', async ({ json }) => ({ json: await console.answerPeer(json) }));
 }

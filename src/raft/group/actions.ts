@@ -8,7 +8,7 @@ import type { SnapshotPoint } from '../../storage/format/index.ts';
 import type { BatchChange } from './group-disk.ts';
 import type { PeerMessage } from '../messages.ts';
 import type { LogIndex } from '../types.ts';
-import type { NodeFrame } from '../wire/node-frame.ts';
+import type { NodeFrame } from '../frames.ts';
 
 export type Action =
   | { readonly kind: 'step'; readonly input: RaftInput }

@@ -3,7 +3,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { PeerMessage } from '../messages.ts';
 import type { NodeView } from './node-view.ts';
 import type { GroupId, LogIndex } from '../types.ts';
-import type { NodeFrame } from '../wire/node-frame.ts';
+import type { NodeFrame } from '../frames.ts';
 
 export interface GroupHost<G> extends NodeView {
   /** Schedules work for `group`, in this turn or soon after. */

@@ -30,7 +30,7 @@ import { StatusReporter } from './status-reporter.ts';
 import { GroupUpkeep, type UpkeptGroup } from './upkeep/group-upkeep.ts';
 import { type GroupStorage, type RecoveredGroup, stateToStartOver, type WriteBatch } from '../../storage/index.ts';
 import type { GroupId, GroupOptions, GroupStatus, LogIndex, StateMachine } from '../types.ts';
-import type { GroupFrame } from '../wire/node-frame.ts';
+import type { GroupFrame } from '../frames.ts';
 
 /** Recent entries kept in memory per group. Older ones come from the node's record cache, often without disk access. */
 const WINDOW_BYTES = 1024 * 1024;

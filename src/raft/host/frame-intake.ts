@@ -1,14 +1,9 @@
-/**
- * Owns the frames that arrive from other nodes: each is decoded and passed to its group, or to the part of the host
- * that handles it.
- */
+/** Owns the frames that arrive from other nodes: each goes to its group, or to the part of the host that handles it. */
 import type { NodeId } from '../../base/brand.ts';
-import type { Logger } from '../../base/logger.ts';
 import type { Amnesia } from './amnesia.ts';
-import { decodeFrame } from '../wire/frame.ts';
 import type { Group } from '../group/group.ts';
 import type { PeerMessage } from '../messages.ts';
-import { decodeNodeFrame, isNodeFrame, type Beat } from '../wire/node-frame.ts';
+import type { Beat, NodeFrame, RaftFrame } from '../frames.ts';
 import type { Peers } from './peers.ts';
 import type { RecordRepair } from './record-repair.ts';
 import type { NodeStorage } from '../../storage/index.ts';
@@ -17,7 +12,6 @@ import type { UnopenedGroups } from './unopened-groups.ts';
 
 export interface FrameIntakeOptions {
   readonly storage: NodeStorage;
-  readonly logger: Logger;
   readonly peers: Peers;
   readonly amnesia: Amnesia;
   readonly repair: RecordRepair;
@@ -40,18 +34,13 @@ export class FrameIntake {
     this.#options = options;
   }
 
-  receive(from: NodeId, frame: Buffer): void {
+  receive(from: NodeId, frame: RaftFrame): void {
     this.#options.peers.heardOf(from);
-    if (isNodeFrame(frame)) {
+    if ('kind' in frame) {
       this.#receiveNodeFrame(from, frame);
       return;
     }
-    const messages = decodeFrame(frame, { from, to: this.#options.storage.node });
-    if (typeof messages === 'string') {
-      this.#options.logger.warn({ from, defect: messages }, 'frame.refused');
-      return;
-    }
-    for (const { group: id, message } of messages) {
+    for (const { group: id, message } of frame) {
       const group = this.#options.group(id);
       if (group === undefined) this.#options.unopened.received(id, message);
       else this.#passOn(group, message);
@@ -92,13 +81,8 @@ export class FrameIntake {
     }
   }
 
-  #receiveNodeFrame(from: NodeId, bytes: Buffer): void {
-    const { storage, logger, repair } = this.#options;
-    const frame = decodeNodeFrame(bytes);
-    if (frame === undefined) {
-      logger.warn({ from }, 'frame.refused');
-      return;
-    }
+  #receiveNodeFrame(from: NodeId, frame: NodeFrame): void {
+    const { storage, repair } = this.#options;
     if (frame.kind === 'beat') {
       this.#receiveBeat(from, frame);
       return;

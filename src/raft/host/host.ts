@@ -24,7 +24,7 @@ import { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
 import { NO_METRICS, type HostMetrics } from '../host-metrics.ts';
 import type { PeerMessage } from '../messages.ts';
-import { encodeNodeFrame, type NodeFrame } from '../wire/node-frame.ts';
+import type { NodeFrame, RaftFrame } from '../frames.ts';
 import { GroupQueue } from './group-queue.ts';
 import { MessageOutbox } from './message-outbox.ts';
 import { Peers } from './peers.ts';
@@ -188,7 +188,6 @@ class Host implements RaftHost, GroupHost<Group> {
   #makeIntake(): FrameIntake {
     return new FrameIntake({
       storage: this.#storage,
-      logger: this.logger,
       peers: this.#peers,
       amnesia: this.#amnesia,
       repair: this.#repair,
@@ -322,7 +321,7 @@ class Host implements RaftHost, GroupHost<Group> {
     if (wasErasing) void this.#storage.disk.scrub?.(id, IndexRanges.from([[1, Infinity]])).catch(() => undefined);
   }
 
-  receive(from: NodeId, frame: Buffer): void {
+  receive(from: NodeId, frame: RaftFrame): void {
     if (!this.#stopped) this.#intake.receive(from, frame);
   }
 
@@ -383,7 +382,7 @@ class Host implements RaftHost, GroupHost<Group> {
   }
 
   sendFrame(to: NodeId, frame: NodeFrame, link: 'control' | 'bulk'): void {
-    if (!this.#stopped) this.#transport.send(to, encodeNodeFrame(frame), link);
+    if (!this.#stopped) this.#transport.send(to, frame, link);
   }
 
   pendingBulkBytes(to: NodeId): number {

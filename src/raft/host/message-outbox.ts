@@ -1,14 +1,15 @@
 /** Owns the outgoing messages of a turn: the messages of all groups to a peer are sent in one frame. */
 import type { NodeId } from '../../base/brand.ts';
 import { clearArray } from '../../base/collections.ts';
-import { encodedBytes, encodeFrame } from '../wire/frame.ts';
-import type { GroupMessage } from '../messages.ts';
+import type { GroupMessage, PeerMessage } from '../messages.ts';
 import type { GroupId, RaftTransport } from '../types.ts';
 
 /** A frame is sent at this size, so that none grows too large for a link. */
 const MAX_FRAME_BYTES = 4 * 1024 * 1024;
 /** While more than this waits on a link, messages that will be repeated anyway are dropped. */
 const MAX_PENDING_BYTES = 64 * 1024 * 1024;
+/** Counted for the fields of a message, whatever their size on the wire. */
+const MESSAGE_BYTES = 76;
 
 interface Queue {
   readonly to: NodeId;
@@ -34,7 +35,7 @@ export class MessageOutbox {
     const queue = this.#queueOf(to);
     // A later message of the same kind says all that the held one does.
     if (queue.held.get(message.group)?.message.kind === kind) queue.held.delete(message.group);
-    const bytes = encodedBytes(message.message);
+    const bytes = bytesOf(message.message);
     if (queue.bytes > 0 && queue.bytes + bytes > MAX_FRAME_BYTES) this.#send(queue);
     queue.messages.push(message);
     if (kind === 'appendEntries') queue.leads = true;
@@ -80,9 +81,15 @@ export class MessageOutbox {
   #send(queue: Queue): void {
     const { to } = queue;
     if (this.#transport.pendingBytes(to, 'control') < MAX_PENDING_BYTES) {
-      this.#transport.send(to, encodeFrame(queue.messages), 'control');
+      this.#transport.send(to, queue.messages, 'control');
     }
     clearArray(queue.messages);
     queue.bytes = 0;
   }
+}
+
+function bytesOf(message: PeerMessage): number {
+  let bytes = MESSAGE_BYTES;
+  if (message.kind === 'appendEntries') for (const { record } of message.entries) bytes += record.length;
+  return bytes;
 }

@@ -15,7 +15,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import { FailureDetector } from './failure-detector.ts';
 import type { NodeStorage } from '../../storage/index.ts';
 import type { Timing } from '../timing.ts';
-import type { Beat } from '../wire/node-frame.ts';
+import type { Beat } from '../frames.ts';
 
 /** A silence of so many election timeouts is an outage, not a delay. */
 const OUTAGE_TIMEOUTS = 2;

@@ -24,7 +24,8 @@ export const NO_FRAME_FAULTS: Readonly<FrameFaults> = {
 /** `faults` may change at any time. */
 export function withFrameFaults(transport: RaftTransport, faults: FrameFaults, process: Process): RaftTransport {
   const sendLater: RaftTransport['send'] = (to, frame, link) => {
-    const copy = Buffer.from(frame);
+    // The host reuses its list of messages.
+    const copy = 'kind' in frame ? frame : [...frame];
     process.after(faults.maxDelayMs * process.random(), () => {
       transport.send(to, copy, link);
     });

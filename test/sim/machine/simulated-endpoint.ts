@@ -18,7 +18,7 @@ import {
   encodeDescription,
   encodeHello,
   type Hello,
-} from '../../../src/cluster/wire.ts';
+} from '../../../src/cluster/wire/link-frames.ts';
 import type { Network, Socket } from './network.ts';
 import type { Process } from './process.ts';
 

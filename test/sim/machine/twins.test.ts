@@ -6,7 +6,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { type Runtime, SystemRuntime } from '../../../src/base/runtime.ts';
 import { type Endpoint, type Outlet, Refusal } from '../../../src/cluster/transport/endpoint.ts';
 import { GrpcEndpoint } from '../../../src/cluster/transport/grpc-endpoint.ts';
-import { encodeNodes, type Hello } from '../../../src/cluster/wire.ts';
+import { encodeNodes, type Hello } from '../../../src/cluster/wire/link-frames.ts';
 import { type StoreDevices, systemDevices } from '../../../src/storage/index.ts';
 import { describe, nodeId } from '../../cluster-unit/link-harness.ts';
 import { test } from '../../harness/computing-test.ts';

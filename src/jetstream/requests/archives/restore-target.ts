@@ -4,24 +4,13 @@
  */
 import { CONSUMER_EXISTS } from '../../../base/api-errors.ts';
 import { NoRoomError, UnavailableError } from '../../../base/errors.ts';
-import { FrameReader, FrameWriter } from '../../../base/bytes/frame-fields.ts';
-import type { ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
-import type { GroupId } from '../../../raft/index.ts';
+import type { Answer, ClusterNode, Question, StreamAssignment } from '../../../cluster/index.ts';
 import { LEVEL_OF, type Lineage } from '../../../stream/index.ts';
 import { readArchivedConsumer, type ApiBackend } from '../../../api/index.ts';
-import { callLeader } from '../../leader-call.ts';
+import { askLeader } from '../../leader-call.ts';
 import type { LeaderRoute } from '../../leader-route.ts';
 import type { LocalStreams } from '../../local-streams.ts';
 import { RESTORE_LEADERLESS_MS, RESTORE_PART_TIMEOUT_MS, STREAM_READY_MS } from '../../time-limits.ts';
-
-const SERVICE = 'restore';
-
-const PART_MESSAGES = 1;
-const PART_CONSUMER = 2;
-const PART_LINEAGE = 3;
-const DONE = Buffer.from('+');
-/** This node can't answer, but another one may. */
-const RETRY = Buffer.from('?');
 
 /** A batch of messages with fixed sequences (empty name), or a consumer's document. */
 export interface ArchivePart {
@@ -45,78 +34,62 @@ export class RestoreTarget {
     this.#route = options.route;
     this.#streams = options.streams;
     this.#backend = options.backend;
-    this.#cluster.serve(SERVICE, (_from, frame) => this.#store(frame));
+    this.#cluster.calls.serve('restore', (part) => this.#store(part));
   }
 
   /** Resolves when the part is stored durably, with undefined or with a description of the error. */
-  send({ group }: StreamAssignment, part: ArchivePart): Promise<string | undefined> {
-    return this.#send(group, encodePart(part.consumer === '' ? PART_MESSAGES : PART_CONSUMER, group, part));
+  send({ group }: StreamAssignment, { consumer, body }: ArchivePart): Promise<string | undefined> {
+    return this.#send({ group, kind: consumer === '' ? 'messages' : 'consumer', name: consumer, body });
   }
 
-  /** Like `send`. While a node of version 0.1 is in the cluster, the stream goes without its lineage. */
+  /** Like `send`. While this node has not seen every other one, the stream goes without its lineage. */
   async sendLineage({ group }: StreamAssignment, lineage: Lineage): Promise<string | undefined> {
     if (!this.#backend.knowsSettings(LEVEL_OF.lineage)) return undefined;
-    return this.#send(
-      group,
-      encodePart(PART_LINEAGE, group, { consumer: '', body: Buffer.from(JSON.stringify(lineage)) }),
-    );
+    return this.#send({ group, kind: 'lineage', name: '', body: Buffer.from(JSON.stringify(lineage)) });
   }
 
-  async #send(group: GroupId, frame: Buffer): Promise<string | undefined> {
-    const answer = await callLeader(this.#route.openLane(group), {
-      bytes: frame.length,
-      mayRepeat: true,
-      ask: async (leader) => {
-        const here = leader === this.#cluster.node;
-        const said = await (here
-          ? this.#store(frame)
-          : this.#cluster.request(leader, SERVICE, frame, RESTORE_PART_TIMEOUT_MS));
-        return said.equals(RETRY) ? undefined : said;
+  async #send(part: Question<'restore'>): Promise<string | undefined> {
+    const answer = await askLeader(
+      { cluster: this.#cluster, route: this.#route },
+      {
+        group: part.group,
+        call: 'restore',
+        question: part,
+        bytes: part.body.length,
+        mayRepeat: true,
+        maxWaitMs: RESTORE_LEADERLESS_MS,
+        timeoutMs: RESTORE_PART_TIMEOUT_MS,
       },
-      maxWaitMs: RESTORE_LEADERLESS_MS,
-    });
-    if (answer === undefined) return 'the stream has no leader';
-    return answer.equals(DONE) ? undefined : answer.toString();
+    );
+    return answer === undefined ? 'the stream has no leader' : answer.problem;
   }
 
-  async #store(frame: Buffer): Promise<Buffer> {
-    const { kind, group, name, body } = decodePart(frame);
+  async #store({ group, kind, name, body }: Question<'restore'>): Promise<Answer<'restore'>> {
     const local = await this.#streams.whenReady(group, 0, STREAM_READY_MS);
-    if (local === undefined) return RETRY;
+    if (local === undefined) return undefined;
     try {
-      if (kind === PART_CONSUMER) return await this.#storeConsumer(local, name, body);
-      if (kind === PART_MESSAGES) await local.instance.place(Buffer.from(body));
+      if (kind === 'consumer') return { problem: await this.#storeConsumer(local, name, body) };
+      if (kind === 'messages') await local.instance.place(Buffer.from(body));
       else await local.instance.execute({ op: 'inherit', lineage: JSON.parse(body.toString()) as Lineage });
-      return DONE;
+      return {};
     } catch (error) {
-      if (error instanceof UnavailableError) return RETRY;
-      if (error instanceof NoRoomError) return Buffer.from(error.message);
+      if (error instanceof UnavailableError) return undefined;
+      if (error instanceof NoRoomError) return { problem: error.message };
       throw error;
     }
   }
 
+  /** Resolves with the problem, if there is one. */
   async #storeConsumer(
     { instance, consumers }: NonNullable<ReturnType<LocalStreams['get']>>,
     name: string,
     json: Buffer,
-  ): Promise<Buffer> {
+  ): Promise<string | undefined> {
     const at = { backend: this.#backend, account: instance.account, stream: instance, consumers };
     const read = readArchivedConsumer(at, name, json);
-    if (!read.ok) return Buffer.from(read.problem);
+    if (!read.ok) return read.problem;
     const result = await consumers.restoreArchived(read.consumer);
-    if (result.ok || result.error === CONSUMER_EXISTS) return DONE;
-    return Buffer.from(`consumer ${name}: ${result.error.description}`);
+    if (result.ok || result.error === CONSUMER_EXISTS) return undefined;
+    return `consumer ${name}: ${result.error.description}`;
   }
-}
-
-/** `u8 part | f64 group | u16 name length | name | body`. */
-function encodePart(kind: number, group: GroupId, { consumer, body }: ArchivePart): Buffer {
-  const name = Buffer.from(consumer);
-  return new FrameWriter().u8(kind).f64(group).u16(name.length).finish([name, body]);
-}
-
-/** Decodes the result of `encodePart` from a node of the same cluster. */
-function decodePart(frame: Buffer): { kind: number; group: GroupId; name: string; body: Buffer } {
-  const reader = new FrameReader(frame);
-  return { kind: reader.u8(), group: reader.f64() as GroupId, name: reader.text(reader.u16()), body: reader.rest() };
 }

@@ -7,19 +7,17 @@ import type { NodeId } from '../../../base/brand.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import { openRecord, type SnapshotPoint } from '../../../storage/format/index.ts';
 import type { GroupView } from '../group-view.ts';
-import type { InstallSnapshot, InstallSnapshotReply } from '../../messages.ts';
+import type { IndexRange, InstallSnapshot, InstallSnapshotReply } from '../../messages.ts';
 import type { NodeView } from '../node-view.ts';
 import { type GroupStorage, IndexRanges, type WriteBatch } from '../../../storage/index.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../../types.ts';
-import type { SnapshotChunk, SnapshotItem } from '../../wire/node-frame.ts';
+import type { SnapshotChunk, SnapshotItem } from '../../frames.ts';
 import type { Checkpointer } from './checkpointer.ts';
-import { decodeOffer, encodeAnswer } from './snapshot-offer.ts';
 
 /** A transfer is abandoned after this many election timeouts without a chunk. The leader will offer another one. */
 const SILENCE_TIMEOUTS = 10;
 /** The number while the sender is alive and still leads: on a slow link, its chunks take turns with other groups'. */
 const LEADER_SILENCE_TIMEOUTS = 100;
-const NO_BODY: Buffer = Buffer.alloc(0);
 const NO_POINT = { index: 0 as LogIndex };
 
 /** What a reply says about its transfer. */
@@ -61,11 +59,9 @@ export class SnapshotReceiver {
   }
 
   offered(message: InstallSnapshot, { core, isReplacing }: GroupView): Actions {
-    const offer = decodeOffer(message);
-    if (offer === undefined) return NO_ACTIONS; // The leader will notice the missing answer.
-    const { point, digest, entries, knowsFormat4 } = offer;
-    const { from, term, transfer } = message;
-    const missing = entries.without(this.#stagedFor(point));
+    const { from, term, transfer, checksum, membership, digest } = message;
+    const point = { index: message.lastIncludedIndex, term: message.lastIncludedTerm, checksum, membership };
+    const missing = IndexRanges.from(message.entries).without(this.#stagedFor(point));
     // A later checkpoint needs no committed entry that this replica has deleted.
     missing.remove(1, Math.min(core.commitIndex, core.durableIndex));
     const lastHeardMs = this.#node.runtime.monotonicMs();
@@ -79,7 +75,7 @@ export class SnapshotReceiver {
     // The group's own unfinished checkpoint is no longer needed.
     this.#checkpointer.abandon();
     this.#storage.checkpoints.begin(true);
-    return [this.#reply(reception, 'accepted', 0, encodeAnswer({ missing, knowsFormat4 }))];
+    return [this.#reply(reception, 'accepted', 0, missing.ranges())];
   }
 
   /** The entries that need not be sent again. An earlier checkpoint may need more of them than a later one. */
@@ -182,13 +178,18 @@ export class SnapshotReceiver {
     this.#storage.checkpoints.abandon();
   }
 
-  #reply(answered: Answered, stage: InstallSnapshotReply['stage'], position: number, body = NO_BODY): Action {
+  #reply(
+    answered: Answered,
+    stage: InstallSnapshotReply['stage'],
+    position: number,
+    missing: readonly IndexRange[] = [],
+  ): Action {
     const { from: to, transfer, term, point } = answered;
     const from = this.#node.node;
     const lastIncludedIndex = point.index;
     return {
       kind: 'send',
-      message: { kind: 'installSnapshotReply', from, to, term, stage, lastIncludedIndex, transfer, position, body },
+      message: { kind: 'installSnapshotReply', from, to, term, stage, lastIncludedIndex, transfer, position, missing },
     };
   }
 }

@@ -11,11 +11,10 @@ import type { InstallSnapshotReply } from '../../messages.ts';
 import type { NodeView } from '../node-view.ts';
 import { type CheckpointRoot, type GroupStorage, IndexRanges, type PageVersion } from '../../../storage/index.ts';
 import type { LogIndex, Pages, StateMachine, Term } from '../../types.ts';
-import type { SnapshotItem } from '../../wire/node-frame.ts';
+import type { SnapshotItem } from '../../frames.ts';
 import type { Permit } from '../catch-up/catch-up-window.ts';
 import { LogHolds } from '../catch-up/log-holds.ts';
 import type { Checkpointer } from './checkpointer.ts';
-import { decodeAnswer, encodeOffer } from './snapshot-offer.ts';
 
 const CHUNK_BYTES = 512 * 1024;
 /** Most chunks that are sent but not yet acknowledged. */
@@ -143,7 +142,10 @@ export class SnapshotSender {
         lastIncludedIndex: root.index,
         lastIncludedTerm: root.term,
         transfer: number,
-        body: encodeOffer({ point: root, digest: root.digest, entries: entriesOf(root), knowsFormat4: true }),
+        checksum: root.checksum,
+        membership: root.membership,
+        digest: root.digest,
+        entries: entriesOf(root).ranges(),
       },
     };
   }
@@ -155,7 +157,7 @@ export class SnapshotSender {
     transfer.offered.acknowledged();
     switch (reply.stage) {
       case 'accepted':
-        return transfer.items === undefined ? this.#begin(transfer, reply.body) : NO_ACTIONS;
+        return transfer.items === undefined ? this.#begin(transfer, IndexRanges.from(reply.missing)) : NO_ACTIONS;
       case 'progress':
         this.#acknowledge(transfer, reply.position);
         return this.#continue(transfer);
@@ -174,13 +176,8 @@ export class SnapshotSender {
     }
   }
 
-  #begin(transfer: Transfer, body: Buffer): Actions {
-    const answer = decodeAnswer(body);
-    if (answer === undefined) return this.#end(transfer, false);
-    const { formerFormat } = this.#parts.machine;
-    const pages = this.#read(transfer.pages);
-    const converted = answer.knowsFormat4 || formerFormat === undefined ? pages : formerFormat.convert(pages);
-    transfer.items = this.#items(converted, entriesOf(transfer.root).and(answer.missing));
+  #begin(transfer: Transfer, missing: IndexRanges): Actions {
+    transfer.items = this.#items(this.#read(transfer.pages), entriesOf(transfer.root).and(missing));
     return this.#continue(transfer);
   }
 

@@ -11,7 +11,7 @@ import type { Logger } from '../../../base/logger.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
-import type { DigestNotice } from '../../wire/node-frame.ts';
+import type { DigestNotice } from '../../frames.ts';
 import type { GroupId, LogIndex } from '../../types.ts';
 
 interface Ballot {

@@ -11,7 +11,7 @@ import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
 import type { GroupStorage, WriteBatch } from '../../../storage/index.ts';
 import type { LogIndex } from '../../types.ts';
-import type { DigestNotice, PersistentNotice, NothingLeft } from '../../wire/node-frame.ts';
+import type { DigestNotice, PersistentNotice, NothingLeft } from '../../frames.ts';
 import { DigestVote } from './digest-vote.ts';
 import { MemoryLoss } from './memory-loss.ts';
 

@@ -16,7 +16,7 @@ import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
 import { type GroupStorage, isLater, type PersistentPoint } from '../../../storage/index.ts';
-import type { PersistentNotice } from '../../wire/node-frame.ts';
+import type { PersistentNotice } from '../../frames.ts';
 import { MajorityLoss } from './majority-loss.ts';
 
 export class MemoryLoss {

@@ -1,9 +1,9 @@
 /**
  * Owns the encoding of `Packet` in proto/cluster.proto: the frames of one gRPC message. All replicated bytes pass here.
- * The generated code would copy them four times, and make objects for each frame.
+ * Like appends.ts, it stands in for generated code, which makes objects for each frame.
  */
 import protobuf from 'protobufjs/minimal.js';
-import { writeVarint } from '../base/bytes/byte-writing.ts';
+import { varintBytes, writeVarint } from '../../base/bytes/byte-writing.ts';
 
 /** Protobuf tags of `Packet.frames`, `Frame.kind` and `Frame.body`. */
 const FRAMES_TAG = 0x0a;
@@ -23,7 +23,9 @@ export function encodePacket(kinds: readonly number[], bodies: readonly Buffer[]
   for (let i = from, at = 0; i < to; i++) {
     const body = bodies[i]!;
     at = writeField(packet, at, FRAMES_TAG, frameBytes(kinds[i]!, body));
-    at = writeField(packet, writeField(packet, at, KIND_TAG, kinds[i]!), BODY_TAG, body.length);
+    at = writeField(packet, at, KIND_TAG, kinds[i]!);
+    if (body.length === 0) continue;
+    at = writeField(packet, at, BODY_TAG, body.length);
     packet.set(body, at);
     at += body.length;
   }
@@ -31,12 +33,12 @@ export function encodePacket(kinds: readonly number[], bodies: readonly Buffer[]
 }
 
 function frameBytes(kind: number, body: Buffer): number {
-  return fieldBytes(kind) + fieldBytes(body.length) + body.length;
+  return fieldBytes(kind) + (body.length === 0 ? 0 : fieldBytes(body.length) + body.length);
 }
 
 /** The size of a tag with a number of seven bits per byte. */
 function fieldBytes(value: number): number {
-  return 1 + Math.ceil((32 - Math.clz32(value | 1)) / 7);
+  return 1 + varintBytes(value);
 }
 
 function writeField(target: Buffer, at: number, tag: number, value: number): number {

@@ -3,15 +3,21 @@
  *
  *     frame    u8 version | u24 0 | u32 count | message*
  *     message  u32 bytes (all of it) | u32 group | u8 kind | u8 flags | u16 0 | u64 term | fields by kind
- *
- * Encoding copies each record once, into the frame. Decoding checks every length and verifies every record. Any error
- * refuses the whole frame, because nothing after it can be trusted.
  */
-import type { NodeId } from '../../base/brand.ts';
-import type { GroupMessage, InstallSnapshotReply, PeerMessage } from '../messages.ts';
-import { openRecord, RECORD_HEADER_BYTES, recordBytesAt, recordToKeep } from '../../storage/format/index.ts';
-import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
-import type { Entry, GroupId, LogIndex, Term } from '../types.ts';
+import { readSafeInteger, writeSafeInteger } from '../../../base/bytes/safe-integer.ts';
+import type {
+  Entry,
+  GroupId,
+  GroupMessage,
+  InstallSnapshotReply,
+  LogIndex,
+  PeerMessage,
+  Term,
+} from '../../../raft/index.ts';
+import { RECORD_HEADER_BYTES, recordBytesAt } from '../../../storage/format/index.ts';
+import type { FrameDefect, LinkEnds } from '../protocol.ts';
+import { verifiedEntry } from '../raft-checks.ts';
+import { decodeMissing, decodeOffer, encodeMissing, encodeOffer } from './snapshot-offers.ts';
 
 const FRAME_VERSION = 1;
 const FRAME_HEADER_BYTES = 8;
@@ -37,21 +43,24 @@ const OPEN_ENDED: ReadonlySet<PeerMessage['kind']> = new Set([
 /** Bytes of the fixed fields of each kind of message, by its code. */
 const FIXED_BYTES = [0, 32, 8, 56, 56, 8, 24, 24];
 const STAGES: readonly InstallSnapshotReply['stage'][] = ['accepted', 'progress', 'done', 'refused'];
-
-export type FrameDefect = 'version' | 'length' | 'kind' | 'number' | 'record' | 'order';
+const NO_BODY = Buffer.alloc(0);
 
 /** Bytes that `message` adds to a frame. */
 export function encodedBytes(message: PeerMessage): number {
   let bytes = MESSAGE_HEADER_BYTES + FIXED_BYTES[KIND_CODES[message.kind]]!;
   if (message.kind === 'appendEntries') {
     for (const entry of message.entries) bytes += entry.record.length;
-  } else if (message.kind === 'installSnapshot' || message.kind === 'installSnapshotReply') {
-    bytes += message.body.length;
   }
-  return bytes;
+  return bytes + bodyOf(message).length;
 }
 
-export function encodeFrame(messages: readonly GroupMessage[]): Buffer {
+function bodyOf(message: PeerMessage): Buffer {
+  if (message.kind === 'installSnapshot') return encodeOffer(message);
+  const accepts = message.kind === 'installSnapshotReply' && message.stage === 'accepted';
+  return accepts ? encodeMissing(message.missing) : NO_BODY;
+}
+
+export function encodeMessages(messages: readonly GroupMessage[]): Buffer {
   let bytes = FRAME_HEADER_BYTES;
   for (const { message } of messages) bytes += encodedBytes(message);
   const frame = Buffer.allocUnsafe(bytes);
@@ -112,14 +121,14 @@ function writeMessage(frame: Buffer, start: number, group: GroupId, message: Pee
       writeSafeInteger(frame, message.lastIncludedIndex, fields);
       writeSafeInteger(frame, message.lastIncludedTerm, fields + 8);
       writeSafeInteger(frame, message.transfer, fields + 16);
-      end += message.body.copy(frame, end);
+      end += bodyOf(message).copy(frame, end);
       break;
     case 'installSnapshotReply':
       messageFlags = STAGES.indexOf(message.stage);
       writeSafeInteger(frame, message.lastIncludedIndex, fields);
       writeSafeInteger(frame, message.transfer, fields + 8);
       writeSafeInteger(frame, message.position, fields + 16);
-      end += message.body.copy(frame, end);
+      end += bodyOf(message).copy(frame, end);
       break;
   }
   frame.writeUInt32BE(end - start, start);
@@ -129,14 +138,8 @@ function writeMessage(frame: Buffer, start: number, group: GroupId, message: Pee
   return end;
 }
 
-/**
- * Returns the messages in `frame` with verified entries, or why the frame was refused. Large records are views of
- * `frame`.
- */
-export function decodeFrame(
-  frame: Buffer,
-  link: { readonly from: NodeId; readonly to: NodeId },
-): GroupMessage[] | FrameDefect {
+/** Returns the messages in `frame`, or its defect. @throws for the defect of an entry or an offer */
+export function decodeMessages(frame: Buffer, link: LinkEnds): GroupMessage[] | FrameDefect {
   if (frame.length < FRAME_HEADER_BYTES) return 'length';
   if (frame[0] !== FRAME_VERSION) return 'version';
   const count = frame.readUInt32BE(4);
@@ -164,7 +167,7 @@ function readMessage(
   frame: Buffer,
   kind: PeerMessage['kind'],
   start: number,
-  { from, to }: { readonly from: NodeId; readonly to: NodeId },
+  { from, to }: LinkEnds,
 ): PeerMessage | FrameDefect {
   const end = start + frame.readUInt32BE(start);
   const messageFlags = frame[start + 9]!;
@@ -233,7 +236,6 @@ function readMessage(
     case 'timeoutNow':
       return { kind, from, to, term, round: readSafeInteger(frame, fields) };
     case 'installSnapshot': {
-      const body = frame.subarray(behind, end);
       const lastIncludedTerm = readSafeInteger(frame, fields + 8) as Term;
       return {
         kind,
@@ -243,13 +245,12 @@ function readMessage(
         lastIncludedIndex: indexAt(frame, fields),
         lastIncludedTerm,
         transfer: readSafeInteger(frame, fields + 16),
-        body,
+        ...decodeOffer(frame.subarray(behind, end)),
       };
     }
     case 'installSnapshotReply': {
       const stage = STAGES[messageFlags];
       if (stage === undefined) return 'kind';
-      const body = frame.subarray(behind, end);
       return {
         kind,
         from,
@@ -259,7 +260,7 @@ function readMessage(
         lastIncludedIndex: indexAt(frame, fields),
         transfer: readSafeInteger(frame, fields + 8),
         position: readSafeInteger(frame, fields + 16),
-        body,
+        missing: stage === 'accepted' ? decodeMissing(frame.subarray(behind, end)) : [],
       };
     }
   }
@@ -288,9 +289,7 @@ function readEntries(frame: Buffer, start: number, end: number): Entry[] | Frame
   for (let read = 0; read < count; read++) {
     const bytes = recordBytesAt(frame, at);
     if (bytes === undefined || at + bytes > end) return 'length';
-    const entry = openRecord(recordToKeep(frame.subarray(at, at + bytes)), { group });
-    if (typeof entry === 'string') return 'record';
-    if (entry.index !== ++index || entry.term < term) return 'order';
+    const entry = verifiedEntry(frame.subarray(at, at + bytes), group, index++, term);
     term = entry.term;
     entries[read] = entry;
     at += bytes;

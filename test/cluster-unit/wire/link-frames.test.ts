@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodePacket, encodePacket } from '../../src/cluster/packet.ts';
-import fc from '../harness/properties.ts';
-import type { GroupId, Term } from '../../src/raft/index.ts';
-import * as wire from '../../src/cluster/wire.ts';
-import { describe, nodeId } from './link-harness.ts';
+import { millrace } from '../../../src/cluster/wire/coding.ts';
+import { decodePacket, encodePacket } from '../../../src/cluster/wire/packet.ts';
+import fc from '../../harness/properties.ts';
+import type { GroupId, Term } from '../../../src/raft/index.ts';
+import * as wire from '../../../src/cluster/wire/link-frames.ts';
+import { describe, nodeId } from '../link-harness.ts';
+import { answeredThrough, askedThrough, PROTOCOLS } from './protocols.ts';
 
 /** `deepEqual` also compares prototypes. */
 const NO_NULL_PROTOTYPE = { noNullPrototype: true };
@@ -26,6 +28,26 @@ test('decoding a packet returns its frames in order, without copying them', () =
   );
 });
 
+test('packets have the bytes of the generated code, which decodes them alike', () => {
+  fc.assert(
+    fc.property(fc.array(fc.record({ kind: fc.integer({ min: 1, max: 200 }), body }, NO_NULL_PROTOTYPE)), (frames) => {
+      const packet = encodePacket(
+        frames.map(({ kind }) => kind),
+        frames.map((frame) => frame.body),
+        0,
+        frames.length,
+      );
+      assert.deepEqual(packet, millrace.Packet.encode({ frames }).finish());
+      const decoded: object[] = [];
+      assert.ok(decodePacket(packet, (kind, bytes) => decoded.push({ kind, body: bytes }) > 0));
+      assert.deepEqual(
+        decoded,
+        millrace.Packet.decode(packet).frames.map(({ kind, body: bytes }) => ({ kind, body: bytes })),
+      );
+    }),
+  );
+});
+
 test('a packet contains only the selected frames', () => {
   const packet = encodePacket([1, 2, 3], [Buffer.from('a'), Buffer.from('b'), Buffer.from('c')], 1, 2);
   const kinds: number[] = [];
@@ -33,12 +55,12 @@ test('a packet contains only the selected frames', () => {
   assert.deepEqual(kinds, [2]);
 });
 
-test('nodes, interest, leaders, requests and replies are decoded as they were encoded', () => {
+test('nodes, interest and leaders are decoded as they were encoded', () => {
   const queue = fc.option(name, { nil: undefined });
   const interest = fc.record({ account: name, subject: name, queue, members: fc.nat() }, NO_NULL_PROTOTYPE);
   const leadership = fc.record({ group: integer, term: integer, leading: fc.boolean() }, NO_NULL_PROTOTYPE);
   fc.assert(
-    fc.property(name, integer, fc.array(interest), fc.array(leadership), body, (text, id, interests, table, bytes) => {
+    fc.property(name, integer, fc.array(interest), fc.array(leadership), (text, id, interests, table) => {
       const from = {
         ...describe(text, '[::1]:1'),
         clientUrls: [text],
@@ -54,10 +76,6 @@ test('nodes, interest, leaders, requests and replies are decoded as they were en
       const leaderships = table.map((row) => ({ ...row, group: row.group as GroupId, term: row.term as Term }));
       const told = wire.decodeLeaderships(wire.encodeLeaderships(true, leaderships));
       assert.deepEqual(told, { complete: true, leaderships });
-      const request = { id, service: text, body: bytes };
-      assert.deepEqual(wire.decodeRequest(wire.encodeRequest(id, text, bytes)), request);
-      const reply = { id, outcome: 'refused', body: bytes, reason: text } as const;
-      assert.deepEqual(wire.decodeReply(wire.encodeReply(reply)), reply);
     }),
   );
 });
@@ -76,14 +94,16 @@ test("messages for forming a group, and a node's state, are decoded as they were
       maybe(group),
       (promised, acceptedBallot, accepted, formed) => {
         const request = { step: 'accept', ballot: promised, value: accepted } as const;
-        assert.deepEqual(wire.decodeFormationRequest(wire.encodeFormationRequest(request)), request);
         const reply = { granted: true, promised, acceptedBallot, accepted };
-        assert.deepEqual(wire.decodeFormationReply(wire.encodeFormationReply(reply)), reply);
+        for (const protocol of PROTOCOLS) {
+          assert.deepEqual(askedThrough(protocol, 'form', request), request);
+          assert.deepEqual(answeredThrough(protocol, 'form', reply), reply);
+          if (formed !== undefined) assert.deepEqual(answeredThrough(protocol, 'join', formed), formed);
+        }
         const addresses = new Map([[nodeId('n1'), 'host:1']]);
         const former = { formerIds: ['before'], survivors: [nodeId('n1'), nodeId('n2')], next: formed, firstGroup: 7 };
         const state = { promised, acceptedBallot, accepted, formed, addresses, ...former };
         assert.deepEqual(wire.decodeNodeState(wire.encodeNodeState(state)), state);
-        if (formed !== undefined) assert.deepEqual(wire.decodeJoinReply(wire.encodeJoinReply(formed)), formed);
       },
     ),
   );
@@ -95,13 +115,12 @@ const DECODERS: readonly ((bytes: Buffer) => unknown)[] = [
   wire.decodeNodes,
   wire.decodeInterests,
   wire.decodeLeaderships,
-  wire.decodeRequest,
-  wire.decodeReply,
-  wire.decodeFormationRequest,
-  wire.decodeFormationReply,
   wire.decodeNodeState,
-  wire.decodeJoinReply,
   (bytes) => decodePacket(bytes, () => true),
+  ...PROTOCOLS.flatMap((protocol) => [
+    (bytes: Buffer) => protocol.decodeRequest(bytes),
+    ...(['form', 'join', 'api'] as const).map((call) => (bytes: Buffer) => protocol.decodeReply(bytes, () => call)),
+  ]),
 ];
 
 test('arbitrary bytes are refused without an exception', () => {
@@ -120,8 +139,13 @@ test('arbitrary bytes are refused without an exception', () => {
 
 test('integers above the safe range, names that are too long and tables of unequal length are refused', () => {
   const tooLarge = Buffer.from([0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01]);
-  assert.equal(wire.decodeRequest(tooLarge), undefined);
-  assert.equal(wire.decodeReply(tooLarge), undefined);
+  for (const protocol of PROTOCOLS) {
+    assert.equal(protocol.decodeRequest(tooLarge), undefined);
+    assert.equal(
+      protocol.decodeReply(tooLarge, () => 'echo'),
+      undefined,
+    );
+  }
   // Two groups, but only one term.
   const uneven = Buffer.from([0x12, 2, 1, 2, 0x1a, 1, 1, 0x22, 1, 1]);
   assert.equal(wire.decodeLeaderships(uneven), undefined);

@@ -1,5 +1,5 @@
 /**
- * Owns the frames that nodes exchange besides those of groups (frame.ts), told apart by their first byte:
+ * Owns the frames that hosts exchange besides those of group-messages.ts, told apart by their first byte:
  *
  *     81  beat            u64 incarnation | u64 receiver's incarnation, 0 unknown | u64 counter seen of the receiver
  *     82  snapshot chunk  u32 group | u64 transfer | u32 number | u8 last | item*
@@ -10,13 +10,22 @@
  *     85  nothing left    u32 group
  *     86  journal         u64 counter
  *     87  digest          u32 group | u64 index | u32 digest | u8 purpose
- *     88  persistent         u32 group | u64 index | u64 term | u32 checksum | u32 pages | page*
+ *     88  persistent      u32 group | u64 index | u64 term | u32 checksum | u32 pages | page*
  *           page          u16 key bytes | u32 value bytes | key | value
  */
-import { FrameReader, FrameWriter } from '../../base/bytes/frame-fields.ts';
-import { recordBytesAt } from '../../storage/format/index.ts';
-import type { PersistentPoint } from '../../storage/index.ts';
-import type { GroupId, LogIndex, Term } from '../types.ts';
+import { FrameReader, FrameWriter } from '../../../base/bytes/frame-fields.ts';
+import type {
+  Beat,
+  DigestNotice,
+  GroupId,
+  LogIndex,
+  NodeFrame,
+  PersistentNotice,
+  SnapshotChunk,
+  SnapshotItem,
+  Term,
+} from '../../../raft/index.ts';
+import { recordBytesAt } from '../../../storage/format/index.ts';
 
 const BEAT = 0x81;
 const CHUNK = 0x82;
@@ -35,94 +44,12 @@ const DIGEST_PURPOSES = ['own', 'wanted', 'verdict', 'undecidable'] as const;
 const PAGE_ITEM = 1;
 const ENTRY_ITEM = 2;
 
-export interface Beat {
-  readonly kind: 'beat';
-  /** Random number, chosen at each start of the sender. */
-  readonly incarnation: number;
-  /** The receiver's incarnation as the sender knows it; 0 if unknown. */
-  readonly receiverIncarnation: number;
-  /** The highest journal counter of the receiver that the sender had seen before that incarnation. */
-  readonly receiverCounter: number;
-}
-
-export type SnapshotItem =
-  | { readonly kind: 'page'; readonly key: Buffer; readonly value: Buffer }
-  | { readonly kind: 'entry'; readonly record: Buffer };
-
-export interface SnapshotChunk {
-  readonly kind: 'chunk';
-  readonly group: GroupId;
-  readonly transfer: number;
-  /** Number of the chunk, starting at 0. */
-  readonly number: number;
-  readonly last: boolean;
-  readonly items: readonly SnapshotItem[];
-}
-
-export interface RecordWanted {
-  readonly kind: 'recordWanted';
-  readonly group: GroupId;
-  readonly index: LogIndex;
-}
-
-export interface RecordFound {
-  readonly kind: 'record';
-  readonly group: GroupId;
-  readonly index: LogIndex;
-  readonly record: Buffer;
-}
-
-/** The sender lost its replica of a memory group in a restart, and has not heard from a leader since. */
-export interface NothingLeft {
-  readonly kind: 'nothingLeft';
-  readonly group: GroupId;
-}
-
-/**
- * The persistent pages of a memory group on the sender's disk, from which the group may start again. The notice sent
- * with `nothingLeft` has only their log position. A second notice carries the pages if the receiver's are older.
- */
-export interface PersistentNotice {
-  readonly kind: 'persistentPages';
-  readonly group: GroupId;
-  readonly point: PersistentPoint;
-  readonly pages: readonly (readonly [key: Buffer, value: Buffer])[];
-}
-
-/**
- * Counter of the sender's last durable batch. Leaders send it separately, because their promises are in their log and
- * not in replies that carry the counter.
- */
-export interface JournalCounter {
-  readonly kind: 'journal';
-  readonly counter: number;
-}
-
-/** A message about the state machines' digests after `index`. digest-vote.ts explains the procedure. */
-export interface DigestNotice {
-  readonly kind: 'digest';
-  /**
-   * `own`: the sender's digest. `wanted`: asks for the receiver's digest. `verdict`: the majority's digest.
-   * `undecidable`: there is no majority.
-   */
-  readonly purpose: (typeof DIGEST_PURPOSES)[number];
-  readonly group: GroupId;
-  readonly index: LogIndex;
-  readonly digest: number;
-}
-
-export type NodeFrame =
-  Beat | SnapshotChunk | RecordWanted | RecordFound | NothingLeft | PersistentNotice | JournalCounter | DigestNotice;
-
-/** Frames that a group handles itself. */
-export type GroupFrame = SnapshotChunk | NothingLeft | PersistentNotice | DigestNotice;
-
 /** True if `frame` is of a kind defined in this file, and not a frame of group messages. */
-export function isNodeFrame(frame: Buffer): boolean {
+export function isNotice(frame: Buffer): boolean {
   return frame.length > 0 && frame[0]! >= BEAT;
 }
 
-export function encodeNodeFrame(frame: NodeFrame): Buffer {
+export function encodeNotice(frame: NodeFrame): Buffer {
   if (frame.kind === 'chunk') return encodeChunk(frame);
   const writer = new FrameWriter();
   switch (frame.kind) {
@@ -170,7 +97,7 @@ function writePage(writer: FrameWriter, key: Buffer, value: Buffer): void {
 }
 
 /** Undefined if the frame is malformed. Its buffers are views of `bytes`. */
-export function decodeNodeFrame(bytes: Buffer): NodeFrame | undefined {
+export function decodeNotice(bytes: Buffer): NodeFrame | undefined {
   const reader = new FrameReader(bytes);
   const frame = readFrame(reader);
   return reader.isAtEnd ? frame : undefined;

@@ -1,0 +1,155 @@
+/**
+ * Owns the table of calls between nodes, each with its question and its answer. proto/calls.proto has the same table
+ * for the wire, under the same names. Both are plain data, which a call to the node itself passes on as it is.
+ */
+import type { NodeId, TimestampUs } from '../base/brand.ts';
+import type { GroupId, LogIndex } from '../raft/index.ts';
+import type { FormationReply, FormationRequest, MetaGroup } from './meta/formation-protocol.ts';
+import type { StepAnswers, StepQuestions } from './rescue/step-messages.ts';
+
+export interface CallTable {
+  // --- To any node ---
+
+  /** The reply shows that the node's earlier traffic has arrived, and that it has this node's. */
+  echo(question: Nothing): void;
+  form(question: FormationRequest): FormationReply;
+  /** Carries out one step of a rescue. */
+  rescue(question: Partial<StepQuestions>): Partial<StepAnswers>;
+  serverId(question: Nothing): { serverId: string };
+  reachedNodes(question: Nothing): { nodes: readonly NodeId[] };
+  consoleView(question: { json: Buffer }): { json: Buffer };
+  accountClients(question: { isComplete: boolean; accounts: readonly AccountClients[] }): void;
+  leafLinked(question: { route: string; remote: string; attempt: number }): void;
+  leafAccounts(question: Nothing): { linked: readonly string[] };
+  usage(question: { account: string }): Usage;
+  /** No answer: the node accepts no leaderships now. */
+  leaderLoad(question: Nothing): { messagesPerSecond: number } | undefined;
+  witness(question: InGroup<{ witness: string; term: number; consumerIds: readonly number[] }>): {
+    marks: readonly number[];
+  };
+
+  // --- To the leader of the meta group ---
+
+  /** Admits a node with an empty store, which then opens the group with these members. */
+  join(question: Nothing): MetaGroup;
+  /** Lets a node without JetStream receive the catalogue. */
+  observe(question: Nothing): MetaGroup;
+  /** Confirms a restarted node, which may have been removed while it was down. */
+  comeBack(question: Nothing): void;
+  /** Records that a stream's group has reached its new members. */
+  settle(question: { account: string; name: string; generation: number }): void;
+  catalogueIndex(question: Nothing): { index: LogIndex; nextGroup: GroupId };
+
+  // --- To a stream's leader, or to a replica that may answer for it. No answer: ask again, perhaps another node. ---
+
+  api(question: ApiQuestion): ApiAnswer | undefined;
+  directGets(question: DirectGets): { replies: Buffer; replyBytes: readonly number[] };
+  readIndex(question: { group: GroupId }): { index: LogIndex };
+  restore(question: InGroup<ArchivePart>): { problem?: string | undefined } | undefined;
+  storeDeadLetters(question: InGroup<DeadLetters>): { results: readonly DeadLetterResult[] } | undefined;
+  deadLetterPrefix(
+    question: InGroup<{ consumer: string }>,
+  ): { exists: boolean; prefix?: string | undefined } | undefined;
+  readDeadLetters(question: InGroup<LetterQuery>): { jobs: readonly Job[]; next: number; upTo: number } | undefined;
+  storeJobs(
+    question: InGroup<{ jobs: readonly Job[]; isPublish: boolean }>,
+  ): { problems: readonly string[] } | undefined;
+  removeDeadLetters(question: InGroup<{ letters: readonly Pick<Job, 'seq' | 'timestampUs'>[] }>): Nothing | undefined;
+}
+
+export type CallName = keyof CallTable;
+export type Question<C extends CallName> = Readonly<Parameters<CallTable[C]>[0]>;
+export type Answer<C extends CallName> = ReturnType<CallTable[C]>;
+
+/** A handler refuses a call with an `UnavailableError` that is safe to retry. After any other error the call has failed. */
+export type CallHandler<C extends CallName> = (question: Question<C>, from: NodeId) => Answer<C> | Promise<Answer<C>>;
+
+type Nothing = Record<string, never>;
+type InGroup<T> = T & { group: GroupId };
+
+interface AccountClients {
+  account: string;
+  count: number;
+  newestUs: number;
+}
+
+interface TierUsage {
+  memoryBytes: number;
+  storageBytes: number;
+  consumers: number;
+}
+
+interface Usage extends TierUsage {
+  tiers: Readonly<Record<string, TierUsage>>;
+  callsElsewhere?: { total: number; errors: number } | undefined;
+  /** The bytes of the node's streams without `max_bytes`, by group. Nodes of version 0.2 don't report them. */
+  unlimited?: Readonly<Record<number, number>>;
+}
+
+interface ApiQuestion {
+  account: string;
+  subject: string;
+  headers: Buffer;
+  body: Buffer;
+  forwarded?: boolean;
+  notBefore?: LogIndex;
+  /** The node waits until it leads the group and has applied this revision of the stream's configuration. */
+  leader?: InGroup<{ revision: number; timeoutMs: number }>;
+}
+
+type ApiAnswer =
+  | {
+      kind: 'json';
+      body: Buffer;
+      headers?: Buffer | undefined;
+      progress?: InGroup<{ appliedIndex: LogIndex }> | undefined;
+    }
+  | { kind: 'messages'; runs: readonly Buffer[] }
+  | { kind: 'none' }
+  | { kind: 'noResponders' };
+
+interface DirectGets {
+  group: GroupId;
+  index: LogIndex;
+  /** The subject and the body of each get. */
+  requests: Buffer;
+  subjectBytes: readonly number[];
+  bodyBytes: readonly number[];
+}
+
+interface ArchivePart {
+  kind: 'messages' | 'consumer' | 'lineage';
+  /** Empty unless the part is a consumer. */
+  name: string;
+  body: Buffer;
+}
+
+interface DeadLetters {
+  idPrefix: string;
+  sinceUs: TimestampUs;
+  letters: readonly { seq: number; message: Buffer }[];
+}
+
+type DeadLetterResult = { kind: 'stored' } | { kind: 'refused' | 'unknown'; problem: string };
+
+interface LetterQuery {
+  range: { holder: string; seq: number; upTo: number };
+  selection: {
+    stream: string;
+    consumer: string;
+    subject?: string | undefined;
+    sequences?: readonly number[] | undefined;
+    reason?: string | undefined;
+    sinceUs?: number | undefined;
+  };
+  most: number;
+}
+
+interface Job {
+  seq: number;
+  timestampUs: number;
+  id: string;
+  subject: string;
+  headers: Buffer;
+  payload: Buffer;
+}

@@ -1,0 +1,48 @@
+/** Owns the checks of Raft's frames that arrive, in whichever version of the protocol. */
+import type { Entry, GroupId, IndexRange, NodeFrame } from '../../raft/index.ts';
+import {
+  decodeMembership,
+  type Membership,
+  openRecord,
+  recordBytesAt,
+  recordToKeep,
+} from '../../storage/format/index.ts';
+import { check, MalformedError } from './coding.ts';
+
+/** Names the defect behind an error of a decoder. protobufjs throws its own errors for wrong lengths. */
+export function defectOf(error: unknown): string {
+  return error instanceof MalformedError ? error.message : 'length';
+}
+
+/**
+ * Returns the entry in `record`, which must directly follow the entry with `previousIndex` and `previousTerm`. A small
+ * record is copied, so that it does not keep its frame in memory. @throws {MalformedError}
+ */
+export function verifiedEntry(record: Buffer, group: GroupId, previousIndex: number, previousTerm: number): Entry {
+  const entry = openRecord(recordToKeep(record), { group });
+  check(typeof entry !== 'string', 'record');
+  check(entry.index === previousIndex + 1 && entry.term >= previousTerm, 'order');
+  return entry;
+}
+
+/** @throws {MalformedError} */
+export function checkedMembership(stored: Buffer): Membership {
+  const membership = decodeMembership(stored);
+  check(membership !== undefined, 'membership');
+  return membership;
+}
+
+/** @throws {MalformedError} */
+export function checkedRanges(ranges: unknown): readonly IndexRange[] {
+  const isRange = (range: unknown): range is IndexRange =>
+    Array.isArray(range) && range.length === 2 && range.every(Number.isSafeInteger) && range[0] > 0;
+  check(Array.isArray(ranges) && ranges.every(isRange), 'range');
+  return ranges;
+}
+
+/** The records in a notice are verified later, by the part of the host that stores them. */
+export function isSound(notice: NodeFrame): boolean {
+  if (notice.kind === 'beat') return notice.incarnation > 0;
+  if (notice.kind !== 'chunk') return !('index' in notice) || notice.index > 0;
+  return notice.items.every((item) => item.kind === 'page' || recordBytesAt(item.record, 0) === item.record.length);
+}

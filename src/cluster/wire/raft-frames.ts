@@ -1,0 +1,137 @@
+/** Owns the frames of proto/raft.proto as bytes. Generated code does that, except for the appends of appends.ts. */
+import type { GroupId, GroupMessage, IndexRange, NodeFrame, PeerMessage, RaftFrame } from '../../raft/index.ts';
+import { encodeMembership } from '../../storage/format/index.ts';
+import { decodeMessages, encodeAppends, isAppend } from './appends.ts';
+import { check, decodePlain, encode, millrace, swapEnum } from './coding.ts';
+import type { FrameDefect, LinkEnds } from './protocol.ts';
+import { checkedMembership, checkedRanges, defectOf, isSound, verifiedEntry } from './raft-checks.ts';
+
+const { Stage } = millrace.InstallSnapshotReply;
+const { Purpose } = millrace.DigestNotice;
+
+export function encodeRaft(frame: RaftFrame): Buffer {
+  return 'kind' in frame || !frame.every(isAppend) ? encodeGenerated(frame) : encodeAppends(frame);
+}
+
+export function decodeRaft(bytes: Buffer, link: LinkEnds): RaftFrame | FrameDefect {
+  try {
+    return decodeMessages(bytes, link, decodeGroupMessage) ?? decodeGenerated(bytes, link);
+  } catch (error) {
+    return defectOf(error);
+  }
+}
+
+/** Encodes any frame with generated code. */
+export function encodeGenerated(frame: RaftFrame): Buffer {
+  const fields = 'kind' in frame ? { [frame.kind]: noticeFields(frame) } : { messages: frame.map(groupMessageFields) };
+  return encode(millrace.RaftFrame, fields);
+}
+
+function groupMessageFields({ group, message }: GroupMessage): millrace.GroupMessage.$Properties {
+  const { term } = message;
+  switch (message.kind) {
+    case 'requestVote':
+      return { group, term, requestVote: message };
+    case 'requestVoteReply':
+      return { group, term, requestVoteReply: message };
+    case 'timeoutNow':
+      return { group, term, timeoutNow: message };
+    case 'appendEntries':
+      return { group, term, appendEntries: { ...message, entries: message.entries.map(({ record }) => record) } };
+    case 'appendEntriesReply':
+      return { group, term, appendEntriesReply: message };
+    case 'installSnapshot': {
+      const [membership, entries] = [encodeMembership(message.membership), message.entries.map(rangeFields)];
+      return { group, term, installSnapshot: { ...message, membership, entries } };
+    }
+    case 'installSnapshotReply': {
+      const [stage, missing] = [Stage[message.stage], message.missing.map(rangeFields)];
+      return { group, term, installSnapshotReply: { ...message, stage, missing } };
+    }
+  }
+}
+
+function noticeFields(frame: NodeFrame): object {
+  if (frame.kind === 'digest') return { ...frame, purpose: Purpose[frame.purpose] };
+  if (frame.kind === 'chunk') {
+    const entries = frame.items.flatMap((item) => (item.kind === 'entry' ? [item.record] : []));
+    return { ...frame, pages: frame.items.filter(({ kind }) => kind === 'page'), entries };
+  }
+  if (frame.kind !== 'persistentPages') return frame;
+  return { group: frame.group, ...frame.point, pages: frame.pages.map(([key, value]) => ({ key, value })) };
+}
+
+function rangeFields([first, last]: IndexRange): millrace.IndexRange.$Properties {
+  return { first, last };
+}
+
+/** The fields of a message, before they are checked. */
+type Plain = Readonly<Record<string, unknown>>;
+
+interface PlainPage {
+  readonly key: Buffer;
+  readonly value: Buffer;
+}
+
+/** Decodes any frame with generated code. @throws if it has a defect */
+export function decodeGenerated(bytes: Buffer, link: LinkEnds): RaftFrame {
+  const { messages, ...notices } = decodePlain(millrace.RaftFrame, bytes) as { readonly messages: readonly Plain[] };
+  if (messages.length > 0) return messages.map((fields) => groupMessageOf(fields, link));
+  const [kind, fields] = chosenOf(notices) as [NodeFrame['kind'], Plain];
+  const notice = noticeOf(kind, fields);
+  check(isSound(notice), 'number');
+  return notice;
+}
+
+function decodeGroupMessage(bytes: Buffer, link: LinkEnds): GroupMessage {
+  return groupMessageOf(decodePlain(millrace.GroupMessage, bytes), link);
+}
+
+/** Returns the name and the fields of the member that a `oneof` has. */
+function chosenOf(members: Plain): readonly [string, Plain] {
+  const [chosen] = Object.entries(members);
+  check(chosen !== undefined, 'kind');
+  return chosen as [string, Plain];
+}
+
+function groupMessageOf({ group, term, ...kinds }: Plain, { from, to }: LinkEnds): GroupMessage {
+  const [kind, fields] = chosenOf(kinds) as [PeerMessage['kind'], Plain];
+  const message = { kind, from, to, term, ...fields, ...convertedFields(kind, fields, group as GroupId) };
+  return { group: group as GroupId, message: message as PeerMessage };
+}
+
+/** Returns the fields of a message that have another shape in raft/ than on the wire. */
+function convertedFields(kind: PeerMessage['kind'], fields: Plain, group: GroupId): object | undefined {
+  if (kind === 'appendEntries') {
+    let previous = { index: fields['prevLogIndex'] as number, term: fields['prevLogTerm'] as number };
+    const records = fields['entries'] as readonly Buffer[];
+    return {
+      entries: records.map((record) => (previous = verifiedEntry(record, group, previous.index, previous.term))),
+    };
+  }
+  if (kind === 'installSnapshot') {
+    return { membership: checkedMembership(fields['membership'] as Buffer), entries: rangesOf(fields['entries']) };
+  }
+  if (kind !== 'installSnapshotReply') return undefined;
+  return { ...swapEnum(fields, 'stage', Stage), missing: rangesOf(fields['missing']) };
+}
+
+function noticeOf(kind: NodeFrame['kind'], fields: Plain): NodeFrame {
+  if (kind === 'chunk') {
+    const { pages, entries, ...rest } = fields as { readonly pages: PlainPage[]; readonly entries: Buffer[] };
+    const items = [
+      ...pages.map((page) => ({ kind: 'page', ...page })),
+      ...entries.map((record) => ({ kind: 'entry', record })),
+    ];
+    return { kind, ...rest, items } as unknown as NodeFrame;
+  }
+  if (kind === 'persistentPages') {
+    const { group, pages, ...point } = fields as { readonly group: GroupId; readonly pages: PlainPage[] };
+    return { kind, group, point, pages: pages.map(({ key, value }) => [key, value]) } as unknown as NodeFrame;
+  }
+  return { kind, ...(kind === 'digest' ? swapEnum(fields, 'purpose', Purpose) : fields) } as NodeFrame;
+}
+
+function rangesOf(ranges: unknown): readonly IndexRange[] {
+  return checkedRanges((ranges as readonly Plain[]).map(({ first, last }) => [first, last]));
+}

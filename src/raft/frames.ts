@@ -1,0 +1,93 @@
+/**
+ * Owns the frames that the hosts of two nodes exchange: the messages of their groups (messages.ts), and notices that
+ * the core never sees. On the wire they are those of proto/raft.proto.
+ */
+import type { PersistentPoint } from '../storage/index.ts';
+import type { GroupId, LogIndex } from '../storage/format/index.ts';
+import type { GroupMessage } from './messages.ts';
+
+/** Either the messages of many groups, or one notice. */
+export type RaftFrame = readonly GroupMessage[] | NodeFrame;
+
+export interface Beat {
+  readonly kind: 'beat';
+  /** Random number, chosen at each start of the sender. */
+  readonly incarnation: number;
+  /** The receiver's incarnation as the sender knows it; 0 if unknown. */
+  readonly receiverIncarnation: number;
+  /** The highest journal counter of the receiver that the sender had seen before that incarnation. */
+  readonly receiverCounter: number;
+}
+
+export type SnapshotItem =
+  | { readonly kind: 'page'; readonly key: Buffer; readonly value: Buffer }
+  | { readonly kind: 'entry'; readonly record: Buffer };
+
+export interface SnapshotChunk {
+  readonly kind: 'chunk';
+  readonly group: GroupId;
+  readonly transfer: number;
+  /** Number of the chunk, starting at 0. */
+  readonly number: number;
+  readonly last: boolean;
+  /** Pages come before entries. */
+  readonly items: readonly SnapshotItem[];
+}
+
+export interface RecordWanted {
+  readonly kind: 'recordWanted';
+  readonly group: GroupId;
+  readonly index: LogIndex;
+}
+
+export interface RecordFound {
+  readonly kind: 'record';
+  readonly group: GroupId;
+  readonly index: LogIndex;
+  readonly record: Buffer;
+}
+
+/** The sender lost its replica of a memory group in a restart, and has not heard from a leader since. */
+export interface NothingLeft {
+  readonly kind: 'nothingLeft';
+  readonly group: GroupId;
+}
+
+/**
+ * The persistent pages of a memory group on the sender's disk, from which the group may start again. The notice sent
+ * with `nothingLeft` has only their log position. A second notice carries the pages if the receiver's are older.
+ */
+export interface PersistentNotice {
+  readonly kind: 'persistentPages';
+  readonly group: GroupId;
+  readonly point: PersistentPoint;
+  readonly pages: readonly (readonly [key: Buffer, value: Buffer])[];
+}
+
+/**
+ * Counter of the sender's last durable batch. Leaders send it separately, because their promises are in their log and
+ * not in replies that carry the counter.
+ */
+export interface JournalCounter {
+  readonly kind: 'journal';
+  readonly counter: number;
+}
+
+/** A message about the state machines' digests after `index`. digest-vote.ts explains the procedure. */
+export interface DigestNotice {
+  readonly kind: 'digest';
+  /**
+   * `own`: the sender's digest. `wanted`: asks for the receiver's digest. `verdict`: the majority's digest.
+   * `undecidable`: there is no majority.
+   */
+  readonly purpose: 'own' | 'wanted' | 'verdict' | 'undecidable';
+  readonly group: GroupId;
+  readonly index: LogIndex;
+  readonly digest: number;
+}
+
+export type NodeFrame =
+  Beat | SnapshotChunk | RecordWanted | RecordFound | NothingLeft | PersistentNotice | JournalCounter | DigestNotice;
+
+/** Frames that a group handles itself. */
+export type GroupFrame = SnapshotChunk | NothingLeft | PersistentNotice | DigestNotice;

@@ -1,0 +1,146 @@
+/** Owns a question and an answer of every call. The types demand every field, and no field has its default. */
+import type { Answer, CallName, Question } from '../../../src/cluster/index.ts';
+import type { GroupId } from '../../../src/raft/index.ts';
+
+/** `T` with all optional members, and with plain numbers and texts for branded ones. */
+type Full<T> = T extends Buffer | boolean
+  ? T
+  : T extends number
+    ? number
+    : T extends string
+      ? T extends object
+        ? string
+        : T
+      : T extends object
+        ? { readonly [K in keyof T]-?: Full<NonNullable<T[K]>> }
+        : undefined;
+
+type Sample<C extends CallName> = readonly [question: Full<Question<C>>, answer: Full<Answer<C>>];
+
+const bytes = (text: string): Buffer => Buffer.from(text);
+const [group, index, timestampUs] = [7, 2 ** 40, 1_700_000_000_000_001];
+const ballot = { round: 2, node: 'n1' };
+const metaGroup = { id: 'meta', voters: ['n1', 'n2'], learners: ['n3'] };
+const tier = { memoryBytes: 1, storageBytes: 2 ** 40, consumers: 3 };
+const job = {
+  seq: 4,
+  timestampUs,
+  id: 'r\xe9drive',
+  subject: 'jobs.a',
+  headers: bytes('NATS/1.0'),
+  payload: bytes('job'),
+};
+
+export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample<C> } = {
+  echo: [{}, undefined],
+  form: [
+    { step: 'accept', ballot, value: metaGroup },
+    { granted: true, promised: ballot, acceptedBallot: { round: 1, node: 'n2' }, accepted: metaGroup },
+  ],
+  serverId: [{}, { serverId: 'NABC' }],
+  reachedNodes: [{}, { nodes: ['n1', 'n3'] }],
+  consoleView: [{ json: bytes('{"view":"streams"}') }, { json: bytes('{"rows":[]}') }],
+  accountClients: [{ isComplete: true, accounts: [{ account: 'A', count: 2, newestUs: timestampUs }] }, undefined],
+  leafLinked: [{ route: 'edge', remote: 'NABC 1', attempt: -1 }, undefined],
+  leafAccounts: [{}, { linked: ['A', 'B'] }],
+  usage: [
+    { account: 'A' },
+    { ...tier, tiers: { R3: tier }, callsElsewhere: { total: 5, errors: 1 }, unlimited: { 7: 2 ** 35, 8: 0 } },
+  ],
+  leaderLoad: [{}, { messagesPerSecond: 0.5 }],
+  witness: [{ group, witness: 'abcdefg', term: 3, consumerIds: [1, 2, 3] }, { marks: [0, index, Infinity] }],
+  join: [{}, metaGroup],
+  observe: [{}, metaGroup],
+  comeBack: [{}, undefined],
+  settle: [{ account: 'A', name: 'S', generation: 2 }, undefined],
+  catalogueIndex: [{}, { index, nextGroup: 8 }],
+  api: [
+    {
+      account: 'A',
+      subject: '$JS.API.STREAM.INFO.S',
+      headers: bytes('NATS/1.0'),
+      body: bytes('{}'),
+      forwarded: true,
+      notBefore: 41,
+      leader: { group, revision: 2, timeoutMs: 1000 },
+    },
+    { kind: 'json', body: bytes('{}'), headers: bytes('NATS/1.0'), progress: { group, appliedIndex: index } },
+  ],
+  directGets: [
+    { group, index, requests: bytes('get.a{}get.bc'), subjectBytes: [5, 6], bodyBytes: [2, 0] },
+    { replies: bytes('reply'), replyBytes: [0, 5] },
+  ],
+  readIndex: [{ group }, { index }],
+  restore: [{ group, kind: 'consumer', name: 'c', body: bytes('{}') }, { problem: 'no room' }],
+  storeDeadLetters: [
+    { group, idPrefix: 'S.x.c', sinceUs: timestampUs, letters: [{ seq: 4, message: bytes('copy') }] },
+    { results: [{ kind: 'stored' }, { kind: 'refused', problem: 'full' }, { kind: 'unknown', problem: 'late' }] },
+  ],
+  deadLetterPrefix: [
+    { group, consumer: 'c' },
+    { exists: true, prefix: 'dead' },
+  ],
+  readDeadLetters: [
+    {
+      group,
+      range: { holder: 'DEAD', seq: 1, upTo: 9 },
+      selection: { stream: 'S', consumer: 'c', subject: 'jobs.>', sequences: [4], reason: 'terminated', sinceUs: -1 },
+      most: Number.MAX_SAFE_INTEGER,
+    },
+    { jobs: [job], next: 5, upTo: 9 },
+  ],
+  storeJobs: [{ group, jobs: [job], isPublish: true }, { problems: ['', 'full'] }],
+  removeDeadLetters: [{ group, letters: [{ seq: 4, timestampUs }] }, {}],
+};
+
+const id = 'rescue';
+const end = { index, term: 3 };
+
+/** A call carries one of these steps. */
+export const RESCUE_SAMPLE: Sample<'rescue'> = [
+  {
+    survey: { id },
+    catalogue: { id },
+    outcomes: { groups: [group] },
+    claim: { id },
+    release: { id },
+    prepare: { id, survivors: ['n1'], nextGroup: 8 },
+    commit: { id },
+    fence: { id, groups: [0, group] },
+    discard: { id, group },
+    appoint: { id, group, voters: ['n1'], learners: ['n2'], generation: 2, latestTerm: 3 },
+    remove: { id, node: 'n3' },
+    reassign: { id, group, members: ['n1'], numReplicas: 1 },
+  },
+  {
+    survey: {
+      isMember: true,
+      leadsMeta: true,
+      wasRescued: true,
+      expectsLoss: true,
+      firstGroup: 0xffff_ffff,
+      open: {
+        [0 as GroupId]: {
+          condition: 'damaged',
+          end,
+          pagesEnd: end,
+          term: 4,
+          voterSets: [['n1', 'n2'], ['n3']],
+          mayVote: true,
+          mayCampaign: true,
+          awaitsMajority: true,
+          fork: { from: { index: -1, term: -1 }, hasWrites: true },
+        },
+      },
+      closed: { [group as GroupId]: true },
+    },
+    catalogue: {
+      nodes: ['n1'],
+      removed: ['n3'],
+      streams: [
+        { account: 'A', name: 'S', group, storage: 'memory', members: ['n1'], generation: 2, holders: ['n1', 'n2'] },
+      ],
+    },
+    outcomes: { outcomes: [{ state: 'serves', end: { lastSeq: 4, lastTimestampUs: timestampUs } }] },
+  },
+];

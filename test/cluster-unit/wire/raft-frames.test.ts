@@ -1,0 +1,163 @@
+/** Tests Raft's frames in each protocol, and the hand-written coder of appends against the generated code. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { encodeAppends, isAppend } from '../../../src/cluster/wire/appends.ts';
+import { millrace, unlessMalformed } from '../../../src/cluster/wire/coding.ts';
+import type { Protocol } from '../../../src/cluster/wire/protocol.ts';
+import { decodeGenerated, decodeRaft, encodeGenerated, encodeRaft } from '../../../src/cluster/wire/raft-frames.ts';
+import type { Entry, GroupId, PeerMessage } from '../../../src/raft/index.ts';
+import fc from '../../harness/properties.ts';
+import { PROTOCOLS } from './protocols.ts';
+import { entriesAfter, groupMessage, link, NOTICES, NOTICES_WITH_RECORDS } from './raft-samples.ts';
+
+const someMessages = fc.array(groupMessage, { minLength: 1, maxLength: 8 });
+const someAppends = fc.array(groupMessage.filter(isAppend), { minLength: 1, maxLength: 4 });
+
+function appendFrame(protocol: Protocol, entries: readonly Entry[]): Buffer {
+  const message = {
+    kind: 'appendEntries',
+    ...link,
+    term: 3,
+    prevLogIndex: 4,
+    prevLogTerm: 2,
+    leaderCommit: 4,
+    entries,
+    readContext: 0,
+    digestIndex: 0,
+    digest: 0,
+    hibernate: false,
+    repaired: 0,
+    transfersOver: true,
+  } as unknown as PeerMessage;
+  return protocol.encodeRaft([{ group: 7 as GroupId, message }]);
+}
+
+for (const [age, protocol] of PROTOCOLS.entries()) {
+  describe(age === 0 ? 'the current protocol' : 'the protocol of the last release', () => {
+    test('any messages and all notices decode to what was encoded', () => {
+      fc.assert(
+        fc.property(someMessages, (messages) => {
+          assert.deepEqual(protocol.decodeRaft(protocol.encodeRaft(messages), link), messages);
+        }),
+      );
+      for (const notice of [...NOTICES, ...NOTICES_WITH_RECORDS])
+        assert.deepEqual(protocol.decodeRaft(protocol.encodeRaft(notice), link), notice);
+    });
+
+    test('the decoder throws on no input', () => {
+      fc.assert(
+        fc.property(
+          fc.array(groupMessage, { minLength: 1, maxLength: 3 }),
+          fc.array(fc.tuple(fc.nat(), fc.nat(255))),
+          (messages, edits) => {
+            const frame = protocol.encodeRaft(messages);
+            for (const [at, byte] of edits) frame[at % frame.length] = byte;
+            protocol.decodeRaft(frame, link);
+          },
+        ),
+      );
+      fc.assert(
+        fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
+          protocol.decodeRaft(Buffer.from(bytes), link);
+        }),
+      );
+    });
+
+    test('a frame with a damaged record, a record of another group, or entries out of order is refused', () => {
+      const [first, second] = entriesAfter(4, 2, 7, [Buffer.from('one'), Buffer.from('two')]);
+      const damaged = appendFrame(protocol, [first!]);
+      damaged[damaged.length - 1]! ^= 1;
+      assert.equal(protocol.decodeRaft(damaged, link), 'record');
+      assert.equal(
+        protocol.decodeRaft(appendFrame(protocol, entriesAfter(4, 2, 8, [Buffer.from('x')])), link),
+        'record',
+      );
+      assert.equal(protocol.decodeRaft(appendFrame(protocol, [second!]), link), 'order');
+      const [later] = entriesAfter(4, 3, 7, [Buffer.from('of a later term')]);
+      assert.equal(protocol.decodeRaft(appendFrame(protocol, [later!, second!]), link), 'order');
+      assert.equal(
+        protocol.decodeRaft(appendFrame(protocol, entriesAfter(4, 1, 7, [Buffer.from('old')])), link),
+        'order',
+      );
+    });
+
+    test('decoding copies small records, so that they do not keep the frame in memory, but not large ones', () => {
+      const entries = entriesAfter(4, 2, 7, [Buffer.alloc(10), Buffer.alloc(100_000)]);
+      const frame = appendFrame(protocol, entries);
+      const decoded = protocol.decodeRaft(frame, link);
+      assert.ok(typeof decoded !== 'string' && !('kind' in decoded));
+      const { message } = decoded[0]!;
+      assert.ok(message.kind === 'appendEntries');
+      assert.notEqual(message.entries[0]!.record.buffer, frame.buffer);
+      assert.equal(message.entries[1]!.record.buffer, frame.buffer);
+    });
+
+    test('a frame of another protocol is refused', () => {
+      const others = PROTOCOLS.filter((other) => other !== protocol);
+      fc.assert(
+        fc.property(fc.oneof(someMessages, fc.constantFrom(...NOTICES)), fc.constantFrom(...others), (frame, other) => {
+          assert.equal(typeof protocol.decodeRaft(other.encodeRaft(frame), link), 'string');
+        }),
+      );
+    });
+  });
+}
+
+test('the coder of appends writes the bytes of the generated code, with the writer of protobufjs as well', () => {
+  fc.assert(
+    fc.property(someAppends, (appends) => {
+      const frame = encodeAppends(appends);
+      assert.deepEqual(frame, encodeGenerated(appends));
+      assert.deepEqual(frame, millrace.RaftFrame.encode(millrace.RaftFrame.decode(frame)).finish());
+      assert.deepEqual(decodeGenerated(frame, link), appends);
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test('the coder of appends and the generated code read any damaged frame alike, or both refuse it', () => {
+  const edits = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
+  fc.assert(
+    fc.property(someAppends, edits, fc.option(fc.nat()), (appends, changes, cut) => {
+      const whole = encodeAppends(appends);
+      for (const [at, byte] of changes) whole[at % whole.length] = byte;
+      const frame = whole.subarray(0, cut === null ? whole.length : cut % whole.length);
+      const decoded = decodeRaft(frame, link);
+      assert.deepEqual(
+        typeof decoded === 'string' ? undefined : decoded,
+        unlessMalformed(() => decodeGenerated(frame, link)),
+      );
+    }),
+    { numRuns: 1000 },
+  );
+});
+
+test('a field of a later version is skipped, and a message of an unknown kind refused', () => {
+  const [group, term, laterField] = [
+    [0x08, 7],
+    [0x10, 3],
+    [0x78, 1],
+  ] as const;
+  const frameOf = (...fields: readonly number[]): Buffer => Buffer.from([0x0a, fields.length, ...fields]);
+  const heartbeat = decodeRaft(frameOf(...group, ...term, 0x2a, 2, 0x08, 4), link);
+  assert.notEqual(typeof heartbeat, 'string');
+  assert.deepEqual(decodeRaft(frameOf(...group, ...term, 0x2a, 4, 0x08, 4, ...laterField), link), heartbeat);
+  assert.equal(decodeRaft(frameOf(...group, ...term, 0x7a, 0), link), 'kind');
+  assert.equal(decodeRaft(Buffer.from([0x7a, 0]), link), 'kind');
+});
+
+test('a notice that is cut short, has an unknown purpose, or has a number beyond 2^53 is refused', () => {
+  for (const notice of [...NOTICES, ...NOTICES_WITH_RECORDS]) {
+    const frame = encodeRaft(notice);
+    for (let bytes = 0; bytes < frame.length; bytes++)
+      assert.equal(typeof decodeRaft(frame.subarray(0, bytes), link), 'string', notice.kind);
+  }
+  const encoded = (fields: object): Buffer => millrace.RaftFrame.encode(fields).finish() as Buffer;
+  assert.equal(decodeRaft(encoded({ digest: { purpose: 9, index: 1 } }), link), 'kind');
+  assert.equal(decodeRaft(encoded({ journal: { counter: 2 ** 53 } }), link), 'number');
+  assert.equal(decodeRaft(encoded({ messages: [{ term: 2 ** 53, appendEntries: {} }] }), link), 'number');
+  assert.equal(
+    decodeRaft(encoded({ messages: [{ installSnapshotReply: { missing: [{ last: 1 }] } }] }), link),
+    'range',
+  );
+});

@@ -1,0 +1,165 @@
+/** Owns Raft's frames for the tests of their coders: any messages of groups, and a sample of each notice. */
+import type { NodeId } from '../../../src/base/brand.ts';
+import type { Entry, GroupId, GroupMessage, LogIndex, NodeFrame, PeerMessage, Term } from '../../../src/raft/index.ts';
+import {
+  allocateRecord,
+  chainChecksum,
+  makeMembership,
+  RECORD_HEADER_BYTES,
+  sealRecord,
+} from '../../../src/storage/format/index.ts';
+import fc from '../../harness/properties.ts';
+
+export const link = { from: 'a' as NodeId, to: 'b' as NodeId };
+
+/** Protobuf leaves out a 0, and writes small numbers in fewer bytes. */
+const safe = fc.oneof(fc.constant(0), fc.nat(20_000), fc.maxSafeNat());
+const index = safe as fc.Arbitrary<LogIndex>;
+const term = safe as fc.Arbitrary<Term>;
+const base = { from: fc.constant(link.from), to: fc.constant(link.to), term };
+const body = fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes));
+const none = fc.constant(0);
+const uint32 = fc.nat(0xffff_ffff);
+const positive = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
+const ranges = fc.array(fc.tuple(positive, positive), { maxLength: 3 });
+const nodes = fc.subarray(['n1', 'n2', 'n3'] as NodeId[], { minLength: 1 });
+
+export function entriesAfter(
+  prevLogIndex: number,
+  prevLogTerm: number,
+  group: number,
+  bodies: readonly Buffer[],
+): Entry[] {
+  let previousChecksum = 0;
+  return bodies.map((content, at) => {
+    const record = allocateRecord(content.length);
+    content.copy(record, RECORD_HEADER_BYTES);
+    const entry = sealRecord(record, {
+      kind: 'normal',
+      group: group as GroupId,
+      index: (prevLogIndex + 1 + at) as LogIndex,
+      term: Math.max(1, prevLogTerm) as Term,
+      previousChecksum,
+    });
+    previousChecksum = chainChecksum(entry.record);
+    return entry;
+  });
+}
+
+const reply = {
+  ...base,
+  kind: fc.constant('appendEntriesReply' as const),
+  prevLogIndex: index,
+  commitIndex: index,
+  readContext: safe,
+  repairing: safe,
+  journal: safe,
+};
+
+const snapshotReply = {
+  ...base,
+  kind: fc.constant('installSnapshotReply' as const),
+  lastIncludedIndex: index,
+  transfer: safe,
+  position: safe,
+};
+
+const plainMessage = fc.oneof(
+  fc.record({
+    ...base,
+    kind: fc.constant('requestVote' as const),
+    lastLogIndex: index,
+    lastLogTerm: term,
+    preVote: fc.boolean(),
+    leadershipTransfer: fc.boolean(),
+    transferTerm: term,
+    transferRound: safe,
+  }),
+  fc.record({
+    ...base,
+    kind: fc.constant('requestVoteReply' as const),
+    preVote: fc.boolean(),
+    voteGranted: fc.boolean(),
+    journal: safe,
+  }),
+  fc.record({ ...reply, success: fc.constant(true), matchIndex: index, conflictIndex: none, conflictTerm: none }),
+  fc.record({ ...reply, success: fc.constant(false), matchIndex: none, conflictIndex: index, conflictTerm: term }),
+  fc.record({ ...base, kind: fc.constant('timeoutNow' as const), round: safe }),
+  fc.record({
+    ...base,
+    kind: fc.constant('installSnapshot' as const),
+    lastIncludedIndex: index,
+    lastIncludedTerm: term,
+    transfer: safe,
+    checksum: uint32,
+    membership: nodes.map((voters) => makeMembership({ voters, learners: [] })),
+    digest: uint32,
+    entries: ranges,
+  }),
+  fc.record({ ...snapshotReply, stage: fc.constant('accepted'), missing: ranges }),
+  fc.record({ ...snapshotReply, stage: fc.constantFrom('progress', 'done', 'refused'), missing: fc.constant([]) }),
+) as fc.Arbitrary<PeerMessage>;
+
+const append = (group: number): fc.Arbitrary<PeerMessage> =>
+  fc
+    .record({
+      ...base,
+      kind: fc.constant('appendEntries' as const),
+      prevLogIndex: fc.nat(1_000_000) as unknown as fc.Arbitrary<LogIndex>,
+      prevLogTerm: fc.nat(1000) as unknown as fc.Arbitrary<Term>,
+      leaderCommit: index,
+      entries: fc.array(body, { maxLength: 5 }),
+      readContext: safe,
+      digestIndex: index,
+      digest: fc.nat(0xffff_ffff),
+      hibernate: fc.boolean(),
+      repaired: safe,
+      transfersOver: fc.boolean(),
+    })
+    .map((each) => ({ ...each, entries: entriesAfter(each.prevLogIndex, each.prevLogTerm, group, each.entries) }));
+
+export const groupMessage: fc.Arbitrary<GroupMessage> = fc
+  .nat(0xffff_ffff)
+  .chain((group) =>
+    fc.oneof(plainMessage, append(group)).map((message) => ({ group: group as GroupId, message: { ...message } })),
+  );
+
+const group = 7 as GroupId;
+const far = (2 ** 40 + 3) as LogIndex;
+const { record } = entriesAfter(4, 2, group, [Buffer.from('entry')])[0]!;
+
+/** Notices that end with a field of known length. */
+export const NOTICES: readonly NodeFrame[] = [
+  { kind: 'beat', incarnation: 2 ** 52, receiverIncarnation: 0, receiverCounter: 9 },
+  { kind: 'recordWanted', group, index: far },
+  { kind: 'nothingLeft', group },
+  { kind: 'persistentPages', group, point: { index: 0 as LogIndex, term: 0 as Term, checksum: 0 }, pages: [] },
+  {
+    kind: 'persistentPages',
+    group,
+    point: { index: far, term: 3 as Term, checksum: 0xffff_fffe },
+    pages: [
+      [Buffer.from('key'), Buffer.from('value')],
+      [Buffer.from([0]), Buffer.alloc(0)],
+    ],
+  },
+  { kind: 'journal', counter: 2 ** 33 },
+  { kind: 'digest', purpose: 'own', group, index: far, digest: 0xffff_fffe },
+  { kind: 'digest', purpose: 'undecidable', group, index: far, digest: 0 },
+];
+
+export const NOTICES_WITH_RECORDS: readonly NodeFrame[] = [
+  { kind: 'record', group, index: far, record },
+  { kind: 'chunk', group, transfer: 2 ** 33, number: 0, last: false, items: [] },
+  {
+    kind: 'chunk',
+    group,
+    transfer: 1,
+    number: 2,
+    last: true,
+    items: [
+      { kind: 'page', key: Buffer.from('key'), value: Buffer.from('value') },
+      { kind: 'entry', record },
+    ],
+  },
+];
