@@ -92,6 +92,8 @@ export class StreamLeader {
     const level = (): number => headerLevel(state.config, dependencies.rulesAreKnown);
     this.proposer = new Proposer(group, { term, nowUs, level, beforeWrite: dependencies.beforeWrite });
     const { proposer } = this;
+    // A stream never returns to older rules, and the entries that this leader has yet to apply may use newer ones.
+    proposer.isHeld = !group.status.ready && level() < headerLevel(state.config, () => true);
     this.#counters = state.config.allowMsgCounter
       ? new CounterSink({ proposer, group, nowUs, replies, state, read })
       : undefined;
@@ -129,6 +131,8 @@ export class StreamLeader {
       passTime: () => this.proposer.execute(ENTRY_BATCH, NO_MESSAGES),
     };
     this.#upkeep = new Upkeep(context, this.#newPurgeKeeper());
+    this.proposer.isHeld = false;
+    this.proposer.flush();
     this.#upkeep.reschedule();
     this.#upkeep.schedule();
     this.#counters?.ready();

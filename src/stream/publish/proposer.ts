@@ -58,6 +58,8 @@ export interface BatchResult {
 export type PublishSink = Pick<Proposer, 'submit'>;
 
 export class Proposer {
+  /** While this is true, publishes and operations wait. Call `flush` after clearing it. */
+  isHeld = false;
   readonly #group: GroupHandle;
   readonly #term: Term;
   /** Returns the stream's time. */
@@ -124,7 +126,7 @@ export class Proposer {
       return;
     }
     this.#pendingBytes += messages.length;
-    if (this.#queue.length === 0 && this.#operations.length === 0 && this.#group.canPropose) {
+    if (this.#queue.length === 0 && this.#operations.length === 0 && this.#group.canPropose && !this.isHeld) {
       this.#beforeWrite();
       if (this.#proposeBatch([submission], count, messages.length)) return;
     }
@@ -158,6 +160,7 @@ export class Proposer {
 
   /** Proposes everything that waits, as far as the group accepts it. */
   flush(): void {
+    if (this.isHeld) return;
     if (this.#group.canPropose) this.#proposedBeside = false;
     while (this.#operations.length + this.#queue.length > 0 && this.#group.canPropose) {
       // Progress, operations and messages share the write: a steady supply of one must not starve the others.
@@ -189,7 +192,7 @@ export class Proposer {
    * the disk, because operations and the progress of consumers are proposed only in such a pause.
    */
   #proposeBeside(): void {
-    if (this.#proposedBeside || this.#queue.length === 0 || this.#operations.length > 0) return;
+    if (this.isHeld || this.#proposedBeside || this.#queue.length === 0 || this.#operations.length > 0) return;
     if (this.#group.canProposeBeside?.(this.#queuedBytes) === true) this.#proposedBeside = this.#proposeQueued();
   }
 

@@ -311,7 +311,8 @@ export function checkContent(
     found.add(seq);
     const wanted = expected.get(seq);
     if (wanted === undefined) complain(`${node}: holds ${seq}, which should not be there`);
-    else if (wanted.timestampUs !== timestampUs) complain(`${node}: ${seq} has another time`);
+    else if (wanted.timestampUs !== timestampUs)
+      complain(`${node}: ${seq} has the time ${timestampUs}, not ${wanted.timestampUs}`);
     else if (wanted.subject !== content.subject) complain(`${node}: ${seq} has subject ${content.subject}`);
     else if (wanted.headers !== content.headers || wanted.payload !== content.payload) {
       complain(`${node}: ${seq} has other bytes`);

@@ -1,10 +1,11 @@
 /** Tests sequences in which random runs have found defects. Each test also shows that it has reached its branch. */
 import assert from 'node:assert/strict';
-import type { NodeId } from '../../../src/base/brand.ts';
+import type { NodeId, Seq } from '../../../src/base/brand.ts';
 import { StorageError } from '../../../src/base/errors.ts';
 import { Handle } from '../../../src/raft/group/group-handle.ts';
 import { MemoryLoss } from '../../../src/raft/group/repair/memory-loss.ts';
 import { ColdRecords, GroupStorage } from '../../../src/storage/index.ts';
+import { encodeMessage } from '../../../src/stream/index.ts';
 import { api, settledMembers } from '../clients/jetstream.ts';
 import { faulty, sound, withAllFaulty, withFaulty } from '../faulty.ts';
 import type { Replica } from '../inspector.ts';
@@ -52,6 +53,12 @@ async function lead(stage: Stage, { name }: ServerNode): Promise<void> {
 
 function replicaOn({ inspector }: Stage, { name }: ServerNode): Replica {
   return inspector.replicasOf('S').find(({ node }) => node === name)!;
+}
+
+/** Resolves as soon as a node leads S. With slow disks it is not ready yet. */
+function elected({ world, inspector }: Stage): Promise<Replica> {
+  const leader = () => inspector.replicasOf('S').find(({ handle }) => handle.status.role === 'leader');
+  return world.within(5000, 'S has a leader', leader, 1);
 }
 
 /** The node gets no frames of Raft until the returned function is called. Its links stay up. */
@@ -178,9 +185,7 @@ scenario('a new leader refuses a purge until it has applied all that was acknowl
   await publish(3);
   for (const node of world.nodes) node.volume.syncMs = 20;
   leader.kill();
-  const elected = (): Replica | undefined =>
-    stage.inspector.replicasOf('S').find(({ handle }) => handle.status.role === 'leader');
-  const { instance } = await world.within(5000, 'another node leads', elected, 1);
+  const { instance } = await elected(stage);
   const purge = { op: 'purge', filter: undefined, seq: undefined, keep: undefined } as const;
   await assert.rejects(instance.execute(purge), /not ready yet/);
   await stage.eventually('it is ready', () => instance.status.ready);
@@ -199,6 +204,29 @@ scenario(
     const former = { voters: world.nodes.map(({ name }) => name as NodeId), learners: [], generation: 0 };
     await assert.rejects(handle.changeMembership(former));
     assert.deepEqual([handle.status.voters, handle.status.learners], [[leader.name], []]);
+  },
+);
+
+scenario(
+  'a leader that is elected after a restart keeps the rules of its log while a member is down',
+  INSPECTED,
+  async (stage) => {
+    const { world } = stage;
+    const { leader, follower, publish } = await castOf(stage);
+    await publish(1);
+    for (const node of world.nodes) node.kill();
+    for (const node of [leader, follower]) {
+      node.volume.syncMs = 20;
+      node.start();
+    }
+    const { instance } = await elected(stage);
+    assert.equal(instance.state().lastSeq, 0);
+    const message = encodeMessage({ subject: Buffer.from('S'), headers: Buffer.alloc(0), payload: Buffer.alloc(0) });
+    await new Promise((settle) => {
+      instance.submit({ messages: Buffer.concat([message, message]), count: 2, settle });
+    });
+    // Under the first rules, all messages of a batch have the same time.
+    assert.equal(instance.timeOf(3 as Seq), instance.timeOf(2 as Seq) + 1);
   },
 );
 
