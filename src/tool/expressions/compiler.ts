@@ -1,4 +1,7 @@
-/** Owns parsing expressions and compiling them to functions, by precedence climbing. */
+/**
+ * Owns parsing expressions and compiling them to functions, by precedence climbing. Parsers for JavaScript's expressions
+ * can't read this language, which has `not in`, `1..5` and `.name`.
+ */
 import { UsageError } from '../failure.ts';
 import { didYouMean } from '../suggestion.ts';
 import type { Evaluate, Scope } from './evaluation.ts';

@@ -1,19 +1,24 @@
 /** Owns the width of texts on a terminal. */
+import { eastAsianWidth } from 'get-east-asian-width';
 import { OWN_SEQUENCE } from './terminal.ts';
 
 const ESCAPES = new RegExp(OWN_SEQUENCE, 'g');
 const PRINTABLE_ASCII = /^[ -~]*$/;
-/** Characters with a width of two columns: East Asian ones and emoji. */
-const WIDE =
-  /\p{Script=Han}|\p{Script=Hangul}|\p{Script=Hiragana}|\p{Script=Katakana}|\p{Emoji_Presentation}|[\u3000-\u303e\uff01-\uff60\uffe0-\uffe6]/u;
+/** Emoji take two columns, also flags, whose letters are narrow on their own. */
+const EMOJI = /\p{Emoji_Presentation}/u;
 const INVISIBLE = /^[\p{M}\p{Cf}]+$/u;
 
-// Graphemes: several combined code points count as one character.
-const LETTERS = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
+/** Creating it takes some 20 ms, which most commands need not spend. */
+let segmenter: Intl.Segmenter | undefined;
+
+/** Several combined code points count as one letter. */
+function lettersOf(text: string): Intl.Segments {
+  return (segmenter ??= new Intl.Segmenter(undefined, { granularity: 'grapheme' })).segment(text);
+}
 
 function letterWidth(letter: string): number {
   if (INVISIBLE.test(letter)) return 0;
-  return WIDE.test(letter) ? 2 : 1;
+  return EMOJI.test(letter) ? 2 : eastAsianWidth(letter.codePointAt(0)!);
 }
 
 /** Width in columns. Colour codes have no width. */
@@ -21,7 +26,7 @@ export function visibleWidth(text: string): number {
   const plain = text.replace(ESCAPES, '');
   if (PRINTABLE_ASCII.test(plain)) return plain.length;
   let width = 0;
-  for (const { segment } of LETTERS.segment(plain)) width += letterWidth(segment);
+  for (const { segment } of lettersOf(plain)) width += letterWidth(segment);
   return width;
 }
 
@@ -30,7 +35,7 @@ export function cut(text: string, columns: number): string {
   if (visibleWidth(text) <= columns) return text;
   let kept = '';
   let width = 0;
-  for (const { segment } of LETTERS.segment(text.replace(ESCAPES, ''))) {
+  for (const { segment } of lettersOf(text.replace(ESCAPES, ''))) {
     width += letterWidth(segment);
     if (width > columns - 1) break;
     kept += segment;
