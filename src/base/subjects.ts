@@ -3,7 +3,7 @@
  * subject.
  */
 import { byteString } from './byte-string.ts';
-import { type SubjectTree, treeOf } from './matching/subject-tree.ts';
+import { type SubjectTrie, trieOf } from './matching/subject-trie.ts';
 
 const DOT = 0x2e;
 const STAR = 0x2a;
@@ -85,19 +85,19 @@ export class SubjectMatcher {
   readonly subjects: readonly string[];
   /** Byte strings. A buffer for each would cost more memory than the rest of an idle consumer's filter. */
   readonly #patterns: readonly string[];
-  /** Search tree that replaces `#patterns` if the filter has many subjects. */
-  readonly #tree: SubjectTree<true> | undefined;
+  /** Replaces `#patterns` if the filter has many subjects. */
+  readonly #trie: SubjectTrie<true> | undefined;
 
   constructor(subjects: readonly string[]) {
     this.subjects = subjects;
     const isLong = subjects.length > MANY_PATTERNS;
-    this.#tree = isLong ? treeOf(subjects.map(byteString)) : undefined;
+    this.#trie = isLong ? trieOf(subjects.map(byteString)) : undefined;
     this.#patterns = isLong ? [] : subjects.map(byteString);
   }
 
   /** True if the literal subject in `buffer[start, end)` matches one of the patterns. */
   matches(buffer: Buffer, start: number, end: number): boolean {
-    if (this.#tree !== undefined) return this.#tree.matches(buffer.toString('latin1', start, end));
+    if (this.#trie !== undefined) return this.#trie.matches(buffer.toString('latin1', start, end));
     for (const pattern of this.#patterns) {
       if (matchesPattern(pattern, buffer, start, end)) return true;
     }

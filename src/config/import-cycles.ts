@@ -1,5 +1,5 @@
 /** Owns finding imports that would lead a message back to where it came from. */
-import { SubjectTree } from '../base/matching/subject-tree.ts';
+import { trieOfLists } from '../base/matching/subject-trie.ts';
 import type { ImportOptions } from './options.ts';
 import type { Position, Problems } from './problems.ts';
 
@@ -26,12 +26,15 @@ export function withoutCycles(placed: readonly PlacedImport[], problems: Problem
 
 /** Returns the first import that is part of a cycle. */
 function importInCycle(placed: readonly PlacedImport[]): PlacedImport | undefined {
-  const byLocal = new SubjectTree(
+  const byLocal = trieOfLists(
     placed.map((each) => [`${placeOf(each.importer, each)}.${each.options.local}`, each] as const),
   );
   /** Imports that also receive a message published to the origin's subject. */
   const next = new Map(
-    placed.map((each) => [each, byLocal.colliding(`${placeOf(each.options.account, each)}.${each.options.subject}`)]),
+    placed.map((each) => [
+      each,
+      byLocal.colliding(`${placeOf(each.options.account, each)}.${each.options.subject}`).flat(),
+    ]),
   );
   for (const start of withoutDeadEnds(next)) {
     const seen = new Set(next.get(start));

@@ -1,22 +1,25 @@
 /** Owns finding the export of an account that an import refers to. */
-import { SubjectTree } from '../base/matching/subject-tree.ts';
+import { type SubjectTrie, trieOfLists } from '../base/matching/subject-trie.ts';
 import type { SharedKind } from './sharing.ts';
 
 export class Offers<Export extends { readonly kind: SharedKind; readonly subject: string }> {
   readonly #exports: readonly Export[];
   /** Positions in `#exports`, by kind and subject. */
-  readonly #positions: SubjectTree<number>;
+  readonly #positions: SubjectTrie<number[]>;
 
   constructor(exports: readonly Export[]) {
     this.#exports = exports;
-    this.#positions = new SubjectTree(
+    this.#positions = trieOfLists(
       exports.map(({ kind, subject }, position) => [`${kind}.${subject}`, position] as const),
     );
   }
 
   /** Returns the last export with exactly this subject, or else the first that includes it. */
   find(kind: SharedKind, subject: string): Export | undefined {
-    const positions = this.#positions.including(`${kind}.${subject}`).sort((a, b) => a - b);
+    const positions = this.#positions
+      .including(`${kind}.${subject}`)
+      .flat()
+      .sort((a, b) => a - b);
     const including = positions.map((position) => this.#exports[position]!);
     return including.findLast((each) => each.subject === subject) ?? including[0];
   }

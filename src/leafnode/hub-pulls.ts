@@ -8,6 +8,7 @@
  * `409 Server Shutdown`, which a hub sends if it can't carry a request over.
  */
 import { startsWith } from '../base/bytes/starts-with.ts';
+import { Cache } from '../base/cache.ts';
 import type { Runtime } from '../base/runtime.ts';
 import {
   isHeartbeat,
@@ -56,10 +57,10 @@ interface AwaitedSubject {
 /** Serves one link. Subjects and inboxes are byte strings. */
 export class HubPulls {
   readonly #parts: HubPullsParts;
-  /** Least recently used first, as are `#subjects`. */
+  /** Least recently used first. */
   readonly #inboxes = new Map<string, Inbox>();
   /** Subjects of past requests. A busy worker may have no request open when the link ends, and send one soon after. */
-  readonly #subjects = new Set<string>();
+  readonly #subjects = new Cache<string, true>(MAX_SUBJECTS);
   #size = 0;
 
   constructor(parts: HubPullsParts) {
@@ -73,9 +74,7 @@ export class HubPulls {
     const subject = addressBuffer.toString('latin1', addressStart, addressEnd);
     const inbox = replyBuffer.toString('latin1', replyStart, replyEnd);
     if (!this.#add(subject, inbox, message.buffer.subarray(message.payloadStart, message.payloadEnd))) return;
-    this.#subjects.delete(subject);
-    this.#subjects.add(subject);
-    if (this.#subjects.size > MAX_SUBJECTS) this.#subjects.delete(this.#subjects.values().next().value!);
+    this.#subjects.set(subject, true);
   }
 
   /** Counts a message that came over the link. Returns false if its receivers got another status in its place. */
@@ -104,7 +103,7 @@ export class HubPulls {
     const { router, runtime, account } = this.#parts;
     const handle = (request: Publication): boolean => this.#hold(request);
     const awaited = new Map<string, AwaitedSubject>();
-    for (const subject of this.#subjects) {
+    for (const subject of this.#subjects.keys()) {
       awaited.set(subject, { release: router.addService(account, subject, { handle }), usedMs: runtime.monotonicMs() });
     }
     const review = (): void => {

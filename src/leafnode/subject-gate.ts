@@ -1,6 +1,6 @@
 /** Owns deciding which messages, and which interest, may pass a leaf connection in one direction. */
 import { byteString } from '../base/byte-string.ts';
-import { type SubjectTree, treeOf } from '../base/matching/subject-tree.ts';
+import { type SubjectTrie, trieOf } from '../base/matching/subject-trie.ts';
 import { SubjectMatcher } from '../base/subjects.ts';
 
 /** Subjects as text, with wildcards. */
@@ -18,8 +18,8 @@ const ANSWERS = new SubjectMatcher(ANSWER_PREFIXES.map((prefix) => `${prefix}>`)
 export class SubjectGate {
   readonly #allow: SubjectMatcher | undefined;
   readonly #deny: SubjectMatcher;
-  readonly #allowed: SubjectTree<true> | undefined;
-  readonly #denied: SubjectTree<true>;
+  readonly #allowed: SubjectTrie<true> | undefined;
+  readonly #denied: SubjectTrie<true>;
 
   /** Combines several rules: only what all of them allow may pass. At most one may have `allow`. */
   constructor(...rules: readonly GateRules[]) {
@@ -27,8 +27,8 @@ export class SubjectGate {
     const deny = [...new Set(rules.flatMap((each) => each.deny ?? []))];
     this.#allow = allow && new SubjectMatcher(allow);
     this.#deny = new SubjectMatcher(deny);
-    this.#allowed = allow && treeOf(allow.map(byteString));
-    this.#denied = treeOf(deny.map(byteString));
+    this.#allowed = allow && trieOf(allow.map(byteString));
+    this.#denied = trieOf(deny.map(byteString));
   }
 
   /** True if a message with the subject in `buffer[start, end)` may pass. */
@@ -44,6 +44,6 @@ export class SubjectGate {
   passesInterest(filter: string): boolean {
     if (this.#denied.covers(filter)) return false;
     if (this.#allowed === undefined || ANSWER_PREFIXES.some((prefix) => filter.startsWith(prefix))) return true;
-    return this.#allowed.colliding(filter).length > 0;
+    return this.#allowed.findColliding(filter, () => true) !== undefined;
   }
 }

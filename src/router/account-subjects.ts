@@ -7,7 +7,7 @@ import { Interest, type Members, type ToldMembers } from './interest.ts';
 import { DecidedPrefixes } from './match/decided-prefixes.ts';
 import { MatchCache } from './match/match-cache.ts';
 import { MatchResult } from './match/match-result.ts';
-import { SubjectTrie } from './match/subject-trie.ts';
+import { SubjectTrie } from '../base/matching/subject-trie.ts';
 import { RouteTable } from './route-table.ts';
 import type { SubjectMappings } from './subject-mappings.ts';
 import { type Handler, type Peer, type Receiver, Subscription, type SubscriptionTerms } from './subscription.ts';

@@ -1,7 +1,7 @@
 /** Owns the notification of an account's open routes when the subscribers of their subjects change. */
 import { SmallSet } from '../base/small-set.ts';
 import type { Interest } from './interest.ts';
-import { SubjectTrie } from './match/subject-trie.ts';
+import { SubjectTrie } from '../base/matching/subject-trie.ts';
 import type { Flushable, TurnEnd } from './turn-end.ts';
 
 export interface WatchedRoute {
@@ -38,7 +38,7 @@ export class RouteTable implements Flushable {
     if (this.#bySubject.size === 0) return;
     const before = this.#changed.size;
     if (interest.wildcard) {
-      for (const routes of this.#bySubject.matchedBy(interest.filter)) this.#addAll(routes);
+      for (const routes of this.#bySubject.colliding(interest.filter)) this.#addAll(routes);
     } else {
       this.#addAll(this.#bySubject.get(interest.filter));
     }

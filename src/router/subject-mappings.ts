@@ -7,7 +7,7 @@
 import { byteString } from '../base/byte-string.ts';
 import { compileSubjectTransform, type SubjectTransform } from '../base/matching/subject-transform.ts';
 import { invariant } from '../base/errors.ts';
-import { SubjectTree } from '../base/matching/subject-tree.ts';
+import { SubjectTrie } from '../base/matching/subject-trie.ts';
 import { Message } from '../protocol/index.ts';
 
 /** A mapping as configured. Subjects are text. */
@@ -69,8 +69,8 @@ export class SubjectMappings {
   /** The sources of the mappings, as byte strings. */
   readonly filters: readonly string[];
   readonly #mappings: readonly CompiledMapping[];
-  /** Positions in `#mappings`, by their sources. */
-  readonly #positions: SubjectTree<number>;
+  /** The first position in `#mappings` of each source. */
+  readonly #positions: SubjectTrie<number>;
 
   /** The first mapping that matches is used. Mappings without wildcards come first. */
   constructor(mappings: readonly AccountMapping[], random: () => number) {
@@ -79,7 +79,8 @@ export class SubjectMappings {
     const sorted = [...usable.filter(isLiteral), ...usable.filter((mapping) => !isLiteral(mapping))];
     this.filters = mappings.map(({ source }) => byteString(source));
     this.#mappings = sorted.map((mapping) => new CompiledMapping(mapping, random));
-    this.#positions = new SubjectTree(sorted.map(({ source }, position) => [byteString(source), position] as const));
+    const entries = sorted.map(({ source }, position) => [byteString(source), position] as const);
+    this.#positions = new SubjectTrie(entries.reverse());
   }
 
   find({ addressBuffer, addressStart, addressEnd }: Message): CompiledMapping | undefined {

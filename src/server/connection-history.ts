@@ -1,4 +1,5 @@
 /** Owns remembering the most recently closed connections, for `/connz?state=closed`. */
+import { Cache } from '../base/cache.ts';
 import type { ConnectionReport, SubscriptionReport } from './connection-report.ts';
 
 /** Memory for the subscriptions of all remembered connections. Those of the oldest ones are forgotten first. */
@@ -11,9 +12,8 @@ export const MAX_REMEMBERED_SUBSCRIPTIONS = 1024;
 export class ConnectionHistory {
   readonly #capacity: number;
   readonly #reports: ConnectionReport[] = [];
-  /** By connection id, oldest first. */
-  readonly #subscriptions = new Map<number, readonly SubscriptionReport[]>();
-  #subscriptionsBytes = 0;
+  /** By connection id. */
+  readonly #subscriptions = new Cache<number, readonly SubscriptionReport[]>(SUBSCRIPTIONS_BYTES, { sizeOf: bytesOf });
   /** Index of the oldest report once the ring buffer is full. */
   #oldest = 0;
   /** The number of connections ever closed, including forgotten ones. */
@@ -26,12 +26,12 @@ export class ConnectionHistory {
   add(report: ConnectionReport, subscriptions: readonly SubscriptionReport[] = []): void {
     this.total++;
     if (this.#capacity === 0) return;
-    if (subscriptions.length > 0) this.#remember(report.connectionId, subscriptions);
+    if (subscriptions.length > 0) this.#subscriptions.set(report.connectionId, subscriptions);
     if (this.#reports.length < this.#capacity) {
       this.#reports.push(report);
       return;
     }
-    this.#forget(this.#reports[this.#oldest]!.connectionId);
+    this.#subscriptions.delete(this.#reports[this.#oldest]!.connectionId);
     this.#reports[this.#oldest] = report;
     this.#oldest = (this.#oldest + 1) % this.#capacity;
   }
@@ -43,20 +43,6 @@ export class ConnectionHistory {
 
   subscriptionsOf({ connectionId }: ConnectionReport): readonly SubscriptionReport[] {
     return this.#subscriptions.get(connectionId) ?? [];
-  }
-
-  #remember(connectionId: number, subscriptions: readonly SubscriptionReport[]): void {
-    this.#subscriptions.set(connectionId, subscriptions);
-    this.#subscriptionsBytes += bytesOf(subscriptions);
-    for (const oldest of this.#subscriptions.keys()) {
-      if (this.#subscriptionsBytes <= SUBSCRIPTIONS_BYTES) return;
-      this.#forget(oldest);
-    }
-  }
-
-  #forget(connectionId: number): void {
-    this.#subscriptionsBytes -= bytesOf(this.#subscriptions.get(connectionId) ?? []);
-    this.#subscriptions.delete(connectionId);
   }
 }
 

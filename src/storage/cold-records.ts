@@ -8,7 +8,7 @@ import type { Entry, GroupId, LogIndex } from './format/entry.ts';
 import type { IndexRanges } from './index-ranges.ts';
 import { listRange, type DiskBatch, type KeyValueDisk } from './key-value-disk.ts';
 import { entryKey, entryRange, indexOfEntryKey, type Pack } from './keys.ts';
-import type { PackCache } from './packs/pack-cache.ts';
+import type { PackCache } from './packs/pack-store.ts';
 import { PackStore, type NewPack } from './packs/pack-store.ts';
 
 const LOOSE_PER_LISTING = 2048;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { treeOf } from '../../src/base/matching/subject-tree.ts';
+import { trieOf } from '../../src/base/matching/subject-trie.ts';
 import fc from '../harness/properties.ts';
 import { AckPending } from '../../src/consumer/acks/ack-pending.ts';
 import { AckReplyWriter, parseAckTokens, writeDigits } from '../../src/consumer/acks/ack-subject.ts';
@@ -273,5 +273,5 @@ test('a filter with thousands of tokens is found and removed without exhausting 
   assert.deepEqual(index.match(subject, 0, subject.length), ['deep']);
   index.remove(filter, 'deep');
   assert.ok(index.empty);
-  assert.ok(treeOf([filter]).matches(filter));
+  assert.ok(trieOf([filter]).matches(filter));
 });

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../harness/properties.ts';
-import { treeOf } from '../../src/base/matching/subject-tree.ts';
+import { trieOf } from '../../src/base/matching/subject-trie.ts';
 import type { PermissionOptions } from '../../src/config/index.ts';
 import { UserPermissions } from '../../src/server/rights/permissions.ts';
 import { subjectMatches } from '../../src/protocol/index.ts';
@@ -39,7 +39,7 @@ test('patterns cover a subject exactly if they match everything that it matches'
       const expected = EVERY_SUBJECT.filter((each) => subjectMatches(subject, each)).every((each) =>
         cover.some((one) => subjectMatches(one, each)),
       );
-      assert.equal(treeOf(cover).covers(subject), expected);
+      assert.equal(trieOf(cover).covers(subject), expected);
     }),
     { numRuns: RUNS },
   );

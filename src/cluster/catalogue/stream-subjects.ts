@@ -1,5 +1,5 @@
 /** Owns finding the streams of an account that could capture the same messages as a new one. */
-import { SubjectOwners } from '../../base/matching/subject-owners.ts';
+import { SubjectOwners } from './subject-owners.ts';
 import type { StreamAssignment } from '../types.ts';
 
 const NO_SUBJECTS: readonly string[] = [];

@@ -2,6 +2,7 @@
  * Owns what a leader learns from the answers of workers, and from their absence: which workers let messages time out,
  * and whether these had to wait in the client's buffer.
  */
+import { Cache } from '../../base/cache.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 
 /** Workers come and go, so each of the two records below keeps only the latest ones. */
@@ -12,9 +13,9 @@ export class WorkerAnswers {
   timedOutInBuffer = 0;
   readonly #state: ReplicatedConsumer;
   /** Workers that have let a message time out, and answered none since. */
-  #silent: Set<string> | undefined;
+  #silent: Cache<string, true> | undefined;
   /** The latest answer of each worker that had further messages then. */
-  #latest: Map<string, { consumerSeq: number; atMs: number }> | undefined;
+  #latest: Cache<string, { consumerSeq: number; atMs: number }> | undefined;
 
   constructor(state: ReplicatedConsumer) {
     this.#state = state;
@@ -31,7 +32,7 @@ export class WorkerAnswers {
     if (worker === undefined) return;
     this.#silent?.delete(worker);
     if (custody?.heldBy(worker).size === 1) this.#latest?.delete(worker);
-    else trim((this.#latest ??= new Map()).set(worker, { consumerSeq, atMs: nowMs() }));
+    else (this.#latest ??= new Cache(MAX_WORKERS)).set(worker, { consumerSeq, atMs: nowMs() });
   }
 
   /** The ack wait of the pending message at position `at` has ended. Call it before that changes the state. */
@@ -39,14 +40,10 @@ export class WorkerAnswers {
     const { custody, pending } = this.#state;
     const worker = custody?.holderOf(pending.seqAt(at));
     if (worker === undefined) return;
-    trim((this.#silent ??= new Set()).add(worker));
+    (this.#silent ??= new Cache(MAX_WORKERS)).set(worker, true);
     const latest = this.#latest?.get(worker);
     if (latest === undefined || pending.attemptsAt(at) > 1) return;
     if (latest.consumerSeq < pending.firstDeliveryAt(at) && latest.atMs > pending.deliveredMsAt(at))
       this.timedOutInBuffer++;
   }
-}
-
-function trim(workers: Set<string> | Map<string, unknown>): void {
-  if (workers.size > MAX_WORKERS) workers.delete(workers.keys().next().value!);
 }

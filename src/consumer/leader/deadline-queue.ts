@@ -2,6 +2,7 @@
  * Owns the single timer for all consumers of a stream. An owner that postpones its deadline keeps its place in the heap:
  * it is called at the old time and returns the new one. No owner has more than one place, and a disarmed one has none.
  */
+import { type Heap, restoreOrder } from '../../base/heap.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { MAX_TIMER_MS } from '../../base/time/units.ts';
 
@@ -14,7 +15,7 @@ export interface Due {
   due(nowMs: number): number;
 }
 
-export class DeadlineQueue {
+export class DeadlineQueue implements Heap {
   readonly #runtime: Runtime;
   readonly #nowMs: () => number;
   /** Binary heap by `armedAtMs`. */
@@ -30,9 +31,9 @@ export class DeadlineQueue {
   /** Makes sure that `owner.due` is called at `atMs` or earlier. */
   arm(owner: Due, atMs: number): void {
     if (atMs >= owner.armedAtMs) return;
-    const index = owner.armedAtMs === Infinity ? this.#heap.length : owner.heapIndex;
+    if (owner.armedAtMs === Infinity) this.#place(owner, this.size);
     owner.armedAtMs = atMs;
-    this.#rise(owner, index);
+    restoreOrder(this, owner.heapIndex);
     this.#setTimer();
   }
 
@@ -42,8 +43,8 @@ export class DeadlineQueue {
     owner.armedAtMs = Infinity;
     const last = this.#heap.pop()!;
     if (last === owner) return;
-    this.#rise(last, owner.heapIndex);
-    this.#sink(last, last.heapIndex);
+    this.#place(last, owner.heapIndex);
+    restoreOrder(this, last.heapIndex);
   }
 
   close(): void {
@@ -76,27 +77,18 @@ export class DeadlineQueue {
     });
   }
 
-  #rise(owner: Due, from: number): void {
-    let at = from;
-    while (at > 0) {
-      const parent = (at - 1) >>> 1;
-      if (this.#heap[parent]!.armedAtMs <= owner.armedAtMs) break;
-      this.#place(this.#heap[parent]!, at);
-      at = parent;
-    }
-    this.#place(owner, at);
+  get size(): number {
+    return this.#heap.length;
   }
 
-  #sink(owner: Due, from: number): void {
-    const heap = this.#heap;
-    let at = from;
-    for (let child = at * 2 + 1; child < heap.length; child = at * 2 + 1) {
-      if (child + 1 < heap.length && heap[child + 1]!.armedAtMs < heap[child]!.armedAtMs) child++;
-      if (heap[child]!.armedAtMs >= owner.armedAtMs) break;
-      this.#place(heap[child]!, at);
-      at = child;
-    }
-    this.#place(owner, at);
+  deadlineAt(place: number): number {
+    return this.#heap[place]!.armedAtMs;
+  }
+
+  swap(place: number, other: number): void {
+    const owner = this.#heap[place]!;
+    this.#place(this.#heap[other]!, place);
+    this.#place(owner, other);
   }
 
   #place(owner: Due, at: number): void {

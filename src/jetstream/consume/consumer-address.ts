@@ -35,7 +35,7 @@ export type ReplyAddress = ConsumerAddress & { readonly kind: 'ack' | 'flowContr
 
 export class AddressReader {
   readonly #domain: string;
-  /** Addresses of recent acks, by a hash of their subject up to the consumer's name. */
+  /** Addresses of recent acks, by a hash of their subject up to the consumer's name. A `Cache` would need a string. */
   readonly #recent = new Array<ReplyAddress | undefined>(RECENT_ADDRESSES).fill(undefined);
 
   /** `domain`: the JetStream domain; empty if there is none. */

@@ -1,4 +1,5 @@
 /** Owns the advisories about streams and API calls, published to `$JS.EVENT.ADVISORY`. Consumers publish their own. */
+import { Cache } from '../../base/cache.ts';
 import { signedUserJson } from '../../base/signed-user.ts';
 import { byteString } from '../../base/byte-string.ts';
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
@@ -43,7 +44,7 @@ export class Advisories {
   /** Interest in API audits by account. Without interest no audit message is created. */
   readonly #auditRoutes = new Map<string, RouteHandle>();
 
-  readonly #quorumLostMs = new Map<string, number>();
+  readonly #quorumLostMs = new Cache<string, number>(MAX_REMEMBERED_LOSSES);
 
   constructor(options: AdvisoryOptions) {
     this.#options = options;
@@ -145,7 +146,6 @@ export class Advisories {
     const nowMs = this.#options.runtime.monotonicMs();
     const last = this.#quorumLostMs.get(key);
     if (last !== undefined && nowMs - last < QUORUM_LOST_INTERVAL_MS) return false;
-    if (this.#quorumLostMs.size >= MAX_REMEMBERED_LOSSES) this.#quorumLostMs.clear();
     this.#quorumLostMs.set(key, nowMs);
     return true;
   }

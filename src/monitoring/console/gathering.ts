@@ -1,4 +1,5 @@
 /** Owns views of the whole cluster: each server is asked for its part, and the parts are combined. */
+import { Cache } from '../../base/cache.ts';
 import { VIEW_FRESH_MS } from '../time-limits.ts';
 import { RANKS } from './conditions.ts';
 import type { RowState } from '../../console/shapes.ts';
@@ -25,7 +26,7 @@ export class Gathering {
   readonly #self: string;
   readonly #views: Views;
   readonly #peers: ConsolePeers;
-  readonly #kept = new Map<string, { readonly atMs: number; readonly view: Promise<GatheredView> }>();
+  readonly #kept = new Cache<string, { readonly atMs: number; readonly view: Promise<GatheredView> }>(MAX_KEPT);
 
   constructor(parts: { readonly self: string; readonly views: Views; readonly peers: ConsolePeers }) {
     this.#self = parts.self;
@@ -38,12 +39,7 @@ export class Gathering {
     const nowMs = performance.now();
     const kept = this.#kept.get(key);
     if (kept !== undefined && nowMs - kept.atMs < VIEW_FRESH_MS) return kept.view;
-    const view = this.gather(request);
-    this.#kept.delete(key);
-    this.#kept.set(key, { atMs: nowMs, view });
-    const [oldest] = this.#kept.keys();
-    if (this.#kept.size > MAX_KEPT && oldest !== undefined) this.#kept.delete(oldest);
-    return view;
+    return this.#kept.set(key, { atMs: nowMs, view: this.gather(request) }).view;
   }
 
   /** Answers another server that collects a view. */

@@ -1,5 +1,6 @@
 /** Owns the repair of single entries that are missing or damaged on this node: it fetches them from peers. */
 import type { NodeId } from '../../base/brand.ts';
+import { Cache } from '../../base/cache.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
 import { isCompacted, openRecord } from '../../storage/format/index.ts';
@@ -12,7 +13,7 @@ const MAX_OPEN = 16_384;
 export class RecordRepair {
   readonly #host: GroupHost<Group>;
   /** When each entry was last requested, by `group:index`. */
-  readonly #open = new Map<string, number>();
+  readonly #open = new Cache<string, number>(MAX_OPEN);
 
   constructor(host: GroupHost<Group>) {
     this.#host = host;
@@ -34,7 +35,6 @@ export class RecordRepair {
     const now = this.#host.runtime.monotonicMs();
     const asked = this.#open.get(key);
     if ((asked !== undefined && now - asked < REPAIR_AGAIN_MS) || index > group.core.commitIndex) return false;
-    if (asked === undefined && this.#open.size >= MAX_OPEN) this.#open.clear();
     this.#open.set(key, now);
     for (const node of group.members.all) {
       if (node === this.#host.node) continue;

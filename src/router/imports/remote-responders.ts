@@ -3,6 +3,7 @@
  * that took here. It sends this in a note, right before the answer. The note goes to one queue group by name, so that no
  * client gets it, whatever it subscribes to. One object serves an exporting account.
  */
+import { Cache } from '../../base/cache.ts';
 import { isObject, parseObject } from '../../base/json-fields.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { Message } from '../../protocol/index.ts';
@@ -17,7 +18,7 @@ import { responderInfo, type ServerNames } from './request-info.ts';
 /** A note's subject is the temporary reply subject with this ending. */
 export const NOTE_SUFFIX = '.N';
 export const NOTE_QUEUE = '$latency';
-/** Above this number of requests without an answer, the oldest is forgotten. Its result then lacks the responder. */
+/** Above this number of requests without an answer, the oldest are forgotten. Their results then lack the responder. */
 const MAX_OPEN_REQUESTS = 10_000;
 
 interface Dependencies {
@@ -34,8 +35,8 @@ export class RemoteResponders implements Handler {
   readonly close: () => void;
   readonly #dependencies: Dependencies;
   readonly #source: Source;
-  /** When requests arrived, by their reply subject, oldest first. */
-  readonly #arrivedMs = new Map<string, number>();
+  /** When requests arrived, by their reply subject. */
+  readonly #arrivedMs = new Cache<string, number>(MAX_OPEN_REQUESTS);
 
   constructor(account: AccountSubjects, dependencies: Dependencies) {
     this.#dependencies = dependencies;
@@ -48,7 +49,6 @@ export class RemoteResponders implements Handler {
   arrived({ replyBuffer, replyStart, replyEnd }: Message): void {
     const reply = replyBuffer.toString('latin1', replyStart, replyEnd);
     if (!reply.endsWith(MEASURED_SUFFIX) || !reply.startsWith(REPLY_PREFIX)) return;
-    if (this.#arrivedMs.size >= MAX_OPEN_REQUESTS) this.#arrivedMs.delete(this.#arrivedMs.keys().next().value!);
     this.#arrivedMs.set(reply, this.#dependencies.runtime.monotonicMs());
   }
 

@@ -5,7 +5,7 @@
  * denied subject inside an allowed wildcard does not forbid the subscription; its messages are left out at delivery.
  */
 import { byteString } from '../../base/byte-string.ts';
-import { SubjectTree, treeOf } from '../../base/matching/subject-tree.ts';
+import { type SubjectTrie, trieOf, trieOfLists } from '../../base/matching/subject-trie.ts';
 import type { PermissionOptions, SubjectRules } from '../../config/index.ts';
 import { subjectMatches } from '../../protocol/index.ts';
 import type { Permissions } from './connection-auth.ts';
@@ -39,17 +39,17 @@ export class UserPermissions implements Permissions {
 
 /** The compiled rules for publishing or for subscribing. */
 class Direction {
-  readonly #allow: SubjectTree<true> | undefined;
-  readonly #deny: SubjectTree<true>;
+  readonly #allow: SubjectTrie<true> | undefined;
+  readonly #deny: SubjectTrie<true>;
   /** The queue names of the rules that have one, by their subjects. */
-  readonly #allowedQueues: SubjectTree<string>;
-  readonly #deniedQueues: SubjectTree<string>;
+  readonly #allowedQueues: SubjectTrie<string[]>;
+  readonly #deniedQueues: SubjectTrie<string[]>;
 
   constructor({ allow, deny }: SubjectRules) {
     const allowed = allow?.map(parseRule) ?? [];
     const denied = deny.map(parseRule);
-    this.#allow = allow && treeOf(subjectsOf(allowed));
-    this.#deny = treeOf(subjectsOf(denied));
+    this.#allow = allow && trieOf(subjectsOf(allowed));
+    this.#deny = trieOf(subjectsOf(denied));
     this.#allowedQueues = queueRulesOf(allowed);
     this.#deniedQueues = queueRulesOf(denied);
   }
@@ -64,14 +64,17 @@ class Direction {
    */
   #isAllowed(subject: string, queue: string | undefined): boolean {
     if (this.#allow === undefined) return true;
-    const rules = queue === undefined ? [] : this.#allowedQueues.including(subject);
+    const rules = queue === undefined ? [] : this.#allowedQueues.including(subject).flat();
     return rules.length > 0 ? rules.some((rule) => subjectMatches(rule, queue!)) : this.#allow.covers(subject);
   }
 
   denies(subject: string, queue: string | undefined): boolean {
     if (this.#deny.covers(subject)) return true;
     if (queue === undefined) return false;
-    return this.#deniedQueues.including(subject).some((rule) => subjectMatches(rule, queue));
+    return this.#deniedQueues
+      .including(subject)
+      .flat()
+      .some((rule) => subjectMatches(rule, queue));
   }
 }
 
@@ -90,8 +93,6 @@ function subjectsOf(rules: readonly Rule[]): string[] {
   return rules.filter(({ queue }) => queue === undefined).map(({ subject }) => subject);
 }
 
-function queueRulesOf(rules: readonly Rule[]): SubjectTree<string> {
-  return new SubjectTree(
-    rules.flatMap(({ subject, queue }) => (queue === undefined ? [] : [[subject, queue] as const])),
-  );
+function queueRulesOf(rules: readonly Rule[]): SubjectTrie<string[]> {
+  return trieOfLists(rules.flatMap(({ subject, queue }) => (queue === undefined ? [] : [[subject, queue] as const])));
 }

@@ -12,6 +12,7 @@
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes, type CipherGCMTypes } from 'node:crypto';
 import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
+import { Cache } from '../../base/cache.ts';
 
 export type CipherName = 'chacha' | 'aes';
 
@@ -36,7 +37,7 @@ export class ValueCipher {
   readonly #key: Buffer;
   #sealed = 0;
   /** Keys by salt, as latin1. */
-  readonly #keys = new Map<string, Buffer>();
+  readonly #keys = new Cache<string, Buffer>(MAX_KEYS_CACHED);
 
   constructor(storeKey: Buffer, cipher: CipherName) {
     this.#storeKey = storeKey;
@@ -82,9 +83,7 @@ export class ValueCipher {
     const known = this.#keys.get(salt);
     if (known !== undefined) return known;
     const key = Buffer.from(hkdfSync('sha256', this.#storeKey, sealed.subarray(0, SALT_BYTES), KEY_PURPOSE, KEY_BYTES));
-    if (this.#keys.size >= MAX_KEYS_CACHED) this.#keys.clear();
-    this.#keys.set(salt, key);
-    return key;
+    return this.#keys.set(salt, key);
   }
 }
 

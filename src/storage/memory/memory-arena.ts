@@ -3,6 +3,7 @@
  * allocator as long as any later one lives. So values are copied into slabs that are resizable array buffers: V8 maps
  * these itself, and returns their pages as soon as they shrink. No view of a slab leaves this file.
  */
+import { Cache } from '../../base/cache.ts';
 import { type Charges, MemoryBudget } from '../../base/memory-budget.ts';
 import { cacheBytes } from '../../base/platform/memory-limit.ts';
 
@@ -39,9 +40,7 @@ export class MemoryArena {
   #open: Slab | undefined;
   #usedBytes = 0;
   #liveBytes = 0;
-  /** Oldest first. */
-  readonly #copies = new Map<ArenaValue, Buffer>();
-  #copiesBytes = 0;
+  readonly #copies = new Cache<ArenaValue, Buffer>(MAX_COPIES_BYTES, { sizeOf: (copy) => copy.length });
 
   readonly #charges: Charges;
 
@@ -62,21 +61,15 @@ export class MemoryArena {
 
   /** Returns a copy, which the caller must not change. */
   read(value: ArenaValue): Buffer {
-    let copy = this.#copies.get(value);
-    if (copy !== undefined) return copy;
-    copy = Buffer.allocUnsafeSlow(value.length);
+    const known = this.#copies.get(value);
+    if (known !== undefined) return known;
+    const copy = Buffer.allocUnsafeSlow(value.length);
     copy.set(viewOf(value));
-    for (const oldest of this.#copies.keys()) {
-      if (this.#copiesBytes + copy.length <= MAX_COPIES_BYTES) break;
-      this.#forgetCopy(oldest);
-    }
-    this.#copies.set(value, copy);
-    this.#copiesBytes += copy.length;
-    return copy;
+    return this.#copies.set(value, copy);
   }
 
   release(value: ArenaValue): void {
-    this.#forgetCopy(value);
+    this.#copies.delete(value);
     this.#leave(value.slab!, value);
   }
 
@@ -131,10 +124,6 @@ export class MemoryArena {
     if (slab === this.#open) this.#open = undefined;
     if (slab.memory.byteLength === SLAB_BYTES && this.#idle.length < MAX_IDLE_SLABS) this.#idle.push(slab.memory);
     else slab.memory.resize(0);
-  }
-
-  #forgetCopy(value: ArenaValue): void {
-    if (this.#copies.delete(value)) this.#copiesBytes -= value.length;
   }
 }
 

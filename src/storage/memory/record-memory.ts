@@ -1,7 +1,8 @@
 /** Owns the memory for records that all groups of a node share. */
+import { Cache } from '../../base/cache.ts';
 import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import { MemoryArena } from './memory-arena.ts';
-import { PackCache } from '../packs/pack-cache.ts';
+import type { PackCache } from '../packs/pack-store.ts';
 import { RecordCache } from './record-cache.ts';
 
 /** Recent records of file groups, so that consumers at the end of a stream need no disk access. */
@@ -17,6 +18,6 @@ export class RecordMemory {
   constructor({ recordBytes = RECORD_CACHE_BYTES, packBytes = PACK_CACHE_BYTES, arena = new MemoryArena() } = {}) {
     this.arena = arena;
     this.records = new RecordCache(recordBytes);
-    this.packs = new PackCache(packBytes);
+    this.packs = new Cache(packBytes, { sizeOf: ({ bytes }) => bytes });
   }
 }

@@ -2,16 +2,19 @@
  * Owns the packs of one group. Their ranges of indexes never overlap, and their keys say all that is kept in memory. So
  * the list is read from the keys, when it is first needed.
  */
+import type { Cache } from '../../base/cache.ts';
 import { lowerBound } from '../../base/lower-bound.ts';
 import type { GroupId, LogIndex } from '../format/entry.ts';
 import type { DiskBatch, KeyValueDisk } from '../key-value-disk.ts';
 import { packKey, packOfKey, packsRange, type Pack } from '../keys.ts';
 import { openValue, sealValue } from '../sealed-value.ts';
-import type { PackCache } from './pack-cache.ts';
 import { decodePack, type OpenPack } from './pack-format.ts';
 
 /** Memory of a pack in the list. */
 const LISTED_BYTES = 64;
+
+/** The packs that were read last, shared by all groups of a node. */
+export type PackCache = Cache<Pack, OpenPack>;
 
 export interface NewPack {
   readonly pack: Pack;
@@ -85,7 +88,7 @@ export class PackStore {
     this.#opening.set(pack, opening);
     try {
       const open = await opening;
-      if (open !== undefined && this.at(pack.first) === pack) this.#cache.add(pack, open);
+      if (open !== undefined && this.at(pack.first) === pack) this.#cache.set(pack, open);
       return open;
     } finally {
       this.#opening.delete(pack);
@@ -118,12 +121,12 @@ export class PackStore {
     const packs = [...this.#packs.slice(start, end), ...changed].filter((pack) => !gone.has(pack));
     this.#packs.splice(start, end - start, ...packs.sort((a, b) => a.first - b.first));
     this.#found = undefined;
-    for (const pack of removed) this.#cache.forget(pack);
+    for (const pack of removed) this.#cache.delete(pack);
   }
 
   /** Forgets all packs: the group is closed, or the state for which they were trimmed is not trustworthy. */
   void(): void {
-    for (const pack of this.#packs) this.#cache.forget(pack);
+    for (const pack of this.#packs) this.#cache.delete(pack);
     this.#packs = [];
     this.#found = undefined;
     this.#listed = Promise.resolve();

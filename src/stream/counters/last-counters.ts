@@ -3,6 +3,7 @@
  * log. Recently used values are cached.
  */
 import type { Seq } from '../../base/brand.ts';
+import { Cache } from '../../base/cache.ts';
 import { emptyStoredMessage } from '../records/block-cursor.ts';
 import { COUNTER_SOURCES_HEADER, NO_COUNTER, readCounter, type Counter } from './counter-value.ts';
 import { MessageDraft } from '../messages/message-draft.ts';
@@ -22,8 +23,8 @@ export class LastCounters {
   readonly #onReady: () => void;
   readonly #view = emptyStoredMessage();
   readonly #draft = new MessageDraft();
-  /** Cached values by subject, oldest first. */
-  readonly #remembered = new Map<string, { readonly seq: number; readonly counter: Counter }>();
+  /** By subject. */
+  readonly #remembered = new Cache<string, { readonly seq: number; readonly counter: Counter }>(MAX_REMEMBERED);
 
   constructor(options: {
     readonly read: StreamReader['read'];
@@ -55,13 +56,7 @@ export class LastCounters {
 
   /** Caches the value of a counter that was stored at `seq`. */
   remember(name: string, seq: number, counter: Counter): void {
-    this.#remembered.delete(name);
+    this.#remembered.limit = Math.min(MAX_REMEMBERED, this.#store.subjects.size + EXTRA_VALUES);
     this.#remembered.set(name, { seq, counter });
-    const most = Math.min(MAX_REMEMBERED, this.#store.subjects.size + EXTRA_VALUES);
-    if (this.#remembered.size <= most) return;
-    for (const oldest of this.#remembered.keys()) {
-      this.#remembered.delete(oldest);
-      if (this.#remembered.size <= most) return;
-    }
   }
 }

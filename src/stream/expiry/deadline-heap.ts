@@ -3,11 +3,12 @@
  * until the sweep finds it: each `push` checks two others. So the heap holds at most about twice the numbers that are
  * needed.
  */
+import { type Heap, restoreOrder } from '../../base/heap.ts';
 import { Float64Column } from '../store/columns.ts';
 
 const SWEPT_PER_ADDED = 2;
 
-export class DeadlineHeap {
+export class DeadlineHeap implements Heap {
   readonly #isWanted: (key: number) => boolean;
   readonly #deadlines = new Float64Column();
   readonly #keys = new Float64Column();
@@ -27,7 +28,8 @@ export class DeadlineHeap {
     for (let looked = 0; looked < SWEPT_PER_ADDED && this.#size > 0; looked++) this.#sweepOne();
     this.#deadlines.reserve(this.#size + 1);
     this.#keys.reserve(this.#size + 1);
-    this.#rise(this.#size++, deadline, key);
+    this.#put(this.#size++, deadline, key);
+    restoreOrder(this, this.#size - 1);
   }
 
   /** Removes the number with the earliest deadline and returns it. The heap must not be empty. */
@@ -50,38 +52,23 @@ export class DeadlineHeap {
   #removeAt(at: number): void {
     const last = --this.#size;
     if (at === last) return;
-    const deadline = this.#deadlines.get(last);
-    const key = this.#keys.get(last);
-    if (at > 0 && this.#deadlines.get((at - 1) >>> 1) > deadline) this.#rise(at, deadline, key);
-    else this.#sink(at, deadline, key);
+    this.#put(at, this.#deadlines.get(last), this.#keys.get(last));
+    restoreOrder(this, at);
   }
 
-  #rise(from: number, deadline: number, key: number): void {
-    let at = from;
-    while (at > 0) {
-      const parent = (at - 1) >>> 1;
-      if (this.#deadlines.get(parent) <= deadline) break;
-      this.#move(parent, at);
-      at = parent;
-    }
-    this.#put(at, deadline, key);
+  get size(): number {
+    return this.#size;
   }
 
-  #sink(from: number, deadline: number, key: number): void {
-    let at = from;
-    for (;;) {
-      let child = at * 2 + 1;
-      if (child >= this.#size) break;
-      if (child + 1 < this.#size && this.#deadlines.get(child + 1) < this.#deadlines.get(child)) child++;
-      if (this.#deadlines.get(child) >= deadline) break;
-      this.#move(child, at);
-      at = child;
-    }
-    this.#put(at, deadline, key);
+  deadlineAt(place: number): number {
+    return this.#deadlines.get(place);
   }
 
-  #move(from: number, to: number): void {
-    this.#put(to, this.#deadlines.get(from), this.#keys.get(from));
+  swap(place: number, other: number): void {
+    const deadline = this.#deadlines.get(place);
+    const key = this.#keys.get(place);
+    this.#put(place, this.#deadlines.get(other), this.#keys.get(other));
+    this.#put(other, deadline, key);
   }
 
   #put(at: number, deadline: number, key: number): void {

@@ -2,6 +2,7 @@
  * Owns the memory that a node uses for reading, shared by all its streams: records loaded from disk, of which the
  * oldest are evicted first, records loaded ahead of readers, and the columns of blocks.
  */
+import { Cache } from '../../base/cache.ts';
 import { cacheBytes, memoryLimitBytes } from '../../base/platform/memory-limit.ts';
 import { Turns } from '../../base/turns.ts';
 import type { LogIndex } from '../../raft/index.ts';
@@ -15,8 +16,6 @@ const MAX_BLOCK_BYTES = cacheBytes(64);
 const MAX_LOADS = Math.max(4, Math.floor(memoryLimitBytes() / 2 ** 25));
 /** Memory of the objects that describe a loaded record. For a small record these are the larger part. */
 const OVERHEAD_BYTES = 512;
-/** Share of the limit that an eviction leaves. Finding the oldest record of a set is slow, so many go at once. */
-const SHARE_KEPT = 15 / 16;
 
 type ReadLimit = 'loadedBytes' | 'aheadBytes' | 'blockBytes' | 'blockSlots';
 
@@ -40,11 +39,9 @@ export interface AheadReader {
 export class ReadBudget {
   readonly blocks: BlockCache;
   readonly loads = new Turns(MAX_LOADS);
-  readonly #maxLoadedBytes: number;
   readonly #maxAheadBytes: number;
-  /** All loaded records, oldest first. */
-  readonly #slots = new Set<KeptRecord>();
-  #loadedBytes = 0;
+  /** The loaded records of all streams. */
+  readonly #records: Cache<KeptRecord, Loaded>;
   /** When each reader last made progress, longest ago first. */
   readonly #readers = new Map<AheadReader, number>();
   #aheadBytes = 0;
@@ -52,7 +49,10 @@ export class ReadBudget {
   /** Tests choose smaller limits. */
   constructor(limits: Partial<Record<ReadLimit, number>> = {}) {
     this.blocks = new BlockCache(limits.blockBytes ?? MAX_BLOCK_BYTES, limits.blockSlots);
-    this.#maxLoadedBytes = limits.loadedBytes ?? MAX_LOADED_BYTES;
+    this.#records = new Cache(limits.loadedBytes ?? MAX_LOADED_BYTES, {
+      sizeOf: bytesOf,
+      onEvicted: ({ loaded, index }) => loaded.delete(index),
+    });
     this.#maxAheadBytes = limits.aheadBytes ?? MAX_AHEAD_BYTES;
   }
 
@@ -61,21 +61,14 @@ export class ReadBudget {
     this.forget(loaded, index);
     const slot: KeptRecord = { loaded, index, record };
     loaded.set(index, slot);
-    this.#slots.add(slot);
-    this.#loadedBytes += bytesOf(record);
-    if (this.#loadedBytes <= this.#maxLoadedBytes) return;
-    for (const oldest of this.#slots) {
-      if (this.#loadedBytes <= this.#maxLoadedBytes * SHARE_KEPT || oldest === slot) return;
-      this.forget(oldest.loaded, oldest.index);
-    }
+    this.#records.set(slot, record);
   }
 
   forget(loaded: LoadedRecords, index: LogIndex): void {
     const slot = loaded.get(index);
     if (slot === undefined) return;
     loaded.delete(index);
-    this.#slots.delete(slot);
-    this.#loadedBytes -= bytesOf(slot.record);
+    this.#records.delete(slot);
   }
 
   clear(loaded: LoadedRecords): void {

@@ -1,4 +1,5 @@
 /** Owns the time zones that this node knows, from the data of its runtime. Other nodes may have different data. */
+import { Cache } from '../../base/cache.ts';
 
 const UTC = 'UTC';
 /** Form of a time zone name, such as `Europe/Berlin`, `Etc/GMT+5` or `EST5EDT`. */
@@ -6,7 +7,7 @@ const ZONE_NAME = /^[A-Z][A-Za-z0-9+_-]+(\/[A-Z][A-Za-z0-9+_-]*)*$/;
 /** Most time zones kept in the cache. Few are in use at a time. */
 const MAX_KEPT_ZONES = 64;
 
-const formats = new Map<string, Intl.DateTimeFormat>();
+const formats = new Cache<string, Intl.DateTimeFormat>(MAX_KEPT_ZONES);
 
 /** True if `zone` has the form of a name. Doesn't depend on time zone data, so every node returns the same. */
 export function isZoneName(zone: string): boolean {
@@ -31,10 +32,7 @@ function formatOf(zone: string): Intl.DateTimeFormat | undefined {
   const kept = formats.get(zone);
   if (kept !== undefined) return kept;
   const format = makeFormat(zone);
-  if (format === undefined) return undefined;
-  if (formats.size >= MAX_KEPT_ZONES) formats.delete(formats.keys().next().value!);
-  formats.set(zone, format);
-  return format;
+  return format && formats.set(zone, format);
 }
 
 function makeFormat(zone: string): Intl.DateTimeFormat | undefined {

@@ -10,6 +10,7 @@
  * keeps its id, so that its next message costs little. Dormant subjects give way when new ones need their ids.
  */
 import { copyBytes } from '../../base/bytes/byte-writing.ts';
+import { Cache } from '../../base/cache.ts';
 import type { Sliced } from '../../base/slices.ts';
 import { hasWildcards } from '../../base/subjects.ts';
 import { IdSet } from './id-set.ts';
@@ -68,8 +69,8 @@ export class SubjectIndex implements Subjects {
       this.#forEachHeld(group, each);
     },
   });
-  /** By the subjects of the filter, least recently used first. */
-  #known: Map<string, KnownMatches> | undefined;
+  /** By the subjects of the filter. */
+  #known: Cache<string, KnownMatches> | undefined;
   #lastFilter: { readonly key: string; readonly patterns: readonly SubjectPattern[] } | undefined;
   #visits: Visit[] = [];
   #nextGeneration = 1;
@@ -231,14 +232,12 @@ export class SubjectIndex implements Subjects {
     const isCheap = this.#isCheap(filter);
     if (isLongWalk) yield;
     if (isCheap) return;
-    const known = (this.#known ??= new Map<string, KnownMatches>());
+    const known = (this.#known ??= new Cache<string, KnownMatches>(MAX_KNOWN_FILTERS));
     const key = filter.subjects.join(' ');
     const before = known.get(key);
-    known.delete(key);
     const fits = before !== undefined && before.newest.length >= this.groups.length;
     // The extra room is for subjects that are added later.
     known.set(key, fits ? before : new KnownMatches(Math.ceil(this.groups.length * 1.25)));
-    if (known.size > MAX_KNOWN_FILTERS) known.delete(known.keys().next().value!);
     let learned = 0;
     for (const ranges = this.#ranges(filter); ranges.next();) {
       if (ranges.learn() && ++learned % (SUBJECTS_PER_SLICE / IDS_PER_GROUP) === 0) yield;

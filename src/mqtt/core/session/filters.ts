@@ -1,5 +1,5 @@
 /** Owns the subscriptions of a session, and what each makes of a message that it matches. */
-import { SubjectTree } from '../../../base/matching/subject-tree.ts';
+import { trieOfLists } from '../../../base/matching/subject-trie.ts';
 import { shortHash } from '../../../base/short-hash.ts';
 import { subjectsCollide } from '../../../base/subjects.ts';
 import type { Properties, Qos } from '../codec/packets.ts';
@@ -70,8 +70,8 @@ export function storedShares(filters: readonly Filter[]): Filter[] {
 /** Returns a function that finds the filters which may match a subject, without trying each of many. */
 export function candidatesAmong(filters: readonly Filter[]): (subject: string) => readonly Filter[] {
   if (filters.length <= FEW_FILTERS) return () => filters;
-  const tree = new SubjectTree(filters.flatMap((filter) => filter.subjects.map((each) => [each, filter] as const)));
-  return (subject) => tree.including(subject);
+  const trie = trieOfLists(filters.flatMap((filter) => filter.subjects.map((each) => [each, filter] as const)));
+  return (subject) => trie.including(subject).flat();
 }
 
 /** The filters through which the session with this key gets the stored message `seq`. */

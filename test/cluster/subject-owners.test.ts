@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import { SubjectOwners } from '../../src/base/matching/subject-owners.ts';
+import { SubjectOwners } from '../../src/cluster/catalogue/subject-owners.ts';
 import { subjectsCollide } from '../../src/base/subjects.ts';
 
 const token = fc.constantFrom('a', 'b', '*', 'c');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { SubjectTree, treeOf } from '../../src/base/matching/subject-tree.ts';
+import { trieOf, trieOfLists } from '../../src/base/matching/subject-trie.ts';
 import { isSubjectSubset, SubjectMatcher, subjectsCollide } from '../../src/base/subjects.ts';
 
 const token = fc.constantFrom('a', 'b', 'é', 'a*');
@@ -11,23 +11,29 @@ const pattern = fc
   .map(([tokens, open]) => (open || tokens.length === 0 ? [...tokens, '>'] : tokens).join('.'));
 const literal = fc.array(token, { minLength: 1, maxLength: 5 }).map((tokens) => tokens.join('.'));
 
-test('a tree of patterns matches a subject exactly if one of its patterns does', () => {
+test('a trie of patterns matches a subject exactly if one of its patterns does', () => {
   fc.assert(
     fc.property(fc.array(pattern, { maxLength: 8 }), literal, (patterns, subject) => {
       const bytes = Buffer.from(`..${subject}..`);
       const one = patterns.some((each) => new SubjectMatcher([each]).matches(bytes, 2, bytes.length - 2));
-      assert.equal(treeOf(patterns).matches(subject), one, `${patterns.join(' ')}: ${subject}`);
+      assert.equal(trieOf(patterns).matches(subject), one, `${patterns.join(' ')}: ${subject}`);
     }),
     { numRuns: 3000 },
   );
 });
 
-test('a tree finds exactly the patterns that include a filter, and those that collide with it', () => {
+test('a trie finds exactly the patterns that include a filter, and those that collide with it', () => {
   fc.assert(
     fc.property(fc.array(pattern, { maxLength: 8 }), pattern, (patterns, filter) => {
-      const tree = new SubjectTree(patterns.map((each) => [each, each] as const));
-      assert.deepEqual(tree.including(filter).sort(), patterns.filter((each) => isSubjectSubset(filter, each)).sort());
-      assert.deepEqual(tree.colliding(filter).sort(), patterns.filter((each) => subjectsCollide(filter, each)).sort());
+      const trie = trieOfLists(patterns.map((each) => [each, each] as const));
+      assert.deepEqual(
+        trie.including(filter).flat().sort(),
+        patterns.filter((each) => isSubjectSubset(filter, each)).sort(),
+      );
+      assert.deepEqual(
+        trie.colliding(filter).flat().sort(),
+        patterns.filter((each) => subjectsCollide(filter, each)).sort(),
+      );
     }),
     { seed: 1, numRuns: 2000 },
   );

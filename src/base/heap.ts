@@ -1,0 +1,28 @@
+/**
+ * Owns the order of a binary heap of deadlines, with the earliest at place 0. Its user stores the items, as objects or in
+ * columns of numbers.
+ */
+
+export interface Heap {
+  readonly size: number;
+  deadlineAt(place: number): number;
+  swap(place: number, other: number): void;
+}
+
+/** Moves an item to where it belongs. Call it when the item has come to `place`, or when its deadline has changed. */
+export function restoreOrder(heap: Heap, place: number): void {
+  const deadline = heap.deadlineAt(place);
+  let at = place;
+  while (at > 0) {
+    const parent = (at - 1) >>> 1;
+    if (heap.deadlineAt(parent) <= deadline) break;
+    heap.swap(at, parent);
+    at = parent;
+  }
+  for (let child = at * 2 + 1; child < heap.size; child = at * 2 + 1) {
+    if (child + 1 < heap.size && heap.deadlineAt(child + 1) < heap.deadlineAt(child)) child++;
+    if (heap.deadlineAt(child) >= deadline) break;
+    heap.swap(at, child);
+    at = child;
+  }
+}
