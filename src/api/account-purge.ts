@@ -8,11 +8,11 @@ export const ACCOUNT_PURGE: Endpoint = {
   responseType: 'account_purge_response',
   place: 'metaLeader',
   systemOnly: true,
-  async handle({ backend, args, turns }) {
+  async handle({ backend, args, locks }) {
     const account = args[0]!;
     if (/[\\/]/.test(account)) return failure(streamFailed('account name can not contain path separators'));
     await backend.cluster.meta.writer.barrier();
-    await turns.run(account, async () => {
+    await locks.run(account, async () => {
       for (const { name } of backend.catalogue.streams(account)) {
         const { kind } = await backend.cluster.meta.writer.change({ kind: 'deleteStream', account, name });
         if (kind === 'applied') backend.advisories.streamAction(account, name, 'delete');

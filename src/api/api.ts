@@ -18,12 +18,12 @@ import { headerValue } from '../base/headers/header-block.ts';
 import { silentLogger, type Logger } from '../base/logger.ts';
 import { waitAtMost } from '../base/runtime.ts';
 import { LEADER_WAIT_MS } from '../base/time-limits.ts';
-import { Turns } from '../base/turns.ts';
+import { Semaphore } from '../base/semaphore.ts';
 import type { StreamAssignment } from '../cluster/index.ts';
 import { statusReply } from '../kv/index.ts';
 import { META_GROUP, type GroupId, type LogIndex } from '../raft/index.ts';
 import { envelope } from './answer-envelope.ts';
-import { AccountTurns } from './account-turns.ts';
+import { AccountLocks } from './account-locks.ts';
 import type { ApiBackend, ApiResponse } from './backend.ts';
 import { failure } from './call.ts';
 import type { Answer, ApiTotals, Call, Endpoint } from './call.ts';
@@ -54,15 +54,15 @@ type StreamEndpoint = Extract<Endpoint, { place: 'streamLeader' }>;
 export class Api {
   readonly #backend: ApiBackend;
   readonly #logger: Logger;
-  readonly #turns: AccountTurns;
-  readonly #growth: Turns;
+  readonly #locks: AccountLocks;
+  readonly #growth: Semaphore;
   readonly #totals = new Map<string, ApiTotals>();
 
   constructor(backend: ApiBackend, logger: Logger = silentLogger) {
     this.#backend = backend;
     this.#logger = logger;
-    this.#turns = new AccountTurns(backend.runtime);
-    this.#growth = new Turns(backend.memory.budget.limitBytes * GROWTH_AT_ONCE);
+    this.#locks = new AccountLocks(backend.runtime);
+    this.#growth = new Semaphore(backend.memory.budget.limitBytes * GROWTH_AT_ONCE);
   }
 
   /**
@@ -176,7 +176,7 @@ export class Api {
     const { endpoint, args } = request;
     if (endpoint.systemOnly === true && request.account !== this.#backend.systemAccount) return NONE;
     const totals = this.#totalsOf(request.account);
-    const call: Call = { backend: this.#backend, request, account: request.account, args, totals, turns: this.#turns };
+    const call: Call = { backend: this.#backend, request, account: request.account, args, totals, locks: this.#locks };
     if (endpoint.place === 'anyReplica') return this.#handleOnReplica(endpoint, call);
 
     totals.inflight++;
@@ -247,7 +247,7 @@ export class Api {
     const settling =
       endpoint.sees && this.#backend.replicas.localStream(call.account, name)?.consumers.term?.settled(endpoint.sees);
     if (settling !== undefined) await settling;
-    const answer = await this.#inGrowthTurn(endpoint.keptBytes?.(call), () =>
+    const answer = await this.#limitGrowth(endpoint.keptBytes?.(call), () =>
       this.#answerAsLeader(endpoint, call, assignment),
     );
     if (answer !== undefined) return answer;
@@ -259,7 +259,7 @@ export class Api {
   }
 
   /** A call that has waited for longer than its client is refused: it could undo what the client has done since. */
-  #inGrowthTurn(bytes: number | undefined, answer: () => Promise<Answer | undefined>): Promise<Answer | undefined> {
+  #limitGrowth(bytes: number | undefined, answer: () => Promise<Answer | undefined>): Promise<Answer | undefined> {
     if (bytes === undefined) return answer();
     const { runtime, memory } = this.#backend;
     const latestMs = runtime.monotonicMs() + LEADER_WAIT_MS;

@@ -4,7 +4,7 @@ import type { ApiError } from '../base/api-errors.ts';
 import { invalidJson } from '../base/api-errors.ts';
 import type { StreamAssignment } from '../cluster/index.ts';
 import type { ConsumerWork } from '../consumer/index.ts';
-import type { AccountTurns } from './account-turns.ts';
+import type { AccountLocks } from './account-locks.ts';
 import type { ApiBackend, ApiRequest, ApiResponse, ApiStream, StreamProgress } from './backend.ts';
 import type { LongJson } from './long-json.ts';
 
@@ -77,7 +77,7 @@ export interface Call {
   readonly args: readonly string[];
   readonly totals: ApiTotals;
   /** Runs changes of an account's streams in order. */
-  readonly turns: AccountTurns;
+  readonly locks: AccountLocks;
 }
 
 /** A call on the stream's leader, which is ready. */

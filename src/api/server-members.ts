@@ -61,7 +61,7 @@ export const SERVER_EVACUATE = serverCall('SERVER.EVACUATE', 'meta_server_evacua
  * Moves all streams away from the server, one after the other and in order with other changes of their accounts. A
  * stream stays if no other server has room for it.
  */
-async function evacuate({ backend, turns }: Call, server: NodeId): Promise<void> {
+async function evacuate({ backend, locks }: Call, server: NodeId): Promise<void> {
   const { catalogue } = backend;
   for (const account of catalogue.accounts()) {
     for (const { name } of catalogue.streams(account)) {
@@ -70,7 +70,7 @@ async function evacuate({ backend, turns }: Call, server: NodeId): Promise<void>
         if (assignment?.members.includes(server) === true) await replaceMember(backend, assignment, server);
       };
       // There is a new meta leader. The operator can see what is left, and repeat the call.
-      await turns.run(account, move).catch(() => undefined);
+      await locks.run(account, move).catch(() => undefined);
     }
   }
 }

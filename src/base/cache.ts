@@ -29,6 +29,11 @@ export class Cache<K, V> {
     this.#options = options;
   }
 
+  /** In the unit of the limit. */
+  get size(): number {
+    return this.#size;
+  }
+
   get(key: K): V | undefined {
     return this.#entries.get(key);
   }

@@ -30,6 +30,14 @@ export class Fifo<T> {
     items.splice(at, 0, item);
   }
 
+  /** Returns false if `item` is not there. This takes linear time. */
+  remove(item: T): boolean {
+    const at = this.#items?.indexOf(item, this.#head) ?? -1;
+    if (at === this.#head) this.shift();
+    else if (at >= 0) this.#items!.splice(at, 1);
+    return at >= 0;
+  }
+
   /** Removes and returns the first item. */
   shift(): T | undefined {
     const items = this.#items;

@@ -31,15 +31,6 @@ export interface Runtime {
   random(): number;
 }
 
-/**
- * Resolves after other work had its turn. Await it regularly in long tasks, so that they don't block the event loop.
- */
-export function yieldToEventLoop(runtime: Runtime): Promise<void> {
-  return new Promise((resolve) => {
-    runtime.defer(resolve);
-  });
-}
-
 /** Settles like `work`, but resolves after `limitMs` if that is earlier. */
 export function waitAtMost(runtime: Runtime, limitMs: number, work: Promise<void>): Promise<void> {
   return new Promise((resolve, reject) => {

@@ -1,15 +1,21 @@
 /**
- * Owns long work that must not hold the event loop. Such work is a generator that yields after each slice of about a
- * millisecond. All work of a node shares one queue, so many long requests together take one slice per turn.
+ * Owns long work that must not hold the event loop. Such work runs in slices of a few milliseconds at most. All work of a
+ * node shares one queue, so many long tasks together take one slice per turn.
+ *
+ * An async function awaits `nextSlice` between two slices. Work that some callers need at once is a generator instead,
+ * which yields there. Work whose items vary in cost asks a `SliceClock` when to pause.
  */
 import type { Runtime } from './runtime.ts';
+import { SLICE_MS } from './time-limits.ts';
 
 export type Sliced<T> = Generator<undefined, T, undefined>;
 
-const queues = new WeakMap<Runtime, (() => void)[]>();
+type SliceRuntime = Pick<Runtime, 'defer' | 'monotonicMs'>;
+
+const queues = new WeakMap<SliceRuntime, (() => void)[]>();
 
 /** Runs the first slice at once, and the others in later turns of the event loop. */
-export async function runInSlices<T>(work: Sliced<T>, runtime: Runtime): Promise<T> {
+export async function runInSlices<T>(work: Sliced<T>, runtime: SliceRuntime): Promise<T> {
   for (let step = work.next(); ; step = work.next()) {
     if (step.done === true) return step.value;
     await nextSlice(runtime);
@@ -22,7 +28,7 @@ export function runAtOnce<T>(work: Sliced<T>): T {
 }
 
 /** Resolves in a later turn of the event loop, in which no other slice runs. */
-export function nextSlice(runtime: Runtime): Promise<void> {
+export function nextSlice(runtime: SliceRuntime): Promise<void> {
   return new Promise((resolve) => {
     const queue = queues.get(runtime);
     if (queue !== undefined) queue.push(resolve);
@@ -30,7 +36,27 @@ export function nextSlice(runtime: Runtime): Promise<void> {
   });
 }
 
-function serve(runtime: Runtime, queue: (() => void)[]): void {
+/** Ends slices by time, where no count of items would do. */
+export class SliceClock {
+  readonly #runtime: SliceRuntime;
+  #endMs: number;
+
+  constructor(runtime: SliceRuntime) {
+    this.#runtime = runtime;
+    this.#endMs = runtime.monotonicMs() + SLICE_MS;
+  }
+
+  isOver(): boolean {
+    return this.#runtime.monotonicMs() > this.#endMs;
+  }
+
+  async next(): Promise<void> {
+    await nextSlice(this.#runtime);
+    this.#endMs = this.#runtime.monotonicMs() + SLICE_MS;
+  }
+}
+
+function serve(runtime: SliceRuntime, queue: (() => void)[]): void {
   queues.set(runtime, queue);
   runtime.defer(() => {
     queue.shift()?.();

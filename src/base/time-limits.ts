@@ -46,6 +46,8 @@ export const LOG_PERIOD_MS = 5 * SECOND_MS;
 
 // The machine
 
+/** Longest time for which a slice of long work holds the event loop. */
+export const SLICE_MS = 5;
 /** A smaller change of the system clock is no step: it may come from reading two clocks one after the other. */
 export const MIN_CLOCK_STEP_MS = SECOND_MS;
 /** Time limit for asking the system how much space is free. */

@@ -23,7 +23,7 @@ import type { Registration } from './registration.ts';
 import { archiveConsumer, restoreOperation, withoutMissing } from './state/archived-state.ts';
 import { encodeOperation, type ConsumerAction, type ConsumerOperation } from './state/operations.ts';
 import { ReplicatedClock } from './state/replicated-clock.ts';
-import { TurnsByName } from './turns-by-name.ts';
+import { NamedLocks } from '../base/named-locks.ts';
 import type {
   ArchivedConsumer,
   ConsumerConfig,
@@ -75,7 +75,7 @@ class StreamConsumers implements ConsumerSet {
    * Creations of the same consumer are proposed one after another: each must see whether the previous one found a
    * subscriber.
    */
-  readonly #creations = new TurnsByName();
+  readonly #creations = new NamedLocks();
   readonly #arriving = new ArrivingConsumers();
   readonly #ackTokens: AckTokens = { attempts: 0, seq: 0, consumerSeq: 0, timeUs: 0 };
 
@@ -118,7 +118,7 @@ class StreamConsumers implements ConsumerSet {
     const preparing = this.#host.prepareFilter(subjectFilter(config.filterSubjects));
     if (preparing !== undefined) await preparing;
     if (config.direct) return { ok: true, value: this.#leading().createDirect(config) };
-    return this.#creations.take(config.name, () => this.#createReplicated(config, action, sentTimes));
+    return this.#creations.run(config.name, () => this.#createReplicated(config, action, sentTimes));
   }
 
   async #createReplicated(

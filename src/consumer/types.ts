@@ -45,7 +45,7 @@ export interface OrderSettings {
   readonly by: OrderKey;
   /** Most messages that may wait for their key while later messages are delivered. */
   readonly window: number;
-  /** So many messages of a key may be out at once, and keys take turns. Without it: one, in stream order. */
+  /** So many messages of a key may be out at once, and keys alternate. Without it: one, in stream order. */
   readonly maxPerKey?: number;
 }
 

@@ -3,9 +3,10 @@
  * many subjects.
  */
 import type { MemoryBudget } from '../base/memory-budget.ts';
-import { yieldToEventLoop, type Runtime } from '../base/runtime.ts';
+import type { Runtime } from '../base/runtime.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { replyRun } from '../base/reply-run.ts';
+import { nextSlice } from '../base/slices.ts';
 import {
   emptyStoredMessage,
   requestedFilter,
@@ -23,8 +24,8 @@ const MAX_SUBJECTS = 1024;
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 /** A node with little memory makes responses so small that it can prepare this many at once. */
 const RESPONSES_AT_ONCE = 4;
-/** Messages read before other work gets its turn. */
-const MESSAGES_PER_TURN = 1024;
+/** Messages that are read before other work can run. */
+const MESSAGES_PER_SLICE = 1024;
 
 /** A request as the client sent it. Missing fields are 0, empty or undefined. */
 export interface DirectGetRequest extends MessageSelector {
@@ -254,7 +255,7 @@ async function lastSeqsUpTo(
 class Reading {
   readonly #cursor: StreamCursor;
   readonly #runtime: Runtime;
-  #sinceTurn = 0;
+  #readInSlice = 0;
   /** Resolves when the last step can be repeated. */
   #ready: Promise<void> | undefined;
   #wake: () => void = () => undefined;
@@ -283,12 +284,12 @@ class Reading {
 
   /**
    * Reads the next message. `later`: call again after `again()`, which resolves when the message was loaded from disk,
-   * or when other work had its turn.
+   * or when other work has run.
    */
   step(): 'message' | 'end' | 'later' {
-    if (++this.#sinceTurn >= MESSAGES_PER_TURN) {
-      this.#sinceTurn = 0;
-      this.#ready = yieldToEventLoop(this.#runtime);
+    if (++this.#readInSlice >= MESSAGES_PER_SLICE) {
+      this.#readInSlice = 0;
+      this.#ready = nextSlice(this.#runtime);
       return 'later';
     }
     for (;;) {

@@ -6,6 +6,7 @@ import { close, fstat, fstatSync, open, writeFile, writeFileSync } from 'node:fs
 import { readdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { Semaphore } from '../base/semaphore.ts';
 import { blockUntil, LineQueue } from './line-queue.ts';
 import type { LogLine, LogSink, SinkFallback } from './log-line.ts';
 
@@ -23,8 +24,8 @@ export class LogFile implements LogSink {
   readonly #queue: LineQueue;
   readonly #fallback: SinkFallback;
   #descriptor: number;
-  /** The last of the operations on the file, which run one at a time. Never rejects. */
-  #lastStep: Promise<unknown> = Promise.resolve();
+  /** The operations on the file run one at a time. */
+  readonly #steps = new Semaphore(1);
   #isWriteDue = false;
   /** The write that a thread of the pool has been given. */
   #inFlight: { readonly lines: readonly LogLine[]; readonly sizeBefore: number } | undefined;
@@ -41,11 +42,11 @@ export class LogFile implements LogSink {
   write(line: LogLine): void {
     if (this.#isClosed || !this.#queue.add(line) || this.#isWriteDue) return;
     this.#isWriteDue = true;
-    void this.#inTurn(() => this.#writeQueued());
+    this.#enqueue(() => this.#writeQueued());
   }
 
   reopen(): Promise<void> {
-    return this.#inTurn(() => this.#openAgain());
+    return this.#steps.run(() => this.#openAgain());
   }
 
   flush(): void {
@@ -68,17 +69,15 @@ export class LogFile implements LogSink {
   close(): void {
     if (this.#isClosed || this.#file.path === undefined) return;
     this.#isClosed = true;
-    void this.#inTurn(() => promisify(close)(this.#descriptor));
+    this.#enqueue(() => promisify(close)(this.#descriptor));
   }
 
-  /** Runs `step` after the earlier ones. Callers may ignore its failure. */
-  #inTurn(step: () => Promise<void>): Promise<void> {
-    const result = this.#lastStep.then(step);
-    this.#lastStep = result.catch(() => undefined);
-    return result;
+  /** Runs `step` after the earlier ones, and ignores its failure. */
+  #enqueue(step: () => Promise<void>): void {
+    this.#steps.run(step).catch(() => undefined);
   }
 
-  /** Writes the lines that are queued now. Later ones get a step of their own, so that a reopen has its turn. */
+  /** Writes the lines that are queued now. Later ones get a step of their own, so that a reopen is not held up. */
   async #writeQueued(): Promise<void> {
     const limitBytes = this.#file.sizeLimitBytes || Infinity;
     let roomBytes: number;

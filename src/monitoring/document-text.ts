@@ -2,8 +2,7 @@
  * Owns converting monitoring documents to JSON text without holding the event loop. A list that may be long is a
  * `LazyList`, whose items are described and converted a few at a time.
  */
-import type { Runtime } from '../base/runtime.ts';
-import { Slice } from './slice.ts';
+import { SliceClock } from '../base/slices.ts';
 import type { MonitoringSources } from './sources.ts';
 
 /** Longest document that a node under memory pressure writes, in characters. */
@@ -42,12 +41,11 @@ export const TOO_LONG = 'the server is short of memory, and the answer would be 
 export async function documentText(
   value: unknown,
   indent: number,
-  sources: Pick<MonitoringSources, 'readiness'>,
-  runtime?: Runtime,
+  sources: Pick<MonitoringSources, 'readiness' | 'runtime'>,
 ): Promise<string | undefined> {
   const { memoryPressure = 'normal' } = sources.readiness();
   const maxChars = memoryPressure === 'normal' ? Infinity : MAX_CHARS_UNDER_PRESSURE;
-  const slice = new Slice(runtime);
+  const slice = new SliceClock(sources.runtime);
   const written: string[] = [];
   let recent: string[] = [];
   let chars = 0;

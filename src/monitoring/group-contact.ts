@@ -1,4 +1,5 @@
 /** Owns whether this node can reach a group's leader and majority, and whether its replica is healthy. */
+import { isMajority } from '../base/majority.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { GroupStatus } from '../raft/index.ts';
 
@@ -17,8 +18,7 @@ export function contactProblem(
   if (leader === undefined) return 'no leader';
   if (!cluster.isUp(leader)) return `its leader ${leader} is offline`;
   if (leader !== cluster.node) return undefined;
-  const online = voters.filter((voter) => cluster.isUp(voter)).length;
-  return online * 2 > voters.length ? undefined : 'most of its replicas are offline';
+  return isMajority(voters, (voter) => cluster.isUp(voter)) ? undefined : 'most of its replicas are offline';
 }
 
 /** Adds what `Rescue.advice` has to say about a problem. */

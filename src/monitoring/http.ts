@@ -4,12 +4,12 @@ import type { Socket } from 'node:net';
 import { listenOn } from '../base/platform/listen-host.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
+import { SliceClock } from '../base/slices.ts';
 import { Strangers } from '../base/strangers.ts';
 import { LISTENERS } from '../config/index.ts';
 import type { TlsHandshakes } from '../server/index.ts';
 import type { ConsoleEntry } from './console-entry.ts';
 import { NOT_FOUND, type EndpointAnswer, type MonitoringEndpoints } from './endpoints.ts';
-import { Slice } from './slice.ts';
 import { KEEP_ALIVE_MS } from './time-limits.ts';
 
 /** Limit for the body of a request. Only the console reads bodies. */
@@ -36,6 +36,7 @@ export class MonitoringServer {
   readonly #console: ConsoleEntry | undefined;
   readonly #started: Promise<void> | undefined;
   readonly #logger: Logger;
+  readonly #runtime: Runtime;
   readonly #server: Server;
   /** Connections between requests, and those that are being answered. Idle ones never evict one that is served. */
   readonly #idle: Strangers;
@@ -53,6 +54,7 @@ export class MonitoringServer {
     this.#basePath = basePath;
     this.#console = console;
     this.#logger = parts.logger;
+    this.#runtime = parts.runtime;
     const { strangers } = LISTENERS.monitoring;
     this.#idle = new Strangers('monitoring', { ...strangers, limitMs: terms.requestTimeoutMs }, parts);
     this.#served = new Strangers('monitoring', strangers, parts);
@@ -108,7 +110,7 @@ export class MonitoringServer {
       }
       const local = this.#withoutBase(path);
       const answer = local === undefined ? undefined : await this.#answer(local, search, request);
-      await send(response, answer ?? NOT_FOUND, request.method === 'HEAD');
+      await send(response, answer ?? NOT_FOUND, request.method === 'HEAD', this.#runtime);
     } catch (error) {
       this.#logger.error({ path, error }, 'monitoring request failed');
       response.writeHead(500).end();
@@ -194,8 +196,9 @@ async function send(
   response: ServerResponse,
   { status, contentType, body, headers }: EndpointAnswer,
   headOnly: boolean,
+  runtime: Runtime,
 ): Promise<void> {
-  const parts = await encodeInSlices(body);
+  const parts = await encodeInSlices(body, runtime);
   response.writeHead(status, {
     'Content-Type': contentType,
     'Content-Length': parts.reduce((sum, { length }) => sum + length, 0),
@@ -206,9 +209,9 @@ async function send(
 }
 
 /** A document with thousands of consumers has tens of megabytes. */
-async function encodeInSlices(text: string): Promise<Buffer[]> {
+async function encodeInSlices(text: string, runtime: Runtime): Promise<Buffer[]> {
   const parts: Buffer[] = [];
-  const slice = new Slice();
+  const slice = new SliceClock(runtime);
   for (let start = 0, end: number; start < text.length; start = end) {
     if (slice.isOver()) await slice.next();
     end = start + CHARS_PER_PART;

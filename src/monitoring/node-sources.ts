@@ -41,6 +41,7 @@ export function createMonitoringSources(parts: MonitoredParts): MonitoringSource
     identity: parts.identity,
     options: parts.options,
     configLoadedUs: parts.configLoadedUs,
+    runtime,
     nowUs: () => runtime.wallUs(),
     listeners: () => ({
       port: parts.port,

@@ -2,6 +2,7 @@
  * Owns the interface through which monitoring reads the state of the server. Everything is read on request, so it costs
  * nothing between requests.
  */
+import type { Runtime } from '../base/runtime.ts';
 import type { TrafficCounters } from '../server/index.ts';
 import type { AccountOptions, ServerOptions, ListenerName } from '../config/index.ts';
 import type { Logger } from '../base/logger.ts';
@@ -17,6 +18,7 @@ export interface MonitoringSources {
   options(): ServerOptions;
   /** When these options were loaded. All times here are in microseconds since 1970. */
   configLoadedUs(): number;
+  readonly runtime: Runtime;
   nowUs(): number;
   /** Returns the ports of the listeners. */
   listeners(): Listeners;

@@ -22,7 +22,7 @@ export const MIN_RATE_INTERVAL_MS = 5_000;
 /** Interval of the samples for the console's charts. */
 export const SAMPLE_INTERVAL_MS = 5_000;
 export const MAX_SAMPLE_PAUSE_MS = 30_000;
-/** A series keeps its place against others for so long after its last activity, so that busy ones don't take turns. */
+/** A series keeps its place against others for so long after its last activity, so that busy ones don't alternate. */
 export const SERIES_PROTECTED_US = 60e6;
 /** The second measurement comes soon, because the first one shares the link with all that a new link carries. */
 export const FIRST_ROUND_TRIP_DELAY_MS = 1_000;

@@ -32,9 +32,3 @@ export function maxExpiryMs(context: BrokerContext): number {
   const { maxSessionExpiryMs, consumerInactiveThresholdMs = Infinity } = context.options();
   return Math.min(maxSessionExpiryMs, consumerInactiveThresholdMs);
 }
-
-export function delay({ runtime }: Pick<BrokerContext, 'runtime'>, delayMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    runtime.after(delayMs, resolve);
-  });
-}

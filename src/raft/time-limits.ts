@@ -40,6 +40,7 @@ export const REPAIR_PAUSE_MS = NODE_ANSWER_MS;
 
 /** Applying entries stops after this time per turn, so that sockets get their share. */
 export const APPLY_BUDGET_MS = 4;
+/** Time between two steps of all surveys of a node. A step takes a few milliseconds. */
 export const SURVEY_GAP_MS = 50;
 /** A round waits this long for further erasures. */
 export const ERASE_GATHERING_MS = 100;

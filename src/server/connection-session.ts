@@ -229,7 +229,7 @@ export class ClientSession implements OperationHandler {
       }
       this.subscriptions.add({ subject, queue, sid });
       this.#context.router.lateReplies?.interestChanged();
-      // When thousands of clients come back from another node, Raft and other clients must get their turns.
+      // When thousands of clients come back from another node, Raft and other clients must still be served.
       if (this.#gate.account.hasManyChanges) {
         this.#connection.pause();
         this.#connection.resume();

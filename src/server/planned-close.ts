@@ -8,7 +8,7 @@
  *
  * A server without other nodes skips step 3, and refuses new clients from the beginning.
  */
-import type { Runtime } from '../base/runtime.ts';
+import { pause, type Runtime } from '../base/runtime.ts';
 import type { SubjectRouter } from '../router/index.ts';
 import type { ForeignClient } from './client.ts';
 import { ClientConnection } from './connection.ts';
@@ -86,13 +86,13 @@ export class PlannedClose {
     this.begin();
     this.#clients.broadcastInfo();
     if (connections.size === 0) return;
-    await this.#pause(graceMs);
+    await pause(this.#runtime, graceMs);
     const gapMs = Math.min((durationMs - graceMs) / Math.max(1, connections.size), MAX_GAP_MS);
     const closed: Promise<void>[] = [];
     for (const connection of [...connections.values()]) {
       closed.push(this.#close(connection));
       // The random part keeps clients from reconnecting in step.
-      if (connections.size > 0) await this.#pause((gapMs * (1 + this.#runtime.random())) / 2);
+      if (connections.size > 0) await pause(this.#runtime, (gapMs * (1 + this.#runtime.random())) / 2);
     }
     await Promise.all(closed);
     if (this.#sendsOn) await this.#returnsOver();
@@ -163,8 +163,8 @@ export class PlannedClose {
     connection.watchQuestions({ isNew: true });
     const untilMs = runtime.monotonicMs() + LOGIN_MS;
     while (!connection.closed && !connection.greeted && runtime.monotonicMs() < untilMs)
-      await this.#pause(CLOSE_POLL_MS);
-    await this.#pause(SETTLING_MS);
+      await pause(this.#runtime, CLOSE_POLL_MS);
+    await pause(this.#runtime, SETTLING_MS);
     await this.#closeOnceAnswered(connection, { isAlone: false, servingMs: 0 });
   }
 
@@ -174,7 +174,7 @@ export class PlannedClose {
     const untilMs = runtime.monotonicMs() + MAX_RETURNS_MS;
     let lastSeenMs = runtime.monotonicMs();
     while (runtime.monotonicMs() < Math.min(untilMs, lastSeenMs + RETURN_MS)) {
-      await this.#pause(CLOSE_POLL_MS);
+      await pause(this.#runtime, CLOSE_POLL_MS);
       if (this.#clients.connections.size > 0) lastSeenMs = runtime.monotonicMs();
     }
   }
@@ -189,9 +189,5 @@ export class PlannedClose {
     this.#runtime.after(delayMs, () => {
       this.#runtime.defer(task);
     });
-  }
-
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => void this.#runtime.after(delayMs, resolve));
   }
 }

@@ -1,7 +1,7 @@
 /** Owns reads of a stream on this node: they see the state that its replica has applied. */
 import type { Seq, TimestampUs } from '../base/brand.ts';
-import { yieldToEventLoop, type Runtime } from '../base/runtime.ts';
-import { runInSlices } from '../base/slices.ts';
+import type { Runtime } from '../base/runtime.ts';
+import { nextSlice, runInSlices } from '../base/slices.ts';
 import type { GroupHandle, GroupStatus, LogIndex } from '../raft/index.ts';
 import { BlockCursor, type CursorSource } from './records/block-cursor.ts';
 import type { RecordLoader } from './records/record-loader.ts';
@@ -120,7 +120,7 @@ export abstract class StreamReads implements StreamReader, CursorSource {
 
   nextSeqOf(filter: SubjectFilter, from: Seq): Promise<Seq> {
     const current = (): MessageStore => this.store;
-    return nextSeqOf(current, filter, from, () => yieldToEventLoop(this.runtime)) as Promise<Seq>;
+    return nextSeqOf(current, filter, from, () => nextSlice(this.runtime)) as Promise<Seq>;
   }
 
   allLastSeqs(filter: SubjectFilter | undefined): SeqList {

@@ -4,7 +4,8 @@
  */
 import type { Seq } from '../base/brand.ts';
 import { InvariantError } from '../base/errors.ts';
-import { yieldToEventLoop, type Runtime } from '../base/runtime.ts';
+import type { Runtime } from '../base/runtime.ts';
+import { nextSlice } from '../base/slices.ts';
 import type { Entry, GroupHandle, LogIndex } from '../raft/index.ts';
 import { BatchApplier } from './entries/batch-applier.ts';
 import { StreamPages } from './stream-pages.ts';
@@ -146,7 +147,7 @@ export class StreamReplica {
     readonly pages: AsyncIterable<readonly [Buffer, Buffer]>;
   }): Promise<readonly (readonly [Buffer, Buffer])[]> {
     this.state.appliedIndex = checkpoint.appliedIndex;
-    const consumerPages = await this.pages.restore(checkpoint.pages, () => yieldToEventLoop(this.#runtime));
+    const consumerPages = await this.pages.restore(checkpoint.pages, () => nextSlice(this.#runtime));
     this.persistent.replaced();
     this.records.restored();
     return consumerPages;

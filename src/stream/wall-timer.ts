@@ -30,7 +30,7 @@ export class WallTimer {
     if (this.#runtime.monotonicMs() + delayMs < this.#goesOffMs) this.#arm(dueUs, delayMs);
   }
 
-  /** Makes the timer fire as soon as other work had its turn. */
+  /** Makes the timer fire as soon as other work has run. */
   setAtOnce(): void {
     this.#arm(0, 0);
   }

@@ -21,7 +21,7 @@
  *     refuse inbox           from now on, messages to `inbox` reach no client
  *     flow                   answers the last flow-control request
  *
- * Events: `inbox <- …` is something sent to a client. `asks for a turn`, `record within` and `wake at` are what the
+ * Events: `inbox <- …` is something sent to a client. `asks to deliver`, `record within` and `wake at` are what the
  * core wants from its host. `recorded` lists the steps as they stand in the log.
  */
 import assert from 'node:assert/strict';
@@ -134,7 +134,7 @@ export class ConsumerScript implements ScriptRun {
       terminationsHeard: () => true,
     };
     const onReady = (): void => {
-      this.#effects.turn = true;
+      this.#effects.mayDeliver = true;
     };
     // `leave` and `return` call `interestChanged` themselves.
     const host = { effects: this.#effects, onReady, onInterestChange: () => undefined };
@@ -292,8 +292,8 @@ export class ConsumerScript implements ScriptRun {
 
   #turn(core: ConsumerCore): void {
     const { dispatcher } = core;
-    this.#effects.turn = false;
-    dispatcher.beginTurn();
+    this.#effects.mayDeliver = false;
+    dispatcher.beginSlice();
     while (dispatcher.nextRecorded()) dispatcher.sentRecorded(this.#deliver(dispatcher.delivery));
     for (let count = 0; count < TURN_MESSAGES; count++) {
       const step = dispatcher.next();
@@ -347,8 +347,8 @@ export class ConsumerScript implements ScriptRun {
     this.#reportOut();
     if (effects.recordWithinMs !== Infinity) this.#events.push(`record within ${effects.recordWithinMs} ms`);
     effects.recordWithinMs = Infinity;
-    if (effects.turn) this.#events.push('asks for a turn');
-    effects.turn = false;
+    if (effects.mayDeliver) this.#events.push('asks to deliver');
+    effects.mayDeliver = false;
     if (effects.deadLetters) this.#events.push('offers dead messages');
     effects.deadLetters = false;
     if (effects.unused) this.#events.push('unused');

@@ -82,7 +82,7 @@ class Bench {
       backend: {},
       captures: { settled: () => undefined },
       consumers: { sent: () => undefined },
-      turns: { run: (_receiver: object, _bytes: number, ask: (isLate: boolean) => unknown) => ask(false) },
+      answerQueue: { run: (_receiver: object, _bytes: number, ask: (isLate: boolean) => unknown) => ask(false) },
       advisories: { apiCall: () => undefined },
     };
     this.#gateway = new ApiGateway(parts as unknown as Options);

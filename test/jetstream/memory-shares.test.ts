@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { decodeRequest, int, list, subjectText } from '../../src/base/api-decoder.ts';
 import { MemoryBudget } from '../../src/base/memory-budget.ts';
 import { pageOf } from '../../src/api/call.ts';
-import { AnswerTurns } from '../../src/jetstream/requests/answer-turns.ts';
+import { AnswerQueue } from '../../src/jetstream/requests/answer-queue.ts';
 import { SenderQuota } from '../../src/jetstream/sender-quota.ts';
 import type { Publisher } from '../../src/router/types.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
@@ -50,16 +50,16 @@ test('the largest sender is paused first, then all, and only then are messages r
   assert.deepEqual([flood.pauses, late.pauses], [0, 0]);
 });
 
-test('answers are prepared a few at a time, clients take turns, and one that does not read is passed over', async () => {
+test('answers are prepared a few at a time, clients are served round-robin, and one that does not read is passed over', async () => {
   const runtime = new ManualRuntime();
   const share = new MemoryBudget(256 * MIB).shares.answers;
-  const turns = new AnswerTurns(share, runtime);
+  const answerQueue = new AnswerQueue(share, runtime);
   const started: string[] = [];
   const finishers: (() => void)[] = [];
   let isDeaf = true;
   for (const key of ['deaf', 'a', 'a', 'a', 'a', 'b']) {
     const receiver = { key, mustWait: () => key === 'deaf' && isDeaf };
-    void turns.run(receiver, 6 * MIB, () => {
+    void answerQueue.run(receiver, 6 * MIB, () => {
       started.push(key);
       return new Promise<void>((resolve) => finishers.push(resolve));
     });

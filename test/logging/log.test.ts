@@ -195,7 +195,7 @@ test('lines that a file refuses go to stderr, with one warning', async () => {
 test('a fatal line follows all earlier ones, though the process ends at once', () => {
   const directory = temporaryDirectory('log');
   const program = `
-    import { createLogger } from '../node/src/server/logging/log.ts';
+    import { createLogger } from './src/logging/log.ts';
     const { logger } = createLogger({ ...${JSON.stringify(OPTIONS)}, time: false });
     for (let line = 0; line < 2000; line++) {
       logger.info({ line, text: 'x'.repeat(1000) }, 'flood');

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemoryPressure } from '../../src/base/memory-pressure.ts';
+import { SystemRuntime } from '../../src/base/runtime.ts';
 import { documentText, LazyList } from '../../src/monitoring/document-text.ts';
 import type { MonitoringSources } from '../../src/monitoring/index.ts';
 
-function under(memoryPressure: MemoryPressure): Pick<MonitoringSources, 'readiness'> {
+function under(memoryPressure: MemoryPressure): Pick<MonitoringSources, 'readiness' | 'runtime'> {
   return {
+    runtime: new SystemRuntime(),
     readiness: () => ({ missingListeners: [], jetStream: 'off', meta: 'standalone', assets: () => [], memoryPressure }),
   };
 }

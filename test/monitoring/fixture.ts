@@ -87,6 +87,7 @@ export function sources(more: Partial<MonitoringSources> = {}): MonitoringSource
     identity: { serverId: 'N'.repeat(56), serverName: 'n1', version: '2.15.1', startedUs: START_US },
     options: () => options,
     configLoadedUs: () => START_US,
+    runtime: new SystemRuntime(),
     nowUs: () => NOW_US,
     listeners: () => ({
       port: (listener) => (listener === 'client' ? 4222 : listener === 'monitoring' ? 8222 : undefined),

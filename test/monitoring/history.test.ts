@@ -40,6 +40,7 @@ function simulatedNode(streams: number) {
       ledReplica: (_, name) => (node.leads ? streamAt(Number(name.slice(1))) : undefined),
     },
     runtime: {
+      defer: setImmediate,
       wallUs,
       monotonicMs: () => node.nowMs,
       after: (delayMs, task) => {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
+import { SystemRuntime } from '../../src/base/runtime.ts';
 import { FAMILIES } from '../../src/monitoring/prometheus/index.ts';
 import { Surveyor } from '../../src/monitoring/prometheus/survey.ts';
 import { RefusalCounts } from '../../src/server/refusal-counts.ts';
@@ -156,7 +157,7 @@ test('refusals are counted by reason', () => {
 });
 
 test('a consumer is stuck while messages wait and nothing is delivered or acknowledged', async () => {
-  const surveyor = new Surveyor();
+  const surveyor = new Surveyor(new SystemRuntime());
   const stuckSeconds = async (atSeconds: number, consumer: Parameters<typeof consumerLoad>[1]): Promise<number> => {
     const replica = replicaLoad({ consumers: () => [consumerLoad('C', consumer)] });
     const from = loads({ streams: () => [streamLoad('S', { id: 1, replica })] });
@@ -184,7 +185,7 @@ test('a job queue has series for its features, and the key that fills its window
 });
 
 test('passing over a message is no progress of a consumer, and delivering it later is', async () => {
-  const surveyor = new Surveyor();
+  const surveyor = new Surveyor(new SystemRuntime());
   const stuckSeconds = async (atSeconds: number, deliveredSeq: number, passedOver: number): Promise<number> => {
     const jobs = { ...JOBS, order: { ...JOBS.order, passedOver } };
     const replica = replicaLoad({
@@ -212,7 +213,7 @@ test('10,000 streams make less than 1 MiB, and those in trouble and the busiest 
       }
     },
   });
-  const surveyor = new Surveyor();
+  const surveyor = new Surveyor(new SystemRuntime());
   await surveyor.survey(from, 0);
   lastSeqs.set('S7777', 1_000);
   const { streams, consumers, totals } = await surveyor.survey(from, 60_000);

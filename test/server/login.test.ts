@@ -6,7 +6,8 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import type { AuthenticationOutcome, Authenticator } from '../../src/server/rights/connection-auth.ts';
 import { Doors } from '../../src/auth/login/index.ts';
-import { LoginTurns, type PasswordCheck } from '../../src/auth/login/login-turns.ts';
+import type { PasswordCheck } from '../../src/auth/login/bcrypt-threads.ts';
+import { FairQueue } from '../../src/base/fair-queue.ts';
 import { DEFAULT_OPTIONS } from '../../src/protocol/index.ts';
 import { load } from '../config/fixture.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -156,17 +157,17 @@ for (const ending of ['end', 'destroy'] as const) {
 }
 
 test('clients with many failed passwords wait for all others, which are checked in order of arrival', () => {
-  const turns = new LoginTurns();
+  const waiting = new FairQueue<string, PasswordCheck>();
   const check = (claimant: string, password: string): PasswordCheck => {
     const one = { claimant, password, hash: '', settle: () => undefined };
-    turns.add(one);
+    waiting.add(claimant, one);
     return one;
   };
   for (const guess of ['1', '2', '3', '4']) check('guesser', guess);
   const gone = check('gone', 'x');
   check('a', 'a');
   check('b', 'b');
-  assert.deepEqual([turns.remove(gone), turns.remove(gone)], [true, false]);
-  const order = Array.from({ length: 7 }, () => turns.next()?.password);
+  assert.deepEqual([waiting.remove('gone', gone), waiting.remove('gone', gone)], [true, false]);
+  const order = Array.from({ length: 7 }, () => waiting.shift()?.password);
   assert.deepEqual(order, ['1', 'a', 'b', '2', '3', '4', undefined]);
 });

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { planCompaction } from '../../src/raft/group/upkeep/compaction-plan.ts';
-import { SurveyTurns } from '../../src/raft/group/upkeep/survey-turns.ts';
 import type { NodeView } from '../../src/raft/group/node-view.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
 import { ColdRecords } from '../../src/storage/cold-records.ts';
@@ -11,6 +10,7 @@ import { OpenPack } from '../../src/storage/packs/pack-format.ts';
 import { findErased } from '../sim/models/erasure-checker.ts';
 import { GROUP, type TestNode } from './host-cluster.ts';
 import { recordsOn, StreamCluster } from './stream-cluster.ts';
+import { Host } from '../../src/raft/host/host.ts';
 
 const PURGE_ONE_SUBJECT = { op: 'purge', filter: 's.0', seq: undefined, keep: undefined } as const;
 /** More than two steps of the survey cover. */
@@ -205,18 +205,18 @@ test('after a start the survey of a long stream goes slowly, reaches its end, an
   const lost = recordsOn(node).packs.at(-2)!;
   node.disk.damage(lost, () => undefined);
   await cluster.start(node);
-  const turns: (() => void)[] = [];
-  const { surveyTurns } = node.host as unknown as NodeView;
-  surveyTurns.add = (takeTurn) => turns.push(takeTurn);
+  const steps: (() => void)[] = [];
+  const host = node.host as unknown as NodeView;
+  host.beforeSurveyStep = () => new Promise((resolve) => steps.push(resolve));
   await cluster.fill(300);
   await cluster.rest();
-  assert.equal(turns.length, 1);
+  assert.equal(steps.length, 1);
   const newest = packOfKey(recordsOn(node).packs.at(-1)!)!;
   assert.ok(newest.first > SURVEYED_ENTRIES, 'the new records are packed while the survey waits');
   assert.ok(!recordsOn(node).packs.some((key) => key.equals(lost)), 'the survey has not reached the lost pack');
 
-  Reflect.deleteProperty(surveyTurns, 'add');
-  surveyTurns.add(turns[0]!);
+  Reflect.deleteProperty(host, 'beforeSurveyStep');
+  void host.beforeSurveyStep().then(steps[0]);
   await cluster.rest();
   cluster.network.partition(
     [node.id],
@@ -225,18 +225,19 @@ test('after a start the survey of a long stream goes slowly, reaches its end, an
   await assertWhole(cluster, node);
 });
 
-test('after a start even the first step of a survey waits for its turn', async (context) => {
+test('after a start even the first step of a survey waits for those of other groups', async (context) => {
   const cluster = await started(1);
   const [node] = cluster.nodes as [TestNode];
   await cluster.fill(300);
   await cluster.rest();
   cluster.crash(node);
-  const turns = context.mock.method(SurveyTurns.prototype, 'add', () => undefined);
+  const steps: (() => void)[] = [];
+  context.mock.method(Host.prototype, 'beforeSurveyStep', () => new Promise<void>((resolve) => steps.push(resolve)));
   const listing = context.mock.method(ColdRecords.prototype, 'list');
   await cluster.start(node);
   await cluster.rest();
   assert.equal(listing.mock.callCount(), 0);
-  turns.mock.calls[0]!.arguments[0]!();
+  steps[0]!();
   await cluster.rest();
   assert.ok(listing.mock.callCount() > 0);
 });

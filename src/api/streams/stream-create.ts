@@ -41,10 +41,10 @@ export const STREAM_CREATE: Endpoint = {
     const task = (): Promise<Created> => create(call, normalised.config);
     // The catalogue also compares names and subjects with streams that are being created at the same time, but not the
     // space that they need.
-    const { turns, account } = call;
+    const { locks, account } = call;
     const created = await (needsRoom(limits, normalised.config)
-      ? turns.run(account, task)
-      : turns.runConcurrently(account, task));
+      ? locks.run(account, task)
+      : locks.runConcurrently(account, task));
     if ('refusal' in created) return created.refusal;
     if (created.isNew) call.backend.advisories.streamAction(account, normalised.config.name, 'create');
     // As in the reference server, a standalone server reports `did_create` even if the stream already existed.

@@ -11,7 +11,7 @@ export const STREAM_DELETE: Endpoint = {
   async handle(call) {
     if (!isEmptyBody(call.request.body)) return failure(EMPTY_REQUEST_EXPECTED);
     const change = { kind: 'deleteStream', account: call.account, name: call.args[0]! } as const;
-    const result = await call.turns.run(call.account, () => call.backend.cluster.meta.writer.change(change));
+    const result = await call.locks.run(call.account, () => call.backend.cluster.meta.writer.change(change));
     if (result.kind !== 'applied') return failure(STREAM_NOT_FOUND);
     call.backend.advisories.streamAction(call.account, change.name, 'delete');
     return success({ success: true });

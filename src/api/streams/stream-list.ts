@@ -4,6 +4,7 @@
  */
 import { int, subjectText } from '../../base/api-decoder.ts';
 import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../base/asset.ts';
+import { isMajority } from '../../base/majority.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import type { ApiBackend } from '../backend.ts';
@@ -52,12 +53,11 @@ export const STREAM_LIST: Endpoint = {
 
 /** False if the stream has no leader, and too few of its nodes are up to elect one. */
 function mayHaveLeader(backend: ApiBackend, stream: StreamAssignment): boolean {
-  const isMajority = (nodes: StreamAssignment['members']): boolean =>
-    2 * nodes.filter((node) => backend.isUp(node)).length > nodes.length;
+  const canElect = (nodes: StreamAssignment['members']): boolean => isMajority(nodes, (node) => backend.isUp(node));
   const { members, reconfiguration } = stream;
   return (
     backend.cluster.leaders.leaderOf(stream.group) !== undefined ||
-    [members, reconfiguration?.origin.members ?? []].some(isMajority)
+    [members, reconfiguration?.origin.members ?? []].some(canElect)
   );
 }
 

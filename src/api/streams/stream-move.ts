@@ -55,11 +55,11 @@ function accountCall(
 export const ACCOUNT_STREAM_MOVE = accountCall('ACCOUNT.STREAM.MOVE.*.*', 'stream_update_response', moveStream);
 
 async function moveStream(call: Call, account: string, name: string): Promise<Answer> {
-  const { backend, turns } = call;
+  const { backend, locks } = call;
   const body = decodeOptionalBody(call, MOVE_REQUEST);
   if (!body.ok) return failure(body.error);
   const { server = '', cluster = '', tags } = body.value;
-  const moved = await turns.run(account, async (): Promise<Reassigned> => {
+  const moved = await locks.run(account, async (): Promise<Reassigned> => {
     await backend.cluster.meta.writer.barrier();
     if (server !== '' && findServer(backend, server) === undefined) return { ok: false, error: NOT_A_CLUSTER_MEMBER };
     const assignment = backend.catalogue.stream(account, name);
@@ -111,8 +111,8 @@ export const STREAM_CANCEL_MOVE: Endpoint = {
 };
 
 async function cancel(call: Call, account: string, name: string): Promise<Answer> {
-  const { backend, turns } = call;
-  const cancelled = await turns.run(account, async (): Promise<Reassigned> => {
+  const { backend, locks } = call;
+  const cancelled = await locks.run(account, async (): Promise<Reassigned> => {
     await backend.cluster.meta.writer.barrier();
     const assignment = backend.catalogue.stream(account, name);
     if (assignment === undefined) return { ok: false, error: STREAM_NOT_FOUND };

@@ -35,10 +35,10 @@ export const STREAM_PEER_REMOVE = streamCall('STREAM.PEER.REMOVE.*', 'stream_rem
 export const STREAM_PEER_EVACUATE = streamCall('STREAM.PEER.EVACUATE.*', 'stream_evacuate_peer_response');
 
 async function replacePeer(call: Call): Promise<Answer> {
-  const { backend, account, turns } = call;
+  const { backend, account, locks } = call;
   const asked = readPeer(call);
   if (!asked.ok) return failure(asked.error);
-  return turns.run(account, async () => {
+  return locks.run(account, async () => {
     await backend.cluster.meta.writer.barrier();
     const assignment = backend.catalogue.stream(account, call.args[0]!);
     if (assignment === undefined) return failure(STREAM_NOT_FOUND);

@@ -72,7 +72,7 @@ export const STREAM_RESTORE: Endpoint = {
     if (call.backend.memory.budget.shares.archives.isUsedUp) return failure(INSUFFICIENT_RESOURCES);
     const { config } = prepared;
     const begun =
-      config === undefined ? await findMirror(call) : await call.turns.run(call.account, () => begin(call, config));
+      config === undefined ? await findMirror(call) : await call.locks.run(call.account, () => begin(call, config));
     if ('refusal' in begun) return begun.refusal;
     const { assignment } = begun;
     const deliverSubject = call.backend.archives.receive(assignment, {

@@ -50,7 +50,7 @@ export const STREAM_UPDATE: Endpoint = {
     const misnamed = checkSubjectName(call, read.request);
     if (misnamed !== undefined) return failure(misnamed);
 
-    const updated = await call.turns.run(call.account, () => update(call, normalised.config));
+    const updated = await call.locks.run(call.account, () => update(call, normalised.config));
     if ('refusal' in updated) return updated.refusal;
     call.backend.advisories.streamAction(call.account, normalised.config.name, 'modify');
     return answerWithInfo(call, updated.assignment, {});

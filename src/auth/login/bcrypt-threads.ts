@@ -5,9 +5,9 @@
 import { createRequire } from 'node:module';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
+import { FairQueue } from '../../base/fair-queue.ts';
 import type { Logger } from '../../base/logger.ts';
 import { IDLE_THREAD_MS } from '../time-limits.ts';
-import { LoginTurns, type PasswordCheck } from './login-turns.ts';
 
 const MAX_THREADS = 8;
 /**
@@ -41,9 +41,19 @@ const PROGRAM = `
   parentPort.on('message', (check) => parentPort.postMessage(matches(check)));
 `;
 
+export interface PasswordCheck {
+  /** Identifies the claimant: the user name, and the client's host. */
+  readonly claimant: string;
+  readonly password: string;
+  readonly hash: string;
+  /** `matches` is undefined if the check failed. */
+  settle(matches: boolean | undefined): void;
+}
+
 export class BcryptThreads {
   readonly #logger: Logger;
-  readonly #turns = new LoginTurns();
+  /** By claimant, so that a client that tries many passwords delays itself and not the others. */
+  readonly #waiting = new FairQueue<string, PasswordCheck>();
   readonly #maxThreads: number;
   readonly #idle: BcryptThread[] = [];
   #threads = 0;
@@ -55,7 +65,7 @@ export class BcryptThreads {
 
   /** Calls `check.settle` once, later. */
   add(check: PasswordCheck): void {
-    this.#turns.add(check);
+    this.#waiting.add(check.claimant, check);
     this.#work();
   }
 
@@ -63,12 +73,12 @@ export class BcryptThreads {
    * The result of `check` is no longer needed. Returns false if the comparison has already started and will be settled.
    */
   withdraw(check: PasswordCheck): boolean {
-    return this.#turns.remove(check);
+    return this.#waiting.remove(check.claimant, check);
   }
 
   #work(): void {
     while (this.#idle.length > 0 || this.#threads < this.#maxThreads) {
-      const check = this.#turns.next();
+      const check = this.#waiting.shift();
       if (check === undefined) return;
       (this.#idle.pop() ?? this.#start()).run(check);
     }

@@ -1,7 +1,7 @@
 /** Owns checking a client's password or token against the configured one, which is plain text or a bcrypt hash. */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { BcryptThreads } from './bcrypt-threads.ts';
-import type { PasswordCheck } from './login-turns.ts';
+import type { PasswordCheck } from './bcrypt-threads.ts';
 
 const BCRYPT_HASH = /^\$2[abxy]\$\d{2}\$/;
 

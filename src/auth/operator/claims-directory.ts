@@ -7,6 +7,7 @@ import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isNkey } from '../../base/nkey.ts';
+import { Semaphore } from '../../base/semaphore.ts';
 
 const SUFFIX = '.jwt';
 const DELETED = '.deleted';
@@ -22,7 +23,7 @@ export class ClaimsDirectory {
   /** Claims of deleted accounts, kept because other servers may still send them. */
   #deleted = new Map<string, string>();
   /** Writes happen one after another, so that the last one wins. */
-  #written: Promise<void> = Promise.resolve();
+  readonly #writes = new Semaphore(1);
 
   /** @throws errors of the file system */
   constructor(directory: string, limit: number) {
@@ -81,7 +82,7 @@ export class ClaimsDirectory {
     this.#jwts.set(account, jwt);
     this.#deleted.delete(account);
     const path = this.#path(account);
-    await this.#inTurn(async () => {
+    await this.#writes.run(async () => {
       await writeFile(`${path}.new`, jwt, { mode: FILE_MODE, flush: true });
       await rename(`${path}.new`, path);
     });
@@ -94,16 +95,10 @@ export class ClaimsDirectory {
     this.#jwts.delete(account);
     if (!forever) this.#deleted.set(account, jwt);
     const path = this.#path(account);
-    await this.#inTurn(() => (forever ? rm(path, { force: true }) : rename(path, path + DELETED)));
+    await this.#writes.run(() => (forever ? rm(path, { force: true }) : rename(path, path + DELETED)));
   }
 
   #path(account: string): string {
     return join(this.#directory, account + SUFFIX);
-  }
-
-  #inTurn(task: () => Promise<void>): Promise<void> {
-    const done = this.#written.then(task);
-    this.#written = done.catch(() => undefined); // The caller gets the error. Later writes continue.
-    return done;
   }
 }

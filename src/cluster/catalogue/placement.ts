@@ -3,6 +3,7 @@
  * and the fewest replicas. Deterministic: ties are resolved by name.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { majorityOf } from '../../base/majority.ts';
 
 export interface Candidate {
   readonly node: NodeId;
@@ -73,7 +74,7 @@ export function place(
   const chosen = pickDistinct(ordered, request, rules, causes);
   const online = chosen.filter((candidate) => candidate.online);
   if (usable.some((candidate) => !candidate.online)) causes.add('offline');
-  if (chosen.length < request.replicas || online.length < Math.floor(request.replicas / 2) + 1) {
+  if (chosen.length < request.replicas || online.length < majorityOf(request.replicas)) {
     return { kind: 'noPeers', reason: explain(request, usable, causes) };
   }
   const kept = chosen.find(({ node }) => request.keep.includes(node));

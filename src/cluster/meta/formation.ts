@@ -15,6 +15,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
+import { majorityOf } from '../../base/majority.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { ANY_FOUNDER_AFTER_MS, FOUNDING_REQUEST_TIMEOUT_MS, FOUNDING_RETRY_MS } from '../time-limits.ts';
 import {
@@ -123,7 +124,7 @@ export class Formation {
     return [knownNodes.self, ...others.filter(({ jetstream }) => jetstream)].sort((a, b) => (a.node < b.node ? -1 : 1));
   }
 
-  /** True if enough nodes are connected, and it is this node's turn. */
+  /** True if enough nodes are connected, and this node is the one to try now. */
   #isDue({ nodes, size }: Participants): boolean {
     const { knownNodes, keeper, runtime } = this.#options;
     const needed = keeper.state.accepted === undefined ? size : majorityOf(size);
@@ -206,10 +207,6 @@ export class Formation {
     this.#options.formed(value);
     return true;
   }
-}
-
-function majorityOf(size: number): number {
-  return Math.floor(size / 2) + 1;
 }
 
 function highestAccepted(replies: Iterable<FormationReply>): MetaGroup | undefined {

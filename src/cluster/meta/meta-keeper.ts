@@ -16,6 +16,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
+import { Semaphore } from '../../base/semaphore.ts';
 import type { GroupHandle } from '../../raft/index.ts';
 import { META_CHANGE_RETRY_MS, META_CHANGE_TIMEOUT_MS } from '../time-limits.ts';
 import type { MetaGroup } from './formation-protocol.ts';
@@ -34,8 +35,8 @@ export interface MetaKeeperOptions {
 
 export class MetaKeeper {
   readonly #options: MetaKeeperOptions;
-  /** The last membership change in the queue. Never rejects. */
-  #queue: Promise<unknown> = Promise.resolve();
+  /** Membership changes run one at a time. */
+  readonly #changes = new Semaphore(1);
   #reviewDue = false;
   #timer: Timer | undefined;
   #stopped = false;
@@ -46,12 +47,12 @@ export class MetaKeeper {
 
   /** Admits a node without stored data of the group. @throws {UnavailableError} */
   join(node: NodeId): Promise<MetaGroup> {
-    return this.#inTurn(() => this.#join(node));
+    return this.#changes.run(() => this.#join(node));
   }
 
   /** Admits a node without JetStream. @throws {UnavailableError} */
   observe(node: NodeId): Promise<MetaGroup> {
-    return this.#inTurn(() => {
+    return this.#changes.run(() => {
       const { meta } = this.#options;
       if (meta.catalogue.hasNode(node)) {
         const reason = `${node} holds streams: remove it from the cluster before it runs without them`;
@@ -66,7 +67,7 @@ export class MetaKeeper {
    * {UnavailableError}
    */
   comeBack(node: NodeId): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#changes.run(async () => {
       const { meta, logger } = this.#options;
       const handle = meta.leading();
       const known = [...handle.status.voters, ...handle.status.learners].includes(node);
@@ -93,7 +94,9 @@ export class MetaKeeper {
   review(): void {
     if (this.#reviewDue || this.#stopped) return;
     this.#reviewDue = true;
-    void this.#inTurn(async () => {
+    void this.#changes.run(async () => {
+      // The caller may be a callback of the meta group, which must return first.
+      await Promise.resolve();
       this.#reviewDue = false;
       try {
         await this.#review();
@@ -111,12 +114,6 @@ export class MetaKeeper {
   stop(): void {
     this.#stopped = true;
     this.#timer?.cancel();
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#queue.then(work);
-    this.#queue = done.catch(() => undefined);
-    return done;
   }
 
   async #join(node: NodeId): Promise<MetaGroup> {

@@ -30,7 +30,7 @@ export function nextVoters(choice: VoterChoice): readonly NodeId[] | undefined {
   return [...voters.filter((node) => node !== removed), ...added];
 }
 
-/** Takes nodes from the zones in turn. Within a zone, nodes that have a vote come first, so that few votes move. */
+/** Takes nodes from the zones round-robin. Within a zone, nodes that have a vote come first, so that few votes move. */
 function wantedVoters({ leader, voters, candidates, zoneOf }: VoterChoice): readonly NodeId[] {
   const taken = new Map<string, number>();
   const ranked = [...new Set([leader, ...voters, ...candidates.toSorted()])].map((node) => {

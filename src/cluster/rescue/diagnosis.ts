@@ -3,6 +3,7 @@
  * lead if it can't, and whether that choice needs an operator. Pure.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { isMajority } from '../../base/majority.ts';
 import { type GroupId, type LogEnd, META_GROUP, type Standing } from '../../raft/index.ts';
 import type { NodeSurvey } from './step-messages.ts';
 import type { Surveys } from './survey.ts';
@@ -56,10 +57,6 @@ export function needsNoOperator({ conditions, isDivided }: Diagnosis): boolean {
 
 export function nodesThatAre(condition: Condition, { conditions }: Diagnosis): NodeId[] {
   return [...conditions.keys()].filter((node) => conditions.get(node) === condition);
-}
-
-export function isMajority(voters: readonly NodeId[], counts: (voter: NodeId) => boolean): boolean {
-  return voters.filter(counts).length * 2 > voters.length;
 }
 
 function conditionOf(group: GroupId, survey: NodeSurvey | undefined): Condition {

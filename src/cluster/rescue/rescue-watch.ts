@@ -91,7 +91,7 @@ export class RescueWatch {
     this.#leaderless = new Map(groups.map((group) => [group, before.get(group) ?? nowMs]));
     const isOverdue = (sinceMs: number): boolean => nowMs - sinceMs >= LEADERLESS_MS;
     const overdue = groups.filter((group) => isOverdue(this.#leaderless.get(group)!));
-    // After a start, thousands of groups elect in turn. Surveys would only slow them down.
+    // After a start, thousands of groups elect in waves. Surveys would only slow them down.
     const areElecting = [...before].some(([group, sinceMs]) => isOverdue(sinceMs) && !this.#leaderless.has(group));
     if (areElecting) this.#nextSurveyMs = nowMs + RESCUE_WATCH_MS / 2;
     if (overdue.length === 0) this.#conclude(new Map(), false);

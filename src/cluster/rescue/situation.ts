@@ -1,7 +1,8 @@
 /** Owns the judgement of the whole cluster from its surveys: which nodes are missing, and which groups need help. Pure. */
 import type { NodeId } from '../../base/brand.ts';
+import { isMajority } from '../../base/majority.ts';
 import { type GroupId, META_GROUP } from '../../raft/index.ts';
-import { diagnose, type Diagnosis, isMajority, needsNoOperator, nodesThatAre } from './diagnosis.ts';
+import { diagnose, type Diagnosis, needsNoOperator, nodesThatAre } from './diagnosis.ts';
 import type { CatalogueSurvey, ListedStream } from './step-messages.ts';
 import { groupsOf, type Surveys } from './survey.ts';
 

@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
+import { isMajority } from '../../base/majority.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import { type GroupCare, type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import type { MetaEntry } from '../meta/meta-entry.ts';
@@ -11,7 +12,6 @@ import type { MetaKeeper } from '../meta/meta-keeper.ts';
 import type { MetaMember } from '../meta/meta-member.ts';
 import type { Calls } from '../calls.ts';
 import { RESCUE_CLAIM_MS, RESCUE_POLL_MS, RESCUE_SILENCE_MS, RESCUE_STEP_TIMEOUT_MS } from '../time-limits.ts';
-import { isMajority } from './diagnosis.ts';
 import type { Claimed, Outcome, Reassignment, RescuedEnd, StepAnswers, StepQuestions } from './step-messages.ts';
 import { surveyCatalogue, surveyNode } from './survey.ts';
 

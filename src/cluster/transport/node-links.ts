@@ -3,7 +3,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import type { NodeId } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
 import { LimitedLog } from '../../base/limited-log.ts';
-import type { Timer } from '../../base/runtime.ts';
+import { pause, type Timer } from '../../base/runtime.ts';
 import type { RaftTransport } from '../../raft/index.ts';
 import { completeAddress } from '../addresses.ts';
 import { LIVENESS_TICK_MS, STOP_GRACE_MS } from '../time-limits.ts';
@@ -116,9 +116,7 @@ export class NodeLinks implements Links {
     this.#stopped = true;
     this.#ticker?.cancel();
     for (const peer of this.#peers.values()) peer.flushNow();
-    await new Promise<void>((resolve) => {
-      this.#options.runtime.after(STOP_GRACE_MS, resolve);
-    });
+    await pause(this.#options.runtime, STOP_GRACE_MS);
     for (const peer of this.#peers.values()) peer.disconnect('stopped');
     this.#endpoint.stop();
   }

@@ -138,7 +138,7 @@ export class Acks {
     if (ledger.state.config.ackPolicy === 'all') ledger.finishThrough(tokens.consumerSeq, tokens.seq);
     else ledger.finish(tokens.seq);
     this.lastUs = this.#environment.runtime.wallUs();
-    if (wasFull) this.#effects.turn = true;
+    if (wasFull) this.#effects.mayDeliver = true;
   }
 
   #progress(tokens: AckTokens): void {
@@ -159,7 +159,7 @@ export class Acks {
       this.#finish(tokens);
       return;
     }
-    if (ledger.full) this.#effects.turn = true;
+    if (ledger.full) this.#effects.mayDeliver = true;
     ledger.markDead(tokens.seq, 'term', termDetail(reason));
     this.lastUs = this.#environment.runtime.wallUs();
   }
@@ -178,7 +178,7 @@ export class Acks {
     // A late nak of an earlier attempt must not take the message from the worker that has it now.
     if (jobs !== undefined && tokens.attempts < attempts) return;
     // A delayed message, or one without further attempts, may make room for a new one.
-    if (jobs !== undefined && ledger.full) this.#effects.turn = true;
+    if (jobs !== undefined && ledger.full) this.#effects.mayDeliver = true;
     const delayMs = askedMs || configuredDelayMs(jobs, attempts);
     if (jobs !== undefined && ledger.isLast(attempts)) {
       // No attempt follows, so neither the key nor the dead letter waits for a delay or a pull request.
@@ -190,7 +190,7 @@ export class Acks {
     } else {
       ledger.giveBack(seq, this.#environment.nowMs());
       redelivery.push(seq);
-      this.#effects.turn = true;
+      this.#effects.mayDeliver = true;
     }
   }
 }

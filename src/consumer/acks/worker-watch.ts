@@ -86,7 +86,7 @@ export class WorkerWatch {
       const attempts = ledger.attemptsMadeAt(ledger.state.pending.find(seq));
       if (ledger.isLast(attempts)) ledger.giveUp(seq, attempts);
       else ledger.retry(seq);
-      this.#effects.turn = true;
+      this.#effects.mayDeliver = true;
     }
   }
 

@@ -3,7 +3,7 @@
  * here and notes in `ConsumerEffects` what must happen outside, and `Consumer` carries that out.
  *
  *     inputs    pull, ack, flow control; messages stored and removed; interest of clients; progress recorded; time
- *     effects   send, record, get a turn to deliver, wake at a time
+ *     effects   send, record, get a slice to deliver, wake at a time
  *
  * The state is in parts, none of which knows this core: what was delivered and acked (`Ledger`), what was not delivered
  * yet (`MessageSource`), which clients wait (`PullQueue`, `PushTarget`). `Dispatcher` brings messages and clients
@@ -193,7 +193,7 @@ export class ConsumerCore {
     this.#followDead();
     this.#recheckAcks();
     this.#used();
-    this.#effects.turn = true;
+    this.#effects.mayDeliver = true;
   }
 
   /** The consumer was deleted: ends all waiting pull requests with that status. */
@@ -253,7 +253,7 @@ export class ConsumerCore {
     pulls.add(sender, admission.body, nowMs);
     // The request must be replicated: the next leader can only notify clients of requests that it knows.
     if (this.#hasFollowers()) this.#effects.record(RECORD_MS);
-    this.#effects.turn = true;
+    this.#effects.mayDeliver = true;
   }
 
   /** See `ConsumerSet.withdrawPulls`. */
@@ -275,7 +275,7 @@ export class ConsumerCore {
     // According to the log, this message was never delivered. Unless a failed leader sent it, the ack gets no answer.
     const { earlyAcks } = this.dispatcher;
     earlyAcks?.add({ tokens, payload: payload.subarray(start, end), reply }, this.#source.filter);
-    if (earlyAcks?.isEmpty === false) this.#effects.turn = true;
+    if (earlyAcks?.isEmpty === false) this.#effects.mayDeliver = true;
   }
 
   /** Returns the early acks whose deliveries are noted now. Call it after each turn, and pass them to `ack`. */
@@ -293,7 +293,7 @@ export class ConsumerCore {
     this.#used();
     this.ledger.flowConfirmed();
     if (upTo !== undefined && this.config.ackPolicy === 'flow_control') this.#acks.finishThrough(upTo);
-    this.#effects.turn = true;
+    this.#effects.mayDeliver = true;
   }
 
   /** A push consumer delivers to `target` from now on. */
@@ -305,7 +305,7 @@ export class ConsumerCore {
   /** Clients subscribed to the target of this consumer or of a pull request, or left it, or a worker did. */
   interestChanged(): void {
     const { push } = this.dispatcher;
-    this.#effects.turn = true;
+    this.#effects.mayDeliver = true;
     this.#acks.workers?.check();
     if (push === undefined) return;
     const returned = push.interestChanged(this.#environment.nowMs());
@@ -377,20 +377,20 @@ export class ConsumerCore {
     this.dispatcher.restartPacing();
     this.#recheckAcks();
     this.#used();
-    this.#effects.turn = true;
+    this.#effects.mayDeliver = true;
   }
 
   /** Ends the pin of a client. */
   unpin(reason: 'timeout' | 'admin'): void {
     this.#priority.unpin(reason);
-    this.#effects.turn = true;
+    this.#effects.mayDeliver = true;
   }
 
   /** Stops deliveries, or (`draining` false) resumes them. */
   drain(draining: boolean): void {
     if (this.#draining === draining) return;
     this.#draining = draining;
-    if (!draining) this.#effects.turn = true;
+    if (!draining) this.#effects.mayDeliver = true;
   }
 
   info(): ConsumerInfo {
@@ -453,7 +453,7 @@ export class ConsumerCore {
     const wasFull = ledger.full;
     if (!ledger.markDead(seq, 'expired')) return;
     if (seq > ledger.state.deliveredStreamSeq) this.#source.leaveOut(seq);
-    if (wasFull || this.dispatcher.order !== undefined) this.#effects.turn = true;
+    if (wasFull || this.dispatcher.order !== undefined) this.#effects.mayDeliver = true;
   }
 
   // ---- the stream -----------------------------------------------------------------------------------------------
@@ -461,13 +461,13 @@ export class ConsumerCore {
   /** `count` of the newly stored messages first..last match this consumer's filter. */
   stored(first: number, last: number, count: number): void {
     this.#source.stored(first, last, count);
-    if (this.#isAwaited()) this.#effects.turn = true;
+    if (this.#isAwaited()) this.#effects.mayDeliver = true;
   }
 
   /** Messages were stored, and it is unknown how many match this consumer's filter. */
   recountPending(): void {
     this.#source.recount();
-    if (this.#isAwaited()) this.#effects.turn = true;
+    if (this.#isAwaited()) this.#effects.mayDeliver = true;
   }
 
   /** Message `seq` left the stream. Its subject is in subject[start, end) if it is known. */
@@ -484,7 +484,7 @@ export class ConsumerCore {
     const attempt = this.#attemptAt(at);
     const wasFull = ledger.full;
     ledger.removed(seq);
-    if (wasFull) this.#effects.turn = true;
+    if (wasFull) this.#effects.mayDeliver = true;
     this.#effects.advise({ kind: 'terminated', attempt, reason: MESSAGE_DELETED });
   }
 
@@ -499,7 +499,7 @@ export class ConsumerCore {
     if (emptiesLanes) endOrder(this.dispatcher, ledger);
     ledger.removedBelow(seq, purge);
     if (emptiesLanes) this.#startOrder();
-    if (wasFull || emptiesLanes) this.#effects.turn = true;
+    if (wasFull || emptiesLanes) this.#effects.mayDeliver = true;
     this.#source.removedBelow(seq);
   }
 
@@ -521,24 +521,24 @@ export class ConsumerCore {
     this.#acks.unrecorded?.afterRecord();
     this.#followDead();
     if (!needsOrder(this.ledger)) endOrder(this.dispatcher, this.ledger);
-    if (this.#isAwaited()) this.#effects.turn = true;
+    if (this.#isAwaited()) this.#effects.mayDeliver = true;
   }
 
   /** Handles the deadlines that have passed. Call it at `wakeAtMs`. */
   time(nowMs: number): void {
     const { dispatcher, ledger } = this;
-    if (ledger.ackDueMs <= nowMs && expireAcks(ledger, this.#acks.answers, nowMs)) this.#effects.turn = true;
+    if (ledger.ackDueMs <= nowMs && expireAcks(ledger, this.#acks.answers, nowMs)) this.#effects.mayDeliver = true;
     const { workers } = this.#acks;
     if (workers !== undefined && workers.dueMs <= nowMs) workers.release(nowMs);
     if (dispatcher.retryAtMs <= nowMs) {
       dispatcher.retryAtMs = Infinity;
-      this.#effects.turn = true;
+      this.#effects.mayDeliver = true;
     }
     const clients = dispatcher.push ?? this.#pulls;
     if (clients.dueMs <= nowMs) clients.due(nowMs, ledger.state.deliveredConsumerSeq, this.#lastSeq());
     if (this.#pause.dueMs <= nowMs && this.#pause.ended()) {
       this.#advisePause();
-      this.#effects.turn = true;
+      this.#effects.mayDeliver = true;
     }
     if (this.#priority.dueMs <= nowMs) this.unpin('timeout');
     if (this.#inactivity.dueMs <= nowMs) this.#checkInactive(nowMs);

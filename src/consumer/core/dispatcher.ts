@@ -1,19 +1,19 @@
 /**
- * Owns the answer to "when does this pull request get its next message?". In each of its turns, a consumer delivers one
+ * Owns the answer to "when does this pull request get its next message?". In each of its slices, a consumer delivers one
  * message after another, as long as all of this is true:
  *
  * 1. There is a message: first one that must be delivered again, in the order in which their ack waits ended; otherwise
  *    the next new one that matches the filter, unless `max_ack_pending` messages wait for their acks. With order by
  *    key, a new message whose key is busy is deferred, and deferred ones whose key is free come before new ones.
- * 2. There is a client for it. Pull requests take turns, one message each, as far as the priority policy and the
+ * 2. There is a client for it. Pull requests alternate, one message each, as far as the priority policy and the
  *    limits of workers allow. A request whose client reads too slowly is skipped. A push consumer needs a subscriber
  *    that answers flow control.
  * 3. The rate limits and the replay policy allow the message now.
  * 4. Not too much earlier progress waits to be recorded.
  *
  * If attempts or workers are limited, the consumer has order by key or a rate, or it is durable and has no acks, the
- * attempt is recorded first, and the message is sent after that. A turn comes as soon as
- * something changes that may allow a delivery: see `ConsumerEffects.turn`, and `retryAtMs` for the passing of time.
+ * attempt is recorded first, and the message is sent after that. A slice comes as soon as
+ * something changes that may allow a delivery: see `ConsumerEffects.mayDeliver`, and `retryAtMs` for the passing of time.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
@@ -83,7 +83,7 @@ export class Dispatcher {
   rate: DeliveryRate;
   /** Time at which a postponed delivery may be tried again. */
   retryAtMs = Infinity;
-  /** True if the last turn ended at a message that is being loaded from disk. */
+  /** True if the last slice ended at a message that is being loaded from disk. */
   isLoading = false;
   /** Undefined until the first delivery, because thousands of consumers may be idle. */
   #reply: AckReplyWriter | undefined;
@@ -159,8 +159,8 @@ export class Dispatcher {
     return this.#source.numPending() + (this.order?.free.size ?? 0);
   }
 
-  /** Reads the clocks once for all deliveries of a turn. */
-  beginTurn(): void {
+  /** Reads the clocks once for all deliveries of a slice. */
+  beginSlice(): void {
     this.#nowMs = this.#environment.nowMs();
     this.#nowUs = this.#environment.runtime.wallUs();
     this.isLoading = false;
@@ -345,7 +345,7 @@ export class Dispatcher {
     const request = this.push === undefined ? this.#pulls.accept(bytes, nowMs) : undefined;
     if (request === undefined && this.push === undefined) {
       // The requests of the chosen worker had no room for the message. Other workers were not asked yet.
-      if (this.#pulls.limits?.servesLastAttempt === true) this.#effects.turn = true;
+      if (this.#pulls.limits?.servesLastAttempt === true) this.#effects.mayDeliver = true;
       return 'none';
     }
     this.#request = request;
@@ -404,7 +404,7 @@ export class Dispatcher {
     if (!(request ?? this.push!).target.interested && this.#canResend()) ledger.notReceived(seq);
     else if (request !== undefined && ledger.state.config.ackPolicy !== 'none') ledger.retry(seq);
     if (request === undefined) return;
-    this.#effects.turn ||= this.#pulls.limits !== undefined;
+    this.#effects.mayDeliver ||= this.#pulls.limits !== undefined;
     this.#pulls.abandon(request);
   }
 

@@ -28,8 +28,8 @@ export type Outgoing =
 export class ConsumerEffects {
   /** Outputs that `Consumer` sends in this order, before the next delivery. */
   readonly out: Outgoing[] = [];
-  /** The consumer may have something to deliver: give it a turn. */
-  turn = false;
+  /** The consumer may have something to deliver: give it a slice. */
+  mayDeliver = false;
   /** Record the noted progress within this time: 0 at the end of this turn of the event loop, Infinity not at all. */
   recordWithinMs = Infinity;
   /** Send an empty answer to this subject once all progress so far is recorded; empty for none. */

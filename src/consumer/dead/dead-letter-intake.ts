@@ -5,7 +5,8 @@
  * that may be older than that.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
-import { waitAtMost, yieldToEventLoop } from '../../base/runtime.ts';
+import { waitAtMost } from '../../base/runtime.ts';
+import { nextSlice } from '../../base/slices.ts';
 import type { StreamInstance, SubmissionException, SubmissionOutcome } from '../../stream/index.ts';
 import { LETTER_CLOCK_SKEW_US, LETTER_LOAD_TIMEOUT_MS } from '../time-limits.ts';
 import type { DeadLetter, DeadLetterBatch, DeadLetterResult } from '../types.ts';
@@ -15,7 +16,7 @@ import { refusalIn } from './submission-results.ts';
 /** A search reads at most so much of the end of the target. */
 const MAX_SEARCHED_MESSAGES = 100_000;
 const MAX_SEARCHED_BYTES = 64 * 1024 * 1024;
-const SEARCHED_PER_TURN = 2048;
+const SEARCHED_PER_SLICE = 2048;
 const STORED: DeadLetterResult = { kind: 'stored' };
 
 export class DeadLetterIntake {
@@ -73,12 +74,10 @@ async function findStored(
   let step = cursor.advance();
   for (let steps = 1; step !== 'end'; steps++, step = cursor.advance()) {
     if (step === 'message') found.add(matcher.deadSeqOf(cursor.view));
-    if (step !== 'wait' && steps % SEARCHED_PER_TURN !== 0) continue;
+    if (step !== 'wait' && steps % SEARCHED_PER_SLICE !== 0) continue;
     const loaded = new Promise<void>((resolve) => (wake = resolve));
     // A replica that is closed meanwhile never reports the record as loaded.
-    await (step === 'wait'
-      ? waitAtMost(target.runtime, LETTER_LOAD_TIMEOUT_MS, loaded)
-      : yieldToEventLoop(target.runtime));
+    await (step === 'wait' ? waitAtMost(target.runtime, LETTER_LOAD_TIMEOUT_MS, loaded) : nextSlice(target.runtime));
     if (!target.status.ready) break;
   }
   cursor.close();

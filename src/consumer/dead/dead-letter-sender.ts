@@ -7,8 +7,9 @@
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
-import { yieldToEventLoop, type Timer } from '../../base/runtime.ts';
+import type { Timer } from '../../base/runtime.ts';
 import { shortHash } from '../../base/short-hash.ts';
+import { nextSlice } from '../../base/slices.ts';
 import { emptyStoredMessage, type ConsumerHost } from '../../stream/index.ts';
 import { FIRST_LETTER_PAUSE_MS, LONGEST_LETTER_PAUSE_MS } from '../time-limits.ts';
 import type {
@@ -120,7 +121,7 @@ export class DeadLetterSender {
 
   async #sendAll(): Promise<void> {
     for (;;) {
-      await yieldToEventLoop(this.#stream.runtime);
+      await nextSlice(this.#stream.runtime);
       if (this.#closed) return;
       if (this.#fresh.size === 0 && this.#retries === 0) break;
       if (this.#retries > 0) await this.#retry();

@@ -1,6 +1,6 @@
 /** Owns storing redriven jobs on the leader of their stream, each once (state/redrive-record.ts), and only if it fits. */
 import { encodeMessage, transformOf, type StreamInstance, type SubmissionOutcome } from '../../stream/index.ts';
-import { TurnsByName } from '../turns-by-name.ts';
+import { NamedLocks } from '../../base/named-locks.ts';
 import type { ConsumerSet } from '../types.ts';
 import { refusalIn } from './submission-results.ts';
 
@@ -20,7 +20,7 @@ interface Target {
 
 export class RedriveIntake {
   /** Two redrives of the same dead letter must not both find that its job is missing. */
-  readonly #turns = new TurnsByName();
+  readonly #locks = new NamedLocks();
 
   /**
    * Resolves with a problem for each job, empty if it is stored. Undefined: ask the stream's leader again.
@@ -28,7 +28,7 @@ export class RedriveIntake {
    */
   store(target: Target, jobs: readonly Job[], isPublish: boolean): Promise<string[] | undefined> {
     const { account, config } = target.stream;
-    return this.#turns.take(`${account} ${config.name}`, () => storeMissing(target, jobs, isPublish));
+    return this.#locks.run(`${account} ${config.name}`, () => storeMissing(target, jobs, isPublish));
   }
 }
 

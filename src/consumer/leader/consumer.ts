@@ -1,6 +1,6 @@
 /**
  * Owns carrying out what the core of one consumer decides, on the stream's leader. Each call is an input to the core;
- * this class then sends the messages, notes progress for the log, and requests turns and timers.
+ * this class then sends the messages, notes progress for the log, and asks for slices and timers.
  */
 import { byteString } from '../../base/byte-string.ts';
 import type { DeliveryStamp, DeliveryTracking } from '../../base/delivery-stamp.ts';
@@ -27,7 +27,7 @@ import type {
   ReceivedPosition,
 } from '../types.ts';
 import type { DeadlineQueue, Due } from './deadline-queue.ts';
-import type { Delivering, DeliveryBudget, DeliveryTurns } from './delivery-turns.ts';
+import type { Delivering, DeliveryBudget, DeliveryScheduler } from './delivery-scheduler.ts';
 import type { ProgressSink, Recorded } from './progress-recorder.ts';
 import type { Checked } from './witness-inquiry.ts';
 
@@ -38,7 +38,7 @@ export interface ConsumerServices {
   readonly outlet: Outlet;
   readonly logger: Logger;
   readonly advisories: ConsumerAdvisories;
-  readonly turns: DeliveryTurns;
+  readonly scheduler: DeliveryScheduler;
   readonly deadlines: DeadlineQueue;
   readonly recorder: ProgressSink;
   /** Has the group and the term. It is reused for every message. */
@@ -80,7 +80,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
   };
 
   readonly #onReady = (): void => {
-    if (!this.#closed) this.#services.turns.wake(this);
+    if (!this.#closed) this.#services.scheduler.wake(this);
   };
 
   constructor(replicated: ReplicatedConsumer, services: ConsumerServices) {
@@ -308,7 +308,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     this.#carryOut();
   }
 
-  // ---- progress, time, turns ------------------------------------------------------------------------------------
+  // ---- progress, time, slices -----------------------------------------------------------------------------------
 
   beforeRecord(): void {
     this.#core.beforeRecord();
@@ -320,7 +320,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     // The record proves that this node led when it proposed the entry, not that it still does. Without acks that is
     // enough, because no later leader delivers these messages.
     if (this.config.ackPolicy === 'none' || this.#services.hasLeaderLease()) this.#sendRecorded();
-    else if (this.#core.ledger.held.recorded !== undefined) this.#effects.turn = true;
+    else if (this.#core.ledger.held.recorded !== undefined) this.#effects.mayDeliver = true;
     this.#carryOut();
   }
 
@@ -330,10 +330,10 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     return this.#closed ? Infinity : this.#core.wakeAtMs;
   }
 
-  /** Delivers messages within `budget`. Returns true if more could be delivered in another turn. */
+  /** Delivers messages within `budget`. Returns true if more could be delivered in another slice. */
   deliver(budget: DeliveryBudget): boolean {
     const { dispatcher } = this.#core;
-    dispatcher.beginTurn();
+    dispatcher.beginSlice();
     this.#sendRecorded();
     const isStopped = this.paused || this.draining || this.#holds > 0;
     const more = !isStopped && this.#services.isServing() && this.#deliverWithin(budget);
@@ -374,7 +374,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
 
   #perform(): void {
     const effects = this.#effects;
-    const { recorder, turns } = this.#services;
+    const { recorder, scheduler } = this.#services;
     const reply = effects.answerWhenRecorded;
     effects.answerWhenRecorded = '';
     if (effects.out.length > 0) this.#sendOut();
@@ -385,9 +385,9 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
       recorder.note(this, withinMs);
     }
     if (reply !== '') recorder.answerWhenRecorded(this, reply);
-    if (effects.turn) {
-      effects.turn = false;
-      turns.wake(this);
+    if (effects.mayDeliver) {
+      effects.mayDeliver = false;
+      scheduler.wake(this);
     }
     if (effects.deadLetters) {
       effects.deadLetters = false;

@@ -22,7 +22,7 @@ import { HANDOVER_TIMEOUT_MS, SETTLE_TIMEOUT_MS, UNSENT_CHECK_MS } from '../time
 import type { ConsumerConfig, ConsumerInfo, ConsumerWork, DeadLetterPort, Outlet, WitnessPort } from '../types.ts';
 import { Consumer, type ConsumerServices } from './consumer.ts';
 import { DeadlineQueue } from './deadline-queue.ts';
-import { DeliveryTurns } from './delivery-turns.ts';
+import { DeliveryScheduler } from './delivery-scheduler.ts';
 import { DirectConsumers } from './direct-consumers.ts';
 import { SkippedMessages } from './skipped-messages.ts';
 import { ProgressRecorder } from './progress-recorder.ts';
@@ -57,7 +57,7 @@ export class LeaderTerm {
   readonly #direct = new DirectConsumers();
   readonly recorder: ProgressRecorder;
   readonly #deadlines: DeadlineQueue;
-  readonly #turns: DeliveryTurns;
+  readonly #scheduler: DeliveryScheduler;
   readonly skippedMessages: SkippedMessages;
   readonly #consumerServices: ConsumerServices;
   /** Services of direct consumers, whose progress is not replicated. */
@@ -79,7 +79,7 @@ export class LeaderTerm {
     this.#services = services;
     this.#deadlines = new DeadlineQueue(runtime, nowMs);
     this.#inquiry = witnesses && new WitnessInquiry(witnesses, runtime, number);
-    this.#turns = new DeliveryTurns(runtime, host);
+    this.#scheduler = new DeliveryScheduler(runtime, host);
     this.recorder = new ProgressRecorder({ runtime, nowMs, propose: (body) => host.proposeProgress(body), answer });
     this.skippedMessages = new SkippedMessages({
       host,
@@ -109,7 +109,7 @@ export class LeaderTerm {
       outlet,
       logger: services.logger,
       advisories,
-      turns: this.#turns,
+      scheduler: this.#scheduler,
       deadlines: this.#deadlines,
       recorder: this.recorder,
       stamp: { ...emptyStamp(), group: witnesses?.group ?? 0, term: number },
@@ -167,8 +167,8 @@ export class LeaderTerm {
       if (replicated.config.direct) consumer.close();
       else consumer.deposed(replicated.waiting);
     }
-    // The turns are closed last, because closing consumers may still ask for a turn to deliver.
-    this.#turns.close();
+    // The scheduler is closed last, because closing consumers may still ask to deliver.
+    this.#scheduler.close();
     this.#deadlines.close();
   }
 
@@ -196,15 +196,15 @@ export class LeaderTerm {
   settled(work: ConsumerWork): Promise<void> | undefined {
     const { host, runtime } = this.#services;
     if (work === 'removals' && host.config.retention === 'limits') return undefined;
-    if (this.#turns.isIdle && !this.#lacksRecord(work)) return undefined;
+    if (this.#scheduler.isIdle && !this.#lacksRecord(work)) return undefined;
     return waitAtMost(runtime, SETTLE_TIMEOUT_MS, this.#settle(work));
   }
 
   async #settle(work: ConsumerWork): Promise<void> {
     for (let round = 0; round < SETTLE_ROUNDS; round++) {
-      await this.#turns.afterTurn();
+      await this.#scheduler.afterTurn();
       if (this.#lacksRecord(round === 0 ? work : 'deliveries')) await this.recorder.allRecorded();
-      else if (this.#turns.isIdle) return;
+      else if (this.#scheduler.isIdle) return;
     }
   }
 
@@ -213,7 +213,7 @@ export class LeaderTerm {
   }
 
   get deliveries(): number {
-    return this.#turns.delivered;
+    return this.#scheduler.delivered;
   }
 
   /** Finds replicated and direct consumers. */

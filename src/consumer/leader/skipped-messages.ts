@@ -13,7 +13,8 @@
  */
 import type { Seq } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
-import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import { nextSlice } from '../../base/slices.ts';
 import { SubjectMatcher } from '../../base/subjects.ts';
 import { LEVEL_OF, subjectFilter, type ConsumerHost, type SubjectFilter } from '../../stream/index.ts';
 import type { Registration } from '../registration.ts';
@@ -21,7 +22,7 @@ import { MAX_SKIPPED_TIMEOUT_MS, SKIPPED_PAUSE_MS } from '../time-limits.ts';
 import type { ConsumerConfig } from '../types.ts';
 import type { Consumer } from './consumer.ts';
 
-const CHECKED_PER_TURN = 1024;
+const CHECKED_PER_SLICE = 1024;
 const NONE = 0 as Seq;
 const NOTHING = new SubjectMatcher([]);
 const EVERYTHING = new SubjectMatcher(['>']);
@@ -82,7 +83,7 @@ export class SkippedMessages {
     const { host, runtime, registration } = this.#options;
     const wanted = subjectFilter(filterSubjects) ?? EVERYTHING;
     for (let from = 1 as Seq, checked = 1; ; from = (from + 1) as Seq, checked++) {
-      if (checked % CHECKED_PER_TURN === 0) await yieldToEventLoop(runtime);
+      if (checked % CHECKED_PER_SLICE === 0) await nextSlice(runtime);
       from = await host.nextSeqOf(wanted, from);
       const { replicated, filter } = registration(name) ?? {};
       if (replicated === undefined || filter === undefined || from === NONE || from > replicated.deliveredStreamSeq)

@@ -2,7 +2,7 @@
  * Owns order by key: of each key at most one message is out, in stream order. A new message whose key is busy is
  * deferred, and the consumer reads on. It is delivered when the messages before it in its queue have ended.
  *
- * With `max_per_key`, several messages of a key may be out, and keys take turns. For that, every message is deferred as
+ * With `max_per_key`, several messages of a key may be out, and keys alternate. For that, every message is deferred as
  * far as the window reaches, also if its key is free.
  *
  * The log has only the sequences of deferred messages. Their keys are looked up again by each new leader, and whenever
@@ -22,7 +22,7 @@ import { KeyQueues, type BlockedKey, type KeyQueuesSummary } from './key-queues.
 import { messageKey, type KeyParts } from './message-key.ts';
 
 /** Keys looked up in one turn. */
-const LOOKUPS_PER_TURN = 2048;
+const LOOKUPS_PER_SLICE = 2048;
 /** Messages that are loaded from disk together while their headers are looked up. */
 const LOADED_AHEAD = 32;
 const NO_SEQS = new Float64Array(0);
@@ -57,7 +57,7 @@ export class KeyOrder {
     this.#keyQueues = new KeyQueues(config.jobs?.order?.maxPerKey ?? 1);
     this.#filter = subjectFilter(config.filterSubjects);
     this.#unknown = holdersAndDeferred(ledger);
-    if (this.#unknown.length > 0) effects.turn = true;
+    if (this.#unknown.length > 0) effects.mayDeliver = true;
   }
 
   /** The deferred messages whose key is free, in the order in which they are delivered. */
@@ -87,7 +87,7 @@ export class KeyOrder {
 
   /**
    * Reads the next deferred message whose key is free; call `deliveredFree` if it is delivered. `wait`: no new message
-   * may be delivered either, and a turn will follow.
+   * may be delivered either, and a slice will follow.
    */
   nextFree(into: StoredMessage): 'message' | 'wait' | 'none' {
     const { free } = this.#keyQueues;
@@ -130,15 +130,15 @@ export class KeyOrder {
 
   /** Message `seq` is no longer pending, dead or deferred. That may free a key, or a place in the window. */
   ended(seq: number): void {
-    if (this.#keyQueues.leave(seq) || this.#next < this.#unknown.length) this.#effects.turn = true;
+    if (this.#keyQueues.leave(seq) || this.#next < this.#unknown.length) this.#effects.mayDeliver = true;
   }
 
   // ---- looking up keys ------------------------------------------------------------------------------------------
 
-  /** Looks up the keys of some more messages, and asks for another turn if any are left. */
+  /** Looks up the keys of some more messages, and asks for another slice if any are left. */
   lookUpKeys(): void {
     if (this.#unknown.length === 0) return;
-    const end = Math.min(this.#unknown.length, this.#next + LOOKUPS_PER_TURN);
+    const end = Math.min(this.#unknown.length, this.#next + LOOKUPS_PER_SLICE);
     for (; this.#next < end; this.#next++) {
       if (this.#lookUp(this.#unknown[this.#next]!) === 'done') continue;
       for (const seq of this.#unknown.subarray(this.#next + 1, this.#next + LOADED_AHEAD)) {
@@ -147,7 +147,7 @@ export class KeyOrder {
       return;
     }
     if (end < this.#unknown.length) {
-      this.#effects.turn = true;
+      this.#effects.mayDeliver = true;
     } else {
       this.#unknown = NO_SEQS;
       this.#next = 0;

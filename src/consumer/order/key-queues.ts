@@ -40,7 +40,7 @@ export interface BlockedKey {
 }
 
 export class KeyQueues {
-  /** The first waiting message of each queue with room for another holder. Keys take turns in this queue. */
+  /** The first waiting message of each queue with room for another holder. Keys alternate in this queue. */
   readonly free = new RedeliveryQueue();
   readonly #keyQueues = new Map<string, KeyQueue>();
   readonly #places = new Map<number, Place>();

@@ -124,7 +124,7 @@ export class PriorityRule {
     if (pinId === '' || pinId !== this.pinId || group?.id === pinId || delivered > 0) return;
     if (this.#unrecorded) this.#endPin();
     else this.unpin('timeout');
-    this.#effects.turn = true;
+    this.#effects.mayDeliver = true;
   }
 
   beforeRecord(): void {

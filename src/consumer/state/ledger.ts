@@ -164,7 +164,7 @@ export class Ledger {
     this.state.redirect(seq, NOT_RECEIVED);
     this.redelivery.delete(seq);
     this.retry(seq);
-    this.#effects.turn = true;
+    this.#effects.mayDeliver = true;
   }
 
   /** Notes that message `seq` is done. Returns false if it was done before. */
@@ -373,7 +373,7 @@ export class Ledger {
 
   /** A worker that was at its limit may get a message now. */
   #workerFreed(): void {
-    if (this.state.custody !== undefined && limitsWorkers(this.state.config)) this.#effects.turn = true;
+    if (this.state.custody !== undefined && limitsWorkers(this.state.config)) this.#effects.mayDeliver = true;
   }
 
   /** `known`: earlier changes already wait to be recorded, and this one is recorded with them. */

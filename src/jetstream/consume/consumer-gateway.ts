@@ -355,7 +355,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     if (address === undefined) return;
     const group = this.#cluster.catalogue.stream(account, address.stream)?.group;
     if (group === undefined) {
-      // The sender of a kept request takes this node's former process for the leader, and will turn to the next one.
+      // The sender of a kept request takes this node's former process for the leader, and will ask the next one.
       if (this.#knowsAllStreams) this.#refuse(message);
       else if (message.note?.isKept !== true)
         this.#awaitCatalogue(message, address, (later) => {

@@ -1,6 +1,7 @@
 /** Owns reading and removing dead letters for a redrive, on the leader of the stream that holds them. */
 import type { Seq } from '../../base/brand.ts';
-import { waitAtMost, yieldToEventLoop } from '../../base/runtime.ts';
+import { waitAtMost } from '../../base/runtime.ts';
+import { nextSlice } from '../../base/slices.ts';
 import {
   type LetterPage,
   type Range,
@@ -16,7 +17,7 @@ const MAX_PAGE_JOBS = 256;
 const MAX_PAGE_BYTES = 1024 * 1024;
 /** A page ends after so many steps of the cursor, because the stream may hold many dead letters of other consumers. */
 const MAX_STEPS = 8192;
-const STEPS_PER_TURN = 256;
+const STEPS_PER_SLICE = 256;
 
 /** Resolves with undefined if this node no longer leads. @throws {UnavailableError} */
 export async function readLetters(
@@ -40,7 +41,7 @@ export async function readLetters(
     bytes += job === undefined ? 0 : job.headers.length + job.payload.length;
     if (step === 'wait')
       await waitAtMost(holder.runtime, LETTER_PAGE_TIMEOUT_MS, new Promise<void>((resolve) => (wake = resolve)));
-    else if (steps % STEPS_PER_TURN === 0) await yieldToEventLoop(holder.runtime);
+    else if (steps % STEPS_PER_SLICE === 0) await nextSlice(holder.runtime);
   }
   cursor.close();
   return holder.status.ready ? { jobs, next, upTo } : undefined;

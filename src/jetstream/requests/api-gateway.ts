@@ -12,7 +12,7 @@ import type { Publication, Publisher, Router, ServiceHandler } from '../../route
 import { EARLIER_PUBLISHES_MS } from '../time-limits.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import { SenderQuota } from '../sender-quota.ts';
-import { answerBytes, type AnswerTurns } from './answer-turns.ts';
+import { answerBytes, type AnswerQueue } from './answer-queue.ts';
 import type { ConsumerGateway } from '../consume/consumer-gateway.ts';
 import { askLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
@@ -48,7 +48,7 @@ export class ApiGateway implements ServiceHandler {
   readonly #seen: SeenIndexes;
   readonly #budget: MemoryBudget;
   readonly #quota: SenderQuota;
-  readonly #turns: AnswerTurns;
+  readonly #answerQueue: AnswerQueue;
   #underWay = 0;
 
   constructor(options: {
@@ -64,7 +64,7 @@ export class ApiGateway implements ServiceHandler {
     readonly seen: SeenIndexes;
     readonly remoteGets: RemoteGets;
     readonly memoryBudget: MemoryBudget;
-    readonly turns: AnswerTurns;
+    readonly answerQueue: AnswerQueue;
   }) {
     this.#api = options.api;
     this.#cluster = options.cluster;
@@ -77,7 +77,7 @@ export class ApiGateway implements ServiceHandler {
     this.#seen = options.seen;
     this.#budget = options.memoryBudget;
     this.#quota = new SenderQuota(options.memoryBudget.shares.requests);
-    this.#turns = options.turns;
+    this.#answerQueue = options.answerQueue;
     this.#directGets = new DirectGetGateway({
       backend: options.backend,
       router: options.router,
@@ -147,7 +147,7 @@ export class ApiGateway implements ServiceHandler {
         timeoutMs: ABANDONED_MS,
         // The node that answers need not lead a stream. It is looked for again before each attempt.
         findNode: () => this.#api.nodeFor(request),
-        around: (node, attempt) => this.#askInTurn(node, request, publisher, attempt),
+        around: (node, attempt) => this.#askWithRoom(node, request, publisher, attempt),
         maxWaitMs: Math.max(LEADER_WAIT_MS - (this.#route.nowMs() - arrivedMs), EARLIER_PUBLISHES_MS),
       },
     );
@@ -184,18 +184,18 @@ export class ApiGateway implements ServiceHandler {
     // A forwarded request does not wait for the leader again.
     const forwarded = { ...request, forwarded: true };
     const attempt: Attempt = () => this.#cluster.calls.call(node, 'api', forwarded, ABANDONED_MS);
-    const response = await this.#askInTurn(node, forwarded, publisher, attempt).catch(() => undefined);
+    const response = await this.#askWithRoom(node, forwarded, publisher, attempt).catch(() => undefined);
     return response ?? this.#api.unavailable(request);
   }
 
   /** Resolves with undefined if the node could not handle the request. A call that reads first waits for memory. */
-  #askInTurn(node: NodeId, request: RoutedRequest, publisher: Publisher, attempt: Attempt): Promise<Answer<'api'>> {
+  #askWithRoom(node: NodeId, request: RoutedRequest, publisher: Publisher, attempt: Attempt): Promise<Answer<'api'>> {
     // The handler of the call would wait for memory a second time.
     const ask: Attempt = () => this.#counted(node === this.#cluster.node ? this.#handleHere(request) : attempt());
     if (request.endpoint.onlyReads !== true) return ask();
     const budget = this.#budget;
     const receiver = { key: publisher.connectionId, mustWait: () => budget.outputMustWait(publisher.outputBytes ?? 0) };
-    return this.#turns.run<Answer<'api'>>(receiver, answerBytes(request, budget), (isLate) =>
+    return this.#answerQueue.run<Answer<'api'>>(receiver, answerBytes(request, budget), (isLate) =>
       isLate && publisher.closed === true ? Promise.resolve({ kind: 'none' }) : ask(),
     );
   }

@@ -23,7 +23,7 @@ import type { Router } from '../../router/index.ts';
 import { STREAM_READY_MS } from '../time-limits.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import type { ClusterUsage } from '../upkeep/cluster-usage.ts';
-import { answerBytes, AnswerTurns } from './answer-turns.ts';
+import { answerBytes, AnswerQueue } from './answer-queue.ts';
 import { ArchiveService } from './archives/archive-service.ts';
 import { askLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
@@ -80,7 +80,7 @@ export class NodeBackend implements ApiBackend {
   readonly balancer: LeaderBalancer;
   readonly #route: LeaderRoute;
   readonly #streams: LocalStreams;
-  readonly #peerTurns: AnswerTurns;
+  readonly #peerAnswers: AnswerQueue;
 
   constructor(options: NodeBackendOptions) {
     this.node = options.cluster.node;
@@ -100,7 +100,7 @@ export class NodeBackend implements ApiBackend {
     this.advisories = options.advisories;
     this.usage = options.usage;
     this.balancer = options.balancer;
-    this.#peerTurns = new AnswerTurns(options.memory.budget.shares.peerAnswers, options.runtime);
+    this.#peerAnswers = new AnswerQueue(options.memory.budget.shares.peerAnswers, options.runtime);
     this.catalogue = new VisibleCatalogue(options.cluster.catalogue);
     this.replicas = new ReadableReplicas({ ...options, catalogue: this.catalogue });
     this.archives = new ArchiveService({ ...options, backend: this });
@@ -163,22 +163,22 @@ export class NodeBackend implements ApiBackend {
     const request = routed(question);
     if (request === undefined) return { kind: 'none' };
     if (leader && !(await this.#streams.whenReady(leader.group, leader.revision, leader.timeoutMs))) return undefined;
-    const response = await (leader ? this.api.handle(request) : this.#handleInTurn(from, request));
+    const response = await (leader ? this.api.handle(request) : this.#handleWithRoom(from, request));
     return response.kind === 'leaderless' ? undefined : response;
   }
 
   /**
    * A call that reads waits until there is memory for its answer, and until the link has taken earlier ones. The
-   * questions that it asks a stream's leader take no turn, so two nodes never wait for each other's memory.
+   * questions that it asks a stream's leader don't wait here, so two nodes never wait for each other's memory.
    */
-  #handleInTurn(from: NodeId, request: RoutedRequest): Promise<ApiResponse> {
+  #handleWithRoom(from: NodeId, request: RoutedRequest): Promise<ApiResponse> {
     if (request.endpoint.onlyReads !== true) return this.api.handle(request);
     const { budget } = this.memory;
     const receiver = {
       key: from,
       mustWait: () => this.cluster.pendingTraffic(from) > budget.shares.peerAnswers.limitBytes,
     };
-    return this.#peerTurns.run<ApiResponse>(receiver, answerBytes(request, budget), (isLate) =>
+    return this.#peerAnswers.run<ApiResponse>(receiver, answerBytes(request, budget), (isLate) =>
       isLate ? Promise.resolve({ kind: 'leaderless' }) : this.api.handle(request),
     );
   }

@@ -14,7 +14,7 @@ import type { StreamReader } from '../../stream/index.ts';
 import { assignedConfig } from '../../api/index.ts';
 import type { Router } from '../../router/index.ts';
 import { REMOTE_GET_TIMEOUT_MS } from '../time-limits.ts';
-import type { AnswerTurns } from './answer-turns.ts';
+import type { AnswerQueue } from './answer-queue.ts';
 import { askLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import type { ReadableReplicas } from './readable-replicas.ts';
@@ -39,7 +39,7 @@ export interface RemoteGetsOptions {
   readonly router: Pick<Router, 'publishReplies' | 'flushSoon'>;
   readonly runtime: Runtime;
   readonly memoryBudget: MemoryBudget;
-  readonly turns: AnswerTurns;
+  readonly answerQueue: AnswerQueue;
 }
 
 export class RemoteGets {
@@ -80,12 +80,12 @@ export class RemoteGets {
   };
 
   async #send(assignment: StreamAssignment, gets: readonly WaitingGet[]): Promise<void> {
-    const { replicas, turns, memoryBudget } = this.#options;
+    const { replicas, answerQueue, memoryBudget } = this.#options;
     const { group } = assignment;
     const question = questionOf(group, replicas.seenIndex(assignment), gets);
     const receiver = { key: 'directGets', mustWait: () => memoryBudget.outputMustWait(0) };
     // The normal path handles whatever failed.
-    const answers = await turns.run(receiver, MAX_ANSWER_BYTES, () =>
+    const answers = await answerQueue.run(receiver, MAX_ANSWER_BYTES, () =>
       askLeader(this.#options, {
         group,
         call: 'directGets',

@@ -58,7 +58,7 @@ export class Rehoming {
     this.#running = false;
   }
 
-  /** Streams with a removed member, and that member. Each is looked up in the catalogue only when it is its turn. */
+  /** Streams with a removed member, and that member. Each is looked up in the catalogue only when it comes next. */
   *#homeless(): Generator<readonly [StreamAssignment, NodeId], undefined> {
     const { catalogue } = this.#options;
     for (const account of catalogue.accounts()) {

@@ -4,6 +4,7 @@
  * Any node answers from its own copy of the catalogue, so this works without a meta leader.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { isMajority } from '../../base/majority.ts';
 import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import { assignedConfig, peerId } from '../../api/index.ts';
 
@@ -47,7 +48,7 @@ export function unsettledStreams(cluster: Cluster, { node: name, account, stream
     reconfiguration === undefined &&
     cluster.leaders.leaderOf(group) !== undefined &&
     staying < members.length &&
-    members.filter((member) => !isLeaving(member) && cluster.isUp(member)).length * 2 > members.length;
+    isMajority(members, (member) => !isLeaving(member) && cluster.isUp(member));
   const listed = node === undefined ? found : found.filter((assignment) => !isDispensable(assignment));
   const meta = cluster.meta.status;
   return {

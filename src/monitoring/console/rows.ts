@@ -1,10 +1,10 @@
 /** Owns the rows that describe a server, a stream, a consumer and a connection. */
 import { formatAddress } from '../../base/address.ts';
 import { memoryUsage } from '../../base/platform/memory-usage.ts';
+import { SliceClock } from '../../base/slices.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
 import { healthOfNode } from '../documents/healthz.ts';
 import type { ConsumerLoad, ReplicaLoad, StreamLoad } from '../loads.ts';
-import { Slice } from '../slice.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { consumerCondition, RANKS, secondsWithoutProgress, streamConditions } from './conditions.ts';
 import type { ConnectionRow, ConsumerRow, ReplicaRow, ServerRow, StreamRow } from '../../console/shapes.ts';
@@ -16,7 +16,7 @@ const SLOW_PENDING_BYTES = 1024 * 1024;
 
 export async function serverRow(sources: MonitoringSources): Promise<Row> {
   const { loads, identity } = sources;
-  const slice = new Slice();
+  const slice = new SliceClock(sources.runtime);
   const own = healthOfNode(sources.readiness());
   const reasons = own === undefined ? [] : [own];
   const counts = { streams: 0, led: 0, leaderless: 0, consumers: 0, fileBytes: 0, memoryBytes: 0 };

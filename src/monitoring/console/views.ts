@@ -1,9 +1,9 @@
 /** Owns this server's part of the console's views. Only its leader reports on a stream or consumer. */
+import { SliceClock } from '../../base/slices.ts';
 import { isSubjectSubset } from '../../base/subjects.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
 import type { History } from '../history/index.ts';
 import { SAMPLE_INTERVAL_MS } from '../time-limits.ts';
-import { Slice } from '../slice.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { Watch } from '../watch.ts';
 import { connectionRow, consumerRow, serverRow, streamRow } from './rows.ts';
@@ -66,7 +66,7 @@ export class Views {
 
   async #streams(request: ViewRequest, covered: Covered | undefined): Promise<Row[]> {
     const rows: Row[] = [];
-    const slice = new Slice();
+    const slice = new SliceClock(this.#sources.runtime);
     const watch = this.#watches.streams;
     watch.begin(performance.now());
     for (const stream of this.#sources.loads.streams()) {
@@ -84,7 +84,7 @@ export class Views {
 
   async #consumers(request: ViewRequest): Promise<Row[]> {
     const rows: Row[] = [];
-    const slice = new Slice();
+    const slice = new SliceClock(this.#sources.runtime);
     const nowUs = this.#sources.nowUs();
     // A watch forgets the consumers that a walk skips, so the page of one stream does without it.
     const watch = request.stream === '' ? this.#watches.consumers : undefined;
@@ -159,7 +159,7 @@ export class Views {
 
   async #eachConnection(rowOf: (connection: ConnectionFacts, node: string) => Row | undefined): Promise<Row[]> {
     const rows: Row[] = [];
-    const slice = new Slice();
+    const slice = new SliceClock(this.#sources.runtime);
     const node = this.#sources.identity.serverName;
     for (const connection of this.#sources.loads.connections()) {
       if (slice.isOver()) await slice.next();

@@ -1,5 +1,6 @@
 /** Owns JetStream objects that several documents contain: configuration, usage, limits, and the meta group. */
 import { API_LEVEL } from '../../base/api-level.ts';
+import { majorityOf } from '../../base/majority.ts';
 import type { ServerOptions } from '../../config/index.ts';
 import { sumByStorage } from '../../jetstream/index.ts';
 import { unlessEmpty, ZERO_TIME } from '../format.ts';
@@ -68,7 +69,7 @@ export function metaCluster(meta: MetaFacts) {
       peer: replica.peer,
     })),
     cluster_size: meta.size,
-    quorum_needed: Math.floor((meta.voters ?? meta.size) / 2) + 1,
+    quorum_needed: majorityOf(meta.voters ?? meta.size),
     pending: meta.pendingEntries,
     pending_requests: 0,
     pending_infos: 0,

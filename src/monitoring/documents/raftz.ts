@@ -1,4 +1,5 @@
 /** Owns the document `/raftz`: this server's Raft groups, by the account of what they replicate. */
+import { majorityOf } from '../../base/majority.ts';
 import { formatRtt, unlessEmpty, ZERO_TIME } from '../format.ts';
 import type { Query } from '../query.ts';
 import type { MonitoringSources, RaftGroupFacts } from '../sources.ts';
@@ -22,7 +23,7 @@ function describe(group: RaftGroupFacts, systemAccount: string) {
     id: group.ownPeer,
     state: group.role,
     size: group.members.length,
-    quorum_needed: Math.floor(group.members.length / 2) + 1,
+    quorum_needed: majorityOf(group.members.length),
     ...unlessEmpty('observer', group.learner),
     committed: group.committed,
     applied: group.applied,

@@ -1,10 +1,10 @@
 /** Owns `/subsz`: statistics of the subject router, and on request a list of subscriptions. */
+import { SliceClock } from '../../base/slices.ts';
 import { subjectMatches } from '../../protocol/index.ts';
 import { LazyList } from '../document-text.ts';
 import { formatTime } from '../format.ts';
 import { BadParameter, type Query } from '../query.ts';
 import type { SubscriptionFacts } from '../connection-facts.ts';
-import { Slice } from '../slice.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { subscriptionDetail } from './subscription-list.ts';
 
@@ -45,7 +45,7 @@ async function select(
     limit,
   }: { readonly account: string; readonly test: string; readonly offset: number; readonly limit: number },
 ): Promise<{ readonly total: number; readonly shown: readonly SubscriptionFacts[] }> {
-  const slice = new Slice();
+  const slice = new SliceClock(sources.runtime);
   const shown: SubscriptionFacts[] = [];
   let total = 0;
   for (const subscription of sources.listSubscriptions()) {

@@ -4,9 +4,9 @@
  */
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
+import { SliceClock } from '../../base/slices.ts';
 import type { ConsumerProgress } from '../../consumer/index.ts';
 import type { LoadSources, ReplicaLoad } from '../loads.ts';
-import { Slice } from '../slice.ts';
 import type { TrafficTotals } from '../sources.ts';
 import { SAMPLE_INTERVAL_MS, MAX_SAMPLE_PAUSE_MS } from '../time-limits.ts';
 import { SeriesTable, type Charted, type SeriesPlace } from './series-table.ts';
@@ -20,7 +20,7 @@ const SWEPT_PER_INTERVAL = 1000;
 const PAUSE_FACTOR = 20;
 
 export interface HistoryParts {
-  readonly runtime: Pick<Runtime, 'after' | 'monotonicMs' | 'wallUs'>;
+  readonly runtime: Pick<Runtime, 'after' | 'defer' | 'monotonicMs' | 'wallUs'>;
   readonly logger: Logger;
   readonly loads: Pick<LoadSources, 'replicas' | 'ledReplica'>;
   readonly traffic: () => Pick<TrafficTotals, 'inClientMsgs' | 'outClientMsgs'>;
@@ -102,7 +102,7 @@ export class History {
   }
 
   async #sample(): Promise<void> {
-    const slice = new Slice();
+    const slice = new SliceClock(this.#parts.runtime);
     for (const place of [...this.#streams.places(), ...this.#consumers.places()]) {
       if (slice.isOver()) await slice.next();
       this.#record(place, this.#read(place.charted));

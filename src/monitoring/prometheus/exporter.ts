@@ -1,7 +1,7 @@
 /** Owns a scrape: collects all values once, and hands them to prom-client, which writes the text. */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
-import { Slice } from '../slice.ts';
+import { SliceClock } from '../../base/slices.ts';
 import { SAMPLED } from './families.ts';
 import type { Family, Scrape } from './family.ts';
 import { LATENCIES } from './runtime-families.ts';
@@ -64,7 +64,7 @@ export class OwnMetrics {
   /** Yields to other work between the families. Calls must not overlap. */
   async text(): Promise<string> {
     const { sources, metrics } = this.#server;
-    const slice = new Slice(this.#runtime);
+    const slice = new SliceClock(this.#runtime);
     const survey = await this.#surveyor.survey(sources.loads, this.#runtime.monotonicMs());
     const scrape = { sources, metrics, traffic: sources.traffic(), survey };
     let text = '';

@@ -3,11 +3,11 @@
  * number that get their own series: first those with problems, then the busiest. It yields to other work in between.
  */
 import type { Runtime } from '../../base/runtime.ts';
+import { SliceClock } from '../../base/slices.ts';
 import { WITHHELD } from '../../base/withheld.ts';
 import { STUCK_AFTER_S } from '../time-limits.ts';
 import type { ConsumerLoad, LoadSources, OriginLoad, ReplicaLoad, ReplicaRole, StreamLoad } from '../loads.ts';
 import { fullness } from '../loads.ts';
-import { Slice } from '../slice.ts';
 import { Watch, type Track } from '../watch.ts';
 
 const MAX_STREAMS = 1_000;
@@ -89,9 +89,9 @@ type HostedStream = StreamLoad & { readonly replica: ReplicaLoad };
 
 export class Surveyor {
   readonly #watch = new Watch();
-  readonly #runtime: Runtime | undefined;
+  readonly #runtime: Runtime;
 
-  constructor(runtime?: Runtime) {
+  constructor(runtime: Runtime) {
     this.#runtime = runtime;
   }
 
@@ -101,7 +101,7 @@ export class Surveyor {
     const streams: Candidate<number>[] = [];
     const consumers: Candidate<ConsumerItem>[] = [];
     const leaderless: Labels[] = [];
-    const slice = new Slice(this.#runtime);
+    const slice = new SliceClock(this.#runtime);
     this.#watch.begin(nowMs);
     for (const stream of loads.streams()) {
       if (slice.isOver()) await slice.next();

@@ -160,8 +160,8 @@ export class SystemServices {
       answer = this.#failure(error, message.subject);
     }
     if (answer === undefined || message.reply === '') return;
-    const { sources, runtime } = this.#options;
-    const text = (await documentText(answer, 0, sources, runtime)) ?? JSON.stringify(this.#failed(503, TOO_LONG));
+    const { sources } = this.#options;
+    const text = (await documentText(answer, 0, sources)) ?? JSON.stringify(this.#failed(503, TOO_LONG));
     this.#router.publish(account, { subject: message.reply, payload: Buffer.from(text) });
     this.#router.flushSoon();
   }

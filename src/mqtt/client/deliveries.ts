@@ -5,6 +5,7 @@
  */
 import { byteString } from '../../base/byte-string.ts';
 import { headerValue } from '../../base/headers/header-block.ts';
+import { pause } from '../../base/runtime.ts';
 import {
   bareQos,
   candidatesAmong,
@@ -34,7 +35,7 @@ import { canSharePayload, type Message } from '../../protocol/index.ts';
 import type { Identity } from '../../server/index.ts';
 import { type Publisher, type Subscriber, Subscription } from '../../router/index.ts';
 import type { MqttAccount } from '../account.ts';
-import { type BrokerContext, delay, wallMs } from '../context.ts';
+import { type BrokerContext, wallMs } from '../context.ts';
 import { MESSAGE_PREFIX, storedMessageOf, subjectOf } from '../message-layout.ts';
 import { replySubjectOf } from '../publish/response-routes.ts';
 import { mayReceive, maySubscribe } from '../sessions/readers.ts';
@@ -425,7 +426,7 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
     const isWaiting = (): boolean => order.hasWaiting && !this.#device.closed;
     this.#isCatchingUp = true;
     for (let pauseMs = CATCH_UP_MS.first; isWaiting(); pauseMs = Math.min(2 * pauseMs, CATCH_UP_MS.most)) {
-      await delay(this.#context, pauseMs);
+      await pause(this.#context.runtime, pauseMs);
       if (!isWaiting()) break;
       const { ticket } = order;
       const staleMs = this.#staleMs(this.#context.runtime.monotonicMs());

@@ -6,6 +6,7 @@
  */
 import { fromByteString } from '../../base/byte-string.ts';
 import { copyBytes } from '../../base/bytes/byte-writing.ts';
+import { pause } from '../../base/runtime.ts';
 import {
   type AckType,
   BARE_HEADERS,
@@ -26,7 +27,7 @@ import {
 import { Message } from '../../protocol/index.ts';
 import type { Permitted, PublishGate } from '../../router/index.ts';
 import type { MqttAccount } from '../account.ts';
-import { type BrokerContext, delay } from '../context.ts';
+import type { BrokerContext } from '../context.ts';
 import { Receipts } from '../publish/dispatch.ts';
 import type { ReleaseOutcome } from '../publish/releases.ts';
 import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
@@ -310,7 +311,7 @@ export class Intake {
       if (postponed.length > 0 && this.#device.closed) this.#releases.length = 0;
       this.#resumeInput();
       if (this.#releases.length === 0) return;
-      if (postponed.length > 0) await delay(this.#context, FULL_STORE_PAUSE_MS);
+      if (postponed.length > 0) await pause(this.#context.runtime, FULL_STORE_PAUSE_MS);
     }
   }
 

@@ -2,10 +2,11 @@
  * Owns sending the retained messages of a session's new subscriptions, for many filters at a time. A page is only read
  * when the client has taken the one before, and goes to the outbox at once, where it counts against the memory budget.
  */
+import { pause } from '../../base/runtime.ts';
 import { subjectsCollide } from '../../base/subjects.ts';
 import { SHORT_POLL_MS } from '../../base/time-limits.ts';
 import { candidatesAmong, type Filter, type Outgoing, outgoing, widestSubjects } from '../core/index.ts';
-import { type BrokerContext, delay, wallMs } from '../context.ts';
+import { type BrokerContext, wallMs } from '../context.ts';
 import type { RetainedMessage, RetainedMessages } from '../store/retained.ts';
 import { asStoreError } from '../store/store-error.ts';
 import type { MessagePage } from '../store/streams.ts';
@@ -107,7 +108,7 @@ export class RetainedFeed {
   /** Waits until the client has taken the last page. False: it has gone. */
   async #hasRoom(): Promise<boolean> {
     const { device } = this.#parts;
-    while (!device.closed && this.#isBehind()) await delay(this.#context, SHORT_POLL_MS);
+    while (!device.closed && this.#isBehind()) await pause(this.#context.runtime, SHORT_POLL_MS);
     return !device.closed;
   }
 

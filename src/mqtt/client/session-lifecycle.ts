@@ -2,6 +2,7 @@
  * Owns the course of one connection from its login to its end: taking the session, CONNACK, and afterwards storing how
  * the connection ended. That last step outlasts the connection, and is repeated until the streams answer.
  */
+import { pause } from '../../base/runtime.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import {
   type Acceptance,
@@ -15,7 +16,7 @@ import {
 } from '../core/index.ts';
 import type { Identity } from '../../server/index.ts';
 import type { MqttAccount } from '../account.ts';
-import { type BrokerContext, delay, maxExpiryMs, wallMs } from '../context.ts';
+import { type BrokerContext, maxExpiryMs, wallMs } from '../context.ts';
 import { type Claim, Superseded } from '../sessions/claim.ts';
 import type { Holding, SessionHolder } from '../sessions/holdings.ts';
 import type { Arrival, ArrivingClient } from '../sessions/sessions.ts';
@@ -175,7 +176,7 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
         this.#context.logger.warn({ client: claim.record.clientId, reason: failure.message }, 'mqtt.sessionNotStored');
         return;
       }
-      await delay(this.#context, SESSION_RETRY_MS);
+      await pause(this.#context.runtime, SESSION_RETRY_MS);
     }
   }
 

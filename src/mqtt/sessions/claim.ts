@@ -77,7 +77,7 @@ export class Claim {
     const [subject, payload] = [streams.sessionPrefix + this.hash, encodeRecord(record)];
     for (;;) {
       const headers = Buffer.from(`NATS/1.0\r\nNats-Expected-Last-Subject-Sequence:${this.seq}\r\n\r\n`);
-      const writing = streams.link.askInTurn<Stored>({ subject, headers, payload });
+      const writing = streams.link.askQueued<Stored>({ subject, headers, payload });
       const stored = await tolerating(writing, API_CODE.wrongLastSequence);
       if (stored !== undefined) {
         this.seq = stored.seq;

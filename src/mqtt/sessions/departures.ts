@@ -4,7 +4,7 @@
  */
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 
-/** The closed connection, its record, and its requests that wait for their turn. */
+/** The closed connection, its record, and its requests that are still queued. */
 const DEPARTURE_BYTES = 16 * 1024;
 /** So many are normal, and keep no device out. */
 const FEW = 256;

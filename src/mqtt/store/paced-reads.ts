@@ -3,8 +3,9 @@
  * ask for a megabyte each. The size of a result is not known in advance, so the latest ones stand in for it.
  */
 import type { MemoryShare } from '../../base/memory-budget.ts';
-import { Turns } from '../../base/turns.ts';
-import { type BrokerContext, delay } from '../context.ts';
+import { pause } from '../../base/runtime.ts';
+import { Semaphore } from '../../base/semaphore.ts';
+import type { BrokerContext } from '../context.ts';
 import { READ_POLL_MS } from '../time-limits.ts';
 
 /** Part of the share that the reads in progress are expected to bring. */
@@ -23,22 +24,22 @@ export interface ReadPace {
 export class PacedReads {
   readonly #context: Pick<BrokerContext, 'runtime'>;
   readonly #pace: ReadPace;
-  readonly #turns: Turns;
+  readonly #reads: Semaphore;
   #expectedBytes = FIRST_EXPECTED_BYTES;
 
   constructor(context: Pick<BrokerContext, 'runtime'>, pace: ReadPace) {
     this.#context = context;
     this.#pace = pace;
-    this.#turns = new Turns(this.#atOnce());
+    this.#reads = new Semaphore(this.#atOnce());
   }
 
   /** The caller must charge or drop the result at once. */
   run<T>(read: () => Promise<T>, bytesOf: (result: T) => number): Promise<T> {
-    return this.#turns.run(async () => {
-      while (this.#pace.mustWait(this.#expectedBytes)) await delay(this.#context, READ_POLL_MS);
+    return this.#reads.run(async () => {
+      while (this.#pace.mustWait(this.#expectedBytes)) await pause(this.#context.runtime, READ_POLL_MS);
       const result = await read();
       this.#expectedBytes = Math.max(1, bytesOf(result), this.#expectedBytes * DECAY);
-      this.#turns.atOnce = this.#atOnce();
+      this.#reads.atOnce = this.#atOnce();
       return result;
     });
   }

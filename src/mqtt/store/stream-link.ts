@@ -4,7 +4,7 @@
  */
 import { randomToken } from '../../base/random-token.ts';
 import type { Timer } from '../../base/runtime.ts';
-import { Turns } from '../../base/turns.ts';
+import { Semaphore } from '../../base/semaphore.ts';
 import { Message, NO_BYTES } from '../../protocol/index.ts';
 import {
   type AccountSubjects,
@@ -99,7 +99,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
   #answered: Pending[] = [];
   #lastAnswerMs = 0;
   #timer: Timer | undefined;
-  readonly #calls = new Turns(CALLS_AT_ONCE.least);
+  readonly #calls = new Semaphore(CALLS_AT_ONCE.least);
   readonly #unsubscribe: () => void;
 
   /** `domain`: see `AccountPlace.remoteDomain`. */
@@ -123,11 +123,11 @@ export class StreamLink implements InPlaceReceiver, Flushable {
   /** Calls the API. `name` is the subject after its prefix. @throws {StoreError} */
   call<T>(name: string, body?: object): Promise<T> {
     const payload = body === undefined ? NO_BYTES : Buffer.from(JSON.stringify(body));
-    return this.askInTurn({ subject: this.#apiPrefix + name, headers: NO_BYTES, payload, isCall: true });
+    return this.askQueued({ subject: this.#apiPrefix + name, headers: NO_BYTES, payload, isCall: true });
   }
 
   /** Like `ask`, for requests that thousands of sessions may make at once. The buffers must stay valid. */
-  askInTurn<T>(request: Request): Promise<T> {
+  askQueued<T>(request: Request): Promise<T> {
     const { runtime } = this.#context;
     const askedMs = runtime.monotonicMs();
     const calls = this.#calls;

@@ -3,6 +3,7 @@
  * that may be members.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { isMajority } from '../../base/majority.ts';
 import { isJoint, isVoter, members } from '../core/membership.ts';
 import type { Membership } from '../../storage/format/index.ts';
 import type { NodeView } from './node-view.ts';
@@ -52,10 +53,7 @@ export class GroupMembers {
 
   /** True if a majority's nodes were heard from recently. */
   get reachesMajority(): boolean {
-    return this.voterSets.every((voters) => {
-      const reached = voters.filter((voter) => this.#node.isAlive(voter));
-      return reached.length * 2 > voters.length;
-    });
+    return this.voterSets.every((voters) => isMajority(voters, (voter) => this.#node.isAlive(voter)));
   }
 
   /**

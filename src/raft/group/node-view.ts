@@ -2,11 +2,10 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type { Turns } from '../../base/turns.ts';
+import type { Semaphore } from '../../base/semaphore.ts';
 import type { PeerFlows } from './catch-up/peer-flows.ts';
 import type { CheckpointPolicy } from './checkpoints/checkpointer.ts';
 import type { HostMetrics } from '../host-metrics.ts';
-import type { SurveyTurns } from './upkeep/survey-turns.ts';
 import type { Timing } from '../timing.ts';
 
 export interface NodeView {
@@ -16,8 +15,9 @@ export interface NodeView {
   readonly timing: Timing;
   readonly metrics: HostMetrics;
   readonly checkpointPolicy: CheckpointPolicy;
-  readonly compactionSlots: Turns;
-  readonly surveyTurns: SurveyTurns;
+  readonly compactionSlots: Semaphore;
+  /** Resolves when a group may survey more of its old records. All surveys together leave most time to clients. */
+  beforeSurveyStep(): Promise<void>;
   readonly flows: PeerFlows;
   /** Number of groups open on this node. */
   readonly groupCount: number;

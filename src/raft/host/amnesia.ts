@@ -5,6 +5,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
+import { isMajority } from '../../base/majority.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { CoreOptions } from '../core/input.ts';
 import type { Membership } from '../../storage/format/index.ts';
@@ -61,10 +62,8 @@ export class Amnesia {
 
   #remembers(voterSets: readonly (readonly NodeId[])[]): boolean {
     const awaitsAll = this.#options.runtime.monotonicMs() < this.#awaitsAllUntilMs;
-    return voterSets.every((voters) => {
-      const confirmed = voters.filter((voter) => voter === this.#node || this.#options.peers.hasAnswered(voter));
-      return awaitsAll ? confirmed.length === voters.length : confirmed.length * 2 > voters.length;
-    });
+    const confirms = (voter: NodeId): boolean => voter === this.#node || this.#options.peers.hasAnswered(voter);
+    return voterSets.every((voters) => (awaitsAll ? voters.every(confirms) : isMajority(voters, confirms)));
   }
 
   /**

@@ -3,7 +3,7 @@
  * records, and the steps of a rescue.
  */
 import { UnavailableError } from '../../base/errors.ts';
-import { yieldToEventLoop } from '../../base/runtime.ts';
+import { nextSlice } from '../../base/slices.ts';
 import { VOTE_LEAP } from '../core/member-state.ts';
 import { isJoint } from '../core/membership.ts';
 import type { Group } from '../group/group.ts';
@@ -74,7 +74,7 @@ export class GroupMaintainer implements GroupCare {
       }
       if (sinceBreak < SLICE_BYTES) continue;
       sinceBreak = 0;
-      await yieldToEventLoop(this.#host.runtime);
+      await nextSlice(this.#host.runtime);
     }
     return { next: undefined, records, bytes, damaged };
   }

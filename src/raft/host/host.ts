@@ -6,9 +6,9 @@ import { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { Runtime } from '../../base/runtime.ts';
-import { Turns } from '../../base/turns.ts';
-import { APPLY_BUDGET_MS } from '../time-limits.ts';
+import { pause, type Runtime } from '../../base/runtime.ts';
+import { Semaphore } from '../../base/semaphore.ts';
+import { APPLY_BUDGET_MS, SURVEY_GAP_MS } from '../time-limits.ts';
 import { Amnesia } from './amnesia.ts';
 import { GroupMaintainer } from './group-maintainer.ts';
 import { BatchWriter } from './batch-writer.ts';
@@ -16,7 +16,6 @@ import { PeerFlows } from '../group/catch-up/peer-flows.ts';
 import { DEFAULT_CHECKPOINT_POLICY, type CheckpointPolicy } from '../group/checkpoints/checkpointer.ts';
 import { worthCheckpointing } from '../group/checkpoints/replay-bound.ts';
 import { worthReleasing } from '../group/upkeep/log-budget.ts';
-import { SurveyTurns } from '../group/upkeep/survey-turns.ts';
 import { makeMembership } from '../../storage/format/index.ts';
 import { FirstElections } from './first-elections.ts';
 import { FrameIntake } from './frame-intake.ts';
@@ -90,15 +89,15 @@ export function createRaftHost(options: RaftHostOptions): RaftHost {
   return new Host(options);
 }
 
-class Host implements RaftHost, GroupHost<Group> {
+export class Host implements RaftHost, GroupHost<Group> {
   readonly node: NodeId;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly timing: Timing;
   readonly metrics: HostMetrics;
   readonly checkpointPolicy: CheckpointPolicy;
-  readonly compactionSlots = new Turns(COMPACTIONS_AT_ONCE);
-  readonly surveyTurns: SurveyTurns;
+  readonly compactionSlots = new Semaphore(COMPACTIONS_AT_ONCE);
+  readonly #surveySteps = new Semaphore(1);
   readonly flows: PeerFlows;
   readonly #options: RaftHostOptions;
   readonly #storage: NodeStorage;
@@ -139,7 +138,6 @@ class Host implements RaftHost, GroupHost<Group> {
     this.timing = { ...DEFAULT_TIMING, ...options.timing };
     this.metrics = options.metrics ?? NO_METRICS;
     this.checkpointPolicy = { ...DEFAULT_CHECKPOINT_POLICY, ...options.checkpoints };
-    this.surveyTurns = new SurveyTurns(options.runtime);
     this.#budget = options.memoryBudget ?? new MemoryBudget();
     this.#memory = new RecordMemory({ arena: new MemoryArena(this.#budget.kept) });
     this.flows = new PeerFlows({
@@ -336,6 +334,10 @@ class Host implements RaftHost, GroupHost<Group> {
     }
   }
 
+  beforeSurveyStep(): Promise<void> {
+    return this.#surveySteps.run(() => (this.#stopped ? Promise.resolve() : pause(this.runtime, SURVEY_GAP_MS)));
+  }
+
   async shutdown(options: { readonly transferLeaderships: boolean }): Promise<void> {
     const groups = [...this.#groups.values()];
     if (options.transferLeaderships) {
@@ -346,7 +348,6 @@ class Host implements RaftHost, GroupHost<Group> {
     if (!this.#stopped) await Promise.all(groups.map((group) => group.checkpoint()));
     this.#stopped = true;
     this.#timer.stop();
-    this.surveyTurns.close();
     for (const group of groups) group.close();
     this.#groups.clear();
     await this.#writer.whenWritten();
@@ -517,7 +518,6 @@ class Host implements RaftHost, GroupHost<Group> {
     if (this.#stopped) return;
     this.#stopped = true;
     this.#timer.stop();
-    this.surveyTurns.close();
     for (const group of this.#groups.values()) group.close();
     this.#options.onFatal?.(error);
   }

@@ -238,7 +238,7 @@ function checkSubjects(request: StreamConfigRequest): ApiError | undefined {
     if (subject === '>' && request.numReplicas > 1) {
       return invalidStreamConfig('capturing all subjects requires replicas of 1');
     }
-    // The stream would capture its own ack, and ack that in turn.
+    // The stream would capture its own ack, and ack that again.
     for (const { namespace, open, owner } of request.noAck ? [] : RESERVED_SUBJECTS) {
       if (subjectsCollide(subject, namespace) && !isSubjectSubset(subject, open)) {
         return invalidStreamConfig(`subjects that overlap with ${owner} api require no-ack to be true`);

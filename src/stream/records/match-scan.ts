@@ -6,7 +6,7 @@ import type { MessageStore } from '../store/message-store.ts';
 import { SubjectIdMatcher } from '../store/subject-id-matcher.ts';
 import type { SubjectFilter } from '../types.ts';
 
-/** About the most messages checked in one step, so that other work gets its turn. */
+/** About the most messages checked in one step, so that other work is not held up. */
 export const MAX_SCAN = 50_000;
 
 export class MatchScan {

@@ -1,6 +1,7 @@
 /** Owns reading whole messages for the leader's own tasks, from memory or disk. */
-import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
+import type { Runtime } from '../../base/runtime.ts';
 import type { Seq } from '../../base/brand.ts';
+import { nextSlice } from '../../base/slices.ts';
 import { emptyStoredMessage } from './block-cursor.ts';
 import type { MessageView } from '../messages/message-format.ts';
 import type { StreamReader } from '../types.ts';
@@ -28,7 +29,7 @@ export class MessageReader {
 
   /** Undefined if the message was removed or is damaged. */
   async read(seq: number): Promise<MessageCopy | undefined> {
-    if (++this.#sincePause % READS_PER_PAUSE === 0) await yieldToEventLoop(this.#runtime);
+    if (++this.#sincePause % READS_PER_PAUSE === 0) await nextSlice(this.#runtime);
     for (;;) {
       let ready = (): void => undefined;
       const isReady = new Promise<void>((resolve) => {

@@ -4,7 +4,7 @@
  */
 import { Cache } from '../../base/cache.ts';
 import { cacheBytes, memoryLimitBytes } from '../../base/platform/memory-limit.ts';
-import { Turns } from '../../base/turns.ts';
+import { Semaphore } from '../../base/semaphore.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { BlockCache } from '../store/block-cache.ts';
 import { IDLE_READER_MS } from '../time-limits.ts';
@@ -38,7 +38,7 @@ export interface AheadReader {
 
 export class ReadBudget {
   readonly blocks: BlockCache;
-  readonly loads = new Turns(MAX_LOADS);
+  readonly loads = new Semaphore(MAX_LOADS);
   readonly #maxAheadBytes: number;
   /** The loaded records of all streams. */
   readonly #records: Cache<KeptRecord, Loaded>;

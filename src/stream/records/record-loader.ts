@@ -4,7 +4,7 @@
  * from a peer, and readers wait for a while before it counts as lost.
  */
 import type { Logger } from '../../base/logger.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { pause, type Runtime } from '../../base/runtime.ts';
 import { pointAtBody } from '../../storage/format/index.ts';
 import type { BodySpan, GroupHandle, LogIndex, PackSpan } from '../../raft/index.ts';
 import { REPAIR_PAUSE_MS } from '../time-limits.ts';
@@ -115,9 +115,7 @@ export class RecordLoader {
         const isReplicated = this.#group.status.voters.length > 1;
         if (this.#closed || !isReplicated || attempt === REPAIR_ATTEMPTS || waiting.size === 0) return 'lost';
       }
-      await new Promise<void>((resolve) => {
-        this.#runtime.after(REPAIR_PAUSE_MS, resolve);
-      });
+      await pause(this.#runtime, REPAIR_PAUSE_MS);
     }
   }
 }

@@ -9,7 +9,7 @@ import type { MessageStore } from '../store/message-store.ts';
 import type { OpenPurge } from './open-purges.ts';
 import type { PurgeStep } from './purge-step.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
-import { collectMatching, type YieldTurn } from '../store/store-queries.ts';
+import { collectMatching, type Pause } from '../store/store-queries.ts';
 import { canMatch, requestedFilter, subjectFilter } from '../store/subject-filter.ts';
 import { SubjectIdMatcher } from '../store/subject-id-matcher.ts';
 import type {
@@ -84,7 +84,7 @@ export class Purger {
 export interface PurgeContext {
   readonly store: MessageStore;
   propose(step: PurgeStep): Promise<OperationResult>;
-  readonly pause: YieldTurn;
+  readonly pause: Pause;
   readonly messagesPerStep: number;
   readonly consumers: Pick<ReplicatedConsumers, 'size' | 'concernedBy'>;
 }

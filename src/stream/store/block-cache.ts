@@ -15,11 +15,11 @@ export class BlockCache {
   /** A block is closed before an entry that would give it more slots. An entry is never divided between blocks. */
   readonly blockSlots: number;
   /** Memory of each loaded block. */
-  readonly #bytes: Cache<CachedBlock, number>;
+  readonly #blocks: Cache<CachedBlock, number>;
 
   constructor(maxBytes: number, blockSlots = BLOCK_SLOTS) {
     this.blockSlots = blockSlots;
-    this.#bytes = new Cache(maxBytes, {
+    this.#blocks = new Cache(maxBytes, {
       sizeOf: (bytes) => bytes,
       onEvicted: (block) => {
         block.unload();
@@ -27,13 +27,17 @@ export class BlockCache {
     });
   }
 
+  get bytes(): number {
+    return this.#blocks.size;
+  }
+
   /** Counts more memory for `block`, and unloads other blocks if the limit is exceeded. */
   grew(block: CachedBlock, bytes: number): void {
-    this.#bytes.set(block, (this.#bytes.get(block) ?? 0) + bytes);
+    this.#blocks.set(block, (this.#blocks.get(block) ?? 0) + bytes);
   }
 
   /** The block has dropped its columns. */
   left(block: CachedBlock): void {
-    this.#bytes.delete(block);
+    this.#blocks.delete(block);
   }
 }

@@ -12,12 +12,12 @@ import { SubjectIdMatcher } from './subject-id-matcher.ts';
 import type { SubjectFilter } from '../types.ts';
 
 /** Sequences checked between two pauses: a few milliseconds of work. */
-const SEQS_PER_TURN = 100_000;
+const SEQS_PER_SLICE = 100_000;
 /** If a filter may match more subjects than this, collecting them would take longer than finding a message. */
 const MAX_SELECTED = 250_000;
 
 /** Lets other work run. Afterwards the store may have been replaced. */
-export type YieldTurn = () => Promise<void>;
+export type Pause = () => Promise<void>;
 
 /** Highest live sequence with a matching subject; 0 if there is none. */
 export function lastSeqOf(store: MessageStore, filter: SubjectFilter | undefined): number {
@@ -54,7 +54,7 @@ export async function nextSeqOf(
   current: () => MessageStore,
   filter: SubjectFilter,
   from: number,
-  pause: YieldTurn,
+  pause: Pause,
 ): Promise<number> {
   for (let position = from; ;) {
     const store = current();
@@ -93,7 +93,7 @@ function findNext(store: MessageStore, filter: SubjectFilter, from: number): { s
 function scanForNext(store: MessageStore, wanted: Pick<IdSet, 'has'>, from: number): ReturnType<typeof findNext> {
   let looked = 0;
   for (let block = store.table.from(from); block !== undefined; block = store.table.after(block)) {
-    if (looked > SEQS_PER_TURN) return { seq: block.firstSeq, unfinished: true };
+    if (looked > SEQS_PER_SLICE) return { seq: block.firstSeq, unfinished: true };
     const { subjects } = block.columns;
     for (let slot = block.slotFrom(from); slot < block.slots; slot++) {
       if (block.isLive(slot) && wanted.has(subjects[slot]!)) return { seq: block.seqAt(slot), unfinished: false };

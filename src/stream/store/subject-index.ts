@@ -226,7 +226,7 @@ export class SubjectIndex implements Subjects {
    */
   *learn(filter: SubjectFilter): Sliced<void> {
     if (this.#live <= SUBJECTS_PER_SLICE || !filter.subjects.some(hasWildcards)) return;
-    // The caller has walked the summaries already, and will do so again: each walk gets a turn of its own.
+    // The caller has walked the summaries already, and will do so again: each walk gets a slice of its own.
     const isLongWalk = this.groups.length > GROUPS_PER_SLICE;
     if (isLongWalk) yield;
     const isCheap = this.#isCheap(filter);

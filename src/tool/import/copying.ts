@@ -2,6 +2,7 @@
  * Owns copying messages into a mirror. The last sequences of both streams show what is missing, so an interrupted copy
  * continues where it stopped. Messages that are sent twice are stored once.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo, StreamState } from '@nats-io/jetstream';
 import { ArchiveError, type ArchivedMessage } from '../../archive/index.ts';
 import type { ApiClient } from '../connection/index.ts';
@@ -84,7 +85,7 @@ export class MirrorCopy {
     let reached = after;
     let since = performance.now();
     while (reached < last) {
-      await new Promise((resolve) => setTimeout(resolve, COPY_POLL_MS));
+      await delay(COPY_POLL_MS);
       const { state, mirror } = await streamInfo(this.#sides.to, name);
       if (state.last_seq > reached) {
         this.#came(state.last_seq - reached);

@@ -4,6 +4,7 @@
  * closed, so that no message is lost or processed twice. After a failure, source streams without an open copy are
  * reopened.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { Context } from '../context.ts';
 import { apiCode, describe, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
@@ -28,7 +29,7 @@ import type { MirrorCopy } from './copying.ts';
 import type { Move, Sides } from './moves.ts';
 import { positionsOf, setPositions } from './positions.ts';
 import { removeGone } from './removals.ts';
-import { inTurns } from './turns.ts';
+import { mapConcurrently } from '../map-concurrently.ts';
 
 export interface FinishOptions {
   readonly closes: boolean;
@@ -84,7 +85,7 @@ export class Finish {
         await this.#closeSource();
       }
       for (const takes of [true, false]) {
-        await inTurns(
+        await mapConcurrently(
           this.#copies.filter(({ move }) => takesFromOthers(move.config) === takes),
           (copy) => this.#complete(copy),
         );
@@ -92,7 +93,7 @@ export class Finish {
       const finished: Finished[] = [];
       for (const takes of [false, true]) {
         const moves = this.#copies.map(({ move }) => move).filter(({ config }) => takesFromOthers(config) === takes);
-        finished.push(...(await inTurns(moves, (move) => this.#open(move))));
+        finished.push(...(await mapConcurrently(moves, (move) => this.#open(move))));
       }
       for (const move of [...this.#wholes].sort((a, b) => order(a) - order(b)))
         finished.push(await this.#takeWhole(move));
@@ -112,26 +113,26 @@ export class Finish {
     const { from } = this.#sides;
     const { holds, drainMs } = this.#options;
     if (holds) {
-      await inTurns(this.#names, async (name) => {
+      await mapConcurrently(this.#names, async (name) => {
         this.#pauses.set(name, {
           ...formerPauses((await streamInfo(from, name)).config),
           ...(await holdDeliveries(from, name)),
         });
       });
     }
-    await Promise.all([this.#drain(drainMs), inTurns(this.#copies, (copy) => this.#copyMeanwhile(copy))]);
-    await inTurns(this.#copies, async (copy) => {
+    await Promise.all([this.#drain(drainMs), mapConcurrently(this.#copies, (copy) => this.#copyMeanwhile(copy))]);
+    await mapConcurrently(this.#copies, async (copy) => {
       await copy.step();
       await removeGone(this.#sides, copy.move);
     });
     await closeSharedQueues(from, this.#names, this.#pauses);
-    await inTurns(this.#names, (name) => refusePublishes(from, name, this.#pauses.get(name)));
+    await mapConcurrently(this.#names, (name) => refusePublishes(from, name, this.#pauses.get(name)));
   }
 
   async #drain(maxWaitMs: number): Promise<void> {
     const deadline = performance.now() + maxWaitMs;
     try {
-      await inTurns(this.#names, async (name) => {
+      await mapConcurrently(this.#names, async (name) => {
         const waiting = await awaitAcks(this.#sides.from, name, deadline - performance.now());
         if (waiting > 0) this.#context.note(unacknowledged(name, waiting));
       });
@@ -144,14 +145,14 @@ export class Finish {
     while (!this.#drained) {
       this.#checkInterruption();
       await copy.step();
-      await new Promise((resolve) => setTimeout(resolve, FINISHING_PAUSE_MS));
+      await delay(FINISHING_PAUSE_MS);
     }
   }
 
   /** Reopens the source streams, except those that may be open on the target: a stream must not be open on both. */
   async #reopenSource(reason: unknown): Promise<void> {
     const closed: string[] = [];
-    await inTurns(this.#names, async (name) => {
+    await mapConcurrently(this.#names, async (name) => {
       try {
         if (await this.#isOpenHere(name)) return;
         await reopen(this.#sides.from, name);

@@ -16,7 +16,7 @@ import { planRestores, restoreSaved } from './folder.ts';
 import { planMoves, type Move, type Sides } from './moves.ts';
 import { removeGone } from './removals.ts';
 import { SOURCE_OPTIONS, sourceSettings } from './source-options.ts';
-import { inTurns } from './turns.ts';
+import { mapConcurrently } from '../map-concurrently.ts';
 
 /** Copies that lack fewer messages count as up to date. */
 const MOST_MISSING = 1000;
@@ -127,14 +127,14 @@ async function importServer(sides: Sides, input: ImportInput, context: Context):
           progress.add(messages);
         }),
     );
-  await inTurns(copies, async (copy) => {
+  await mapConcurrently(copies, async (copy) => {
     await copy.begin();
     await copy.step();
   });
   progress.end();
   const wantsSwitch = input.follow ? await follow(copies, sides, context) : input.switch;
   if (input.follow && !wantsSwitch) {
-    const copied = await inTurns(coming, async (move) => {
+    const copied = await mapConcurrently(coming, async (move) => {
       if (move.way === 'whole') return row(move, 'comes with the switch');
       return { ...row(move, 'copied so far'), messages: (await streamInfo(sides.to, move.name)).state.messages };
     });
@@ -175,7 +175,7 @@ async function follow(copies: readonly MirrorCopy[], sides: Sides, context: Cont
   while (!signal.aborted && !wish.isSwitch) {
     try {
       const beganMs = performance.now();
-      const missing = await inTurns(copies, async (copy) => {
+      const missing = await mapConcurrently(copies, async (copy) => {
         const count = await copy.step();
         await removeGone(sides, copy.move);
         return count;

@@ -5,7 +5,7 @@ import type { StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import type { Context } from '../context.ts';
 import { apiCode, describe, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
-import { inTurns } from '../import/turns.ts';
+import { mapConcurrently } from '../map-concurrently.ts';
 import type { Column } from '../output/index.ts';
 import { argument, flag } from '../parameters/index.ts';
 import { applyKeep, backUp, checkKeep, KEEP, withChainLock, type BackupOptions } from '../streams/backup.ts';
@@ -101,7 +101,7 @@ async function backUpAccount(input: AccountBackup, context: Context): Promise<vo
     const listed = await api.list<string>('STREAM.NAMES', 'streams');
     // A list in pages can skip a stream while others are deleted, so each one with a backup is asked for by name.
     const saved = input.incremental ? [...(await streamChainsIn(directory)).keys()] : [];
-    const infos = await inTurns([...new Set([...listed, ...saved])], (name) =>
+    const infos = await mapConcurrently([...new Set([...listed, ...saved])], (name) =>
       report.attempt(name, () => infoOrSetAside(name, directory, context)),
     );
     const streams = mirrorsFirst(infos.filter((info) => info !== undefined));

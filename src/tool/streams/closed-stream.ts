@@ -3,6 +3,7 @@
  * former configuration is kept in the metadata, also in backups. Works with all servers, because only the configuration
  * of the stream and its consumers changes.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { ConsumerInfo, StreamInfo, StreamSource } from '@nats-io/jetstream';
 import { CLOSED_KEY } from '../../base/setting-keys.ts';
 import { noAnswerFrom, type ApiClient } from '../connection/index.ts';
@@ -94,7 +95,7 @@ export async function awaitAcks(api: ApiClient, stream: string, maxWaitMs: numbe
     const consumers = (await consumersOf(api, stream)).filter(isClients);
     const waiting = consumers.reduce((sum, { num_ack_pending: pending }) => sum + pending, 0);
     if (waiting === 0 || performance.now() > deadline) return waiting;
-    await new Promise((resolve) => setTimeout(resolve, CLOSED_POLL_MS));
+    await delay(CLOSED_POLL_MS);
   }
 }
 
@@ -162,7 +163,7 @@ async function awaitConfirmed(api: ApiClient, stream: string): Promise<void> {
         `${stream} keeps messages for a mirror or another stream, which does not take them: delete its consumer ${consumers}`,
       );
     }
-    await new Promise((resolve) => setTimeout(resolve, CLOSED_POLL_MS));
+    await delay(CLOSED_POLL_MS);
   }
 }
 
@@ -172,7 +173,7 @@ async function awaitQuiet(api: ApiClient, stream: string): Promise<void> {
     const { state } = await api.request<StreamInfo>(`STREAM.INFO.${stream}`);
     if (state.last_seq === last) return;
     last = state.last_seq;
-    await new Promise((resolve) => setTimeout(resolve, CLOSED_QUIET_MS));
+    await delay(CLOSED_QUIET_MS);
   }
 }
 

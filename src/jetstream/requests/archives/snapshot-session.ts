@@ -8,7 +8,7 @@
 import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import { byteString } from '../../../base/byte-string.ts';
 import type { Seq } from '../../../base/brand.ts';
-import { type Runtime, type Timer, yieldToEventLoop } from '../../../base/runtime.ts';
+import type { Runtime, Timer } from '../../../base/runtime.ts';
 import { nextSlice } from '../../../base/slices.ts';
 import { ArchiveWriter, CONTENT_HEADER, S2Encoder, type CutDocument } from '../../../archive/index.ts';
 import { continuesCopy, lineageOfBackup, type StreamCursor } from '../../../stream/index.ts';
@@ -32,8 +32,8 @@ const MAX_BACKLOG_BYTES = 2 * 1024 * 1024;
 const MAX_HELD_BYTES = 64 * 1024 * 1024;
 /** Held data is in a buffer that doubles as it grows, and is copied once more. */
 const HELD_COPIES = 3;
-/** How much is held back in one turn of the event loop. */
-const TURN_BYTES = 2 * 1024 * 1024;
+/** How much is held back in one slice. */
+const SLICE_BYTES = 2 * 1024 * 1024;
 /** An increment fails after so many rounds in a row that came no closer: in all, and with waiting for the receiver. */
 const MAX_VAIN_ROUNDS = { all: 100, sent: 6 } as const;
 const NO_INTEREST = 'NATS/1.0 408 No Interest\r\n\r\n';
@@ -228,7 +228,7 @@ export class SnapshotSession {
   /** `lastSeq` is the stream's present end. Resolves with false if a message was removed before it was read. */
   async #readUpTo(cursor: StreamCursor, lastSeq: Seq): Promise<boolean> {
     let unread = cursor.countPending();
-    let turnEnd = this.#writer.bytes + TURN_BYTES;
+    let sliceEnd = this.#writer.bytes + SLICE_BYTES;
     while (cursor.position <= lastSeq) {
       // Prepared before `advance`, because the event that ends the wait may happen immediately.
       const ready = this.#nextWake();
@@ -241,9 +241,9 @@ export class SnapshotSession {
       }
       this.#writer.message(cursor.view);
       unread--;
-      if (this.#writer.bytes < Math.min(turnEnd, this.#flushBytes)) continue;
-      await (this.#writer.bytes < this.#flushBytes ? yieldToEventLoop(this.#options.runtime) : this.#flush());
-      turnEnd = this.#writer.bytes + TURN_BYTES;
+      if (this.#writer.bytes < Math.min(sliceEnd, this.#flushBytes)) continue;
+      await (this.#writer.bytes < this.#flushBytes ? nextSlice(this.#options.runtime) : this.#flush());
+      sliceEnd = this.#writer.bytes + SLICE_BYTES;
     }
     return unread === 0;
   }
@@ -256,7 +256,7 @@ export class SnapshotSession {
     // The last message of a block usually ends a little after BLOCK_BYTES, which is not worth another block.
     const blockBytes = Math.ceil(data.length / Math.max(1, Math.floor(data.length / BLOCK_BYTES)));
     for (let at = 0; at < data.length; at += blockBytes) {
-      await yieldToEventLoop(runtime);
+      await nextSlice(runtime);
       budget.allocated(blockBytes * BLOCK_COPIES);
       this.#framed = Buffer.concat([this.#framed, await this.#encoder.encode(data.subarray(at, at + blockBytes))]);
       for (; this.#framed.length >= request.chunkBytes; this.#framed = this.#framed.subarray(request.chunkBytes)) {

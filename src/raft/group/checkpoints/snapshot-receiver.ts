@@ -16,7 +16,7 @@ import type { Checkpointer } from './checkpointer.ts';
 
 /** A transfer is abandoned after this many election timeouts without a chunk. The leader will offer another one. */
 const SILENCE_TIMEOUTS = 10;
-/** The number while the sender is alive and still leads: on a slow link, its chunks take turns with other groups'. */
+/** The number while the sender is alive and still leads: on a slow link, its chunks alternate with other groups'. */
 const LEADER_SILENCE_TIMEOUTS = 100;
 const NO_POINT = { index: 0 as LogIndex };
 

@@ -8,6 +8,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { StorageError } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/logger.ts';
+import { isMajority } from '../../../base/majority.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
@@ -102,7 +103,7 @@ export class DigestVote {
 /** The digest of a majority of the voters; during a change of membership, of a majority in both sets. */
 function majority(digests: ReadonlyMap<NodeId, number>, voterSets: readonly (readonly NodeId[])[]): number | undefined {
   return [...new Set(digests.values())].find((digest) =>
-    voterSets.every((voters) => voters.filter((voter) => digests.get(voter) === digest).length * 2 > voters.length),
+    voterSets.every((voters) => isMajority(voters, (voter) => digests.get(voter) === digest)),
   );
 }
 

@@ -4,7 +4,7 @@
  * this is stored: after a start or a received checkpoint, all records are looked at once. This *survey* seldom finds
  * anything, so it comes last and goes slowly.
  */
-import { yieldToEventLoop } from '../../../base/runtime.ts';
+import { pause } from '../../../base/runtime.ts';
 import { nextSlice } from '../../../base/slices.ts';
 import { IndexRanges, type KeyRange, packsRange, type Replacement } from '../../../storage/index.ts';
 import { REPAIR_PAUSE_MS } from '../../time-limits.ts';
@@ -56,7 +56,7 @@ export class RecordCompactor {
     this.#node = node;
     this.#group = group;
     // After a start, the first steps of all groups together would hold up those that are still being opened.
-    if (group.truncatedThrough > 0) this.#awaitSurveyTurn();
+    if (group.truncatedThrough > 0) this.#pauseSurvey();
   }
 
   /** The group's state is being replaced. */
@@ -154,7 +154,7 @@ export class RecordCompactor {
         const pauseMs = await this.#node.compactionSlots.run(() => this.#step(queue, generation));
         if (isStrict) this.#listableThrough = 0;
         this.#stepEnded();
-        await (pauseMs > 0 ? this.#pause(pauseMs) : yieldToEventLoop(this.#node.runtime));
+        await (pauseMs > 0 ? pause(this.#node.runtime, pauseMs) : nextSlice(this.#node.runtime));
       }
     } catch (error) {
       this.#hasFailed = true;
@@ -167,8 +167,7 @@ export class RecordCompactor {
     const group = this.#group;
     // While V8 is marking the heap, it charges every allocation with a part of that. The steps of several groups in one
     // turn would pay for all of it at once.
-    const pause = (): Promise<void> => nextSlice(this.#node.runtime);
-    await pause();
+    await nextSlice(this.#node.runtime);
     while (group.checkpointer.isRootInFlight) await group.checkpointer.rootIsReadable();
     const [from, last] = queue.first ?? [];
     if (from === undefined || last === undefined || !this.#mayWork() || generation !== this.#generation) return 0;
@@ -195,13 +194,13 @@ export class RecordCompactor {
         truncatedThrough,
         strict,
         packBytes,
-        pause,
+        pause: () => nextSlice(this.#node.runtime),
       });
       await this.#replace(result, generation);
       if (generation !== this.#generation) return 0;
       next = Math.max(from, result.through) + 1;
       this.#waitingFrom = Math.min(this.#waitingFrom, result.waitingFrom ?? Infinity);
-      if (queue === this.#unsurveyed && result.removed.length === 0 && next <= last) this.#awaitSurveyTurn();
+      if (queue === this.#unsurveyed && result.removed.length === 0 && next <= last) this.#pauseSurvey();
       if (result.unreadable.length === 0) return this.#mayPause(result) ? PACING.pauseMs : 0;
       if (queue === this.#strict) this.#metDamage = true;
       group.fetchRecords(result.unreadable);
@@ -212,9 +211,9 @@ export class RecordCompactor {
     }
   }
 
-  #awaitSurveyTurn(): void {
+  #pauseSurvey(): void {
     this.#maySurvey = false;
-    this.#node.surveyTurns.add(() => {
+    void this.#node.beforeSurveyStep().then(() => {
       this.#maySurvey = true;
       this.run();
     });
@@ -267,10 +266,6 @@ export class RecordCompactor {
       for (const key of keys) if (isGarbage(key)) storage.dataBatch(batch).delete(key);
     });
     return keys.at(-1);
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => this.#node.runtime.after(ms, resolve));
   }
 
   #stepEnded(): void {

@@ -2,21 +2,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import { DeliveryTurns, type DeliveryBudget } from '../../src/consumer/leader/delivery-turns.ts';
+import { DeliveryScheduler, type DeliveryBudget } from '../../src/consumer/leader/delivery-scheduler.ts';
 
 /** Returns how many messages each of `count` consumers with a backlog delivers in the first turn. */
 async function firstTurn(count: number): Promise<number[]> {
   const leadership = { hasLeaderLease: () => true, readBarrier: () => Promise.resolve() };
-  const turns = new DeliveryTurns(new SystemRuntime(), leadership);
+  const scheduler = new DeliveryScheduler(new SystemRuntime(), leadership);
   const delivered: number[] = [];
   const deliver = (budget: DeliveryBudget): boolean => {
     delivered.push(budget.messages);
     budget.messages = 0;
     return true;
   };
-  for (let at = 0; at < count; at++) turns.wake({ awake: false, deliver });
-  await turns.afterTurn();
-  turns.close();
+  for (let at = 0; at < count; at++) scheduler.wake({ awake: false, deliver });
+  await scheduler.afterTurn();
+  scheduler.close();
   return delivered;
 }
 

@@ -1,9 +1,9 @@
 /**
  * Owns when a request that reads may prepare its answer. A request of a few bytes can ask for megabytes, so each first
- * reserves the size that its answer may have. If the share has no room, requests wait, and their receivers take turns. A
+ * reserves the size that its answer may have. If the share has no room, requests wait, and are served round-robin. A
  * receiver that has not read its earlier answers is passed over.
  */
-import { Fifo } from '../../base/fifo.ts';
+import { FairQueue } from '../../base/fair-queue.ts';
 import type { MemoryBudget, MemoryShare } from '../../base/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { ABANDONED_MS, SHORT_POLL_MS } from '../../base/time-limits.ts';
@@ -29,16 +29,16 @@ export interface AnswerReceiver {
   mustWait(): boolean;
 }
 
-interface Queue {
+interface Waiting {
   readonly receiver: AnswerReceiver;
-  readonly waiting: Fifo<{ readonly bytes: number; readonly start: () => void }>;
+  readonly bytes: number;
+  readonly start: () => void;
 }
 
-export class AnswerTurns {
+export class AnswerQueue {
   readonly #share: MemoryShare;
   readonly #runtime: Runtime;
-  /** The receiver whose turn is next comes first. */
-  readonly #queues = new Map<AnswerReceiver['key'], Queue>();
+  readonly #waiting = new FairQueue<AnswerReceiver['key'], Waiting>();
   #isPolling = false;
   #isReviewDue = false;
   /** True if the next request waits for room. Smaller ones must not overtake it, or it might never get any. */
@@ -52,7 +52,7 @@ export class AnswerTurns {
   /** Runs `answer` when `bytes` are reserved for it: at once if there is room. */
   async run<T>(receiver: AnswerReceiver, bytes: number, answer: (isLate: boolean) => Promise<T>): Promise<T> {
     const lateMs = this.#runtime.monotonicMs() + ABANDONED_MS;
-    const mayStart = !this.#lacksRoom && !this.#queues.has(receiver.key) && this.#share.hasRoomFor(bytes);
+    const mayStart = !this.#lacksRoom && !this.#waiting.has(receiver.key) && this.#share.hasRoomFor(bytes);
     if (mayStart && !receiver.mustWait()) this.#share.reserve(bytes);
     else await this.#wait(receiver, bytes);
     try {
@@ -64,17 +64,15 @@ export class AnswerTurns {
   }
 
   #wait(receiver: AnswerReceiver, bytes: number): Promise<void> {
-    const queue: Queue = this.#queues.get(receiver.key) ?? { receiver, waiting: new Fifo() };
-    this.#queues.set(receiver.key, queue);
-    this.#pollLater();
     return new Promise((start) => {
-      queue.waiting.push({ bytes, start });
+      this.#waiting.add(receiver.key, { receiver, bytes, start });
+      this.#pollLater();
     });
   }
 
   /** Deferred, so that the answer that was just prepared counts as its receiver's output. */
   #reviewSoon(): void {
-    if (this.#isReviewDue || this.#queues.size === 0) return;
+    if (this.#isReviewDue || this.#waiting.isEmpty) return;
     this.#isReviewDue = true;
     this.#runtime.defer(() => {
       this.#isReviewDue = false;
@@ -83,7 +81,7 @@ export class AnswerTurns {
   }
 
   #pollLater(): void {
-    if (this.#isPolling || this.#queues.size === 0) return;
+    if (this.#isPolling || this.#waiting.isEmpty) return;
     this.#isPolling = true;
     this.#runtime.after(SHORT_POLL_MS, () => {
       this.#isPolling = false;
@@ -92,18 +90,15 @@ export class AnswerTurns {
     });
   }
 
-  /** A queue that got a turn moves to the end of the map, where the same loop meets it again. */
   #startWaiting(): void {
     this.#lacksRoom = false;
-    for (const [key, queue] of this.#queues) {
-      if (queue.receiver.mustWait()) continue;
-      this.#lacksRoom = !this.#share.hasRoomFor(queue.waiting.first!.bytes);
+    for (const { receiver, bytes, start } of this.#waiting.firstItems()) {
+      if (receiver.mustWait()) continue;
+      this.#lacksRoom = !this.#share.hasRoomFor(bytes);
       if (this.#lacksRoom) return;
-      const { bytes, start } = queue.waiting.shift()!;
+      this.#waiting.shift(receiver.key);
       this.#share.reserve(bytes);
       start();
-      this.#queues.delete(key);
-      if (queue.waiting.first !== undefined) this.#queues.set(key, queue);
     }
   }
 }

@@ -17,25 +17,25 @@ const SLICE_BYTES = 256 * 1024;
 const TURN_MESSAGES = 1024;
 const TURN_BYTES = 1024 * 1024;
 
-/** Messages and bytes that a consumer may still deliver in its turn. One object is reused. */
+/** Messages and bytes that a consumer may still deliver in its slice. One object is reused. */
 export interface DeliveryBudget {
   messages: number;
   bytes: number;
 }
 
 export interface Delivering {
-  /** True while the consumer waits for its turn. `DeliveryTurns` sets it; a closed consumer clears it. */
+  /** True while the consumer waits for its slice. `DeliveryScheduler` sets it; a closed consumer clears it. */
   awake: boolean;
-  /** True if it gets another turn as soon as its next message is loaded. */
+  /** True if it gets another slice as soon as its next message is loaded. */
   readonly isLoading?: boolean;
-  /** Delivers messages within `budget`. Returns true if more could be delivered in another turn. */
+  /** Delivers messages within `budget`. Returns true if more could be delivered in another slice. */
   deliver(budget: DeliveryBudget): boolean;
 }
 
 /** Confirms that this node still leads: by its lease, or by asking the quorum. */
 export type LeaseHolder = Pick<ConsumerHost, 'hasLeaderLease' | 'readBarrier'>;
 
-export class DeliveryTurns {
+export class DeliveryScheduler {
   /** Messages delivered in all turns so far. */
   delivered = 0;
   readonly #runtime: Runtime;
@@ -72,7 +72,7 @@ export class DeliveryTurns {
     return this.isIdle ? Promise.resolve() : new Promise((resolve) => this.#waiters.push(resolve));
   }
 
-  /** The term has ended: no consumer gets a turn any more. */
+  /** The term has ended: no consumer delivers any more. */
   close(): void {
     this.#closed = true;
     this.#ring = [];

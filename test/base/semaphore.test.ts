@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Turns } from '../../src/base/turns.ts';
+import { Semaphore } from '../../src/base/semaphore.ts';
 
 test('tasks start in order, and their number follows a limit that changes', async () => {
-  const turns = new Turns(3);
+  const semaphore = new Semaphore(3);
   const running = new Map<number, () => void>();
-  for (let task = 1; task <= 9; task++) void turns.run(() => new Promise<void>((end) => running.set(task, end)));
+  for (let task = 1; task <= 9; task++) void semaphore.run(() => new Promise<void>((end) => running.set(task, end)));
   const afterEnding = async (...tasks: number[]): Promise<number[]> => {
     for (const task of tasks) {
       running.get(task)!();
@@ -17,18 +17,18 @@ test('tasks start in order, and their number follows a limit that changes', asyn
     return [...running.keys()];
   };
   assert.deepEqual(await afterEnding(2), [1, 3, 4]);
-  turns.atOnce = 1;
+  semaphore.atOnce = 1;
   assert.deepEqual(await afterEnding(1, 3), [4]);
   assert.deepEqual(await afterEnding(4), [5]);
-  turns.atOnce = 3;
+  semaphore.atOnce = 3;
   assert.deepEqual(await afterEnding(5), [6, 7, 8]);
 });
 
 test('a task counts with its weight, runs alone if it is too heavy, and is not overtaken', async () => {
-  const turns = new Turns(10);
+  const semaphore = new Semaphore(10);
   const running = new Map<number, () => void>();
   for (const weight of [4, 5, 30, 1, 2])
-    void turns.run(() => new Promise<void>((end) => running.set(weight, end)), weight);
+    void semaphore.run(() => new Promise<void>((end) => running.set(weight, end)), weight);
   const seen: number[][] = [];
   while (running.size > 0) {
     seen.push([...running.keys()]);

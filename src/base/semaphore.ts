@@ -1,7 +1,7 @@
 /** Owns running a limited number of tasks at once, in the order of their arrival. */
 import { Fifo } from './fifo.ts';
 
-export class Turns {
+export class Semaphore {
   readonly #waiting = new Fifo<{ readonly weight: number; readonly start: () => void }>();
   /** The weights of the running tasks. */
   #running = 0;
@@ -30,6 +30,10 @@ export class Turns {
       this.#running -= weight;
       this.#startWaiting();
     }
+  }
+
+  get isIdle(): boolean {
+    return this.#running === 0;
   }
 
   #hasRoomFor(weight: number): boolean {

@@ -4,15 +4,13 @@
  * concurrently, so that many of them share one write of the catalogue's log.
  */
 import { UnavailableError } from '../base/errors.ts';
+import { NamedLocks } from '../base/named-locks.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { ACCOUNT_TASK_TIMEOUT_MS } from './time-limits.ts';
 
-export class AccountTurns {
+export class AccountLocks {
   readonly #runtime: Runtime;
-  /** By account: resolves when all tasks so far have ended. */
-  readonly #last = new Map<string, Promise<unknown>>();
-  /** By account: resolves when all tasks started by `run` have ended. */
-  readonly #lastInOrder = new Map<string, Promise<unknown>>();
+  readonly #locks = new NamedLocks();
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
@@ -23,20 +21,14 @@ export class AccountTurns {
    * @throws {UnavailableError} if the task times out. Its change may or may not be made.
    */
   run<T>(account: string, task: () => Promise<T>): Promise<T> {
-    const turn = (this.#last.get(account) ?? Promise.resolve()).then(() => this.#inTime(task()));
-    const ended = quietly(turn);
-    remember(this.#last, account, ended);
-    remember(this.#lastInOrder, account, ended);
-    return turn;
+    return this.#locks.run(account, () => this.#inTime(task()));
   }
 
   /**
    * Runs `task` concurrently with others started by this method, but never at the same time as one started by `run`.
    */
   runConcurrently<T>(account: string, task: () => Promise<T>): Promise<T> {
-    const turn = (this.#lastInOrder.get(account) ?? Promise.resolve()).then(() => this.#inTime(task()));
-    remember(this.#last, account, Promise.all([this.#last.get(account), quietly(turn)]));
-    return turn;
+    return this.#locks.runShared(account, () => this.#inTime(task()));
   }
 
   #inTime<T>(result: Promise<T>): Promise<T> {
@@ -49,17 +41,4 @@ export class AccountTurns {
       });
     });
   }
-}
-
-/** Hides errors from later tasks, which only wait for the end. The caller of the task still gets them. */
-function quietly(turn: Promise<unknown>): Promise<unknown> {
-  return turn.catch(() => undefined);
-}
-
-/** Keeps `ended` until it resolves. It must never reject. */
-function remember(last: Map<string, Promise<unknown>>, account: string, ended: Promise<unknown>): void {
-  last.set(account, ended);
-  void ended.then(() => {
-    if (last.get(account) === ended) last.delete(account);
-  });
 }

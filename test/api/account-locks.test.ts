@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { UnavailableError } from '../../src/base/errors.ts';
-import { AccountTurns } from '../../src/api/account-turns.ts';
+import { AccountLocks } from '../../src/api/account-locks.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
 import { Random } from '../sim/random.ts';
 
 test('changes of one account run one after another, even after a failed one; other accounts do not wait', async () => {
-  const turns = new AccountTurns(new SimulatedRuntime(new VirtualTime(), new Random(1)));
+  const locks = new AccountLocks(new SimulatedRuntime(new VirtualTime(), new Random(1)));
   const order: string[] = [];
   let release: (() => void) | undefined;
-  const first = turns.run('A', async () => {
+  const first = locks.run('A', async () => {
     await new Promise<void>((resolve) => (release = resolve));
     order.push('first');
     throw new Error('refused');
   });
-  const second = turns.run('A', () => Promise.resolve(order.push('second')));
-  await turns.run('B', () => Promise.resolve(order.push('other')));
+  const second = locks.run('A', () => Promise.resolve(order.push('second')));
+  await locks.run('B', () => Promise.resolve(order.push('other')));
   release!();
   await assert.rejects(first, /refused/);
   await second;
@@ -24,15 +24,15 @@ test('changes of one account run one after another, even after a failed one; oth
 
 test('a change that never ends times out, and the next one runs', async () => {
   const time = new VirtualTime();
-  const turns = new AccountTurns(new SimulatedRuntime(time, new Random(1)));
+  const locks = new AccountLocks(new SimulatedRuntime(time, new Random(1)));
   let begun: (() => void) | undefined;
   const beginning = new Promise<void>((resolve) => (begun = resolve));
-  const stuck = turns.run('A', () => {
+  const stuck = locks.run('A', () => {
     begun!();
     return new Promise<never>(() => undefined);
   });
   const gaveUp = assert.rejects(stuck, (error) => error instanceof UnavailableError && !error.safeToRetry);
-  const next = turns.run('A', () => Promise.resolve('done'));
+  const next = locks.run('A', () => Promise.resolve('done'));
   await beginning;
   await time.run(60_000);
   await gaveUp;
@@ -40,16 +40,16 @@ test('a change that never ends times out, and the next one runs', async () => {
 });
 
 test('concurrent changes only wait for those that must run in order, and vice versa', async () => {
-  const turns = new AccountTurns(new SimulatedRuntime(new VirtualTime(), new Random(1)));
+  const locks = new AccountLocks(new SimulatedRuntime(new VirtualTime(), new Random(1)));
   const order: string[] = [];
   const releases: (() => void)[] = [];
   const held = (name: string) => async () => {
     await new Promise<void>((resolve) => releases.push(resolve));
     order.push(name);
   };
-  const both = [turns.runConcurrently('A', held('one')), turns.runConcurrently('A', held('two'))];
-  const alone = turns.run('A', () => Promise.resolve(order.push('alone')));
-  const behind = turns.runConcurrently('A', () => Promise.resolve(order.push('behind')));
+  const both = [locks.runConcurrently('A', held('one')), locks.runConcurrently('A', held('two'))];
+  const alone = locks.run('A', () => Promise.resolve(order.push('alone')));
+  const behind = locks.runConcurrently('A', () => Promise.resolve(order.push('behind')));
   await new Promise((resolve) => setImmediate(resolve));
   assert.equal(releases.length, 2, 'both have begun');
   releases[1]!();

@@ -1,0 +1,9 @@
+/** Owns what counts as a majority of a group's voters. */
+
+export function majorityOf(voters: number): number {
+  return Math.floor(voters / 2) + 1;
+}
+
+export function isMajority<T>(voters: readonly T[], counts: (voter: T) => boolean): boolean {
+  return voters.filter(counts).length >= majorityOf(voters.length);
+}
