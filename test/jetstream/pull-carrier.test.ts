@@ -81,7 +81,7 @@ class Bench {
       isResponsive: (node: NodeId) => !this.silent.has(node),
       pendingTraffic: () => 0,
       send: (to: NodeId, _kind: number, frame: Buffer) => this.#noteSent(to, frame),
-      request: () => new Promise<void>((resolve) => this.echoes.push(resolve)),
+      calls: { call: () => new Promise<void>((resolve) => this.echoes.push(resolve)) },
       onTraffic: () => undefined,
       nodes: () => [],
       onStall: () => undefined,

@@ -1,5 +1,7 @@
 /** Tests that the input which a leaf link holds is charged to the memory budget, bounded, and released again. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { duplexPair } from 'node:stream';
 import { test } from 'node:test';
 import { OpenLink } from '../../src/leafnode/open-link.ts';
 import { until } from '../server/harness.ts';
@@ -58,4 +60,16 @@ test('a link whose input overdraws the share is closed, and leaves nothing charg
     peer.send(LARGE.slice(0, FIRST_PART));
     await linked(hub, 0);
     assert.deepEqual([unparsedBytes(hub), kept.heldBytes], [heldByOthers, 0]);
+  }));
+
+test('a link whose stream had closed before it was read leaves nothing charged', () =>
+  withServer(HUB, async (hub) => {
+    const [stream] = duplexPair();
+    stream.on('error', () => undefined).destroy();
+    await once(stream, 'close');
+    hub.leafNodes.admit(stream, { host: '127.0.0.1', port: 1 });
+    const { kept } = hub.frontEnd.memoryBudget;
+    await until('the charge', () => kept.heldBytes > 0);
+    hub.runtime.advance(60_000);
+    assert.equal(kept.heldBytes, 0);
   }));

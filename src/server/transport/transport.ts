@@ -290,8 +290,7 @@ export class Transport implements Flushable {
     // the last output.
     this.gate.open();
     if (this.#stream.destroyed) {
-      this.writer.discard();
-      this.#releaseIfGone();
+      this.destroy();
       return;
     }
     this.writer.whenDrained(() => this.#stream.end());
