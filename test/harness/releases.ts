@@ -44,5 +44,5 @@ export function missingReleases(): string | false {
 /** Writes the files of a commit into an existing directory. `paths` are git's path patterns; without any, all files. */
 export function extractSources(commit: string, directory: string, paths: readonly string[] = []): void {
   const input = execFileSync('git', ['archive', commit, '--', ...paths], { cwd: ROOT, maxBuffer: MAX_ARCHIVE_BYTES });
-  execFileSync('tar', ['-x', '-C', directory], { input });
+  execFileSync('tar', ['-xf', '-', '-C', directory], { input });
 }

@@ -152,21 +152,22 @@ export const RUNS: Readonly<Record<string, Run>> = {
       'sync-ms': amount(0, 'added to each sync'),
       only: someOf(Object.keys(CROWDS), 'crowds (all)'),
     },
-    ({ nodes, minutes, seed, limit, 'sync-ms': syncMs, only = Object.keys(CROWDS) }) => [
-      trial({
-        name: 'pressure',
-        cluster: localNodes({
-          ...CROWD_SETTINGS,
-          nodes,
-          jetstream: `max_memory_store: ${limit * MIB}`,
-          cgroupBytes: limit * MIB,
-          syncMs,
+    ({ nodes, minutes, seed, limit, 'sync-ms': syncMs, only = Object.keys(CROWDS) }, words) =>
+      chosen(words, [
+        trial({
+          name: 'pressure',
+          cluster: localNodes({
+            ...CROWD_SETTINGS,
+            nodes,
+            jetstream: `max_memory_store: ${limit * MIB}`,
+            cgroupBytes: limit * MIB,
+            syncMs,
+          }),
+          load: stockedStreams,
+          faults: crowdRounds({ crowds: only, minutes, seed }),
+          checkers: [servesAgain, budgetReleased(limit * MIB), noExceptions],
         }),
-        load: stockedStreams,
-        faults: crowdRounds({ crowds: only, minutes, seed }),
-        checkers: [servesAgain, budgetReleased(limit * MIB), noExceptions],
-      }),
-    ],
+      ]),
   ),
 
   soak: row(
@@ -176,15 +177,16 @@ export const RUNS: Readonly<Record<string, Run>> = {
       periods: count(PERIODS, 'kills and measurements'),
       clients: count(CLIENTS, 'rounds of the load that run at the same time'),
     },
-    (values) => [
-      trial({
-        name: 'soak',
-        cluster: meteredNodes(256 * MIB),
-        load: mixedRounds,
-        faults: periodicKills(values),
-        checkers: [nothingGrows, noExceptions],
-      }),
-    ],
+    (values, words) =>
+      chosen(words, [
+        trial({
+          name: 'soak',
+          cluster: meteredNodes(256 * MIB),
+          load: mixedRounds,
+          faults: periodicKills(values),
+          checkers: [nothingGrows, noExceptions],
+        }),
+      ]),
   ),
 
   // The load and its checks run next to each installation, in a process that the steps call (containers/client/).

@@ -28,12 +28,12 @@ export interface Cluster {
   readonly nodes: readonly { readonly name: string; log(): Promise<string> }[];
 }
 
-export interface Load {
+export type Load = object & {
   /** Stops the clients after the last fault, and gathers what the checkers need. */
-  finish?(): Promise<void>;
-}
+  finish?(): Promise<unknown>;
+};
 
-export interface Parts<C extends Cluster, L extends object, F extends Findings> {
+export interface Parts<C extends Cluster, L extends Load, F extends Findings> {
   readonly cluster: (rig: Rig) => Promise<C>;
   readonly load: (cluster: C, rig: Rig) => Promise<L>;
   /** Resolves after the last fault, with what the faults themselves have found. */
@@ -53,13 +53,13 @@ export interface Trial {
   run(print?: (line: string) => void): Promise<Report>;
 }
 
-export function trial<C extends Cluster, L extends object, F extends Findings>(
+export function trial<C extends Cluster, L extends Load, F extends Findings>(
   parts: Pick<Trial, 'name' | 'needs'> & Parts<C, L, F>,
 ): Trial {
   return { name: parts.name, needs: parts.needs, run: (print = console.log) => run(parts.name, parts, print) };
 }
 
-async function run<C extends Cluster, L extends object, F extends Findings>(
+async function run<C extends Cluster, L extends Load, F extends Findings>(
   name: string,
   parts: Parts<C, L, F>,
   print: (line: string) => void,
@@ -91,7 +91,7 @@ async function run<C extends Cluster, L extends object, F extends Findings>(
     const load = await parts.load(cluster, rig);
     const faults = await parts.faults({ cluster, load }, rig);
     add(faults);
-    await (load as Load).finish?.();
+    await load.finish?.();
     for (const checker of parts.checkers) add(await checker({ cluster, load, faults }));
   });
   if (errors.length > 0 || isBroken({ promises })) {

@@ -5,6 +5,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { createFrontEnd, type FrontEnd, type LoneFrontEndOptions } from '../../src/server/front-end.ts';
 import type { ServerInfo } from '../../src/protocol/index.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
+import { connectLine } from '../rig/raw-client.ts';
 
 /**
  * How many turns of the event loop a condition may take. That is far more than any needs, and does not depend on time.
@@ -25,8 +26,7 @@ export const SERVER_INFO: ServerInfo = {
   lameDuck: false,
 };
 
-export const CONNECT =
-  'CONNECT {"verbose":false,"pedantic":false,"headers":true,"no_responders":true,"protocol":1,"lang":"test"}\r\n';
+export const CONNECT = connectLine({ protocol: 1, lang: 'test' });
 
 export interface TestServer {
   readonly frontEnd: FrontEnd;
