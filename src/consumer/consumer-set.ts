@@ -7,6 +7,7 @@ import type { Seq, TimestampUs } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
+import { nextSlice } from '../base/slices.ts';
 import type { GroupStatus } from '../raft/index.ts';
 import { type ApplyContext, type ConsumerHost, LEVEL_OF, type StreamConfig, subjectFilter } from '../stream/index.ts';
 import { parseAckTokens, type AckTokens } from './acks/ack-subject.ts';
@@ -38,7 +39,7 @@ import type {
   WitnessPort,
 } from './types.ts';
 
-const TOLD_PER_TURN = 128;
+const TOLD_PER_SLICE = 128;
 
 export interface ConsumerSetOptions {
   readonly runtime: Runtime;
@@ -322,29 +323,27 @@ class StreamConsumers implements ConsumerSet {
   quorumLost(): void {
     // The caller may learn of the lost quorum before `statusChanged` does.
     this.#options.runtime.defer(() => {
-      this.#tellOf([...this.registry.registrations()], this.#options.lost, () => this.term === undefined);
+      void this.#tellOf([...this.registry.registrations()], this.#options.lost, () => this.term === undefined);
     });
   }
 
   #tellElected(registrations: readonly Registration[]): void {
     const term = this.term;
-    if (term !== undefined) this.#tellOf(registrations, this.#options.elected, () => term === this.term);
+    if (term !== undefined) void this.#tellOf(registrations, this.#options.elected, () => term === this.term);
   }
 
-  /**
-   * Notifies `tell` of `registrations`, `TOLD_PER_TURN` of them per turn of the event loop, as long as `holds` returns
-   * true.
-   */
-  #tellOf(registrations: readonly Registration[], tell: ConsumerSetOptions['elected'], holds: () => boolean): void {
-    if (tell === undefined || !holds()) return;
-    for (const { replicated } of registrations.slice(0, TOLD_PER_TURN)) {
+  /** Notifies `tell` of `registrations` in slices, as long as `holds` returns true. */
+  async #tellOf(
+    registrations: readonly Registration[],
+    tell: ConsumerSetOptions['elected'],
+    holds: () => boolean,
+  ): Promise<void> {
+    for (const [at, { replicated }] of registrations.entries()) {
+      if (at > 0 && at % TOLD_PER_SLICE === 0) await nextSlice(this.#options.runtime);
+      if (tell === undefined || !holds()) return;
       const replicas = consumerReplicas(replicated.config, this.#host.config);
       if (replicas > 1) tell(replicated.name, replicas);
     }
-    if (registrations.length <= TOLD_PER_TURN) return;
-    this.#options.runtime.defer(() => {
-      this.#tellOf(registrations.slice(TOLD_PER_TURN), tell, holds);
-    });
   }
 
   #endTerm(): void {

@@ -81,6 +81,7 @@ export class Transport implements Flushable {
   readonly #stream: Duplex;
   readonly #owner: TransportOwner;
   readonly #context: TransportContext;
+  readonly #pool: ChunkPool;
   #isClosed = false;
   /** True once both have closed, and the context knows. */
   #isGone = false;
@@ -102,6 +103,7 @@ export class Transport implements Flushable {
     this.#stream = stream;
     this.#owner = owner;
     this.#context = context;
+    this.#pool = pool;
     this.writer = new ProtocolWriter(stream, { pool, nowMs: () => runtime.monotonicMs() });
     this.gate = new ReadGate(runtime, stream, this);
     this.memory = new ConnectionMemory(context.memory, this, layers);
@@ -178,13 +180,12 @@ export class Transport implements Flushable {
   /** Call this after adding to `writer`. The output leaves at the end of the turn, or at once if there is much. */
   gathered(): void {
     if (this.writer.gatheredBytes > FLUSH_BYTES) this.writer.flush();
-    if (this.#context.pool.isTight) this.#makeRoomForOutput();
+    if (this.#pool.isTight) this.#makeRoomForOutput();
     if (!this.#isFlushPending) this.flushSoon();
   }
 
   #makeRoomForOutput(): void {
-    const { pool, memory } = this.#context;
-    if (this.kind.closesSlowReaders && pool.share.isOverdrawn) memory.closeSlowestReaders();
+    if (this.kind.closesSlowReaders && this.#pool.share.isOverdrawn) this.#context.memory.closeSlowestReaders();
   }
 
   flushSoon(): void {
@@ -213,11 +214,11 @@ export class Transport implements Flushable {
    */
   checkBacklog(publisher: Publisher | undefined, queuedBytes = 0): void {
     const isNearLimit = this.writer.pendingBytes > this.#owner.limits.maxPending * STALL_SHARE;
-    if (isNearLimit || queuedBytes > 0 || this.#context.pool.isTight) this.#relieve(publisher, queuedBytes);
+    if (isNearLimit || queuedBytes > 0 || this.#pool.isTight) this.#relieve(publisher, queuedBytes);
   }
 
   #relieve(publisher: Publisher | undefined, queuedBytes: number): void {
-    const { share } = this.#context.pool;
+    const { share } = this.#pool;
     const bytes = this.writer.pendingBytes + queuedBytes;
     const lacksMemory = queuedBytes > FLUSH_BYTES ? share.isUsedUp : queuedBytes > 0 && share.isOverdrawn;
     if (bytes > this.#owner.limits.maxPending || lacksMemory) this.evict('Slow Consumer (Pending Bytes)');
@@ -236,7 +237,7 @@ export class Transport implements Flushable {
   holdIfBehind(): void {
     const bytes = this.writer.pendingBytes;
     if (bytes <= TRIFLING_BYTES) return;
-    const mostBytes = Math.min(this.#owner.limits.maxPending, this.#context.pool.share.fullBytes);
+    const mostBytes = Math.min(this.#owner.limits.maxPending, this.#pool.share.fullBytes);
     if (bytes > mostBytes * BEHIND_SHARE) this.gate.holdUntilDrained(this.writer);
   }
 
