@@ -18,19 +18,20 @@ class Sites extends HostCluster {
   sentBytes = 0;
   longestQueueMs = 0;
   losesChunks = false;
+  /** Chunks that have passed the link wait for this. */
+  bulkLinkIsUp = Promise.resolve();
   readonly #groups: GroupId[];
   readonly #machines = new Map<NodeId, CountingMachine[]>();
   #freeAtMs = 0;
 
-  constructor(groups: number, checkpoints: Partial<CheckpointPolicy> = {}) {
-    super({ nodes: 3, checkpoints });
+  constructor(groups: number, checkpoints: Partial<CheckpointPolicy> = {}, scriptedDisks = false) {
+    super({ nodes: 3, checkpoints, scriptedDisks });
     this.#groups = Array.from({ length: groups }, (_, at) => (GROUP + 1 + at) as GroupId);
     // A link keeps the order of its frames. With random delays, a short last chunk would overtake the one before it.
-    this.network.faults.minDelayMs = this.network.faults.maxDelayMs;
-    const transportOf = this.network.transportOf.bind(this.network);
-    this.network.transportOf = (from) => {
-      const plain = transportOf(from);
-      const { runtime } = this.nodes.find(({ id }) => id === from)!;
+    this.links.fixDelay(2);
+    const transportOf = this.links.transportOf.bind(this.links);
+    this.links.transportOf = (runtime) => {
+      const plain = transportOf(runtime);
       return {
         pendingBytes: () => 0,
         send: (to, frame, link) => {
@@ -38,7 +39,8 @@ class Sites extends HostCluster {
           else if (this.far.host !== undefined && !(this.losesChunks && link === 'bulk')) {
             const copy = 'kind' in frame ? frame : [...frame];
             runtime.after(this.#queue(encodeRaft(frame)), () => {
-              plain.send(to, copy, link);
+              if (link === 'control') plain.send(to, copy, link);
+              else void this.bulkLinkIsUp.then(plain.send.bind(plain, to, copy, link));
             });
           }
         },
@@ -151,6 +153,8 @@ const INTERRUPTIONS: Record<string, (sites: Sites) => Promise<void>> = {
   },
   'the node is restarted': async (sites) => {
     sites.crash(sites.far);
+    // A replica refuses the chunks of its former process once it knows its leader. Earlier ones would have to time out.
+    sites.bulkLinkIsUp = new Promise((resolve) => sites.time.schedule(2500, resolve));
     await sites.start(sites.far);
   },
 };
@@ -158,7 +162,8 @@ const INTERRUPTIONS: Record<string, (sites: Sites) => Promise<void>> = {
 for (const [what, interrupt] of Object.entries(INTERRUPTIONS)) {
   test(`groups that take turns with their checkpoints go on catching up after ${what}`, async () => {
     const [groups, entries, entryBytes] = [30, 4, 64 * KIB];
-    const sites = new Sites(groups, { afterEntries: 2, trailingEntries: 0 });
+    // The time depends on how many chunks are in flight, and with the storage engine that varies from seed to seed.
+    const sites = new Sites(groups, { afterEntries: 2, trailingEntries: 0 }, true);
     await sites.startAll();
     await sites.write(10);
     sites.crash(sites.far);

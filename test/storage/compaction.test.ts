@@ -78,7 +78,11 @@ test('an idle stream gives back the room of a purge on every replica, whatever i
 test('the log that a busy leader keeps for an absent follower is bounded in bytes', async () => {
   const policy = { afterBytes: 100_000, trailingBytes: 200_000, trailingEntries: 1024 };
   const cluster = await started(3, { maxMsgs: 1 }, policy);
-  cluster.crash(await followerOf(cluster));
+  const absent = await followerOf(cluster);
+  await cluster.until('both followers have answered', () =>
+    cluster.leader()!.group!.status.peers.every(({ lag }) => lag === 0),
+  );
+  cluster.crash(absent);
   await cluster.fill(100, () => 'x'.repeat(10_000));
   await cluster.time.run(100);
   assert.ok(recordsOn(await cluster.untilLeader()).bytes < 400_000);
@@ -98,7 +102,7 @@ test('a power cut at any write of packing, trimming or erasing loses nothing, an
   assert.ok(disk.syncedBatches - first > 6 && recordsOn(node).packs.length > 0);
   for (let batches = first; batches <= disk.syncedBatches; batches++) {
     cluster.crash(node);
-    node.disk = disk.asOf(batches);
+    node.scriptedDisk = disk.asOf(batches);
     await cluster.start(node);
     await cluster.rest();
     const messages = await cluster.read(node);
@@ -189,7 +193,7 @@ test('a pack that a replica has lost is found missing after a start, without a r
   node.disk.damage(recordsOn(node).packs[3]!, () => undefined);
   await cluster.start(node);
   await cluster.rest();
-  cluster.network.partition(
+  cluster.links.partition(
     [node.id],
     cluster.voters.filter((id) => id !== node.id),
   );
@@ -218,7 +222,7 @@ test('after a start the survey of a long stream goes slowly, reaches its end, an
   Reflect.deleteProperty(host, 'beforeSurveyStep');
   void host.beforeSurveyStep().then(steps[0]);
   await cluster.rest();
-  cluster.network.partition(
+  cluster.links.partition(
     [node.id],
     cluster.voters.filter((id) => id !== node.id),
   );

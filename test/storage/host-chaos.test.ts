@@ -65,7 +65,7 @@ async function disturb(cluster: HostCluster, random: Random, powerCut: { atMs: n
       if (node.host === undefined || down.length > 0 || node.disk.syncedBatches < 10) return;
       if (cluster.nodes.some((each) => each.group!.status.repairing)) return;
       if (cluster.time.nowMs - powerCut.atMs < REMEMBERED_AFTER_MS) return;
-      cluster.network.heal();
+      cluster.links.heal();
       cluster.crash(node);
       if (random.chance(0.5)) node.disk.loseTail(random.integer(1, 6));
       else node.disk.loseSynced(random.integer(0, 6));
@@ -74,13 +74,13 @@ async function disturb(cluster: HostCluster, random: Random, powerCut: { atMs: n
       await cluster.time.run(3000);
       return;
     case 2:
-      cluster.network.partition(
+      cluster.links.partition(
         [node.id],
         cluster.voters.filter((id) => id !== node.id),
       );
       return;
     case 3:
-      cluster.network.cut(node.id, random.pick(cluster.voters));
+      cluster.links.cut(node.id, random.pick(cluster.voters));
       return;
     case 4:
       powerCut.atMs = cluster.time.nowMs;
@@ -88,7 +88,7 @@ async function disturb(cluster: HostCluster, random: Random, powerCut: { atMs: n
       for (const each of cluster.nodes) await cluster.start(each);
       return;
     default:
-      cluster.network.heal();
+      cluster.links.heal();
   }
 }
 
@@ -96,22 +96,28 @@ for (const seed of SEEDS) {
   test(`no acknowledged message is lost, and all replicas end up equal (SIM_SEED=${seed})`, async () => {
     const random = new Random(seed * 7919);
     const storage = seed % 4 === 0 ? 'memory' : 'file';
-    const cluster = new HostCluster({ nodes: 3, seed, checkpoints: { afterEntries: 12, trailingEntries: 3 }, storage });
+    const cluster = new HostCluster({
+      nodes: 3,
+      seed,
+      scriptedDisks: true,
+      checkpoints: { afterEntries: 12, trailingEntries: 3 },
+      storage,
+    });
     await cluster.startAll();
     const publisher = new Publisher(cluster);
     const powerCut = { atMs: 0 };
     for (let step = 0; step < STEPS; step++) {
       // A memory group loses its data with the process, so a majority of the processes must continue.
       if (storage === 'file') await disturb(cluster, random, powerCut);
-      else if (random.chance(0.2)) cluster.network.partition([random.pick(cluster.voters)], cluster.voters);
-      else cluster.network.heal();
+      else if (random.chance(0.2)) cluster.links.partition([random.pick(cluster.voters)], cluster.voters);
+      else cluster.links.heal();
       for (let burst = random.integer(1, 8); burst > 0; burst--) {
         publisher.propose();
         await cluster.time.run(random.integer(1, 150));
         publisher.collect();
       }
     }
-    cluster.network.heal();
+    cluster.links.heal();
     for (const node of cluster.nodes) if (node.host === undefined) await cluster.start(node);
     await cluster.publish('the end');
     await cluster.untilEqual();

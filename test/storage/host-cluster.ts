@@ -1,4 +1,5 @@
-/** Owns running several hosts in one process with virtual time, each with its own simulated disk. */
+/** Owns running several Raft hosts, each with its store, on the simulated machine and without servers around them. */
+import assert from 'node:assert/strict';
 import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger, type Logger } from '../../src/base/logger.ts';
 import {
@@ -8,28 +9,50 @@ import {
   type GroupId,
   type RaftHost,
 } from '../../src/raft/index.ts';
-import { NodeStorage } from '../../src/storage/index.ts';
+import { NodeStorage, openNodeStorage } from '../../src/storage/index.ts';
 import { checkLogCall } from '../harness/logged-exceptions.ts';
-import { SimulatedNetwork } from './simulated-network.ts';
+import { Network } from '../sim/machine/network.ts';
+import { Process } from '../sim/machine/process.ts';
+import { SimulatedFiles } from '../sim/machine/simulated-files.ts';
+import { simulatedIndexes } from '../sim/machine/simulated-index.ts';
+import { Volume } from '../sim/machine/volume.ts';
 import { Random } from '../sim/random.ts';
-import { SimulatedDisk, type PowerCut } from './simulated-disk.ts';
-import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
+import { VirtualTime } from '../sim/virtual-time.ts';
 import { CountingMachine, recordOf } from './counting-machine.ts';
+import { HostLinks } from './host-links.ts';
+import { SimulatedDisk, type PowerCut } from './simulated-disk.ts';
 
 export const GROUP = 7 as GroupId;
 
-export interface TestNode {
+/** Its files answer at once, so a test can wait for its disk without letting time pass. */
+class HostProcess extends Process {
+  override sleep(): Promise<void> {
+    return this.isAlive ? Promise.resolve() : new Promise(() => undefined);
+  }
+}
+
+export class TestNode {
   readonly id: NodeId;
-  disk: SimulatedDisk;
-  runtime: SimulatedRuntime;
+  volume = new Volume();
+  /** If this is set, it takes the place of the storage engine and the volume. */
+  scriptedDisk: SimulatedDisk | undefined;
+  runtime!: Process;
   host: RaftHost | undefined;
   machine: CountingMachine | undefined;
   group: GroupHandle | undefined;
   fatal: Error | undefined;
-  starts: number;
+  starts = 0;
   /** A restore of the state machine waits for this promise. */
-  restoreGate: Promise<void>;
-  readonly events: string[];
+  restoreGate = Promise.resolve();
+  readonly events: string[] = [];
+
+  constructor(id: NodeId) {
+    this.id = id;
+  }
+
+  get disk(): SimulatedDisk {
+    return this.scriptedDisk ?? assert.fail('the cluster needs `scriptedDisks`');
+  }
 }
 
 interface HostClusterOptions {
@@ -37,12 +60,18 @@ interface HostClusterOptions {
   readonly seed?: number;
   readonly storage?: 'file' | 'memory';
   readonly checkpoints?: Partial<CheckpointPolicy>;
+  /**
+   * Gives each node a disk whose single values and batches the test can see, delay, damage and lose. Beneath the
+   * storage engine it could only reach the bytes of files.
+   */
+  readonly scriptedDisks?: boolean;
 }
 
 export class HostCluster {
   readonly time = new VirtualTime();
-  readonly network: SimulatedNetwork;
-  readonly nodes: TestNode[] = [];
+  readonly links: HostLinks;
+  readonly nodes: readonly TestNode[];
+  readonly #network: Network;
   readonly #random: Random;
   readonly #storage: 'file' | 'memory';
   readonly #checkpoints: Partial<CheckpointPolicy>;
@@ -50,22 +79,11 @@ export class HostCluster {
   constructor(options: HostClusterOptions) {
     this.#checkpoints = options.checkpoints ?? {};
     this.#random = new Random(options.seed ?? 1);
-    this.network = new SimulatedNetwork(this.time, this.#random.fork());
+    this.#network = new Network(this.time, this.#random.fork());
     this.#storage = options.storage ?? 'file';
-    for (let number = 1; number <= options.nodes; number++) {
-      this.nodes.push({
-        id: `n${number}` as NodeId,
-        disk: new SimulatedDisk(),
-        runtime: new SimulatedRuntime(this.time, this.#random.fork()),
-        host: undefined,
-        machine: undefined,
-        group: undefined,
-        fatal: undefined,
-        starts: 0,
-        restoreGate: Promise.resolve(),
-        events: [],
-      });
-    }
+    this.nodes = Array.from({ length: options.nodes }, (_, at) => new TestNode(`n${at + 1}` as NodeId));
+    this.links = new HostLinks(this.#network, this.voters);
+    if (options.scriptedDisks === true) for (const node of this.nodes) node.scriptedDisk = new SimulatedDisk();
   }
 
   /** Returns a new cluster whose nodes are all running. */
@@ -90,22 +108,14 @@ export class HostCluster {
   }
 
   async startHost(node: TestNode): Promise<void> {
-    node.runtime = new SimulatedRuntime(this.time, this.#random.fork());
+    node.runtime = new HostProcess(node.id, this.time, this.#random.fork());
     const logger = recordingLogger(node.events);
-    const storage = await NodeStorage.open({
-      disk: node.disk.mount(),
-      node: node.id,
-      databaseId: `database of ${node.id}`,
-      bootstrap: node.starts++ === 0,
-      syncInterval: 'always',
-      runtime: node.runtime,
-      logger,
-    });
+    const storage = await openStorage(node, logger);
     node.host = createRaftHost({
       node: node.id,
       clusterName: 'test',
       runtime: node.runtime,
-      transport: this.network.transportOf(node.id),
+      transport: this.links.transportOf(node.runtime),
       storage,
       logger,
       checkpoints: this.#checkpoints,
@@ -113,7 +123,7 @@ export class HostCluster {
         node.fatal = error;
       },
     });
-    this.network.attach(node.id, node.host);
+    this.links.listen(node.runtime, node.host);
   }
 
   async openGroup(node: TestNode, id: GroupId, voters = this.voters): Promise<void> {
@@ -132,9 +142,10 @@ export class HostCluster {
 
   /** Ends the process as `kill -9` or a power failure would. */
   crash(node: TestNode, cut: PowerCut = 'lose'): void {
-    this.network.attach(node.id, undefined);
     node.runtime.stop();
-    node.disk.crash(cut);
+    this.#network.processEnded(node.runtime);
+    node.scriptedDisk?.crash(cut);
+    if (cut !== 'keep') node.volume.root.losePower(this.#random);
     node.host = undefined;
     node.group = undefined;
   }
@@ -142,7 +153,8 @@ export class HostCluster {
   /** Ends the process and replaces its disk by an empty one. */
   empty(node: TestNode): void {
     this.crash(node);
-    node.disk = new SimulatedDisk();
+    node.volume = new Volume();
+    node.scriptedDisk &&= new SimulatedDisk();
     node.starts = 0;
   }
 
@@ -196,6 +208,15 @@ export class HostCluster {
       );
     });
   }
+}
+
+function openStorage(node: TestNode, logger: Logger): Promise<NodeStorage> {
+  const { id, runtime, scriptedDisk, volume } = node;
+  const parts = { node: id, bootstrap: node.starts++ === 0, syncInterval: 'always', runtime, logger } as const;
+  if (scriptedDisk !== undefined) return NodeStorage.open({ ...parts, disk: scriptedDisk.mount(), databaseId: id });
+  const files = new SimulatedFiles(volume, runtime);
+  const devices = { files, indexes: simulatedIndexes(files) };
+  return openNodeStorage({ ...parts, clusterName: 'test', directory: '/', devices });
 }
 
 function recordingLogger(events: string[]): Logger {

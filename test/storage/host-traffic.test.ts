@@ -12,13 +12,13 @@ const ENTRIES = 100;
 /** Commits entries one after the other. Returns the frames per entry, and how late followers applied the last one. */
 async function publishOneByOne(followersMayLag: boolean): Promise<{ frames: number; lagMs: number }> {
   const cluster = new HostCluster({ nodes: 3 });
-  Object.assign(cluster.network.faults, { minDelayMs: HOP_MS, maxDelayMs: HOP_MS });
+  cluster.links.fixDelay(HOP_MS);
   await cluster.startAll();
   (await cluster.untilLeader()).machine!.followersMayLag = () => followersMayLag;
-  const before = cluster.network.framesDelivered;
+  const before = cluster.links.framesDelivered;
   await cluster.publish(...Array.from({ length: ENTRIES }, (_, number) => `entry ${number}`));
   const committedMs = cluster.time.nowMs;
-  const frames = Math.round((cluster.network.framesDelivered - before) / ENTRIES);
+  const frames = Math.round((cluster.links.framesDelivered - before) / ENTRIES);
   await cluster.untilEqual();
   return { frames, lagMs: cluster.time.nowMs - committedMs };
 }
@@ -94,7 +94,7 @@ async function leadersOf(cluster: HostCluster): Promise<TestNode[]> {
 
 async function crashedCluster(): Promise<{ cluster: HostCluster; leaders: TestNode[] }> {
   const cluster = new HostCluster({ nodes: 3 });
-  Object.assign(cluster.network.faults, { minDelayMs: 0, maxDelayMs: 0 });
+  cluster.links.fixDelay(0);
   await startWithGroups(cluster, cluster.nodes);
   const leaders = await leadersOf(cluster);
   await cluster.time.run(1000);
@@ -104,7 +104,7 @@ async function crashedCluster(): Promise<{ cluster: HostCluster; leaders: TestNo
 
 test('after a crash of all nodes with many groups, the former leaders are elected without rivals', async () => {
   const { cluster, leaders } = await crashedCluster();
-  Object.assign(cluster.network.faults, { minDelayMs: 50, maxDelayMs: 50 });
+  cluster.links.fixDelay(50);
   await startWithGroups(cluster, cluster.nodes);
   const moved = (await leadersOf(cluster)).filter((leader, at) => leader !== leaders[at]);
   assert.equal(moved.length, 0);

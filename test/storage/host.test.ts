@@ -1,6 +1,5 @@
 /**
- * Tests hosts with the real Raft core, groups and storage, but with virtual time, a simulated network and simulated
- * disks.
+ * Tests hosts with the real Raft core, groups and storage, on the simulated machine.
  */
 import assert from 'node:assert/strict';
 import test from 'node:test';
@@ -32,7 +31,7 @@ test('a new leader takes over within a second, and no acknowledged entry is lost
 });
 
 test('a leader can read a committed entry while its own disk is still busy with an earlier write', async () => {
-  const cluster = await HostCluster.started({ nodes: 3 });
+  const cluster = await HostCluster.started({ nodes: 3, scriptedDisks: true });
   await cluster.publish('before');
   const leader = await cluster.untilLeader();
   leader.disk.faults.delay = () =>
@@ -86,10 +85,10 @@ test('an idle group sends no messages, and works again at once when an entry is 
   const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');
   await cluster.time.run(3000);
-  const before = cluster.network.framesDelivered;
+  const before = cluster.links.framesDelivered;
   await cluster.time.run(10_000);
   // Ten heartbeats per second from each node to both others, whatever the number of groups.
-  assert.ok(cluster.network.framesDelivered - before <= 6 * 101, `${cluster.network.framesDelivered - before} frames`);
+  assert.ok(cluster.links.framesDelivered - before <= 6 * 101, `${cluster.links.framesDelivered - before} frames`);
   await cluster.publish('b');
   await cluster.untilEqual();
 });
@@ -160,16 +159,16 @@ test('a node that was cut off for a while is not slow to replace the next leader
   const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');
   const cutOff = await cluster.untilLeader();
-  cluster.network.partition(
+  cluster.links.partition(
     [cutOff.id],
     cluster.voters.filter((node) => node !== cutOff.id),
   );
   await cluster.time.run(3000);
-  cluster.network.heal();
+  cluster.links.heal();
   await cluster.publish('b');
   await cluster.time.run(1000);
   const leader = await cluster.untilLeader();
-  cluster.network.partition(
+  cluster.links.partition(
     [leader.id],
     cluster.voters.filter((node) => node !== leader.id),
   );
@@ -231,7 +230,7 @@ test('a replica that was isolated does not count as current until it has caught 
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
   const away = cluster.nodes.find((node) => node !== leader)!;
-  cluster.network.partition(
+  cluster.links.partition(
     [away.id],
     cluster.voters.filter((id) => id !== away.id),
   );
@@ -247,7 +246,7 @@ test('a replica that was isolated does not count as current until it has caught 
     changed(status);
     if (status.leader !== undefined) states.push(`${status.current} with ${machine!.bodies.length}`);
   };
-  cluster.network.heal();
+  cluster.links.heal();
   await cluster.untilEqual();
   await cluster.until('it is current again', () => away.group!.status.current);
   assert.ok(states.includes('false with 1'), states.join());
@@ -255,7 +254,7 @@ test('a replica that was isolated does not count as current until it has caught 
 });
 
 test('a slow follower counts as keeping up while entries are added, but not after it has failed', async () => {
-  const cluster = await HostCluster.started({ nodes: 3 });
+  const cluster = await HostCluster.started({ nodes: 3, scriptedDisks: true });
   const leader = await cluster.untilLeader();
   const slow = cluster.nodes.find((node) => node !== leader)!;
   slow.disk.faults.delay = () =>
@@ -383,7 +382,7 @@ test('a group whose replicas all have different states stops, and reports that',
 });
 
 test('a node that lost synced data does not vote or count until a leader has repaired it', async () => {
-  const cluster = await HostCluster.started({ nodes: 3 });
+  const cluster = await HostCluster.started({ nodes: 3, scriptedDisks: true });
   await cluster.publish('a', 'b', 'c');
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -398,7 +397,7 @@ test('a node that lost synced data does not vote or count until a leader has rep
 });
 
 test('if a batch is missing in the middle of the journal, all groups of the node are repaired', async () => {
-  const cluster = await HostCluster.started({ nodes: 3 });
+  const cluster = await HostCluster.started({ nodes: 3, scriptedDisks: true });
   await cluster.publish('a', 'b', 'c', 'd');
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -413,7 +412,7 @@ test('if a batch is missing in the middle of the journal, all groups of the node
 });
 
 test('a damaged log entry is replaced by the copy of another replica', async () => {
-  const cluster = await HostCluster.started({ nodes: 3 });
+  const cluster = await HostCluster.started({ nodes: 3, scriptedDisks: true });
   await cluster.publish('a', 'b', 'c');
   await cluster.untilEqual();
   const hurt = cluster.nodes[0]!;
@@ -432,7 +431,7 @@ test('a damaged log entry is replaced by the copy of another replica', async () 
 });
 
 test('after a failed write, the host stops permanently and reports the error once', async () => {
-  const cluster = await HostCluster.started({ nodes: 3 });
+  const cluster = await HostCluster.started({ nodes: 3, scriptedDisks: true });
   await cluster.publish('a');
   const leader = await cluster.untilLeader();
   leader.disk.faults.failNextWrite = 'lost';
@@ -505,7 +504,7 @@ test('a restarted replica in memory gets the data from the others before it coun
 test('a replica in memory that restarts while it receives a checkpoint gets all entries again', async () => {
   const cluster = new HostCluster({ nodes: 3, storage: 'memory', checkpoints: EAGER });
   // Chunks of a checkpoint arrive in order, as on a real link.
-  cluster.network.faults.maxDelayMs = cluster.network.faults.minDelayMs;
+  cluster.links.fixDelay(0.2);
   await cluster.startAll();
   const texts = Array.from({ length: 60 }, (_, at) => `m${at}`.padEnd(30_000, '.'));
   await cluster.publish(...texts);
@@ -578,7 +577,7 @@ test('after the loss of all memory, every member continues with the latest persi
 });
 
 test('a destroyed group leaves no data on the disk', async () => {
-  const cluster = new HostCluster({ nodes: 1, checkpoints: EAGER });
+  const cluster = new HostCluster({ nodes: 1, scriptedDisks: true, checkpoints: EAGER });
   const [node] = cluster.nodes as [TestNode];
   await cluster.start(node);
   await cluster.publish(...Array.from({ length: 25 }, (_, at) => `m${at}`));
@@ -592,7 +591,7 @@ test('a destroyed group leaves no data on the disk', async () => {
 });
 
 test('an entry proposed while another group is being removed from the disk is not lost', async () => {
-  const cluster = new HostCluster({ nodes: 1 });
+  const cluster = new HostCluster({ nodes: 1, scriptedDisks: true });
   const [node] = cluster.nodes as [TestNode];
   await cluster.start(node);
   await cluster.openGroup(node, 8 as GroupId);
@@ -612,7 +611,7 @@ test('an entry proposed while another group is being removed from the disk is no
 });
 
 test('unneeded entries are deleted once a checkpoint covers them and no follower needs them', async () => {
-  const cluster = new HostCluster({ nodes: 1, checkpoints: EAGER });
+  const cluster = new HostCluster({ nodes: 1, scriptedDisks: true, checkpoints: EAGER });
   const [node] = cluster.nodes as [TestNode];
   await cluster.start(node);
   for (let at = 0; at < 40; at++) {
@@ -627,7 +626,7 @@ test('unneeded entries are deleted once a checkpoint covers them and no follower
 });
 
 test('a replica whose stored description was damaged is repaired once, not at every start', async () => {
-  const cluster = await HostCluster.started({ nodes: 3 });
+  const cluster = await HostCluster.started({ nodes: 3, scriptedDisks: true });
   await cluster.publish('a', 'b');
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -644,7 +643,7 @@ test('a replica whose stored description was damaged is repaired once, not at ev
 });
 
 test('if the checkpoint of one replica is damaged, it gets the leader’s', async () => {
-  const cluster = await HostCluster.started({ nodes: 3, checkpoints: EAGER });
+  const cluster = await HostCluster.started({ nodes: 3, scriptedDisks: true, checkpoints: EAGER });
   await cluster.publish(...Array.from({ length: 25 }, (_, at) => `m${at}`));
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -687,7 +686,7 @@ test('no entry is applied before the checkpoint is restored, however long that t
 });
 
 test('a damaged log without another replica is refused, and the error names the entry', async () => {
-  const cluster = new HostCluster({ nodes: 1 });
+  const cluster = new HostCluster({ nodes: 1, scriptedDisks: true });
   const [node] = cluster.nodes as [TestNode];
   await cluster.start(node);
   await cluster.publish('a', 'b', 'c');
@@ -708,9 +707,9 @@ test('a leader hands over only after its entries are committed, so that it can a
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
   const [heir, ...slow] = cluster.nodes.filter((node) => node !== leader);
-  for (const node of slow) cluster.network.cut(leader.id, node.id);
+  for (const node of slow) cluster.links.cut(leader.id, node.id);
   cluster.time.schedule(50, () => {
-    cluster.network.heal();
+    cluster.links.heal();
   });
   leader.group!.propose(recordOf('last'));
   assert.equal(await cluster.settle('the transfer', leader.group!.transferLeadership(heir!.id)), true);

@@ -88,12 +88,12 @@ test('a memory group that still has a majority keeps its data, however long a re
   for (const node of restarted) cluster.crash(node, 'keep');
   for (const node of restarted) await cluster.start(node);
   const others = cluster.nodes.filter((node) => !restarted.includes(node));
-  cluster.network.partition(
+  cluster.links.partition(
     restarted.map(({ id }) => id),
     others.map(({ id }) => id),
   );
   await cluster.time.run(2 * LED_AGAIN_MS);
-  cluster.network.heal();
+  cluster.links.heal();
   await cluster.publish('more');
   await cluster.untilEqual();
   for (const { id, machine } of cluster.nodes) assert.equal(machine!.bodies.length, 27, id);

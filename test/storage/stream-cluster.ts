@@ -24,7 +24,11 @@ export class StreamCluster extends HostCluster {
   #lastSeq = 0;
 
   constructor(nodes: number, config: Partial<StreamConfig> = {}, checkpoints: Partial<CheckpointPolicy> = {}) {
-    super({ nodes, checkpoints: { afterEntries: 100, trailingEntries: 4, packBytes: 4096, ...checkpoints } });
+    super({
+      nodes,
+      scriptedDisks: true,
+      checkpoints: { afterEntries: 100, trailingEntries: 4, packBytes: 4096, ...checkpoints },
+    });
     this.#config = { ...baseConfig, ...config };
   }
 
