@@ -5,13 +5,13 @@
 import { CONSUMER_NAME_IN_USE, CONSUMER_NOT_FOUND, NO_SUCH_PRIORITY_GROUP } from '../base/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
+import { headerValue } from '../base/headers/header-block.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { nextSlice } from '../base/slices.ts';
 import type { GroupStatus } from '../raft/index.ts';
 import { type ApplyContext, type ConsumerHost, LEVEL_OF, type StreamConfig, subjectFilter } from '../stream/index.ts';
 import { parseAckTokens, type AckTokens } from './acks/ack-subject.ts';
-import { flowControlAck } from './acks/flow-control-ack.ts';
 import { replySubjects } from './acks/reply-subjects.ts';
 import { ConsumerAdvisories } from './advisories.ts';
 import { ArrivingConsumers } from './arriving-consumers.ts';
@@ -40,6 +40,8 @@ import type {
 } from './types.ts';
 
 const TOLD_PER_SLICE = 128;
+const LAST_STREAM = 'Nats-Last-Stream';
+const LAST_CONSUMER = 'Nats-Last-Consumer';
 
 export interface ConsumerSetOptions {
   readonly runtime: Runtime;
@@ -132,7 +134,7 @@ class StreamConsumers implements ConsumerSet {
     // Only the leader knows whether the push subject has subscribers now, so replicas can't check this rule when they
     // apply the operation.
     const moves = existing !== undefined && existing.deliverSubject !== config.deliverSubject;
-    if (moves && action !== 'create' && this.term?.find(name)?.pushActive === true) {
+    if (moves && action !== 'create' && this.term?.find(name)?.core.pushActive === true) {
       return { ok: false, error: CONSUMER_NAME_IN_USE };
     }
     const change = (rewindTo?: number): Promise<unknown> =>
@@ -142,7 +144,7 @@ class StreamConsumers implements ConsumerSet {
     const result = (await (term?.skippedMessages.atRest(config, change) ?? change())) as ConsumerResult<string>;
     if (!result.ok) return result;
     await this.term?.skippedMessages.deliverSkipped(name);
-    await this.term?.find(name)?.prepared;
+    await this.term?.find(name)?.core.prepared;
     const info = this.info(name);
     return info === undefined ? { ok: false, error: CONSUMER_NOT_FOUND } : { ok: true, value: info };
   }
@@ -221,12 +223,12 @@ class StreamConsumers implements ConsumerSet {
 
   *progress(name?: string): Iterable<ConsumerProgress> {
     for (const consumer of name === undefined ? (this.term?.replicated() ?? []) : [this.term?.find(name)]) {
-      if (consumer !== undefined && consumer.prepared === undefined) yield consumer.progress();
+      if (consumer !== undefined && consumer.core.prepared === undefined) yield consumer.core.progress();
     }
   }
 
   inspect(name: string, limit: number): ConsumerInspection | undefined {
-    return this.term?.find(name)?.inspect(limit);
+    return this.term?.find(name)?.core.inspect(limit);
   }
 
   othersThan(name: string): OtherConsumers {
@@ -368,4 +370,18 @@ class StreamConsumers implements ConsumerSet {
   close(): void {
     this.#endTerm();
   }
+}
+
+/** The messages that the headers of an answer to flow control acknowledge; undefined if there are none. */
+function flowControlAck(headers: Buffer): { readonly consumerSeq: number; readonly seq: number } | undefined {
+  if (headers.length === 0) return undefined;
+  const seq = numberIn(headers, LAST_STREAM);
+  const consumerSeq = numberIn(headers, LAST_CONSUMER);
+  return seq > 0 && consumerSeq > 0 ? { seq, consumerSeq } : undefined;
+}
+
+/** Value of the header; 0 if it is missing or not a sequence. */
+function numberIn(headers: Buffer, name: string): number {
+  const value = headerValue(headers, name) ?? '';
+  return /^\d{1,15}$/.test(value) ? Number(value) : 0;
 }

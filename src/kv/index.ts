@@ -12,7 +12,7 @@
  *     a delete     is a message without a value, with `KV-Operation: DEL`. The history stays.
  *     a purge      has `KV-Operation: PURGE` and `Nats-Rollup: sub`, by which the stream drops the history.
  *     expiry       is `max_age`, or `Nats-TTL` for one key. The stream can leave a marker in place of the last value, so
- *                  that watchers learn of it (stream/expiry/delete-marker.ts).
+ *                  that watchers learn of it (stream/expiry/expiry-keeper.ts).
  *     a watch      is an ordered consumer that starts with the last message of each subject (consumer/). A list of keys
  *                  is a watch that ends when it has caught up; key-listing.ts makes one without a consumer.
  *

@@ -1,5 +1,5 @@
 /** Owns preparing the configured logins of one door for the decision. */
-import { type Identity, UserPermissions } from '../../server/index.ts';
+import { canonicalName, type ClientCertificate, type Identity, UserPermissions } from '../../server/index.ts';
 import {
   type AccountOptions,
   type CalloutOptions,
@@ -9,7 +9,6 @@ import {
   type UserOptions,
   withoutCalloutRequests,
 } from '../../config/index.ts';
-import { CertificateUsers } from './certificate-users.ts';
 import type { KnownLogins } from './known-logins.ts';
 
 /** The name under which monitoring and events show a client that logged in with the token. */
@@ -123,4 +122,27 @@ function identityOf(
     ...facts,
     permissions: permissions && new UserPermissions(permissions),
   }));
+}
+
+/** Finds the user that a client's certificate names. */
+class CertificateUsers {
+  readonly #names: ReadonlySet<string>;
+  /** User names by their canonical distinguished name. */
+  readonly #distinguishedNames = new Map<string, string>();
+
+  constructor(names: Iterable<string>) {
+    this.#names = new Set(names);
+    for (const name of this.#names) {
+      const canonical = name.includes('=') ? canonicalName(name) : undefined;
+      if (canonical !== undefined) this.#distinguishedNames.set(canonical, name);
+    }
+  }
+
+  /**
+   * Tries alternative names first, then the complete distinguished name. Returns undefined if there is no such user.
+   */
+  find({ alternativeNames, subject }: ClientCertificate): string | undefined {
+    const name = alternativeNames.find((each) => this.#names.has(each));
+    return name ?? this.#distinguishedNames.get(canonicalName(subject) ?? '');
+  }
 }

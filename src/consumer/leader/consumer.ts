@@ -16,16 +16,7 @@ import type { ArrivalCheck } from '../delivery/arrival-check.ts';
 import { workerOf } from '../pull/worker-limits.ts';
 import type { ProgressLog } from '../state/progress-log.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
-import type {
-  ConsumerConfig,
-  ConsumerInfo,
-  ConsumerInspection,
-  ConsumerProgress,
-  DeliveryTarget,
-  Outlet,
-  PullRequest,
-  ReceivedPosition,
-} from '../types.ts';
+import type { ConsumerConfig, ConsumerInfo, DeliveryTarget, Outlet, PullRequest, ReceivedPosition } from '../types.ts';
 import type { DeadlineQueue, Due } from './deadline-queue.ts';
 import type { Delivering, DeliveryBudget, DeliveryScheduler } from './delivery-scheduler.ts';
 import type { ProgressSink, Recorded } from './progress-recorder.ts';
@@ -89,6 +80,14 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     this.#bindPush();
   }
 
+  /** The core, for questions that have no effects. Inputs go through this class, which carries their effects out. */
+  get core(): Pick<
+    ConsumerCore,
+    'pushActive' | 'paused' | 'prepared' | 'draining' | 'ledger' | 'progress' | 'inspect' | 'checkArrivals'
+  > {
+    return this.#core;
+  }
+
   get id(): number {
     return this.#core.ledger.state.id;
   }
@@ -105,31 +104,9 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     return this.#core.config;
   }
 
-  get pushActive(): boolean {
-    return this.#core.pushActive;
-  }
-
-  get paused(): boolean {
-    return this.#core.paused;
-  }
-
-  /** Await this before `info` of a new consumer. Undefined: there is nothing to wait for. */
-  get prepared(): Promise<void> | undefined {
-    return this.#core.prepared;
-  }
-
-  /** True if any message is pending, out of attempts, dead or deferred. */
-  get tracksAny(): boolean {
-    return this.#core.ledger.state.tracksAny;
-  }
-
   /** True if it has, or had, order by key. */
   get mayHaveDeferred(): boolean {
     return this.config.jobs?.order !== undefined || this.#core.ledger.state.jobs !== undefined;
-  }
-
-  get draining(): boolean {
-    return this.#core.draining;
   }
 
   get isLoading(): boolean {
@@ -247,20 +224,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     return this.#deadLetters === undefined ? info : { ...info, deadLetters: this.#deadLetters.counts };
   }
 
-  progress(): ConsumerProgress {
-    return this.#core.progress();
-  }
-
-  inspect(limit: number): ConsumerInspection {
-    return this.#core.inspect(limit);
-  }
-
   // ---- witnesses ------------------------------------------------------------------------------------------------
-
-  /** See `ConsumerCore.checkArrivals`. */
-  checkArrivals(only: string | undefined): ArrivalCheck | undefined {
-    return this.#core.checkArrivals(only);
-  }
 
   awaits(check: ArrivalCheck): boolean {
     return !this.#closed && this.#core.awaits(check);
@@ -335,7 +299,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     const { dispatcher } = this.#core;
     dispatcher.beginSlice();
     this.#sendRecorded();
-    const isStopped = this.paused || this.draining || this.#holds > 0;
+    const isStopped = this.#core.paused || this.#core.draining || this.#holds > 0;
     const more = !isStopped && this.#services.isServing() && this.#deliverWithin(budget);
     this.#carryOut();
     for (const { tokens, payload, reply } of this.#core.takeEarlyAcks())

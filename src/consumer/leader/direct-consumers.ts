@@ -8,6 +8,7 @@ import { startPosition } from '../delivery/start-position.ts';
 import { RegistrationIndex, type Registration } from '../registration.ts';
 import { ReplicatedConsumer } from '../state/replicated-state.ts';
 import type { ConsumerConfig } from '../types.ts';
+import type { ProgressSink, Recorded } from './progress-recorder.ts';
 
 /** Direct consumers don't appear in the log, so they need no id. */
 const NO_ID = 0;
@@ -45,5 +46,27 @@ export class DirectConsumers {
   delete(registration: Registration): void {
     this.#registrations.delete(registration.replicated.name);
     this.index.remove(registration);
+  }
+}
+
+/** Takes the progress of direct consumers, and drops it at once. */
+export class UnrecordedProgress implements ProgressSink {
+  readonly #answer: (reply: string) => void;
+
+  constructor(answer: (reply: string) => void) {
+    this.#answer = answer;
+  }
+
+  note(consumer: Recorded): void {
+    consumer.log.clear();
+  }
+
+  answerWhenRecorded(consumer: Recorded, reply: string): void {
+    consumer.log.clear();
+    this.#answer(reply);
+  }
+
+  forget(): void {
+    // There is nothing to forget.
   }
 }

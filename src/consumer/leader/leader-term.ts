@@ -23,10 +23,9 @@ import type { ConsumerConfig, ConsumerInfo, ConsumerWork, DeadLetterPort, Outlet
 import { Consumer, type ConsumerServices } from './consumer.ts';
 import { DeadlineQueue } from './deadline-queue.ts';
 import { DeliveryScheduler } from './delivery-scheduler.ts';
-import { DirectConsumers } from './direct-consumers.ts';
+import { DirectConsumers, UnrecordedProgress } from './direct-consumers.ts';
 import { SkippedMessages } from './skipped-messages.ts';
 import { ProgressRecorder } from './progress-recorder.ts';
-import { UnrecordedProgress } from './unrecorded-progress.ts';
 import { WitnessInquiry } from './witness-inquiry.ts';
 
 const EMPTY = Buffer.alloc(0);
@@ -152,7 +151,7 @@ export class LeaderTerm {
   #checkArrivals(only: string | undefined): void {
     if (this.#inquiry === undefined) return;
     for (const consumer of this.replicated()) {
-      const check = consumer.checkArrivals(only);
+      const check = consumer.core.checkArrivals(only);
       if (check !== undefined) this.#inquiry.add(consumer, check);
     }
     this.#inquiry.ask();
@@ -238,7 +237,7 @@ export class LeaderTerm {
         const consumer = this.#lead(registration);
         if (!isOwn) return;
         advisories.publish(name, { kind: 'created' });
-        if (!consumer.paused) return;
+        if (!consumer.core.paused) return;
         advisories.publish(name, {
           kind: 'paused',
           paused: true,
@@ -313,7 +312,7 @@ export class LeaderTerm {
   #lead(registration: Registration, isInherited = false): Consumer {
     this.#noteSettings(registration.replicated.config);
     const consumer = new Consumer(registration.replicated, this.#consumerServices);
-    if (consumer.tracksAny) this.#refiltered.add(registration);
+    if (consumer.core.ledger.state.tracksAny) this.#refiltered.add(registration);
     this.#consumers.set(registration, consumer);
     consumer.start(isInherited);
     return consumer;
@@ -339,7 +338,8 @@ export class LeaderTerm {
     }
     const registration = this.#services.registry.get(consumer.name);
     // The consumer may have been deleted or restarted during the wait.
-    const isWaiting = registration !== undefined && this.#consumers.get(registration) === consumer && consumer.draining;
+    const isWaiting =
+      registration !== undefined && this.#consumers.get(registration) === consumer && consumer.core.draining;
     if (isWaiting) consumer.restart(registration.replicated);
   }
 
@@ -389,7 +389,8 @@ export class LeaderTerm {
     };
     for (const { index } of [this.#services.registry, this.#direct]) index.some(subject, start, end, notify);
     for (const registration of this.#refiltered) {
-      if (this.#consumers.get(registration)?.tracksAny !== true) this.#refiltered.delete(registration);
+      if (this.#consumers.get(registration)?.core.ledger.state.tracksAny !== true)
+        this.#refiltered.delete(registration);
       else if (registration.filter?.matches(subject, start, end) === false) notify(registration);
     }
   }

@@ -103,7 +103,7 @@ export class SkippedMessages {
     const { host, runtime, registration, consumer } = this.#options;
     const replicated = registration(name)?.replicated;
     const config = replicated?.config;
-    if (replicated?.formerFilters === undefined || consumer(name)?.draining !== false) return;
+    if (replicated?.formerFilters === undefined || consumer(name)?.core.draining !== false) return;
     if (host.config.retention !== 'workqueue' || config?.deliverPolicy !== 'all' || config.sourcing) return;
     await this.#deliverSkippedBy(name, runtime.monotonicMs() + Math.min(config.ackWaitMs, MAX_SKIPPED_TIMEOUT_MS));
   }

@@ -1,8 +1,8 @@
 /** Owns the status that a group shows to others, and when its state machine is told of changes. */
 import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
-import { CommitHistory } from './commit-history.ts';
 import type { RaftCore } from '../core/core.ts';
+import { COMMIT_MOMENT_MS } from '../time-limits.ts';
 import type { LeaderContact } from './leader-contact.ts';
 import type { NodeView } from './node-view.ts';
 import type { SnapshotSender } from './checkpoints/snapshot-sender.ts';
@@ -109,5 +109,28 @@ export class StatusReporter {
 
   #isReady(lastApplied: LogIndex): boolean {
     return this.#readyAt !== undefined && lastApplied >= this.#readyAt;
+  }
+}
+
+/**
+ * The commit index of a leader half a second to a second ago. A member whose log reaches that index is up to date: while
+ * messages are stored, some entries are always on their way to it.
+ */
+class CommitHistory {
+  #older = 0 as LogIndex;
+  #newer = 0 as LogIndex;
+  #newerMs = Number.NEGATIVE_INFINITY;
+
+  /** Call it with every heartbeat. */
+  note(commitIndex: LogIndex, nowMs: number): void {
+    if (nowMs - this.#newerMs < COMMIT_MOMENT_MS) return;
+    this.#older = this.#newer;
+    this.#newer = commitIndex;
+    this.#newerMs = nowMs;
+  }
+
+  /** The commit index one to two moments (`COMMIT_MOMENT_MS`) ago. */
+  get settledIndex(): LogIndex {
+    return this.#older;
   }
 }

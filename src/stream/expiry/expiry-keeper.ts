@@ -3,15 +3,18 @@
  * removal, and replicas remove the messages when they apply it. If the stream uses delete markers, the last message of
  * a subject is replaced by one.
  */
+import { goDurationText } from '../../base/time/go-duration.ts';
+import { encodeMessage, MessageHeaders } from '../messages/message-headers.ts';
 import { MAX_EXPIRY_INTERVAL_MS, MIN_EXPIRY_INTERVAL_MS } from '../time-limits.ts';
-import { deleteMarker, isDeleteMarker } from './delete-marker.ts';
 import { ExpiredMessageFinder } from './expired-messages.ts';
-import type { MessageReader } from '../records/message-reader.ts';
+import type { MessageCopy, MessageReader } from '../records/message-reader.ts';
 import type { ProducedMessage } from '../entries/produced-batch.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import type { StreamClock } from '../stream-clock.ts';
 import type { UpkeepContext } from '../leader/upkeep-context.ts';
 import { WallTimer } from '../wall-timer.ts';
+
+const NO_PAYLOAD = Buffer.alloc(0);
 
 export class ExpiryKeeper {
   readonly #state: ReplicatedState;
@@ -142,4 +145,19 @@ function runsOf(seqs: readonly number[]): number[] {
     else runs.push(seq, seq);
   }
   return runs;
+}
+
+/** Creates the marker that tells readers that the last message of a subject has expired, in stored form. */
+function deleteMarker(expired: MessageCopy, ttlMs: number): Buffer {
+  const headers = new MessageHeaders();
+  headers.add('Nats-Marker-Reason', 'MaxAge');
+  headers.add('Nats-TTL', goDurationText(Math.floor(ttlMs / 1000) * 1000));
+  headers.add('Nats-Rollup', 'sub');
+  return encodeMessage({ subject: expired.subject, headers: headers.encode(), payload: NO_PAYLOAD });
+}
+
+/** True for a delete marker or the purge marker of a key-value key: their subject already counts as deleted. */
+function isDeleteMarker({ headers }: MessageCopy): boolean {
+  const parsed = MessageHeaders.parse(headers);
+  return (parsed.get('Nats-Marker-Reason') ?? '') !== '' || parsed.get('KV-Operation') === 'PURGE';
 }

@@ -2,9 +2,12 @@
  * Owns the list of changes that the leader makes to publishes before they are proposed, according to the stream's
  * configuration.
  */
+import { type ApiError, INVALID_SCHEDULE_TIME_ZONE } from '../../base/api-errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import type { MessageDraft } from '../messages/message-draft.ts';
+import { ROLLUP, SCHEDULE, SCHEDULE_TIME_ZONE } from '../messages/publish-headers.ts';
+import { isKnownZone } from '../schedules/time-zones.ts';
 import type { MessageRewriter } from './message-rewriter.ts';
-import { ScheduleRewriter } from '../schedules/schedule-rewriter.ts';
 import { SubjectRewriter, transformOf } from './subject-rewriter.ts';
 import { leastTtl, TtlRewriter } from '../expiry/ttl-rewriter.ts';
 import type { StreamConfig } from '../types.ts';
@@ -18,4 +21,19 @@ export function rewritersFor(config: StreamConfig, runtime: Runtime): readonly M
     ...(least > 0 ? [new TtlRewriter(least)] : []),
     ...(config.allowMsgSchedules ? [new ScheduleRewriter()] : []),
   ];
+}
+
+/**
+ * Adds the header by which a new schedule replaces an older one on its subject. The leader also checks that it knows the
+ * time zone, because other nodes may have different time zone data.
+ */
+class ScheduleRewriter implements MessageRewriter {
+  rewrite(message: MessageDraft): ApiError | undefined {
+    const { honoured } = message;
+    if (!honoured.has(SCHEDULE)) return undefined;
+    const zone = honoured.text(SCHEDULE_TIME_ZONE);
+    if (zone !== '' && !isKnownZone(zone)) return INVALID_SCHEDULE_TIME_ZONE;
+    if (!honoured.has(ROLLUP)) message.setHeader('Nats-Rollup', 'sub');
+    return undefined;
+  }
 }

@@ -43,7 +43,7 @@ export interface SubjectSlice {
 
 /**
  * Checks a message with schedule headers. Whether its time zone is known is checked by the leader (see
- * schedule-rewriter.ts).
+ * publish/rewriters.ts).
  */
 export function checkSchedule(
   headers: PublishHeaders,

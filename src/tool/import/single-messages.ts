@@ -1,6 +1,5 @@
 /** Owns reading messages one by one. This works with all servers and all kinds of streams, and needs no consumer. */
 import type { ArchivedMessage } from '../../archive/index.ts';
-import { messageRange, type MessageQuery } from '../../base/message-range.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { apiCode, MESSAGE_NOT_FOUND } from '../failure.ts';
 import type { MessageGetAnswer } from '../streams/stored-message.ts';
@@ -47,4 +46,27 @@ export function microseconds(time: string): number {
   const [, seconds, fraction = '', zone] = /^([^.]*?)(?:\.(\d+))?(Z|[+-]\d\d:\d\d)$/.exec(time) ?? [];
   if (seconds === undefined) return NaN;
   return Date.parse(seconds + zone!) * 1000 + Number(fraction.slice(0, MICRO_DIGITS).padEnd(MICRO_DIGITS, '0'));
+}
+
+/** The body of a `STREAM.MSG.GET` request. */
+type MessageQuery = { readonly seq: number; readonly next_by_subj?: string } | { readonly start_time: string };
+
+/** Yields the existing messages from `first` to `last` in order. `get` resolves with undefined for a missing one. */
+async function* messageRange<Message extends { readonly seq: number }>(
+  get: (query: MessageQuery) => Promise<Message | undefined>,
+  { first, last, atOnce }: { readonly first: number; readonly last: number; readonly atOnce: number },
+): AsyncGenerator<readonly Message[]> {
+  for (let at = first; at <= last; at += atOnce) {
+    const count = Math.min(atOnce, last - at + 1);
+    const found = await Promise.all(Array.from({ length: count }, (_, i) => get({ seq: at + i })));
+    const messages = found.filter((message) => message !== undefined);
+    if (messages.length > 0) {
+      yield messages;
+      continue;
+    }
+    // Skips a wide gap with a single request.
+    const next = await get({ seq: at, next_by_subj: '>' });
+    if (next === undefined) return;
+    at = Math.max(at, next.seq - atOnce);
+  }
 }
