@@ -8,6 +8,7 @@ import type { MemoryPressure } from '../base/memory-pressure.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { Catalogue, ClusterNode, StreamAssignment } from '../cluster/index.ts';
 import type { ConsumerSet, RedrivePorts } from '../consumer/index.ts';
+import type { ReadOutcome } from '../kv/index.ts';
 import type { GroupId, LogIndex, Term } from '../raft/index.ts';
 import type { OriginInfo } from '../sourcing/index.ts';
 import type { StreamInstance } from '../stream/index.ts';
@@ -59,12 +60,6 @@ export type ApiResponse =
   | { readonly kind: 'leaderless' };
 
 export type JsonResponse = Extract<ApiResponse, { readonly kind: 'json' }>;
-
-/**
- * `confirmed`: this node's replica has every write that was acknowledged before the read began. `refused`: no leader
- * confirmed that in time, or too many reads wait. `noReplica`: this node has no replica that may answer any more.
- */
-export type ReadOutcome = 'confirmed' | 'refused' | 'noReplica';
 
 /** A replica on this node, with its consumers. */
 export interface ApiStream {

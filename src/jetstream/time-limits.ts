@@ -32,8 +32,6 @@ export const MIN_WINDOW_TO_REPEAT_MS = 4 * LEADER_WAIT_MS;
 export const EARLIER_PUBLISHES_MS = FAILOVER_MS;
 /** How long a node waits for a stream to become ready before it reports that it can't answer. */
 export const STREAM_READY_MS = FAILOVER_MS;
-/** A read asks again after this time for its confirmation, perhaps of a new leader. A late answer still counts. */
-export const CONFIRM_AGAIN_MS = FAILOVER_MS / 2;
 /** After this time gets are tried again, perhaps at another replica. */
 export const REMOTE_GET_TIMEOUT_MS = NODE_ANSWER_MS;
 /** How long a read waits for a replica that is not up to date. */
@@ -88,6 +86,6 @@ assertAscending({
   CLIENT_TIMEOUT_MS,
   MIN_WINDOW_TO_REPEAT_MS,
 });
-assertAscending({ CONFIRM_AGAIN_MS, REMOTE_GET_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS });
+assertAscending({ REMOTE_GET_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS });
 assertAscending({ HANDOVER_TIMEOUT_MS, LEADER_WAIT_MS, HANDOVER_RETRY_MS });
 assertAscending({ BALANCING_PERIOD_MS, MOVE_AGAIN_MS });

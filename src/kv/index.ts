@@ -30,5 +30,11 @@ export { directGet, type DirectGetRequest, maxBatchBytes } from './direct-get.ts
 export { statusReply } from './direct-reply.ts';
 export { KeyListing } from './key-listing.ts';
 export { lookUpMessage, type MessageSelector } from './message-lookup.ts';
+export {
+  ReadConfirmations,
+  type ReadConfirmationsOptions,
+  type ReadOutcome,
+  type WaitingRead,
+} from './read-confirmations.ts';
 export { SeenIndexes } from './seen-indexes.ts';
 export { endOfName, isDirectGet, isSimple, nameOf, SimpleAnswer } from './simple-gets.ts';

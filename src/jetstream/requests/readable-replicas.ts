@@ -1,16 +1,15 @@
 /** Owns choosing the replica on this node that may answer a read, and waiting until it is recent enough. */
 import type { Runtime } from '../../base/runtime.ts';
 import { type Catalogue, type ClusterNode, holdersOf, type StreamAssignment } from '../../cluster/index.ts';
-import type { LogIndex } from '../../raft/index.ts';
+import type { GroupId, LogIndex } from '../../raft/index.ts';
 import type { StreamInstance } from '../../stream/index.ts';
-import type { ApiReplicas, ApiRequest, ApiStream, ReadOutcome } from '../../api/index.ts';
-import { assignedConfig } from '../../api/index.ts';
+import { type ApiReplicas, type ApiRequest, type ApiStream, assignedConfig } from '../../api/index.ts';
+import { ReadConfirmations, type ReadOutcome, type SeenIndexes } from '../../kv/index.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../time-limits.ts';
 import { DirectMirrors } from './direct-mirrors.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import type { LocalStream, LocalStreams } from '../local-streams.ts';
-import { ReadConfirmations } from './read-confirmations.ts';
-import type { SeenIndexes } from '../../kv/index.ts';
+import { connectReadIndex } from './read-index.ts';
 
 export interface ReadableReplicasOptions {
   readonly cluster: ClusterNode;
@@ -35,10 +34,10 @@ export class ReadableReplicas implements ApiReplicas {
     this.#streams = streams;
     this.#seen = options.seen;
     this.#mirrors = new DirectMirrors(options);
-    this.confirmations = new ReadConfirmations({
-      ...options,
-      replica: (group) => (streams.isReadable(group) ? streams.get(group)?.instance : undefined),
-    });
+    const replica = (group: GroupId): StreamInstance | undefined =>
+      streams.isReadable(group) ? streams.get(group)?.instance : undefined;
+    const askReadIndex = connectReadIndex(options, replica);
+    this.confirmations = new ReadConfirmations({ askReadIndex, replica, runtime: options.runtime });
   }
 
   /** Call it when the cluster has started. */

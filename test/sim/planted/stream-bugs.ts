@@ -1,7 +1,7 @@
 /** Owns the planted bugs of streams: publishes, reads, memory streams, mirrors and sources. */
 import type { Seq } from '../../../src/base/brand.ts';
 import type { LogIndex } from '../../../src/raft/index.ts';
-import { ReadConfirmations } from '../../../src/jetstream/requests/read-confirmations.ts';
+import { ReadConfirmations } from '../../../src/kv/read-confirmations.ts';
 import { MirrorFeed } from '../../../src/sourcing/mirror-feed.ts';
 import type { OriginStart } from '../../../src/sourcing/consumer-request.ts';
 import { SourceFeed } from '../../../src/sourcing/source-feed.ts';

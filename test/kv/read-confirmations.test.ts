@@ -4,8 +4,9 @@ import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { LeaderRoute } from '../../src/jetstream/leader-route.ts';
+import { connectReadIndex } from '../../src/jetstream/requests/read-index.ts';
 import { LEADER_WAIT_MS } from '../../src/base/time-limits.ts';
-import { MAX_WAITING_BYTES, ReadConfirmations } from '../../src/jetstream/requests/read-confirmations.ts';
+import { MAX_WAITING_BYTES, ReadConfirmations } from '../../src/kv/read-confirmations.ts';
 import { AppliedWaiters } from '../../src/stream/applied-waiters.ts';
 import type { StreamInstance } from '../../src/stream/index.ts';
 import { Random } from '../sim/random.ts';
@@ -25,7 +26,9 @@ class Follower {
   readonly #replica: Partial<StreamInstance> = {
     whenApplied: (index, timeoutMs) => this.#waiters.wait(index, timeoutMs),
   };
-  readonly #confirmations = new ReadConfirmations({
+  readonly #findReplica = (): StreamInstance | undefined =>
+    this.hasReplica ? (this.#replica as StreamInstance) : undefined;
+  readonly #way: Parameters<typeof connectReadIndex>[0] = {
     cluster: {
       calls: {
         serve: () => undefined,
@@ -40,8 +43,11 @@ class Follower {
       },
       this.#runtime,
     ),
+  };
+  readonly #confirmations = new ReadConfirmations({
+    askReadIndex: connectReadIndex(this.#way, this.#findReplica),
     runtime: this.#runtime,
-    replica: () => (this.hasReplica ? (this.#replica as StreamInstance) : undefined),
+    replica: this.#findReplica,
   });
 
   read(name: string, bytes = 0): void {

@@ -6,21 +6,22 @@
  * One question serves all reads that waited when it was sent. A read that arrives later needs the next question,
  * because a write may have been acknowledged in between.
  */
-import { UnavailableError } from '../../base/errors.ts';
-import type { Runtime, Timer } from '../../base/runtime.ts';
-import type { ClusterNode } from '../../cluster/index.ts';
-import type { GroupId, LogIndex } from '../../raft/index.ts';
-import type { StreamInstance } from '../../stream/index.ts';
-import type { ReadOutcome } from '../../api/index.ts';
-import { LEADER_WAIT_MS } from '../../base/time-limits.ts';
-import { CONFIRM_AGAIN_MS } from '../time-limits.ts';
-import { askLeader } from '../leader-call.ts';
-import type { LeaderRoute } from '../leader-route.ts';
+import type { Runtime, Timer } from '../base/runtime.ts';
+import { LEADER_WAIT_MS } from '../base/time-limits.ts';
+import type { GroupId, LogIndex } from '../raft/index.ts';
+import type { StreamInstance } from '../stream/index.ts';
+import { CONFIRM_AGAIN_MS } from './time-limits.ts';
 
 /** Limit for the memory of all waiting reads of a node. Further reads are refused at once. */
 export const MAX_WAITING_BYTES = 32 * 1024 * 1024;
 /** The memory that a waiting read needs in addition to its bytes. */
 const OVERHEAD_BYTES = 512;
+
+/**
+ * `confirmed`: this node's replica has every write that was acknowledged before the read began. `refused`: no leader
+ * confirmed that in time, or too many reads wait. `noReplica`: this node has no replica that may answer any more.
+ */
+export type ReadOutcome = 'confirmed' | 'refused' | 'noReplica';
 
 export interface WaitingRead {
   /** Memory that the request needs while it waits. */
@@ -37,9 +38,17 @@ export interface ReadCounts {
   questions: number;
 }
 
+/** How a replica asks its leader. `onAsked` is called whenever the question goes to a node. */
+export interface ReadIndexQuestion {
+  readonly group: GroupId;
+  /** How long the question may wait for a leader. */
+  readonly maxWaitMs: number;
+  readonly onAsked: () => void;
+}
+
 export interface ReadConfirmationsOptions {
-  readonly cluster: Pick<ClusterNode, 'calls'>;
-  readonly route: LeaderRoute;
+  /** Resolves with the leader's applied index, once it has confirmed that it leads. Undefined: no leader did. */
+  readonly askReadIndex: (question: ReadIndexQuestion) => Promise<LogIndex | undefined>;
   readonly runtime: Runtime;
   /** Returns this node's replica, unless it has none, or one that must not answer for the stream. */
   readonly replica: (group: GroupId) => StreamInstance | undefined;
@@ -69,10 +78,8 @@ export class ReadConfirmations {
   readonly #queues = new Map<GroupId, ReadQueue>();
   #waitingBytes = 0;
 
-  /** Connects to the cluster, which must not have been started yet. */
   constructor(options: ReadConfirmationsOptions) {
     this.#options = options;
-    options.cluster.calls.serve('readIndex', async ({ group }) => ({ index: await this.#readIndex(group) }));
   }
 
   /** Lets a read wait for the next question about the stream. A read at a leader with a lease needs none. */
@@ -136,28 +143,9 @@ export class ReadConfirmations {
 
   /** Resolves with true once this node's replica has applied all that was committed at the time of the call. */
   async #catchUp(group: GroupId): Promise<boolean> {
-    const answer = await askLeader(this.#options, {
-      group,
-      call: 'readIndex',
-      question: { group },
-      bytes: 0,
-      mayRepeat: true,
-      maxWaitMs: CONFIRM_AGAIN_MS,
-      timeoutMs: LEADER_WAIT_MS,
-      around: (_leader, attempt) => {
-        this.counts.questions++;
-        return attempt();
-      },
-    });
-    return answer !== undefined && (this.#options.replica(group)?.whenApplied(answer.index, LEADER_WAIT_MS) ?? false);
-  }
-
-  /** Answers the question of a replica. @throws {UnavailableError} unless this node leads the stream. */
-  async #readIndex(group: GroupId): Promise<LogIndex> {
-    const stream = this.#options.replica(group);
-    if (stream === undefined) throw new UnavailableError('notLeader', 'this node has no current replica');
-    await stream.readBarrier();
-    return stream.appliedIndex;
+    const { askReadIndex, replica } = this.#options;
+    const index = await askReadIndex({ group, maxWaitMs: CONFIRM_AGAIN_MS, onAsked: () => this.counts.questions++ });
+    return index !== undefined && (replica(group)?.whenApplied(index, LEADER_WAIT_MS) ?? false);
   }
 }
 

@@ -1,0 +1,36 @@
+/** Owns the call by which a replica asks its leader how far the log is applied (kv/read-confirmations.ts), at both ends. */
+import { UnavailableError } from '../../base/errors.ts';
+import { LEADER_WAIT_MS } from '../../base/time-limits.ts';
+import type { ClusterNode } from '../../cluster/index.ts';
+import type { ReadConfirmationsOptions } from '../../kv/index.ts';
+import { askLeader } from '../leader-call.ts';
+import type { LeaderRoute } from '../leader-route.ts';
+
+/** Answers the call from now on, and returns the way to make it. The cluster must not have been started yet. */
+export function connectReadIndex(
+  way: { readonly cluster: Pick<ClusterNode, 'calls'>; readonly route: LeaderRoute },
+  replica: ReadConfirmationsOptions['replica'],
+): ReadConfirmationsOptions['askReadIndex'] {
+  way.cluster.calls.serve('readIndex', async ({ group }) => {
+    const stream = replica(group);
+    if (stream === undefined) throw new UnavailableError('notLeader', 'this node has no current replica');
+    await stream.readBarrier();
+    return { index: stream.appliedIndex };
+  });
+  return async ({ group, maxWaitMs, onAsked }) => {
+    const answer = await askLeader(way, {
+      group,
+      call: 'readIndex',
+      question: { group },
+      bytes: 0,
+      mayRepeat: true,
+      maxWaitMs,
+      timeoutMs: LEADER_WAIT_MS,
+      around: (_leader, attempt) => {
+        onAsked();
+        return attempt();
+      },
+    });
+    return answer?.index;
+  };
+}
