@@ -5,7 +5,7 @@ import type { SharedParts } from './service-parts.ts';
 import { StreamOpener } from './stream-opener.ts';
 import { AccountQuotas } from './upkeep/account-quotas.ts';
 import { ClusterPressure } from './upkeep/cluster-pressure.ts';
-import { DeadLetterRoute } from './consume/dead-letter-route.ts';
+import { DeadLetterRoute } from './dead/dead-letter-route.ts';
 import { ClusterUsage } from './upkeep/cluster-usage.ts';
 import { LeaderBalancer } from './upkeep/leader-balancer.ts';
 import { NodeSpace } from './upkeep/node-space.ts';

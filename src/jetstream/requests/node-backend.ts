@@ -29,7 +29,7 @@ import { askLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import { newestRulesAreKnown } from '../apply-rules.ts';
 import type { LocalStreams } from '../local-streams.ts';
-import { RedriveRoute } from '../redrives/redrive-route.ts';
+import { RedriveRoute } from '../dead/redrive-route.ts';
 import type { LeaderBalancer } from '../upkeep/leader-balancer.ts';
 import { ReadableReplicas } from './readable-replicas.ts';
 import type { SeenIndexes } from '../../kv/index.ts';

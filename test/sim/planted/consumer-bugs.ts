@@ -9,7 +9,7 @@ import { JobState } from '../../../src/consumer/state/job-state.ts';
 import { Ledger } from '../../../src/consumer/state/ledger.ts';
 import { ProgressLog } from '../../../src/consumer/state/progress-log.ts';
 import { RouterOutlet } from '../../../src/jetstream/consume/consumer-outlet.ts';
-import { DeadLetterRoute } from '../../../src/jetstream/consume/dead-letter-route.ts';
+import { DeadLetterRoute } from '../../../src/jetstream/dead/dead-letter-route.ts';
 import { PullCarrier } from '../../../src/jetstream/consume/pull-carrier.ts';
 import { Dispatch } from '../../../src/mqtt/publish/dispatch.ts';
 import { Consumers } from '../../../src/mqtt/store/consumers.ts';
