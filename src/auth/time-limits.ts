@@ -12,10 +12,11 @@ export const IDLE_THREAD_MS = 10_000;
 /** Time limit for fetching an account's claims from a URL. It ends before the two seconds that a login may take. */
 export const DOWNLOAD_TIMEOUT_MS = 1900;
 /**
- * Delay of the first attempt to catch up: a starting server needs time to learn of the others. Each further delay is
- * twice as long.
+ * Delay of the first attempt to get claims from the other servers, which must connect first. Each further delay
+ * doubles.
  */
 export const FIRST_SYNC_MS = 500;
+/** How long a server listens for the claims that it lacks, after it has asked the others. */
 export const SYNC_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
 /** Changes of the resolvers within this time cause one round of requests. */
 export const RESOLVERS_SETTLE_MS = 500;

@@ -15,8 +15,11 @@ import { MINUTE_MS } from '../base/time/units.ts';
 
 /** Time limit for the handshake. It allows for a peer that is busy with its own start. */
 export const GREET_TIMEOUT_MS = 3 * NODE_ANSWER_MS;
+/** Interval in which the links are checked for silence. */
 export const LIVENESS_TICK_MS = 250;
+/** Time for the last frames to leave a node that stops. */
 export const STOP_GRACE_MS = 50;
+/** The pause before a peer is dialled again doubles from the shortest to the longest. */
 export const REDIAL_MIN_MS = 100;
 export const REDIAL_MAX_MS = FAILOVER_MS;
 /** A node that was heard within this time is taken to be alive. */
@@ -30,6 +33,7 @@ export const FIRST_CONTACT_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
 export const ECHO_TIMEOUT_MS = 100;
 /** Interval of the search for nodes that routes lead to and that are not connected. */
 export const PROBE_MS = 250;
+/** Replaces `PROBE_MS` after the first searches have failed. */
 export const SLOW_PROBE_MS = 2000;
 /** Interval of the search once all nodes are connected. It continues because names may resolve to other nodes later. */
 export const PROBE_WHEN_COMPLETE_MS = 10_000;
@@ -43,7 +47,9 @@ export const FOUNDING_REQUEST_TIMEOUT_MS = 1500;
 export const FOUNDING_RETRY_MS = 200;
 /** Nodes that start together have found each other by then. */
 export const FOUNDERS_LATE_MS = 2000;
-/** Far longer than a change of members, which may be waiting for this very node, can hold up the answer. */
+/**
+ * Time limit for a request to join. A change of members, which may be waiting for this very node, holds it up far less.
+ */
 export const JOIN_TIMEOUT_MS = MINUTE_MS;
 export const JOIN_RETRY_MS = 500;
 export const META_CHANGE_RETRY_MS = FAILOVER_MS;
@@ -57,12 +63,14 @@ export const META_CHANGE_TIMEOUT_MS = 10 * FAILOVER_MS;
 /** Time limit for learning from the meta leader how far the catalogue is. */
 export const CATALOGUE_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
 export const CATALOGUE_RETRY_MS = 50;
+/** Time limit for telling the meta leader that a move is complete. */
 export const SETTLE_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
 /** Wait after a failed step of a move: there is no quorum, or no meta leader. */
 export const MOVE_RETRY_MS = 250;
 
 // Rescue
 
+/** Interval in which a node looks for groups without a leader. */
 export const RESCUE_WATCH_MS = 1_000;
 /** The time without a leader after which a rescue starts by itself. */
 export const RESCUE_AFTER_MS = 10 * FAILOVER_MS;
@@ -73,9 +81,9 @@ export const RESCUE_POLL_MS = 200;
 export const RESCUE_STEP_TIMEOUT_MS = 10_000;
 /** A rescue gives up a node that is silent for this long, and a node gives up the rescue. */
 export const RESCUE_SILENCE_MS = 15_000;
-/** A wait is given up after this time without progress. */
+/** A rescue gives up waiting after this time without progress. */
 export const RESCUE_PATIENCE_MS = 30_000;
-/** A claim ends after this time without a step. Its holder may have failed to release it. */
+/** A rescue's claim on a node ends after this time without a step. Its holder may have failed to release it. */
 export const RESCUE_CLAIM_MS = 45_000;
 /** How long an operator's rescue waits for another one to end. */
 export const OTHER_RESCUE_WAIT_MS = MINUTE_MS;

@@ -1,12 +1,14 @@
 /** Owns the time limits of the console's page. */
 import { MINUTE_MS } from '../base/time/units.ts';
 
+/** Shortest pause between two refreshes. It grows with the time that a refresh takes. */
 export const REFRESH_MS = 2000;
 export const MAX_REFRESH_PAUSE_MS = 15_000;
 /** To find the workers, each server examines the subscriptions of the account. */
 export const WORKERS_REFRESH_MS = 3 * REFRESH_MS;
 /** Counting subjects costs the leader more than the other figures do. */
 export const SUBJECTS_REFRESH_MS = 15_000;
+/** Time limit for the server's answer with a view. */
 export const VIEW_TIMEOUT_MS = 30_000;
 /** The browser needs a moment to read the address of a download. */
 export const DOWNLOAD_KEPT_MS = MINUTE_MS;

@@ -41,7 +41,9 @@ export const RIDE_ALONG_MS = 2;
 export const RECORD_MS = 4;
 /** Recording delay for many deliveries without acks, where frequent entries would slow down a replay. */
 export const RECORD_UNACKED_MS = 20;
-/** Progress that no client waits for, and that no heartbeat took along, is recorded at multiples of this, to share a sync. */
+/**
+ * Progress that no client waits for, and no heartbeat took along, is recorded at multiples of this, to share a sync.
+ */
 export const RECORD_MOMENT_MS = HEARTBEAT_MS / 2;
 /**
  * Recording delay for deliveries, plain acks and ended pull requests, which no client waits for. If they are lost,
@@ -51,7 +53,7 @@ export const RECORD_MOMENT_MS = HEARTBEAT_MS / 2;
 export const RECORD_LAZILY_MS = HEARTBEAT_MS;
 /** If a delivery was held longer than this, the later start of its ack wait is recorded. */
 export const NOTED_HOLD_MS = 20;
-/** Added to every deadline: a timer may fire up to a millisecond early, but a redelivery must never be early. */
+/** Added to every ack deadline: a timer may fire up to a millisecond early, but a redelivery must never be early. */
 export const SLACK_MS = 1;
 /** An entry whose time is this far from the replicated clock shows that one of the two is wrong. */
 export const FAR_AHEAD_MS = 10_000;
@@ -60,17 +62,20 @@ export const FAR_AHEAD_MS = 10_000;
 
 /** Pause of deliveries to a client that reads too slowly. */
 export const CONGESTION_RETRY_MS = SHORT_POLL_MS;
+/** Longest lateness that a consumer with a rate limit makes up for. */
 export const MAX_RATE_SLACK_MS = 50;
 /**
  * Time after a delivery at which an idle client is asked to confirm it. Confirmed deliveries aren't repeated by a new
  * leader.
  */
 export const CONFIRM_AFTER_MS = 5000;
+/** A large set of pending messages is searched for expired ones only this often. */
 export const LARGE_PENDING_CHECK_MS = 20;
 /** A request with `no_wait` and without an expiry waits this long for its consumer: enough for an election. */
 export const NO_WAIT_PATIENCE_MS = LEADER_WAIT_MS;
 /** A leader may end a request this long after its expiry, because the status follows messages that wait for a commit. */
 export const LATE_STATUS_MS = CLIENT_TIMEOUT_MS;
+/** Pause before the next attempt to rewind a consumer to the messages that it has skipped. */
 export const SKIPPED_PAUSE_MS = 20;
 export const MAX_SKIPPED_TIMEOUT_MS = 10_000;
 /** Random extra time for pull consumers, so that many of them don't expire at once. */
@@ -87,6 +92,7 @@ export const CONFIRMATION_RETRY_MS = 20;
 export const STALE_CONFIRMATION_MS = HEARTBEAT_MS;
 /** Longest wait, before leadership is handed over, for the last acks to be replicated. */
 export const HANDOVER_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
+/** Interval in which a leader that hands over looks whether its last deliveries have left. */
 export const UNSENT_CHECK_MS = 1;
 /** Longest wait of an API call for earlier pull requests and acks. Without a quorum or disk space they stay open. */
 export const SETTLE_TIMEOUT_MS = FAILOVER_MS;
@@ -101,10 +107,11 @@ export const WITNESS_WAIT_MS = LEADERLESS_MS;
 /** The pause before a dead letter is sent again doubles from the first to the longest. */
 export const FIRST_LETTER_PAUSE_MS = 100;
 export const LONGEST_LETTER_PAUSE_MS = 5000;
-/** The sender's clock may be so far ahead of the target's. */
+/** The clock of a dead letter's sender may be so far ahead of the target's. */
 export const LETTER_CLOCK_SKEW_US = 30_000_000;
+/** Longest wait for a record from the disk, in the search for letters that are stored already. */
 export const LETTER_LOAD_TIMEOUT_MS = NODE_ANSWER_MS;
-/** A call begins no further page after this time, so that its client hears of the progress. */
+/** A call to redrive begins no further page after this time, so that its client hears of the progress. */
 export const REDRIVE_CALL_MS = 500;
 
 assertAscending({ RIDE_ALONG_MS, RECORD_MS, RECORD_UNACKED_MS, RECORD_MOMENT_MS, RECORD_LAZILY_MS });

@@ -43,9 +43,11 @@ export const CATCH_UP_TIMEOUT_MS = LEADER_WAIT_MS;
 export const PULL_RECORDING_MS = 20;
 /** Longest wait for the last messages of a former leader that this node still hears. */
 export const LAST_MESSAGES_MS = NODE_ANSWER_MS;
+/** Interval of the search for carried pull requests that have expired or lost their leader. */
 export const PULL_SWEEP_MS = 200;
 /** A frame has arrived if its node was still heard this much later: otherwise another node would lead by now. */
 export const FRAME_ARRIVED_MS = LEADER_WAIT_MS;
+/** Longest wait of a redrive for a dead letter from the disk. */
 export const LETTER_PAGE_TIMEOUT_MS = NODE_ANSWER_MS;
 
 // Backups and restores
@@ -66,6 +68,7 @@ export const RESTORE_CLEANING_RETRY_MS = 500;
 
 /** Interval for fetching the usage from other nodes, as in the reference server. */
 export const USAGE_REFRESH_MS = 1_500;
+/** Shortest time between two advisories that the same stream has lost its quorum. */
 export const QUORUM_LOST_INTERVAL_MS = 10_000;
 /** The memory pressure of other nodes is looked up at most this often. */
 export const PRESSURE_FRESH_MS = 20;
@@ -73,7 +76,7 @@ export const SPACE_POLL_MS = 2_000;
 export const REHOMING_POLL_MS = 2_000;
 /** How long publishes wait while a full leader hands its stream to a member with room. */
 export const HANDOVER_TIMEOUT_MS = 2 * FAILOVER_MS;
-/** Delay before another attempt for the same stream. The other members may have no more room. */
+/** Delay before a full leader tries again to hand the same stream over. The other members may have no more room. */
 export const HANDOVER_RETRY_MS = 10_000;
 export const BALANCING_PERIOD_MS = 30_000;
 /** A node gives a stream away once in this time at most, whatever brings it back. */

@@ -7,6 +7,7 @@ import { MINUTE_MS } from '../base/time/units.ts';
 export const DEFAULT_TLS_TIMEOUT_MS = 2_000;
 /** How long to wait for the other side's INFO with this side's permissions. */
 export const TERMS_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
+/** Delay after the other side has refused this version. */
 export const TOO_OLD_WAIT_MS = 5_000;
 /** Delay after refusals that will be repeated until a configuration is changed. */
 export const REFUSED_WAIT_MS = 30_000;
@@ -15,6 +16,7 @@ export const STANDBY_REVIEW_MS = 2_000;
 
 // An open link
 
+/** Interval in which all links are checked for their timeouts. */
 export const LINK_TICK_MS = 500;
 /** On faster connections, `s2_auto` does not compress, because that would save no time. */
 export const FAST_LINK_MS = 10;
@@ -35,6 +37,7 @@ export const DELEGATE_START_MS = 5_000;
 export const MIGRATION_REVIEW_MS = FAILOVER_MS / 2;
 /** Without a link, new requests to a subject are held until none has been open for this long. */
 export const IDLE_SUBJECT_MS = MINUTE_MS;
+/** Interval in which held pull requests look whether the link is back. */
 export const RELINK_CHECK_MS = 50;
 
 assertAscending({ FAST_WRITE_MS, FULL_SOCKET_MS, LINK_TEST_MS });

@@ -8,24 +8,31 @@ import { SECOND_MS } from '../base/time/units.ts';
  * Time for a majority that is online to elect a leader. A memory stream that restarts empty takes up to ten seconds.
  */
 export const ELECTION_GRACE_MS = 20 * FAILOVER_MS;
-/** Busy workers leave shorter gaps between their requests and acks. */
+/** A consumer looks slow after this time without a request or an ack. Busy workers leave shorter gaps. */
 export const SLOW_AFTER_S = 10;
 /** A consumer that makes no progress for a shorter time may only have no client that fetches messages at the moment. */
 export const STUCK_AFTER_S = 60;
 
 // Measuring
 
-/** Short enough to detect that one turn stalls, and long enough to cost almost nothing. */
+/**
+ * Interval for measuring the event loop's delay: short enough to see one turn stall, and long enough to cost little.
+ */
 export const LOOP_DELAY_RESOLUTION_MS = 20;
 /** Shortest interval for which a new rate is computed. */
 export const MIN_RATE_INTERVAL_MS = 5_000;
 /** Interval of the samples for the console's charts. */
 export const SAMPLE_INTERVAL_MS = 5_000;
+/** Samples that take long are spread out, up to this pause. */
 export const MAX_SAMPLE_PAUSE_MS = 30_000;
 /** A series keeps its place against others for so long after its last activity, so that busy ones don't alternate. */
 export const SERIES_PROTECTED_US = 60e6;
-/** The second measurement comes soon, because the first one shares the link with all that a new link carries. */
+/**
+ * The second measurement of a round trip comes soon, because the first shares the link with all that a new link
+ * carries.
+ */
 export const FIRST_ROUND_TRIP_DELAY_MS = 1_000;
+/** Interval of the later measurements of the round trip to another node. */
 export const ROUND_TRIP_DELAY_MS = 30_000;
 export const ROUND_TRIP_TIMEOUT_MS = 10_000;
 
@@ -36,7 +43,7 @@ export const KEEP_ALIVE_MS = 30_000;
 /** How long a view is reused for other users who request the same. */
 export const VIEW_FRESH_MS = 900;
 export const CONSOLE_LOGIN_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
-/** Longer than the API's own time limit. */
+/** Time limit for an API call of a console's user. It is longer than the API's own. */
 export const CONSOLE_CALL_TIMEOUT_MS = 2 * LEADER_WAIT_MS;
 
 // Events of the system account

@@ -6,6 +6,7 @@ import { MINUTE_MS } from '../base/time/units.ts';
 
 /** Time for CONNECT where no login is needed. */
 export const CONNECT_MS = 10_000;
+/** Time for the publishes of a leaving device to be stored. */
 export const LEAVE_MS = 2000;
 /** An idle connection is checked at least this often, because the time of day, by which logins expire, may jump. */
 export const MAX_IDLE_MS = 30_000;
@@ -14,6 +15,7 @@ export const STOP_MS = 3000;
 
 // Messages
 
+/** Pause before a release is repeated that a full store has refused. */
 export const FULL_STORE_PAUSE_MS = 1000;
 /** How long a message of QoS 2 is recognised when its release is repeated after a failure. */
 export const DUPLICATE_WINDOW_MS = 2 * MINUTE_MS;
@@ -40,16 +42,18 @@ export const SESSION_RETRY_MS = FAILOVER_MS / 2;
 export const RELEASE_WAIT_MS = NODE_ANSWER_MS;
 /** Deleted records show only in the stream's count. All are read again for that, with this pause for each entry. */
 export const REREAD_PAUSE_MS = 5;
+/** Average time between two searches for sessions that have expired or lost their node. */
 export const JANITOR_ROUND_MS = 1500;
 /** A node that is cut off, and has not read the records for so long, must expect that others have taken its sessions. */
 export const CUT_OFF_MS = 5000;
 /** A deadline that is this near gets a timer on the node that set it, which the rounds of other nodes leave time for. */
 export const NEAR_DEADLINE_MS = MINUTE_MS;
-/** The next sweep continues after this time. */
+/** Longest time for trimming the queues of sessions. The next sweep continues with the rest. */
 export const MAX_TRIM_MS = 10_000;
 
 // Reading the broker's streams
 
+/** Interval in which unanswered requests to the streams are checked. */
 export const STREAM_CHECK_MS = 250;
 export const READ_POLL_MS = 20;
 export const PAGE_HEARTBEAT_MS = 1000;

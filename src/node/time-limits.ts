@@ -13,7 +13,7 @@ export const V8_OPTIONS_AFTER_MS = 5000;
  * of a core.
  */
 export const GARBAGE_POLL_MS = 5000;
-/** Less processor time than this leaves too little garbage. */
+/** A node that falls idle after less processor time than this has left too little garbage for a collection. */
 export const GARBAGE_WORK_MS = 500;
 /**
  * Time between two readings, by the share of a reserve that is in use. Work that the budget doesn't see, such as reading

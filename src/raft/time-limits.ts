@@ -4,7 +4,10 @@ import { MINUTE_MS } from '../base/time/units.ts';
 
 // Catching up
 
-/** A piece may take this much longer than twice the fastest one. Waiting for an earlier sync alone can double the time. */
+/**
+ * A piece of a catch-up may take this much longer than twice the fastest one. An earlier sync alone can double the
+ * time.
+ */
 export const PIECE_QUEUE_MS = 200;
 /** After this time without a piece, the link may be a different one, and the window starts small again. */
 export const CATCH_UP_IDLE_MS = 2_000;
@@ -14,6 +17,7 @@ export const MAX_ASSUMED_DELAY_MS = 15_000;
 export const SILENT_MEMBER_MS = 10 * FAILOVER_MS;
 /** A smaller chunk is sent after this time, because a receiver that hears nothing gives up. */
 export const SNAPSHOT_CHUNK_MS = 500;
+/** A leader notes how far it has committed at most this often. */
 export const COMMIT_MOMENT_MS = 500;
 /** After a longer silence of the leader, this replica may have missed many commits. Elections take much less. */
 export const CONTACT_BREAK_MS = 5 * FAILOVER_MS;
@@ -40,7 +44,7 @@ export const REPAIR_PAUSE_MS = NODE_ANSWER_MS;
 
 /** Applying entries stops after this time per turn, so that sockets get their share. */
 export const APPLY_BUDGET_MS = 4;
-/** Time between two steps of all surveys of a node. A step takes a few milliseconds. */
+/** Pause between two steps of the survey of stored records. */
 export const SURVEY_GAP_MS = 50;
 /** A round waits this long for further erasures. */
 export const ERASE_GATHERING_MS = 100;

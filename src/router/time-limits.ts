@@ -6,7 +6,7 @@ import { SECOND_MS } from '../base/time/units.ts';
 export const MIN_REPLY_SWEEP_MS = 50;
 /** Interval of the notices that a client on this node reads slowly. */
 export const SLOW_NOTICE_REPEAT_MS = 20;
-/** How long a notice has its effect. */
+/** How long such a notice slows the publishers on another node. */
 export const SLOW_NOTICE_VALID_MS = 100;
 /** How long a stopping node keeps answers for a client that has left. Clients reconnect sooner, or no longer wait. */
 export const LATE_REPLY_MS = RECONNECT_WAIT_MS + SECOND_MS;

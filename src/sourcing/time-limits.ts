@@ -4,6 +4,7 @@ import { HOUR_MS, MINUTE_MS } from '../base/time/units.ts';
 
 // The consumer at the origin
 
+/** Interval of the heartbeats that the origin is asked for. */
 export const ORIGIN_HEARTBEAT_MS = 1000;
 export const ACK_WAIT_MS = 22 * HOUR_MS;
 /** Time after which the origin deletes a consumer without subscribers. */
@@ -16,7 +17,7 @@ export const FLOW_STALL_MS = 3 * ORIGIN_HEARTBEAT_MS;
 export const SILENCE_TIMEOUT_MS = 10 * ORIGIN_HEARTBEAT_MS;
 /** On a slow link one large message may take longer, so the timeout doubles with each attempt that brings nothing. */
 export const MAX_SILENCE_TIMEOUT_MS = 8 * SILENCE_TIMEOUT_MS;
-/** For requests without whose answer copying can do. */
+/** Time limit for requests to the origin whose answer is not needed for copying. */
 export const SHORT_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
 /** How often a stopped mirror looks whether it was purged or has opted in. */
 export const STOPPED_CHECK_MS = 1_000;

@@ -3,7 +3,7 @@ import { assertAscending, HEARTBEAT_MS } from '../base/time-limits.ts';
 
 // Free space
 
-/** A measurement is used for this long before the next one. */
+/** A measurement of the free space is used for this long before the next one. */
 export const SPACE_FRESH_MS = 20;
 /** Interval of attempts while writes wait for space. */
 export const SPACE_RETRY_MS = 100;
@@ -16,11 +16,15 @@ export const SPACE_POLL_MS = 1000;
  * takes three calls of the thread pool, whatever its size.
  */
 export const INDEX_GATHERING_MS = 200;
+/** A write that need not be synced at once is synced within this time. */
 export const LAGGING_SYNC_MS = 1_000;
 /** Counters of peers get a batch of their own when there was no other for this long. */
 export const PEER_COUNTERS_MS = 2 * HEARTBEAT_MS;
+/** Interval in which the log looks for segments to clean. */
 export const UPKEEP_REVIEW_MS = 1000;
+/** After an erasure the log pauses for a multiple of its duration, up to this time. */
 export const MAX_ERASE_PAUSE_MS = 15_000;
+/** Interval of the log lines about the progress of encrypting a store. */
 export const ENCRYPTION_PROGRESS_MS = 10_000;
 
 assertAscending({ SPACE_FRESH_MS, SPACE_RETRY_MS, SPACE_POLL_MS });

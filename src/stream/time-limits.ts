@@ -35,16 +35,18 @@ export const MAX_EXPIRY_INTERVAL_MS = 10 * CLOCK_CHECK_MS;
 export const MIN_KEPT_PAUSE_US = 250_000;
 export const MAX_KEPT_PAUSE_US = 10_000_000;
 export const KEPT_PAUSE_PER_MESSAGE_US = 50;
+/** Shortest and longest time between two checks for message ids that have left the duplicate window. */
 export const ID_EXPIRY_INTERVAL = { minMs: 1000, maxMs: 60_000 };
 /** Schedules that are due within this time of each other fire together. */
 export const SCHEDULES_TOGETHER_MS = 1;
-/** Wait after a proposal that failed. */
+/** Wait after the proposal of a scheduled message has failed. */
 export const SCHEDULE_RETRY_MS = 250;
 
 // Reading
 
 /** After this time without progress, a reader's read-ahead may be given to another reader. */
 export const IDLE_READER_MS = 250;
+/** Pause before a record is read again that is being repaired. */
 export const REPAIR_PAUSE_MS = 100;
 
 assertAscending({ MIN_EXPIRY_INTERVAL_MS, MIN_DELETE_MARKER_TTL_MS, MAX_EXPIRY_INTERVAL_MS });

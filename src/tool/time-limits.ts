@@ -6,6 +6,7 @@ import { HOUR_MS, MINUTE_MS } from '../base/time/units.ts';
 
 export const DEFAULT_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
 export const SHORTEST_TIMEOUT_MS = 1;
+/** Time for a command to clean up after it was interrupted. */
 export const CLEANING_UP_MS = 300;
 /** A command ends after this time even if the server has not confirmed the deletion of its consumers. */
 export const CONSUMER_DELETION_MS = NODE_ANSWER_MS;
@@ -23,6 +24,7 @@ export const REPORT_INTERVAL_MS = 1000;
 export const SERVICES_SILENCE_MS = 300;
 /** Messages are sent in groups with this interval, as timers are not more precise. */
 export const SEND_STEP_MS = 5;
+/** Time limit for the message that checks the way from sender to receiver. */
 export const PROBE_MS = 1000;
 export const BENCH_CONSUMER_LIFE_NS = 60e9;
 export const BENCH_HEARTBEAT_NS = 5e9;
@@ -55,9 +57,11 @@ export const COPY_POLL_MS = 100;
 export const LINK_TIMEOUT_MS = MINUTE_MS;
 /** Delay between two copying steps while clients acknowledge their messages. */
 export const FINISHING_PAUSE_MS = 200;
+/** Pause between two rounds of an import that follows its source. */
 export const FOLLOW_MS = 1000;
 /** Busy streams always lack more. Their copies count as up to date if catching up takes less time than this. */
 export const CATCH_UP_MS = 3000;
+/** Interval in which a restore gets some bytes while its source is silent. */
 export const KEEP_ALIVE_MS = 1000;
 
 // Operations on servers
