@@ -1,6 +1,8 @@
 /** Owns the subjects and the JSON of the requests about MQTT sessions, which the broker answers in each account. */
 
+/** The two streams of the broker that the node treats specially. */
 export const MQTT_SESSIONS_STREAM = '$MQTT_sess';
+export const MQTT_MESSAGES_STREAM = '$MQTT_msgs';
 
 /** `LIST`, `INFO` or `DELETE` follows. */
 export const MQTT_SESSION_API = '$MQTT.API.SESSION.';

@@ -4,6 +4,7 @@
  */
 import type { MemoryBudget } from '../base/memory-budget.ts';
 import type { Logger } from '../base/logger.ts';
+import { MQTT_MESSAGES_STREAM } from '../base/mqtt-session-api.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { HeldGroups, type ClusterNode, type StreamAssignment } from '../cluster/index.ts';
 import { createConsumers, type ConsumerSet, type DeadLetterPort } from '../consumer/index.ts';
@@ -156,6 +157,8 @@ export class StreamOpener {
       batches: this.#batches,
       reads: this.#reads,
       knowsRules: (members, level) => newestRulesAreKnown(members, cluster.nodes(), level),
+      // The MQTT broker repeats a release of QoS 2 after an outage, and must still find its id.
+      idsOutlastPauses: assignment.name === MQTT_MESSAGES_STREAM,
       gate: this.#options.gate(assignment),
       events: {
         configChanged: () => {

@@ -5,7 +5,7 @@
  *
  * The rules of level 3 change what existing kinds of entries do. So the header of every entry says whether they apply
  * (entry-format.ts), and code that applies it asks `ReplicatedState.entryLevel`. The same goes for level 5 on
- * streams with schedules, and on MQTT's. An entry names any other rule by its kind or by a field.
+ * streams with schedules. An entry names any other rule by its kind, by a flag beside the level, or by a field.
  */
 import type { StreamConfig } from './types.ts';
 
@@ -54,8 +54,8 @@ export const LEVEL_OF = {
   interestKeepsSchedules: 5,
   /** A restored stream inherits a lineage (lineage.ts). */
   lineage: 5,
-  /** See `idsOutlastPauses`. */
-  idsOutlastPauses: 5,
+  /** Message ids outlast pauses in the stream of one name. Only leaders in a cluster with version 0.2 rely on that. */
+  idsOutlastPausesByName: 5,
 
   /** A redrive stores only the jobs that fit. The stream's leader decides that, and any member may become it. */
   redrivesFit: 6,
@@ -67,6 +67,8 @@ export const LEVEL_OF = {
   forks: 6,
   /** A mirror stops if its origin has another history, unless it has `millrace.follow_new_origin`. */
   mirrorStops: 6,
+  /** An entry may have the flag `IDS_OUTLAST_PAUSE`. */
+  idsOutlastPauses: 6,
 } as const;
 
 /** The newest level that this version knows. */
@@ -74,18 +76,31 @@ export const APPLY_LEVEL = 6;
 /** The level in the header of entries that all versions can apply. */
 export const FIRST_LEVEL = 1;
 
-/**
- * Whether the stream's message ids stop ageing while its log stands still. The MQTT broker repeats a release of QoS 2
- * after an outage, however long that was, and must still find its id.
- */
-export function idsOutlastPauses({ name, mirror, restoring }: StreamConfig): boolean {
-  return name === '$MQTT_msgs' && mirror === undefined && restoring !== true;
+/** A flag beside the level in an entry's header: message ids have not aged while the log stood still before it. */
+export const IDS_OUTLAST_PAUSE = 0x80;
+
+/** The stream for which version 0.2 applies entries as if they had that flag. */
+const IDS_OUTLAST_PAUSES_IN_0_2 = '$MQTT_msgs';
+
+/** Whether message ids outlast the pause before an entry. `rules`: the level and the flags in its header. */
+export function idsOutlastPause({ name, mirror, restoring }: StreamConfig, rules: number): boolean {
+  const isByName = rules === LEVEL_OF.idsOutlastPausesByName && name === IDS_OUTLAST_PAUSES_IN_0_2;
+  return ((rules & IDS_OUTLAST_PAUSE) !== 0 || isByName) && mirror === undefined && restoring !== true;
 }
 
-/** Returns the level for the header of a stream's next entry: the lowest that has all usable rules for the stream. */
-export function headerLevel(config: StreamConfig, rulesAreKnown: (level: number) => boolean): number {
-  const { interestKeepsSchedules, timePerMessage } = LEVEL_OF;
+export interface RuleTerms {
+  /** Returns whether all members know the rules of an apply level. */
+  readonly rulesAreKnown: (level: number) => boolean;
+  /** See `StreamOptions.idsOutlastPauses`. */
+  readonly idsOutlastPauses: boolean;
+}
+
+/** Returns level and flags for the header of a stream's next entry: the lowest level that has all its usable rules. */
+export function headerRules(config: StreamConfig, { rulesAreKnown, idsOutlastPauses }: RuleTerms): number {
+  const { idsOutlastPausesByName, interestKeepsSchedules, timePerMessage } = LEVEL_OF;
+  if (idsOutlastPauses && rulesAreKnown(LEVEL_OF.idsOutlastPauses))
+    return LEVEL_OF.idsOutlastPauses | IDS_OUTLAST_PAUSE;
+  if (idsOutlastPauses && rulesAreKnown(idsOutlastPausesByName)) return idsOutlastPausesByName;
   if (config.allowMsgSchedules && rulesAreKnown(interestKeepsSchedules)) return interestKeepsSchedules;
-  if (idsOutlastPauses(config) && rulesAreKnown(LEVEL_OF.idsOutlastPauses)) return LEVEL_OF.idsOutlastPauses;
   return rulesAreKnown(timePerMessage) ? timePerMessage : FIRST_LEVEL;
 }

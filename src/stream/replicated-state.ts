@@ -5,7 +5,7 @@
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { copyBytes } from '../base/bytes/byte-writing.ts';
 import type { LogIndex } from '../raft/index.ts';
-import { idsOutlastPauses, LEVEL_OF } from './apply-level.ts';
+import { idsOutlastPause, LEVEL_OF } from './apply-level.ts';
 import type { Ancestor, ForkPoint } from './lineage.ts';
 import { DedupeWindow } from './publish/dedupe-window.ts';
 import { ExpiryIndex, type AgeClock } from './expiry/expiry-index.ts';
@@ -105,9 +105,9 @@ export class ReplicatedState {
   }
 
   /** Advances the log's clock to an entry's time. Returns the time that applies to the entry. */
-  advanceClock(stampUs: TimestampUs): TimestampUs {
+  advanceClock(stampUs: TimestampUs, rules: number): TimestampUs {
     const pauseUs = stampUs - this.clockUs - MAX_ID_AGEING_US;
-    const isPause = pauseUs > 0 && this.entryLevel >= LEVEL_OF.idsOutlastPauses && idsOutlastPauses(this.#config);
+    const isPause = pauseUs > 0 && idsOutlastPause(this.#config, rules);
     if (isPause && this.dedupe.size > 0) this.dedupe.pausedUs += pauseUs;
     if (stampUs > this.clockUs) this.clockUs = stampUs;
     return this.clockUs;

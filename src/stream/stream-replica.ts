@@ -21,6 +21,7 @@ import {
   ENTRY_PRODUCED_BATCH,
   entryKind,
   entryLevel,
+  entryRules,
   entryPayload,
   entryTimestamp,
 } from './entries/entry-format.ts';
@@ -102,7 +103,7 @@ export class StreamReplica {
       throw new InvariantError(`stream ${state.config.name}: entry ${entry.index} is of a kind unknown here`);
     }
     state.entryLevel = entryLevel(body);
-    const timestampUs = state.advanceClock(entryTimestamp(body));
+    const timestampUs = state.advanceClock(entryTimestamp(body), entryRules(body));
     state.appliedIndex = entry.index;
     this.#batches.watcher = isOwn && state.config.republish !== undefined ? this.#watcher : undefined;
     if (kind === ENTRY_BATCH || kind === ENTRY_ATOMIC_BATCH || kind === ENTRY_PREFIX_BATCH) {

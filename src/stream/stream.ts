@@ -18,7 +18,7 @@ import type {
   StateMachine,
 } from '../raft/index.ts';
 import { AppliedWaiters } from './applied-waiters.ts';
-import { headerLevel, LEVEL_OF } from './apply-level.ts';
+import { headerRules, LEVEL_OF } from './apply-level.ts';
 import type { AbandonReason } from './batches/atomic-intake.ts';
 import { BatchBudget } from './batches/batch-limits.ts';
 import {
@@ -27,7 +27,7 @@ import {
   ENTRY_OPERATION,
   entryTimestamp,
   entryWith,
-  setEntryLevel,
+  setEntryRules,
 } from './entries/entry-format.ts';
 import type { ForkOperation } from './entries/operation-applier.ts';
 import { FORMER_CHECKPOINT } from './former-checkpoint.ts';
@@ -80,6 +80,8 @@ export interface StreamOptions {
   readonly watcher?: StoredWatcher;
   /** Returns whether all given nodes know the rules of an apply level. Default: they do. */
   readonly knowsRules?: (nodes: readonly NodeId[], level: number) => boolean;
+  /** True: message ids stop ageing while the log stands still, and so outlast an outage of any length. Default: false. */
+  readonly idsOutlastPauses?: boolean;
   /** Limits what may be stored. Default: no limit. */
   readonly gate?: StoreGate;
   /** Number of messages per step of a purge; tests use a small one. */
@@ -145,6 +147,7 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
       logger,
       gate,
       rulesAreKnown: (level) => this.rulesAreKnown(level),
+      idsOutlastPauses: options.idsOutlastPauses ?? false,
       read: (seq, into, onReady) => this.read(seq, into, onReady),
       batches: options.batches ?? new BatchBudget(),
       purgeStep: options.purgeStep ?? MESSAGES_PER_PURGE_STEP,
@@ -308,7 +311,7 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
     if (!rulesAreKnown(LEVEL_OF.forks)) return undefined;
     const fork: ForkOperation = { op: 'fork', createdUs, life: randomToken(runtime, LIFE_CHARS) };
     const record = entryWith(ENTRY_OPERATION, this.clock.nowUs(), Buffer.from(JSON.stringify(fork)));
-    setEntryLevel(record, headerLevel(this.config, rulesAreKnown));
+    setEntryRules(record, headerRules(this.config, { ...this.#leaderOptions, rulesAreKnown }));
     return record;
   }
 

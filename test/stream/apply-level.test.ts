@@ -105,25 +105,38 @@ async function duplicatesAfter({ publish, runtime }: Fixture, pausesMs: readonly
   return found;
 }
 
-test("the ids of MQTT's messages age only while the log moves, from level 5 on, and also after a checkpoint", async () => {
-  const HOUR_MS = 3_600_000;
-  const open = async (name: string, level: number): Promise<Fixture> => {
-    const knowsRules = (_: unknown, asked: number): boolean => asked <= level;
-    const config = { name, duplicateWindowMs: 5000 };
-    return openFixture(config, { knowsRules });
-  };
-  assert.deepEqual(await duplicatesAfter(await open('S', 5), [0, HOUR_MS]), [false, false]);
-  assert.deepEqual(await duplicatesAfter(await open('$MQTT_msgs', 4), [0, HOUR_MS]), [false, false]);
+const HOUR_MS = 3_600_000;
 
-  const live = await open('$MQTT_msgs', 5);
-  assert.deepEqual(await duplicatesAfter(live, [0, HOUR_MS]), [false, true]);
-  const pages = new Map<string, Buffer>();
-  await checkpoint(live.machine, pages);
-  const restored = await open('$MQTT_msgs', 5);
-  await restored.group.continueLog(live.group);
-  await restored.machine.restore({ appliedIndex: live.group.status.lastApplied, pages: sortedPages(pages) });
-  assert.deepEqual(await duplicatesAfter(live, [HOUR_MS, 500, 1000]), [true, true, false]);
-  const later = [...live.group.entries].filter(([index]) => !restored.group.entries.has(index));
-  await restored.group.replay(later.map(([, entry]) => entry));
-  assert.equal(restored.machine.digest(), live.machine.digest());
+function openWithIds(name: string, level: number, idsOutlastPauses = true): Promise<Fixture> {
+  const knowsRules = (_: unknown, asked: number): boolean => asked <= level;
+  return openFixture({ name, duplicateWindowMs: 5000 }, { knowsRules, idsOutlastPauses });
+}
+
+test('ids age during a pause unless the stream is told otherwise, and its members can apply that', async () => {
+  for (const [name, level, isTold] of [
+    ['S', 5, true],
+    ['$MQTT_msgs', 4, true],
+    ['$MQTT_msgs', 6, false],
+  ] as const) {
+    assert.deepEqual(await duplicatesAfter(await openWithIds(name, level, isTold), [0, HOUR_MS]), [false, false]);
+  }
 });
+
+for (const [how, name, level] of [
+  ['by a flag', 'S', 6],
+  ['by the name, as in version 0.2', '$MQTT_msgs', 5],
+] as const) {
+  test(`ids age only while the log moves, also after a checkpoint: ${how}`, async () => {
+    const live = await openWithIds(name, level);
+    assert.deepEqual(await duplicatesAfter(live, [0, HOUR_MS]), [false, true]);
+    const pages = new Map<string, Buffer>();
+    await checkpoint(live.machine, pages);
+    const restored = await openWithIds(name, level);
+    await restored.group.continueLog(live.group);
+    await restored.machine.restore({ appliedIndex: live.group.status.lastApplied, pages: sortedPages(pages) });
+    assert.deepEqual(await duplicatesAfter(live, [HOUR_MS, 500, 1000]), [true, true, false]);
+    const later = [...live.group.entries].filter(([index]) => !restored.group.entries.has(index));
+    await restored.group.replay(later.map(([, entry]) => entry));
+    assert.equal(restored.machine.digest(), live.machine.digest());
+  });
+}

@@ -216,7 +216,10 @@ export interface Fixture {
 }
 
 export interface FixtureOptions extends Partial<
-  Pick<StreamOptions, 'domain' | 'gate' | 'purgeStep' | 'reads' | 'knowsRules' | 'createConsumerMachine'>
+  Pick<
+    StreamOptions,
+    'domain' | 'gate' | 'purgeStep' | 'reads' | 'knowsRules' | 'idsOutlastPauses' | 'createConsumerMachine'
+  >
 > {
   readonly runtime?: FakeRuntime;
   /** Default: 1. */

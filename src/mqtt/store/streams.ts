@@ -1,6 +1,6 @@
 /** Owns the broker's five streams in one account: their names, their creation, and reading single messages. */
 import { fromByteString } from '../../base/byte-string.ts';
-import { MQTT_SESSIONS_STREAM } from '../../base/mqtt-session-api.ts';
+import { MQTT_MESSAGES_STREAM, MQTT_SESSIONS_STREAM } from '../../base/mqtt-session-api.ts';
 import { randomToken } from '../../base/random-token.ts';
 import { NS_PER_MS } from '../../base/time/units.ts';
 import { parseDelivery } from '../core/index.ts';
@@ -14,7 +14,7 @@ import { API_CODE, asStoreError, StoreError, tolerating } from './store-error.ts
 import type { StreamLink } from './stream-link.ts';
 
 export const SESSIONS = MQTT_SESSIONS_STREAM;
-export const MESSAGES = '$MQTT_msgs';
+export const MESSAGES = MQTT_MESSAGES_STREAM;
 export const HELD = '$MQTT_qos2in';
 export const RELEASES = '$MQTT_out';
 export const RETAINED = '$MQTT_rmsgs';

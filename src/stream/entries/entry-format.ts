@@ -1,7 +1,8 @@
 /**
  * Owns the layout of a stream's log entries.
  *
- * Every body starts with `u8 kind | u8 level | f64 timestampUs`, big-endian. What follows depends on the kind:
+ * Every body starts with `u8 kind | u8 rules | f64 timestampUs`, big-endian. The rules are a level, and a flag in the
+ * highest bit (apply-level.ts). The rest depends on the kind:
  * batch (1): `u32 count`, then `count` messages in stored form; operation (2): JSON; consumer machine operation (3) and
  * consumer machine progress (4): defined by the consumer machine; atomic batch (5): like a batch; placed batch (6): see
  * placed-batch.ts; produced batch (7): see produced-batch.ts; prefix batch (8): like a batch; placed batch whose
@@ -9,7 +10,7 @@
  */
 import type { TimestampUs } from '../../base/brand.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../../storage/format/index.ts';
-import { APPLY_LEVEL, FIRST_LEVEL } from '../apply-level.ts';
+import { APPLY_LEVEL, FIRST_LEVEL, IDS_OUTLAST_PAUSE } from '../apply-level.ts';
 
 export const ENTRY_BATCH = 1;
 export const ENTRY_OPERATION = 2;
@@ -27,7 +28,7 @@ export type StreamEntryKind = 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9;
 /** Kinds of entries that contain publishes. */
 export type PublishEntryKind = typeof ENTRY_BATCH | typeof ENTRY_ATOMIC_BATCH | typeof ENTRY_PREFIX_BATCH;
 
-const AT_LEVEL = 1;
+const AT_RULES = 1;
 const AT_TIMESTAMP = 2;
 /** Length of the part that all kinds of entries share. */
 export const ENTRY_HEADER_BYTES = 10;
@@ -40,7 +41,7 @@ export const RECORD_MESSAGES_START = RECORD_HEADER_BYTES + BATCH_HEADER_BYTES;
 function allocateEntry(kind: StreamEntryKind, timestampUs: TimestampUs, payloadBytes: number): Buffer {
   const record = allocateRecord(ENTRY_HEADER_BYTES + payloadBytes);
   record[RECORD_HEADER_BYTES] = kind;
-  record[RECORD_HEADER_BYTES + AT_LEVEL] = FIRST_LEVEL;
+  record[RECORD_HEADER_BYTES + AT_RULES] = FIRST_LEVEL;
   record.writeDoubleBE(timestampUs, RECORD_HEADER_BYTES + AT_TIMESTAMP);
   return record;
 }
@@ -95,12 +96,17 @@ export function entryKind(body: Buffer): StreamEntryKind | undefined {
 
 /** Level of the rules by which the entry is applied (apply-level.ts). */
 export function entryLevel(body: Buffer): number {
-  return body.readUInt8(AT_LEVEL);
+  return entryRules(body) & ~IDS_OUTLAST_PAUSE;
 }
 
-/** Sets the level of a record that has not been proposed yet. */
-export function setEntryLevel(record: Buffer, level: number): void {
-  record[RECORD_HEADER_BYTES + AT_LEVEL] = level;
+/** The entry's level with its flag. */
+export function entryRules(body: Buffer): number {
+  return body.readUInt8(AT_RULES);
+}
+
+/** Sets level and flag of a record that has not been proposed yet. */
+export function setEntryRules(record: Buffer, rules: number): void {
+  record[RECORD_HEADER_BYTES + AT_RULES] = rules;
 }
 
 export function entryTimestamp(body: Buffer): TimestampUs {

@@ -8,7 +8,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { nextSlice } from '../../base/slices.ts';
 import type { GroupHandle, Term } from '../../raft/index.ts';
-import { headerLevel, LEVEL_OF } from '../apply-level.ts';
+import { headerRules, LEVEL_OF, type RuleTerms } from '../apply-level.ts';
 import type { AbandonReason } from '../batches/atomic-intake.ts';
 import type { BatchBudget } from '../batches/batch-limits.ts';
 import { CounterSink } from '../counters/counter-sink.ts';
@@ -46,7 +46,7 @@ import { Upkeep } from './upkeep.ts';
 const NO_MESSAGES = Buffer.alloc(4);
 
 /** Objects that a stream's leader uses and that outlive its term. */
-export interface LeaderDependencies {
+export interface LeaderDependencies extends RuleTerms {
   readonly createdUs: TimestampUs;
   readonly group: GroupHandle;
   readonly runtime: Runtime;
@@ -60,8 +60,6 @@ export interface LeaderDependencies {
   /** Number of messages per step of a purge. */
   readonly purgeStep: number;
   readonly consumerMachine: () => ConsumerMachine;
-  /** Returns whether all members know the rules of an apply level. */
-  readonly rulesAreKnown: (level: number) => boolean;
   /** Called before the first entry of a disk write is proposed. */
   readonly beforeWrite: () => void;
   readonly batchAbandoned: (batch: string, reason: AbandonReason) => void;
@@ -89,11 +87,12 @@ export class StreamLeader {
     this.#state = state;
     this.#dependencies = dependencies;
     const nowUs = (): TimestampUs => clock.nowUs();
-    const level = (): number => headerLevel(state.config, dependencies.rulesAreKnown);
-    this.proposer = new Proposer(group, { term, nowUs, level, beforeWrite: dependencies.beforeWrite });
+    const rules = (): number => headerRules(state.config, dependencies);
+    this.proposer = new Proposer(group, { term, nowUs, rules, beforeWrite: dependencies.beforeWrite });
     const { proposer } = this;
     // A stream never returns to older rules, and the entries that this leader has yet to apply may use newer ones.
-    proposer.isHeld = !group.status.ready && level() < headerLevel(state.config, () => true);
+    proposer.isHeld =
+      !group.status.ready && rules() !== headerRules(state.config, { ...dependencies, rulesAreKnown: () => true });
     this.#counters = state.config.allowMsgCounter
       ? new CounterSink({ proposer, group, nowUs, replies, state, read })
       : undefined;

@@ -10,7 +10,7 @@ import {
   allocateBatch,
   entryWith,
   RECORD_MESSAGES_START,
-  setEntryLevel,
+  setEntryRules,
   type ENTRY_ATOMIC_BATCH,
   type ENTRY_PREFIX_BATCH,
   type StreamEntryKind,
@@ -64,8 +64,8 @@ export class Proposer {
   readonly #term: Term;
   /** Returns the stream's time. */
   readonly #nowUs: () => TimestampUs;
-  /** Returns the level of the rules for the next entry. */
-  readonly #level: () => number;
+  /** Returns the rules for the header of the next entry. */
+  readonly #rules: () => number;
   /** Called before the first entry of a disk write is proposed, so that progress can share the write. */
   readonly #beforeWrite: () => void;
   #queue: Publishes[] = [];
@@ -84,14 +84,14 @@ export class Proposer {
     options: {
       readonly term: Term;
       readonly nowUs: () => TimestampUs;
-      readonly level: () => number;
+      readonly rules: () => number;
       readonly beforeWrite: () => void;
     },
   ) {
     this.#group = group;
     this.#term = options.term;
     this.#nowUs = options.nowUs;
-    this.#level = options.level;
+    this.#rules = options.rules;
     this.#beforeWrite = options.beforeWrite;
   }
 
@@ -260,7 +260,7 @@ export class Proposer {
   }
 
   #propose(record: Buffer): LogIndex | undefined {
-    setEntryLevel(record, this.#level());
+    setEntryRules(record, this.#rules());
     return this.#group.propose(record);
   }
 
