@@ -1,4 +1,4 @@
-/** Public interface of api/. */
+/** Public interface of api/: the JetStream API, with one file for each call. backend.ts says what it needs from a node. */
 export { Api } from './api.ts';
 export { archivedConsumerJson, readArchivedConsumer } from './consumers/archived-consumer.ts';
 export { consumerInfoJson } from './consumers/consumer-wire.ts';

@@ -1,4 +1,4 @@
-/** Public interface of monitoring/. */
+/** Public interface of monitoring/: what operators see over HTTP, in metrics, in the console and in the system account. */
 import type { MonitoringServer } from './http.ts';
 
 export { ConsoleEntry } from './console-entry.ts';

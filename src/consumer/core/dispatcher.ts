@@ -327,7 +327,7 @@ export class Dispatcher {
 
   // ---- the delivery ---------------------------------------------------------------------------------------------
 
-  /** Assigns `message` to the client whose turn it is. Returns `none` if that client can't receive it now. */
+  /** Assigns `message` to the next client. Returns `none` if that client can't receive it now. */
   #assign(message: StoredMessage, attempt: number): 'send' | 'held' | 'none' {
     const nowMs = this.#nowMs;
     const ledger = this.#ledger;

@@ -72,7 +72,7 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
     try {
       sessions.checkMayEvict(hash, this.rights);
       this.#holding = sessions.holdings.enter(hash, this, REASON.takenOver);
-      await sessions.holdings.turnOf(this.#holding);
+      await sessions.holdings.whenFirst(this.#holding);
       await this.#serve(connect, accept);
     } catch (error) {
       this.#failed(error);

@@ -75,14 +75,14 @@ export class Holdings {
   async during<T>(hash: string, reason: number, task: () => Promise<T>): Promise<T> {
     const holding = this.enter(hash, {}, reason);
     try {
-      await this.turnOf(holding);
+      await this.whenFirst(holding);
       return await task();
     } finally {
       void this.leave(holding);
     }
   }
 
-  /** Evicts the session's holder with `reason`. The caller awaits `turnOf`, and calls `leave` whatever happens. */
+  /** Evicts the session's holder with `reason`. The caller awaits `whenFirst`, and calls `leave` whatever happens. */
   enter(hash: string, holder: SessionHolder, reason: number): Holding {
     const earlier = this.#last.get(hash);
     const holding = new Holding(hash, holder, earlier);
@@ -92,7 +92,7 @@ export class Holdings {
   }
 
   /** Resolves when all earlier holders have left. @throws {StoreError} if that takes too long */
-  async turnOf(holding: Holding): Promise<void> {
+  async whenFirst(holding: Holding): Promise<void> {
     const { earlier } = holding;
     if (earlier === undefined) return;
     const left = earlier.left();

@@ -10,7 +10,7 @@ export const JOB_OPTIONS = {
   maxPerWorker: text('Most unacknowledged messages that one connection holds, whatever it pulls; or none', {
     placeholder: 'N',
   }),
-  maxPerKey: text('So many messages of a key run at once, and keys take turns; or none', { placeholder: 'N' }),
+  maxPerKey: text('So many messages of a key run at once, and keys alternate; or none', { placeholder: 'N' }),
   rate: text('Most deliveries to all workers together, such as 100/s or 30/m; or none', { placeholder: 'RATE' }),
   orderBy: text('Deliver one message of each key at a time, in order: subject, tokens:2,3, header:NAME, or none', {
     placeholder: 'KEY',

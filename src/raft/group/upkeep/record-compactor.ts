@@ -35,7 +35,7 @@ export class RecordCompactor {
   #strict = new IndexRanges();
   /** Entries that the survey has not reached. */
   #unsurveyed = new IndexRanges();
-  /** False after a start, and after a step of the survey that changed nothing, until the group's next turn. */
+  /** False after a start, and after a step of the survey that changed nothing, until the group may take its next step. */
   #maySurvey = true;
   /** The entries up to this index were queued when they left the log. */
   #queuedThrough = 0;
