@@ -88,6 +88,18 @@ test('the log that a busy leader keeps for an absent follower is bounded in byte
   assert.ok(recordsOn(await cluster.untilLeader()).bytes < 400_000);
 });
 
+test('a follower that has been down since before the election does not keep its leader from compacting', async () => {
+  const policy = { afterBytes: 100_000, trailingBytes: 200_000, trailingEntries: 1024 };
+  const cluster = await started(3, { maxMsgs: 1 }, policy);
+  const former = await cluster.untilLeader();
+  cluster.crash(former);
+  const leader = await cluster.untilLeader();
+  assert.notEqual(leader, former);
+  await cluster.fill(300, () => 'x'.repeat(10_000));
+  await cluster.time.run(100);
+  assert.ok(recordsOn(leader).bytes < 400_000, `${recordsOn(leader).bytes} bytes`);
+});
+
 test('a power cut at any write of packing, trimming or erasing loses nothing, and the work is finished', async () => {
   const cluster = await started(1, { compression: 's2' }, { afterEntries: 50_000 });
   const [node] = cluster.nodes as [TestNode];

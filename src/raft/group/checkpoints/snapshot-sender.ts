@@ -94,7 +94,9 @@ export class SnapshotSender {
     const isWanted = this.#waiting.get(to) === wait;
     if (isWanted) this.#waiting.delete(to);
     const { root, hasRetiredPages } = this.#parts.storage.checkpoints;
-    if (isWanted && root !== undefined && root.index >= index && !hasRetiredPages) {
+    // An offer pins its checkpoint until it times out, so offers to a node that is down would stop all compaction.
+    const isPossible = root !== undefined && root.index >= index && !hasRetiredPages && this.#node.isAlive(to);
+    if (isWanted && isPossible) {
       yield* this.#sendOffer(this.#newTransfer(to, root, permit), term);
       return;
     }
