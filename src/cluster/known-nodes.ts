@@ -328,10 +328,7 @@ export class KnownNodes {
     this.#learn([peer.address.startsWith(':') ? { ...peer, address } : peer, ...nodes.slice(1)]);
   }
 
-  /**
-   * Reason to reject the node that answered a greeting, or undefined. Needed because earlier versions answer every
-   * node.
-   */
+  /** Returns a reason to reject the node that answered a greeting, or undefined. */
   #refusalOf(peer: Description, remembered: NodeId | undefined): string | undefined {
     const refused = this.identity.refusal(peer.metaId, 'called', peer.node);
     if (remembered === undefined) return refused;

@@ -28,8 +28,6 @@ export const CONTACT_BREAK_MS = 5 * FAILOVER_MS;
 export const LOSS_REPORT_MS = 2 * FAILOVER_MS;
 /** How long a group must be unable to elect a leader before it counts as lost, also on a busy machine. */
 export const HOPELESS_MS = 4 * FAILOVER_MS;
-/** A member that reports no persistent pages for this long runs a version without them. */
-export const NO_PAGES_MS = 3_000;
 /**
  * With relaxed syncs, any disk may have the latest entries after a power cut. So a node that starts waits this long for
  * all voters, before it helps a mere majority to elect.

@@ -6,7 +6,7 @@ import type { NodeId } from '../base/brand.ts';
 import type {
   BodySpan,
   Entry,
-  FormerFormat,
+  RetiredPages,
   GroupId,
   PersistentPages,
   LogIndex,
@@ -24,7 +24,7 @@ export {
   BULK_PAGES,
   type Entry,
   type EntryKind,
-  type FormerFormat,
+  type RetiredPages,
   type GroupId,
   type PersistentPages,
   type LogIndex,
@@ -166,7 +166,7 @@ export interface StateMachine {
   /** Undefined if a checkpoint makes all entries before it unnecessary. A restore may replace the object. */
   readonly records?: KeptRecords | undefined;
   /** Undefined if the pages have never changed their format. */
-  readonly formerFormat?: FormerFormat | undefined;
+  readonly retiredPages?: RetiredPages | undefined;
 
   /**
    * Replaces the whole state by that of a checkpoint, whose `pages` come in key order. Later entries follow through

@@ -8,7 +8,7 @@ import { StorageError } from '../base/errors.ts';
 import { decodeMembership, encodeMembership } from './format/membership.ts';
 import type { SnapshotPoint } from './format/stored-state.ts';
 import { writeSafeInteger } from '../base/bytes/safe-integer.ts';
-import type { FormerFormat, PageReader, Pages, PageSink } from './format/pages.ts';
+import type { PageReader, Pages, PageSink, RetiredPages } from './format/pages.ts';
 import type { GroupId } from './format/entry.ts';
 import { latestRootKey, pageKey, pagesFrom, pagesRange, partsOfPageKey, rootKey } from './keys.ts';
 import type { DiskBatch, KeyRange, KeyValueDisk } from './key-value-disk.ts';
@@ -47,8 +47,6 @@ export interface RetiredGarbage {
   readonly range: KeyRange;
   readonly isGarbage: (key: Buffer) => boolean;
 }
-
-type RetiredPages = FormerFormat['retiredPages'];
 
 interface LivePage {
   readonly version: number;

@@ -30,7 +30,6 @@ import {
   setEntryRules,
 } from './entries/entry-format.ts';
 import type { ForkOperation } from './entries/operation-applier.ts';
-import { FORMER_CHECKPOINT } from './former-checkpoint.ts';
 import { type LeaderDependencies, StreamLeader } from './leader/stream-leader.ts';
 import type { ForkPoint, Lineage } from './lineage.ts';
 import { FreeRoom } from './publish/free-room.ts';
@@ -40,6 +39,7 @@ import { ReadBudget } from './records/read-budget.ts';
 import { RecordLoader } from './records/record-loader.ts';
 import { MESSAGES_PER_PURGE_STEP } from './removal/purge.ts';
 import type { SourcePosition } from './source-positions.ts';
+import { RETIRED_PAGES } from './store/former-row.ts';
 import { LiveRuns } from './store/live-runs.ts';
 import { StreamReads } from './stream-reads.ts';
 import { StreamReplica, type StreamReplicaOptions } from './stream-replica.ts';
@@ -102,7 +102,7 @@ export function createStream(options: StreamOptions): StateMachine & StreamInsta
 }
 
 export class Stream extends StreamReads implements StateMachine, StreamInstance, ConsumerHost {
-  readonly formerFormat = FORMER_CHECKPOINT;
+  readonly retiredPages = RETIRED_PAGES;
   readonly clock: StreamClock;
   protected replica: StreamReplica;
   protected readonly consumers: ConsumerMachine;

@@ -8,6 +8,7 @@ import { Erasures } from '../../src/stream/removal/erasures.ts';
 import { BlockSubjects } from '../../src/stream/store/block-subjects.ts';
 import { MAX_BYTES_PER_NUMBER, readRuns, writeRuns } from '../../src/stream/store/number-runs.ts';
 import { Random } from '../sim/random.ts';
+import { inFormerFormat } from './former-pages.ts';
 import { checkpoint, openFixture, readAll, sortedPages } from './stream-fixture.ts';
 
 const SEEDED = { seed: 1, numRuns: 200 };
@@ -46,7 +47,7 @@ test('each message of a batch has a time of its own, so a start just after one t
   assert.deepEqual([1, 2, 3, 4].map(after), [2, 3, 4, 5]);
 });
 
-test('a checkpoint that is converted for an earlier version and back has the same messages', async () => {
+test('a checkpoint in the format of an earlier version is restored with the same messages', async () => {
   const random = new Random(4);
   const source = await openFixture({ retention: 'interest', allowMsgTtl: true, maxMsgsPerSubject: 40 });
   source.consumerMachine.interest = (subject) => subject !== 's.0';
@@ -65,7 +66,7 @@ test('a checkpoint that is converted for an earlier version and back has the sam
   await checkpoint(source.machine, pages);
   await source.group.compact();
   const former = new Map<string, Buffer>();
-  for await (const [key, value] of source.machine.formerFormat!.convert(sortedPages(pages))) {
+  for await (const [key, value] of inFormerFormat(sortedPages(pages))) {
     assert.ok(key[0]! < 0x80, 'earlier versions refuse pages that they do not know');
     former.set(key.toString('latin1'), value);
   }

@@ -1,6 +1,6 @@
 /**
- * Owns a faster coder for `AppendEntries` and its reply in proto/raft.proto, which are almost all of Raft's traffic.
- * Generated code makes several objects for each of them (docs/internals/costs.md has the figures). This coder writes
+ * Owns a faster coder for almost all of Raft's traffic: `AppendEntries` of proto/raft.proto, its reply, and the
+ * `JournalCounter` that a leader sends with it. Generated code makes several objects for each of them. This coder writes
  * the same bytes, and reads only messages in that exact form: it leaves any other to the generated code.
  */
 import { varintBytes, writeVarint } from '../../base/bytes/byte-writing.ts';
@@ -10,7 +10,9 @@ import type {
   Entry,
   GroupId,
   GroupMessage,
+  JournalCounter,
   LogIndex,
+  RaftFrame,
   Term,
 } from '../../raft/index.ts';
 import type { LinkEnds } from './protocol.ts';
@@ -19,6 +21,7 @@ import { verifiedEntry } from './raft-checks.ts';
 /** A tag is the number of a field, and in its three lowest bits whether a number or a length follows. */
 const NUMBER_TAG = 8;
 const MESSAGES_TAG = 1 * 8 + 2;
+const JOURNAL_TAG = 3 * 8 + 2;
 const APPEND_TAG = 5 * 8 + 2;
 const REPLY_TAG = 6 * 8 + 2;
 const ENTRIES_TAG = 10 * 8 + 2;
@@ -34,7 +37,20 @@ export function isAppend(each: GroupMessage): each is Append {
   return each.message.kind === 'appendEntries' || each.message.kind === 'appendEntriesReply';
 }
 
-export function encodeAppends(appends: readonly Append[]): Buffer {
+/** Returns undefined for a frame that is left to the generated code. */
+export function encodeByHand(frame: RaftFrame): Buffer | undefined {
+  if ('kind' in frame) return frame.kind === 'journal' ? encodeJournal(frame) : undefined;
+  return frame.every(isAppend) ? encodeAppends(frame) : undefined;
+}
+
+function encodeJournal({ counter }: JournalCounter): Buffer {
+  const fieldBytes = putNumber(undefined, 0, 1, counter);
+  const frame = Buffer.allocUnsafe(putTagged(undefined, 0, JOURNAL_TAG, fieldBytes) + fieldBytes);
+  putNumber(frame, putTagged(frame, 0, JOURNAL_TAG, fieldBytes), 1, counter);
+  return frame;
+}
+
+function encodeAppends(appends: readonly Append[]): Buffer {
   let bytes = 0;
   for (const append of appends) bytes = putMessage(undefined, bytes, append);
   const frame = Buffer.allocUnsafe(bytes);
@@ -104,15 +120,16 @@ function putTagged(frame: Buffer | undefined, at: number, tag: number, value: nu
 }
 
 /**
- * Returns the messages of a frame that consists of nothing else, and otherwise undefined. `decodeOther` gets each
- * `GroupMessage` that this coder can't read. @throws {MalformedError}
+ * Returns undefined for a frame that is left to the generated code. Of a frame with messages, `decodeOther` gets only
+ * those that this coder can't read, so that no entry is verified twice. @throws {MalformedError}
  */
-export function decodeMessages(
+export function decodeByHand(
   frame: Buffer,
   link: LinkEnds,
   decodeOther: (message: Buffer, link: LinkEnds) => GroupMessage,
-): GroupMessage[] | undefined {
+): RaftFrame | undefined {
   const fields = new OrderedFields(frame);
+  if (fields.nextTag === JOURNAL_TAG) return readJournal(fields);
   const count = fields.countToEnd(MESSAGES_TAG);
   if (count <= 0) return undefined;
   const messages = new Array<GroupMessage>(count);
@@ -124,6 +141,12 @@ export function decodeMessages(
     fields.at = end;
   }
   return messages;
+}
+
+function readJournal(fields: OrderedFields): JournalCounter | undefined {
+  if (fields.open(JOURNAL_TAG) !== fields.end) return undefined;
+  const counter = fields.number(1);
+  return fields.at === fields.end ? { kind: 'journal', counter } : undefined;
 }
 
 function readMessage(fields: OrderedFields, link: LinkEnds): GroupMessage | undefined {

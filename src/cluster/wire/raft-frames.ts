@@ -1,7 +1,7 @@
-/** Owns the frames of proto/raft.proto as bytes. Generated code does that, except for the appends of appends.ts. */
+/** Owns the frames of proto/raft.proto as bytes. Generated code does that, except where appends.ts stands in. */
 import type { GroupId, GroupMessage, IndexRange, NodeFrame, PeerMessage, RaftFrame } from '../../raft/index.ts';
 import { encodeMembership } from '../../storage/format/index.ts';
-import { decodeMessages, encodeAppends, isAppend } from './appends.ts';
+import { decodeByHand, encodeByHand } from './appends.ts';
 import { check, decodePlain, encode, millrace, swapEnum } from './coding.ts';
 import type { FrameDefect, LinkEnds } from './protocol.ts';
 import { checkedMembership, checkedRanges, defectOf, isSound, verifiedEntry } from './raft-checks.ts';
@@ -10,12 +10,12 @@ const { Stage } = millrace.InstallSnapshotReply;
 const { Purpose } = millrace.DigestNotice;
 
 export function encodeRaft(frame: RaftFrame): Buffer {
-  return 'kind' in frame || !frame.every(isAppend) ? encodeGenerated(frame) : encodeAppends(frame);
+  return encodeByHand(frame) ?? encodeGenerated(frame);
 }
 
 export function decodeRaft(bytes: Buffer, link: LinkEnds): RaftFrame | FrameDefect {
   try {
-    return decodeMessages(bytes, link, decodeGroupMessage) ?? decodeGenerated(bytes, link);
+    return decodeByHand(bytes, link, decodeGroupMessage) ?? decodeGenerated(bytes, link);
   } catch (error) {
     return defectOf(error);
   }

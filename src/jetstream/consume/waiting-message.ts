@@ -36,7 +36,7 @@ export class WaitingMessage extends LeaderTask {
     this.bytes = parts.buffer.length + OVERHEAD_BYTES;
     // A pull request may have been served already.
     this.mayRepeat = kind !== 'next';
-    // An ack that version 0.1 has relayed names no term, so it can't go on to the next leader.
+    // A relayed ack that names no term can't go on to the next leader.
     this.outlastsOutage = kind !== 'next' && (!message.relayed || message.note !== undefined);
   }
 

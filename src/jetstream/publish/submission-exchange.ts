@@ -122,7 +122,7 @@ export class SubmissionExchange {
     this.#share.charge(bytes);
     const settle = (outcome: SubmissionOutcome): void => {
       this.#share.release(bytes);
-      if (outcome.kind === 'refused' && id >= LATER_SUBMISSION) this.#refuseLater(from, group);
+      if (outcome.kind === 'refused') this.#refuseLater(from, group);
       const appliedIndex = stream?.appliedIndex ?? (0 as LogIndex);
       this.#cluster.send(from, TRAFFIC.submissionOutcomes, encodeOutcome({ group, id, outcome, appliedIndex }));
     };

@@ -14,9 +14,8 @@ import type { GroupId, LogIndex } from '../../raft/index.ts';
 import type { BatchReply, SubmissionException, SubmissionOutcome } from '../../stream/index.ts';
 
 /**
- * The id of a submission is a number below SUBMISSION_NUMBERS plus LATER_SUBMISSION or FIRST_SUBMISSION. Nodes of the
- * first version add neither. FIRST_SUBMISSION means that the sender has received the answers to all earlier submissions
- * to the stream.
+ * The id of a submission is a number below SUBMISSION_NUMBERS plus LATER_SUBMISSION or FIRST_SUBMISSION. The latter
+ * means that the sender has received the answers to all earlier submissions to the stream.
  */
 export const SUBMISSION_NUMBERS = 2 ** 30;
 export const LATER_SUBMISSION = 2 ** 30;

@@ -42,7 +42,7 @@ export type Action =
   /** Rebuilds the state from the valid part of the log and, if necessary, from a leader's checkpoint. */
   | { readonly kind: 'startOver' }
   /** Starts a memory group again that no member remembers, with its persistent pages or with nothing. */
-  | { readonly kind: 'beginAgain'; readonly withPages: boolean }
+  | { readonly kind: 'beginAgain' }
   | { readonly kind: 'transferLeadership' }
   /** Stops the group on this node. */
   | { readonly kind: 'fail'; readonly error: unknown };

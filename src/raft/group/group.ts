@@ -485,7 +485,7 @@ export class Group implements HandledGroup, UpkeptGroup {
         return;
       case 'beginAgain':
         this.startedAfterMemoryLoss = true;
-        void this.#startOver(action.withPages);
+        void this.#startOver(true);
         return;
       case 'transferLeadership':
         void this.handle.transferLeadership();

@@ -14,7 +14,7 @@ export {
 export { decodeMembership, encodeMembership, makeMembership, type Membership, sortedUnique } from './membership.ts';
 export {
   BULK_PAGES,
-  type FormerFormat,
+  type RetiredPages,
   type PersistentPages,
   type PageReader,
   type Pages,

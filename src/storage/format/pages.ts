@@ -21,12 +21,13 @@ export type PageReader = (key: Buffer) => Buffer | undefined;
 
 export type Pages = AsyncIterable<readonly [Buffer, Buffer]>;
 
-/** The pages that a state machine had before store format 4. `restore` must still accept them. */
-export interface FormerFormat {
-  /** First bytes of the keys of pages that are no longer written. The next checkpoint replaces them all. */
-  readonly retiredPages: { readonly first: number; readonly last: number };
-  /** Converts the pages of a checkpoint, which come in key order, for a replica that only knows the former format. */
-  convert(pages: Pages): Pages;
+/**
+ * First bytes of the keys of pages that a state machine wrote before store format 4. `restore` must still accept them,
+ * and the next checkpoint replaces them all.
+ */
+export interface RetiredPages {
+  readonly first: number;
+  readonly last: number;
 }
 
 /** Changes of a memory group's pages that survive the loss of all memory. */

@@ -1,20 +1,5 @@
-/**
- * Owns the conversion between blocks and the pages of versions before store format 4 (former-row.ts): for a store that
- * such a version wrote, and for checkpoints exchanged with it during an upgrade.
- */
-import type { LogIndex } from '../../raft/index.ts';
-import { Block, Slot } from './block.ts';
-import { BlockCache } from './block-cache.ts';
-import {
-  encodeFormerRow,
-  FORMER_REMOVAL_PAGES,
-  FORMER_ROW_PAGES,
-  FORMER_SIDE_PAGES,
-  FormerRow,
-  ROW_BYTES,
-  ROWS_PER_PAGE,
-} from './former-row.ts';
-import { pageKey } from './page-tracker.ts';
+/** Owns reading the blocks of a checkpoint that a version before store format 4 wrote (former-row.ts). */
+import { FORMER_REMOVAL_PAGES, FORMER_ROW_PAGES, FORMER_SIDE_PAGES, FormerRow, ROW_BYTES } from './former-row.ts';
 
 const QUEUE_BUFFER_BYTES = 256 * 1024;
 const QUEUED_HEADER_BYTES = 10;
@@ -73,30 +58,5 @@ class PageQueue {
       if (number === page) return bytes.subarray(start + QUEUED_HEADER_BYTES, first.start);
     }
     return undefined;
-  }
-}
-
-/** The former pages, in any order, for the block with the given pages. */
-export function* formerPagesOf(
-  id: LogIndex,
-  page: Buffer,
-  removals: Uint8Array | undefined,
-): Iterable<readonly [Buffer, Buffer]> {
-  const block = Block.restore(id, { cache: new BlockCache(Infinity), readPage: () => page }, page, removals)!;
-  const rows: Buffer[] = [];
-  for (let slot = block.liveFrom(0); slot < block.slots;) {
-    const entry = block.columns.entries[slot]!;
-    const messages: Slot[] = [];
-    for (const end = block.slotAfterEntry(entry); slot < end; slot = block.liveFrom(slot + 1)) {
-      messages.push(block.read(slot, new Slot()));
-    }
-    const former = encodeFormerRow(messages);
-    rows.push(former.row);
-    if (former.side !== undefined) yield [pageKey(FORMER_SIDE_PAGES, entry), former.side];
-    if (former.removals !== undefined) yield [pageKey(FORMER_REMOVAL_PAGES, entry), former.removals];
-  }
-  for (let at = 0; at < rows.length; at += ROWS_PER_PAGE) {
-    // Any ascending numbers will do for these pages.
-    yield [pageKey(FORMER_ROW_PAGES, rows[at]!.readDoubleBE(0)), Buffer.concat(rows.slice(at, at + ROWS_PER_PAGE))];
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Owns a row of the checkpoint format before store format 4, in both directions. That format describes each log entry
+ * Owns reading a row of the checkpoint format before store format 4. That format describes each log entry
  * with messages by a row, and by up to two pages of its own. All numbers are big-endian:
  *
  * - Row: `f64 entry | f64 firstSeq | f64 timeUs | u32 count | u32 subject | u32 size | u32 ttl | u32 hasSide`, for
@@ -10,12 +10,12 @@
  * - Removals page, by entry: one bit per sequence.
  */
 import type { Slot } from './block.ts';
-import { hasBit, setBit } from './block-subjects.ts';
+import { hasBit } from './block-subjects.ts';
 
 export const FORMER_ROW_PAGES = 0x31;
 export const FORMER_SIDE_PAGES = 0x32;
 export const FORMER_REMOVAL_PAGES = 0x33;
-export const ROWS_PER_PAGE = 256;
+export const RETIRED_PAGES = { first: FORMER_ROW_PAGES, last: FORMER_REMOVAL_PAGES };
 export const ROW_BYTES = 44;
 
 const [AT_FIRST_SEQ, AT_TIME, AT_COUNT, AT_SUBJECT, AT_SIZE, AT_TTL, AT_HAS_SIDE] = [8, 16, 24, 28, 32, 36, 40];
@@ -72,50 +72,6 @@ export class FormerRow {
     into.ttl = row.readUInt32BE(AT_TTL) + (ttls?.[ordinal] ?? 0);
     return true;
   }
-}
-
-/** Encodes the live messages of one entry, in order. */
-export function encodeFormerRow(messages: readonly Slot[]): FormerPages {
-  const first = messages[0]!;
-  const count = messages.at(-1)!.seq - first.seq + 1;
-  // A sequence without a live message is a removed one, with the values of the first message.
-  const bySeq = new Array<Slot | undefined>(count).fill(undefined);
-  const refused: number[] = [];
-  for (const message of messages) {
-    const ordinal = message.seq - first.seq;
-    const missing = message.position - ordinal - refused.length;
-    for (let position = message.position - missing; position < message.position; position++) refused.push(position);
-    bySeq[ordinal] = message;
-  }
-  const [subjects, sizes, times, ttls] = (['subject', 'size', 'timeUs', 'ttl'] as const).map((field) =>
-    aboveLeast(bySeq.map((message) => (message ?? first)[field])),
-  );
-  const columns = [subjects!.above, sizes!.above, refused.length > 0 ? refused : undefined, times!.above, ttls!.above];
-  const hasSide = columns.some((column) => column !== undefined);
-  const row = Buffer.allocUnsafe(ROW_BYTES);
-  let at = 0;
-  for (const value of [first.entry, first.seq, times!.least]) at = row.writeDoubleBE(value, at);
-  for (const value of [count, subjects!.least, sizes!.least, ttls!.least, Number(hasSide)]) {
-    at = row.writeUInt32BE(value, at);
-  }
-  const removals = count > messages.length ? Buffer.alloc((count + 7) >>> 3) : undefined;
-  for (const [ordinal, message] of bySeq.entries()) if (message === undefined) setBit(removals!, ordinal);
-  return { row, side: hasSide ? Buffer.concat(columns.map(encodeColumn)) : undefined, removals };
-}
-
-function aboveLeast(values: readonly number[]): { readonly least: number; readonly above: Column } {
-  const least = values.reduce((a, b) => Math.min(a, b));
-  return { least, above: values.every((value) => value === least) ? undefined : values.map((value) => value - least) };
-}
-
-function encodeColumn(column: Column): Buffer {
-  if (column === undefined) return Buffer.of(0);
-  const width = column.some((value) => value > 0xffff_ffff) ? WIDEST : 4;
-  const encoded = Buffer.allocUnsafe(5 + column.length * width);
-  let at = encoded.writeUInt32BE(column.length, encoded.writeUInt8(width));
-  for (const value of column)
-    at = width === WIDEST ? encoded.writeDoubleBE(value, at) : encoded.writeUInt32BE(value, at);
-  return encoded;
 }
 
 /** Undefined if the page is cut short. */

@@ -1,7 +1,7 @@
 /** Tests Raft's frames in each protocol, and the hand-written coder of appends against the generated code. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { encodeAppends, isAppend } from '../../../src/cluster/wire/appends.ts';
+import { encodeByHand, isAppend } from '../../../src/cluster/wire/appends.ts';
 import { millrace, unlessMalformed } from '../../../src/cluster/wire/coding.ts';
 import type { Protocol } from '../../../src/cluster/wire/protocol.ts';
 import { decodeGenerated, decodeRaft, encodeGenerated, encodeRaft } from '../../../src/cluster/wire/raft-frames.ts';
@@ -11,7 +11,13 @@ import { PROTOCOLS } from './protocols.ts';
 import { entriesAfter, groupMessage, link, NOTICES, NOTICES_WITH_RECORDS } from './raft-samples.ts';
 
 const someMessages = fc.array(groupMessage, { minLength: 1, maxLength: 8 });
-const someAppends = fc.array(groupMessage.filter(isAppend), { minLength: 1, maxLength: 4 });
+const codedByHand = fc.oneof(
+  { weight: 4, arbitrary: fc.array(groupMessage.filter(isAppend), { minLength: 1, maxLength: 4 }) },
+  {
+    weight: 1,
+    arbitrary: fc.oneof(fc.nat(1), fc.maxSafeNat()).map((counter) => ({ kind: 'journal', counter }) as const),
+  },
+);
 
 function appendFrame(protocol: Protocol, entries: readonly Entry[]): Buffer {
   const message = {
@@ -105,11 +111,11 @@ for (const [age, protocol] of PROTOCOLS.entries()) {
 
 test('the coder of appends writes the bytes of the generated code, with the writer of protobufjs as well', () => {
   fc.assert(
-    fc.property(someAppends, (appends) => {
-      const frame = encodeAppends(appends);
-      assert.deepEqual(frame, encodeGenerated(appends));
+    fc.property(codedByHand, (sent) => {
+      const frame = encodeByHand(sent)!;
+      assert.deepEqual(frame, encodeGenerated(sent));
       assert.deepEqual(frame, millrace.RaftFrame.encode(millrace.RaftFrame.decode(frame)).finish());
-      assert.deepEqual(decodeGenerated(frame, link), appends);
+      assert.deepEqual(decodeGenerated(frame, link), sent);
     }),
     { numRuns: 300 },
   );
@@ -118,8 +124,8 @@ test('the coder of appends writes the bytes of the generated code, with the writ
 test('the coder of appends and the generated code read any damaged frame alike, or both refuse it', () => {
   const edits = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
   fc.assert(
-    fc.property(someAppends, edits, fc.option(fc.nat()), (appends, changes, cut) => {
-      const whole = encodeAppends(appends);
+    fc.property(codedByHand, edits, fc.option(fc.nat()), (sent, changes, cut) => {
+      const whole = encodeByHand(sent)!;
       for (const [at, byte] of changes) whole[at % whole.length] = byte;
       const frame = whole.subarray(0, cut === null ? whole.length : cut % whole.length);
       const decoded = decodeRaft(frame, link);

@@ -150,7 +150,7 @@ export class GroupCheckpoints implements Replayed {
 
   async #restore(appliedIndex: LogIndex): Promise<void> {
     const { storage, machine, applier } = this.#group;
-    await machine.restore({ appliedIndex, pages: storage.checkpoints.load(machine.formerFormat?.retiredPages) });
+    await machine.restore({ appliedIndex, pages: storage.checkpoints.load(machine.retiredPages) });
     // Only now: until the restore was complete, readers saw the old state, and `lastApplied` must match it.
     applier.reset(appliedIndex);
     this.checkpointer.isStateStale = false;

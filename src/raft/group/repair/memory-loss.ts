@@ -11,7 +11,6 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { Logger } from '../../../base/logger.ts';
-import { NO_PAGES_MS } from '../../time-limits.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
@@ -24,12 +23,9 @@ export class MemoryLoss {
   readonly #storage: GroupStorage;
   readonly #logger: Logger;
   readonly #majority: MajorityLoss;
-  /**
-   * Members that reported the same loss, with the time of their first report; undefined if this replica has lost
-   * nothing.
-   */
-  #emptySinceMs: Map<NodeId, number> | undefined;
-  /** Positions of the members' persistent pages. Members of earlier versions have none, and report nothing. */
+  /** Members that reported the same loss; undefined if this replica has lost nothing. */
+  #empty: Set<NodeId> | undefined;
+  /** Positions of the members' persistent pages. */
   readonly #points = new Map<NodeId, PersistentPoint>();
   #begins = false;
   /** True while later pages from another member are being written to disk. */
@@ -44,13 +40,13 @@ export class MemoryLoss {
 
   /** The log and state of a memory group are lost, after a restart or because this replica dropped them. */
   found(): void {
-    this.#emptySinceMs = new Map();
+    this.#empty = new Set();
     this.#points.clear();
   }
 
   /** `from` reports the position of its persistent pages, or sends the pages. */
   persistentAt(from: NodeId, { point, pages }: PersistentNotice, group: GroupView): Actions {
-    if (this.#emptySinceMs === undefined || !group.hasNothing) return NO_ACTIONS;
+    if (this.#empty === undefined || !group.hasNothing) return NO_ACTIONS;
     this.#points.set(from, point);
     const { persistent } = this.#storage;
     if (isLater(persistent.point, point)) return [{ kind: 'run', actions: this.#sendPages(from) }];
@@ -74,29 +70,24 @@ export class MemoryLoss {
 
   nothingLeftAt(from: NodeId, group: GroupView): Actions {
     this.#majority.reported(from);
-    const empty = this.#emptySinceMs;
+    const empty = this.#empty;
     if (empty === undefined || !group.core.repairing || !group.hasNothing || this.#begins) return NO_ACTIONS;
-    const nowMs = this.#node.runtime.monotonicMs();
-    if (!empty.has(from)) empty.set(from, nowMs);
+    empty.add(from);
     // A node that is just joining doesn't know the voters, and isn't one.
     if (!group.members.isVoter) return NO_ACTIONS;
     const others = group.members.voterSets.flat().filter((voter) => voter !== this.#node.node);
     // An older report says nothing: a leader may have repaired that voter since.
     if (!others.every((voter) => empty.has(voter) && this.#majority.hasNothing(voter))) return NO_ACTIONS;
-    const silent = others.filter((voter) => !this.#points.has(voter));
-    // The report about its persistent pages may still be on its way.
-    if (silent.some((voter) => nowMs - empty.get(voter)! < NO_PAGES_MS)) return NO_ACTIONS;
-    // A silent member runs an earlier version, which starts without data and may win the election.
-    const withPages = silent.length === 0;
+    // The report about a voter's persistent pages may still be on its way.
+    if (!others.every((voter) => this.#points.has(voter))) return NO_ACTIONS;
     const own = this.#storage.persistent.point;
-    if (withPages && others.some((voter) => isLater(this.#points.get(voter)!, own))) return NO_ACTIONS;
-    return [this.#begin(withPages)];
+    return others.some((voter) => isLater(this.#points.get(voter)!, own)) ? NO_ACTIONS : [this.#begin()];
   }
 
   /** Starts the group again, when this replica durably counts as a full member. */
-  #begin(withPages: boolean): Action {
+  #begin(): Action {
     this.#begins = true;
-    this.#logger.warn({ withPages }, 'group.beginsAgainEmpty');
+    this.#logger.warn({}, 'group.beginsAgainEmpty');
     return {
       kind: 'write',
       change: (batch) => {
@@ -104,7 +95,7 @@ export class MemoryLoss {
       },
       durable: () => {
         this.#begins = false;
-        return [{ kind: 'beginAgain', withPages }];
+        return [{ kind: 'beginAgain' }];
       },
     };
   }
@@ -112,8 +103,8 @@ export class MemoryLoss {
   /** Called with every beat: drops the data if the group can't continue with it, and reports a loss to the others. */
   beat(group: GroupView): Actions {
     if (this.#storage.storage !== 'memory') return NO_ACTIONS;
-    const drop = this.#majority.mustDrop(group, this.#emptySinceMs !== undefined) ? this.drop(group) : NO_ACTIONS;
-    if (this.#emptySinceMs === undefined || !group.hasNothing) return drop;
+    const drop = this.#majority.mustDrop(group, this.#empty !== undefined) ? this.drop(group) : NO_ACTIONS;
+    if (this.#empty === undefined || !group.hasNothing) return drop;
     return [...drop, ...this.#tell(group)];
   }
 

@@ -26,7 +26,8 @@ interface Recorded {
 
 const { calls, frames } = JSON.parse(
   readFileSync(join(import.meta.dirname, 'recorded.json'), 'utf8'),
-  (_key, value: { readonly latin1?: string }) => (value.latin1 === undefined ? value : Buffer.from(value.latin1, 'latin1')),
+  (_key, value: { readonly latin1?: string }) =>
+    value.latin1 === undefined ? value : Buffer.from(value.latin1, 'latin1'),
 ) as Recorded;
 
 /** JSON has no undefined, so the recorded values lack such members. */
@@ -44,7 +45,10 @@ test('this version reads the requests and replies of 0.2.0, and writes the same 
   for (const { requestBytes, request, replyBytes, reply } of calls) {
     assertMeans(PROTOCOL_1.decodeRequest(Buffer.from(requestBytes, 'base64')), request);
     assert.equal(PROTOCOL_1.encodeRequest(request)?.toString('base64'), requestBytes, request.call);
-    assertMeans(PROTOCOL_1.decodeReply(Buffer.from(replyBytes, 'base64'), () => request.call), reply);
+    assertMeans(
+      PROTOCOL_1.decodeReply(Buffer.from(replyBytes, 'base64'), () => request.call),
+      reply,
+    );
     assert.equal(PROTOCOL_1.encodeReply(reply, request.call).toString('base64'), replyBytes, request.call);
   }
 });
