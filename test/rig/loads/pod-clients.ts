@@ -10,8 +10,11 @@ import { SteadyClient } from '../steady-client.ts';
 import type { Rig } from '../trial.ts';
 import { StreamLoad } from './stream-load.ts';
 
-const STREAMS = ['ORDERS', 'EVENTS', 'JOBS'];
-const PUBLISHERS = 4;
+/**
+ * The number of publishers of each stream. Each has a connection of its own, because the client drops what is published
+ * while it resolves the name of its next node.
+ */
+const PUBLISHERS = { ORDERS: 2, EVENTS: 1, JOBS: 1 };
 const PAUSE_MS = 5;
 const SERVICE = 'service.echo';
 
@@ -34,12 +37,14 @@ export async function clientsOfPods(set: StatefulSet, { atEnd }: Rig): Promise<P
   const client = new SteadyClient({ retryMs: PAUSE_MS, whereabouts });
   atEnd(() => Promise.all([client.stop(), ...connections.map((connection) => connection.close())]));
 
-  const publishers: NatsConnection[] = [];
-  while (publishers.length < PUBLISHERS) publishers.push(await open());
   const streams: StreamLoad[] = [];
-  for (const stream of STREAMS) {
-    const pace = { publishes: 'awaited', pauseMs: PAUSE_MS * STREAMS.length } as const;
-    streams.push(await StreamLoad.open(client, { stream, publishers, workers: [await open()], ...pace }));
+  for (const [stream, count] of Object.entries(PUBLISHERS)) {
+    const publishers: NatsConnection[] = [];
+    while (publishers.length < count) publishers.push(await open());
+    const workers = [await open()];
+    streams.push(
+      await StreamLoad.open(client, { stream, publishers, workers, publishes: 'awaited', pauseMs: PAUSE_MS }),
+    );
   }
   for (const pod of [0, 1]) {
     const responder = await open(pod);
