@@ -10,8 +10,8 @@ import type { Stage } from './stage.ts';
 
 /** Time for one step. It includes waiting for the end of the other faults. */
 const STEP_MS = 90_000;
-/** Time that a node needs after its start to hear from its peers which writes it has lost. */
-const INQUIRY_MS = 500;
+/** Within this time peers hear of a node's writes, and a node that starts hears from them which ones it has lost. */
+const NEWS_MS = 500;
 
 function healthy({ world, operator }: Stage, nodes = world.nodes): Promise<boolean> {
   return world.within(
@@ -56,27 +56,28 @@ export const OPERATIONS = {
       await outage(storm, storm.stage.random.pick(SUDDEN_ENDS), storm.pair()[0]);
     }),
 
-  /** A node's disk loses its latest synced writes, or has a hole or a flipped bit after a power cut. */
+  /** After a power cut, a node's disk has a hole or a flipped bit, or lacks its latest synced writes. */
   damage: (storm) =>
     storm.alone(async () => {
       const { stage } = storm;
       const { world, random, history } = stage;
+      // No node can notice a loss while the only peer that knows of it is away.
+      const calm = () => world.within(STEP_MS, 'the other faults have ended', () => storm.isAbating);
       if (!(await canSpareNode(stage))) return;
       await storm.withNode(async (node) => {
+        const [name, damage] = random.pick([...Object.entries(DAMAGES), ['lostEnd', undefined] as const]);
         flushIndex(node.volume);
         const earlier = node.volume.copy();
-        await world.sleep(100 * random.next());
+        await (damage === undefined ? calm().then(() => world.sleep(NEWS_MS)) : world.sleep(100 * random.next()));
         node.cutPower();
-        const [name, damage] = random.pick([...Object.entries(DAMAGES), ['lostEnd', undefined] as const]);
         node.volume = damage === undefined ? earlier : node.volume.copy();
         damage?.(node.volume, random);
         node.isDamaged = true;
         history.note('DISK', `of ${node.name} is damaged: ${name}`);
         history.count(`damage ${name}`);
-        // No node can notice a loss while the only peer that knows of it is away.
-        await world.within(STEP_MS, 'the other faults have ended', () => storm.isAbating);
+        await calm();
         node.start();
-        await world.sleep(INQUIRY_MS);
+        await world.sleep(NEWS_MS);
       });
     }),
 
@@ -159,7 +160,7 @@ export const OPERATIONS = {
       }
     }),
 
-  /** One of five nodes fails and is removed. Later it joins again, with its old disk or with a new one. */
+  /** One of five nodes is removed, mostly after it has failed. Later it joins again, with its old disk or with a new one. */
   removeNode: (storm) =>
     storm.alone(async () => {
       const { stage } = storm;
@@ -167,10 +168,11 @@ export const OPERATIONS = {
       if (world.nodes.length < 5 || !(await canSpareNode(stage))) return;
       await storm.withNode(async (node) => {
         stage.hasLostNode = true;
-        node.cutPower();
+        if (random.chance(0.7)) node.cutPower();
         stage.history.note('OPERATOR', `removes ${node.name}`);
         await api(operator.system, 'SERVER.REMOVE', { peer: node.name });
         await storm.lasts();
+        if (node.isRunning) node.kill();
         if (random.chance(0.5)) node.replaceDisk();
         node.start();
       });

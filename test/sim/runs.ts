@@ -4,6 +4,8 @@ import { test } from '../harness/computing-test.ts';
 import { assertNoViolation } from './scenario.ts';
 import { type Kind, simulate } from './simulation.ts';
 
+const SPARE_SEEDS = 40;
+
 /** The promise of each kind of run, and the counts that show that its runs put it to the test. */
 const PROMISES: Readonly<Record<Kind, readonly [promise: string, ...counts: string[]]>> = {
   clients: ['servers keep their promises to clients under faults', 'publishes done'],
@@ -25,18 +27,22 @@ const PROMISES: Readonly<Record<Kind, readonly [promise: string, ...counts: stri
   disasters: ['data that still exists comes back'],
 };
 
-/** Declares a test for each kind. Its seeds together must reach the counts of the kind, and `moreCounts`. */
+/**
+ * Declares a test for each kind. Its runs together must reach the counts of the kind, and `moreCounts`. A change of the
+ * server changes all runs, so if the given seeds don't reach them, the next ones follow.
+ */
 export function testRuns(seeds: Partial<Record<Kind, readonly number[]>>, moreCounts: readonly string[] = []): void {
-  for (const [kind, ofKind] of Object.entries(seeds) as [Kind, readonly number[]][]) {
+  for (const [kind, given] of Object.entries(seeds) as [Kind, readonly number[]][]) {
     const [promise, ...counts] = PROMISES[kind];
     test(`${promise} (--${kind})`, async () => {
-      const reached = new Set<string>();
-      for (const seed of ofKind) {
+      const missing = new Set([...counts, ...moreCounts]);
+      for (const seed of [...given, ...seedsFrom(Math.max(...given) + 1, SPARE_SEEDS)]) {
+        if (missing.size === 0 && !given.includes(seed)) break;
         const history = await simulate(kind, seed);
         assertNoViolation(history, `npm run sim -- --seeds 1 --from ${seed} --${kind} --verbose`);
-        for (const what of history.counts.keys()) reached.add(what);
+        for (const what of history.counts.keys()) missing.delete(what);
       }
-      for (const what of [...counts, ...moreCounts]) assert.ok(reached.has(what), `no run has counted "${what}"`);
+      assert.deepEqual([...missing], [], 'no run has counted these');
     });
   }
 }

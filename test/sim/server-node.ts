@@ -27,6 +27,11 @@ const RESTART_MS = 100;
 /** Events that report damage. Unless a fault has damaged the node's data, a repair would hide a bug. */
 const DAMAGE = /damaged|digest|brokenChain|unreadable|readFailed|group\.failed|(frame|record)\.refused/i;
 
+/** A node may give up on a disk that fails, or has no room for its small files. */
+export function isDiskFailure(reason: string): boolean {
+  return /EIO|ENOSPC/.test(reason);
+}
+
 export interface NodeSurroundings {
   readonly time: VirtualTime;
   readonly network: Network;
@@ -189,8 +194,7 @@ export class ServerNode {
   #fail(process: Process, error: Error): void {
     if (!process.isAlive) return;
     const reason = errorWithClass(error);
-    // A node may give up on a disk that fails, or has no room for its small files.
-    if (/EIO|ENOSPC/.test(reason)) this.#note('gives up', { reason });
+    if (isDiskFailure(reason)) this.#note('gives up', { reason });
     else if (this.isDamaged && error instanceof StorageError) {
       this.#note('gives up', { reason });
       this.#around.time.schedule(RESTART_MS, this.start.bind(this));

@@ -7,6 +7,7 @@ import { Drills } from './drills.ts';
 import { Storm } from './faults.ts';
 import type { History } from './history.ts';
 import { FAULTS, type Plan, PLAN_KINDS, type PlanKind, planOf, WORKLOADS } from './plan.ts';
+import { isDiskFailure } from './server-node.ts';
 import { Stage } from './stage.ts';
 import { modelledStreams } from './workloads/modelled/modelled-streams.ts';
 import { World } from './world.ts';
@@ -49,9 +50,11 @@ async function play(stage: Stage, plan: Plan): Promise<void> {
   const { world, history } = stage;
   stage.inspector.attach(plan.checkpoints);
   for (const node of world.nodes) {
-    // These faults must heal by Raft's own rules. A rescue would hide that they don't.
-    node.onLog = (event) => {
+    node.onLog = (event, { error }) => {
+      // These faults must heal by Raft's own rules. A rescue would hide that they don't.
       history.check(event !== 'rescue.begun', () => `${node.name} has begun a rescue`);
+      const hasLostGroup = event === 'group.failed' || (event === 'stream.notOpened' && !isDiskFailure(String(error)));
+      history.check(!hasLostGroup, () => `${node.name} logged ${event}: ${String(error)}`);
     };
     node.start();
   }

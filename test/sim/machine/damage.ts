@@ -5,6 +5,8 @@ import { Directory, File, PAGE, type Volume } from './volume.ts';
 
 /** A hole is near the end of the log, where the index may not have the data yet. */
 const LATEST_PAGES = 12;
+/** Damage to the very end looks like an unfinished write, which no peer may have heard of. */
+const SPARED_PAGES = 4;
 /** The keys of the node's journal and of its groups (src/storage/keys.ts). */
 const JOURNAL = { from: Buffer.of(0, 3), to: Buffer.of(0, 4) };
 const GROUPS = { from: Buffer.of(1), to: Buffer.of(2) };
@@ -53,17 +55,18 @@ function directories(directory: Directory): Directory[] {
   return [directory, ...inner.flatMap(directories)];
 }
 
-/** Copies of the pages of the batch log that hold data, oldest first. */
+/** Copies of the pages of the batch log that hold data and may be damaged, oldest first. */
 function logPages(root: Directory): Page[] {
   const named = directories(root).flatMap(({ names }) => [...names]);
   const zeros = Buffer.alloc(PAGE);
-  return named.flatMap(([name, file]) => {
+  const written = named.flatMap(([name, file]) => {
     if (!(file instanceof File) || !name.endsWith('.log')) return [];
     const content = file.content();
     const offsets = Array.from({ length: Math.floor(content.length / PAGE) }, (_, page) => page * PAGE);
     const pages = offsets.map((offset) => ({ file, offset, bytes: content.subarray(offset, offset + PAGE) }));
     return pages.filter(({ bytes }) => !bytes.equals(zeros));
   });
+  return written.slice(0, -SPARED_PAGES);
 }
 
 function store({ file, offset, bytes }: Page): void {

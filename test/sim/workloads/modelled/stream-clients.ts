@@ -6,7 +6,6 @@ import { api, streamInfo } from '../../clients/jetstream.ts';
 import type { Replica } from '../../inspector.ts';
 import { matchesPattern } from '../../models/subject-patterns.ts';
 import type { Stage } from '../../stage.ts';
-import type { ConsumerClient } from './consumer-client.ts';
 import { Publisher } from './publisher.ts';
 import { type ModelPlan, subjectsOf } from './stream-plan.ts';
 import type { WatchedStream } from './watched-stream.ts';
@@ -109,18 +108,18 @@ export class StreamClients {
     this.#publisher.publish(RUSH_MESSAGES, 'keyed');
     for (let round = 0; round <= RUSH_ROUNDS; round++) {
       const leader = this.#anyLeader();
-      if (leader !== undefined) this.#withEachConsumer(leader, (consumer) => consumer.rush.bind(consumer, leader));
+      leader?.process.whenAwake(() => {
+        for (const consumer of this.#stream.consumers) consumer.rush(leader);
+      });
       await world.sleep(random.integer(3, 7));
     }
   }
 
   #replay(leader: Replica): void {
     this.#publisher.publish(REPLAY_MESSAGES, 'keyed');
-    this.#withEachConsumer(leader, (consumer) => consumer.replay.bind(consumer, leader, 2 * REPLAY_MESSAGES));
-  }
-
-  #withEachConsumer({ process }: Replica, taskOf: (consumer: ConsumerClient) => () => void): void {
-    for (const consumer of this.#stream.consumers) process.whenAwake(taskOf(consumer));
+    leader.process.whenAwake(() => {
+      for (const consumer of this.#stream.consumers) consumer.replay(leader, 2 * REPLAY_MESSAGES);
+    });
   }
 
   #inspect(): void {

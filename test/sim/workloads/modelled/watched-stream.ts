@@ -23,7 +23,7 @@ import type { Origin } from '../../models/taken-messages.ts';
 import type { Stage } from '../../stage.ts';
 import { ConsumerClient } from './consumer-client.ts';
 import { drawConsumers, drawReplay, withJobs } from './consumer-plan.ts';
-import { type ClientInbox, type ReceivedMessage, RecordingOutlet } from './recording-outlet.ts';
+import { type ClientInbox, RecordingOutlet } from './recording-outlet.ts';
 import { SimulatedWorkers } from './simulated-workers.ts';
 import type { ModelPlan } from './stream-plan.ts';
 
@@ -274,7 +274,7 @@ export class WatchedStream implements StreamWatcher {
       });
     };
     return {
-      message: (to: string, message: ReceivedMessage) => {
+      message: (to, message) => {
         const { seq, payload, reply } = message;
         const receipt = consumerOf(reply)?.received(node, to, message);
         if (receipt !== undefined) answerIn(0, (replica) => consumerOf(reply)?.send(replica, reply, receipt));
