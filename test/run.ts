@@ -1,7 +1,7 @@
 /**
  * Runs the test files whose path contains one of the filters given on the command line. Without a filter it runs the
- * first tier, and with `--all` also the second, whose files are named `*.long.test.ts`. It ends with the tests that were
- * skipped, and with `--require-tools` fails if one of them lacked something.
+ * first tier, and with `--all` also the second: the files named `*.long.test.ts`, and all seeds of random tests. It ends
+ * with the tests that were skipped, and with `--require-tools` fails if one of them lacked something.
  * Node 20's `node --test` knows no globs and exits 0 when it found nothing to run, so the files are listed here, and
  * finding none is a failure. Nor does it say what a file that timed out was doing, so that is added at the end, after the
  * slowest files. The files run as JavaScript; what is printed names the sources.
@@ -17,6 +17,7 @@ import { parseArgs } from 'node:util';
 import { withSourcePlaces } from '../src/base/platform/source-stack.ts';
 import { isOfSecondTier, planRun } from './harness/run-plan.ts';
 import { RunningTests } from './harness/running-tests.ts';
+import { SAMPLES_ONLY } from './harness/seeds.ts';
 import { SkippedTests } from './harness/skipped-tests.ts';
 import { bundleTests, programOf } from './harness/test-bundle.ts';
 
@@ -53,6 +54,7 @@ const programs = planRun(files).map((planned) => programOf(bundled, planned));
 process.execArgv = [];
 // With this variable, each of the many processes would first read all certificates of Node.js. Tests bring their own.
 delete process.env['NODE_EXTRA_CA_CERTS'];
+if (values.all !== true) process.env[SAMPLES_ONLY] = 'true';
 process.env['TEST_RUNNER_PID'] = String(process.pid);
 
 let failed = false;

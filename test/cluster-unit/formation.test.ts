@@ -9,6 +9,7 @@ import type { MetaGroup } from '../../src/cluster/meta/formation-protocol.ts';
 import type { Description } from '../../src/cluster/links.ts';
 import { EMPTY_NODE_STATE, type NodeState } from '../../src/cluster/node-state.ts';
 import type { Answer, CallHandler, Question } from '../../src/cluster/index.ts';
+import { seedsUpTo } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
 import { describe, nodeId } from './link-harness.ts';
 
@@ -221,7 +222,7 @@ test('a node without routes waits until another node contacts it', async () => {
 });
 
 test('a group accepted by a majority is formed even if the node that proposed it has failed', async () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (const seed of seedsUpTo(20)) {
     const sim = new FormationSim({ seed, size: 3 });
     for (const node of sim.nodes) sim.start(node);
     const accepted = (): SimNode[] => sim.nodes.slice(1).filter(({ durable }) => durable.accepted !== undefined);
@@ -233,8 +234,8 @@ test('a group accepted by a majority is formed even if the node that proposed it
   }
 });
 
-test('with any losses, partitions and restarts, the nodes finally form exactly one group (100 seeds)', async () => {
-  for (let seed = 1; seed <= 100; seed++) {
+test('with any losses, partitions and restarts, the nodes finally form exactly one group', async () => {
+  for (const seed of seedsUpTo(100)) {
     const sim = new FormationSim({ seed, size: 3 + (seed % 3), loss: 0.3 });
     for (const node of sim.nodes) if (sim.runtime.random() < 0.8) sim.start(node);
     for (let step = 1; step <= 12; step++) {

@@ -13,6 +13,7 @@ import { WorkerLimits } from '../../src/consumer/pull/worker-limits.ts';
 import { Custody } from '../../src/consumer/state/custody.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
 import { test } from '../harness/computing-test.ts';
+import { seedsUpTo } from '../harness/seeds.ts';
 import { faulty, withFaulty } from '../sim/faulty.ts';
 import { Random } from '../sim/random.ts';
 import { consumerConfig } from './configs.ts';
@@ -21,7 +22,7 @@ import type { Sent } from './fake-outlet.ts';
 import { JobPromises, type Attempt } from './job-promises.ts';
 import { MS_NS, place } from './scenario.ts';
 
-const RUNS = Number(process.env['SIM_SEEDS'] ?? 12);
+const RUNS = 12;
 const ACTIONS = 120;
 const SETTLING_ROUNDS = 1000;
 const HOUR_MS = 3_600_000;
@@ -333,10 +334,7 @@ class JobHistory {
   }
 }
 
-const only = process.env['SIM_SEED'];
-const seeds = only === undefined ? Array.from({ length: RUNS }, (_, at) => at + 1) : [Number(only)];
-
-for (const seed of seeds) {
+for (const seed of seedsUpTo(RUNS)) {
   test(`a job queue keeps its limits, delays and order, and loses no job (SIM_SEED=${seed})`, () =>
     new JobHistory(seed).run());
 }

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { Seq } from '../../src/base/brand.ts';
 import { Dispatcher } from '../../src/consumer/core/dispatcher.ts';
 import type { ArchivedConsumerState, ConsumerConfig, JobSettings } from '../../src/consumer/index.ts';
+import { seedsUpTo } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
 import { consumerConfig } from './configs.ts';
 import { ConsumerGroup, type ConsumerGroupOptions } from './consumer-group.ts';
@@ -208,11 +209,8 @@ class OrderedLife {
   }
 }
 
-const only = process.env['SIM_SEED'];
-const seeds = only === undefined ? Array.from({ length: RUNS }, (_, at) => at + 1) : [Number(only)];
-
 test('each key keeps its order, and no message is in two hands, in any history of workers, edits and leader changes', async (t) => {
-  for (const seed of seeds) await t.test(`SIM_SEED=${seed}`, () => new OrderedLife(seed).run());
+  for (const seed of seedsUpTo(RUNS)) await t.test(`SIM_SEED=${seed}`, () => new OrderedLife(seed).run());
 });
 
 test('the histories reveal a planted bug: a message that is sent before its delivery is recorded', async (t) => {

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { seedsUpTo } from '../harness/seeds.ts';
 import { CoreSimulation, type SimulationOptions } from './core-simulation.ts';
 
 const QUICK_SEEDS = 200;
@@ -11,22 +12,20 @@ const QUICK_SEEDS = 200;
 const STARVED_SEEDS = 100;
 /** Runs in which leaders hold entries back from spare members. */
 const HOLDING_SEEDS = 100;
-const seed = process.env['SIM_SEED'];
-const count = Number(process.env['SIM_SEEDS'] ?? QUICK_SEEDS);
-const seeds = seed === undefined ? Array.from({ length: count }, (_, at) => at + 1) : [Number(seed)];
 
-test(`random runs stay safe, and all groups recover afterwards: SIM_SEED=${seeds[0]}..${seeds.at(-1)}`, () => {
-  for (const each of seeds) run({ seed: each });
+test('random runs stay safe, and all groups recover afterwards', () => {
+  for (const seed of seedsUpTo(QUICK_SEEDS)) run({ seed });
 });
 
-test(`runs stay safe while members pause and wait longer for silent leaders: SIM_SEED=1..${STARVED_SEEDS}`, () => {
-  for (let each = 1; each <= STARVED_SEEDS; each++) run({ seed: each, starved: true });
+test('runs stay safe while members pause and wait longer for silent leaders', () => {
+  for (const seed of seedsUpTo(STARVED_SEEDS)) run({ seed, starved: true });
 });
 
-test(`runs stay safe while leaders hold entries back from spare members: SIM_SEED=1..${HOLDING_SEEDS}`, () => {
+test('runs stay safe while leaders hold entries back from spare members', () => {
+  const seeds = seedsUpTo(HOLDING_SEEDS);
   let holds = 0;
-  for (let each = 1; each <= HOLDING_SEEDS; each++) holds += run({ seed: each, holding: true }).holds;
-  assert.ok(holds > 10 * HOLDING_SEEDS, `entries were held only ${holds} times`);
+  for (const seed of seeds) holds += run({ seed, holding: true }).holds;
+  assert.ok(holds > 10 * seeds.length, `entries were held only ${holds} times`);
 });
 
 test('a delayed message that ended one repair does not end the next repair: SIM_SEED=1328', () => {

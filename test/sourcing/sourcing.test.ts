@@ -4,6 +4,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { StreamSourcing } from '../../src/sourcing/index.ts';
 import type { Seq } from '../../src/base/brand.ts';
 import type { StreamConfig, StreamSource } from '../../src/stream/index.ts';
+import { seedsUpTo } from '../harness/seeds.ts';
 import { plainSource } from '../harness/stream-config.ts';
 import { openFixture, readAll, type Fixture, THREE, type FixtureOptions } from '../stream/stream-fixture.ts';
 import { Random } from '../sim/random.ts';
@@ -256,7 +257,7 @@ test('after a change of leaders and back, messages from a source are not stored 
 
 for (const kind of ['mirror', 'source'] as const) {
   test(`with any messages lost on the way, a ${kind} stores every message once and in order`, async () => {
-    for (let seed = 1; seed <= 40; seed++) {
+    for (const seed of seedsUpTo(40)) {
       const random = new Random(seed);
       const taking = kind === 'mirror' ? await mirroring() : await sourcing();
       const { upstream, pass } = taking;

@@ -1,10 +1,11 @@
 /** Flips bits in a sample of the bytes of a small data directory. The program flip-all.ts tries every byte. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { byTier } from '../harness/seeds.ts';
 import { flipBytes, type FlipOutcome } from './flips.ts';
 
 /** Odd, so that the sample contains every part of the records. */
-const EVERY = 199;
+const EVERY = byTier({ sample: 797, all: 199 });
 const EVERY_ENCRYPTED = 4001;
 
 function assertNoticed(outcomes: readonly FlipOutcome[], atLeast: number): void {

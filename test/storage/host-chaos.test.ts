@@ -4,11 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { seedsUpTo } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
 import { recordOf } from './counting-machine.ts';
 import { HostCluster, type TestNode } from './host-cluster.ts';
 
-const SEEDS = process.env['SIM_SEED'] === undefined ? [1, 2, 3, 4, 5, 6, 7, 8] : [Number(process.env['SIM_SEED'])];
+const SEEDS = 8;
 const STEPS = 60;
 /**
  * Other nodes store what they know about a node's journal only with their next batches. So if a disk loses synced data
@@ -92,7 +93,7 @@ async function disturb(cluster: HostCluster, random: Random, powerCut: { atMs: n
   }
 }
 
-for (const seed of SEEDS) {
+for (const seed of seedsUpTo(SEEDS)) {
   test(`no acknowledged message is lost, and all replicas end up equal (SIM_SEED=${seed})`, async () => {
     const random = new Random(seed * 7919);
     const storage = seed % 4 === 0 ? 'memory' : 'file';

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { GroupId } from '../../src/raft/index.ts';
 import { DEFAULT_TIMING } from '../../src/raft/timing.ts';
 import { test } from '../harness/computing-test.ts';
+import { seedsUpTo } from '../harness/seeds.ts';
 import { recordOf } from './counting-machine.ts';
 import { HostCluster, type TestNode } from './host-cluster.ts';
 
@@ -48,7 +49,7 @@ async function withSpareMember(seed: number): Promise<{ cluster: HostCluster; ne
 }
 
 test('if the needed follower fails, the spare member makes the commit within half a heartbeat', async () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (const seed of seedsUpTo(20)) {
     const { cluster, needed } = await withSpareMember(seed);
     await cluster.time.run(seed * 5);
     cluster.crash(needed);

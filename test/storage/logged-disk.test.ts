@@ -8,6 +8,7 @@ import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { entryKey, hardStateKey, holdsRecords } from '../../src/storage/keys.ts';
 import { LoggedDisk } from '../../src/storage/log/logged-disk.ts';
 import { ValueIndex } from '../../src/storage/log/value-index.ts';
+import { seedsUpTo } from '../harness/seeds.ts';
 import { waitFor, within } from '../harness/wait-for.ts';
 import { Random } from '../sim/random.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
@@ -82,7 +83,7 @@ function change(disk: LoggedDisk, random: Random, model: Model): ReturnType<Logg
   return batch;
 }
 
-for (let seed = 1; seed <= SEEDS; seed++) {
+for (const seed of seedsUpTo(SEEDS)) {
   test(`what was written with sync is there after every power cut, whole batches only (SEED=${seed})`, async () => {
     const random = new Random(seed);
     const chance = () => random.next();
@@ -244,7 +245,7 @@ async function churn(seed: number, { tellsFacts }: { tellsFacts: boolean }): Pro
 }
 
 test('the index counts live bytes exactly, without looking up the keys that their writer knows about', async () => {
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of seedsUpTo(SEEDS)) {
     const told = await churn(seed, { tellsFacts: true });
     const plain = await churn(seed, { tellsFacts: false });
     assert.ok(told < plain * 0.8, `SEED=${seed}: ${told} of ${plain} look-ups`);

@@ -6,10 +6,11 @@ import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { BLOCK_BYTES } from '../../src/storage/log/batch-record.ts';
 import { entryKey, GROUPS_RANGE, indexOfEntryKey, holdsRecords } from '../../src/storage/keys.ts';
 import { LoggedDisk } from '../../src/storage/log/logged-disk.ts';
+import { seedsUpTo } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
 import { FaultyDatabase, FaultyFiles } from './faulty-files.ts';
 
-const SEEDS = Number(process.env['SEEDS'] ?? 60);
+const SEEDS = 60;
 /** A batch with a value of this size takes two pages. */
 const VALUE_BYTES = 6000;
 const BATCH_BYTES = 2 * BLOCK_BYTES;
@@ -179,7 +180,7 @@ test('batches that a start found in the cache of a killed process survive a powe
 });
 
 test('writes of any size, speed and sync end in order, and a power cut leaves no gap between them', async () => {
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of seedsUpTo(SEEDS)) {
     const random = new Random(seed);
     const chance = (): number => random.next() * 0.6;
     const store = new Store();

@@ -10,6 +10,7 @@ import { SubjectMatcher } from '../../src/base/subjects.ts';
 import { ReadBudget, type StreamConfig, type StreamOperation } from '../../src/stream/index.ts';
 import { ENTRY_OPERATION, entryKind, entryPayload } from '../../src/stream/entries/entry-format.ts';
 import type { LoggedOperation } from '../../src/stream/entries/operation-applier.ts';
+import { seedsUpTo } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
 import { StreamModel, type ModelMessage, type ModelOutcome } from '../sim/models/stream-model.ts';
 import {
@@ -23,7 +24,7 @@ import {
   type Follower,
 } from './stream-fixture.ts';
 
-const SEEDS = Number(process.env['SIM_SEEDS'] ?? 12);
+const SEEDS = 12;
 const STEPS = 150;
 const SUBJECTS = ['a', 'b', 'c.d', 'c.e', 'f.g.h', 'k.1', 'k.2', 'k.3'];
 
@@ -290,7 +291,7 @@ function outcomeOf(reply: string): ModelOutcome {
   return parsed.error ? { kind: 'error', errCode: parsed.error.err_code } : { kind: 'duplicate', seq: parsed.seq };
 }
 
-for (let seed = 1; seed <= SEEDS; seed++) {
+for (const seed of seedsUpTo(SEEDS)) {
   test(`a stream and its restored checkpoints agree with a simple model (SIM_SEED=${seed})`, async () => {
     const run = new Run(seed);
     await run.start();

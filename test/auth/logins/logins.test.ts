@@ -1,6 +1,7 @@
 /** Random attempts at every door of real servers, against the model of who may enter. `npm run logins` makes more. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { byTier } from '../../harness/seeds.ts';
 import { Keyring } from './keyring.ts';
 import { runTrial } from './trial.ts';
 
@@ -21,8 +22,7 @@ for (const [seed, site] of Object.entries(SITES)) {
   test(`a server with ${site} admits exactly the clients that the model admits, also after reloads`, async () => {
     const { admitted, refused, findings } = await runTrial({
       seed: Number(seed),
-      configurations: 3,
-      attempts: 70,
+      ...byTier({ sample: { configurations: 2, attempts: 30 }, all: { configurations: 3, attempts: 70 } }),
       keyring,
     });
     assert.deepEqual(findings, []);

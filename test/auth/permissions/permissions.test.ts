@@ -13,14 +13,15 @@ import { Share } from '../../../src/mqtt/sessions/share.ts';
 import { PublishGate } from '../../../src/router/publish-gate.ts';
 import type { Filter } from '../../../src/mqtt/core/index.ts';
 import { test } from '../../harness/computing-test.ts';
+import { seedsUpTo } from '../../harness/seeds.ts';
 import { faulty, type Faulty, withFaulty } from '../../sim/faulty.ts';
 import { assertNoViolation } from '../../sim/scenario.ts';
 import { ADMIN } from './generator.ts';
 import { runTrial } from './trial.ts';
 
-const SEEDS = Array.from({ length: Number(process.env['SEEDS'] ?? 6) }, (_, at) => at + 1);
+const SEEDS = 6;
 
-for (const seed of SEEDS) {
+for (const seed of seedsUpTo(SEEDS)) {
   test(`seed ${seed}: exactly the permitted messages reach exactly the permitted readers`, async () => {
     const { history, arrivals, refusals } = await runTrial(seed);
     assertNoViolation(history);
@@ -80,7 +81,7 @@ const PLANTED: Record<string, { readonly change: Faulty; readonly symptom: RegEx
 for (const [bug, { change, symptom }] of Object.entries(PLANTED)) {
   test(`the first seeds find that ${bug}`, () =>
     withFaulty(change, async () => {
-      for (const seed of SEEDS) {
+      for (let seed = 1; seed <= SEEDS; seed++) {
         const { violations } = (await runTrial(seed)).history;
         if (violations.some((violation) => symptom.test(violation))) return;
       }

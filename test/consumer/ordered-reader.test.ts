@@ -1,6 +1,7 @@
 /** A client reads a stream in order while leaders fail and connections break, in a random sequence given by a seed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { seedsUpTo } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
 import { ConsumerGroup } from './consumer-group.ts';
 import { OrderedReader } from './ordered-reader.ts';
@@ -12,10 +13,7 @@ const SUBJECTS = ['a', 'a', 'b'];
 const SETTLING_STEPS = 40;
 const SETTLING_STEP_MS = 200;
 
-const only = process.env['SIM_SEED'];
-const seeds = only === undefined ? Array.from({ length: SEEDS }, (_, at) => at + 1) : [Number(only)];
-
-for (const seed of seeds) {
+for (const seed of seedsUpTo(SEEDS)) {
   test(`a client with an ordered consumer gets each message once, including the last (SIM_SEED=${seed})`, async () => {
     const random = new Random(seed);
     const group = await ConsumerGroup.open({ replicas: 3, seed });

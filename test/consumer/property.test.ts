@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Seq } from '../../src/base/brand.ts';
 import { SubjectMatcher } from '../../src/base/subjects.ts';
 import type { ConsumerInfo } from '../../src/consumer/index.ts';
+import { seedsUpTo } from '../harness/seeds.ts';
 import { ConsumerModel } from '../sim/models/consumer-model.ts';
 import { PinModel } from '../sim/models/pin-model.ts';
 import { Random } from '../sim/random.ts';
@@ -280,9 +281,7 @@ function numbersOf(info: ConsumerInfo): unknown[] {
 }
 
 test('a consumer with explicit acks keeps its guarantees in any history of pulls, acks, lost entries and leader changes', async (t) => {
-  const only = process.env['SIM_SEED'];
-  const seeds = only === undefined ? Array.from({ length: RUNS }, (_, at) => at + 1) : [Number(only)];
-  for (const seed of seeds) {
+  for (const seed of seedsUpTo(RUNS)) {
     await t.test(`SIM_SEED=${seed}`, () => new Life(seed).run());
   }
 });

@@ -1,0 +1,21 @@
+/**
+ * Owns how many seeds a random test runs: a sample in the first tier, and all of them with `npm test -- --all`.
+ * `SIM_SEED=n` runs only that seed, and `SIM_SEEDS=n` (or `SEEDS=n`) the first n.
+ */
+
+/** Set by test/run.ts for a run of the first tier alone. */
+export const SAMPLES_ONLY = 'TEST_SAMPLES_ONLY';
+const SAMPLE_SHARE = 1 / 6;
+
+/** Returns `all`, or `sample` in a run of the first tier. */
+export function byTier<T>({ sample, all }: { readonly sample: T; readonly all: T }): T {
+  return process.env[SAMPLES_ONLY] === undefined ? all : sample;
+}
+
+/** The seeds 1..count, or a sample of them. */
+export function seedsUpTo(count: number): number[] {
+  const { SIM_SEED: only, SIM_SEEDS, SEEDS } = process.env;
+  if (only !== undefined) return [Number(only)];
+  const length = Number(SIM_SEEDS ?? SEEDS ?? byTier({ sample: Math.ceil(count * SAMPLE_SHARE), all: count }));
+  return Array.from({ length }, (_, at) => at + 1);
+}
