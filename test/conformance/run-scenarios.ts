@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test, type TestContext } from 'node:test';
+import { sampleOf } from '../harness/seeds.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { ARCHIVE_SCENARIOS } from './archive-scenarios.ts';
 import { ATOMIC_BATCH_SCENARIOS } from './atomic-batch-scenarios.ts';
@@ -106,7 +107,11 @@ export function conformanceOf(title: string, nodes: number): void {
     after(() => servers?.stop());
     for (const [account, scenarios] of Object.entries(TOPICS)) {
       describe(account, { concurrency: 1 }, () => {
-        runAll(scenarios, () => target ?? `nats://${account}:p@127.0.0.1:${servers!.first.port}`);
+        // All of them run on a single server anyway.
+        runAll(
+          sampleOf(scenarios, nodes === 1 ? 1 : 6),
+          () => target ?? `nats://${account}:p@127.0.0.1:${servers!.first.port}`,
+        );
       });
     }
   });

@@ -3,6 +3,7 @@
  * changes, on a work queue and on a stream that keeps its messages.
  */
 import assert from 'node:assert/strict';
+import { test } from 'node:test';
 import type { Seq } from '../../src/base/brand.ts';
 import { withWorker } from '../../src/base/worker-header.ts';
 import { CLAIM_PREFIX, RECEIPT_PREFIX, UNKNOWN_WORKER } from '../../src/base/worker-receipt.ts';
@@ -12,8 +13,7 @@ import { SkippedMessages } from '../../src/consumer/leader/skipped-messages.ts';
 import { WorkerLimits } from '../../src/consumer/pull/worker-limits.ts';
 import { Custody } from '../../src/consumer/state/custody.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
-import { test } from '../harness/computing-test.ts';
-import { seedsUpTo } from '../harness/seeds.ts';
+import { sampleOf, seedsUpTo } from '../harness/seeds.ts';
 import { faulty, withFaulty } from '../sim/faulty.ts';
 import { Random } from '../sim/random.ts';
 import { consumerConfig } from './configs.ts';
@@ -378,7 +378,7 @@ const PLANTED = [
   },
 ];
 
-for (const { what, bug, finding, onlyEvenSeeds = false } of PLANTED) {
+for (const { what, bug, finding, onlyEvenSeeds = false } of sampleOf(PLANTED, 6)) {
   test(`the histories reveal a planted bug: ${what}`, () =>
     withFaulty(bug, () =>
       assert.rejects(async () => {

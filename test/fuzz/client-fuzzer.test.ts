@@ -1,5 +1,6 @@
 import { test } from '../harness/computing-test.ts';
+import { byTier } from '../harness/seeds.ts';
 import { fuzzClients } from './client-fuzzer.ts';
 
-test('50,000 broken clients get the same answers however their bytes are cut, and leave nothing behind', () =>
-  fuzzClients({ count: 50_000, seed: 1, webSocketShare: 50 }));
+test('thousands of broken clients get the same answers however their bytes are cut, and leave nothing behind', () =>
+  fuzzClients({ count: byTier({ sample: 4000, all: 50_000 }), seed: 1, webSocketShare: 50 }));

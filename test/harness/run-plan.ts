@@ -30,13 +30,11 @@ const SHARED_FOLDERS = [
 /** Files of those folders that keep a process of their own: they start others, measure memory, or compute for long. */
 const ALONE = [
   'jetstream/advisories',
-  'leafnode/cluster-processes',
   'leafnode/credentials',
   'leafnode/mqtt',
   'leafnode/operator',
   'leafnode/processes',
   'leafnode/transports',
-  'monitoring/alert-faults',
   'monitoring/cluster-documents',
   'monitoring/console-browser',
   'monitoring/exporter',

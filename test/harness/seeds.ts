@@ -12,6 +12,14 @@ export function byTier<T>({ sample, all }: { readonly sample: T; readonly all: T
   return process.env[SAMPLES_ONLY] === undefined ? all : sample;
 }
 
+/** The option for a single test that belongs to the second tier, although its file does not. */
+export const SECOND_TIER = { skip: byTier<string | false>({ sample: 'in the second tier', all: false }) };
+
+/** The first of each `every` items in the first tier, and otherwise all. */
+export function sampleOf<T>(items: readonly T[], every: number): readonly T[] {
+  return byTier({ sample: items.filter((_, at) => at % every === 0), all: items });
+}
+
 /** The seeds 1..count, or a sample of them. */
 export function seedsUpTo(count: number): number[] {
   const { SIM_SEED: only, SIM_SEEDS, SEEDS } = process.env;

@@ -18,7 +18,9 @@ import { decodeRaft, encodeRaft } from '../../src/cluster/wire/raft-frames.ts';
 import type { RaftFrame } from '../../src/raft/frames.ts';
 import type { Group } from '../../src/raft/group/group.ts';
 import { type DiskBatch, NodeStorage } from '../../src/storage/index.ts';
+import { counterOfJournalKey, JOURNAL_BASE_KEY, JOURNAL_RANGE } from '../../src/storage/keys.ts';
 import { MemoryDisk } from '../../src/storage/memory/memory-disk.ts';
+import { sealNumber } from '../../src/storage/sealed-value.ts';
 import { Process } from '../sim/machine/process.ts';
 import { Random } from '../sim/random.ts';
 import { VirtualTime } from '../sim/virtual-time.ts';
@@ -54,6 +56,14 @@ class WaitingDisk extends MemoryDisk {
   override async write(batch: DiskBatch): Promise<void> {
     await new Promise<void>(this.wait);
     await super.write(batch);
+  }
+
+  /** A node keeps the records of its last 65,000 batches, which a test would take for a leak. */
+  async trimJournal(): Promise<void> {
+    const keys: Buffer[] = [];
+    for await (const key of this.keys(JOURNAL_RANGE)) keys.push(key);
+    this.put(JOURNAL_BASE_KEY, sealNumber(JOURNAL_BASE_KEY, counterOfJournalKey(keys.pop()!)));
+    for (const key of keys) this.delete(key);
   }
 
   override close(): Promise<void> {
@@ -176,12 +186,13 @@ export class ScriptedGroup {
 
   /** Lets a single member take a checkpoint, and delete or trim the records that its state machine no longer needs. */
   async compact(): Promise<void> {
-    const [{ group, time }] = this.#members as [Member];
+    const [{ group, time, disk }] = this.#members as [Member];
     this.#commits++;
     await this.commit();
     await group.checkpoint();
     await time.run(COMPACTION_MS);
     group.storage.uncache(group.lastApplied);
+    await disk.trimJournal();
     await this.#quiet(() => this.#commits--);
   }
 

@@ -1,7 +1,7 @@
 /** Flips bits in a sample of the bytes of a small data directory. The program flip-all.ts tries every byte. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { byTier } from '../harness/seeds.ts';
+import { SECOND_TIER, byTier } from '../harness/seeds.ts';
 import { flipBytes, type FlipOutcome } from './flips.ts';
 
 /** Odd, so that the sample contains every part of the records. */
@@ -21,7 +21,7 @@ test('a flipped bit anywhere in a stopped node’s data is either detected or do
   assertNoticed(await flipBytes((_file, offset) => offset % EVERY === 0), 20);
 });
 
-test('a flipped bit in encrypted data is either detected or does no harm', async () => {
+test('a flipped bit in encrypted data is either detected or does no harm', SECOND_TIER, async () => {
   const encryption = { passphrase: 'key', previousPassphrase: undefined, cipher: 'aes' } as const;
   assertNoticed(await flipBytes((_file, offset) => offset % EVERY_ENCRYPTED === 7, encryption), 5);
 });

@@ -13,7 +13,7 @@ import { Share } from '../../../src/mqtt/sessions/share.ts';
 import { PublishGate } from '../../../src/router/publish-gate.ts';
 import type { Filter } from '../../../src/mqtt/core/index.ts';
 import { test } from '../../harness/computing-test.ts';
-import { seedsUpTo } from '../../harness/seeds.ts';
+import { sampleOf, seedsUpTo } from '../../harness/seeds.ts';
 import { faulty, type Faulty, withFaulty } from '../../sim/faulty.ts';
 import { assertNoViolation } from '../../sim/scenario.ts';
 import { ADMIN } from './generator.ts';
@@ -78,7 +78,7 @@ const PLANTED: Record<string, { readonly change: Faulty; readonly symptom: RegEx
   },
 };
 
-for (const [bug, { change, symptom }] of Object.entries(PLANTED)) {
+for (const [bug, { change, symptom }] of sampleOf(Object.entries(PLANTED), 5)) {
   test(`the first seeds find that ${bug}`, () =>
     withFaulty(change, async () => {
       for (let seed = 1; seed <= SEEDS; seed++) {

@@ -1,12 +1,25 @@
 /** A sample of random topologies. `npm run routing` runs more. With PEER, some also run on the reference server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { byTier, sampleOf } from '../../harness/seeds.ts';
 import { type BatchOptions, runBatch } from './batch.ts';
 import { PLANTED_BUGS } from './planted-bugs.ts';
 
 const peer = process.env['PEER'];
-const SIMULATED: BatchOptions = { seed: 1, topologies: 25, servers: 'simulated', patienceMs: 0 };
-const REAL: BatchOptions = { seed: 1, topologies: 6, nodes: [1, 1], servers: 'millrace', peer, patienceMs: 60_000 };
+const SIMULATED: BatchOptions = {
+  seed: 1,
+  topologies: byTier({ sample: 5, all: 25 }),
+  servers: 'simulated',
+  patienceMs: 0,
+};
+const REAL: BatchOptions = {
+  seed: 1,
+  topologies: byTier({ sample: 2, all: 6 }),
+  nodes: [1, 1],
+  servers: 'millrace',
+  peer,
+  patienceMs: 60_000,
+};
 
 async function assertAgrees(options: BatchOptions): Promise<void> {
   const { failures, probes } = await runBatch(options);
@@ -27,7 +40,7 @@ for (const servers of ['reference', 'mixed'] as const) {
   );
 }
 
-for (const { what, shownBy, plant } of PLANTED_BUGS) {
+for (const { what, shownBy, plant } of sampleOf(PLANTED_BUGS, 4)) {
   test(`the model finds a planted bug: ${what}`, async (t) => {
     t.after(plant());
     const { failures } = await runBatch({ ...SIMULATED, only: shownBy });

@@ -8,7 +8,6 @@ import { test, type TestContext } from 'node:test';
 import { keptMessages } from '../../src/tool/streams/backup-content.ts';
 import { readBackup } from '../../src/tool/streams/backup-files.ts';
 import { PATIENT } from '../harness/patience.ts';
-import { byTier } from '../harness/seeds.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { BackupStage, chainNames } from './backup-stage.ts';
 import { commandLine } from './command-line.ts';
@@ -17,7 +16,7 @@ import { commandLine } from './command-line.ts';
 const KEYS = 3000;
 const VALUE_BYTES = 4096;
 const HOT_KEYS = 20;
-const REMOVALS = byTier({ sample: 100_000, all: 1_000_000 });
+const REMOVALS = 1_000_000;
 const IN_FLIGHT = 50_000;
 const skip = process.env['TARGET'] !== undefined && 'needs Millrace';
 
@@ -64,7 +63,7 @@ function beforeEachChunk(context: TestContext, step: () => Promise<void>): void 
 }
 
 test(
-  'a bucket with hot keys and very many removals is restored as it was at one sequence',
+  'a bucket with hot keys and a million removals is restored as it was at one sequence',
   { skip },
   async (context) => {
     const directory = join(root, 'busy');
