@@ -54,7 +54,7 @@ const programs = planRun(files).map((planned) => programOf(bundled, planned));
 process.execArgv = [];
 // With this variable, each of the many processes would first read all certificates of Node.js. Tests bring their own.
 delete process.env['NODE_EXTRA_CA_CERTS'];
-if (values.all !== true) process.env[SAMPLES_ONLY] = 'true';
+if (!runsSecondTier) process.env[SAMPLES_ONLY] = 'true';
 process.env['TEST_RUNNER_PID'] = String(process.pid);
 
 let failed = false;
