@@ -1,9 +1,7 @@
 /** Owns asking a node's monitoring port. It uses a plain socket, because tests often intercept `node:http` and `fetch`. */
 import { connect } from 'node:net';
 import { LOOPBACK } from './ports.ts';
-
-/** A node that is silent for this long may be frozen. */
-const ANSWER_TIMEOUT_MS = 2000;
+import { ANSWER_TIMEOUT_MS } from './time-limits.ts';
 
 /** Resolves with the body at `path`. Undefined: the node did not answer with status 200. */
 export function askMonitor(port: number, path: string): Promise<string | undefined> {

@@ -5,12 +5,11 @@ import { delimiter, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { ServerNode } from './api.ts';
 import type { Guard } from './guard.ts';
+import { STOP_TIMEOUT_MS } from './time-limits.ts';
 import { after, keepingAlive } from './waiting.ts';
 
 /** This file is two folders below the package's root, as a source and in the build. */
 export const EXECUTABLE = join(import.meta.dirname, '..', '..', 'bin', 'millrace');
-/** A node that needs longer for a regular stop is killed. */
-const STOP_TIMEOUT_MS = 20_000;
 /** Holds the server back until a line of input says that the guard knows its process id. */
 const START_WHEN_GUARDED = 'read -r go && exec "$@" </dev/null';
 

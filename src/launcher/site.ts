@@ -10,8 +10,8 @@ import { configurationOf, type NodePorts } from './configuration.ts';
 import { Guard } from './guard.ts';
 import { EXECUTABLE, NodeProcess } from './node-process.ts';
 import { PortReservation } from './ports.ts';
+import { DEFAULT_TIMEOUT_MS } from './time-limits.ts';
 
-const DEFAULT_TIMEOUT_MS = 60_000;
 const HIGHEST_PORT = 65_535;
 
 export interface NodePlan {

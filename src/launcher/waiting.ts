@@ -4,11 +4,10 @@
  */
 import { Socket } from 'node:net';
 import { MessageChannel } from 'node:worker_threads';
+import { MAX_PAUSE_MS, MIN_PAUSE_MS } from './time-limits.ts';
 
 /** The pause between probes is this share of the earlier pauses together, within the two limits. */
 const PAUSE_SHARE = 1 / 16;
-const MIN_PAUSE_MS = 5;
-const MAX_PAUSE_MS = 1000;
 
 /** Calls `action` after `ms`, without keeping the process alive. Returns a function that cancels the call. */
 export function after(ms: number, action: () => void): () => void {

@@ -1,0 +1,15 @@
+/** Owns the time limits of starting and stopping servers. */
+import { assertAscending, SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
+import { MINUTE_MS, SECOND_MS } from '../base/time/units.ts';
+
+/** Shortest and longest pause between two looks at a server. */
+export const MIN_PAUSE_MS = 5;
+export const MAX_PAUSE_MS = SECOND_MS;
+/** A node that is silent for this long may be frozen. */
+export const ANSWER_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
+/** A node that needs longer for a regular stop is killed. */
+export const STOP_TIMEOUT_MS = 20 * SECOND_MS;
+/** Default of the option `timeoutMs`. */
+export const DEFAULT_TIMEOUT_MS = MINUTE_MS;
+
+assertAscending({ MIN_PAUSE_MS, MAX_PAUSE_MS, ANSWER_TIMEOUT_MS, STOP_TIMEOUT_MS, DEFAULT_TIMEOUT_MS });
