@@ -30,15 +30,20 @@ const SHARED_FOLDERS = [
 /** Files of those folders that keep a process of their own: they start others, measure memory, or compute for long. */
 const ALONE = [
   'jetstream/advisories',
+  'leafnode/cluster-processes.long',
   'leafnode/credentials',
   'leafnode/mqtt',
   'leafnode/operator',
   'leafnode/processes',
   'leafnode/transports',
+  'monitoring/alert-faults.long',
   'monitoring/cluster-documents',
   'monitoring/console-browser',
   'monitoring/exporter',
   'mqtt/clients',
+  'sim/models.long',
+  'sim/planted-bugs.long',
+  'sim/recovery.long',
   'storage/denied-access',
   'storage/disk-full',
   'storage/flips',
@@ -88,7 +93,7 @@ export interface TestProcess {
   readonly files: readonly string[];
 }
 
-/** The second tier has long random runs, upgrades from old releases, and repeated kills. Each file gets a process. */
+/** The second tier has long random runs, upgrades from old releases, and repeated kills. */
 export function isOfSecondTier(file: string): boolean {
   return file.endsWith('.long.test.ts');
 }
@@ -97,8 +102,7 @@ export function isOfSecondTier(file: string): boolean {
 export function planRun(files: readonly string[]): TestProcess[] {
   const byName = new Map<string, string[]>();
   for (const file of files.toSorted()) {
-    const isAlone = ALONE.includes(file) || isOfSecondTier(file);
-    const shared = isAlone ? undefined : SHARED_FOLDERS.find((folder) => folder === dirname(file));
+    const shared = ALONE.includes(file) ? undefined : SHARED_FOLDERS.find((folder) => folder === dirname(file));
     const name = shared ?? file;
     byName.set(name, [...(byName.get(name) ?? []), file]);
   }
