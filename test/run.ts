@@ -50,8 +50,8 @@ const bundled = await bundleTests(
   files.map((file) => join(root, file)),
 );
 const programs = planRun(files).map((planned) => programOf(bundled, planned));
-// The runner gives its own options to the processes of the tests. These compile nothing, and collect garbage less often.
-process.execArgv = ['--min-semi-space-size=16', '--initial-old-space-size=256'];
+// The runner gives its own options to the processes of the tests, which don't need to compile anything.
+process.execArgv = [];
 // With this variable, each of the many processes would first read all certificates of Node.js. Tests bring their own.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 if (!runsSecondTier) process.env[SAMPLES_ONLY] = 'true';

@@ -48,7 +48,7 @@ const ALONE = [
   'storage/disk-full',
   'storage/flips',
   'storage/host-chaos',
-  'storage/host-traffic',
+  'storage/host-traffic.long',
   'storage/record-cache',
 ].map((name) => `${name}.test.ts`);
 
