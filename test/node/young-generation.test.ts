@@ -33,9 +33,10 @@ test('V8 follows its option for the growth of the young generation while it runs
     const sizeAfterWork = (factor) => {
       v8.setFlagsFromString('--semi-space-growth-factor=' + factor);
       const kept = [];
-      for (let i = 0; i < 400_000; i++) kept.push({ i });
+      for (let i = 0; i < 1_500_000; i++) kept.push({ i });
       return size();
     };
-    console.log(sizeAfterWork(1) * 4 <= sizeAfterWork(2));`;
+    // Node.js 26 grows it in smaller steps than earlier versions.
+    console.log(sizeAfterWork(1) * (parseInt(process.versions.node) < 26 ? 4 : 2) <= sizeAfterWork(2));`;
   assert.equal(execFileSync(process.execPath, ['-e', program], { encoding: 'utf8' }), 'true\n');
 });

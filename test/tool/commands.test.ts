@@ -14,6 +14,7 @@ import { fill } from '../../src/tool/messages/template.ts';
 import { NO_STYLE } from '../../src/tool/output/index.ts';
 import { optionName, parse } from '../../src/tool/parse.ts';
 import { nearest } from '../../src/tool/suggestion.ts';
+import { bufferedText } from '../harness/buffered-text.ts';
 import { staticImports } from '../harness/static-imports.ts';
 import { shellWords } from './command-line.ts';
 
@@ -40,7 +41,7 @@ async function run(
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
   const io = { stdin: new PassThrough(), stdout, stderr, env: {} } as unknown as ProcessIo;
   const code = await runTool(words, io);
-  return { code, stdout: String(stdout.read() ?? ''), stderr: String(stderr.read() ?? '') };
+  return { code, stdout: bufferedText(stdout), stderr: bufferedText(stderr) };
 }
 
 describe('commands', () => {

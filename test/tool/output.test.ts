@@ -15,6 +15,7 @@ import {
   styleFor,
   table,
 } from '../../src/tool/output/index.ts';
+import { bufferedText } from '../harness/buffered-text.ts';
 
 interface Row {
   readonly name: string;
@@ -124,7 +125,7 @@ describe('progress bars', () => {
     const progress = new ProgressBar({ label: 'x', total: 1, unit: 'messages', visible: true, destination });
     progress.add(1);
     progress.end();
-    const drawn = String((destination as unknown as PassThrough).read());
+    const drawn = bufferedText(destination);
     assert.ok(drawn.startsWith(`\r\u001b[Kx ${'█'.repeat(20)} 100%`));
     assert.ok(drawn.endsWith('\r\u001b[K'));
   });

@@ -158,7 +158,8 @@ test('a trusted client can resume its session, and is still known by its certifi
   const options = optionsOf([authority!.issue()], { verify: true });
   await listening(options, async ({ port, streams }) => {
     const { certificate: cert, key } = authority!.issue({ subject: '/CN=client' });
-    const first = connect({ port, host: '127.0.0.1', ca: authority!.ca, cert, key }).resume();
+    // Newer versions of Node.js offer a session only to the server name that it came from.
+    const first = connect({ port, host: '127.0.0.1', servername: 'localhost', ca: authority!.ca, cert, key }).resume();
     const [session] = (await once(first, 'session')) as [Buffer];
     const second = await greeting(port, { session });
     assert.equal(second.isSessionReused(), true);

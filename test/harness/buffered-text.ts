@@ -1,0 +1,7 @@
+/** Owns reading all the text that a stream holds. */
+import type { Readable } from 'node:stream';
+
+/** Without a size, `read` returns only the first chunk from Node.js 26 on. */
+export function bufferedText(stream: Readable): string {
+  return String(stream.read(stream.readableLength) ?? '');
+}
