@@ -252,6 +252,28 @@ test('the index counts live bytes exactly, without looking up the keys that thei
   }
 });
 
+test('of the values that one update of the index has for a key, the last one counts', async () => {
+  const key = hardStateKey(GROUP);
+  for (const values of [
+    ['a', 'b', 'c'],
+    ['a', undefined, 'c'],
+    ['a', 'b', undefined],
+  ]) {
+    const place = new Place();
+    const disk = await place.open();
+    for (const value of values) {
+      const batch = disk.batch();
+      if (value === undefined) batch.delete(key);
+      else batch.put(key, Buffer.from(value));
+      await disk.write(batch, true);
+    }
+    await disk.close();
+    const reopened = await place.open();
+    assert.equal((await reopened.get(key))?.toString(), values.at(-1));
+    await reopened.close();
+  }
+});
+
 test('starts leave no trail of small segments', async () => {
   const place = new Place();
   for (let start = 0; start < 20; start++) {

@@ -174,14 +174,31 @@ export class ValueIndex {
     const places = await this.#placesBefore(batches);
     const update = this.#database.batch();
     const counted = new Set<number>();
+    const lastPuts = this.#lastSmallPuts(batches);
     for (const batch of batches) {
-      for (const change of batch.changes) this.#apply(update, batch, change, places, counted);
+      for (const change of batch.changes) {
+        const isReplaced = change.kind === 'put' && (lastPuts.get(change.key) ?? change) !== change;
+        if (!isReplaced) this.#apply(update, batch, change, places, counted);
+      }
     }
     for (const segment of counted) putNumber(update, segmentKey(COUNT, segment), this.liveBytesOf(segment));
     const latest = batches.at(-1)!.number;
     putNumber(update, LATEST_KEY, latest);
     await this.#database.write(update, false);
     this.#latest = latest;
+  }
+
+  /**
+   * The last put under each key whose value is never in the log. An update is atomic, so it needs no earlier one, and
+   * the counters of peers are put with almost every batch. Keys count as equal if they are the same buffer.
+   */
+  #lastSmallPuts(batches: readonly LoggedBatch[]): Map<Buffer, LoggedChange> {
+    const puts = new Map<Buffer, LoggedChange>();
+    for (const { changes } of batches) {
+      for (const change of changes)
+        if (change.kind === 'put' && !this.#mayBeLarge(change.key)) puts.set(change.key, change);
+    }
+    return puts;
   }
 
   /**
