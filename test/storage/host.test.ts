@@ -469,6 +469,26 @@ test('leadership is transferred on request, and before a planned stop', async ()
   await cluster.publish('b');
 });
 
+test('a group that opens during a planned stop does not keep the host from stopping', async () => {
+  const cluster = await HostCluster.started({ nodes: 3 });
+  await cluster.publish('a');
+  const leader = await cluster.untilLeader();
+  const stop = (): Promise<void> => leader.host!.shutdown({ transferLeaderships: true });
+  const beforeHandover = (): Promise<void> =>
+    new Promise((resolve) => {
+      cluster.time.schedule(2000, resolve);
+    });
+  Object.assign(leader.machine!, { beforeHandover });
+  const stopping = stop();
+  const voters = [leader.id, ...cluster.voters.filter((id) => id !== leader.id)];
+  const late = (GROUP + 1) as GroupId;
+  for (const node of cluster.nodes) await cluster.settle('it is open', cluster.openGroup(node, late, voters));
+  await cluster.until('the stopping node leads it', () => leader.group!.status.leader === leader.id);
+  await cluster.settle('it has stopped', stopping);
+  assert.equal(leader.group!.propose(recordOf('too late')), undefined, 'the group was closed with the others');
+  await cluster.settle('it has stopped again', stop());
+});
+
 test('a group continues to work while members are added', async () => {
   const cluster = new HostCluster({ nodes: 3, checkpoints: EAGER });
   const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];

@@ -340,7 +340,8 @@ export class Host implements RaftHost, GroupHost<Group> {
 
   async shutdown(options: { readonly transferLeaderships: boolean }): Promise<void> {
     const groups = [...this.#groups.values()];
-    if (options.transferLeaderships) {
+    // A transfer needs ticks, so it would never end on a host that has stopped.
+    if (options.transferLeaderships && !this.#stopped) {
       await Promise.all(
         groups.filter((group) => group.isLeader && !group.members.isAlone).map((g) => g.handle.transferLeadership()),
       );
@@ -348,7 +349,8 @@ export class Host implements RaftHost, GroupHost<Group> {
     if (!this.#stopped) await Promise.all(groups.map((group) => group.checkpoint()));
     this.#stopped = true;
     this.#timer.stop();
-    for (const group of groups) group.close();
+    // More groups may have opened in the meantime.
+    for (const group of this.#groups.values()) group.close();
     this.#groups.clear();
     await this.#writer.whenWritten();
     await this.#storage.close();
