@@ -3,6 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import type { Host } from '../../src/raft/host/host.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { entryKey, groupInfoKey } from '../../src/storage/keys.ts';
 import { PERSISTENT, recordOf } from './counting-machine.ts';
@@ -487,6 +488,23 @@ test('a group that opens during a planned stop does not keep the host from stopp
   await cluster.settle('it has stopped', stopping);
   assert.equal(leader.group!.propose(recordOf('too late')), undefined, 'the group was closed with the others');
   await cluster.settle('it has stopped again', stop());
+});
+
+test('a leader that is left alone ends the transfer to a former learner', async () => {
+  const cluster = new HostCluster({ nodes: 2, checkpoints: EAGER });
+  const [first, second] = cluster.nodes as [TestNode, TestNode];
+  await cluster.startHost(first);
+  await cluster.openGroup(first, GROUP, [first.id]);
+  await cluster.publish(...Array.from({ length: 45 }, (_, at) => `m${at}`));
+  await cluster.time.run(3000);
+  await cluster.startHost(second);
+  await cluster.openGroup(second, GROUP, [first.id]);
+  void first.group!.changeMembership({ voters: [first.id], learners: [second.id] }).catch(() => undefined);
+  await cluster.until('a checkpoint is offered', () => first.group!.status.peers.some((peer) => peer.catchingUp));
+  cluster.links.partition([first.id], [second.id]);
+  await cluster.settle('it is alone', first.group!.changeMembership({ voters: [first.id], learners: [] }));
+  await cluster.time.run(30_000);
+  assert.equal((first.host as Host).flows.to(second.id).window.isInUse, false);
 });
 
 test('a group continues to work while members are added', async () => {

@@ -410,7 +410,8 @@ export class Group implements HandledGroup, UpkeptGroup {
     if (this.#contact.isCurrent && !this.#core.repairing) this.history.caughtUp();
     this.members.refresh(this.#core.leader !== undefined);
     if (persistent !== undefined) this.#performAll(persistent.keepMembership(this.#core.membership));
-    if (!this.isLeader) sender.stop();
+    if (this.isLeader) sender.keepOnly(this.#core.peers);
+    else sender.stop();
     this.handle.statusChanged();
     this.#status.changed(this.#core, this.#applier.lastApplied);
   }

@@ -311,6 +311,15 @@ export class SnapshotSender {
     for (const to of [...this.#transfers.keys()]) this.#forget(to);
   }
 
+  /** Ends the transfers to former members. A leader that is left alone gets no ticks, so they would never time out. */
+  keepOnly(members: ReadonlyMap<NodeId, unknown>): void {
+    for (const to of [...this.#waiting.keys(), ...this.#transfers.keys()]) {
+      if (members.has(to)) continue;
+      this.#waiting.delete(to);
+      this.#forget(to);
+    }
+  }
+
   #end(transfer: Transfer, success: boolean): Actions {
     if (transfer.ended) return NO_ACTIONS;
     this.#forget(transfer.to);
