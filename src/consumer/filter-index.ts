@@ -17,7 +17,7 @@ export class FilterIndex<T> {
   readonly #groups = new SubjectTrie<Group<T>>();
   #lastNumber = 0;
   readonly #bySubject = new Cache<string, readonly T[]>(MAX_CACHED_SUBJECTS);
-  /** The same answers, by the numbers of the groups that they merge. */
+  /** Answers by the numbers of the groups that they merge, which many subjects share. */
   readonly #byGroups = new Cache<string, readonly T[]>(MAX_CACHED_SUBJECTS);
 
   get empty(): boolean {

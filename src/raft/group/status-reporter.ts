@@ -64,6 +64,8 @@ export class StatusReporter {
     if (core.peers.size === 0) return NO_PEERS;
     const peers: PeerStatus[] = [];
     const now = this.#node.runtime.monotonicMs();
+    // A memory group that begins again has a shorter log, and may hibernate before the history has noted that.
+    const settledIndex = Math.min(this.#commits.settledIndex, core.commitIndex);
     for (const [node, progress] of core.peers) {
       const lastContact = this.#node.lastContactMs(node);
       const catchingUp = this.#sender.isSendingTo(node) || progress.repair !== undefined;
@@ -71,7 +73,7 @@ export class StatusReporter {
         node,
         matchIndex: progress.matchIndex,
         lag: Math.max(0, core.commitIndex - progress.matchIndex),
-        keepsUp: !catchingUp && progress.matchIndex >= this.#commits.settledIndex,
+        keepsUp: !catchingUp && progress.matchIndex >= settledIndex,
         lastContactMs: lastContact === undefined ? undefined : now - lastContact,
         catchingUp,
       });
