@@ -63,7 +63,7 @@ export class SubjectTrie<T> {
   #size = 0;
   #decidedBytes = 0;
 
-  /** Of two entries with the same filter, the later one stays. */
+  /** If two entries have the same filter, the trie keeps the later one. */
   constructor(entries: Iterable<readonly [filter: string, value: T]> = []) {
     for (const [filter, value] of entries) this.set(filter, value);
   }

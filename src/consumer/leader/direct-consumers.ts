@@ -67,6 +67,6 @@ export class UnrecordedProgress implements ProgressSink {
   }
 
   forget(): void {
-    // There is nothing to forget.
+    // This class keeps no state that it could forget.
   }
 }

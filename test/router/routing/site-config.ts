@@ -22,7 +22,7 @@ interface Places {
   readonly store: string;
   readonly client: string;
   readonly leaf: string;
-  /** Those of all nodes of the site. */
+  /** The addresses at which the nodes of the site accept routes. */
   readonly routes: readonly string[];
   /** Returns the address at which a link reaches a node of its hub. */
   readonly hubOf: (link: Link, hubNode: number) => string;
