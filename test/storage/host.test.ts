@@ -507,6 +507,24 @@ test('a leader that is left alone ends the transfer to a former learner', async 
   assert.equal((first.host as Host).flows.to(second.id).window.isInUse, false);
 });
 
+test('a follower that the log has brought up to date gives up an unfinished checkpoint, and makes its own', async () => {
+  const cluster = await HostCluster.started({ nodes: 3 });
+  await cluster.publish('a');
+  await cluster.untilEqual();
+  const leader = await cluster.untilLeader();
+  const follower = cluster.nodes.find((node) => node !== leader)!;
+  const { term, commitIndex, membership } = leader.group!.status;
+  const point = { lastIncludedIndex: (commitIndex + 1) as LogIndex, lastIncludedTerm: term, checksum: 0, membership };
+  const offer = { from: leader.id, to: follower.id, term, transfer: 1, digest: 0, entries: [], ...point };
+  follower.host!.receive(leader.id, [{ group: GROUP, message: { kind: 'installSnapshot', ...offer } }]);
+  await cluster.publish('b');
+  await cluster.time.run(60_000);
+  await cluster.settle('it has stopped', follower.host!.shutdown({ transferLeaderships: false }));
+  cluster.crash(follower);
+  await cluster.start(follower);
+  assert.equal(follower.machine!.restored, 1);
+});
+
 test('a group continues to work while members are added', async () => {
   const cluster = new HostCluster({ nodes: 3, checkpoints: EAGER });
   const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];

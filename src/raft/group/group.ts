@@ -374,6 +374,7 @@ export class Group implements HandledGroup, UpkeptGroup {
     if (effects.apply.length > 0) {
       this.#clock.noteTraffic();
       this.handle.committed(effects.apply);
+      this.#checkpoints.receiver.committed(core.commitIndex);
       this.#applier.enqueue(effects.apply);
       clearArray(effects.apply);
     }

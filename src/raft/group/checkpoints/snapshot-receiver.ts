@@ -171,6 +171,14 @@ export class SnapshotReceiver {
     if (this.#node.runtime.monotonicMs() - reception.lastHeardMs > maxSilenceMs) this.giveUp();
   }
 
+  /**
+   * Abandons a transfer that the log has overtaken. The group may hibernate before the transfer times out, and makes no
+   * checkpoint while it receives one.
+   */
+  committed(commitIndex: LogIndex): void {
+    if (this.#reception?.complete === false && this.#reception.point.index <= commitIndex) this.giveUp();
+  }
+
   /** Abandons the current reception. */
   giveUp(): void {
     if (this.#reception === undefined) return;
