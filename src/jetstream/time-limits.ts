@@ -1,5 +1,6 @@
 /** Owns the time limits of JetStream on a node. */
 import {
+  ABANDONED_MS,
   assertAscending,
   CLIENT_TIMEOUT_MS,
   FAILOVER_MS,
@@ -47,6 +48,8 @@ export const LAST_MESSAGES_MS = NODE_ANSWER_MS;
 export const PULL_SWEEP_MS = 200;
 /** A frame has arrived if its node was still heard this much later: otherwise another node would lead by now. */
 export const FRAME_ARRIVED_MS = LEADER_WAIT_MS;
+/** A leader is patient with a slow witness: by a second question, later deliveries would hide a missing one. */
+export const WITNESS_ANSWER_MS = ABANDONED_MS;
 /** Longest wait of a redrive for a dead letter from the disk. */
 export const LETTER_PAGE_TIMEOUT_MS = NODE_ANSWER_MS;
 

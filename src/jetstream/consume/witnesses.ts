@@ -4,13 +4,13 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { NO_WITNESSES, WITNESS_SEPARATOR } from '../../base/delivery-stamp.ts';
-import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { WitnessPort } from '../../consumer/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import { LEVEL_OF } from '../../stream/index.ts';
 import type { RouteHandle, Router } from '../../router/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
+import { WITNESS_ANSWER_MS } from '../time-limits.ts';
 import { DeliveryWitness } from './delivery-witness.ts';
 
 /** Names stand in the log, so they have only the first characters of a process's random id. */
@@ -81,7 +81,7 @@ export class Witnesses {
       },
       ask: async (witness, term, consumerIds) => {
         const question = { witness, group, term, consumerIds };
-        const { marks } = await cluster.calls.call(this.#nodeOf(witness)!, 'witness', question, NODE_ANSWER_MS);
+        const { marks } = await cluster.calls.call(this.#nodeOf(witness)!, 'witness', question, WITNESS_ANSWER_MS);
         return consumerIds.map((_id, at) => marks[at] ?? Infinity);
       },
     };
