@@ -46,8 +46,8 @@ const KEYS = '100000';
 const SOME_KEYS = '1000';
 
 const putsOf =
-  (keys: string): BenchCase['commands'] =>
-  (count) => [['js', 'bench.#', count, '128', '1000', keys]];
+  (keys: string, window = 1000): BenchCase['commands'] =>
+  (count) => [['js', 'bench.#', count, '128', String(window), keys]];
 
 const getsOf =
   (keys: string): BenchCase['commands'] =>
@@ -117,6 +117,7 @@ export const CASES: readonly BenchCase[] = [
   { name: 'R1 file 1 KiB, 1000 in flight', nodes: 1, count: 200_000, stream: {}, commands: publish(1024, 1000) },
   { name: 'R1 file 128 B, 1 in flight', nodes: 1, count: 10_000, stream: {}, commands: publish(128, 1) },
   { name: 'R1 KV put, 1 key', nodes: 1, count: 300_000, stream: BUCKET, commands: putsOf('1') },
+  { name: 'R1 KV put, 256 in flight to 1 key', nodes: 1, count: 300_000, stream: BUCKET, commands: putsOf('1', 256) },
   { name: 'R1 KV put, 100 k keys', nodes: 1, count: 300_000, stream: BUCKET, commands: putsOf(KEYS) },
   { name: 'R1 direct get, 1 k keys', nodes: 1, count: 300_000, stream: BUCKET, commands: getsOf(SOME_KEYS) },
   { name: 'R1 direct get, 100 k keys', nodes: 1, count: 300_000, stream: BUCKET, commands: getsOf(KEYS) },
@@ -153,6 +154,7 @@ export const CASES: readonly BenchCase[] = [
     commands: publish(1024, 1000),
   },
   { name: 'R3 file 128 B, 1 in flight', nodes: 3, count: 5_000, stream: {}, commands: publish(128, 1) },
+  { name: 'R3 KV put, 1 in flight', nodes: 3, count: 5_000, stream: BUCKET, commands: putsOf('100', 1) },
   {
     name: 'R3 file 128 B, 16 clients, 1 in flight each',
     nodes: 3,
