@@ -38,6 +38,19 @@ test('after a crash, the next leader of a busy consumer without acks neither ski
   assert.deepEqual(await fetch(group, 1, 1), [401]);
 });
 
+test('batches of several slices are sent whole and in order, and the next leader continues after them', async () => {
+  const group = await groupWith(UNACKED, 1200, { replicas: 3 });
+  group.pull({ batch: 600 });
+  group.pull({ batch: 400 });
+  const seqs = (await group.run(100)).flatMap((sent) => (sent.kind === 'message' ? [place(sent).seq] : []));
+  assert.deepEqual(
+    seqs,
+    Array.from({ length: 1000 }, (_, at) => at + 1),
+  );
+  await group.failOver({ lose: true });
+  assert.deepEqual(await fetch(group, 1, 1), [1001]);
+});
+
 for (const retention of ['limits', 'interest'] as const) {
   test(`messages that a leader of version 0.1 had reserved count as delivered (${retention})`, async () => {
     const group = await groupWith(UNACKED, 30, { replicas: 3, stream: { retention } });

@@ -23,6 +23,11 @@ import type { ProgressSink, Recorded } from './progress-recorder.ts';
 import type { Checked } from './witness-inquiry.ts';
 
 const NOTHING = Buffer.alloc(0);
+/**
+ * A consumer without acks sends this many recorded messages at a time. Its client then asks for more before the batch
+ * ends, and the next position is synced while the rest is sent.
+ */
+const RECORDED_PER_SLICE = 128;
 
 export interface ConsumerServices {
   readonly environment: CoreEnvironment;
@@ -320,10 +325,12 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     return true;
   }
 
-  /** Sends the messages that waited until their attempts were recorded. */
+  /** Sends the messages that waited until their attempts were recorded, or the first of them. */
   #sendRecorded(): void {
     const { dispatcher } = this.#core;
-    while (dispatcher.nextRecorded()) dispatcher.sentRecorded(this.#send(dispatcher.delivery));
+    let left = this.config.ackPolicy === 'none' ? RECORDED_PER_SLICE : Infinity;
+    for (; left > 0 && dispatcher.nextRecorded(); left--) dispatcher.sentRecorded(this.#send(dispatcher.delivery));
+    if (left === 0) this.#effects.mayDeliver = true;
   }
 
   // ---- effects --------------------------------------------------------------------------------------------------
