@@ -2,6 +2,7 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { goDurationText } from '../base/time/go-duration.ts';
+import { STORE_FOLDER } from '../base/store-files.ts';
 import type { OptionsDraft } from './draft.ts';
 import { withDefaultDomains } from './default-domains.ts';
 import { checkGateway } from './gateway.ts';
@@ -122,7 +123,7 @@ function jetStream(draft: OptionsDraft, problems: Problems): JetStreamOptions | 
   if (given.enabled !== true) return undefined;
   const directory = given.storeDir ?? draft.storeDir;
   return {
-    storeDir: join(directory ?? join(tmpdir(), 'millrace'), 'jetstream'),
+    storeDir: join(directory ?? join(tmpdir(), 'millrace'), STORE_FOLDER),
     storeDirIsTemporary: directory === undefined,
     ...valuesOf(JETSTREAM, given),
     encryption: encryption(draft, problems),

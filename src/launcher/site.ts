@@ -10,6 +10,7 @@ import { configurationOf, type NodePorts } from './configuration.ts';
 import { Guard } from './guard.ts';
 import { EXECUTABLE, NodeProcess } from './node-process.ts';
 import { PortReservation } from './ports.ts';
+import { addSparseReserve } from './sparse-reserve.ts';
 import { DEFAULT_TIMEOUT_MS } from './time-limits.ts';
 
 const HIGHEST_PORT = 65_535;
@@ -64,6 +65,9 @@ export class Site {
     }
     const routes = all.flatMap(({ cluster }) => cluster ?? []);
     const userFile = this.#userFile();
+    if (options.storeDir === undefined && options.executable === undefined) {
+      await Promise.all(names.map((name) => addSparseReserve(join(folder, name))));
+    }
     return all.map((ports, index) => {
       const name = names[index]!;
       const configFile = join(folder, `${name}.conf`);

@@ -6,14 +6,13 @@ import { join } from 'node:path';
 import type { FileSystem, VolumeSpace } from '../base/file-system.ts';
 import type { Logger } from '../base/logger.ts';
 import { pause, type Runtime, type Timer } from '../base/runtime.ts';
+import { MAX_RESERVE_BYTES, RESERVE_FILE } from '../base/store-files.ts';
 import { SPACE_FRESH_MS, SPACE_POLL_MS, SPACE_RETRY_MS } from './time-limits.ts';
 
-const RESERVE_FILE = 'reserve';
 const MIB = 1024 * 1024;
 /** Data that LevelDB collects before it writes a table. It also writes one when it opens. */
 const INDEX_BYTES = 8 * MIB;
 const MIN_RESERVE_BYTES = 2 * INDEX_BYTES;
-const MAX_RESERVE_BYTES = 64 * MIB;
 const MAX_SEGMENT_BYTES = 64 * MIB;
 const MIN_SEGMENT_BYTES = 4 * MIB;
 const SLICE_BYTES = MIB;
@@ -153,8 +152,11 @@ export class DiskSpace {
       const file = await this.#files.open(path, 'replace');
       try {
         const slice = Buffer.alloc(SLICE_BYTES);
-        for (let at = 0; at < reserveBytes && !this.#closed && !this.#low; at += SLICE_BYTES)
+        for (let at = 0; at < reserveBytes && !this.#closed && !this.#low; at += SLICE_BYTES) {
           await file.write([slice], at);
+          // The system would later write the whole file at once, and the syncs of the log would wait for that.
+          await file.syncData();
+        }
       } finally {
         await file.close();
       }

@@ -9,17 +9,13 @@ import { exists, replaceDurably, writeDurably } from '../base/durable-files.ts';
 import { StorageError } from '../base/errors.ts';
 import type { FileSystem } from '../base/file-system.ts';
 import type { Runtime } from '../base/runtime.ts';
+import { UNFINISHED_FILE } from '../base/store-files.ts';
 import { describeForeignData } from './foreign-data.ts';
 import { formatLock, parseLock, type StoreLock } from './encryption/store-lock.ts';
 
 const FILE = 'identity.json';
-/** Replaces the identity file if that is damaged or missing. */
+/** Replaces the identity file if that is damaged or missing. It is written last, so a directory with it is complete. */
 const COPY = 'identity.copy.json';
-/**
- * Exists without the identity file while a new directory is being created. Other files in it then contain no promises
- * yet. The copy is written last, so a directory with a copy is complete.
- */
-export const UNFINISHED_FILE = 'identity.json.new';
 const CLOSED_FILE = 'closed';
 export const DATABASE_DIRECTORY = 'db';
 export const LOG_DIRECTORY = 'log';

@@ -11,10 +11,11 @@ import { Guard } from '../../src/launcher/guard.ts';
 import { askMonitor } from '../../src/launcher/monitor.ts';
 import { EXECUTABLE, NodeProcess } from '../../src/launcher/node-process.ts';
 import { PortReservation } from '../../src/launcher/ports.ts';
+import { addSparseReserve } from '../../src/launcher/sparse-reserve.ts';
 import { freePorts } from './free-ports.ts';
 import { serverStarted, serverStopped } from './log-ends.ts';
 import { exceptionsInLog, failOnExceptions } from './logged-exceptions.ts';
-import { addSparseReserve, fastTemporaryFolder, isTestRun } from './store-folders.ts';
+import { fastTemporaryFolder, isTestRun } from './store-folders.ts';
 import { waitFor } from './wait-for.ts';
 
 /** Path of the executable. MILLRACE can name another build. */

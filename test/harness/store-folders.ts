@@ -1,10 +1,6 @@
-/** Owns where tests keep the data of servers, and sparing them disk work that is not under test. */
+/** Owns where tests keep the data of servers. */
 import { statfsSync } from 'node:fs';
-import { mkdir, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { spaceMarks } from '../../src/storage/disk-space.ts';
-import { UNFINISHED_FILE } from '../../src/storage/identity.ts';
 
 const MEMORY_FOLDER = '/dev/shm';
 /** Containers often have far less. A server derives its default limits from the free space. */
@@ -25,16 +21,4 @@ export function fastTemporaryFolder(): string {
   } catch {
     return tmpdir();
   }
-}
-
-/**
- * Gives a store that is yet to be created a reserve file that occupies no space. Otherwise each server would write 64 MiB
- * of zeros. The folder is marked as unfinished, because a server refuses any other that has files but no identity.
- */
-export async function addSparseReserve(storeDir: string): Promise<void> {
-  const directory = join(storeDir, 'jetstream');
-  await mkdir(directory, { recursive: true });
-  await writeFile(join(directory, UNFINISHED_FILE), '');
-  await writeFile(join(directory, 'reserve'), '');
-  await truncate(join(directory, 'reserve'), spaceMarks(Infinity).reserveBytes);
 }

@@ -1,6 +1,6 @@
 /** `startServer` as its users call it: options, failed starts, and the life of one node. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { jetstreamManager } from '@nats-io/jetstream';
@@ -41,6 +41,7 @@ test('a server keeps its port and data through a kill and a stop, and leaves not
     assert.equal(await scoped.ended(), 'exit code 0');
     await scoped.start();
     assert.equal(await store(scoped), 3);
+    assert.equal(statSync(join(scoped.storeDir, 'jetstream', 'reserve')).blocks, 0, 'its reserve takes no space');
   }
   assert.equal(existsSync(dirname(server.storeDir)), false);
   assert.equal(await isFree(portOf(server.url)), true);
