@@ -202,7 +202,7 @@ export const CLUSTER_BUGS = {
     ],
     symptom: /another cluster|which a present disk held/,
     kind: 'disasters',
-    seed: 39,
+    seed: 53,
   },
   checkpointedCatalogue: {
     what: "a rescue knows only the streams in the survivor's checkpoint",
