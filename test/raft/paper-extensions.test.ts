@@ -378,6 +378,22 @@ describe('repair', () => {
     assert.deepEqual(cluster.applied('n1'), ['a', 'b']);
   });
 
+  test('a leader learns of the end of a repair only when a crash can no longer undo it', () => {
+    const cluster = ledByFirst();
+    const { id } = cluster.node('n3');
+    const isRepairing = (): boolean => cluster.core('n1').peers.get(id)?.repair !== undefined;
+    cluster.loseDisk('n3', 0);
+    cluster.isolate('n2');
+    cluster.heartbeat('n1');
+    cluster.heal();
+    cluster.slowDisks.add(id);
+    for (let beat = 0; beat < 4; beat++) cluster.heartbeat('n1');
+    assert.deepEqual([cluster.core('n3').repairing, isRepairing()], [false, true]);
+    cluster.slowDisks.delete(id);
+    cluster.run();
+    assert.equal(isRepairing(), false);
+  });
+
   test('a repaired replica never votes in a term in which it may have voted before it lost its disk', () => {
     const cluster = ledByFirst();
     cluster.loseDisk('n3', 0);

@@ -409,7 +409,7 @@ export class RaftCore {
 
   #persisted(index: LogIndex, term: Term, hardState: HardState | undefined, effects: Effects): void {
     const wasDurable = this.#member.termIsDurable;
-    this.#member.persisted(index, term, hardState?.term);
+    this.#member.persisted(index, term, hardState);
     this.#asLeader()?.persisted(!wasDurable && this.#member.termIsDurable, effects);
   }
 

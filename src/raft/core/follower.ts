@@ -78,7 +78,7 @@ function findBreak(member: MemberState, entries: readonly Entry[], news: number)
  * Reports how far the logs match; at once if that part is on disk, so that a slow disk doesn't look like a failed node.
  */
 function acknowledge(member: MemberState, message: AppendEntries, matchIndex: LogIndex, effects: Effects): void {
-  if (message.entries.length === 0 && member.termIsDurable) {
+  if (message.entries.length === 0 && member.mayAnswerAtOnce) {
     const durable = Math.min(matchIndex, member.log.durableIndex) as LogIndex;
     effects.send.push(appendReply(member, message, matched(durable)));
     if (durable === matchIndex) return;

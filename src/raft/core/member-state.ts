@@ -61,6 +61,8 @@ export class MemberState {
   readonly #repairNumber: () => number;
   /** Number of the current repair; 0 for none. */
   #repair = 0;
+  /** True from the end of a repair until that is on disk. */
+  #isEndingRepair = false;
 
   /** Time of the current step. */
   now = 0;
@@ -124,6 +126,14 @@ export class MemberState {
 
   get termIsDurable(): boolean {
     return this.#durableTerm === this.#currentTerm;
+  }
+
+  /**
+   * False while an answer would report a term, or the end of a repair, that a crash could undo. The leader might make
+   * this member a voter, and the group could then elect no leader without it.
+   */
+  get mayAnswerAtOnce(): boolean {
+    return this.termIsDurable && !this.#isEndingRepair;
   }
 
   get commitIndex(): LogIndex {
@@ -191,14 +201,15 @@ export class MemberState {
     effects.hardState = this.hardState;
   }
 
-  persisted(index: LogIndex, term: Term, hardStateTerm: Term | undefined): void {
-    if (hardStateTerm !== undefined && hardStateTerm > this.#durableTerm) this.#durableTerm = hardStateTerm;
+  persisted(index: LogIndex, term: Term, hardState: HardState | undefined): void {
+    if (hardState !== undefined && hardState.term > this.#durableTerm) this.#durableTerm = hardState.term;
+    if (hardState?.voteFloor === this.#voteFloor) this.#isEndingRepair = false;
     this.log.persisted(index, term);
   }
 
   /** Sends a message whose only promise is the current term. */
   say(message: PeerMessage, effects: Effects): void {
-    (this.termIsDurable ? effects.send : effects.sendOncePersisted).push(message);
+    (this.mayAnswerAtOnce ? effects.send : effects.sendOncePersisted).push(message);
   }
 
   /** Appends `record` to the log as the next entry. Leader only. */
@@ -320,6 +331,7 @@ export class MemberState {
    */
   endRepair(effects: Effects): void {
     this.#repair = 0;
+    this.#isEndingRepair = true;
     this.#voteFloor = (this.#currentTerm + VOTE_LEAP) as Term;
     effects.hardState = this.hardState;
     effects.repaired = true;
