@@ -3,6 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { StorageError } from '../../src/base/errors.ts';
 import type { Host } from '../../src/raft/host/host.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { entryKey, groupInfoKey } from '../../src/storage/keys.ts';
@@ -445,6 +446,14 @@ test('after a failed write, the host stops permanently and reports the error onc
   assert.ok(!leader.machine!.bodies.includes('never promised'));
   cluster.crash(leader);
   await cluster.publish('b');
+});
+
+test('a failed write stops the host, also if a read is the first to learn of it', async () => {
+  const cluster = await HostCluster.started({ nodes: 1 });
+  const node = await cluster.untilLeader();
+  const failure = new StorageError('STORAGE_WRITE', 'writing the log failed');
+  (node.host as Host).readFailed(failure);
+  assert.equal(node.fatal, failure);
 });
 
 test('a read barrier opens only on a leader, after everything committed before has been applied', async () => {

@@ -421,7 +421,9 @@ export class Host implements RaftHost, GroupHost<Group> {
 
   readFailed(error: unknown): void {
     if (this.#stopped) return;
-    this.logger.error({ error }, 'storage.readFailed');
+    // A read that waits for the index may be the first to learn that a write has failed.
+    if (error instanceof StorageError && error.code === 'STORAGE_WRITE') this.#storage.giveUp(error);
+    else this.logger.error({ error }, 'storage.readFailed');
   }
 
   /** An exception of a state machine stops its group, and no other. */
