@@ -43,6 +43,8 @@ export class PublishHistory {
   readonly bySeq = new Map<number, Published>();
   /** The highest sequence that a client has seen. */
   lastSeq = 0;
+  /** True if the stream has one replica. It starts again at sequence 1 when its node loses its disk. */
+  hasOneReplica = false;
   readonly #stage: Stage;
   readonly #byMark = new Map<string, Published>();
 
@@ -120,6 +122,7 @@ export class PublishHistory {
 
   #place(message: Published, seq: number): void {
     const { history } = this.#stage;
+    if (this.hasOneReplica && this.#stage.hasLostNode) return;
     const { id, knownSeq } = message;
     const other = this.bySeq.get(seq) ?? message;
     history.check(other === message, () => `${id} and ${other.id} both have sequence ${seq}`);

@@ -126,6 +126,7 @@ export const workers: Workload = async (stage) => {
   const kinds = random.shuffled(Object.keys(WORKER_KINDS) as WorkerKind[]).slice(0, 4);
   const isReplicated = random.chance(0.7);
   const publishes = new PublishHistory(stage, 'WORK');
+  publishes.hasOneReplica = !isReplicated;
   await stage.addStream('WORK', { subjects: ['work.*'], num_replicas: isReplicated ? 3 : 1 });
   // Faults give the streams of this list three replicas.
   if (!isReplicated) stage.streams.splice(stage.streams.indexOf('WORK'), 1);
