@@ -6,6 +6,7 @@ import test from 'node:test';
 import { StorageError } from '../../src/base/errors.ts';
 import type { Host } from '../../src/raft/host/host.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
+import { makeMembership } from '../../src/storage/format/index.ts';
 import { entryKey, groupInfoKey } from '../../src/storage/keys.ts';
 import { PERSISTENT, recordOf } from './counting-machine.ts';
 import { GROUP, HostCluster, type TestNode } from './host-cluster.ts';
@@ -522,7 +523,8 @@ test('a follower that the log has brought up to date gives up an unfinished chec
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
   const follower = cluster.nodes.find((node) => node !== leader)!;
-  const { term, commitIndex, membership } = leader.group!.status;
+  const { term, commitIndex } = leader.group!.status;
+  const membership = makeMembership({ voters: cluster.voters });
   const point = { lastIncludedIndex: (commitIndex + 1) as LogIndex, lastIncludedTerm: term, checksum: 0, membership };
   const offer = { from: leader.id, to: follower.id, term, transfer: 1, digest: 0, entries: [], ...point };
   follower.host!.receive(leader.id, [{ group: GROUP, message: { kind: 'installSnapshot', ...offer } }]);
