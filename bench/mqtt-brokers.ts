@@ -1,4 +1,4 @@
-/** Owns starting the brokers that `npm run bench -- mqtt` compares, each with its defaults for durability. */
+/** Owns starting the brokers that `npm run bench -- mqtt` compares. */
 import { once } from 'node:events';
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
@@ -16,9 +16,9 @@ export interface Broker {
 export type StartBroker = (nodes: number) => Promise<Broker>;
 
 /** Millrace, or any executable that reads the configuration of nats-server. */
-export function natsBroker(binary: string): StartBroker {
+export function natsBroker(binary: string, jetstream = ''): StartBroker {
   return async (nodes) => {
-    const servers = await startServers({ nodes, binary, mqtt: `stream_replicas: ${nodes}` });
+    const servers = await startServers({ nodes, binary, jetstream, mqtt: `stream_replicas: ${nodes}` });
     return { servers, ports: servers.nodes.map(({ mqttPort }) => mqttPort) };
   };
 }

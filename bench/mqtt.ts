@@ -117,9 +117,10 @@ const CASES: Readonly<Record<string, Case>> = {
   crowd: crowdCase,
 };
 
-const { PEER, MOSQUITTO } = process.env;
+const { PEER, MOSQUITTO, ALWAYS = '1' } = process.env;
 const BROKERS: (readonly [label: string, start: StartBroker])[] = [['millrace', natsBroker(MILLRACE)]];
 if (PEER !== undefined) BROKERS.push(['peer', natsBroker(PEER)]);
+if (PEER !== undefined && ALWAYS !== '0') BROKERS.push(['always', natsBroker(PEER, 'sync_interval: always')]);
 if (MOSQUITTO !== undefined) BROKERS.push(['mosquitto', mosquitto(MOSQUITTO)]);
 
 function printRow(cells: readonly string[]): void {
