@@ -345,6 +345,34 @@ describe('leadership transfer', () => {
   });
 });
 
+describe('a slow disk', () => {
+  test('a candidate whose own vote takes longer than an election timeout is elected', () => {
+    const cluster = ledByFirst();
+    cluster.crash('n1');
+    cluster.slowDisks.add(cluster.node('n2').id);
+    for (let timeouts = 0; timeouts < 3; timeouts++) {
+      cluster.timeout('n2');
+      cluster.run();
+    }
+    cluster.write('n2');
+    cluster.run();
+    assert.deepEqual(cluster.leaders, ['n2']);
+  });
+
+  test('a vote that arrives after the election timeout still counts', () => {
+    const cluster = ledByFirst();
+    cluster.crash('n1');
+    cluster.slowDisks.add(cluster.node('n3').id);
+    for (let timeouts = 0; timeouts < 3; timeouts++) {
+      cluster.timeout('n2');
+      cluster.run();
+    }
+    cluster.write('n3');
+    cluster.run();
+    assert.deepEqual(cluster.leaders, ['n2']);
+  });
+});
+
 describe('repair', () => {
   test('a replica that lost its disk does not vote, campaign or count for a majority', () => {
     const cluster = ledByFirst();

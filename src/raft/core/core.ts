@@ -66,7 +66,8 @@ const NO_PEERS: ReadonlyMap<NodeId, Progress> = new Map<NodeId, Progress>();
 /** State that only one role has is part of that role: a follower can't have a `nextIndex`. */
 type RoleState =
   | { readonly kind: 'follower'; leader: NodeId | undefined; hibernating: boolean }
-  | { readonly kind: 'preCandidate'; readonly tally: Tally }
+  /** `votes`: of this member's campaign in the current term, if it has timed out. */
+  | { readonly kind: 'preCandidate'; readonly tally: Tally; readonly votes: Tally | undefined }
   | { readonly kind: 'candidate'; readonly tally: Tally }
   | Leader;
 
@@ -333,7 +334,9 @@ export class RaftCore {
    * working leader.
    */
   #preCampaign(effects: Effects): void {
-    this.#role = { kind: 'preCandidate', tally: new Tally(this.#member) };
+    const role = this.#role;
+    const votes = role.kind === 'candidate' ? role.tally : role.kind === 'preCandidate' ? role.votes : undefined;
+    this.#role = { kind: 'preCandidate', tally: new Tally(this.#member), votes };
     effects.statusChanged = true;
     const term = this.#member.nextTerm;
     requestVotes(this.#member, { term, preVote: true, transfer: undefined }, effects);
@@ -384,6 +387,8 @@ export class RaftCore {
     if (this.#role.kind === 'leader' || this.hibernating) return;
     effects.restartElectionTimer = true;
     if (this.#member.heardFromLeaderLately) return;
+    // The requests for votes still wait for the disk. On a slow one, each new campaign would make them outdated.
+    if (this.#role.kind === 'candidate' && !this.#member.termIsDurable) return;
     if (this.#member.mayCampaign) this.#preCampaign(effects);
     else this.#callForLeader(effects);
   }
@@ -551,9 +556,14 @@ export class RaftCore {
   #requestVoteReply(reply: RequestVoteReply, effects: Effects): void {
     const role = this.#role;
     if (role.kind !== 'preCandidate' && role.kind !== 'candidate') return;
-    if (reply.preVote !== (role.kind === 'preCandidate')) return;
-    role.tally.record(reply.from, reply.voteGranted);
-    this.#countVotes(effects);
+    if (reply.preVote === (role.kind === 'preCandidate')) {
+      role.tally.record(reply.from, reply.voteGranted);
+      this.#countVotes(effects);
+    } else if (role.kind === 'preCandidate' && reply.term === this.#member.currentTerm) {
+      // A voter with a slow disk answers every campaign after its timeout. Asking for pre-votes has changed nothing.
+      role.votes?.record(reply.from, reply.voteGranted);
+      if (role.votes?.outcome === 'won') this.#becomeLeader(effects);
+    }
   }
 
   #appendEntries(message: AppendEntries, effects: Effects): void {
