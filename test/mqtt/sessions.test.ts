@@ -131,6 +131,28 @@ scenario('QoS 2 from a client is published once, whatever fails between its pack
   assert.equal((await streamInfo(stage.operator.admin, 'COPY'))?.state.messages, 4);
 });
 
+scenario('a late message of QoS 2 from a former connection does not replace a newer one', THREE, async (stage) => {
+  const { world } = stage;
+  const subscriber = await connect(stage, 'subscriber', KEPT);
+  await subscriber.subscribe({ t: 2 });
+  await subscriber.disconnect();
+  const leader = (await streamInfo(stage.operator.admin, '$MQTT_qos2in'))?.cluster?.leader;
+  const at = world.nodes.findIndex(({ name }) => name === leader);
+  const former = await connect(stage, 'device', { ...KEPT, at: (at + 1) % 3 });
+  await former.publish('t', 'first', { qos: 2, messageId: 7 });
+  const mend = world.network.cut(former.node.host, world.nodes[at]!.host);
+  former.send('t', 'late', { qos: 2, messageId: 7 });
+  await world.sleep(10);
+  const device = await connect(stage, 'device', { ...KEPT, at: (at + 2) % 3 });
+  device.send('t', 'promised', { qos: 2, messageId: 7 });
+  await device.next('pubrec');
+  mend();
+  await world.sleep(2_000);
+  device.wire.send({ cmd: 'pubrel', messageId: 7 });
+  await device.next('pubcomp');
+  assert.deepEqual(await (await connect(stage, 'subscriber', KEPT)).messages(), ['t=first q2', 't=promised q2']);
+});
+
 scenario(
   'QoS 2 to a client: after its PUBREC is answered, a crash brings PUBREL again, and never the message',
   ONE,

@@ -67,6 +67,8 @@ export interface IntakeSession {
   readonly from: string | undefined;
   /** Unique for this connection. */
   readonly claimId: string;
+  /** Rejects if another connection has taken the session. */
+  readonly confirmClaim: () => Promise<unknown>;
   /** Undefined: it has never held a message. */
   readonly heldAs: string | undefined;
   /** Resolves with `heldAs` once the record has it. @throws {StoreError} */
@@ -261,6 +263,7 @@ export class Intake {
     const holding = {
       packetId: ack.id,
       claim,
+      confirmClaim: this.#session.confirmClaim,
       messageId: `${claim}-${++this.#holdCount}`,
       dup,
       isAnswer: !this.#device.mayPublish(message.subject),

@@ -90,6 +90,8 @@ export class LiveSession implements IntakeSession {
     return this.claim.record.claim;
   }
 
+  readonly confirmClaim = (): Promise<unknown> => this.claim.confirm();
+
   get heldAs(): string | undefined {
     return this.claim.record.heldAs;
   }

@@ -85,7 +85,8 @@ export class Claim {
         directory.noteWritten(this.hash, stored.seq, record);
         return;
       }
-      await this.#catchUp();
+      // The record may have changed by a write of this claim whose answer was lost.
+      this.seq = await this.confirm();
     }
   }
 
@@ -95,10 +96,10 @@ export class Claim {
     this.#records.directory.forget(this.hash, this.seq);
   }
 
-  /** The record may have changed by a write of this claim whose answer was lost. */
-  async #catchUp(): Promise<void> {
+  /** Resolves with the sequence of the stored record, if that is still this claim's. @throws {StoreError} or `Superseded` */
+  async confirm(): Promise<number> {
     const { seq, record } = await loadRecord(this.#records, this.hash);
     if (record?.claim !== this.record.claim) throw new Superseded();
-    this.seq = seq;
+    return seq;
   }
 }

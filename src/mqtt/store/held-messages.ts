@@ -31,6 +31,8 @@ export interface Holding {
   readonly messageId: string;
   /** Names the connection. */
   readonly claim: string;
+  /** Rejects if another connection has taken the session. */
+  readonly confirmClaim: () => Promise<unknown>;
   readonly dup: boolean;
   /** True if only `allow_responses` has permitted the message. */
   readonly isAnswer: boolean;
@@ -53,6 +55,8 @@ export class HeldMessages {
     if ((await tolerating(this.#streams.link.store(request), API_CODE.wrongLastSequence)) !== undefined) return;
     const held = await this.find(heldAs, packetId);
     if (held !== undefined && (holding.dup || held.messageId.startsWith(holding.claim))) return;
+    // If this write is the late one, the held message is a later connection's, which may have sent its PUBREC.
+    await holding.confirmClaim();
     // The client has finished with that id. An earlier connection's write has arrived late, or the client lost its state.
     if (held !== undefined) await this.remove(held);
     await this.#streams.link.store(request);
