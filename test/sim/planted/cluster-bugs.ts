@@ -175,7 +175,7 @@ export const CLUSTER_BUGS = {
     ],
     symptom: /all nodes are healthy .*latest writes lost/,
     kind: 'disasters',
-    seed: 7,
+    seed: 23,
   },
   onlySilenceCounts: {
     what: 'a rescue sees nothing to do while all nodes answer',
