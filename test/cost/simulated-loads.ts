@@ -13,6 +13,8 @@ const PAUSE_MS = 1;
 const PULL_BATCH = 250;
 const PULL = JSON.stringify({ batch: PULL_BATCH, expires: 600e9 });
 const VOLUME_BYTES = 2 ** 34;
+/** After this time the new stores have synced their reserve files, which must not count as the cost of a load. */
+const RESERVE_MS = 2_000;
 
 /** Does `count` units of work, and resolves when all are finished. */
 export type Work = (count: number) => Promise<void>;
@@ -29,6 +31,7 @@ function onSimulatedServers(prepare: (stage: Stage) => Promise<Work>): Load {
         node.start();
       }
       await stage.healthy();
+      await world.sleep(RESERVE_MS);
       await use(await prepare(stage));
     });
     assertNoViolation(world.history);
