@@ -254,6 +254,8 @@ scenario('requests made with +NXT or with long headers go on at the next leader'
   answersWithNext = true;
   await jobs.flow(100);
   await jobs.allDrills(node, ['stepDown', 'kill', 'freeze']);
+  // No request waits while the worker is busy with the last jobs.
+  await stage.world.sleep(500);
   assert.deepEqual(new Set(got.map(({ status }) => status)), new Set([0]));
   const info = await api<{ num_waiting: number }>(stage.operator.admin, `CONSUMER.INFO.${CONSUMER}`);
   assert.equal(info?.num_waiting, 1);
