@@ -42,8 +42,7 @@ const senders = await retry(() => js.consumers.get('MAIL', 'senders'));
 const jobs = await senders.consume({
   callback: (job) => {
     if (job.subject === 'mail.anna') job.ack();
-    else if (job.subject === 'mail.ben')
-      job.nak(); // may work next time
+    else if (job.subject === 'mail.ben') job.nak(); // may work next time
     else job.term('no such address'); // will never work
   },
 });

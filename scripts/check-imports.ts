@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { importProblem } from './rooms.ts';
 
-/** Relative paths that a file imports or exports from, as Prettier writes them. */
+/** Relative paths that a file imports or exports from, as the formatter writes them. */
 const IMPORT = /^(?:import|export) (?:[^'"]*?from )?'(\.[^']+)'|\bimport\('(\.[^']+)'\)/gm;
 const root = join(import.meta.dirname, '..', 'src');
 

@@ -102,7 +102,8 @@ export function failure(error: ApiError, headers?: Buffer): Answer {
 }
 
 export type BodyResult<F extends Fields> =
-  { readonly ok: true; readonly value: Decoded<F> } | { readonly ok: false; readonly error: ApiError };
+  | { readonly ok: true; readonly value: Decoded<F> }
+  | { readonly ok: false; readonly error: ApiError };
 
 export function flawOf(body: BodyResult<Fields>): ApiError | undefined {
   return body.ok ? undefined : body.error;

@@ -16,7 +16,8 @@ const REQUEST = {
 const NO_REPLACEMENT = noSuitablePeers('no replacement peer connected');
 
 type Successor =
-  { readonly ok: true; readonly node: NodeId | undefined } | { readonly ok: false; readonly error: ApiError };
+  | { readonly ok: true; readonly node: NodeId | undefined }
+  | { readonly ok: false; readonly error: ApiError };
 
 const needsCluster = (call: Call): ApiError | undefined => (call.backend.clustered ? undefined : CLUSTER_REQUIRED);
 

@@ -16,7 +16,8 @@ export type JsonValue =
 export type JsonField = readonly [name: string, value: JsonValue];
 
 export type JsonResult =
-  { readonly ok: true; readonly value: JsonValue } | { readonly ok: false; readonly error: string };
+  | { readonly ok: true; readonly value: JsonValue }
+  | { readonly ok: false; readonly error: string };
 
 /** Deepest nesting. API requests need only a few levels, and the limit keeps the stack small. */
 const MAX_DEPTH = 200;

@@ -13,7 +13,13 @@ const OLD_ALGORITHM = 'ed25519';
 const ALGORITHMS = ['ed25519-nkey', OLD_ALGORITHM];
 
 export type ClaimsKind =
-  'operator' | 'account' | 'user' | 'activation' | 'authorization_request' | 'authorization_response' | 'generic';
+  | 'operator'
+  | 'account'
+  | 'user'
+  | 'activation'
+  | 'authorization_request'
+  | 'authorization_response'
+  | 'generic';
 
 /** Kinds of keys that may sign each kind of claims. */
 const ISSUERS: Readonly<Record<ClaimsKind, readonly NkeyKind[]>> = {
@@ -42,7 +48,8 @@ export interface Claims {
 }
 
 export type DecodedClaims =
-  { readonly ok: true; readonly claims: Claims } | { readonly ok: false; readonly reason: string };
+  | { readonly ok: true; readonly claims: Claims }
+  | { readonly ok: false; readonly reason: string };
 
 /**
  * Decodes claims and verifies their signature. Doesn't check whether the issuer is authorised, or whether the claims

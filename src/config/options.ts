@@ -21,7 +21,8 @@ export interface SecurityOptions {
    * `global`: they are in the global account. `user`: they are this user. `nobody`: they are refused.
    */
   readonly anonymous:
-    { readonly kind: 'anybody' | 'global' | 'nobody' } | { readonly kind: 'user'; readonly user: string };
+    | { readonly kind: 'anybody' | 'global' | 'nobody' }
+    | { readonly kind: 'user'; readonly user: string };
   /** Time limit for a client's login. */
   readonly timeoutMs: number;
   /** If set, accounts and users come from signed claims, and `accounts` has only those that always exist. */

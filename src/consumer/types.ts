@@ -247,7 +247,8 @@ export interface DeadLetterBatch {
 
 /** `refused`: this attempt has certainly stored nothing. `unknown`: it may have stored the copy. */
 export type DeadLetterResult =
-  { readonly kind: 'stored' } | { readonly kind: 'refused' | 'unknown'; readonly problem: string };
+  | { readonly kind: 'stored' }
+  | { readonly kind: 'refused' | 'unknown'; readonly problem: string };
 
 /** Where a consumer sends its dead letters: to the streams of its account that accept them, on any node. */
 export interface DeadLetterPort {
@@ -305,7 +306,8 @@ export interface ArchivedConsumer {
 }
 
 export type ConsumerResult<T> =
-  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: ApiError };
+  | { readonly ok: true; readonly value: T }
+  | { readonly ok: false; readonly error: ApiError };
 
 /**
  * Results of pull requests and acks that come later than their arrival. `deliveries`: consumers have sent what they

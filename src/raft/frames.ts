@@ -87,7 +87,14 @@ export interface DigestNotice {
 }
 
 export type NodeFrame =
-  Beat | SnapshotChunk | RecordWanted | RecordFound | NothingLeft | PersistentNotice | JournalCounter | DigestNotice;
+  | Beat
+  | SnapshotChunk
+  | RecordWanted
+  | RecordFound
+  | NothingLeft
+  | PersistentNotice
+  | JournalCounter
+  | DigestNotice;
 
 /** Frames that a group handles itself. */
 export type GroupFrame = SnapshotChunk | NothingLeft | PersistentNotice | DigestNotice;

@@ -42,7 +42,7 @@ export interface Reach {
   readonly passesOn?: true;
 }
 
-// prettier-ignore
+// oxfmt-ignore
 export const REACH_FROM: Readonly<Record<SenderKind, Reach>> = {
   client:            { mapped: 'client',         handlers: true,  importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
   // Consumers, republishing, advisories, and the answers of streams and services.

@@ -50,7 +50,8 @@ const NO_NAMES: ServerNames = { server: '', cluster: '' };
 
 /** One import of an account. `account` is the exporting one. */
 export type AccountImport = ImportedSubject & { readonly account: string } & (
-    { readonly kind: 'stream' } | ({ readonly kind: 'service' } & ServiceTerms)
+    | { readonly kind: 'stream' }
+    | ({ readonly kind: 'service' } & ServiceTerms)
   );
 
 export interface RouterOptions {

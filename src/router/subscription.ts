@@ -14,7 +14,7 @@ import type { Publisher } from './types.ts';
  * The table of receivers. `place`: `local` ones exist on this node only, `handlers` on every node, and `far` ones stand
  * for receivers on other servers. `imports`: whether it gets the messages that its account imports as streams.
  */
-// prettier-ignore
+// oxfmt-ignore
 export const RECEIVERS = {
   subscriber:    { place: 'local',    imports: true },
   // Takes answers in place of a client: one of another account, or one that has left a stopping node.

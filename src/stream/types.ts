@@ -205,7 +205,8 @@ export type StreamOperation =
   | { readonly op: 'startAgain'; readonly life: string; readonly origin: string };
 
 export type OperationResult =
-  { readonly kind: 'done'; readonly purged: number } | { readonly kind: 'error'; readonly error: ApiError };
+  | { readonly kind: 'done'; readonly purged: number }
+  | { readonly kind: 'error'; readonly error: ApiError };
 
 export interface LiveSequences {
   /**

@@ -7,7 +7,8 @@ import type { Parameter, Parameters } from './parameters/index.ts';
 import { didYouMean } from './suggestion.ts';
 
 export type Parsed =
-  { readonly kind: 'help' } | { readonly kind: 'input'; readonly values: Readonly<Record<string, unknown>> };
+  | { readonly kind: 'help' }
+  | { readonly kind: 'input'; readonly values: Readonly<Record<string, unknown>> };
 
 /** Converts the key `maxBytes` to the option name `max-bytes`. */
 export function optionName(key: string): string {

@@ -49,7 +49,8 @@ export async function readMessages(session: Session, stream: string): Promise<Js
   const messages: Json[] = [];
   for (let seq = 1; ;) {
     const message = (await session.api(`STREAM.MSG.GET.${stream}`, { seq, next_by_subj: '>' }))['message'] as
-      Json | undefined;
+      | Json
+      | undefined;
     if (message === undefined) return messages;
     messages.push(message);
     seq = Number(message['seq']) + 1;

@@ -84,7 +84,8 @@ function jobsJson({ highestDelivered, deferred, delayed, dead }: ArchivedJobs): 
 }
 
 export type ReadArchivedConsumer =
-  { readonly ok: true; readonly consumer: ArchivedConsumer } | { readonly ok: false; readonly problem: string };
+  | { readonly ok: true; readonly consumer: ArchivedConsumer }
+  | { readonly ok: false; readonly problem: string };
 
 /** Reads the consumer `name` from a backup, with the configuration that it can have in the restored stream. */
 export function readArchivedConsumer(

@@ -21,10 +21,12 @@ import { askForStreamInfo, assignedConfig } from './stream-info-json.ts';
 import { plainConfig } from './stream-request.ts';
 
 export type NewMembers =
-  { readonly ok: true; readonly members: readonly NodeId[] } | { readonly ok: false; readonly error: ApiError };
+  | { readonly ok: true; readonly members: readonly NodeId[] }
+  | { readonly ok: false; readonly error: ApiError };
 
 export type Reassigned =
-  { readonly ok: true; readonly assignment: StreamAssignment } | { readonly ok: false; readonly error: ApiError };
+  | { readonly ok: true; readonly assignment: StreamAssignment }
+  | { readonly ok: false; readonly error: ApiError };
 
 interface ReplicaStanding {
   readonly name: NodeId;

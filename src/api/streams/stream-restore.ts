@@ -57,7 +57,8 @@ const FINAL_RESPONSE_TYPE = 'stream_create_response';
 
 /** `config` undefined: the archive is for a mirror that exists. */
 type Prepared =
-  { readonly ok: true; readonly config: StreamConfig | undefined } | { readonly ok: false; readonly error: ApiError };
+  | { readonly ok: true; readonly config: StreamConfig | undefined }
+  | { readonly ok: false; readonly error: ApiError };
 type Begun = { readonly assignment: StreamAssignment } | { readonly refusal: Answer };
 
 export const STREAM_RESTORE: Endpoint = {

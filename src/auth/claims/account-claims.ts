@@ -62,7 +62,8 @@ export interface AccountClaims {
 }
 
 export type ReadAccount =
-  { readonly ok: true; readonly account: AccountClaims } | { readonly ok: false; readonly reason: string };
+  | { readonly ok: true; readonly account: AccountClaims }
+  | { readonly ok: false; readonly reason: string };
 
 /** Reads the claims of an account. `trustedKeys`: keys of the operator that may sign accounts. */
 export function readAccount(jwt: string, trustedKeys: readonly string[]): ReadAccount {

@@ -19,7 +19,8 @@ const MAX_NUMBER_BYTES = 10;
 
 /** `reason`: the reference server's error text. */
 export type SubjectTransformResult =
-  { readonly ok: true; readonly transform: SubjectTransform } | { readonly ok: false; readonly reason: string };
+  | { readonly ok: true; readonly transform: SubjectTransform }
+  | { readonly ok: false; readonly reason: string };
 
 /** Compiles a mapping. An empty `src` stands for `>`. Only `{{random(n)}}` uses `random`. */
 export function compileSubjectTransform(src: string, dest: string, random: () => number): SubjectTransformResult {

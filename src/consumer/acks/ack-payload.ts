@@ -6,7 +6,16 @@ import { CLAIM_PREFIX, RECEIPT_PREFIX, UNHEARD } from '../../base/worker-receipt
 
 /** `ignored`: the client gets its answer, but the message stays pending. */
 export type AckKind =
-  'ack' | 'nak' | 'repeatedNak' | 'progress' | 'next' | 'term' | 'receipt' | 'claim' | 'unheard' | 'ignored';
+  | 'ack'
+  | 'nak'
+  | 'repeatedNak'
+  | 'progress'
+  | 'next'
+  | 'term'
+  | 'receipt'
+  | 'claim'
+  | 'unheard'
+  | 'ignored';
 
 const MINUS_NAK = Buffer.from('-NAK');
 /** As long as `-NAK`, so that the delay is read in the same way. Earlier versions ignore it. */

@@ -34,7 +34,8 @@ import { checkFilters, checkStart } from './selection-checks.ts';
 import type { ConsumerConfig } from '../types.ts';
 
 export type ConsumerConfigResult =
-  { readonly ok: true; readonly config: ConsumerConfig } | { readonly ok: false; readonly error: ApiError };
+  | { readonly ok: true; readonly config: ConsumerConfig }
+  | { readonly ok: false; readonly error: ApiError };
 
 /** Fills in defaults and runs the checks that don't depend on other consumers. Returns the first error. */
 export function normaliseConsumerConfig(

@@ -61,7 +61,8 @@ export interface StreamConfigLimits {
 }
 
 export type StreamConfigResult =
-  { readonly ok: true; readonly config: StreamConfig } | { readonly ok: false; readonly error: ApiError };
+  | { readonly ok: true; readonly config: StreamConfig }
+  | { readonly ok: false; readonly error: ApiError };
 
 /** Fills in defaults and runs all checks that don't depend on other streams. Returns the first error. */
 export function normaliseStreamConfig(

@@ -29,7 +29,11 @@ export interface ForkOperation {
 }
 
 export type LoggedOperation =
-  Exclude<StreamOperation, { readonly op: 'purge' }> | PurgeStep | ExpireOperation | SweepOperation | ForkOperation;
+  | Exclude<StreamOperation, { readonly op: 'purge' }>
+  | PurgeStep
+  | ExpireOperation
+  | SweepOperation
+  | ForkOperation;
 type DeleteMessage = Extract<StreamOperation, { readonly op: 'deleteMessage' }>;
 
 export class OperationApplier {

@@ -27,7 +27,8 @@ export interface Flood {
 }
 
 let running:
-  { readonly finish: () => Promise<LoadReport>; readonly connections: readonly NatsConnection[] } | undefined;
+  | { readonly finish: () => Promise<LoadReport>; readonly connections: readonly NatsConnection[] }
+  | undefined;
 
 function open(target: Target, maxReconnectAttempts?: number): Promise<NatsConnection> {
   const options = { ...target, ...(maxReconnectAttempts !== undefined && { maxReconnectAttempts }) };
