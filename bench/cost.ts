@@ -21,8 +21,17 @@ const SIZES: Record<string, { readonly unit: string; readonly warm: number; read
 };
 /** V8 compiles and collects on the main thread, at the same points in every run. */
 const REPEATABLE = ['--predictable', '--random-seed=1', '--hash-seed=1', '--initial-old-space-size=512'];
-/** V8 still optimises rare paths long after the warming. That would be more than a third of the instructions. */
-const WITHOUT_COMPILING = ['--toggle-collect=v8::internal::Runtime_CompileOptimized*', '--collect-atstart=yes'];
+/** A full collection then marks the heap in a single call. */
+const ATOMIC_COLLECTIONS = '--no-incremental-marking';
+/** Functions of V8 whose instructions are not counted. */
+const LEFT_OUT = [
+  // V8 still optimises rare paths long after the warming. That would be more than a third of the instructions.
+  'Runtime_CompileOptimized*',
+  'Runtime_NotifyDeoptimized*',
+  // Simulated disks lie in memory and cause full collections. One more or less would hide any change of the product.
+  'Heap::MarkCompact()',
+  'Sweeper::RawSweep*',
+];
 const SHOWN_SITES = 60;
 
 const { values, positionals } = parseArgs({
@@ -37,9 +46,9 @@ const root = resolve(import.meta.dirname, '..');
 const directory = temporaryDirectory('cost');
 const program = join(directory, 'measure.mjs');
 
-function commandOf(load: string, what: 'counts' | 'instructions'): string[] {
+function commandOf(load: string, what: 'counts' | 'instructions' | 'share'): string[] {
   const { warm, units } = SIZES[load]!;
-  return [...REPEATABLE, ...values['node-option'], program, load, what, `${warm}`, `${units}`];
+  return [...REPEATABLE, ATOMIC_COLLECTIONS, ...values['node-option'], program, load, what, `${warm}`, `${units}`];
 }
 
 function countInstructions(load: string): number {
@@ -48,18 +57,27 @@ function countInstructions(load: string): number {
     '--quiet',
     '--tool=callgrind',
     '--instr-atstart=no',
-    ...WITHOUT_COMPILING,
+    ...LEFT_OUT.map((name) => `--toggle-collect=v8::internal::${name}`),
+    '--collect-atstart=yes',
     `--callgrind-out-file=${file}`,
   ];
   execFileSync('valgrind', [...options, process.execPath, ...commandOf(load, 'instructions')], { stdio: 'inherit' });
   return Number(/^totals: (\d+)/m.exec(readFileSync(file, 'latin1'))![1]) / SIZES[load]!.units;
 }
 
+function measure(load: string, what: 'counts' | 'share'): unknown {
+  return JSON.parse(execFileSync(process.execPath, ['--enable-source-maps', ...commandOf(load, what)]).toString());
+}
+
 function report(load: string): void {
-  const output = execFileSync(process.execPath, ['--enable-source-maps', ...commandOf(load, 'counts')]);
-  const { counts, sites } = JSON.parse(output.toString()) as Figures;
+  const { counts, sites } = measure(load, 'counts') as Figures;
   console.log(`${load}: ${SIZES[load]!.unit}`);
-  if (!values.quick) counts['instructions'] = countInstructions(load);
+  if (!values.quick) {
+    const instructions = countInstructions(load);
+    counts['instructions'] = instructions;
+    // Callgrind can't tell compiled functions apart, so a profile of the same work divides its count.
+    counts['instructions of the product'] = instructions * (measure(load, 'share') as number);
+  }
   for (const [name, count] of Object.entries(counts)) {
     if (count >= 0.01) console.log(`${count.toFixed(count < 100 ? 2 : 0).padStart(12)} ${name}`);
   }

@@ -1,6 +1,6 @@
 /** Owns measuring what a bundled program allocates on V8's heap, by line of source, without the simulator's part. */
-import { findSourceMap } from 'node:module';
 import { type HeapProfiler, Session } from 'node:inspector';
+import { isOutsideProduct, ownerOf } from './owners.ts';
 
 export interface Allocations {
   bytes: number;
@@ -28,7 +28,7 @@ export async function measureAllocations(samplingInterval: number, run: () => Pr
     for (const { nodeId, size } of (profile as Sampled).samples) {
       // V8 may keep a sample after it has dropped the sample's node.
       const site = owners.get(nodeId) ?? '';
-      if (site.startsWith('test/') || site.startsWith('bench/')) continue;
+      if (isOutsideProduct(site)) continue;
       result.bytes += size;
       result.samples++;
       result.sites.set(site, (result.sites.get(site) ?? 0) + size);
@@ -42,11 +42,7 @@ export async function measureAllocations(samplingInterval: number, run: () => Pr
 type Sampled = HeapProfiler.SamplingHeapProfile & { samples: { nodeId: number; size: number }[] };
 
 function findOwners(node: HeapProfiler.SamplingHeapProfileNode, caller: string, owners: Map<number, string>): void {
-  const { url, lineNumber, columnNumber, functionName } = node.callFrame;
-  const entry = findSourceMap(url)?.findEntry(lineNumber, columnNumber);
-  const source = entry !== undefined && 'originalSource' in entry ? entry.originalSource : '';
-  const path = source.includes('node_modules') ? undefined : /\/((?:src|test|bench)\/.*)/.exec(source)?.[1];
-  const owner = path === undefined ? caller : `${path} ${functionName}`;
+  const owner = ownerOf(node.callFrame, caller);
   owners.set((node as { id?: number }).id ?? 0, owner);
   for (const child of node.children) findOwners(child, owner, owners);
 }

@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { countCalls } from '../../test/cost/counts.ts';
 import { type Load, messages, watchers, type Work } from '../../test/cost/simulated-loads.ts';
 import { measureAllocations } from './allocations.ts';
+import { measureProductShare } from './product-share.ts';
 import { frames, writes } from './real-loads.ts';
 
 const LOADS: Record<string, Load> = { messages, packing: messages, watchers, frames, writes };
@@ -50,6 +51,10 @@ await LOADS[name]!(async (work) => {
   await work(Number(warm));
   if (what === 'counts') {
     console.log(JSON.stringify(await count(work, Number(units))));
+    return;
+  }
+  if (what === 'share') {
+    console.log(await measureProductShare(() => work(Number(units))));
     return;
   }
   instrument('on');

@@ -2,6 +2,7 @@
  * Owns virtual time: one queue of events for all nodes, ordered by their time, then by the order in which they were
  * scheduled. No real clock is used, so a run is as fast as its computations.
  */
+import { executionAsyncResource } from 'node:async_hooks';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import type { Runtime, Timer } from '../../src/base/runtime.ts';
 import type { Random } from './random.ts';
@@ -27,6 +28,13 @@ const EPOCH_US = 1_700_000_000_000_000;
 /** A turn of the real event loop costs more than most events. Only native code needs one, to free its memory. */
 const STEPS_PER_TURN = 1024;
 const SETTLED = Promise.resolve();
+
+/**
+ * Holds the object of one `process.nextTick`. If a full collection finds none, V8 forgets their shape, and from then on
+ * creates them five times more slowly. Each event needs one.
+ */
+const keptTicks: object[] = [];
+process.nextTick(() => keptTicks.push(executionAsyncResource()));
 
 export class VirtualTime {
   readonly #heap: Event[] = [];
