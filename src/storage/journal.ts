@@ -6,7 +6,7 @@
  */
 import { BLOCK_BYTES } from './log/batch-record.ts';
 import { counterOfJournalKey, JOURNAL_BASE_KEY, JOURNAL_RANGE, journalKey } from './keys.ts';
-import type { DiskBatch, KeyValueDisk } from './key-value-disk.ts';
+import type { DiskBatch, KeyValueDisk, PutFacts } from './key-value-disk.ts';
 import { readSafeInteger } from '../base/bytes/safe-integer.ts';
 import { checksumOfValue, openValue, sealNumber, sealValue } from './sealed-value.ts';
 
@@ -20,6 +20,7 @@ const KEEP_BYTES = 128 * 1024 * 1024;
 const TRIM_PER_BATCH = 256;
 /** Size of a record with its checksum. */
 const RECORD_BYTES = 12;
+const NEW_KEY: PutFacts = { isNew: true };
 
 /** Batches that were written and are lost; both ends are included. */
 export interface JournalGap {
@@ -87,7 +88,7 @@ export class Journal {
     record.writeUInt32BE(content.checksum, 4);
     const value = sealValue(key, record);
     this.#checksum = checksumOfValue(value);
-    batch.put(key, value);
+    batch.put(key, value, NEW_KEY);
     return this.#counter;
   }
 

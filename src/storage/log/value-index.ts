@@ -177,7 +177,7 @@ export class ValueIndex {
     const lastPuts = this.#lastSmallPuts(batches);
     for (const batch of batches) {
       for (const change of batch.changes) {
-        const isReplaced = change.kind === 'put' && (lastPuts.get(change.key) ?? change) !== change;
+        const isReplaced = mayReplace(change) && (lastPuts.get(change.key) ?? change) !== change;
         if (!isReplaced) this.#apply(update, batch, change, places, counted);
       }
     }
@@ -196,7 +196,7 @@ export class ValueIndex {
     const puts = new Map<Buffer, LoggedChange>();
     for (const { changes } of batches) {
       for (const change of changes)
-        if (change.kind === 'put' && !this.#mayBeLarge(change.key)) puts.set(change.key, change);
+        if (mayReplace(change) && !this.#mayBeLarge(change.key)) puts.set(change.key, change);
     }
     return puts;
   }
@@ -306,6 +306,11 @@ export class ValueIndex {
   close(): Promise<void> {
     return this.#database.close();
   }
+}
+
+/** True for a put, unless its writer knew that the key is new. */
+function mayReplace({ kind, formerBytes }: LoggedChange): boolean {
+  return kind === 'put' && formerBytes === undefined;
 }
 
 export function isSamePlace(a: Place, b: Place): boolean {
