@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import {
   choice,
   decodeRequest,
@@ -148,7 +149,7 @@ test('valid JSON is parsed to the same values as by JSON.parse', () => {
     fc.property(fc.json({ maxDepth: 6 }), (json) => {
       assert.deepEqual(shape(parseJson(json)), JSON.parse(json));
     }),
-    { numRuns: 300 },
+    { numRuns: sampleCount(300) },
   );
 });
 
@@ -167,7 +168,7 @@ test('no body makes the decoder throw or changes Object.prototype', () => {
       decodeRequest(Buffer.from(body), STREAM_CONFIG_REQUEST, strict);
       decodeRequest(Buffer.from(`{"config":${body}}`), CONSUMER_CREATE_REQUEST, strict);
     }),
-    { numRuns: 500 },
+    { numRuns: sampleCount(500) },
   );
   assert.equal(JSON.stringify(Object.getOwnPropertyNames(Object.prototype)), before);
 });

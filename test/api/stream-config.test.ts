@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { decodeRequest } from '../../src/base/api-decoder.ts';
 import {
   checkStreamCreate,
@@ -164,6 +165,6 @@ test('a configuration that a client gets and sends back is unchanged', () => {
       assert.ok(decoded.ok, shown);
       assert.ok(streamConfigsEqual(config(decoded.value), first), shown);
     }),
-    { numRuns: 200 },
+    { numRuns: sampleCount(200) },
   );
 });

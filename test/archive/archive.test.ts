@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { ArchiveError, ArchiveReader, ArchiveWriter, S2Decoder, S2Encoder } from '../../src/archive/index.ts';
 
 interface Message {
@@ -98,7 +99,7 @@ test('an archive is read back as it was written, in pieces of any size', async (
     fc.asyncProperty(content, fc.integer({ min: 1, max: 400 }), async (written, step) => {
       assert.deepEqual(read(await write(written), step), { ...written, complete: true });
     }),
-    { numRuns: 150 },
+    { numRuns: sampleCount(150) },
   );
 });
 
@@ -108,7 +109,7 @@ test('an archive that is cut short never counts as complete', async () => {
       const archive = await write(written);
       assert.equal(read(archive.subarray(0, Math.floor(archive.length * part)), 100).complete, false);
     }),
-    { numRuns: 100 },
+    { numRuns: sampleCount(100) },
   );
 });
 
@@ -129,7 +130,7 @@ test('a damaged archive is refused, and all messages read before the error are c
         assert.ok(error instanceof ArchiveError, String(error));
       }
     }),
-    { numRuns: 300 },
+    { numRuns: sampleCount(300) },
   );
 });
 
@@ -144,7 +145,7 @@ test('arbitrary bytes are refused without allocating more memory than they need'
         assert.ok(error instanceof ArchiveError, String(error));
       }
     }),
-    { numRuns: 500 },
+    { numRuns: sampleCount(500) },
   );
 });
 

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { crc32c as nativeCrc32c } from '@node-rs/crc32';
-import fc from 'fast-check';
+import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { appendChecksum, crc32c } from '../../src/base/bytes/checksum.ts';
 
 const previousChecksums = fc.integer({ min: 0, max: 2 ** 32 - 1 });
@@ -11,7 +12,7 @@ test('short and long data have the checksum that the processor computes', () => 
   const property = fc.property(fc.uint8Array({ maxLength: 520, size: 'max' }), previousChecksums, (data, previous) => {
     assert.equal(crc32c(data, previous), nativeCrc32c(data, previous));
   });
-  fc.assert(property, { seed: 1, numRuns: 1000 });
+  fc.assert(property, { seed: 1, numRuns: sampleCount(1000) });
 });
 
 test('appending a known checksum gives the same result as reading the data again', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import {
   headersIn,
   headerValue,
@@ -13,7 +14,7 @@ import { deadLetterOf } from '../../src/consumer/dead/dead-letter.ts';
 import { mirroredHeaders } from '../../src/sourcing/header-lines.ts';
 import { PublishHeaders, ROLLUP } from '../../src/stream/messages/publish-headers.ts';
 
-const SEEDED = { seed: 1, numRuns: 500 };
+const SEEDED = { seed: 1, numRuns: sampleCount(500) };
 const PIECES = [
   'NATS/1.0',
   '\r\n',

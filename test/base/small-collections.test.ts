@@ -1,7 +1,7 @@
 /** Tests the collections that save memory against the plain ones that they replace. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../harness/properties.ts';
 import { Fifo } from '../../src/base/fifo.ts';
 import { SmallMap } from '../../src/base/small-map.ts';
 import { SmallSet } from '../../src/base/small-set.ts';

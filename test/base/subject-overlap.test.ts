@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { SubjectOverlap } from '../../src/base/matching/subject-overlap.ts';
 import { subjectsCollide } from '../../src/base/subjects.ts';
 
@@ -17,7 +18,7 @@ test('the search finds an overlapping subject exactly if there is one', () => {
       assert.equal(found !== undefined, colliding.length > 0);
       if (found !== undefined) assert.ok(colliding.includes(found));
     }),
-    { numRuns: 2000 },
+    { numRuns: sampleCount(2000) },
   );
 });
 

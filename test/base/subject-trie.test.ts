@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { trieOf, trieOfLists } from '../../src/base/matching/subject-trie.ts';
 import { isSubjectSubset, SubjectMatcher, subjectsCollide } from '../../src/base/subjects.ts';
 
@@ -18,7 +19,7 @@ test('a trie of patterns matches a subject exactly if one of its patterns does',
       const one = patterns.some((each) => new SubjectMatcher([each]).matches(bytes, 2, bytes.length - 2));
       assert.equal(trieOf(patterns).matches(subject), one, `${patterns.join(' ')}: ${subject}`);
     }),
-    { numRuns: 3000 },
+    { numRuns: sampleCount(3000) },
   );
 });
 
@@ -35,7 +36,7 @@ test('a trie finds exactly the patterns that include a filter, and those that co
         patterns.filter((each) => subjectsCollide(filter, each)).sort(),
       );
     }),
-    { seed: 1, numRuns: 2000 },
+    { seed: 1, numRuns: sampleCount(2000) },
   );
 });
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { SubjectOwners } from '../../src/cluster/catalogue/subject-owners.ts';
 import { subjectsCollide } from '../../src/base/subjects.ts';
 
@@ -28,7 +29,7 @@ test('an owner is found exactly if a comparison of all subjects finds one, also 
       assert.equal(found !== undefined, colliding.length > 0);
       if (found !== undefined) assert.ok(colliding.some(([name]) => name === found));
     }),
-    { numRuns: 3000 },
+    { numRuns: sampleCount(3000) },
   );
 });
 

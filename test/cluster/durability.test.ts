@@ -23,7 +23,7 @@ async function acknowledge(consumer: Consumer, count: number): Promise<readonly 
 }
 
 describe('durability with killed server processes', () => {
-  test("killing a stream's leader while messages are published neither loses nor duplicates any", () =>
+  test("killing a stream's leader while messages are published neither loses nor duplicates any", SECOND_TIER, () =>
     withNodes({ nodes: 3, onDisk: true }, async (running) => {
       const { connection, jsm } = running;
       await jsm.streams.add({ name: 'KEPT', subjects: ['kept'], num_replicas: 3 });
@@ -36,7 +36,8 @@ describe('durability with killed server processes', () => {
       const read = (await readAll(running, 'KEPT')).map((message) => message.string());
       assert.equal(read.length, MESSAGES);
       assert.equal(new Set(read).size, MESSAGES);
-    }));
+    }),
+  );
 
   test(
     'after all three nodes were killed at once, every acknowledged message and ack is still there',

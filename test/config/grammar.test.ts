@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { ConfigError } from '../../src/config/index.ts';
 import { load, problemsOf, type World } from './fixture.ts';
 
@@ -220,6 +221,6 @@ test('for any text, the loader only throws a ConfigError', () => {
         assert.ok(error.problems.length > 0);
       }
     }),
-    { numRuns: 1500 },
+    { numRuns: sampleCount(1500) },
   );
 });

@@ -109,7 +109,7 @@ export function conformanceOf(title: string, nodes: number): void {
       describe(account, { concurrency: 1 }, () => {
         // All of them run on a single server anyway.
         runAll(
-          sampleOf(scenarios, nodes === 1 ? 1 : 6),
+          sampleOf(scenarios, nodes === 1 ? 1 : 12),
           () => target ?? `nats://${account}:p@127.0.0.1:${servers!.first.port}`,
         );
       });

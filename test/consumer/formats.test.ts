@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { trieOf } from '../../src/base/matching/subject-trie.ts';
 import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { AckPending } from '../../src/consumer/acks/ack-pending.ts';
 import { AckReplyWriter, parseAckTokens, writeDigits } from '../../src/consumer/acks/ack-subject.ts';
 import { ByteReader, ByteWriter } from '../../src/consumer/state/compact-bytes.ts';
@@ -245,7 +246,7 @@ test('the filter index finds exactly the entries whose filter collides with anot
         filters.map((one) => subjectsCollide(one, asked)),
       );
     }),
-    { numRuns: 500 },
+    { numRuns: sampleCount(500) },
   );
 });
 

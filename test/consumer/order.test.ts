@@ -1,7 +1,8 @@
 /** Tests order by key and dead messages where they meet retention, the disk, resets and filters. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import type { Seq } from '../../src/base/brand.ts';
 import { AckPending } from '../../src/consumer/acks/ack-pending.ts';
 import type { JobSettings, OrderKey } from '../../src/consumer/index.ts';
@@ -96,7 +97,7 @@ test('an ascending set agrees with a plain one after any additions and deletions
       }
       assert.deepEqual([...set.clone().toArray()], model);
     }),
-    { numRuns: 30 },
+    { numRuns: sampleCount(30) },
   );
 });
 

@@ -20,10 +20,15 @@ export function sampleOf<T>(items: readonly T[], every: number): readonly T[] {
   return byTier({ sample: items.filter((_, at) => at % every === 0), all: items });
 }
 
+/** How many of `count` seeds, or runs of a property, belong to this tier. */
+export function sampleCount(count: number): number {
+  return byTier({ sample: Math.ceil(count * SAMPLE_SHARE), all: count });
+}
+
 /** The seeds 1..count, or a sample of them. */
 export function seedsUpTo(count: number): number[] {
   const { SIM_SEED: only, SIM_SEEDS, SEEDS } = process.env;
   if (only !== undefined) return [Number(only)];
-  const length = Number(SIM_SEEDS ?? SEEDS ?? byTier({ sample: Math.ceil(count * SAMPLE_SHARE), all: count }));
+  const length = Number(SIM_SEEDS ?? SEEDS ?? sampleCount(count));
   return Array.from({ length }, (_, at) => at + 1);
 }

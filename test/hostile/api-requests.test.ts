@@ -8,6 +8,7 @@ import fc from '../harness/properties.ts';
 import { RawClient, type Reply } from '../rig/raw-client.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
+import { sampleCount } from '../harness/seeds.ts';
 
 /** Calls with a body, for an existing and a missing stream. Their last token may be anything. */
 const CALLS = [
@@ -197,7 +198,7 @@ describe('hostile requests', () => {
         }
         assert.deepEqual(await picture(), before);
       }),
-      { numRuns: 250 },
+      { numRuns: sampleCount(250) },
     );
   });
 
@@ -223,7 +224,7 @@ describe('hostile requests', () => {
         const answer = await call(client, `${verb}.${name}`, payload, SILENCE_MS);
         if (answer !== undefined && answer.headers === '') assert.match(answer.payload, /"error":/, `${verb}.${name}`);
       }),
-      { numRuns: 40 },
+      { numRuns: sampleCount(40) },
     );
     assert.deepEqual(await picture(), before);
     assert.equal(({} as Record<string, unknown>)['polluted'], undefined);

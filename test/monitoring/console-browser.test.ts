@@ -9,6 +9,7 @@ import { launchBrowser, needsChromium } from '../harness/browser.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { SECOND_TIER } from '../harness/seeds.ts';
 
 const PATIENCE_MS = 60_000;
 const CONFIG = `
@@ -209,7 +210,7 @@ async function checkLooks(page: Page, address: string): Promise<void> {
   assert.equal(colours.size, 2);
 }
 
-test('users see the cluster, and act within their permissions', { skip: needsChromium }, () =>
+test('users see the cluster, and act within their permissions', { skip: needsChromium || SECOND_TIER.skip }, () =>
   withPage(async ({ client: connection, page, address }) => {
     await fillServer(connection);
     await page.goto(address);

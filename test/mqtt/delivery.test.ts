@@ -107,7 +107,7 @@ scenario('a session has 100 filters of QoS 1, and a new one gets nothing from be
 
 scenario(
   'retained messages: replaced, deleted, 10,000 at once, and never after a newer live one',
-  ONE,
+  { ...ONE, isLong: true },
   async (stage) => {
     const [publisher, probe] = [await connect(stage, 'pub'), await connect(stage, 'sub')];
     await probe.subscribe({ 'r/a': 2 });

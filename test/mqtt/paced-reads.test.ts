@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MemoryBudget } from '../../src/base/memory-budget.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { PacedReads } from '../../src/mqtt/store/paced-reads.ts';
+import { SECOND_TIER } from '../harness/seeds.ts';
 
 const MIB = 2 ** 20;
 const context = { runtime: new SystemRuntime() };
@@ -23,7 +24,7 @@ async function mostAtOnce(reads: PacedReads, count: number, bytes: number): Prom
   return most;
 }
 
-test('few reads run at once while their results are large, and many while they are small', async () => {
+test('few reads run at once while their results are large, and many while they are small', SECOND_TIER, async () => {
   const reads = new PacedReads(context, { share, mostAtOnce: 100, mustWait: () => false });
   assert.equal(await mostAtOnce(reads, 50, MIB), 2);
   assert.equal(await mostAtOnce(reads, 500, 100), 100);

@@ -362,7 +362,7 @@ scenario(
 
 scenario(
   '300 devices with two filters reconnect at once, and operators can list, inspect and remove them',
-  THREE,
+  { ...THREE, isLong: true },
   async (stage) => {
     const arrive = (round: number) =>
       Promise.all(

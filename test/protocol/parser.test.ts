@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { type Message, type OperationHandler, type ParseFailure, ClientParser } from '../../src/protocol/index.ts';
 
 const TERMS = { maxPayload: 1000, headersAllowed: true, connectRequired: false };
@@ -140,7 +141,7 @@ test('damaged sessions give the same result however they are split, and nothing 
       const failures = whole.filter((operation) => operation.startsWith('FAILED'));
       assert.ok(failures.length <= 1 && (failures.length === 0 || whole.at(-1) === failures[0]));
     }),
-    { numRuns: 20_000 },
+    { numRuns: sampleCount(20_000) },
   );
 });
 
@@ -149,7 +150,7 @@ test('random bytes never throw', () => {
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       parse(Buffer.from(bytes));
     }),
-    { numRuns: 20_000 },
+    { numRuns: sampleCount(20_000) },
   );
 });
 

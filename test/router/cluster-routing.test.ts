@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { CONNECT, startServer, TestClient, type TestServer, until } from '../server/harness.ts';
 
@@ -400,7 +401,7 @@ test('frames that are cut, changed or random neither throw nor deliver beyond th
       for (const [at, byte] of changes) frame[at] = byte;
       router.remoteMessages(node, frame);
     }),
-    { numRuns: 5_000 },
+    { numRuns: sampleCount(5_000) },
   );
   await stop(fabric);
 });

@@ -1,7 +1,7 @@
 /** Imports between accounts, tested with only the router. The test acts as the other nodes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../harness/properties.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { type Message, subjectMatches } from '../../src/protocol/index.ts';
 import type { Publication, Publisher } from '../../src/router/types.ts';

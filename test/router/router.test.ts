@@ -5,6 +5,7 @@ import { type Message, subjectMatches } from '../../src/protocol/index.ts';
 import type { Publication, Publisher } from '../../src/router/types.ts';
 import { type Subscriber, SubjectRouter, Subscription, TurnEnd } from '../../src/router/index.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
+import { sampleCount } from '../harness/seeds.ts';
 
 const ACCOUNT = 'A';
 
@@ -94,7 +95,7 @@ test('a message reaches exactly the subscriptions with a matching filter, whatev
         }
       }
     }),
-    { numRuns: 3_000 },
+    { numRuns: sampleCount(3_000) },
   );
 });
 

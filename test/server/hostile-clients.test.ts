@@ -6,6 +6,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { createFrontEnd } from '../../src/server/front-end.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { CONNECT, SERVER_INFO, startServer, TestClient, until } from './harness.ts';
 
 const operation = fc.constantFrom(
@@ -47,7 +48,7 @@ test('operations in random order, mixed with noise, never crash the server or le
       await until('the connection is forgotten', () => server.frontEnd.connectionCount === 0);
       assert.equal(server.frontEnd.router.account('$G').subscriptions, 0);
     }),
-    { numRuns: 500 },
+    { numRuns: sampleCount(500) },
   );
   const client = await TestClient.connected(server);
   assert.equal(await client.roundTrip('SUB a 1\r\nPUB a 1\r\n!\r\n'), 'MSG a 1 1\r\n!\r\nPONG\r\n');

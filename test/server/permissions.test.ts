@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { trieOf } from '../../src/base/matching/subject-trie.ts';
 import type { PermissionOptions } from '../../src/config/index.ts';
 import { UserPermissions } from '../../src/server/rights/permissions.ts';
@@ -41,7 +42,7 @@ test('patterns cover a subject exactly if they match everything that it matches'
       );
       assert.equal(trieOf(cover).covers(subject), expected);
     }),
-    { numRuns: RUNS },
+    { numRuns: sampleCount(RUNS) },
   );
 });
 
@@ -63,6 +64,6 @@ test('a user can publish and receive exactly what is allowed and not denied', ()
         assert.equal(user.mayReceive?.(each, undefined) ?? true, may(subscribe, each), each);
       }
     }),
-    { numRuns: RUNS },
+    { numRuns: sampleCount(RUNS) },
   );
 });

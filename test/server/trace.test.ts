@@ -1,7 +1,7 @@
 /** Log lines about clients. They are the same as those of the reference server for the same input. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../harness/properties.ts';
 import { redactedConnect } from '../../src/server/trace/traced-operations.ts';
 import type { ProtocolLog } from '../../src/logging/protocol-log.ts';
 import { printable, quotedBytes } from '../../src/logging/printable.ts';

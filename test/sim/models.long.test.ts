@@ -4,4 +4,4 @@ import { seedsFrom, testRuns } from './runs.ts';
 const DAMAGES = ['damage flipInIndex', 'damage flipInLog', 'damage holeInLog', 'damage lostEnd'];
 
 testRuns({ models: seedsFrom(2, 29) }, [...DAMAGES, 'fault failedSync', 'disks replaced while idle']);
-testRuns({ drifting: seedsFrom(2, 5), timing: seedsFrom(2, 7), starved: [2, 3] });
+testRuns({ drifting: seedsFrom(1, 6), timing: seedsFrom(1, 8), starved: [1, 2, 3], jobs: [2], replays: [1] });

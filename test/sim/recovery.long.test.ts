@@ -3,8 +3,10 @@ import { seedsFrom, testReplay, testRuns } from './runs.ts';
 
 testRuns({
   clients: [1, 3, 4, 6, 7],
+  devices: [2],
+  workers: [2],
   blackouts: seedsFrom(2, 24),
-  survivors: [2, 3, 4],
+  survivors: [1, 2, 3, 4],
   deadLetters: [2],
   disasters: [1, 3, 4, 13, 17, 250],
 });

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { parseFastReply } from '../../src/stream/batches/fast-reply.ts';
 import { encodeMessages, openFixture, readAll, type Fixture, type Publish, THREE } from './stream-fixture.ts';
 
@@ -139,6 +140,6 @@ test('with any batch headers, every message gets one outcome, and a follower end
       assert.equal(fixture.followers[0]!.machine.digest(), fixture.machine.digest());
       assert.equal(readAll(fixture.stream).length, fixture.stream.state().messages);
     }),
-    { numRuns: 200 },
+    { numRuns: sampleCount(200) },
   );
 });

@@ -1,7 +1,8 @@
 /** Tests the pages of blocks: their columns, what stays in memory, and the format of earlier versions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import type { Seq } from '../../src/base/brand.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
 import { Erasures } from '../../src/stream/removal/erasures.ts';
@@ -11,7 +12,7 @@ import { Random } from '../sim/random.ts';
 import { inFormerFormat } from './former-pages.ts';
 import { checkpoint, openFixture, readAll, sortedPages } from './stream-fixture.ts';
 
-const SEEDED = { seed: 1, numRuns: 200 };
+const SEEDED = { seed: 1, numRuns: sampleCount(200) };
 
 test('a column of any safe integers is read as it was written', () => {
   const number = fc.oneof(fc.nat(3), fc.nat(100), fc.maxSafeNat());

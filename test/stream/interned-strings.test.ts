@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { InternedStrings } from '../../src/stream/store/interned-strings.ts';
 
 test('the string table agrees with a plain map after any additions and removals', () => {
@@ -26,7 +27,7 @@ test('the string table agrees with a plain map after any additions and removals'
       }
       for (const [text, id] of model) assert.equal(strings.toString(id), text);
     }),
-    { numRuns: 200, seed: 1 },
+    { numRuns: sampleCount(200), seed: 1 },
   );
 });
 

@@ -5,6 +5,7 @@ import fc from '../harness/properties.ts';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
 import { emptyPlacedBatch, emptyStoredMessage, PlacedBatchWriter, type StreamConfig } from '../../src/stream/index.ts';
 import { plainSource } from '../harness/stream-config.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import { baseConfig, checkpoint, openFixture, readAll, sortedPages, START_US, type Fixture } from './stream-fixture.ts';
 
 interface Placed {
@@ -156,7 +157,7 @@ test('a stream with messages copied from another one is the same after a restore
       assert.equal(restored.machine.digest(), live.machine.digest());
       for (const message of messages) assert.equal(timeOf(restored, message.seq), message.timeUs);
     }),
-    { numRuns: 60 },
+    { numRuns: sampleCount(60) },
   );
 });
 

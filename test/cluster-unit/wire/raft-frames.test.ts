@@ -7,6 +7,7 @@ import type { Protocol } from '../../../src/cluster/wire/protocol.ts';
 import { decodeGenerated, decodeRaft, encodeGenerated, encodeRaft } from '../../../src/cluster/wire/raft-frames.ts';
 import type { Entry, GroupId, PeerMessage } from '../../../src/raft/index.ts';
 import fc from '../../harness/properties.ts';
+import { sampleCount } from '../../harness/seeds.ts';
 import { PROTOCOLS } from './protocols.ts';
 import { entriesAfter, groupMessage, link, NOTICES, NOTICES_WITH_RECORDS } from './raft-samples.ts';
 
@@ -117,7 +118,7 @@ test('the coder of appends writes the bytes of the generated code, with the writ
       assert.deepEqual(frame, millrace.RaftFrame.encode(millrace.RaftFrame.decode(frame)).finish());
       assert.deepEqual(decodeGenerated(frame, link), sent);
     }),
-    { numRuns: 300 },
+    { numRuns: sampleCount(300) },
   );
 });
 
@@ -134,7 +135,7 @@ test('the coder of appends and the generated code read any damaged frame alike, 
         unlessMalformed(() => decodeGenerated(frame, link)),
       );
     }),
-    { numRuns: 1000 },
+    { numRuns: sampleCount(1000) },
   );
 });
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FrameDecoder, type DecoderOptions } from '../../../src/server/websocket/frame-decoder.ts';
 import fc from '../../harness/properties.ts';
+import { sampleCount } from '../../harness/seeds.ts';
 import { closing, frame, type FrameOptions } from './raw-websocket.ts';
 
 /** Returns the decoder's output for these pieces: joined messages, and everything else in order. */
@@ -149,6 +150,6 @@ test('random bytes give the same result, however they are split', () => {
       const pieces = ends.map((end, i) => session.subarray(i === 0 ? 0 : ends[i - 1], end));
       assert.deepEqual(decode(pieces, { compression }), decode([session], { compression }));
     }),
-    { numRuns: 5_000 },
+    { numRuns: sampleCount(5_000) },
   );
 });

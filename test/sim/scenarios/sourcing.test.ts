@@ -11,7 +11,7 @@ const payloadsOf = (content: readonly [number, string][]): string[] => content.m
 
 scenario(
   'a mirror and a source neither lose nor duplicate messages while the leaders of all three streams are killed',
-  { nodes: 3 },
+  { nodes: 3, isLong: true },
   async (stage) => {
     await createStream(stage, 'UP', { num_replicas: 3 });
     await createStream(stage, 'MIRROR', { mirror: { name: 'UP' }, num_replicas: 3 });

@@ -39,7 +39,7 @@ async function holds(stage: Stage, stream: string, ...payloads: readonly string[
 
 scenario(
   'a mirror keeps its messages under every leader, until it is purged or promoted',
-  { nodes: 3 },
+  { nodes: 3, isLong: true },
   async (stage) => {
     const { admin } = stage.operator;
     await createStream(stage, 'UP');
