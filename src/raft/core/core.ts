@@ -67,8 +67,8 @@ const NO_PEERS: ReadonlyMap<NodeId, Progress> = new Map<NodeId, Progress>();
 type RoleState =
   | { readonly kind: 'follower'; leader: NodeId | undefined; hibernating: boolean }
   /** `votes`: of this member's campaign in the current term, if it has timed out. */
-  | { readonly kind: 'preCandidate'; readonly tally: Tally; readonly votes: Tally | undefined }
-  | { readonly kind: 'candidate'; readonly tally: Tally }
+  | { readonly kind: 'preCandidate'; readonly preVotes: Tally; readonly votes: Tally | undefined }
+  | { readonly kind: 'candidate'; readonly votes: Tally }
   | Leader;
 
 /** A core's state, without the means to change it. */
@@ -334,9 +334,8 @@ export class RaftCore {
    * working leader.
    */
   #preCampaign(effects: Effects): void {
-    const role = this.#role;
-    const votes = role.kind === 'candidate' ? role.tally : role.kind === 'preCandidate' ? role.votes : undefined;
-    this.#role = { kind: 'preCandidate', tally: new Tally(this.#member), votes };
+    const votes = 'votes' in this.#role ? this.#role.votes : undefined;
+    this.#role = { kind: 'preCandidate', preVotes: new Tally(this.#member), votes };
     effects.statusChanged = true;
     const term = this.#member.nextTerm;
     requestVotes(this.#member, { term, preVote: true, transfer: undefined }, effects);
@@ -346,7 +345,7 @@ export class RaftCore {
   #campaign(transfer: Transfer | undefined, effects: Effects): void {
     const term = this.#member.nextTerm;
     this.#member.enterTerm(term, this.#member.node, effects);
-    this.#role = { kind: 'candidate', tally: new Tally(this.#member) };
+    this.#role = { kind: 'candidate', votes: new Tally(this.#member) };
     effects.statusChanged = true;
     effects.restartElectionTimer = true;
     requestVotes(this.#member, { term, preVote: false, transfer }, effects);
@@ -354,17 +353,13 @@ export class RaftCore {
   }
 
   #countVotes(effects: Effects): void {
-    if (this.#role.kind !== 'candidate' && this.#role.kind !== 'preCandidate') return;
-    switch (this.#role.tally.outcome) {
-      case 'open':
-        return;
-      case 'lost':
-        this.#becomeFollower(undefined, effects);
-        return;
-      case 'won':
-        if (this.#role.kind === 'preCandidate') this.#campaign(undefined, effects);
-        else this.#becomeLeader(effects);
-    }
+    const role = this.#role;
+    if (role.kind !== 'candidate' && role.kind !== 'preCandidate') return;
+    const { outcome } = role.kind === 'preCandidate' ? role.preVotes : role.votes;
+    // A voter with a slow disk answers every campaign after its timeout. Asking for pre-votes has changed nothing.
+    if (role.votes?.outcome === 'won') this.#becomeLeader(effects);
+    else if (outcome === 'won') this.#campaign(undefined, effects);
+    else if (outcome === 'lost') this.#becomeFollower(undefined, effects);
   }
 
   #becomeLeader(effects: Effects, mandate: Mandate = 'elected'): void {
@@ -556,14 +551,9 @@ export class RaftCore {
   #requestVoteReply(reply: RequestVoteReply, effects: Effects): void {
     const role = this.#role;
     if (role.kind !== 'preCandidate' && role.kind !== 'candidate') return;
-    if (reply.preVote === (role.kind === 'preCandidate')) {
-      role.tally.record(reply.from, reply.voteGranted);
-      this.#countVotes(effects);
-    } else if (role.kind === 'preCandidate' && reply.term === this.#member.currentTerm) {
-      // A voter with a slow disk answers every campaign after its timeout. Asking for pre-votes has changed nothing.
-      role.votes?.record(reply.from, reply.voteGranted);
-      if (role.votes?.outcome === 'won') this.#becomeLeader(effects);
-    }
+    if (reply.preVote && role.kind === 'preCandidate') role.preVotes.record(reply.from, reply.voteGranted);
+    if (!reply.preVote && reply.term === this.#member.currentTerm) role.votes?.record(reply.from, reply.voteGranted);
+    this.#countVotes(effects);
   }
 
   #appendEntries(message: AppendEntries, effects: Effects): void {

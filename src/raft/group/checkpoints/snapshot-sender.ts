@@ -307,8 +307,7 @@ export class SnapshotSender {
   /** Ends all transfers, because this node no longer leads. */
   stop(): void {
     this.#unreadable.clear();
-    this.#waiting.clear();
-    for (const to of [...this.#transfers.keys()]) this.#forget(to);
+    this.keepOnly(new Map());
   }
 
   /** Ends the transfers to former members. A leader that is left alone gets no ticks, so they would never time out. */
