@@ -2,9 +2,8 @@
 import { type ApiResponse, routed, type RoutedRequest } from '../../src/api/index.ts';
 import { NodeBackend } from '../../src/jetstream/requests/node-backend.ts';
 import type { Client } from '../sim/clients/client.ts';
-import { scenario } from '../sim/scenario.ts';
+import { scenario, type ScenarioOptions } from '../sim/scenario.ts';
 import type { Stage } from '../sim/stage.ts';
-import type { WorldOptions } from '../sim/world.ts';
 
 export type Answer = Record<string, unknown> | undefined;
 
@@ -94,7 +93,7 @@ export class ApiCluster {
 
 export function apiScenario(
   title: string,
-  options: Omit<WorldOptions, 'seed'>,
+  options: ScenarioOptions,
   script: (cluster: ApiCluster) => Promise<void>,
 ): void {
   scenario(title, options, (stage) => script(new ApiCluster(stage)));
