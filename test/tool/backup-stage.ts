@@ -50,7 +50,10 @@ export class BackupStage {
 
   /** Returns the messages as `1:first 2:second`. */
   async content(stream: string): Promise<string> {
-    const { streams } = await (await this.client()).jetstreamManager(PATIENT);
+    const client = await this.client();
+    // After a restart of the server, the client may still be reconnecting, and would drop the request.
+    await waitFor('the connection', () => client.flush().then(() => true));
+    const { streams } = await client.jetstreamManager(PATIENT);
     const { state } = await streams.info(stream, { deleted_details: true });
     const deleted = new Set(state.deleted);
     const messages: string[] = [];
