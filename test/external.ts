@@ -35,7 +35,7 @@ const CHECKED_ON_REFERENCE = [
   'permissions',
   'reload',
   'system-services',
-  'tls',
+  'tls.long',
   'tracing',
   'websocket',
 ].map((name) => `conformance/${name}.test`);

@@ -8,7 +8,6 @@ import { Kvm, type KV, type KvOptions } from '@nats-io/kv';
 import { Objm, type ObjectStore, type ObjectStoreOptions } from '@nats-io/obj';
 import { connect as connectModular, type NatsConnection } from '@nats-io/transport-node';
 import { connect as connectSingle, type KvOptions as SingleKvOptions, type StreamConfig } from 'nats';
-import { byTier } from '../harness/seeds.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 
 /** Long, because the machine may be busy. No test waits for this timeout to pass. */
@@ -86,7 +85,6 @@ const MODULAR: Family = {
 
 export const FAMILIES: readonly Family[] = [SINGLE, MODULAR];
 export const NEWER_FAMILY = MODULAR;
-export const FAMILIES_OF_TIER = byTier({ sample: [NEWER_FAMILY], all: FAMILIES });
 
 /**
  * Starts three nodes for the calling test suite, and connects a client of each generation to each node. Returns a

@@ -5,8 +5,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Base64KeyCodec, Kvm, NoopKvCodecs, type KV, type KvEntry, type KvWatchEntry } from '@nats-io/kv';
+import { byTier } from '../harness/seeds.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { clientsOnThreeNodes, FAMILIES_OF_TIER, NEWER_FAMILY, take, takeAll, type Client } from './client-families.ts';
+import { clientsOnThreeNodes, FAMILIES, NEWER_FAMILY, take, takeAll, type Client } from './client-families.ts';
 
 /** Formats an entry as `PUT key=value@revision`, without `=value` if the value is empty. */
 function shown(entry: KvEntry): string {
@@ -48,7 +49,7 @@ async function filled(client: Client, name: string): Promise<KV> {
 describe('the key-value store of the official clients on three nodes', () => {
   const clientOf = clientsOnThreeNodes();
 
-  for (const family of FAMILIES_OF_TIER) {
+  for (const family of byTier({ sample: [NEWER_FAMILY], all: FAMILIES })) {
     describe(family.name, () => {
       const at = (node: number): Client => clientOf(family, node);
       const bucket = (name: string): string => `${family.prefix}-${name}`;

@@ -46,7 +46,7 @@ const ALONE = [
   'sim/recovery.long',
   'storage/denied-access',
   'storage/disk-full.long',
-  'storage/flips',
+  'storage/flips.long',
   'storage/host-chaos',
   'storage/host-traffic.long',
   'storage/record-cache',

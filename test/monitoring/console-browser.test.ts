@@ -297,7 +297,7 @@ async function endJobAndQueue(page: Page, received: readonly string[]): Promise<
 
 test(
   'a user finds why a consumer is stuck, reads the poison message and sends the dead letters back',
-  { skip: needsChromium },
+  { skip: needsChromium || SECOND_TIER.skip },
   () =>
     withPage(async ({ client: connection, page, address }) => {
       const received = await getStuck(connection);

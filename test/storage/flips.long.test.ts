@@ -1,11 +1,10 @@
 /** Flips bits in a sample of the bytes of a small data directory. The program flip-all.ts tries every byte. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { SECOND_TIER, byTier } from '../harness/seeds.ts';
 import { flipBytes, type FlipOutcome } from './flips.ts';
 
 /** Odd, so that the sample contains every part of the records. */
-const EVERY = byTier({ sample: 797, all: 199 });
+const EVERY = 199;
 const EVERY_ENCRYPTED = 4001;
 
 function assertNoticed(outcomes: readonly FlipOutcome[], atLeast: number): void {
@@ -21,7 +20,7 @@ test('a flipped bit anywhere in a stopped node’s data is either detected or do
   assertNoticed(await flipBytes((_file, offset) => offset % EVERY === 0), 20);
 });
 
-test('a flipped bit in encrypted data is either detected or does no harm', SECOND_TIER, async () => {
+test('a flipped bit in encrypted data is either detected or does no harm', async () => {
   const encryption = { passphrase: 'key', previousPassphrase: undefined, cipher: 'aes' } as const;
   assertNoticed(await flipBytes((_file, offset) => offset % EVERY_ENCRYPTED === 7, encryption), 5);
 });

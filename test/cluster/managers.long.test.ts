@@ -7,12 +7,12 @@ import { describe, test } from 'node:test';
 import { StorageType, type Advisory, type StreamInfo } from '@nats-io/jetstream';
 import { headers } from '@nats-io/transport-node';
 import { waitFor } from '../harness/wait-for.ts';
-import { clientsOnThreeNodes, FAMILIES_OF_TIER, NEWER_FAMILY, take, takeAll, type Client } from './client-families.ts';
+import { clientsOnThreeNodes, FAMILIES, NEWER_FAMILY, take, takeAll, type Client } from './client-families.ts';
 
 describe('the managers of the official clients on three nodes', () => {
   const clientOf = clientsOnThreeNodes();
 
-  for (const family of FAMILIES_OF_TIER) {
+  for (const family of FAMILIES) {
     describe(family.name, () => {
       const at = (node: number): Client => clientOf(family, node);
       const named = (name: string): string => `${family.prefix}-${name}`;
