@@ -1,7 +1,7 @@
 /** Owns the expected behaviour of acks: their forms, ack floors, repeated deliveries, and advisories. */
 import assert from 'node:assert/strict';
 import { shortHash } from '../../src/base/short-hash.ts';
-import { comesTo, Ear, EXPLICIT, ofC, shown } from './consumer-steps.ts';
+import { comesTo, Ear, EXPLICIT, Inbox, ofC, shown } from './consumer-steps.ts';
 import { ABSENT, answers, ANYTHING, consumer, messages, scenario, SOME_TIME, stream } from './scenario.ts';
 import { becomes } from './timed-steps.ts';
 import type { RawClient, Reply } from '../rig/raw-client.ts';
@@ -14,7 +14,7 @@ const TWO = messages(['c.a', '1'], ['c.a', '2']);
 const EVENT = '$JS.EVENT.ADVISORY.CONSUMER';
 const events = new Ear('unused');
 const pushed = new Ear('out.x');
-const inbox = new Ear('in.a');
+const inbox = new Inbox('in.a');
 const d = (config: object = {}): Step => consumer('C', 'd', { ...EXPLICIT, ...config });
 
 /** The messages last delivered by consumer d. */

@@ -1,6 +1,6 @@
 /** Owns the expected answers to pull requests and acks that no client library sends. */
 import assert from 'node:assert/strict';
-import { comesTo, Ear, EXPLICIT, pullsInto, shown } from './consumer-steps.ts';
+import { comesTo, EXPLICIT, Inbox, pullsInto, shown } from './consumer-steps.ts';
 import { answers, consumer, messages, scenario, stream } from './scenario.ts';
 import type { RawClient } from '../rig/raw-client.ts';
 import type { Scenario, Step } from './scenario.ts';
@@ -36,7 +36,7 @@ const wrongNumber = (text: string, field: string, type: string): Step =>
     `json: cannot unmarshal number ${text} into Go struct field .${field} of type ${type}`,
   );
 
-const waiting = new Ear('in.waiting');
+const waiting = new Inbox('in.waiting');
 const taken: string[] = [];
 const takes: Step = async (client) => {
   const [reply] = await client.request(NEXT, '1');

@@ -2,7 +2,7 @@
  * Owns the expected answers to pull requests with `no_wait` if there are messages, but the priority policy or a limit
  * withholds them.
  */
-import { Ear, EXPLICIT, pullsInto, takesFrom } from './consumer-steps.ts';
+import { Ear, EXPLICIT, Inbox, pullsInto, takesFrom } from './consumer-steps.ts';
 import { answers, consumer, messages, scenario, stream } from './scenario.ts';
 import type { Scenario, Step } from './scenario.ts';
 
@@ -12,8 +12,8 @@ const PATIENT_NS = 20e9;
 const group = (policy: string, more: object = {}): Step =>
   consumer('C', 'd', { ...EXPLICIT, priority_policy: policy, priority_groups: ['g'], ...more });
 
-const ear = new Ear('in.impatient');
-const other = new Ear('in.other');
+const ear = new Inbox('in.impatient');
+const other = new Inbox('in.other');
 const events = new Ear('unused');
 
 export const CONSUMER_ONE_SHOT_SCENARIOS: readonly Scenario[] = [

@@ -1,6 +1,6 @@
 /** Owns the expected behaviour of priority groups: overflow, pinned clients and priorities. */
 import assert from 'node:assert/strict';
-import { comesTo, Ear, EXPLICIT, ofC, pullsInto, shown } from './consumer-steps.ts';
+import { comesTo, type Ear, EXPLICIT, Inbox, ofC, pullsInto, shown } from './consumer-steps.ts';
 import { ABSENT, answers, consumer, fails, messages, scenario, SOME_TIME, stream, ZERO_TIME } from './scenario.ts';
 import type { Scenario, Step } from './scenario.ts';
 
@@ -19,11 +19,11 @@ function refused(name: string, request: object | string, expected: string): Step
   };
 }
 
-const a = new Ear('in.a');
-const b = new Ear('in.b');
-const c = new Ear('in.c');
-const d = new Ear('in.d');
-const e = new Ear('in.e');
+const a = new Inbox('in.a');
+const b = new Inbox('in.b');
+const c = new Inbox('in.c');
+const d = new Inbox('in.d');
+const e = new Inbox('in.e');
 const open = [a, b, c, d, e].map((ear) => ear.opens());
 
 /** Returns the id of the pin in the last message. */

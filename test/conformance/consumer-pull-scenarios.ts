@@ -1,6 +1,6 @@
 /** Owns the expected behaviour of pull requests: their members, the order in which they are served, and their end. */
 import assert from 'node:assert/strict';
-import { comesTo, Ear, EXPLICIT, pullsInto, shown } from './consumer-steps.ts';
+import { comesTo, type Ear, EXPLICIT, Inbox, pullsInto, shown } from './consumer-steps.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { answers, consumer, ledHere, messages, scenario, stream } from './scenario.ts';
 import type { Scenario, Step } from './scenario.ts';
@@ -9,9 +9,9 @@ const C = stream('C', { subjects: ['c.>'] });
 const D = consumer('C', 'd', EXPLICIT);
 const THREE = messages(['c.a', '1'], ['c.b', '2'], ['c.a', '3']);
 const SECOND = 1e9;
-const a = new Ear('in.a');
-const b = new Ear('in.b');
-const c = new Ear('in.c');
+const a = new Inbox('in.a');
+const b = new Inbox('in.b');
+const c = new Inbox('in.c');
 
 /** Sends each pull request to consumer d, and expects its answer. */
 const gets =

@@ -25,7 +25,7 @@ export function shown({ headers, payload }: Reply): string {
 
 /** A subscriber with the messages that no step has expected yet. */
 export class Ear {
-  readonly subject: string;
+  subject: string;
   readonly #queue: string | undefined;
   #subscription: Subscription | undefined;
   /** All messages since the subscription began. */
@@ -145,6 +145,22 @@ export class Ear {
     const replies = received.splice(0, count);
     this.#taken.push(...replies);
     return replies;
+  }
+}
+
+/**
+ * An ear for the answers to pull requests, with a new subject in each scenario. In a cluster, the requests that a scenario
+ * leaves open may learn of its stream's deletion only when the next scenario has begun.
+ */
+export class Inbox extends Ear {
+  readonly #name = this.subject;
+  #openings = 0;
+
+  override opens(): Step {
+    return (client) => {
+      this.subject = `${this.#name}.${++this.#openings}`;
+      return super.opens()(client);
+    };
   }
 }
 
