@@ -13,7 +13,7 @@ const STEADY_MS = 2000;
 
 export type Size = Readonly<Record<'messages' | 'faults' | 'seed', number>>;
 
-/** The faults are spread over the messages. They end early if the stream no longer works. */
+/** The faults are spread over the messages. They end early if the cluster has not recovered from one. */
 export function disasterRounds(disaster: Disaster, { messages, faults, seed }: Size) {
   return async ({ cluster, load }: { cluster: LocalCluster; load: Flood }, { say }: Rig): Promise<Findings> => {
     const { acks, publishes } = load.stream.ledger;
@@ -30,7 +30,7 @@ export function disasterRounds(disaster: Disaster, { messages, faults, seed }: S
     const problems: string[] = [];
     let [round, damagedFiles] = [0, 0];
     const damaged = (files: number): void => void (damagedFiles += files);
-    for (;;) {
+    while (problems.length === 0) {
       if (!(await reaches((messages * (round + 1)) / (faults + 1)))) {
         problems.push(`no service for ${RECOVERY_MS / 1000} s after fault ${round}`);
         break;
@@ -44,7 +44,9 @@ export function disasterRounds(disaster: Disaster, { messages, faults, seed }: S
       for (const { name } of cluster.nodes.filter((_, at) => !areHealthy[at])) {
         problems.push(`${name} is not healthy after fault ${round}`);
       }
-      if (!(await load.isOnAllNodes())) problems.push(`the stream lacks a replica after fault ${round}`);
+      if (problems.length === 0 && !(await load.isOnAllNodes())) {
+        problems.push(`the stream lacks a replica after fault ${round}`);
+      }
     }
     return {
       figures: { faults: round, ...(damagedFiles > 0 && { 'damaged files': damagedFiles }) },

@@ -57,7 +57,6 @@ export class Flood {
     const connections = await connectToEach(cluster, rig);
     const client = new SteadyClient({ retryMs: TIMEOUT_MS / 3, patienceMs: Infinity });
     rig.atEnd(() => client.stop());
-    const burst = Math.ceil((rate * TICK_MS) / 1000 / connections.size);
     const stream = await StreamLoad.open(client, {
       stream: STREAM,
       config: { num_replicas: connections.size, allow_direct: true },
@@ -65,8 +64,6 @@ export class Flood {
       workers: [],
       publishes: 'overlapping',
       pauseMs: TICK_MS,
-      burst,
-      maxOpen: burst * OPEN_BURSTS,
       payloadBytes: 100,
       timeoutMs: TIMEOUT_MS,
     });
@@ -75,7 +72,8 @@ export class Flood {
     if (scenario === 'order') await flood.#readInOrder();
     if (scenario === 'duplicates') flood.#repeatMessages();
     if (scenario === 'cas') flood.counters = await Counters.start(client, [...connections.values()]);
-    stream.startPublishing();
+    const burst = Math.ceil((rate * TICK_MS) / 1000 / connections.size);
+    stream.startFlooding({ burst, maxOpen: burst * OPEN_BURSTS, timeoutMs: TIMEOUT_MS });
     return flood;
   }
 
@@ -84,11 +82,18 @@ export class Flood {
     return waitFor('a leader', async () => (await this.#placement())?.leader);
   }
 
-  /** Resolves with true when every node has a replica that follows the leader, or with false after a while. */
+  /**
+   * Resolves with true when every node has a replica that has caught up, or with false after a while. On a busy machine
+   * they need not all be current at the same moment.
+   */
   isOnAllNodes(): Promise<boolean> {
+    const caughtUp = new Set<string>();
     const follow = async (): Promise<boolean> => {
-      const { replicas = [] } = (await this.#placement()) ?? {};
-      return replicas.filter(({ current, offline }) => current && !offline).length === this.#connections.size - 1;
+      const { leader, replicas = [] } = (await this.#placement()) ?? {};
+      if (leader === undefined) return false;
+      caughtUp.add(leader);
+      for (const { name, current, offline } of replicas) if (current && !offline) caughtUp.add(name);
+      return replicas.length === this.#connections.size - 1 && replicas.every(({ name }) => caughtUp.has(name));
     };
     return waitFor('all replicas', follow, CATCH_UP_MS).catch(() => false);
   }

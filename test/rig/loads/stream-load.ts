@@ -9,6 +9,7 @@ import { waitFor } from '../../harness/wait-for.ts';
 import { type Copy, Ledger, type Pulse } from '../ledger.ts';
 import { RawClient, type Reply } from '../raw-client.ts';
 import type { SteadyClient } from '../steady-client.ts';
+import { BurstPublisher } from './burst-publisher.ts';
 
 export const CONSUMER = 'worker';
 /** Longer than any run, so that a repeated publish must never be stored twice. */
@@ -31,9 +32,6 @@ export interface StreamPlan {
    */
   readonly publishes: 'awaited' | 'overlapping' | 'once';
   readonly pauseMs: number;
-  /** Messages that a publisher sends between two pauses, 1 by default, as long as fewer than `maxOpen` lack an answer. */
-  readonly burst?: number;
-  readonly maxOpen?: number;
   readonly payloadBytes?: number;
   /** Whether workers wait for the confirmation of each ack. */
   readonly confirmsAcks?: boolean;
@@ -106,15 +104,31 @@ export class StreamLoad {
   }
 
   startPublishing(): void {
-    const { publishers, publishes, pauseMs, burst = 1, maxOpen = Infinity } = this.#plan;
+    const { publishers, publishes, pauseMs } = this.#plan;
     for (const [publisher, connection] of publishers.entries()) {
       const js = this.#jetstream(connection);
-      let open = 0;
       this.#client.repeat(pauseMs, () => {
-        if (publishes === 'awaited') return this.#publish(js, publisher);
-        for (let sent = 0; sent < burst && open < maxOpen; sent++, open++) {
-          this.#client.inBackground(this.#publish(js, publisher).finally(() => open--));
-        }
+        const published = this.#publish(js, publisher);
+        return publishes === 'awaited' ? published : this.#client.inBackground(published);
+      });
+    }
+  }
+
+  /** For high rates: each publisher sends `burst` messages between two pauses, while fewer than `maxOpen` are open. */
+  startFlooding({ burst, maxOpen, timeoutMs }: Record<'burst' | 'maxOpen' | 'timeoutMs', number>): void {
+    for (const [number, connection] of this.#plan.publishers.entries()) {
+      const publisher = new BurstPublisher(connection, {
+        subject: this.stream,
+        timeoutMs,
+        payloadOf: (id) => this.#payloadOf(id),
+        onAck: (id, seq) => {
+          // The final read may have begun.
+          if (!this.#client.isStopped) this.ledger.acknowledged(id, performance.now(), seq, number);
+        },
+      });
+      this.#client.repeat(this.#plan.pauseMs, () => {
+        publisher.repeatOverdue();
+        for (let sent = 0; sent < burst && publisher.open < maxOpen; sent++) publisher.publish(nextId++);
         return undefined;
       });
     }
