@@ -6,7 +6,6 @@ import { disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
 import { Drills } from './drills.ts';
 import { Storm } from './faults.ts';
 import type { History } from './history.ts';
-import { withPoison } from './machine/poison.ts';
 import { FAULTS, type Plan, PLAN_KINDS, type PlanKind, planOf, WORKLOADS } from './plan.ts';
 import { isDiskFailure } from './server-node.ts';
 import { Stage } from './stage.ts';
@@ -43,10 +42,7 @@ export async function simulate(kind: Kind, seed: number, { changes, prepare }: R
     if (plan.clocksBehindMs > 0) node.setClock(-plan.clocksBehindMs);
   }
   prepare?.(world, plan);
-  const leaked = (where: string): void => {
-    world.history.violation(`the former bytes of a buffer have reached ${where}`);
-  };
-  await withPoison(leaked, () => world.run(() => play(new Stage(world), plan)));
+  await world.run(() => play(new Stage(world), plan));
   return world.history;
 }
 

@@ -10,6 +10,7 @@ import { Random } from './random.ts';
 import { VirtualTime } from './virtual-time.ts';
 import { History } from './history.ts';
 import { Network } from './machine/network.ts';
+import { withPoison } from './machine/poison.ts';
 import { Process } from './machine/process.ts';
 import { ServerNode, STORE_DIRECTORY } from './server-node.ts';
 
@@ -112,6 +113,13 @@ export class World {
   async run(script: () => Promise<void>, limitMs = MAX_RUN_MS): Promise<void> {
     // Virtual time doesn't wait for the module loader.
     await Promise.all([loadClusteredCode(), loadMqtt(), loadLeafNodes(), loadWebSockets()]);
+    const leaked = (where: string): void => {
+      this.history.violation(`the former bytes of a buffer have reached ${where}`);
+    };
+    await withPoison(leaked, () => this.#play(script, limitMs));
+  }
+
+  async #play(script: () => Promise<void>, limitMs: number): Promise<void> {
     const { history } = this;
     const failed = (error: unknown): void => {
       if (error instanceof Overdue) history.violation(error.message);
