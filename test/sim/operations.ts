@@ -3,9 +3,10 @@
  * changes of membership. The operator follows docs/operations.md, and takes a copy of the data away only from a healthy
  * cluster. So do the other faults here, which damage a disk or empty a node's memory.
  */
-import { api, settledMembers, streamInfo } from './clients/jetstream.ts';
+import { api, settledMembers, streamInfo, type StreamInfo } from './clients/jetstream.ts';
 import { type Fault, outage, SUDDEN_ENDS } from './faults.ts';
 import { DAMAGES, flushIndex } from './machine/damage.ts';
+import type { ServerNode } from './server-node.ts';
 import type { Stage } from './stage.ts';
 
 /** Time for one step. It includes waiting for the end of the other faults. */
@@ -34,6 +35,20 @@ async function canSpareNode(stage: Stage): Promise<boolean> {
   await healthy(stage);
   for (const stream of stage.streams) if ((await settled(stage, stream)).length < 3) return false;
   return true;
+}
+
+/**
+ * Waits until a removed node that still runs has handed over the streams that have no other replica. If its disk goes
+ * sooner, they wait for a rescue, as a scenario of rescue.long.test.ts shows.
+ */
+function onlyCopiesHaveLeft({ world, operator }: Stage, node: ServerNode): Promise<boolean> {
+  const isOnlyThere = ({ config, cluster }: StreamInfo): boolean =>
+    config.num_replicas === 1 && cluster?.leader === node.name;
+  return world.within(STEP_MS, `the only copies have left ${node.name}`, async () => {
+    if (!node.isRunning) return true;
+    const listed = await api<{ streams: StreamInfo[] }>(operator.admin, 'STREAM.LIST');
+    return listed?.streams.some(isOnlyThere) === false;
+  });
 }
 
 async function scale(stage: Stage, stream: string, replicas: number): Promise<void> {
@@ -172,8 +187,10 @@ export const OPERATIONS = {
         stage.history.note('OPERATOR', `removes ${node.name}`);
         await api(operator.system, 'SERVER.REMOVE', { peer: node.name });
         await storm.lasts();
+        const losesDisk = random.chance(0.5);
+        if (losesDisk) await onlyCopiesHaveLeft(stage, node);
         if (node.isRunning) node.kill();
-        if (random.chance(0.5)) node.replaceDisk();
+        if (losesDisk) node.replaceDisk();
         node.start();
       });
       await healthy(stage);

@@ -4,7 +4,7 @@ import { seedsFrom, testReplay, testRuns } from './runs.ts';
 testRuns({
   clients: [1, 3, 4, 6, 7, 100_455],
   devices: [2],
-  workers: [2],
+  workers: [2, 110_024],
   blackouts: seedsFrom(2, 24),
   survivors: [1, 2, 3, 4, 100_148],
   deadLetters: [2],

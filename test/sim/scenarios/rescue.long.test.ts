@@ -580,3 +580,26 @@ day(
     }
   },
 );
+
+day('a stream whose only disk is emptied while it moves waits for one command', { nodes: 5 }, async (day) => {
+  const { stage } = day;
+  const [holder] = (await day.create('S', 20, { num_replicas: 1 })) as [ServerNode];
+  for (const node of day.nodes) {
+    node.onLog = (event, { stream, role }) => {
+      if (event === 'group.leader' && stream === 'S' && role === 'learner') day.cutPower([holder]);
+    };
+  }
+  await stage.eventually('the move begins', async () => {
+    await api(stage.operator.system, 'SERVER.REMOVE', { peer: holder.name });
+    return !holder.isRunning;
+  });
+  for (const node of day.nodes) node.onLog = undefined;
+  day.empty([holder]);
+  day.start([holder]);
+  await stage.world.sleep(LONG_MS);
+  await day.healthSays(holder, COMMAND);
+  await day.rescue(holder);
+  await day.healthy();
+  await day.fill('S', 1);
+  assert.equal((await day.members('S')).length, 1);
+});
