@@ -4,7 +4,8 @@ import { trieOf } from '../../src/base/matching/subject-trie.ts';
 import fc from '../harness/properties.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { AckPending } from '../../src/consumer/acks/ack-pending.ts';
-import { AckReplyWriter, parseAckTokens, writeDigits } from '../../src/consumer/acks/ack-subject.ts';
+import { decimalBytes, writeDecimal } from '../../src/base/bytes/byte-writing.ts';
+import { AckReplyWriter, parseAckTokens } from '../../src/consumer/acks/ack-subject.ts';
 import { CompactReader, CompactWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { FilterIndex } from '../../src/consumer/filter-index.ts';
 import { parseDurationNs } from '../../src/base/time/go-duration.ts';
@@ -13,12 +14,14 @@ import { SubjectMatcher, subjectsCollide } from '../../src/base/subjects.ts';
 
 const seq = fc.oneof(fc.nat(), fc.nat({ max: 999_999_999_999_999 }));
 
-test('writeDigits writes the same digits as String()', () => {
+test('writeDecimal writes the same digits as String(), and decimalBytes counts them', () => {
+  const nearPowerOfTen = fc.tuple(fc.nat(15), fc.nat(1)).map(([power, less]) => 10 ** power - less);
   fc.assert(
-    fc.property(fc.maxSafeNat(), (value) => {
+    fc.property(fc.oneof(fc.maxSafeNat(), nearPowerOfTen), (value) => {
       const buffer = Buffer.alloc(20);
-      const end = writeDigits(buffer, 1, value);
+      const end = writeDecimal(buffer, 1, value);
       assert.equal(buffer.toString('latin1', 1, end), String(value));
+      assert.equal(decimalBytes(value), end - 1);
     }),
   );
 });

@@ -2,6 +2,8 @@
 
 const ZERO = 0x30;
 const MAX_INT32 = 0x7fffffff;
+/** Larger numbers are written in two parts, each of which is a 32-bit integer. */
+const BILLION = 1e9;
 
 /** Up to this length a loop over eight bytes at a time is faster than a call into native code. */
 const LOOP_BYTES = 64;
@@ -86,13 +88,17 @@ function copyWords(target: DataView, at: number, source: DataView, start: number
 
 /** Writes `value` in decimal. Returns where it ends. */
 export function writeDecimal(target: Buffer, at: number, value: number): number {
-  return writePaddedDecimal(target, at, value, decimalBytes(value));
+  if (value < BILLION) return writePaddedDecimal(target, at, value, decimalBytes(value));
+  const high = Math.floor(value / BILLION);
+  return writePaddedDecimal(target, writeDecimal(target, at, high), value - high * BILLION, 9);
 }
 
 /** The bytes that `writeDecimal` needs for `value`. */
 export function decimalBytes(value: number): number {
   let digits = 1;
-  for (let bound = 10; value >= bound; bound *= 10) digits++;
+  let bound = 10;
+  for (; value >= bound * 1000; bound *= 10_000) digits += 4;
+  for (; value >= bound; bound *= 10) digits++;
   return digits;
 }
 

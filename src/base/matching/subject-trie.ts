@@ -220,7 +220,7 @@ export class SubjectTrie<T> {
 /** A change of a subscription asks for its filter several times in a row, and splitting is the dearest part of that. */
 function tokensOf(filter: string): readonly string[] {
   if (filter === lastSplit.filter) return lastSplit.tokens;
-  // `split` takes twice as long, because it leaves the compiled code.
+  // `split` would leave the compiled code, for a call into V8's runtime.
   const tokens: string[] = [];
   let start = 0;
   for (let dot; (dot = filter.indexOf('.', start)) >= 0; start = dot + 1) tokens.push(filter.slice(start, dot));

@@ -2,13 +2,13 @@
  * Writes and parses the reply subject of delivered messages, `$JS.ACK.….<consumer>.<dc>.<sseq>.<dseq>.<ts>.<pending>`:
  * delivery count, stream and consumer sequence, time, and number of messages still to come.
  */
+import { decimalBytes, writeDecimal } from '../../base/bytes/byte-writing.ts';
 
 /** Numbers in a reply subject, in this order: attempts, stream sequence, consumer sequence, time, pending messages. */
 const NUMBERS = 5;
 const NUMBERS_MAX_BYTES = NUMBERS * 20;
 /** The dots between the numbers, and the three zeros that make nanoseconds of the time. */
 const FIXED_BYTES = NUMBERS - 1 + 3;
-const BILLION = 1e9;
 const ZERO = 0x30;
 const NINE = 0x39;
 const DOT = 0x2e;
@@ -59,8 +59,8 @@ export class AckReplyWriter {
 
   /** Returns the length that `write` would return. */
   measure(attempts: number, seq: number, consumerSeq: number, timestampUs: number, pending: number): number {
-    const sequences = digitsOf(attempts) + digitsOf(seq) + digitsOf(consumerSeq);
-    return this.#prefixBytes + sequences + digitsOf(timestampUs) + digitsOf(pending) + FIXED_BYTES;
+    const sequences = decimalBytes(attempts) + decimalBytes(seq) + decimalBytes(consumerSeq);
+    return this.#prefixBytes + sequences + decimalBytes(timestampUs) + decimalBytes(pending) + FIXED_BYTES;
   }
 
   /** Writes one number and returns where it ends. If its position moved, all digits are written again. */
@@ -78,7 +78,7 @@ export class AckReplyWriter {
     }
     this.#values[number] = value;
     this.#starts[number] = start;
-    return (this.#ends[number] = writeDigits(this.buffer, start, value));
+    return (this.#ends[number] = writeDecimal(this.buffer, start, value));
   }
 
   /** The first `bytes` bytes of `buffer` as a latin1 string. */
@@ -163,38 +163,4 @@ function countTokens(subject: Buffer, start: number, end: number): number {
     tokenStart = at + 1;
   }
   return tokenStart < end ? tokens : 0;
-}
-
-/** Writes a non-negative safe integer in decimal at `offset` and returns the offset after its last digit. */
-export function writeDigits(target: Buffer, offset: number, value: number): number {
-  if (value < BILLION) return writeSmall(target, offset, value, digitCount(value));
-  const high = Math.floor(value / BILLION);
-  const end = writeSmall(target, offset, high, digitCount(high));
-  return writeSmall(target, end, value - high * BILLION, 9);
-}
-
-function writeSmall(target: Buffer, offset: number, value: number, digits: number): number {
-  let rest = value | 0;
-  for (let at = offset + digits - 1; at >= offset; at--) {
-    const next = (rest / 10) | 0;
-    target[at] = ZERO + rest - next * 10;
-    rest = next;
-  }
-  return offset + digits;
-}
-
-function digitsOf(value: number): number {
-  return value < BILLION ? digitCount(value) : digitCount(value / BILLION) + 9;
-}
-
-function digitCount(value: number): number {
-  if (value < 10) return 1;
-  if (value < 100) return 2;
-  if (value < 1000) return 3;
-  if (value < 10_000) return 4;
-  if (value < 100_000) return 5;
-  if (value < 1_000_000) return 6;
-  if (value < 10_000_000) return 7;
-  if (value < 100_000_000) return 8;
-  return 9;
 }
