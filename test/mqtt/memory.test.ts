@@ -208,3 +208,20 @@ scenario('under pressure, a device gets in only with a small will, few aliases a
   await resumed.publish('a/7', 'again');
   assert.deepEqual(await resumed.messages(), ['a/7=again q0']);
 });
+
+scenario('the wills of many devices that vanish together are stored a megabyte at a time', ONE, async (stage) => {
+  const watcher = await connect(stage, 'watcher');
+  await watcher.subscribe({ will: 1 });
+  const will = { topic: 'will', payload: LARGE.subarray(0, 60 * KIB), qos: 1, retain: false } as const;
+  const devices: Probe[] = [];
+  while (devices.length < 60) devices.push(await connect(stage, `device${devices.length}`, { will }));
+  setSyncMs(stage, 5 * QUIET_MS);
+  for (const { wire } of devices) wire.close();
+  await stage.world.sleep(QUIET_MS);
+  const bytes = held(stage, 'publishes');
+  // A will is stored in several places, each of which is charged.
+  assert.ok(bytes > 0 && bytes < 6000 * KIB, `${bytes} bytes wait for the disk`);
+  setSyncMs(stage, 1);
+  await stage.world.sleep(NOTICE_MS);
+  assert.equal((await watcher.drain()).length, devices.length);
+});
