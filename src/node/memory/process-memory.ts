@@ -12,6 +12,13 @@ const UNCOUNTED_BYTES = 64 * MIB;
 const UNCOUNTED_SHARE = 0.25;
 /** If no option sets the limit of the old generation, V8 gives it at least this share of the whole heap's limit. */
 const OLD_SHARE = 0.95;
+/**
+ * Node.js 24 keeps the pages that its heap no longer needs, where buffers can't use them. Only its most thorough
+ * collection returns them, which takes twice as long as a usual one. So that runs for this much, and for a small heap.
+ */
+const POOL_RELEASE = { minPooledBytes: 12 * MIB, maxHeapBytes: 64 * MIB };
+
+type Collector = (options?: { readonly type: 'minor' | 'major'; readonly flavor?: 'last-resort' }) => void;
 
 export interface MemoryReading extends MemoryAmounts {
   /** The process as the kernel counts it, which may be more than `process`. Undefined: not known. */
@@ -26,16 +33,19 @@ export interface MemoryMeter {
   collect(): Promise<unknown>;
   /** Like `collect`, but also moves objects together, so that some half empty pages of the heap are returned. */
   compact(): Promise<unknown>;
-  /** Stops the process for a full collection, and frees the buffers that it finds unused. */
+  /** Stops the process for a full collection, and frees the buffers and pages that it finds unused. */
   collectNow?(): void;
 }
 
 export class ProcessMemory implements MemoryMeter {
   readonly limits = { process: memoryLimitBytes(), heap: heapLimitBytes() };
-  #gc: ((options?: { readonly type: 'minor' }) => void) | undefined;
+  #gc: Collector | undefined;
+  /** The largest size of the heap since V8 last had to return its unused pages. */
+  #largestHeapBytes = 0;
 
   read(slabBytes: number): MemoryReading {
     const { heapUsed, heapTotal, arrayBuffers, rss } = memoryUsage();
+    this.#largestHeapBytes = Math.max(this.#largestHeapBytes, heapTotal);
     // V8 doesn't count the slabs of memory streams as array buffers.
     const buffers = arrayBuffers + slabBytes;
     // Memory that was freed may stay resident in the allocator, which uses it again. Counting all of that could keep a node
@@ -68,11 +78,20 @@ export class ProcessMemory implements MemoryMeter {
       setFlagsFromString('--expose-gc');
       // V8 would end a process whose heap is four fifths full after four such collections in quick succession.
       setFlagsFromString('--no-detect-ineffective-gcs-near-heap-limit');
-      this.#gc = runInNewContext('gc') as () => void;
+      this.#gc = runInNewContext('gc') as Collector;
     }
     this.#gc();
+    this.#releasePool(this.#gc);
     // Another thread frees the buffers. The next collection, even a small one, waits until it has finished.
     this.#gc({ type: 'minor' });
+  }
+
+  #releasePool(gc: Collector): void {
+    const { heapUsed, heapTotal } = memoryUsage();
+    if (this.#largestHeapBytes - heapTotal < POOL_RELEASE.minPooledBytes || heapUsed > POOL_RELEASE.maxHeapBytes)
+      return;
+    gc({ type: 'major', flavor: 'last-resort' });
+    this.#largestHeapBytes = 0;
   }
 }
 
