@@ -27,11 +27,13 @@ export function disasterRounds(disaster: Disaster, { messages, faults, seed }: S
       while (acks.size < count);
       return true;
     };
+    const dueAfter = (round: number): number => (messages * (round + 1)) / (faults + 1);
     const problems: string[] = [];
     let [round, damagedFiles] = [0, 0];
     const damaged = (files: number): void => void (damagedFiles += files);
     while (problems.length === 0) {
-      if (!(await reaches((messages * (round + 1)) / (faults + 1)))) {
+      load.quota = Infinity;
+      if (!(await reaches(dueAfter(round)))) {
         problems.push(`no service for ${RECOVERY_MS / 1000} s after fault ${round}`);
         break;
       }
@@ -40,6 +42,8 @@ export function disasterRounds(disaster: Disaster, { messages, faults, seed }: S
       const leader = cluster.nodes.find((node) => serverNameOf(node) === leaderName)!;
       say(`fault ${++round}, after ${acks.size} messages, while ${leader.name} leads`);
       await disaster.strike({ cluster, leader, random, round, progress, damaged });
+      // A slow recovery would otherwise multiply the messages, and with them the time of the run.
+      load.quota = dueAfter(round);
       const areHealthy = await Promise.all(cluster.nodes.map((node) => becomesHealthy(node, say)));
       for (const { name } of cluster.nodes.filter((_, at) => !areHealthy[at])) {
         problems.push(`${name} is not healthy after fault ${round}`);

@@ -37,6 +37,8 @@ export class Flood {
   /** Acknowledged messages that were published again, with the sequence in the second answer. */
   readonly repetitions: { readonly id: number; readonly seq: number }[] = [];
   counters: Counters | undefined;
+  /** While this many messages have been acknowledged, the publishers send only a trickle. */
+  quota = Infinity;
   readonly #cluster: LocalCluster;
   readonly #client: SteadyClient;
   readonly #connections: ReadonlyMap<string, NatsConnection>;
@@ -73,7 +75,8 @@ export class Flood {
     if (scenario === 'duplicates') flood.#repeatMessages();
     if (scenario === 'cas') flood.counters = await Counters.start(client, [...connections.values()]);
     const burst = Math.ceil((rate * TICK_MS) / 1000 / connections.size);
-    stream.startFlooding({ burst, maxOpen: burst * OPEN_BURSTS, timeoutMs: TIMEOUT_MS });
+    const burstNow = (): number => (stream.ledger.acks.size < flood.quota ? burst : 1);
+    stream.startFlooding(burstNow, { maxOpen: burst * OPEN_BURSTS, timeoutMs: TIMEOUT_MS });
     return flood;
   }
 

@@ -114,8 +114,8 @@ export class StreamLoad {
     }
   }
 
-  /** For high rates: each publisher sends `burst` messages between two pauses, while fewer than `maxOpen` are open. */
-  startFlooding({ burst, maxOpen, timeoutMs }: Record<'burst' | 'maxOpen' | 'timeoutMs', number>): void {
+  /** For high rates: each publisher sends `burst()` messages between two pauses, while fewer than `maxOpen` are open. */
+  startFlooding(burst: () => number, { maxOpen, timeoutMs }: Record<'maxOpen' | 'timeoutMs', number>): void {
     for (const [number, connection] of this.#plan.publishers.entries()) {
       const publisher = new BurstPublisher(connection, {
         subject: this.stream,
@@ -128,7 +128,7 @@ export class StreamLoad {
       });
       this.#client.repeat(this.#plan.pauseMs, () => {
         publisher.repeatOverdue();
-        for (let sent = 0; sent < burst && publisher.open < maxOpen; sent++) publisher.publish(nextId++);
+        for (let left = burst(); left > 0 && publisher.open < maxOpen; left--) publisher.publish(nextId++);
         return undefined;
       });
     }
