@@ -129,12 +129,13 @@ export class ServerProcess {
   }
 
   /** Resolves once `/healthz` answers with status 200. */
-  async ready(): Promise<void> {
+  async ready(patienceMs?: number): Promise<void> {
     const hasEnded = (): boolean => this.#process?.state === 'down';
     try {
       await waitFor(
         `${this.name} being healthy`,
         async () => hasEnded() || (await askMonitor(this.monitorPort, '/healthz')) !== undefined,
+        patienceMs,
       );
       if (hasEnded()) throw new Error(`ended with ${await this.#process!.ended()}`);
     } catch (error) {

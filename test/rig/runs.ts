@@ -37,7 +37,7 @@ const MIB = 2 ** 20;
 const OUTAGE_NAMES = Object.keys(OUTAGES) as OutageName[];
 const DISASTER_NAMES = Object.keys(DISASTERS) as DisasterName[];
 /** The durability run publishes so fast that it would have all its messages with this time for each fault. */
-const SECONDS_PER_FAULT = 6;
+const SECONDS_PER_FAULT = 4;
 const SERVER_OPTIONS = {
   server: text('any executable that reads the configuration of nats-server (this build)'),
   jetstream: text('more lines for the jetstream block, such as "sync_interval: always"'),

@@ -8,6 +8,8 @@ import { type Disaster, serverNameOf } from './disasters.ts';
 import { becomesHealthy } from './outages.ts';
 
 const RECOVERY_MS = 70_000;
+/** An empty node must copy up to a million messages, on cores that it shares with the others. */
+const HEALTH_MS = 180_000;
 /** The stream has made progress when an acknowledgement came later than this after the wait began. */
 const STEADY_MS = 2000;
 
@@ -18,22 +20,25 @@ export function disasterRounds(disaster: Disaster, { messages, faults, seed }: S
   return async ({ cluster, load }: { cluster: LocalCluster; load: Flood }, { say }: Rig): Promise<Findings> => {
     const { acks, publishes } = load.stream.ledger;
     const random = new Random(seed);
+    const share = messages / (faults + 1);
+    // The flood goes on for half a share afterwards. Without that limit, slow recoveries would multiply the messages.
     const progress = (limitMs = RECOVERY_MS): Promise<boolean> => {
       const steadyMs = performance.now() + STEADY_MS;
-      return waitFor('publishes', () => (publishes.lastMs ?? 0) > steadyMs, limitMs).catch(() => false);
+      load.quota = Infinity;
+      return waitFor('publishes', () => (publishes.lastMs ?? 0) > steadyMs, limitMs)
+        .catch(() => false)
+        .finally(() => (load.quota = acks.size + share / 2));
     };
     const reaches = async (count: number): Promise<boolean> => {
       do if (!(await progress())) return false;
       while (acks.size < count);
       return true;
     };
-    const dueAfter = (round: number): number => (messages * (round + 1)) / (faults + 1);
     const problems: string[] = [];
     let [round, damagedFiles] = [0, 0];
     const damaged = (files: number): void => void (damagedFiles += files);
     while (problems.length === 0) {
-      load.quota = Infinity;
-      if (!(await reaches(dueAfter(round)))) {
+      if (!(await reaches(share * (round + 1)))) {
         problems.push(`no service for ${RECOVERY_MS / 1000} s after fault ${round}`);
         break;
       }
@@ -42,13 +47,11 @@ export function disasterRounds(disaster: Disaster, { messages, faults, seed }: S
       const leader = cluster.nodes.find((node) => serverNameOf(node) === leaderName)!;
       say(`fault ${++round}, after ${acks.size} messages, while ${leader.name} leads`);
       await disaster.strike({ cluster, leader, random, round, progress, damaged });
-      // A slow recovery would otherwise multiply the messages, and with them the time of the run.
-      load.quota = dueAfter(round);
-      const areHealthy = await Promise.all(cluster.nodes.map((node) => becomesHealthy(node, say)));
+      const areHealthy = await Promise.all(cluster.nodes.map((node) => becomesHealthy(node, say, HEALTH_MS)));
       for (const { name } of cluster.nodes.filter((_, at) => !areHealthy[at])) {
         problems.push(`${name} is not healthy after fault ${round}`);
       }
-      if (problems.length === 0 && !(await load.isOnAllNodes())) {
+      if (areHealthy.every(Boolean) && !(await load.isOnAllNodes())) {
         problems.push(`the stream lacks a replica after fault ${round}`);
       }
     }

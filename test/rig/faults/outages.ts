@@ -86,9 +86,9 @@ export async function crash(node: ServerProcess): Promise<void> {
   await node.ready();
 }
 
-export async function becomesHealthy(node: ServerProcess, say: Rig['say']): Promise<boolean> {
+export async function becomesHealthy(node: ServerProcess, say: Rig['say'], patienceMs?: number): Promise<boolean> {
   for (let start = 1; start <= STARTS; start++) {
-    const [{ status }] = await Promise.allSettled([node.ready()]);
+    const [{ status }] = await Promise.allSettled([node.ready(patienceMs)]);
     if (status === 'fulfilled') return true;
     if (node.isRunning) break;
     say(`${node.name} ended by itself, and is started again`);

@@ -14,7 +14,7 @@ import { Counters } from './counters.ts';
 import { StreamLoad } from './stream-load.ts';
 
 const STREAM = 'FLOOD';
-const TICK_MS = 50;
+const TICK_MS = 100;
 /** This process also carries the relays between the nodes, so its retries during an outage must stay few. */
 const OPEN_BURSTS = 5;
 const TIMEOUT_MS = 3000;
@@ -37,7 +37,7 @@ export class Flood {
   /** Acknowledged messages that were published again, with the sequence in the second answer. */
   readonly repetitions: { readonly id: number; readonly seq: number }[] = [];
   counters: Counters | undefined;
-  /** While this many messages have been acknowledged, the publishers send only a trickle. */
+  /** The publishers rest while this many messages have been acknowledged. */
   quota = Infinity;
   readonly #cluster: LocalCluster;
   readonly #client: SteadyClient;
@@ -75,7 +75,7 @@ export class Flood {
     if (scenario === 'duplicates') flood.#repeatMessages();
     if (scenario === 'cas') flood.counters = await Counters.start(client, [...connections.values()]);
     const burst = Math.ceil((rate * TICK_MS) / 1000 / connections.size);
-    const burstNow = (): number => (stream.ledger.acks.size < flood.quota ? burst : 1);
+    const burstNow = (): number => (stream.ledger.acks.size < flood.quota ? burst : 0);
     stream.startFlooding(burstNow, { maxOpen: burst * OPEN_BURSTS, timeoutMs: TIMEOUT_MS });
     return flood;
   }

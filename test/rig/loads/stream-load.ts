@@ -14,8 +14,8 @@ import { BurstPublisher } from './burst-publisher.ts';
 export const CONSUMER = 'worker';
 /** Longer than any run, so that a repeated publish must never be stored twice. */
 const DUPLICATE_WINDOW_MS = 24 * 3600 * 1000;
-const MESSAGES_PER_GET = 1000;
-const GET_PATIENCE_MS = 10_000;
+const MESSAGES_PER_GET = 10_000;
+const GET_PATIENCE_MS = 30_000;
 /** The id of a payload that no publisher has sent. */
 const DAMAGED = -1;
 
@@ -108,8 +108,9 @@ export class StreamLoad {
     for (const [publisher, connection] of publishers.entries()) {
       const js = this.#jetstream(connection);
       this.#client.repeat(pauseMs, () => {
-        const published = this.#publish(js, publisher);
-        return publishes === 'awaited' ? published : this.#client.inBackground(published);
+        if (publishes === 'awaited') return this.#publish(js, publisher);
+        this.#client.inBackground(this.#publish(js, publisher));
+        return undefined;
       });
     }
   }
