@@ -111,9 +111,11 @@ export function countFrom(store: MessageStore, filter: SubjectFilter | undefined
   const { table } = store;
   const first = table.from(from);
   if (first === undefined) return 0;
-  if (wide) return countInBlock(first, from, undefined) + table.liveAfter(first);
+  if (wide) return liveFrom(table, first, from);
   const { behind, across, acrossMessages } = store.subjects.around(filter, from);
   if (across.size === 0) return behind;
+  // The filter matches every message after all, as one that names a stream's only subject does.
+  if (behind + acrossMessages === store.messages) return liveFrom(table, first, from);
   // Counts the shorter side of `from`. The other side follows from the total.
   let count = countInBlock(first, from, across);
   if (store.lastSeq - from <= from - store.firstSeq) {
@@ -181,6 +183,10 @@ function collectOfSubject({ table, subjects }: MessageStore, id: number, range: 
     }
   }
   return seqs;
+}
+
+function liveFrom(table: MessageStore['table'], first: Block, from: number): number {
+  return countInBlock(first, from, undefined) + table.liveAfter(first);
 }
 
 function countInBlock(block: Block, from: number, wanted: IdSet | undefined): number {
