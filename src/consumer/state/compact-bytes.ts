@@ -3,7 +3,7 @@
  * per byte, low bits first, so that small differences between sequences cost one byte.
  */
 import { enlarged, writeVarint } from '../../base/bytes/byte-writing.ts';
-import { invariant } from '../../base/errors.ts';
+import { invariant, InvariantError } from '../../base/errors.ts';
 
 const INITIAL_BYTES = 64;
 const MAX_VARINT_BYTES = 8;
@@ -93,7 +93,7 @@ export class CompactReader {
   }
 
   byte(): number {
-    invariant(this.#offset < this.#end, 'compact value ends early');
+    if (this.#offset >= this.#end) throw new InvariantError('compact value ends early');
     return this.#buffer[this.#offset++]!;
   }
 

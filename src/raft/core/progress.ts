@@ -120,8 +120,7 @@ export class Progress {
   }
 
   sent(lastIndex: LogIndex, bytes: number): void {
-    invariant(this.#state.kind !== 'snapshot', 'entries sent to a member that waits for a snapshot');
-    invariant(!this.paused, 'entries in flight must stay within their limits');
+    invariant(!this.paused, 'entries must stay within the limits in flight, and wait for a snapshot');
     invariant(lastIndex > this.#matchIndex, 'acknowledged entries must not be sent again');
     this.#inflightEnds.push(lastIndex);
     this.#inflightBytes.push(bytes);
