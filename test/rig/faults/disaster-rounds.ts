@@ -12,6 +12,11 @@ const RECOVERY_MS = 70_000;
 const HEALTH_MS = 180_000;
 /** The stream has made progress when an acknowledgement came later than this after the wait began. */
 const STEADY_MS = 2000;
+/**
+ * Each fault has a share of the messages. The flood rests when it is this far ahead during a fault, or has the next share
+ * during a recovery. Otherwise slow recoveries would multiply the messages.
+ */
+const SHARES_IN_FAULT = 2;
 
 export type Size = Readonly<Record<'messages' | 'faults' | 'seed', number>>;
 
@@ -21,13 +26,12 @@ export function disasterRounds(disaster: Disaster, { messages, faults, seed }: S
     const { acks, publishes } = load.stream.ledger;
     const random = new Random(seed);
     const share = messages / (faults + 1);
-    // The flood goes on for half a share afterwards. Without that limit, slow recoveries would multiply the messages.
     const progress = (limitMs = RECOVERY_MS): Promise<boolean> => {
       const steadyMs = performance.now() + STEADY_MS;
       load.quota = Infinity;
       return waitFor('publishes', () => (publishes.lastMs ?? 0) > steadyMs, limitMs)
         .catch(() => false)
-        .finally(() => (load.quota = acks.size + share / 2));
+        .finally(() => (load.quota = acks.size + SHARES_IN_FAULT * share));
     };
     const reaches = async (count: number): Promise<boolean> => {
       do if (!(await progress())) return false;
@@ -47,6 +51,7 @@ export function disasterRounds(disaster: Disaster, { messages, faults, seed }: S
       const leader = cluster.nodes.find((node) => serverNameOf(node) === leaderName)!;
       say(`fault ${++round}, after ${acks.size} messages, while ${leader.name} leads`);
       await disaster.strike({ cluster, leader, random, round, progress, damaged });
+      load.quota = share * (round + 1);
       const areHealthy = await Promise.all(cluster.nodes.map((node) => becomesHealthy(node, say, HEALTH_MS)));
       for (const { name } of cluster.nodes.filter((_, at) => !areHealthy[at])) {
         problems.push(`${name} is not healthy after fault ${round}`);
