@@ -102,13 +102,13 @@ export function decimalBytes(value: number): number {
   return digits;
 }
 
-/** Writes `value` with exactly `digits` digits, with leading zeros. Returns where it ends. */
+/** Writes a value below a billion with exactly `digits` digits, with leading zeros. Returns where it ends. */
 export function writePaddedDecimal(target: Buffer, at: number, value: number, digits: number): number {
   const end = at + digits;
   let rest = value;
   for (let to = end - 1; to >= at; to--) {
     // V8 compiles a division of 32-bit integers to a multiplication.
-    const tenth = rest <= MAX_INT32 ? ((rest | 0) / 10) | 0 : Math.floor(rest / 10);
+    const tenth = ((rest | 0) / 10) | 0;
     target[to] = ZERO + (rest - tenth * 10);
     rest = tenth;
   }
