@@ -419,7 +419,7 @@ export class ConsumerRegistry {
 
   // ---- progress ------------------------------------------------------------------------------------------------
 
-  applyProgress(body: Buffer, { timestampUs, ownProposal }: ApplyContext): void {
+  applyProgress(body: Buffer, { timestampUs, level, ownProposal }: ApplyContext): void {
     const reader = new CompactReader(body);
     const version = reader.byte();
     invariant(version === PROGRESS_VERSION, `unknown version ${version} of a progress entry`);
@@ -428,7 +428,7 @@ export class ConsumerRegistry {
     while (!reader.atEnd) {
       const id = reader.number();
       if (id === SWEEP_ID) {
-        this.#digest.mix(this.#sweep.step());
+        this.#digest.mix(this.#sweep.step(level));
         continue;
       }
       const steps = reader.bytes();

@@ -9,6 +9,7 @@ import { headerValue } from '../base/headers/header-block.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { nextSlice } from '../base/slices.ts';
+import { parseWholeNumber } from '../base/whole-number.ts';
 import type { GroupStatus } from '../raft/index.ts';
 import { type ApplyContext, type ConsumerHost, LEVEL_OF, type StreamConfig, subjectFilter } from '../stream/index.ts';
 import { parseAckTokens, type AckTokens } from './acks/ack-subject.ts';
@@ -380,13 +381,7 @@ class StreamConsumers implements ConsumerSet {
 /** The messages that the headers of an answer to flow control acknowledge; undefined if there are none. */
 function flowControlAck(headers: Buffer): { readonly consumerSeq: number; readonly seq: number } | undefined {
   if (headers.length === 0) return undefined;
-  const seq = numberIn(headers, LAST_STREAM);
-  const consumerSeq = numberIn(headers, LAST_CONSUMER);
+  const seq = parseWholeNumber(headerValue(headers, LAST_STREAM) ?? '');
+  const consumerSeq = parseWholeNumber(headerValue(headers, LAST_CONSUMER) ?? '');
   return seq > 0 && consumerSeq > 0 ? { seq, consumerSeq } : undefined;
-}
-
-/** Value of the header; 0 if it is missing or not a sequence. */
-function numberIn(headers: Buffer, name: string): number {
-  const value = headerValue(headers, name) ?? '';
-  return /^\d{1,15}$/.test(value) ? Number(value) : 0;
 }

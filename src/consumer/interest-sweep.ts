@@ -4,7 +4,7 @@
  * so that every replica removes the same messages, and no step blocks the event loop for long.
  */
 import type { Seq } from '../base/brand.ts';
-import type { ConsumerHost } from '../stream/index.ts';
+import { type ConsumerHost, LEVEL_OF } from '../stream/index.ts';
 import type { Registration, RegistrationIndex } from './registration.ts';
 
 /** Number of sequences checked per step. */
@@ -42,9 +42,10 @@ export class InterestSweep {
   /**
    * Checks the next messages. Returns the sequence at which the next step starts; 0 if the sweep was already complete.
    */
-  step(): number {
+  step(level: number): number {
     if (!this.pending) return 0;
     let seq = Math.max(this.next, this.#stream.state().firstSeq);
+    if (level >= LEVEL_OF.sweepSkipsGaps) seq = this.#stream.nextLive(seq as Seq);
     const end = Math.min(this.through + 1, seq + STEP_SEQS);
     for (; seq < end; seq++) {
       if (this.#stream.isLive(seq as Seq) && this.#isFree(seq)) this.#stream.removeMessage(seq as Seq);

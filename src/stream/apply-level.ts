@@ -72,6 +72,10 @@ export const LEVEL_OF = {
    * its identity and the rest of its replicated state.
    */
   wholeLineage: 7,
+  /** A message from a source may have a sequence of 16 digits there. */
+  longSourceSeqs: 7,
+  /** A step of the interest sweep begins at a live message, so a gap in the sequences costs no steps. */
+  sweepSkipsGaps: 7,
 } as const;
 
 /** The newest level that this version knows. */

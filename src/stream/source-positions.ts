@@ -5,10 +5,13 @@
  * Every message from a source names its origin in the header `Nats-Stream-Source`: `<origin> <sequence> <filters>
  * <destinations> <subject> [<identity of the stream upstream>]`.
  */
+import { parseWholeNumber } from '../base/whole-number.ts';
+import { APPLY_LEVEL, LEVEL_OF } from './apply-level.ts';
 
 /** Maximum number of positions kept, including those of sources that were removed and may return. */
 export const MAX_POSITIONS = 4096;
-const DIGITS = /^[0-9]{1,15}$/;
+/** The longest sequence that entries below `LEVEL_OF.longSourceSeqs` can name. */
+const FORMER_MAX_DIGITS = 15;
 /** Separates several filters, or several destinations, of one source. */
 const LIST_SEPARATOR = '\f';
 
@@ -30,12 +33,14 @@ export interface Provenance {
   readonly subject: string;
 }
 
-/** Parses the header's value; undefined if its form is unknown. */
-export function parseProvenance(value: string): Provenance | undefined {
-  const [origin, seq, filters, destinations, subject = '', identity = ''] = value.split(' ');
-  if (destinations === undefined || !DIGITS.test(seq!)) return undefined;
+/** Parses the header's value by the rules of an apply level; undefined if its form is unknown. */
+export function parseProvenance(value: string, level: number = APPLY_LEVEL): Provenance | undefined {
+  const [origin, digits = '', filters, destinations, subject = '', identity = ''] = value.split(' ');
+  const seq = parseWholeNumber(digits);
+  if (destinations === undefined || seq < 0) return undefined;
+  if (level < LEVEL_OF.longSourceSeqs && digits.length > FORMER_MAX_DIGITS) return undefined;
   const index = `${origin!} ${filters!} ${destinations}`;
-  return { index, seq: Number(seq), identity, origin: origin!, subject };
+  return { index, seq, identity, origin: origin!, subject };
 }
 
 export class SourcePositions {

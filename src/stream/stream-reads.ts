@@ -98,6 +98,10 @@ export abstract class StreamReads implements StreamReader, CursorSource {
     return this.store.isLive(seq);
   }
 
+  nextLive(from: Seq): Seq {
+    return this.store.nextLive(from) as Seq;
+  }
+
   timeOf(seq: Seq): TimestampUs {
     return this.store.timeOf(seq) as TimestampUs;
   }

@@ -140,6 +140,8 @@ export interface StreamReader {
    */
   read(seq: Seq, into: StoredMessage, onReady: () => void): 'message' | 'gone' | 'wait' | 'lost';
   isLive(seq: Seq): boolean;
+  /** The lowest live sequence at or after `from`, or the last sequence plus 1 if there is none. */
+  nextLive(from: Seq): Seq;
   /** When the live message at `seq` was stored; 0 if there is none. */
   timeOf(seq: Seq): TimestampUs;
   /** Lowest live sequence with a time at or after `timestampUs`; last + 1 if there is none. */

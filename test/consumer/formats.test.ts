@@ -82,6 +82,7 @@ test('an ack subject needs the right number of tokens, and valid numbers in the 
     parseAckTokens(Buffer.from(text), 0, text.length, open, { attempts: 0, seq: 0, consumerSeq: 0, timeUs: 0 });
   assert.equal(form('1.2.3.x.y'), 'ack');
   assert.equal(form('1.2.3.4.5.6', true), 'ack');
+  assert.equal(form(`1.${Number.MAX_SAFE_INTEGER}.3.4.5`), 'ack');
   for (const text of ['1.x.3.4.5', '1.-2.3.4.5', '1.9999999999999999.3.4.5', '*.2.3.4.5']) {
     assert.equal(form(text), 'unreadable', text);
   }
@@ -91,22 +92,30 @@ test('an ack subject needs the right number of tokens, and valid numbers in the 
   assert.equal(form('1.2.3.4', true), 'foreign');
 });
 
+test('a signed number has the bytes of twice its value, or of one less if it is negative', () => {
+  fc.assert(
+    fc.property(fc.integer({ min: -(2 ** 51), max: 2 ** 51 }), (value) => {
+      const [signed, doubled] = [new CompactWriter(), new CompactWriter()];
+      signed.signed(value);
+      doubled.number(value < 0 ? -value * 2 - 1 : value * 2);
+      assert.deepEqual(signed.copy(), doubled.copy());
+    }),
+  );
+});
+
 test('numbers and texts in the compact encoding are decoded as they were written', () => {
   fc.assert(
-    fc.property(
-      fc.array(fc.tuple(fc.maxSafeNat(), fc.integer({ min: -(2 ** 51), max: 2 ** 51 }), fc.string())),
-      (values) => {
-        const writer = new CompactWriter();
-        for (const [number, signed, text] of values) {
-          writer.number(number);
-          writer.signed(signed);
-          writer.text(text);
-        }
-        const reader = new CompactReader(writer.copy());
-        for (const value of values) assert.deepEqual([reader.number(), reader.signed(), reader.text()], value);
-        assert.ok(reader.atEnd);
-      },
-    ),
+    fc.property(fc.array(fc.tuple(fc.maxSafeNat(), fc.maxSafeInteger(), fc.string())), (values) => {
+      const writer = new CompactWriter();
+      for (const [number, signed, text] of values) {
+        writer.number(number);
+        writer.signed(signed);
+        writer.text(text);
+      }
+      const reader = new CompactReader(writer.copy());
+      for (const value of values) assert.deepEqual([reader.number(), reader.signed(), reader.text()], value);
+      assert.ok(reader.atEnd);
+    }),
   );
 });
 

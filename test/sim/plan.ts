@@ -1,6 +1,6 @@
 /** Lists the kinds of random runs, and draws a run's plan from its seed: machines, workloads and faults. */
 import type { CheckpointPolicy } from '../../src/raft/index.ts';
-import type { StreamConfig } from '../../src/stream/index.ts';
+import { MAX_CHOSEN_SEQ, type StreamConfig } from '../../src/stream/index.ts';
 import type { DrillName } from './drills.ts';
 import { MACHINE_FAULTS } from './faults.ts';
 import { OPERATIONS } from './operations.ts';
@@ -36,6 +36,8 @@ export interface Plan extends ModelPlan {
   /** Undefined: the policy of production. See `Inspector.attach`. */
   readonly checkpoints?: Partial<CheckpointPolicy>;
   readonly limits?: ServerLimits | undefined;
+  /** Where the streams begin, except mirrors and those with sources. Undefined: at 1. */
+  readonly firstSeq?: number | undefined;
   readonly workloads: readonly WorkloadName[];
   /** Undefined: the run has no clients that time a change of leader. */
   readonly drills?: readonly DrillName[];
@@ -231,10 +233,19 @@ function drawLimits(random: Random): ServerLimits | undefined {
   return { maxPendingKiB, maxPayloadKiB: random.pick([48, maxPendingKiB]), memoryMiB: random.pick([256, 512]) };
 }
 
+/** A busy stream outgrows 32 bits within days, and a client may let one begin with 16 digits. */
+const SEQ_BORDERS = [2 ** 31, 2 ** 32, 1e15, MAX_CHOSEN_SEQ];
+
+/** In a quarter of the runs, the streams begin just below a border. */
+function drawFirstSeq(random: Random): number | undefined {
+  return random.chance(0.25) ? random.pick(SEQ_BORDERS) - random.below(30) : undefined;
+}
+
 /** `changes` replace what the seed has drawn. */
 export function planOf(kind: PlanKind, seed: number, changes: Partial<Plan> = {}): Plan {
   const random = new Random(~seed);
-  const plan = { ...KINDS[kind](random.fork(), seed), limits: drawLimits(random.fork()), ...changes };
+  const drawn = KINDS[kind](random.fork(), seed);
+  const plan = { ...drawn, limits: drawLimits(random.fork()), firstSeq: drawFirstSeq(random.fork()), ...changes };
   if (plan.mayLoseMemory || plan.streams.every(({ storage }) => storage === 'file')) return plan;
   // A memory stream keeps its messages only if its nodes restart one at a time.
   return { ...plan, faults: plan.faults.map((name) => (ENDING_PROCESSES.includes(name) ? 'loneCrash' : name)) };

@@ -42,7 +42,7 @@ export async function simulate(kind: Kind, seed: number, { changes, prepare }: R
     if (plan.clocksBehindMs > 0) node.setClock(-plan.clocksBehindMs);
   }
   prepare?.(world, plan);
-  await world.run(() => play(new Stage(world), plan));
+  await world.run(() => play(new Stage(world, plan.firstSeq), plan));
   return world.history;
 }
 

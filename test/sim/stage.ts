@@ -27,10 +27,13 @@ export class Stage {
   readonly streams: string[] = [];
   /** The nodes that have lost their disk or were removed, and with them the streams that had their only replica there. */
   readonly lostNodes = new Set<string>();
+  /** Where the streams of `addStream` begin, unless they copy from others. */
+  readonly firstSeq: number;
   #deadlineMs: number | undefined;
   #clients = 0;
 
-  constructor(world: World) {
+  constructor(world: World, firstSeq = 1) {
+    this.firstSeq = firstSeq;
     this.world = world;
     this.history = world.history;
     this.random = world.random;
@@ -69,7 +72,14 @@ export class Stage {
 
   /** Creates a lasting stream with three replicas. */
   async addStream(name: string, config: object): Promise<void> {
-    const whole = { num_replicas: 3, duplicate_window: 3600e9, ...config };
+    const { mirror, sources = [] } = config as { mirror?: object; sources?: object[] };
+    const beginsLate = this.firstSeq > 1 && mirror === undefined && sources.length === 0;
+    const whole = {
+      num_replicas: 3,
+      duplicate_window: 3600e9,
+      ...config,
+      ...(beginsLate && { first_seq: this.firstSeq }),
+    };
     await this.eventually(`${name} is created`, () => addStream(this.operator.admin, name, whole));
     this.streams.push(name);
   }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
 import { SequencedBatchWriter } from '../../src/stream/index.ts';
+import { parseProvenance } from '../../src/stream/source-positions.ts';
 import { plainSource } from '../harness/stream-config.ts';
 import {
   baseConfig,
@@ -142,3 +143,11 @@ for (const [how, name, level] of [
     assert.equal(restored.machine.digest(), live.machine.digest());
   });
 }
+
+test('a message from a source may name a sequence of 16 digits from level 7 on', () => {
+  const seqAt = (level: number, seq: string) => parseProvenance(`O ${seq} > > a`, level)?.seq;
+  assert.equal(seqAt(6, '999999999999999'), 1e15 - 1);
+  assert.equal(seqAt(6, '1000000000000000'), undefined);
+  assert.equal(seqAt(7, '1000000000000000'), 1e15);
+  assert.equal(seqAt(7, '9007199254740992'), undefined);
+});

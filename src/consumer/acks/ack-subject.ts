@@ -16,8 +16,6 @@ const DOT = 0x2e;
 const SEQUENCE_TOKENS = 3;
 /** Longest number of nanoseconds that this server writes as a time. */
 const MAX_TIME_DIGITS = 19;
-/** A sequence of up to this many digits is always a safe integer. */
-const MAX_SEQ_DIGITS = 15;
 
 /**
  * Writes the reply subjects of one consumer into `buffer`. Each `write` changes only the digits that differ from the
@@ -127,8 +125,8 @@ export function parseAckTokens(
     }
     const digit = byte - ZERO;
     digits++;
-    if (digit < 0 || digit > 9 || digits > MAX_SEQ_DIGITS) readable = false;
     value = value * 10 + digit;
+    if (digit < 0 || digit > 9 || value > Number.MAX_SAFE_INTEGER) readable = false;
   }
   if (token < SEQUENCE_TOKENS) return 'foreign';
   const timeEnd = readTime(subject, at, end, out);

@@ -7,6 +7,8 @@ import { invariant, InvariantError } from '../../base/errors.ts';
 
 const INITIAL_BYTES = 64;
 const MAX_VARINT_BYTES = 8;
+/** The first byte of a signed number has six bits for its magnitude. */
+const FIRST_BYTE_VALUES = 64;
 const NO_BYTES = Buffer.alloc(0);
 
 /** Appends values to a buffer that doubles its size when full. */
@@ -34,9 +36,15 @@ export class CompactWriter {
     this.#length = writeVarint(this.#buffer, this.#length, value);
   }
 
-  /** Writes a safe integer of either sign, below 2^52 in magnitude. The lowest bit holds the sign. */
+  /**
+   * Writes a safe integer of either sign. The lowest bit holds the sign. The first byte is written on its own, because
+   * the doubled value may not be a safe integer.
+   */
   signed(value: number): void {
-    this.number(value < 0 ? -value * 2 - 1 : value * 2);
+    const magnitude = value < 0 ? -value - 1 : value;
+    const rest = Math.floor(magnitude / FIRST_BYTE_VALUES);
+    this.byte((magnitude - rest * FIRST_BYTE_VALUES) * 2 + (value < 0 ? 1 : 0) + (rest > 0 ? 0x80 : 0));
+    if (rest > 0) this.number(rest);
   }
 
   text(value: string): void {
@@ -110,8 +118,9 @@ export class CompactReader {
   }
 
   signed(): number {
-    const value = this.number();
-    return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
+    const first = this.byte();
+    const magnitude = ((first & 0x7f) >> 1) + (first < 0x80 ? 0 : this.number() * FIRST_BYTE_VALUES);
+    return (first & 1) === 0 ? magnitude : -magnitude - 1;
   }
 
   text(): string {

@@ -1,5 +1,6 @@
 /** Parses the reply subject of a publish in a fast batch, which carries all batch information about the message. */
 import { FAST_REPLY_SUFFIX, TOKENS_BEFORE_SUFFIX } from '../../base/fast-batch-reply.ts';
+import { parseWholeNumber } from '../../base/whole-number.ts';
 
 const DEFAULT_FLOW = 10;
 const MAX_FLOW = 65_535;
@@ -27,17 +28,11 @@ export function parseFastReply(reply: string): FastMessage | undefined {
     string,
     string,
   ];
-  const seq = parseDecimal(seqText);
-  const op = OPERATIONS[parseDecimal(opText)];
+  const seq = parseWholeNumber(seqText);
+  const op = OPERATIONS[parseWholeNumber(opText)];
   if (id === '' || (gap !== 'ok' && gap !== 'fail') || op === undefined || seq < 1) return undefined;
   if (op === 'start' && seq !== 1) return undefined;
   if ((op === 'append' || op === 'end') && seq === 1) return undefined;
-  const wanted = parseDecimal(flow);
+  const wanted = parseWholeNumber(flow);
   return { id, flow: wanted > 0 ? Math.min(wanted, MAX_FLOW) : DEFAULT_FLOW, gapOk: gap === 'ok', seq, op };
-}
-
-/** Returns -1 if `text` is not a whole number. */
-function parseDecimal(text: string): number {
-  const value = /^[0-9]{1,20}$/.test(text) ? Number(text) : -1;
-  return Number.isSafeInteger(value) ? value : -1;
 }

@@ -267,7 +267,7 @@ export class BatchApplier {
   }
 
   #rememberSource(): void {
-    const provenance = parseProvenance(this.#checks.headers.text(STREAM_SOURCE));
+    const provenance = parseProvenance(this.#checks.headers.text(STREAM_SOURCE), this.#state.entryLevel);
     if (provenance === undefined) return;
     this.#state.sources.advance(provenance);
     this.#state.digest.mix(provenance.seq);

@@ -149,13 +149,13 @@ export class PublishChecks {
     const { headers } = this;
     const { config, sources } = this.#state;
     this.trust(view);
-    const provenance = parseProvenance(headers.text(STREAM_SOURCE));
+    const isInLog = this.#beforeLog === undefined;
+    const provenance = parseProvenance(headers.text(STREAM_SOURCE), isInLog ? this.#state.entryLevel : undefined);
     if (provenance === undefined) return STREAM_SOURCE_FORBIDDEN;
     if (sources.isKnown(provenance)) return 0;
     const { index } = provenance;
     if (this.#heldSources.has(index)) return SOURCE_HELD;
     const original = headers.has(MSG_ID) && config.duplicateWindowMs > 0 ? this.#findId() : 0;
-    const isInLog = this.#beforeLog === undefined;
     if (original !== 0 || (isInLog && config.allowMsgCounter && isPassedBy(view))) {
       if (isInLog) sources.advance(provenance);
       return original;

@@ -3,10 +3,13 @@
  * that are about to be written: a page that changes before it is written is encoded first (copy-on-write for single
  * pages).
  */
+import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
 import { invariant } from '../../base/errors.ts';
 import type { PageSink } from '../../raft/index.ts';
 
 const KEY_BYTES = 7;
+const LONG_KEY_BYTES = KEY_BYTES + 8;
+const MAX_SHORT_PAGE = 2 ** 48 - 1;
 
 /** The keys of a structure's pages are `prefix | u48 page`, so that a restore reads them in order. */
 export class PageTracker {
@@ -112,14 +115,19 @@ export interface WriteBudget {
   left: number;
 }
 
+/** A schedule's page number is its sequence, which may not fit in 48 bits. It then follows the highest short key. */
 export function pageKey(prefix: number, page: number): Buffer {
-  const key = Buffer.allocUnsafe(KEY_BYTES);
+  const isLong = page > MAX_SHORT_PAGE;
+  const key = Buffer.allocUnsafe(isLong ? LONG_KEY_BYTES : KEY_BYTES);
   key[0] = prefix;
-  key.writeUIntBE(page, 1, 6);
+  key.writeUIntBE(Math.min(page, MAX_SHORT_PAGE), 1, 6);
+  if (isLong) writeSafeInteger(key, page, KEY_BYTES);
   return key;
 }
 
 /** Page number of a key made by `pageKey`; undefined if the key is malformed. */
 export function pageNumber(key: Buffer): number | undefined {
-  return key.length === KEY_BYTES ? key.readUIntBE(1, 6) : undefined;
+  if (key.length === KEY_BYTES) return key.readUIntBE(1, 6);
+  const page = key.length === LONG_KEY_BYTES ? readSafeInteger(key, KEY_BYTES) : 0;
+  return page > MAX_SHORT_PAGE ? page : undefined;
 }

@@ -53,9 +53,10 @@ export class ReferenceConsumers {
 
   restore({ lastId, consumers }: PersistentConsumers): void {
     const surroundings = { stream: this.#stream, complain: this.#complain };
+    const start = Math.max(1, this.#stream.firstSeq);
     this.#lastId = lastId;
     for (const { id, config } of consumers) {
-      this.#consumers.set(config.name, new ReferenceConsumer(config, { id, start: 1, initial: [] }, surroundings));
+      this.#consumers.set(config.name, new ReferenceConsumer(config, { id, start, initial: [] }, surroundings));
     }
   }
 

@@ -53,6 +53,11 @@ export class PublishHistory {
     this.stream = stream;
   }
 
+  /** How many sequences the stream has assigned, up to the highest that a client has seen. */
+  get count(): number {
+    return Math.max(0, this.lastSeq - this.#stage.firstSeq + 1);
+  }
+
   acknowledged(): Published[] {
     return [...this.#byMark.values()].filter(({ state }) => state === 'acknowledged');
   }
@@ -122,7 +127,7 @@ export class PublishHistory {
       if (stored.has(message)) history.check(deletion !== 'confirmed', () => `${id} was deleted, and is back`);
       else history.check(deletion !== undefined, () => `${id} was acknowledged with sequence ${seq}, and is lost`);
     }
-    history.check(this.bySeq.size === this.lastSeq, () => `the sequences of ${this.stream} have a gap`);
+    history.check(this.bySeq.size === this.count, () => `the sequences of ${this.stream} have a gap`);
   }
 
   #place(message: Published, seq: number): void {

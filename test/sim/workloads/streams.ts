@@ -64,7 +64,7 @@ function watch(stage: Stage, publishes: PublishHistory): OrderedConsumer {
     const { lastSeq } = watcher;
     publishes.seen(delivery);
     history.check(delivery.seq > lastSeq, () => `the watcher got ${delivery.seq} after ${lastSeq}`);
-    for (let seq = lastSeq + 1; seq < delivery.seq; seq++) {
+    for (let seq = Math.max(lastSeq + 1, stage.firstSeq); seq < delivery.seq; seq++) {
       history.check(publishes.bySeq.get(seq)?.deletion !== undefined, () => `the watcher missed ${seq}`);
     }
   });
@@ -94,8 +94,8 @@ async function checkErased(stage: Stage, publishes: PublishHistory): Promise<voi
 async function checkCopy(stage: Stage, publishes: PublishHistory): Promise<void> {
   const { world, history, operator } = stage;
   const copied = async (): Promise<number> => (await streamInfo(operator.admin, 'COPY'))?.state.messages ?? 0;
-  await stage.eventually('COPY has every message of LOG', async () => (await copied()) >= publishes.lastSeq);
+  await stage.eventually('COPY has every message of LOG', async () => (await copied()) >= publishes.count);
   const content = await stage.eventually('COPY is read', () => readStream(world, operator.admin, 'COPY'));
-  const wrong = content.find(({ payload }, at) => payload !== publishes.bySeq.get(at + 1)?.payload);
+  const wrong = content.find(({ payload }, at) => payload !== publishes.bySeq.get(stage.firstSeq + at)?.payload);
   history.check(wrong === undefined, () => `COPY differs from LOG at sequence ${wrong?.seq}`);
 }

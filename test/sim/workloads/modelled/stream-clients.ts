@@ -4,7 +4,7 @@
  */
 import { writeFields } from '../../../../src/base/config/field.ts';
 import { SOURCE } from '../../../../src/base/config/stream-fields.ts';
-import type { StreamOperation } from '../../../../src/stream/index.ts';
+import { MAX_CHOSEN_SEQ, type StreamOperation } from '../../../../src/stream/index.ts';
 import { api, streamInfo } from '../../clients/jetstream.ts';
 import type { Replica } from '../../inspector.ts';
 import { matchesPattern } from '../../models/subject-patterns.ts';
@@ -152,17 +152,18 @@ export class StreamClients {
     const { random } = this.#stage;
     const { config, reference } = this.#stream;
     const { lastSeq } = reference.model;
+    const firstSeq = lastSeq < this.#stage.firstSeq - 1 ? 1 : this.#stage.firstSeq;
     const origins = this.#drawOrigins();
     if (origins !== undefined) return this.#update(origins);
     const change = random.pick(['purge', 'keep', 'limit', 'delete', 'delete'] as const);
     if (change === 'purge') {
-      const seq = random.chance(0.8) ? random.integer(0, lastSeq + 3) : undefined;
+      const seq = random.chance(0.8) ? Math.min(random.integer(firstSeq - 1, lastSeq + 3), MAX_CHOSEN_SEQ) : undefined;
       return this.#purge(leader, { filter: random.pick([undefined, '*.a', '*.k.*']), seq, keep: undefined });
     }
     if (change === 'delete' || config.retention !== 'limits')
       return this.#execute(leader, {
         op: 'deleteMessage',
-        seq: random.integer(1, lastSeq + 2),
+        seq: random.integer(firstSeq, lastSeq + 2),
         erase: random.chance(0.5),
       });
     if (change === 'keep')

@@ -106,7 +106,8 @@ export class WatchedStream implements StreamWatcher {
     const { lastSeq } = reference.model;
     history.note(this.name, `commits ${index}@${term}`);
     reference.apply(body);
-    for (let seq = lastSeq + 1; seq <= reference.model.lastSeq; seq++) this.#storedMs.set(seq, world.nowMs);
+    const { firstSeq, lastSeq: newSeq } = reference.model;
+    for (let seq = Math.max(lastSeq + 1, firstSeq); seq <= newSeq; seq++) this.#storedMs.set(seq, world.nowMs);
     this.#kept.applied(index, reference.persistent);
   }
 
