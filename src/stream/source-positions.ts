@@ -1,17 +1,10 @@
 /**
  * Tracks how far a stream has copied each of its sources. The position is replicated, and advances with the stored
  * messages, so that no message is taken twice, whichever node leads.
- *
- * Every message from a source names its origin in the header `Nats-Stream-Source`: `<origin> <sequence> <filters>
- * <destinations> <subject> [<identity of the stream upstream>]`.
  */
-import { parseWholeNumber } from '../base/whole-number.ts';
-import { APPLY_LEVEL, LEVEL_OF } from './apply-level.ts';
 
 /** Maximum number of positions kept, including those of sources that were removed and may return. */
 export const MAX_POSITIONS = 4096;
-/** The longest sequence that entries below `LEVEL_OF.longSourceSeqs` can name. */
-const FORMER_MAX_DIGITS = 15;
 /** Separates several filters, or several destinations, of one source. */
 const LIST_SEPARATOR = '\f';
 
@@ -22,7 +15,7 @@ export interface SourcePosition {
   readonly identity: string;
 }
 
-/** Origin of one message. */
+/** Origin of one message (provenance.ts). */
 export interface Provenance {
   /** Identifies the source among all sources of the stream (see sourcing/origin.ts). */
   readonly index: string;
@@ -31,16 +24,6 @@ export interface Provenance {
   /** Name of the source stream as the message gives it, and the message's subject there. */
   readonly origin: string;
   readonly subject: string;
-}
-
-/** Parses the header's value by the rules of an apply level; undefined if its form is unknown. */
-export function parseProvenance(value: string, level: number = APPLY_LEVEL): Provenance | undefined {
-  const [origin, digits = '', filters, destinations, subject = '', identity = ''] = value.split(' ');
-  const seq = parseWholeNumber(digits);
-  if (destinations === undefined || seq < 0) return undefined;
-  if (level < LEVEL_OF.longSourceSeqs && digits.length > FORMER_MAX_DIGITS) return undefined;
-  const index = `${origin!} ${filters!} ${destinations}`;
-  return { index, seq, identity, origin: origin!, subject };
 }
 
 export class SourcePositions {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
 import { SequencedBatchWriter } from '../../src/stream/index.ts';
-import { parseProvenance } from '../../src/stream/source-positions.ts';
+import { parseProvenance } from '../../src/stream/provenance.ts';
 import { plainSource } from '../harness/stream-config.ts';
 import {
   baseConfig,

@@ -17,7 +17,8 @@ import { PublishChecks } from '../publish/publish-checks.ts';
 import { MSG_ID, STREAM_SOURCE } from '../messages/publish-headers.ts';
 import type { PublishReplies } from '../publish/publish-replies.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
-import { parseProvenance, SourcePositions, type Provenance } from '../source-positions.ts';
+import { parseProvenance } from '../provenance.ts';
+import { SourcePositions, type Provenance } from '../source-positions.ts';
 
 /** Payload of a source's message that must not be stored (see publish-checks.ts). */
 const NO_VALUE = Buffer.alloc(0);

@@ -21,7 +21,7 @@ import type { ReplicatedState } from '../replicated-state.ts';
 import { scheduleOn } from '../schedules/schedule-checks.ts';
 import { collectMatching } from '../store/store-queries.ts';
 import { patternIn } from '../store/subject-filter.ts';
-import { parseProvenance } from '../source-positions.ts';
+import { parseProvenance } from '../provenance.ts';
 import type { StoredWatcher, ConsumerMachine, SubmissionException } from '../types.ts';
 
 const NO_BUFFER = Buffer.alloc(0);

@@ -55,7 +55,7 @@ import {
 } from '../messages/publish-headers.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import { checkSchedule, checkScheduler, scheduleOn, PURGE_SCHEDULE } from '../schedules/schedule-checks.ts';
-import { parseProvenance } from '../source-positions.ts';
+import { parseProvenance } from '../provenance.ts';
 import { canMatch, patternIn, subjectFilter } from '../store/subject-filter.ts';
 import { lastSeqOf } from '../store/store-queries.ts';
 
