@@ -50,10 +50,6 @@ export class SteadyClient {
     return this.#tally;
   }
 
-  get isStopped(): boolean {
-    return this.#isStopped;
-  }
-
   /** Returns the tally, and begins a new one. */
   takeTally(): Readonly<Tally> {
     const taken = this.#tally;

@@ -44,6 +44,7 @@ export class Flood {
   readonly #connections: ReadonlyMap<string, NatsConnection>;
   readonly #random = new Random(1);
   readonly #reading: ConsumerMessages[] = [];
+  #stopCounting: (() => void) | undefined;
 
   private constructor(
     cluster: LocalCluster,
@@ -64,7 +65,6 @@ export class Flood {
       config: { num_replicas: connections.size, allow_direct: true },
       publishers: [...connections.values()],
       workers: [],
-      publishes: 'overlapping',
       pauseMs: TICK_MS,
       payloadBytes: 100,
       timeoutMs: TIMEOUT_MS,
@@ -76,7 +76,7 @@ export class Flood {
     if (scenario === 'cas') flood.counters = await Counters.start(client, [...connections.values()]);
     const burst = Math.ceil((rate * TICK_MS) / 1000 / connections.size);
     const burstNow = (): number => (stream.ledger.acks.size < flood.quota ? burst : 0);
-    stream.startFlooding(burstNow, { maxOpen: burst * OPEN_BURSTS, timeoutMs: TIMEOUT_MS });
+    flood.#stopCounting = stream.startFlooding(burstNow, burst * OPEN_BURSTS);
     return flood;
   }
 
@@ -104,6 +104,8 @@ export class Flood {
   async finish(): Promise<void> {
     await this.#client.stop();
     await this.isOnAllNodes();
+    // A message that is acknowledged later may be missing in a replica that has been read.
+    this.#stopCounting?.();
     const counts = () => Promise.all(this.#cluster.nodes.map((node) => node.document<{ messages: number }>('/jsz')));
     const haveCaughtUp = async (): Promise<boolean> =>
       new Set((await counts()).map(({ messages }) => messages)).size === 1;

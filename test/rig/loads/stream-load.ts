@@ -27,10 +27,10 @@ export interface StreamPlan {
   readonly publishers: readonly NatsConnection[];
   readonly workers: readonly NatsConnection[];
   /**
-   * `awaited`: a publisher pauses after each acknowledgement. `overlapping`: it publishes at a fixed rate, so the pauses
+   * `awaited`: a publisher pauses after each acknowledgement. `overlapping`, the default: it publishes at a fixed rate, so the pauses
    * that it sees are the server's, and not its own time-outs. `once`: so it does, but without ids and repetitions.
    */
-  readonly publishes: 'awaited' | 'overlapping' | 'once';
+  readonly publishes?: 'awaited' | 'overlapping' | 'once';
   readonly pauseMs: number;
   readonly payloadBytes?: number;
   /** Whether workers wait for the confirmation of each ack. */
@@ -115,16 +115,20 @@ export class StreamLoad {
     }
   }
 
-  /** For high rates: each publisher sends `burst()` messages between two pauses, while fewer than `maxOpen` are open. */
-  startFlooding(burst: () => number, { maxOpen, timeoutMs }: Record<'maxOpen' | 'timeoutMs', number>): void {
-    for (const [number, connection] of this.#plan.publishers.entries()) {
+  /**
+   * For high rates: each publisher sends `burst()` messages between two pauses, while fewer than `maxOpen` are open.
+   * Acknowledgements count until the returned function is called.
+   */
+  startFlooding(burst: () => number, maxOpen: number): () => void {
+    const { publishers, timeoutMs = Infinity } = this.#plan;
+    let isCounting = true;
+    for (const [number, connection] of publishers.entries()) {
       const publisher = new BurstPublisher(connection, {
         subject: this.stream,
         timeoutMs,
         payloadOf: (id) => this.#payloadOf(id),
         onAck: (id, seq) => {
-          // The final read may have begun.
-          if (!this.#client.isStopped) this.ledger.acknowledged(id, performance.now(), seq, number);
+          if (isCounting) this.ledger.acknowledged(id, performance.now(), seq, number);
         },
       });
       this.#client.repeat(this.#plan.pauseMs, () => {
@@ -133,6 +137,7 @@ export class StreamLoad {
         return undefined;
       });
     }
+    return () => (isCounting = false);
   }
 
   /** Publishes an earlier message once more, with its id. Resolves with undefined if that fails. */
