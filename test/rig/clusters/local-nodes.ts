@@ -4,7 +4,6 @@
 import { join } from 'node:path';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { type ServerOptions, type ServerProcess, type Servers, startServers } from '../../harness/server-process.ts';
-import { RetentionMeter } from '../checkers/retained.ts';
 import type { Rig } from '../trial.ts';
 import { memoryCgroups } from './cgroups.ts';
 import { Network } from './network.ts';
@@ -55,23 +54,6 @@ export function localNodes({ needs = [], cgroupBytes, syncMs = 0, ...options }: 
     network?.identify(servers.nodes);
     const storeOf = (node: string): string => join(volumes?.root ?? servers.directory, node);
     return { servers, nodes: servers.nodes, network, volumes, storeOf };
-  };
-}
-
-export interface MeteredCluster extends LocalCluster {
-  readonly meter: RetentionMeter;
-}
-
-/** Three nodes that keep to a memory limit by themselves, and can be asked what they retain. */
-export function meteredNodes(limitBytes: number) {
-  return async (rig: Rig): Promise<MeteredCluster> => {
-    const meter = new RetentionMeter();
-    rig.atEnd(() => {
-      meter.close();
-    });
-    const env = { ...meter.env, MILLRACE_MEMORY_LIMIT: String(limitBytes) };
-    // The list of closed connections would take the whole run to fill.
-    return { ...(await localNodes({ nodes: 3, env, config: 'max_closed_clients: 100' })(rig)), meter };
   };
 }
 

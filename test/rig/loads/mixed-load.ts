@@ -4,8 +4,9 @@
  */
 import { connect, headers, type NatsConnection } from 'nats';
 import { Random } from '../../sim/random.ts';
-import type { LocalCluster } from '../clusters/local-nodes.ts';
+import type { MeteredCluster } from '../clusters/metered-nodes.ts';
 import type { Rig } from '../trial.ts';
+import { errandsOn } from './errands.ts';
 
 const SECOND_NS = 1e9;
 const TIMEOUT_MS = 30_000;
@@ -34,6 +35,12 @@ const STREAMS: Readonly<Record<string, object>> = {
   COUNTERS: { allow_msg_counter: true, max_msgs_per_subject: 1 },
   TIMERS: { allow_msg_schedules: true, max_msgs_per_subject: 1 },
   MIRROR: { subjects: [], mirror: { name: 'CAPPED' }, max_msgs: 200 },
+  SOURCED: {
+    subjects: [],
+    sources: [{ name: 'MEMORY' }, { name: 'EXPIRING' }],
+    max_msgs: 200,
+    duplicate_window: SECOND_NS,
+  },
 };
 /** Durable consumers by stream. The one on CAPPED acks nothing, so its messages run out of attempts. */
 const READERS: Readonly<Record<string, object>> = {
@@ -54,10 +61,11 @@ const READERS: Readonly<Record<string, object>> = {
 
 type Publish = readonly [subject: string, headers?: Readonly<Record<string, string>>];
 
-export async function mixedRounds({ servers }: LocalCluster, { atEnd }: Rig): Promise<MixedLoad> {
+export async function mixedRounds(cluster: MeteredCluster, rig: Rig): Promise<MixedLoad> {
+  const { servers } = cluster;
   const connection = await connect({ servers: servers.first.url, ignoreClusterUpdates: true });
-  atEnd(() => connection.close());
-  const load = new MixedLoad(connection, servers.first.url, servers.nodes.length);
+  rig.atEnd(() => connection.close());
+  const load = new MixedLoad(connection, servers, await errandsOn(cluster, rig));
   await load.createStreams();
   return load;
 }
@@ -68,14 +76,20 @@ export class MixedLoad {
   readonly #connection: NatsConnection;
   readonly #url: string;
   readonly #replicas: number;
+  readonly #nextErrand: () => Promise<void>;
   readonly #random = new Random(1);
   #serial = 0;
   #rounds = 0;
 
-  constructor(connection: NatsConnection, url: string, replicas: number) {
+  constructor(
+    connection: NatsConnection,
+    { first, nodes }: MeteredCluster['servers'],
+    nextErrand: () => Promise<void>,
+  ) {
     this.#connection = connection;
-    this.#url = url;
-    this.#replicas = replicas;
+    this.#url = first.url;
+    this.#replicas = nodes.length;
+    this.#nextErrand = nextErrand;
   }
 
   async createStreams(): Promise<void> {
@@ -102,6 +116,7 @@ export class MixedLoad {
       this.#schedule(`TIMERS.due.${unique()}`),
       this.#atomicBatch(`batch-${unique()}`),
       this.#visit(`visitor-${unique()}`),
+      this.#nextErrand(),
     ];
     if (++this.#rounds % ROUNDS_PER_STREAM === 0) parts.push(this.#useStream(`SCRATCH${unique()}`));
     await Promise.allSettled(parts);
