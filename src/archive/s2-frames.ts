@@ -3,7 +3,7 @@
  * | body`, little-endian. Each body starts with a masked CRC32C of its uncompressed data. Archives are written with
  * Snappy's compression, which is a part of S2, and read with all of S2.
  */
-import { crc32c } from '../base/bytes/checksum.ts';
+import { maskedCrc32c } from '../base/bytes/checksum.ts';
 import { ArchiveError } from './archive-error.ts';
 import { decodeBlock } from './s2-block.ts';
 
@@ -67,7 +67,7 @@ export class S2Encoder {
 
 function encodeChunk(type: number, data: Buffer, body: Buffer): Buffer {
   const checksum = Buffer.allocUnsafe(CHECKSUM_BYTES);
-  checksum.writeUInt32LE(maskedChecksum(data));
+  checksum.writeUInt32LE(maskedCrc32c(data));
   return Buffer.concat([chunkHeader(type, CHECKSUM_BYTES + body.length), checksum, body]);
 }
 
@@ -76,12 +76,6 @@ function chunkHeader(type: number, length: number): Buffer {
   header.writeUInt8(type, 0);
   header.writeUIntLE(length, 1, 3);
   return header;
-}
-
-/** Masks a checksum, because a CRC over data that contains CRCs would be unreliable. */
-function maskedChecksum(data: Buffer): number {
-  const crc = crc32c(data);
-  return (((crc >>> 15) | (crc << 17)) + 0xa282_ead8) >>> 0;
 }
 
 export class S2Decoder {
@@ -135,6 +129,6 @@ function decodeData(type: number, body: Buffer): Buffer {
   const content = body.subarray(CHECKSUM_BYTES);
   if (type === UNCOMPRESSED && content.length > MAX_BLOCK_BYTES) throw new ArchiveError('s2: corrupt input');
   const data = type === COMPRESSED ? decodeBlock(content, MAX_BLOCK_BYTES) : content;
-  if (maskedChecksum(data) !== body.readUInt32LE(0)) throw new ArchiveError('s2: corrupt input');
+  if (maskedCrc32c(data) !== body.readUInt32LE(0)) throw new ArchiveError('s2: corrupt input');
   return data;
 }

@@ -10,7 +10,7 @@ const EVERY_ENCRYPTED = 4001;
 function assertNoticed(outcomes: readonly FlipOutcome[], atLeast: number): void {
   assert.ok(outcomes.length > atLeast, `only ${outcomes.length} bytes tried`);
   assert.deepEqual(
-    outcomes.filter(({ result }) => result === 'SILENT'),
+    outcomes.filter(({ result }) => result === 'SILENT' || result === 'died'),
     [],
   );
   assert.ok(outcomes.some(({ result }) => result !== 'harmless'));

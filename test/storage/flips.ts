@@ -25,12 +25,13 @@ const LARGE_MESSAGE_BYTES = 5000;
 const HARMLESS_FILES = ['reserve', 'LOG', 'LOG.old', 'LOCK'];
 /** A byte counts as padding if this many bytes on either side are zero. */
 const PADDING_REACH = 16;
+const STARTS = 3;
 const REPORTS = ['journal.gaps', 'group.damaged'];
 
 export interface FlipOutcome {
   readonly file: string;
   readonly offset: number;
-  /** `died`: LevelDB aborted the process, which a supervisor would notice. */
+  /** `died`: LevelDB aborted the process at each of three starts. */
   readonly result: 'refused' | 'reported' | 'harmless' | 'died' | 'SILENT';
 }
 
@@ -89,7 +90,15 @@ class Judges {
     this.#encryption = encryption;
   }
 
-  judge(directory: string, expected: readonly string[]): Promise<FlipOutcome['result']> {
+  /** Starts again after an abort, as a supervisor would. */
+  async judge(directory: string, expected: readonly string[]): Promise<FlipOutcome['result']> {
+    let result: FlipOutcome['result'] = 'died';
+    for (let start = 0; start < STARTS && result === 'died'; start++)
+      result = await this.#judgeOnce(directory, expected);
+    return result;
+  }
+
+  #judgeOnce(directory: string, expected: readonly string[]): Promise<FlipOutcome['result']> {
     const worker = (this.#worker ??= fork(join(import.meta.dirname, 'flip-worker.ts'), {
       stdio: 'ignore',
       execArgv: ['--import', 'tsx'],

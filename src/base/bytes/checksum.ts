@@ -21,6 +21,12 @@ export function crc32c(data: Uint8Array, previous = 0, start = 0): number {
   return ~state >>> 0;
 }
 
+/** The form that Snappy and LevelDB store, because a CRC over data that contains CRCs would be unreliable. */
+export function maskedCrc32c(data: Uint8Array): number {
+  const crc = crc32c(data);
+  return (((crc >>> 15) | (crc << 17)) + 0xa282_ead8) >>> 0;
+}
+
 /** Like `crc32c`, for data of which the checksum and the length are known. The data is not read again. */
 export function appendChecksum(previous: number, data: { readonly checksum: number; readonly bytes: number }): number {
   let shifted = previous | 0;

@@ -8,6 +8,8 @@ import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import { invariant, StorageError, type StorageErrorCode } from '../../base/errors.ts';
 import type { DiskBatch, KeyRange } from '../key-value-disk.ts';
+import { noteStart, noteStop } from './crash-loop.ts';
+import { findDamagedTable, markDamagedBlocks } from './table-checksums.ts';
 import type { IndexDatabase } from './value-index.ts';
 
 /**
@@ -71,6 +73,7 @@ export class LevelDisk implements IndexDatabase {
     if (!options.create && !(await exists(systemFiles, join(directory, 'CURRENT')))) {
       throw new StorageError('INDEX_DAMAGED', `database ${directory}: CURRENT is missing`);
     }
+    if (!options.create && (await noteStart(directory))) await checkTables(directory);
     const database: Database = new NativeLevel(directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
     try {
       await database.open({
@@ -91,6 +94,7 @@ export class LevelDisk implements IndexDatabase {
 
   /** See `IndexDatabases.repair`. */
   static async repair(directory: string): Promise<void> {
+    await markDamagedBlocks(systemFiles, directory);
     await NativeLevel.repair(directory);
   }
 
@@ -205,6 +209,7 @@ export class LevelDisk implements IndexDatabase {
 
   async close(): Promise<void> {
     await this.#database.close();
+    await noteStop(this.#database.location);
   }
 
   /** Damage also makes writes fail: LevelDB accepts none after it failed to merge its tables. */
@@ -214,6 +219,15 @@ export class LevelDisk implements IndexDatabase {
     this.#onDamaged(error);
     return error;
   }
+}
+
+/** @throws {StorageError} INDEX_DAMAGED, unless another process has the database open */
+async function checkTables(directory: string): Promise<void> {
+  // LevelDB takes its lock before it refuses an existing database, and then has read no table.
+  const probe = new NativeLevel(directory, { createIfMissing: false, errorIfExists: true });
+  if (await probe.open().then(() => false, isLocked)) return;
+  const table = await findDamagedTable(systemFiles, directory);
+  if (table !== undefined) throw new StorageError('INDEX_DAMAGED', `table ${table} has a wrong checksum`);
 }
 
 /** Values that are read only once must not displace others from the cache. */
@@ -237,8 +251,13 @@ function rootCause(error: unknown): unknown {
   return error instanceof Error ? (error.cause ?? error) : error;
 }
 
-function openFailure(error: unknown): string {
+function isLocked(error: unknown): boolean {
   const cause = rootCause(error);
-  if (cause instanceof Error && 'code' in cause && cause.code === 'LEVEL_LOCKED') return 'in use by another process';
+  return cause instanceof Error && 'code' in cause && cause.code === 'LEVEL_LOCKED';
+}
+
+function openFailure(error: unknown): string {
+  if (isLocked(error)) return 'in use by another process';
+  const cause = rootCause(error);
   return cause instanceof Error ? cause.message : String(cause);
 }
