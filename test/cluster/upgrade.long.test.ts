@@ -354,25 +354,20 @@ describe('a cluster of the last release', { skip }, () => {
 
   test('a cluster whose disks were rolled back rescues itself, although a node has the last release', async () => {
     const servers = await startServers({ nodes: 3, binary });
-    const [first, , third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
+    const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
     const acked = new Map<number, number>();
-    const stopAll = (): Promise<unknown> => Promise.all(servers.nodes.map((node) => node.kill('SIGTERM')));
     try {
       await addNumbers(first);
       for (const node of servers.nodes) {
-        const connection = await connect({ servers: node.url });
-        for (let round = 0; round < 20; round++) await publishNumbers(connection, acked, 1);
-        await connection.close();
-        await assertReplicas(servers, 'NUMBERS', acked);
-        await stopAll();
-        await cp(storeOf(node), `${storeOf(node)}.copy`, { recursive: true });
+        await publishSomeAt(servers, node, acked);
+        await stopAndCopy(servers, [node]);
         if (node !== third) await servers.start();
       }
-      for (const node of servers.nodes) {
-        await rm(storeOf(node), { recursive: true });
-        await rename(`${storeOf(node)}.copy`, storeOf(node));
-        if (node !== third) node.binary = MILLRACE;
-        node.start();
+      third.start();
+      // One at a time, so that the two older disks can't elect a leader before they hear of their loss.
+      for (const node of [first, second]) {
+        await upgradeOnCopy(node);
+        await waitFor(`${node.name} noticing its loss`, async () => (await node.log()).includes('node.amnesia'));
       }
       await Promise.all(servers.nodes.map((node) => node.ready()));
       assert.match(await third.log(), /cluster\.rescued/);
@@ -381,7 +376,59 @@ describe('a cluster of the last release', { skip }, () => {
       await servers.stop('SIGKILL');
     }
   });
+
+  test('a cluster with two histories asks for the upgrade of its last old node, and then rescues itself', async () => {
+    const servers = await startServers({ nodes: 3, binary });
+    const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
+    const acked = new Map<number, number>();
+    try {
+      await addNumbers(first);
+      await stopAndCopy(servers, [first, second]);
+      await servers.start();
+      await publishSomeAt(servers, third, acked);
+      await stopAndCopy(servers, []);
+
+      for (const node of [first, second]) await upgradeOnCopy(node);
+      await Promise.all([first.ready(), second.ready()]);
+      third.start();
+      const advice = new RegExp(`two histories, and ${third.name} runs version .*: upgrade it first`);
+      await waitFor('the advice', async () => advice.test((await first.log()) + (await second.log())));
+
+      await third.kill('SIGTERM');
+      third.binary = MILLRACE;
+      third.start();
+      await Promise.all(servers.nodes.map((node) => node.ready()));
+      await assertReplicas(servers, 'NUMBERS', acked);
+    } finally {
+      await servers.stop('SIGKILL');
+    }
+  });
 });
+
+/**
+ * Stops all nodes, and copies the stores of `copied`. Those stop first: a node that is elected while its peers stop keeps
+ * an entry that they never get, which a rescue would take for a second history.
+ */
+async function stopAndCopy({ nodes }: Servers, copied: readonly ServerProcess[]): Promise<void> {
+  for (const node of [...copied, ...nodes]) await node.kill('SIGTERM');
+  for (const node of copied) await cp(storeOf(node), `${storeOf(node)}.copy`, { recursive: true });
+}
+
+/** Rolls the store of a stopped node back to its copy, and starts this build on it. */
+async function upgradeOnCopy(node: ServerProcess): Promise<void> {
+  await rm(storeOf(node), { recursive: true });
+  await rename(`${storeOf(node)}.copy`, storeOf(node));
+  node.binary = MILLRACE;
+  node.start();
+}
+
+/** Publishes twenty numbers at a node, one by one, and checks that all replicas have them. */
+async function publishSomeAt(servers: Servers, { url }: ServerProcess, acked: Map<number, number>): Promise<void> {
+  const connection = await connect({ servers: url });
+  for (let round = 0; round < 20; round++) await publishNumbers(connection, acked, 1);
+  await connection.close();
+  await assertReplicas(servers, 'NUMBERS', acked);
+}
 
 async function addNumbers({ url }: ServerProcess): Promise<void> {
   const connection = await connect({ servers: url });
