@@ -1,6 +1,7 @@
 /**
  * Parses the names of stream and consumer from the subjects on which clients send acks, flow control and pull requests.
  */
+import { unpooledCopy } from '../../base/bytes/byte-writing.ts';
 import { startsWith } from '../../base/bytes/starts-with.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import type { ForwardedParts } from './consumer-frames.ts';
@@ -77,7 +78,7 @@ export function parseReplySubject(subject: string, account: string, domain: stri
   if (!stream || !consumer) return undefined;
   const named = longLayout ? account : undefined;
   if (longLayout && (tokens[2] !== (domain || NO_DOMAIN) || tokens[3] !== shortHash(account))) return undefined;
-  const prefix = Buffer.from(`${tokens.slice(0, first + 2).join('.')}.`);
+  const prefix = unpooledCopy(Buffer.from(`${tokens.slice(0, first + 2).join('.')}.`));
   return { kind: isAck ? 'ack' : 'flowControl', stream, consumer, prefix, account: named };
 }
 
