@@ -554,3 +554,24 @@ describe('hibernation', () => {
     assert.ok(!cluster.core('n1').canHibernate);
   });
 });
+
+test('a late reply from its earlier membership does not make a learner a voter (thesis §4.2.1)', () => {
+  const cluster = new CoreCluster({ nodes: 2 });
+  cluster.elect('n1');
+  cluster.step('n1', { kind: 'heartbeatTimeout' });
+  cluster.deliver(({ to }) => to === 'n2');
+  const late = cluster.deliver(({ to }) => to === 'n1');
+  cluster.changeMembership('n1', ['n1']);
+  cluster.run();
+
+  cluster.isolate('n2');
+  cluster.changeMembership('n1', ['n1', 'n2']);
+  cluster.run();
+  cluster.step('n1', { kind: 'peer', message: late });
+  assert.deepEqual(cluster.core('n1').membership.learners, ['n2']);
+
+  cluster.heal();
+  cluster.heartbeat('n1');
+  cluster.run();
+  assert.deepEqual(cluster.core('n1').membership.voters, ['n1', 'n2']);
+});

@@ -202,9 +202,13 @@ export class Leader {
     if (progress.repair.throughIndex === undefined) return false;
     // Replies sent during the repair may still arrive, and must not start it again.
     progress.repair = undefined;
+    this.#ignoreEarlierReplies(progress);
+    return true;
+  }
+
+  #ignoreEarlierReplies(progress: Progress): void {
     this.#rounds.begin(this.#member.now);
     progress.ignoreRoundsBefore = this.#rounds.latest;
-    return true;
   }
 
   /**
@@ -322,7 +326,10 @@ export class Leader {
   #advanceMembership(effects: Effects): void {
     if (!this.ready || !this.canPropose) return;
     if (!this.#membership.advance(effects)) return;
+    const earlier = new Set(this.#peers.keys());
     this.#syncPeers();
+    // A new member may have been one before. Its late replies would describe a log that it has deleted since.
+    for (const [node, progress] of this.#peers) if (!earlier.has(node)) this.#ignoreEarlierReplies(progress);
     this.#replicator.replicateAll(effects);
     // With fewer voters, the leader's own log may now be enough for a majority.
     this.#advanceCommit(effects);
