@@ -326,20 +326,20 @@ export class Leader {
   #advanceMembership(effects: Effects): void {
     if (!this.ready || !this.canPropose) return;
     if (!this.#membership.advance(effects)) return;
-    const earlier = new Set(this.#peers.keys());
-    this.#syncPeers();
     // A new member may have been one before. Its late replies would describe a log that it has deleted since.
-    for (const [node, progress] of this.#peers) if (!earlier.has(node)) this.#ignoreEarlierReplies(progress);
+    for (const progress of this.#syncPeers()) this.#ignoreEarlierReplies(progress);
     this.#replicator.replicateAll(effects);
     // With fewer voters, the leader's own log may now be enough for a majority.
     this.#advanceCommit(effects);
   }
 
-  #syncPeers(): void {
+  /** Makes the peers match the membership, and returns those that are new. */
+  #syncPeers(): Progress[] {
     const nodes = members(this.#member.membership).filter((node) => node !== this.#member.node);
     const previous = new Map(this.#peers);
     this.#peers.clear();
     for (const node of nodes) this.#peers.set(node, previous.get(node) ?? this.#newProgress(node));
+    return [...this.#peers.values()].filter(({ node }) => !previous.has(node));
   }
 
   /** Starts at the end of the leader's log, because most members have all or nearly all of it. */
