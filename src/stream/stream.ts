@@ -225,7 +225,7 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
   submit(submission: Submission): void {
     const leader = this.#leader;
     if (leader === undefined) submission.settle({ kind: 'refused', reason: 'notLeader' });
-    else leader.admission.submit(submission);
+    else leader.submit(submission);
   }
 
   freeRoom(): Room {

@@ -45,6 +45,12 @@ export class StreamGroup extends GroupTap {
     return this.#raft.campaign(0);
   }
 
+  /** Like `campaign`, but the pending entries survive, and the leader in between commits nothing. */
+  async campaignWithPending(): Promise<void> {
+    await this.#raft.campaign(1, 'inherited');
+    await this.#raft.campaign(0);
+  }
+
   /** Commits the first entry of this member's term, and none that the stream proposes as a result. */
   async untilReady(): Promise<void> {
     while (!this.status.ready) await this.#raft.step(1);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UnavailableError } from '../../src/base/errors.ts';
-import { checkpoint, openFixture, readAll, sortedPages, THREE } from './stream-fixture.ts';
+import { baseConfig, checkpoint, openFixture, readAll, sortedPages, THREE } from './stream-fixture.ts';
 import { pass } from './timed.ts';
 
 const REFUSED = { kind: 'refused', reason: 'notLeader' };
@@ -13,6 +13,26 @@ test('a follower refuses a submission as a whole, even if a leader would answer 
   assert.equal(submit([incomplete]).outcome?.kind, 'applied');
   await group.depose();
   assert.deepEqual(submit([incomplete, { subject: 'b' }]).outcome, REFUSED);
+});
+
+test('a new leader rewrites a publish by a configuration that it has yet to apply', async () => {
+  const { submit, group, stream } = await openFixture({}, THREE);
+  const config = { ...baseConfig, subjectTransform: { src: 'a', dest: 'new' } };
+  const update = assert.rejects(stream.execute({ op: 'configure', config, revision: 2 }), UnavailableError);
+  await group.campaignWithPending();
+  await update;
+  assert.equal(stream.configRevision, 1);
+  submit([{ subject: 'a', payload: 'm' }]);
+  await group.run();
+  assert.deepEqual(readAll(stream), ['1 new m']);
+});
+
+test('a leader that is deposed before it is ready refuses the publishes that have waited for it', async () => {
+  const { submit, group } = await openFixture({}, THREE);
+  await group.campaign();
+  const result = submit([{ subject: 'a' }]);
+  await group.depose();
+  assert.deepEqual(result.outcome, REFUSED);
 });
 
 test('expired messages whose removal was lost with its leader are removed in the next term of the same node', async () => {

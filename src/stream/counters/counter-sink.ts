@@ -8,7 +8,13 @@ import type { GroupHandle } from '../../raft/index.ts';
 import { CounterRound, type Plan, type PlannedMessage } from './counter-round.ts';
 import { ENTRY_ATOMIC_BATCH } from '../entries/entry-format.ts';
 import { LastCounters } from './last-counters.ts';
-import { settleSubmissions, type Proposer, type Publishes, type PublishSink } from '../publish/proposer.ts';
+import {
+  MAX_QUEUED_BYTES,
+  settleSubmissions,
+  type Proposer,
+  type Publishes,
+  type PublishSink,
+} from '../publish/proposer.ts';
 import type { PublishReplies } from '../publish/publish-replies.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import { SplitSubmission } from '../publish/split-submission.ts';
@@ -17,7 +23,6 @@ import type { StreamReader, Submission, SubmissionException, SubmissionOutcome }
 /** A round is planned without a pause, so its size is limited to a few milliseconds of work. */
 const MAX_ROUND_MESSAGES = 1024;
 const MAX_ROUND_BYTES = 512 * 1024;
-const MAX_QUEUED_BYTES = 64 * 1024 * 1024;
 
 /** Publishes of a round that are proposed, with the callback for their results. */
 interface PreparedPublishes extends Submission {
@@ -39,8 +44,6 @@ export class CounterSink implements PublishSink {
   readonly #counters: LastCounters;
   #queue: Publishes[] = [];
   #queuedBytes = 0;
-  /** True once the leader has applied everything acknowledged by earlier ones. */
-  #isReady = false;
   /** True while an entry is in flight. */
   #isBusy = false;
   #isWaiting = false;
@@ -68,16 +71,10 @@ export class CounterSink implements PublishSink {
     }
   }
 
-  /** The leader has applied everything acknowledged by earlier ones. Until then, publishes wait. */
-  ready(): void {
-    this.#isReady = true;
-    this.pump();
-  }
-
   /** Starts the next round if possible. Call it when entries were applied, or when the leader may propose again. */
   pump(): void {
     const { group, proposer } = this.#options;
-    while (this.#isReady && this.#queue.length > 0 && !this.#isBusy && !this.#isWaiting) {
+    while (this.#queue.length > 0 && !this.#isBusy && !this.#isWaiting) {
       if (!group.canPropose || !proposer.isSettled) return;
       this.#round();
     }
@@ -85,7 +82,6 @@ export class CounterSink implements PublishSink {
 
   /** The term is over. Refuses all waiting publishes: none of them was proposed. */
   end(): void {
-    this.#isReady = false;
     const queue = this.#queue;
     this.#queue = [];
     this.#queuedBytes = 0;

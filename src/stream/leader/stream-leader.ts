@@ -22,6 +22,7 @@ import {
 import type { LoggedOperation } from '../entries/operation-applier.ts';
 import { encodeProducedBatch } from '../entries/produced-batch.ts';
 import { identityOf } from '../lineage.ts';
+import { EarlyPublishes } from '../publish/early-publishes.ts';
 import { PublishIntake } from '../publish/intake.ts';
 import { Proposer, type PublishSink } from '../publish/proposer.ts';
 import type { PublishReplies } from '../publish/publish-replies.ts';
@@ -68,7 +69,8 @@ export interface LeaderDependencies extends RuleTerms {
 export class StreamLeader {
   readonly term: Term;
   readonly proposer: Proposer;
-  readonly admission: StoreAdmission;
+  readonly #early: EarlyPublishes;
+  readonly #admission: StoreAdmission;
   readonly #dependencies: LeaderDependencies;
   readonly #state: ReplicatedState;
   readonly #intake: PublishIntake;
@@ -109,7 +111,13 @@ export class StreamLeader {
     const take = (submission: Submission): void => {
       this.#take(submission);
     };
-    this.admission = new StoreAdmission({ gate: dependencies.gate, replies, state, proposer, take });
+    this.#admission = new StoreAdmission({ gate: dependencies.gate, replies, state, proposer, take });
+    this.#early = new EarlyPublishes(this.#admission);
+  }
+
+  /** See `StreamInstance.submit`. */
+  submit(submission: Submission): void {
+    this.#early.submit(submission);
   }
 
   /** Call it when this leader has applied everything acknowledged by earlier ones; further calls do nothing. */
@@ -132,9 +140,9 @@ export class StreamLeader {
     this.#upkeep = new Upkeep(context, this.#newPurgeKeeper());
     this.proposer.isHeld = false;
     this.proposer.flush();
+    this.#early.release();
     this.#upkeep.reschedule();
     this.#upkeep.schedule();
-    this.#counters?.ready();
   }
 
   /** See `StreamInstance.overdueExpiry`. */
@@ -166,6 +174,7 @@ export class StreamLeader {
   /** The term is over: gives every waiting caller a result, and cancels all tasks. */
   end(): void {
     this.proposer.end();
+    this.#early.end();
     this.#intake.end();
     this.#counters?.end();
     this.#upkeep?.end();
@@ -182,7 +191,7 @@ export class StreamLeader {
 
   /** See `StreamInstance.storeSequenced`. */
   async storeSequenced(batch: Buffer): Promise<Seq> {
-    this.admission.checkRoom(batch.length);
+    this.#admission.checkRoom(batch.length);
     const { mirror, duplicateWindowMs } = this.#state.config;
     const keepsIds =
       mirror !== undefined && duplicateWindowMs > 0 && this.#dependencies.rulesAreKnown(LEVEL_OF.mirrorKeepsIds);

@@ -23,7 +23,7 @@ import type { Submission, SubmissionException, SubmissionOutcome } from '../type
 const MAX_BATCH_BYTES = 512 * 1024;
 const MAX_BATCH_MESSAGES = 65_536;
 /** Maximum bytes of publishes that wait to be proposed. Further ones are refused. */
-const MAX_QUEUED_BYTES = 64 * 1024 * 1024;
+export const MAX_QUEUED_BYTES = 64 * 1024 * 1024;
 const MAX_QUEUED_OPERATIONS = 10_000;
 /**
  * Maximum number of operations that share a disk write. Their callers are answered in a few turns of the event loop.
