@@ -34,6 +34,11 @@ export function isCorruption(error: unknown): boolean {
   return error instanceof StorageError && error.code === 'STORAGE_CORRUPT';
 }
 
+/** True if `error` only says that the node has stopped. */
+export function isClosedStorage(error: unknown): boolean {
+  return error instanceof StorageError && error.code === 'STORAGE_CLOSED';
+}
+
 /** Why a request can't be handled now. The value tells whether it can be sent again without taking effect twice. */
 const SAFE_TO_RETRY = {
   /** This node doesn't lead the group, or the group has no leader. */

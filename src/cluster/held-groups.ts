@@ -9,6 +9,7 @@
  * to another stream, is set aside first.
  */
 import type { NodeId } from '../base/brand.ts';
+import { isClosedStorage } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { GroupHandle, GroupId, GroupOptions, RaftHost, StateMachine } from '../raft/index.ts';
@@ -125,8 +126,10 @@ export class HeldGroups {
     this.#awaitingCatalogue.clear();
     this.#reviewAll();
     for (const group of await host.storedGroups()) {
-      // A lower number that the catalogue doesn't know may be that of a deleted stream, or of a lost one. It stays.
-      if (catalogue.streamOfGroup(group) !== undefined || group >= catalogue.nextGroup) this.#due.add(group);
+      // A lower number that the catalogue doesn't know may be that of a deleted stream, or of a lost one. It stays,
+      // unless its deletion has begun, which removes the name first.
+      const isUnlisted = catalogue.streamOfGroup(group) === undefined && group < catalogue.nextGroup;
+      if (!isUnlisted || host.nameOf(group) === undefined) this.#due.add(group);
     }
     this.#next();
   }
@@ -172,7 +175,7 @@ export class HeldGroups {
 
   async #settle(group: GroupId): Promise<void> {
     const assignment = this.#assignmentOf(group);
-    const { host } = this.#options;
+    const { host, logger } = this.#options;
     const requested = this.#requested.get(group);
     this.#requested.delete(group);
     this.#unclaimed.delete(group);
@@ -184,7 +187,9 @@ export class HeldGroups {
       // The group may have been opened with an older catalogue, which still listed a node that was removed permanently.
       else if (this.#catalogueIsCurrent) host.reviseOthers(group, this.#othersOf(assignment).nodes);
     } catch (error) {
-      this.#options.logger.error({ group, stream: assignment?.name, error: String(error) }, 'stream.notOpened');
+      // After a stop, the next process takes the step again.
+      if (!isClosedStorage(error))
+        logger.error({ group, stream: assignment?.name, error: String(error) }, 'stream.notOpened');
     }
     this.#busy.delete(group);
     this.#next();
@@ -236,9 +241,10 @@ export class HeldGroups {
   async #open(assignment: StreamAssignment): Promise<void> {
     const { host, machine, opened } = this.#options;
     const { group, groupName, storage } = assignment;
-    // With an outdated catalogue a group must not continue alone either, because it may have other members.
+    // An outdated catalogue must not open a group without a name, which is new or partly deleted. Nor must a group
+    // continue alone, because it may have other members.
     const others = this.#othersOf(assignment);
-    if (!this.#catalogueIsCurrent && (!host.isStored(group) || others.nodes.length === 0)) {
+    if (!this.#catalogueIsCurrent && (host.nameOf(group) === undefined || others.nodes.length === 0)) {
       this.#awaitingCatalogue.add(group);
       return;
     }

@@ -304,7 +304,7 @@ export class NodeStorage {
     if (this.#failure === undefined) this.#fail(error);
   }
 
-  /** Deletes all data of `group`. */
+  /** Deletes all data of `group`. The first batch takes its description. */
   async destroy(group: GroupId, write: (batch: WriteBatch) => Promise<void>): Promise<void> {
     let batch = this.begin();
     batch.delete(latestRootKey(group));

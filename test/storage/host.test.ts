@@ -657,6 +657,20 @@ test('a destroyed group leaves no data on the disk', async () => {
   assert.deepEqual(await node.host!.storedGroups(), []);
 });
 
+test('a deletion that has just begun reaches the disk before the host stops', async () => {
+  const cluster = new HostCluster({ nodes: 1, scriptedDisks: true });
+  const [node] = cluster.nodes as [TestNode];
+  await cluster.start(node);
+  await cluster.publish('m');
+  const deletion = assert.rejects(node.host!.destroyGroup(GROUP), { code: 'STORAGE_CLOSED' });
+  await cluster.settle('it has stopped', node.host!.shutdown({ transferLeaderships: false }));
+  await deletion;
+  assert.deepEqual(
+    node.disk.storedKeys().filter((key) => key[0] === 1),
+    [],
+  );
+});
+
 test('an entry proposed while another group is being removed from the disk is not lost', async () => {
   const cluster = new HostCluster({ nodes: 1, scriptedDisks: true });
   const [node] = cluster.nodes as [TestNode];

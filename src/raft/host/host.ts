@@ -110,6 +110,7 @@ export class Host implements RaftHost, GroupHost<Group> {
   readonly #groups = new Map<GroupId, Group>();
   readonly #failed = new WeakSet<Group>();
   readonly #opening = new Set<GroupId>();
+  readonly #deletions = new Set<Promise<void>>();
   readonly #budget: MemoryBudget;
   readonly #memory: RecordMemory;
   readonly #outbox: MessageOutbox;
@@ -338,12 +339,19 @@ export class Host implements RaftHost, GroupHost<Group> {
     return this.#writer.whenWritten();
   }
 
-  async destroyGroup(id: GroupId): Promise<void> {
+  destroyGroup(id: GroupId): Promise<void> {
+    const deletion = this.#destroy(id).finally(() => this.#deletions.delete(deletion));
+    this.#deletions.add(deletion);
+    return deletion;
+  }
+
+  async #destroy(id: GroupId): Promise<void> {
     const wasErasing = this.#groups.get(id)?.upkeep.isErasing === true;
     // Writes in progress must finish first, or they would come after the deletion.
     await this.closeGroup(id);
     await this.#storage.destroy(id, async (batch) => {
       await this.#writer.exclusively(() => this.#storage.commit(batch));
+      if (this.#stopped) throw new StorageError('STORAGE_CLOSED', 'the node has stopped');
     });
     // The storage reports its own failures.
     if (wasErasing) void this.#storage.disk.scrub?.(id, IndexRanges.from([[1, Infinity]])).catch(() => undefined);
@@ -382,6 +390,8 @@ export class Host implements RaftHost, GroupHost<Group> {
     // More groups may have opened in the meantime.
     for (const group of this.#groups.values()) group.close();
     this.#groups.clear();
+    // Each deletion writes at least its first batch, by which the next process knows that it has begun.
+    await Promise.allSettled(this.#deletions);
     await this.#writer.whenWritten();
     await this.#storage.close();
   }
