@@ -39,6 +39,13 @@ export function realTime(runtime: Runtime): Runtime {
   return runtime.real ?? runtime;
 }
 
+/** Runs `task` after a delay, but not before the input that has arrived by then is read. A timer alone comes first. */
+export function afterReads(runtime: Runtime, delayMs: number, task: () => void): void {
+  runtime.after(delayMs, () => {
+    runtime.defer(task);
+  });
+}
+
 /** Settles like `work`, but resolves after `limitMs` if that is earlier. */
 export function waitAtMost(runtime: Runtime, limitMs: number, work: Promise<void>): Promise<void> {
   return new Promise((resolve, reject) => {

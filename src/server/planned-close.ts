@@ -8,7 +8,7 @@
  *
  * A server without other nodes skips step 3, and refuses new clients from the beginning.
  */
-import { pause, type Runtime } from '../base/runtime.ts';
+import { afterReads, pause, type Runtime } from '../base/runtime.ts';
 import type { SubjectRouter } from '../router/index.ts';
 import type { ForeignClient } from './client.ts';
 import { ClientConnection } from './connection.ts';
@@ -141,10 +141,10 @@ export class PlannedClose {
           connection.pause();
           questions.forgetOwed();
         }
-        this.#afterReads(CLOSE_POLL_MS, poll);
+        afterReads(runtime, CLOSE_POLL_MS, poll);
       };
       questions.onAnswered(() => {
-        this.#afterReads(QUIET_MS, closeIfAnswered);
+        afterReads(runtime, QUIET_MS, closeIfAnswered);
       });
       runtime.defer(poll);
     });
@@ -182,12 +182,5 @@ export class PlannedClose {
   /** True if clients can connect to no other node. */
   get #isAlone(): boolean {
     return [...this.#clients.router.peers()].length === 0;
-  }
-
-  /** Runs `task` after a delay, but not before the requests that have arrived by then are read. */
-  #afterReads(delayMs: number, task: () => void): void {
-    this.#runtime.after(delayMs, () => {
-      this.#runtime.defer(task);
-    });
   }
 }

@@ -9,7 +9,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { MemoryBudget } from '../../base/memory-budget.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { afterReads, type Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import {
   CONSUMER_DELETED,
@@ -245,10 +245,13 @@ export class PullCarrier {
   #sweepLater(): void {
     if (this.#unswept !== undefined) return;
     this.#unswept = this.#open.all();
-    this.#options.runtime.after(PULL_SWEEP_MS, this.#sweep);
+    afterReads(this.#options.runtime, PULL_SWEEP_MS, this.#sweep);
   }
 
-  /** Reviews the next inboxes, for the changes of which this node gets no notice. */
+  /**
+   * Reviews the next inboxes, for the changes of which this node gets no notice. It follows the reads, because after a
+   * stall the messages of an expired request may wait there.
+   */
   readonly #sweep = (): void => {
     const { cluster, route, runtime } = this.#options;
     for (let swept = 0; swept < INBOXES_PER_SWEEP; swept++) {
@@ -264,6 +267,6 @@ export class PullCarrier {
       if (cluster.catalogue.streamOfGroup(group) === undefined) this.#orphan(pulls);
       else if (route.leaderOf(group) !== undefined) this.#move(pulls);
     }
-    runtime.after(PULL_SWEEP_MS, this.#sweep);
+    afterReads(runtime, PULL_SWEEP_MS, this.#sweep);
   };
 }

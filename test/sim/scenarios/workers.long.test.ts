@@ -414,3 +414,21 @@ scenario('workers get jobs from a single replica that has begun again on a new d
   leader.start();
   await work();
 });
+
+scenario('a node that wakes up passes on a waiting message before it ends its request', { nodes: 3 }, async (stage) => {
+  const { world } = stage;
+  await stage.addStream('S', { subjects: ['job'], num_replicas: 1 });
+  await stage.addConsumer('S.c', {});
+  const leader = await leaderOf(stage);
+  const home = world.nodes.find((node) => node !== leader)!;
+  const [worker, publisher] = [home, leader].map((node) => stage.client('client', { node, stays: true }));
+  const fetched = fetch(world, worker!, { consumer: 'S.c', batch: 1, expiresMs: 3_000 });
+  await world.sleep(100);
+  const mend = isolate(world, [home]);
+  await store(stage, publisher!);
+  await world.sleep(2_000);
+  home.freeze(1_600);
+  await world.sleep(500);
+  mend();
+  assert.equal((await fetched).length, 1);
+});
