@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { Duplex } from 'node:stream';
 import { silentLogger } from '../../src/base/logger.ts';
 import { createFrontEnd, type FrontEnd } from '../../src/server/front-end.ts';
+import { collectGarbage } from '../harness/collect-garbage.ts';
 import { SERVER_INFO } from '../server/harness.ts';
 import { clientInput, randomNumbers } from './client-inputs.ts';
 import { SteppedRuntime } from './stepped-runtime.ts';
@@ -15,7 +16,7 @@ import { fuzzWebSocket } from './websocket-fuzzer.ts';
 const BYTEWISE_SHARE = 8;
 /** Inputs between two turns of the event loop, which sockets need for their events. */
 const INPUTS_PER_TURN = 100;
-const MAX_GROWTH_BYTES = 200 * 1024 * 1024;
+const MAX_GROWTH_BYTES = 32 * 1024 * 1024;
 
 export interface FuzzOptions {
   readonly count: number;
@@ -32,7 +33,7 @@ export async function fuzzClients(options: FuzzOptions): Promise<void> {
   const runtime = new SteppedRuntime();
   const limits = { maxControlLine: 200, maxPayload: 1000, maxClosedClients: 0 };
   const frontEnd = createFrontEnd({ runtime, logger: silentLogger, serverInfo: () => SERVER_INFO, limits });
-  const before = process.memoryUsage().rss;
+  const before = liveBytes();
   for (let i = 0; i < options.count; i++) {
     const seed = options.seed + i;
     try {
@@ -43,8 +44,17 @@ export async function fuzzClients(options: FuzzOptions): Promise<void> {
     }
     if (i % INPUTS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
   }
-  const growth = process.memoryUsage().rss - before;
+  const growth = liveBytes() - before;
   assert.ok(growth < MAX_GROWTH_BYTES, `memory grew by ${Math.round(growth / 2 ** 20)} MiB`);
+}
+
+/** Resident memory would also count the young generation, which V8 may grow by 128 MiB. */
+function liveBytes(): number {
+  // The second collection waits until the buffers of the first are freed.
+  collectGarbage();
+  collectGarbage();
+  const { heapUsed, external } = process.memoryUsage();
+  return heapUsed + external;
 }
 
 function fuzzClient(seed: number, frontEnd: FrontEnd, runtime: SteppedRuntime): void {

@@ -1,17 +1,13 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { allocateRecord } from '../../src/storage/format/index.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
 import { recordToKeep } from '../../src/storage/format/record.ts';
+import { collectGarbage } from '../harness/collect-garbage.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { RecordCache, type CachedGroup } from '../../src/storage/memory/record-cache.ts';
 
 const MIB = 1024 * 1024;
-
-setFlagsFromString('--expose-gc');
-const collectGarbage = runInNewContext('gc') as () => void;
 
 test('the record cache keeps the newest records up to its limit, and frees the memory of the others at once', async () => {
   const cache = new RecordCache(4.5 * MIB);
