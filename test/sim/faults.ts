@@ -294,12 +294,13 @@ export const MACHINE_FAULTS = {
 
   async slowDisk(storm) {
     const { history, random } = storm.stage;
-    const [{ name, volume }] = storm.pair();
+    const [node] = storm.pair();
     const extraMs = random.pick([30, 200, 1000]);
-    history.note('DISK', `of ${name} is slow`, { extraMs });
-    volume.syncMs += extraMs;
+    history.note('DISK', `of ${node.name} is slow`, { extraMs });
+    node.volume.syncMs += extraMs;
     await storm.lasts();
-    volume.syncMs -= extraMs;
+    // A disk that has replaced this one meanwhile is as slow.
+    node.volume.syncMs -= extraMs;
   },
 
   /**

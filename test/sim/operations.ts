@@ -85,6 +85,7 @@ export const OPERATIONS = {
         const earlier = node.volume.copy();
         await (damage === undefined ? calm().then(() => world.sleep(NEWS_MS)) : world.sleep(100 * random.next()));
         node.cutPower();
+        earlier.syncMs = node.volume.syncMs;
         node.volume = damage === undefined ? earlier : node.volume.copy();
         damage?.(node.volume, random);
         node.volume.isDamaged = true;
