@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import type { NodeId, Seq } from '../../../src/base/brand.ts';
 import { StorageError } from '../../../src/base/errors.ts';
+import { META_GROUP } from '../../../src/raft/index.ts';
 import { Handle } from '../../../src/raft/group/group-handle.ts';
 import { MemoryLoss } from '../../../src/raft/group/repair/memory-loss.ts';
 import { ColdRecords, GroupStorage } from '../../../src/storage/index.ts';
 import { encodeMessage } from '../../../src/stream/index.ts';
-import { api, settledMembers } from '../clients/jetstream.ts';
+import { addStream, api, settledMembers } from '../clients/jetstream.ts';
 import { faulty, sound, withAllFaulty, withFaulty } from '../faulty.ts';
 import type { Replica } from '../inspector.ts';
 import { NO_FRAME_FAULTS } from '../machine/frame-faults.ts';
@@ -53,6 +54,12 @@ async function lead(stage: Stage, { name }: ServerNode): Promise<void> {
 
 function replicaOn({ inspector }: Stage, { name }: ServerNode): Replica {
   return inspector.replicasOf('S').find(({ node }) => node === name)!;
+}
+
+/** The leader of the first stream. `replicaOn` can't tell it for a memory stream, which the inspector doesn't follow. */
+function leaderKnownTo({ inspector }: Stage, { name }: ServerNode): NodeId | undefined {
+  const { host } = inspector.processes.find(({ node }) => node === name)!;
+  return [...host.groups()].find(({ id }) => id !== META_GROUP)?.status.leader;
 }
 
 /** Resolves as soon as a node leads S. With slow disks it is not ready yet. */
@@ -296,4 +303,23 @@ scenario('a member passes on no pages of a memory stream while it writes newer o
   assert.deepEqual(await answers[0], { done: true, value: undefined });
   middle.volume.syncMs = 1;
   await expectConsumers(stage, ['a', 'b', 'c']);
+});
+
+scenario('a member that a leader reaches while it begins again is repaired instead', INSPECTED, async (stage) => {
+  const { world } = stage;
+  const { third: slow } = await castOf(stage, { storage: 'memory' });
+  // A slow write goes first, so that the new beginning and the leader's entries share the next one.
+  slow.onLog = (event) => {
+    if (event !== 'group.beginsAgain') return;
+    slow.volume.syncMs = 4000;
+    void addStream(stage.operator.admin, 'OTHER', {});
+  };
+  for (const node of world.nodes) node.kill();
+  for (const node of world.nodes) node.start();
+  await stage.eventually('S has a leader', () => {
+    return slow.logged.has('group.beginsAgainEmpty') && leaderKnownTo(stage, slow);
+  });
+  slow.volume.syncMs = 1;
+  await world.sleep(8000);
+  await stage.healthy();
 });

@@ -81,11 +81,11 @@ export class MemoryLoss {
     // The report about a voter's persistent pages may still be on its way.
     if (!others.every((voter) => this.#points.has(voter))) return NO_ACTIONS;
     const own = this.#storage.persistent.point;
-    return others.some((voter) => isLater(this.#points.get(voter)!, own)) ? NO_ACTIONS : [this.#begin()];
+    return others.some((voter) => isLater(this.#points.get(voter)!, own)) ? NO_ACTIONS : [this.#begin(group)];
   }
 
   /** Starts the group again, when this replica durably counts as a full member. */
-  #begin(): Action {
+  #begin(group: GroupView): Action {
     this.#begins = true;
     this.#logger.warn({}, 'group.beginsAgainEmpty');
     return {
@@ -95,7 +95,17 @@ export class MemoryLoss {
       },
       durable: () => {
         this.#begins = false;
-        return [{ kind: 'restartAfterMemoryLoss' }];
+        // The others may have elected a leader meanwhile, which would count on the entries that it has sent here.
+        return [group.hasNothing ? { kind: 'restartAfterMemoryLoss' } : this.#stayInRepair(group)];
+      },
+    };
+  }
+
+  #stayInRepair(group: GroupView): Action {
+    return {
+      kind: 'write',
+      change: (batch) => {
+        this.#storage.setRepairing(batch, group.core.repairing);
       },
     };
   }
