@@ -17,6 +17,11 @@ export class NamedLocks {
     return this.#run(name, task, 1);
   }
 
+  /** True while a task holds the lock or waits for it. */
+  isInUse(name: string): boolean {
+    return this.#locks.has(name);
+  }
+
   async #run<T>(name: string, task: () => Promise<T>, weight: number): Promise<T> {
     let lock = this.#locks.get(name);
     if (lock === undefined) this.#locks.set(name, (lock = new Semaphore(WHOLE_LOCK)));

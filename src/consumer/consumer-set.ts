@@ -101,6 +101,7 @@ class StreamConsumers implements ConsumerSet {
       replies: replySubjects(options.replyLayout ?? 'short', address),
       advisories: new ConsumerAdvisories({ outlet, runtime, ...address }),
       nowMs: () => this.#clock.nowMs(),
+      isBeingCreated: (name) => this.#creations.isInUse(name),
     };
   }
 

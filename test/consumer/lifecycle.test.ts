@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import type { ConsumerConfig } from '../../src/consumer/index.ts';
+import { DELETION_RETRY_MS } from '../../src/consumer/time-limits.ts';
 import { consumerConfig } from './configs.ts';
 import { ConsumerGroup } from './consumer-group.ts';
 import { advisories, groupWith, summary } from './scenario.ts';
@@ -151,6 +152,22 @@ test('a push consumer is deleted when its inactive_threshold has passed since th
   await group.run(990);
   assert.deepEqual(group.consumers.registry.names(), ['C']);
   await group.run(30);
+  assert.deepEqual(group.consumers.registry.names(), []);
+});
+
+test('a consumer that becomes inactive while a client creates it again is not deleted before the answer', async () => {
+  const config = consumerConfig({ deliverSubject: 'd', inactiveThresholdMs: 1000 });
+  const group = await ConsumerGroup.open({ replicas: 3 });
+  await group.create(config);
+  await group.run(900);
+  group.quorum = false;
+  const created = group.consumers.create(config, '');
+  await group.run(200);
+  await group.heal();
+  assert.ok((await group.settle(created)).ok);
+  await group.run(1000);
+  assert.deepEqual(group.consumers.registry.names(), ['C']);
+  await group.run(DELETION_RETRY_MS);
   assert.deepEqual(group.consumers.registry.names(), []);
 });
 

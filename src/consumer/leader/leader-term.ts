@@ -45,6 +45,8 @@ export interface TermServices {
   readonly replies: ReplySubjects;
   readonly advisories: ConsumerAdvisories;
   readonly nowMs: () => number;
+  /** True until a client that creates or updates the consumer has its answer. */
+  readonly isBeingCreated: (name: string) => boolean;
 }
 
 export class LeaderTerm {
@@ -345,6 +347,7 @@ export class LeaderTerm {
   }
 
   #deleteUnused({ name, id }: Consumer): void {
+    if (this.#services.isBeingCreated(name)) return;
     // The next leader measures inactivity from its election. A node that still leads tries again.
     const deletion = this.#services.host.proposeOperation(encodeOperation({ op: 'delete', name, id }));
     this.#deletions++;
