@@ -51,8 +51,10 @@ export class Publisher {
   get haveJobsRun(): boolean {
     const { messages, schedules } = this.#stream.reference.model;
     return [...schedules].every(([seq, firedUs]) => {
-      const dueUs = this.#jobs.get(messages.get(seq)!.payload) ?? Infinity;
-      return dueUs > this.#stage.world.time.wallUs || firedUs >= dueUs;
+      const { payload, timestampUs } = messages.get(seq)!;
+      const dueUs = this.#jobs.get(payload) ?? Infinity;
+      // A schedule that was stored after its time of day is first due tomorrow.
+      return dueUs < timestampUs || dueUs > this.#stage.world.time.wallUs || firedUs >= dueUs;
     });
   }
 
