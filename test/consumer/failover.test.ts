@@ -192,6 +192,29 @@ test('a leader that was paused does not trust a confirmation requested before th
   assert.deepEqual(attempts(leader.outlet.take()), []);
 });
 
+for (const [what, stallMs, questions] of [
+  ['a slow network costs a leader without a lease two confirmations', 0, 2],
+  ['a leader that stalls during each confirmation asks eight times before it delivers', 500, 8],
+] as const) {
+  test(what, async () => {
+    const group = await groupWith({}, 1, { replicas: 3 });
+    const { leader } = group;
+    let answer = question();
+    leader.doubts = answer.promise;
+    group.pull({ batch: 1 });
+    for (let asked = 0; asked < questions; asked++) {
+      assert.deepEqual(attempts(await group.run(1)), []);
+      leader.runtime.stall(stallMs);
+      await group.run(600);
+      const previous = answer;
+      answer = question();
+      leader.doubts = answer.promise;
+      previous.resolve();
+    }
+    assert.deepEqual(attempts(await group.run(1)), ['1#1']);
+  });
+}
+
 test('a leader deposed during a leadership check delivers again once re-elected, even if that check never ends', async () => {
   const group = await groupWith({}, 1, { replicas: 3 });
   const { leader } = group;

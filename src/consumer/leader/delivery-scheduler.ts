@@ -7,8 +7,9 @@
  */
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { StallWatch } from '../../base/time/stall-watch.ts';
 import type { ConsumerHost } from '../../stream/index.ts';
-import { CONFIRMATION_RETRY_MS, STALE_CONFIRMATION_MS } from '../time-limits.ts';
+import { CONFIRMATION_RETRY_MS, DEPOSING_STALL_MS, STALE_CONFIRMATION_MS } from '../time-limits.ts';
 
 /** Smallest slice. If few consumers wait, they share the whole turn: each turn costs a write to the socket. */
 const SLICE_MESSAGES = 256;
@@ -16,6 +17,8 @@ const SLICE_BYTES = 256 * 1024;
 /** Limits per turn of the event loop, so that sockets and timers get their share. */
 const TURN_MESSAGES = 1024;
 const TURN_BYTES = 1024 * 1024;
+/** A node that stalls during this many confirmations in a row is overloaded, and must still deliver. */
+const MAX_CONFIRMATIONS = 8;
 
 /** Messages and bytes that a consumer may still deliver in its slice. One object is reused. */
 export interface DeliveryBudget {
@@ -46,6 +49,8 @@ export class DeliveryScheduler {
   readonly #budget: DeliveryBudget = { messages: 0, bytes: 0 };
   /** Callers of `afterTurn`. */
   #waiters: (() => void)[] = [];
+  /** Watches the wait for the latest confirmation. */
+  #stalls: StallWatch | undefined;
   #scheduled = false;
   #closed = false;
 
@@ -76,6 +81,7 @@ export class DeliveryScheduler {
   close(): void {
     this.#closed = true;
     this.#ring = [];
+    this.#stalls?.end();
     this.#releaseWaiters();
   }
 
@@ -90,23 +96,24 @@ export class DeliveryScheduler {
   #turnIfLeading(): void {
     if (this.#closed) return;
     if (this.#ring.length === 0 || this.#leadership.hasLeaderLease()) this.#turn();
-    else this.#ask('first');
+    else this.#ask(1);
   }
 
   /** Without a valid lease, asks the quorum once for all waiting consumers. */
-  #ask(time: 'first' | 'second'): void {
+  #ask(attempt: number): void {
     const askedMs = this.#runtime.monotonicMs();
+    const stalls = (this.#stalls = new StallWatch(this.#runtime, STALE_CONFIRMATION_MS));
     this.#leadership.readBarrier().then(
       () => {
         if (this.#closed) return;
-        // If this process was suspended meanwhile, the answer is outdated: ask again. On a slow network every answer is
-        // late, so the second one is accepted.
-        const isStale =
-          this.#runtime.monotonicMs() - askedMs > STALE_CONFIRMATION_MS && !this.#leadership.hasLeaderLease();
-        if (isStale && time === 'first') this.#ask('second');
+        // A late answer may be outdated. On a slow network all are late, so from the second on only a stall counts.
+        const hasStalled = stalls.end() >= DEPOSING_STALL_MS;
+        const isStale = attempt === 1 ? this.#runtime.monotonicMs() - askedMs > STALE_CONFIRMATION_MS : hasStalled;
+        if (isStale && attempt < MAX_CONFIRMATIONS && !this.#leadership.hasLeaderLease()) this.#ask(attempt + 1);
         else this.#turn();
       },
       (error: unknown) => {
+        stalls.end();
         if (!(error instanceof UnavailableError)) throw error;
         // Either this node was deposed, and `close` will follow, or too many confirmations are outstanding.
         this.#runtime.after(CONFIRMATION_RETRY_MS, () => {
