@@ -110,8 +110,10 @@ scenario('QoS 2 from a client is published once, whatever fails between its pack
   for (const [number, fail] of failures.entries()) {
     for (const dup of [false, true]) {
       const device = await reconnect();
-      device.send('t', dup ? 'the first payload stays' : `m${number}`, { qos: 2, messageId: 7, dup });
-      await device.next('pubrec');
+      for (const payload of dup ? [`m${number}`] : [`m${number}`, 'the first payload stays']) {
+        device.send('t', payload, { qos: 2, messageId: 7, dup: dup || payload !== `m${number}` });
+        await device.next('pubrec');
+      }
       await fail();
     }
     assert.equal((await streamInfo(stage.operator.admin, 'COPY'))?.state.messages, number, 'not before PUBREL');
@@ -523,4 +525,27 @@ scenario('a client that leaves while its session is being read does not take the
   await stage.world.sleep(QUIET_MS);
   await publish(stage, 't', ['still here']);
   assert.deepEqual(await device.messages(), ['t=still here q1']);
+});
+
+scenario('a resent message of QoS 2 is not taken for a late one with its packet id', THREE, async (stage) => {
+  const { world } = stage;
+  const subscriber = await connect(stage, 'subscriber', KEPT);
+  await subscriber.subscribe({ t: 2 });
+  await subscriber.disconnect();
+  const leader = (await streamInfo(stage.operator.admin, '$MQTT_qos2in'))?.cluster?.leader;
+  const at = world.nodes.findIndex(({ name }) => name === leader);
+  const former = await connect(stage, 'device', { ...KEPT, at: (at + 1) % 3 });
+  await former.publish('t', 'first', { qos: 2, messageId: 7 });
+  const mend = world.network.cut(former.node.host, world.nodes[at]!.host);
+  former.send('t', 'late', { qos: 2, messageId: 7 });
+  await world.sleep(10);
+  const device = await connect(stage, 'device', { ...KEPT, at: (at + 2) % 3 });
+  await device.publish('t', 'late', { qos: 2, messageId: 7, dup: true });
+  mend();
+  await world.sleep(2_000);
+  assert.equal((await streamInfo(stage.operator.admin, '$MQTT_qos2in'))?.state.messages, 1);
+
+  await device.publish('t', 'resent', { qos: 2, messageId: 7, dup: true });
+  const expected = ['t=first q2', 't=late q2', 't=resent q2'];
+  assert.deepEqual(await (await connect(stage, 'subscriber', KEPT)).messages(), expected);
 });

@@ -54,7 +54,9 @@ export class HeldMessages {
     const request = { subject: subjectOf(heldAs, packetId), headers, payload, publisher };
     if ((await tolerating(this.#streams.link.store(request), API_CODE.wrongLastSequence)) !== undefined) return;
     const held = await this.find(heldAs, packetId);
-    if (held !== undefined && (holding.dup || held.messageId.startsWith(holding.claim))) return;
+    // DUP alone proves nothing: the first attempt may never have been stored.
+    const isRepeated = holding.dup && held?.subject === subject && held.payload.equals(payload);
+    if (isRepeated || held?.messageId.startsWith(holding.claim) === true) return;
     // If this write is the late one, the held message is a later connection's, which may have sent its PUBREC.
     await holding.confirmClaim();
     // The client has finished with that id. An earlier connection's write has arrived late, or the client lost its state.
