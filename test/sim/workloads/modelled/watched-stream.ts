@@ -59,6 +59,8 @@ export class WatchedStream implements StreamWatcher {
   readonly #storedMs = new Map<number, number>();
   /** The replicas that have had a part of the stream's present history, and have not dropped it. */
   readonly #holders = new Set<Replica>();
+  /** The entry after which a memory stream last began again. */
+  #beginning: LogIndex | undefined;
   /** Messages that existed when all consumers had finished. */
   #served: ReadonlySet<number> = new Set();
 
@@ -129,8 +131,10 @@ export class WatchedStream implements StreamWatcher {
     const isForgotten = this.config.storage === 'memory' && ![...this.#holders].some(({ process }) => process.isAlive);
     this.#stage.history.note(replica.node, `restores ${this.name} at ${index}`);
     // A repairing replica waits for a leader. Any other one continues from the state that it has loaded.
-    if (isForgotten && !repairing) this.#restartAfterMemoryLoss(index);
-    if (repairing && index === 0) this.#holders.delete(replica);
+    const isKnownBeginning = index === this.#beginning && this.#log.lastApplied === 0;
+    if (isForgotten && !repairing && !isKnownBeginning) this.#restartAfterMemoryLoss(index);
+    // A replica that has only begun again holds none of the entries that follow.
+    if (index === (repairing ? 0 : this.#beginning)) this.#holders.delete(replica);
     else this.#holders.add(replica);
   }
 
@@ -142,6 +146,7 @@ export class WatchedStream implements StreamWatcher {
   #restartAfterMemoryLoss(index: LogIndex): void {
     if (!this.#plan.mayLoseMemory) this.complain('it begins again, although its nodes restarted one at a time');
     this.#stage.history.count('memory streams begun again');
+    this.#beginning = index;
     this.reference.restartAfterMemoryLoss(this.#kept.after(index));
     this.#followConsumers();
     this.#consumerStates.clear();
