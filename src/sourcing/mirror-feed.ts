@@ -163,12 +163,10 @@ export class MirrorFeed implements UpstreamSink {
       const last = await this.#stream.storeSequenced(batch);
       // The stream stores nothing more if it is no longer a mirror. The origin must not be told that the messages were
       // stored.
-      if (this.#stream.config.mirror === undefined) return 'over';
-      return last < lastSeq ? 'retry' : 'stored';
+      return this.#stream.config.mirror === undefined || last < lastSeq ? 'retry' : 'stored';
     } catch (error) {
-      if (error instanceof NoRoomError) return 'retry';
-      if (!(error instanceof UnavailableError)) throw error;
-      return this.#stream.status.role === 'leader' ? 'retry' : 'over';
+      if (error instanceof NoRoomError || error instanceof UnavailableError) return 'retry';
+      throw error;
     }
   }
 }

@@ -132,12 +132,6 @@ export class SourceFeed implements UpstreamSink {
 }
 
 function outcomeOf(outcome: SubmissionOutcome): BatchOutcome {
-  switch (outcome.kind) {
-    case 'applied':
-      return outcome.exceptions.some(({ reply }) => reply?.startsWith('{"error"') === true) ? 'retry' : 'stored';
-    case 'refused':
-      return outcome.reason === 'overloaded' ? 'retry' : 'over';
-    case 'unknown':
-      return 'over';
-  }
+  if (outcome.kind !== 'applied') return 'retry';
+  return outcome.exceptions.some(({ reply }) => reply?.startsWith('{"error"') === true) ? 'retry' : 'stored';
 }

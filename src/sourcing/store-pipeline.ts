@@ -5,10 +5,10 @@
 import type { Runtime } from '../base/runtime.ts';
 
 /**
- * `retry`: the batch was not stored, and later ones must not be either. `over`: the result is unknown, and this node no
- * longer leads.
+ * `retry`: the batch may not be stored, so later ones must not be either. That includes a refusal for not leading,
+ * because a node whose handover fails goes on as the leader.
  */
-export type BatchOutcome = 'stored' | 'retry' | 'over';
+export type BatchOutcome = 'stored' | 'retry';
 
 export interface PipelineOptions<Batch> {
   readonly runtime: Runtime;
@@ -108,7 +108,7 @@ export class StorePipeline<Batch> {
       for (const { stored } of ready) stored();
     } else {
       this.clear();
-      if (outcome === 'retry') this.#options.rewind();
+      this.#options.rewind();
     }
     this.#send();
   }

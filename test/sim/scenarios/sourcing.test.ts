@@ -1,12 +1,16 @@
 /** Tests mirrors and sources on nodes that are killed: every published message arrives once and in order. */
 import assert from 'node:assert/strict';
+import { Handle } from '../../../src/raft/group/group-handle.ts';
 import { SECOND_TIER } from '../../harness/seeds.ts';
-import { streamInfo } from '../clients/jetstream.ts';
+import { api, streamInfo } from '../clients/jetstream.ts';
+import { faulty, withFaulty } from '../faulty.ts';
 import { contentOf, createStream, publishAll, restart, restartLeader, scenario } from '../scenario.ts';
 import { PublishHistory } from '../workloads/publish-history.ts';
 
 const MESSAGES = 1500;
 const IN_FLIGHT = 50;
+/** With so little free space, a node refuses publishes. */
+const LOW_BYTES = 20 * 1024 * 1024;
 
 const payloadsOf = (content: readonly [number, string][]): string[] => content.map(([, payload]) => payload);
 
@@ -65,3 +69,31 @@ scenario(
     });
   },
 );
+
+scenario('a source skips nothing while its full leader tries in vain to hand over', { nodes: 3 }, async (stage) => {
+  const { world, operator } = stage;
+  const home = operator.admin.node;
+  await createStream(stage, 'UP', { storage: 'memory', num_replicas: 3 });
+  await createStream(stage, 'INTO', { sources: [{ name: 'UP' }], num_replicas: 3 });
+  for (const stream of ['UP', 'INTO']) {
+    await stage.eventually(`${home.name} leads ${stream}`, async () => {
+      await api(operator.admin, `STREAM.LEADER.STEPDOWN.${stream}`, { placement: { preferred: home.name } });
+      return (await streamInfo(operator.admin, stream))?.cluster?.leader === home.name;
+    });
+  }
+  const publishes = new PublishHistory(stage, 'UP');
+  await publishAll(stage, publishes, { messages: 1, inFlight: 1 });
+  await contentOf(stage, 'INTO', 1);
+
+  const failing = faulty(Handle, { transferLeadership: () => world.sleep(100).then(() => false) });
+  await withFaulty(failing, async () => {
+    home.volume.foreignBytes = home.volume.freeBytes - LOW_BYTES;
+    await stage.eventually('the disk is full', () => home.logged.has('disk.space'));
+    await publishAll(stage, publishes, { messages: 1, inFlight: 1 });
+    await stage.eventually('INTO seeks room', () => home.logged.has('stream.seeksRoom'));
+    home.volume.foreignBytes = 0;
+    await world.sleep(5000);
+  });
+  await publishAll(stage, publishes, { messages: 1, inFlight: 1 });
+  assert.deepEqual(await contentOf(stage, 'INTO', 3), await contentOf(stage, 'UP', 3));
+});
