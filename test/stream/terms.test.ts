@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UnavailableError } from '../../src/base/errors.ts';
+import type { Shortage } from '../../src/stream/publish/store-gate.ts';
 import { baseConfig, checkpoint, openFixture, readAll, sortedPages, THREE } from './stream-fixture.ts';
 import { pass } from './timed.ts';
 
@@ -33,6 +34,16 @@ test('a leader that is deposed before it is ready refuses the publishes that hav
   const result = submit([{ subject: 'a' }]);
   await group.depose();
   assert.deepEqual(result.outcome, REFUSED);
+});
+
+test('a waiting publish does not overtake one that the new leader refuses', async () => {
+  const shortage = (bytes: number): Shortage | undefined => (bytes > 1000 ? { kind: 'moving' } : undefined);
+  const gate = { shortage, isShortOfMemory: () => false, holds: () => undefined };
+  const { submit, group } = await openFixture({}, { ...THREE, gate });
+  await group.campaign();
+  const results = [submit([{ subject: 'a', payload: 'x'.repeat(2000) }]), submit([{ subject: 'b' }])];
+  await group.run();
+  assert.deepEqual(results, [{ outcome: REFUSED }, { outcome: REFUSED }]);
 });
 
 test('expired messages whose removal was lost with its leader are removed in the next term of the same node', async () => {

@@ -174,7 +174,7 @@ export class StreamLeader {
   /** The term is over: gives every waiting caller a result, and cancels all tasks. */
   end(): void {
     this.proposer.end();
-    this.#early.end();
+    this.#early.refuseAll();
     this.#intake.end();
     this.#counters?.end();
     this.#upkeep?.end();

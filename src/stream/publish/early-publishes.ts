@@ -3,7 +3,7 @@
  * change the configuration by which a publish is rewritten, or the counter that it adds to.
  */
 import { Fifo } from '../../base/fifo.ts';
-import type { Submission } from '../types.ts';
+import type { Submission, SubmissionOutcome } from '../types.ts';
 import { MAX_QUEUED_BYTES, type PublishSink } from './proposer.ts';
 
 export class EarlyPublishes implements PublishSink {
@@ -30,12 +30,21 @@ export class EarlyPublishes implements PublishSink {
 
   /** Call it when the leader is ready. A publish that arrives during the call stays behind those that wait. */
   release(): void {
-    while (this.#queue.size > 0) this.#next.submit(this.#queue.shift()!);
+    while (this.#queue.size > 0) this.#pass(this.#queue.shift()!);
     this.#isReleased = true;
   }
 
-  /** The term is over. Refuses all waiting publishes: none of them was proposed. */
-  end(): void {
+  /** A refused publish is sent again, so those behind it must not be stored first. */
+  #pass(submission: Submission): void {
+    const settle = (outcome: SubmissionOutcome): void => {
+      submission.settle(outcome);
+      if (outcome.kind === 'refused') this.refuseAll();
+    };
+    this.#next.submit({ ...submission, settle });
+  }
+
+  /** Refuses the publishes that wait. None of them was proposed. */
+  refuseAll(): void {
     while (this.#queue.size > 0) this.#queue.shift()!.settle({ kind: 'refused', reason: 'notLeader' });
   }
 }
