@@ -134,7 +134,8 @@ scenario('QoS 2 from a client is published once, whatever fails between its pack
   assert.equal((await streamInfo(stage.operator.admin, 'COPY'))?.state.messages, 4);
 });
 
-scenario('a late message of QoS 2 from a former connection does not replace a newer one', THREE, async (stage) => {
+/** The device sends `late` with the packet id 7, whose write stalls until `mend`, and connects to another node. */
+async function afterStalledWrite(stage: Stage) {
   const { world } = stage;
   const subscriber = await connect(stage, 'subscriber', KEPT);
   await subscriber.subscribe({ t: 2 });
@@ -147,6 +148,12 @@ scenario('a late message of QoS 2 from a former connection does not replace a ne
   former.send('t', 'late', { qos: 2, messageId: 7 });
   await world.sleep(10);
   const device = await connect(stage, 'device', { ...KEPT, at: (at + 2) % 3 });
+  return { device, mend };
+}
+
+scenario('a late message of QoS 2 from a former connection does not replace a newer one', THREE, async (stage) => {
+  const { world } = stage;
+  const { device, mend } = await afterStalledWrite(stage);
   device.send('t', 'promised', { qos: 2, messageId: 7 });
   await device.next('pubrec');
   mend();
@@ -529,17 +536,7 @@ scenario('a client that leaves while its session is being read does not take the
 
 scenario('a resent message of QoS 2 is not taken for a late one with its packet id', THREE, async (stage) => {
   const { world } = stage;
-  const subscriber = await connect(stage, 'subscriber', KEPT);
-  await subscriber.subscribe({ t: 2 });
-  await subscriber.disconnect();
-  const leader = (await streamInfo(stage.operator.admin, '$MQTT_qos2in'))?.cluster?.leader;
-  const at = world.nodes.findIndex(({ name }) => name === leader);
-  const former = await connect(stage, 'device', { ...KEPT, at: (at + 1) % 3 });
-  await former.publish('t', 'first', { qos: 2, messageId: 7 });
-  const mend = world.network.cut(former.node.host, world.nodes[at]!.host);
-  former.send('t', 'late', { qos: 2, messageId: 7 });
-  await world.sleep(10);
-  const device = await connect(stage, 'device', { ...KEPT, at: (at + 2) % 3 });
+  const { device, mend } = await afterStalledWrite(stage);
   await device.publish('t', 'late', { qos: 2, messageId: 7, dup: true });
   mend();
   await world.sleep(2_000);
