@@ -12,6 +12,7 @@ import { LEADER_WAIT_MS } from '../../src/base/time-limits.ts';
 import { Message } from '../../src/protocol/index.ts';
 import { SubjectRouter, TurnEnd } from '../../src/router/index.ts';
 import { FrameBuilder } from '../../src/router/nodes/routed-frame.ts';
+import { PULL_SWEEP_MS } from '../../src/jetstream/time-limits.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const [SELF, OLD, NEW] = ['n1', 'n2', 'n3'] as [NodeId, NodeId, NodeId];
@@ -347,7 +348,7 @@ test('a request ends early if its stream is deleted while it has no leader', asy
   await bench.elect(undefined);
   await bench.pull({ batch: 5, expires: 30 * SECOND });
   bench.isDeleted = true;
-  await bench.pass(1_000);
+  for (let sweep = 0; sweep < 2; sweep++) await bench.pass(PULL_SWEEP_MS);
   assert.deepEqual(bench.statuses, ['409 Consumer Deleted']);
 });
 
