@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import type { TimestampUs } from '../base/brand.ts';
 import type { LimitedLog } from '../base/limited-log.ts';
 import { type Logger, logSentence } from '../base/logger.ts';
-import { realTime, wallUsAt } from '../base/runtime.ts';
+import { afterReads, realTime, wallUsAt } from '../base/runtime.ts';
 import { LOG_AGAIN_MS } from '../base/time-limits.ts';
 import {
   type ConnectionLimits,
@@ -239,11 +239,9 @@ export class LinkConnection implements TransportOwner {
     const { runtime } = this.context;
     const before = this.#receivedBytes;
     this.line('PING\r\n');
-    runtime.after(LINK_TEST_MS + TEST_ROUND_TRIPS * (this.liveness.roundTripMs ?? 0), () => {
-      // After a stall of this process, the answer is read before deferred work runs.
-      runtime.defer(() => {
-        if (this.#receivedBytes === before && !this.#stream.isPaused()) this.close(reason, reason);
-      });
+    // After a stall of this process, the answer may be waiting in the socket.
+    afterReads(runtime, LINK_TEST_MS + TEST_ROUND_TRIPS * (this.liveness.roundTripMs ?? 0), () => {
+      if (this.#receivedBytes === before && !this.#stream.isPaused()) this.close(reason, reason);
     });
   }
 

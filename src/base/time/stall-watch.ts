@@ -1,4 +1,7 @@
-/** Measures for how long this process stands still during a wait, as when it is suspended or gets no processor. */
+/**
+ * Measures the longest time that this process stands still during one wait, as when it is suspended. Raft's `TickTimer`
+ * only leaves stalls out of its clock, which can't tell one long stall from many short ones.
+ */
 import type { Runtime, Timer } from '../runtime.ts';
 
 export class StallWatch {

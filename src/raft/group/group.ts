@@ -6,6 +6,7 @@ import { clearArray } from '../../base/collections.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { invariant, isCorruption } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
+import { afterReads } from '../../base/runtime.ts';
 import { identityOfGroup } from '../identity.ts';
 import type { Action, Actions } from './actions.ts';
 import { Applier } from './applier.ts';
@@ -473,10 +474,8 @@ export class Group implements HandledGroup, GroupForUpkeep {
         void this.#run(action.actions);
         return;
       case 'later':
-        host.runtime.after(action.delayMs, () => {
-          host.runtime.defer(() => {
-            if (!this.#closed) this.#performAll(action.then());
-          });
+        afterReads(host.runtime, action.delayMs, () => {
+          if (!this.#closed) this.#performAll(action.then());
         });
         return;
       case 'snapshotReceived':

@@ -1,6 +1,7 @@
 /**
  * Holds the publishes that reach a new leader before it has applied the entries of earlier ones. Those entries may
- * change the configuration by which a publish is rewritten, or the counter that it adds to.
+ * change the configuration by which a publish is rewritten, or the counter that it adds to. The proposer's queue
+ * can't hold them, because it comes after the rewriting.
  */
 import { Fifo } from '../../base/fifo.ts';
 import type { Submission, SubmissionOutcome } from '../types.ts';

@@ -61,7 +61,7 @@ export interface BatchResult {
 export type PublishSink = Pick<Proposer, 'submit'>;
 
 export class Proposer {
-  /** While this is true, publishes and operations wait. Call `flush` after clearing it. */
+  /** While this is true, operations wait. Call `flush` after clearing it, and only then submit publishes. */
   isHeld = false;
   readonly #group: GroupHandle;
   readonly #term: Term;
@@ -129,7 +129,7 @@ export class Proposer {
       return;
     }
     this.#pendingBytes += messages.length;
-    if (this.#queue.length === 0 && this.#operations.length === 0 && this.#group.canPropose && !this.isHeld) {
+    if (this.#queue.length === 0 && this.#operations.length === 0 && this.#group.canPropose) {
       this.#beforeWrite();
       if (this.#proposeBatch([submission], count, messages.length)) return;
     }
@@ -195,7 +195,7 @@ export class Proposer {
    * the disk, because operations and the progress of consumers are proposed only in such a pause.
    */
   #proposeConcurrently(): void {
-    if (this.isHeld || this.#proposedConcurrently || this.#queue.length === 0 || this.#operations.length > 0) return;
+    if (this.#proposedConcurrently || this.#queue.length === 0 || this.#operations.length > 0) return;
     if (this.#group.canProposeConcurrently?.(this.#queuedBytes) === true)
       this.#proposedConcurrently = this.#proposeQueued();
   }
