@@ -28,9 +28,9 @@ const QUIET_MS = { before: 500, after: 200 };
 const ALL_WORK = Object.entries({ ...CORE_WORK, ...STORING_WORK, ...READING_WORK });
 
 /** Prepares the work, and returns the milliseconds of processor time that doing it costs all nodes. */
-async function costOf(work: Work, servers: Servers, terms: { caFile: string; scale: number }): Promise<number> {
+async function costOf(work: Work, servers: Servers, settings: { caFile: string; scale: number }): Promise<number> {
   const usedMs = async (): Promise<number> => 1000 * (await sumOf(servers, (node) => node.cpuSeconds()));
-  const application = await Application.start(servers.urls, terms);
+  const application = await Application.start(servers.urls, settings);
   try {
     const perform = await work(application);
     await delay(QUIET_MS.before);

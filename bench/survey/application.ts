@@ -30,7 +30,7 @@ const PRIME = 7919;
 /** Prepares one kind of work, and returns the part whose cost is measured. */
 export type Work = (application: Application) => Promise<() => Promise<unknown>> | (() => Promise<unknown>);
 
-interface Terms {
+interface Settings {
   /** The authority that has signed the servers' certificate. */
   readonly caFile: string;
   readonly scale: number;
@@ -42,38 +42,43 @@ export class Application {
   readonly manager: JetStreamManager;
   readonly replicas: number;
   readonly #urls: readonly string[];
-  readonly #terms: Terms;
+  readonly #settings: Settings;
   readonly #connections: NatsConnection[];
 
-  private constructor(connection: NatsConnection, manager: JetStreamManager, urls: readonly string[], terms: Terms) {
+  private constructor(
+    connection: NatsConnection,
+    manager: JetStreamManager,
+    urls: readonly string[],
+    settings: Settings,
+  ) {
     this.connection = connection;
     this.js = jetstream(connection, PATIENCE);
     this.manager = manager;
     this.replicas = Math.min(urls.length, 3);
     this.#urls = urls;
-    this.#terms = terms;
+    this.#settings = settings;
     this.#connections = [connection];
   }
 
   /** Resolves once the nodes can place a stream. */
-  static async start(urls: readonly string[], terms: Terms): Promise<Application> {
+  static async start(urls: readonly string[], settings: Settings): Promise<Application> {
     const connection = await dial(urls[0]!);
     await waitFor('JetStream', async () => {
       const { streams } = await jetstreamManager(connection, PROBE);
       // It stays: `nats-server` may fail to create a stream just after the last one was deleted.
       return streams.add({ name: 'PROBE', num_replicas: Math.min(urls.length, 3) });
     });
-    return new Application(connection, await jetstreamManager(connection, PATIENCE), urls, terms);
+    return new Application(connection, await jetstreamManager(connection, PATIENCE), urls, settings);
   }
 
   scaled(count: number): number {
-    return Math.ceil(count * this.#terms.scale);
+    return Math.ceil(count * this.#settings.scale);
   }
 
   /** Opens a further connection, each to the next node. */
   async connect(security: 'plain' | 'tls' = 'plain'): Promise<NatsConnection> {
     const url = this.#urls[this.#connections.length % this.#urls.length]!;
-    const connection = await dial(url, security === 'tls' ? this.#terms.caFile : undefined);
+    const connection = await dial(url, security === 'tls' ? this.#settings.caFile : undefined);
     this.#connections.push(connection);
     return connection;
   }

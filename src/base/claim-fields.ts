@@ -45,7 +45,7 @@ const STORAGE_LIMITS: Fields = {
 };
 
 /** The rights of a user, as its own claims give them, or else the scope of the key that signed them. */
-export const USER_TERMS: Fields = {
+export const USER_SETTINGS: Fields = {
   ...PERMISSIONS,
   ...CONNECTION_LIMITS,
   src: enforced('textOrTexts'),
@@ -91,7 +91,7 @@ export const SCOPE: Fields = {
   key: TEXT,
   role: informs(),
   description: informs(),
-  template: enforced({ fields: USER_TERMS }),
+  template: enforced({ fields: USER_SETTINGS }),
 };
 
 /** The fields of `nats`, by the kind of claims. nats-jwt.ts checks the fields beside it. */
@@ -133,7 +133,7 @@ export const CLAIM_FIELDS = {
     disallow_bearer: FLAG,
     cluster_traffic: informs(),
   },
-  user: { ...COMMON, ...USER_TERMS, issuer_account: TEXT },
+  user: { ...COMMON, ...USER_SETTINGS, issuer_account: TEXT },
   activation: { ...COMMON, subject: TEXT, kind: TEXT, issuer_account: TEXT },
   authorization_response: { ...COMMON, jwt: TEXT, error: TEXT, issuer_account: TEXT },
 } satisfies Record<string, Fields>;

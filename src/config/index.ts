@@ -50,5 +50,5 @@ export { CLUSTER_AUTH_TIMEOUT_MS } from './time-limits.ts';
 export { parseSyslogAddress, type SyslogAddress, syslogAddressProblem } from './syslog-address.ts';
 export { type DefaultDomains, withDefaultDomain } from './default-domains.ts';
 export { Offers } from './offers.ts';
-export { configuredListeners, type ListenerName, LISTENERS, type ListenerTerms } from './listeners.ts';
+export { configuredListeners, type ListenerName, LISTENERS, type ListenerSettings } from './listeners.ts';
 export { hasOperator, isOpenToAll } from './rescue-rights.ts';

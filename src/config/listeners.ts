@@ -8,7 +8,7 @@ import type { ServerOptions } from './server-options.ts';
 import type { TlsOptions } from './tls-options.ts';
 
 /** The settings of one listener. */
-export interface ListenerTerms {
+export interface ListenerSettings {
   readonly host: string;
   /** -1: any free port. */
   readonly port: number;
@@ -21,7 +21,7 @@ export interface ListenerTerms {
 
 export interface ListenerRow {
   /** Undefined: the configuration has no such listener. */
-  readonly terms: (options: ServerOptions) => ListenerTerms | undefined;
+  readonly settings: (options: ServerOptions) => ListenerSettings | undefined;
   /** The listener's name and URL schemes in the ports file. */
   readonly inPortsFile: { readonly name: string; readonly scheme: string; readonly secureScheme: string };
   /** For a listener for clients, its name in `/healthz`. It opens when the node can serve, and closes when that drains. */
@@ -34,7 +34,7 @@ const plain = (name: string) => ({ name, scheme: 'nats', secureScheme: 'nats' })
 
 const ROWS = {
   client: {
-    terms: ({ host, port, tls, clientAdvertise, security }) => ({
+    settings: ({ host, port, tls, clientAdvertise, security }) => ({
       host,
       port,
       tls,
@@ -46,7 +46,7 @@ const ROWS = {
     pendingConnections: { max: 16_384, shareOfFiles: 1 / 2 },
   },
   monitoring: {
-    terms: ({ monitoring, tls }) =>
+    settings: ({ monitoring, tls }) =>
       monitoring && {
         ...monitoring,
         // Browsers, probes and exporters have no certificate.
@@ -61,27 +61,27 @@ const ROWS = {
     pendingConnections: { max: 256, shareOfFiles: 1 / 32 },
   },
   cluster: {
-    terms: ({ cluster }) =>
+    settings: ({ cluster }) =>
       cluster && { ...cluster, loginTimeoutMs: cluster.authorization?.timeoutMs ?? CLUSTER_AUTH_TIMEOUT_MS },
     inPortsFile: plain('cluster'),
     pendingConnections: { max: 256, shareOfFiles: 1 / 16 },
   },
   websocket: {
-    terms: ({ webSocket, security }) =>
+    settings: ({ webSocket, security }) =>
       webSocket && { ...webSocket, loginTimeoutMs: webSocket.loginTimeoutMs ?? security.timeoutMs },
     inPortsFile: { name: 'websocket', scheme: 'ws', secureScheme: 'wss' },
     forClients: 'websocket',
     pendingConnections: { max: 8192, shareOfFiles: 1 / 8 },
   },
   mqtt: {
-    terms: ({ mqtt, security }) =>
+    settings: ({ mqtt, security }) =>
       mqtt && { ...mqtt, advertise: undefined, loginTimeoutMs: mqtt.loginTimeoutMs ?? security.timeoutMs },
     inPortsFile: { name: 'mqtt', scheme: 'mqtt', secureScheme: 'mqtts' },
     forClients: 'MQTT',
     pendingConnections: { max: 16_384, shareOfFiles: 1 / 8 },
   },
   leafnode: {
-    terms: ({ leafNodes }) =>
+    settings: ({ leafNodes }) =>
       leafNodes?.listener && { ...leafNodes.listener, loginTimeoutMs: leafNodes.listener.login.timeoutMs },
     inPortsFile: plain('leafnodes'),
     pendingConnections: { max: 4096, shareOfFiles: 1 / 16 },
@@ -94,9 +94,9 @@ export const LISTENERS: Readonly<Record<ListenerName, ListenerRow>> = ROWS;
 /** Returns the listeners that the configuration has. */
 export function configuredListeners(
   options: ServerOptions,
-): (ListenerRow & ListenerTerms & { readonly name: ListenerName })[] {
+): (ListenerRow & ListenerSettings & { readonly name: ListenerName })[] {
   return (Object.keys(LISTENERS) as ListenerName[]).flatMap((name) => {
-    const terms = LISTENERS[name].terms(options);
-    return terms === undefined ? [] : [{ ...terms, ...LISTENERS[name], name }];
+    const settings = LISTENERS[name].settings(options);
+    return settings === undefined ? [] : [{ ...settings, ...LISTENERS[name], name }];
   });
 }

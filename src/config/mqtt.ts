@@ -75,7 +75,7 @@ export const MQTT = {
   maxKeepAliveMs: option('max_keep_alive', duration({ seconds: 'allowed', max: MAX_KEEP_ALIVE_MS }), 0, TIME_LIMIT),
 };
 
-/** The listener for MQTT clients, and the terms of their sessions. */
+/** The listener for MQTT clients, and the settings of their sessions. */
 export interface MqttOptions extends ValuesOf<typeof MQTT> {
   /** Undefined: the server's setting applies. */
   readonly security: SecurityOptions | undefined;

@@ -148,8 +148,8 @@ const ORDERED: readonly ReloadRule[] = [
   fixed('LeafNode', ({ leafNodes }) => {
     if (leafNodes?.listener === undefined) return undefined;
     const { listener, minVersion, isolate } = leafNodes;
-    const { tls, login, ...terms } = listener;
-    return { minVersion, isolate, listener: { ...terms, tls: tls !== undefined, account: login.account } };
+    const { tls, login, ...settings } = listener;
+    return { minVersion, isolate, listener: { ...settings, tls: tls !== undefined, account: login.account } };
   }),
   secret('leafnodes remotes', ({ leafNodes }) =>
     (leafNodes?.remotes ?? []).map((remote) => ({ ...remote, tls: describeDialingTls(remote.tls) })),

@@ -37,17 +37,19 @@ export interface LeaderQuestion<C extends CallName> {
  */
 export function askLeader<C extends CallName>(
   { cluster, route }: { readonly cluster: Pick<ClusterNode, 'calls'>; readonly route: LeaderRoute },
-  terms: LeaderQuestion<C>,
+  settings: LeaderQuestion<C>,
 ): Promise<Answer<C> | undefined> {
-  const { call, question, around, maxWaitMs = LEADER_WAIT_MS } = terms;
+  const { call, question, around, maxWaitMs = LEADER_WAIT_MS } = settings;
   const deadlineMs = route.nowMs() + maxWaitMs;
   const attempt = (node: NodeId): Promise<Answer<C>> => {
-    const timeoutMs = terms.timeoutMs ?? Math.max(1, deadlineMs - route.nowMs());
+    const timeoutMs = settings.timeoutMs ?? Math.max(1, deadlineMs - route.nowMs());
     return cluster.calls.call(node, call, typeof question === 'function' ? question(timeoutMs) : question, timeoutMs);
   };
   const ask = around === undefined ? attempt : (node: NodeId) => around(node, () => attempt(node));
   return new Promise((resolve, reject) => {
-    route.openLane(terms.group, terms.findNode).send(new LeaderCall(terms, ask, { resolve, reject }), maxWaitMs);
+    route
+      .openLane(settings.group, settings.findNode)
+      .send(new LeaderCall(settings, ask, { resolve, reject }), maxWaitMs);
   });
 }
 

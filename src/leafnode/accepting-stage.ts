@@ -18,7 +18,7 @@ import { readConnect, type LeafConnect } from './far-server.ts';
 import type { LinkAddress, LinkConnection } from './link-connection.ts';
 import { LinkRights } from './link-rights.ts';
 import { HandshakeStage } from './link-stage.ts';
-import type { LinkTerms } from './link-terms.ts';
+import type { LinkSettings } from './link-settings.ts';
 import { withoutQueues } from './queue-rules.ts';
 import type { GateRules } from './subject-gate.ts';
 
@@ -43,9 +43,9 @@ export interface AcceptingParts {
   /** Whether linked servers are not told about the interest of one another. */
   readonly isolates: boolean;
   /** Returns the INFO that is sent after CONNECT. */
-  readonly termsInfo: (identity: Identity, rules: { imports: GateRules; exports: GateRules }) => Buffer;
+  readonly settingsInfo: (identity: Identity, rules: { imports: GateRules; exports: GateRules }) => Buffer;
   /** Called when the handshake is complete. Returns a text if the link is refused after all, with the reason. */
-  readonly opened: (terms: LinkTerms) => string | undefined;
+  readonly opened: (settings: LinkSettings) => string | undefined;
   readonly refused: (login: RefusedLogin) => void;
 }
 
@@ -128,11 +128,11 @@ export class AcceptingStage extends HandshakeStage {
   }
 
   #accept(connect: LeafConnect, identity: Identity, attempt: AuthenticationAttempt): void {
-    const { authenticator, minVersion, cluster, isolates, termsInfo, opened } = this.#parts;
+    const { authenticator, minVersion, cluster, isolates, settingsInfo, opened } = this.#parts;
     const { account } = identity;
     const { publish, subscribe } = identity.permissions?.options ?? {};
     const rules = { imports: subscribe ? withoutQueues(subscribe) : {}, exports: publish ?? {} };
-    this.connection.bytes(termsInfo(identity, rules));
+    this.connection.bytes(settingsInfo(identity, rules));
     if (minVersion !== undefined && isOlderVersion(connect.version, minVersion)) {
       this.#refuse(`connection rejected since minimum version required is "${minVersion}"`);
       return;

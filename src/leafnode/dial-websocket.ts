@@ -52,8 +52,8 @@ export async function upgradeToWebSocket(
     .digest('base64');
   if (accepted !== expected) throw new Error('no WebSocket: the answer is not one to this request');
   const { WebSocketStream } = await import('../server/websocket/index.ts');
-  const terms = { runtime, compression: false, unmasked: true, isClient: true, maxCompressedBytes: () => 0 };
-  return new WebSocketStream(socket, rest, terms);
+  const settings = { runtime, compression: false, unmasked: true, isClient: true, maxCompressedBytes: () => 0 };
+  return new WebSocketStream(socket, rest, settings);
 }
 
 function readAnswer(

@@ -38,9 +38,9 @@ export interface LeafInfo extends FarServer {
   readonly compression: string;
   readonly tlsRequired: boolean;
   /** True for the INFO after CONNECT, which contains this side's permissions. */
-  readonly isTerms: boolean;
+  readonly isSettings: boolean;
   /** True if such an INFO will follow. */
-  readonly termsFollow: boolean;
+  readonly settingsFollow: boolean;
   /** False for the first INFO of another kind of listener. */
   readonly isForLeafs: boolean;
   /** `host:port` of the leaf node listeners in its cluster, and of those for WebSockets. */
@@ -72,8 +72,8 @@ export function readInfo(fields: JsonObject): LeafInfo {
     nonce: textIn(fields, 'nonce'),
     compression: textIn(fields, 'compression'),
     tlsRequired: flagIn(fields, 'tls_required'),
-    isTerms: flagIn(fields, 'connect_info'),
-    termsFollow: flagIn(fields, 'info_on_connect'),
+    isSettings: flagIn(fields, 'connect_info'),
+    settingsFollow: flagIn(fields, 'info_on_connect'),
     // With `no_advertise` the reference server sends no `leafnode_urls`, so they don't tell the listeners apart.
     isForLeafs: numberIn(fields, 'client_id') !== 0 && !('client_ip' in fields),
     urls: textsIn(fields, 'leafnode_urls'),

@@ -31,7 +31,7 @@ import { LeafListener, type Arrival, type LeafListenerParts } from './leaf-liste
 import { type LinkAddress, LinkConnection, type LinkContext, type LinkLimits } from './link-connection.ts';
 import { LinkReplacement } from './link-replacement.ts';
 import type { LinkRights } from './link-rights.ts';
-import type { LinkTerms } from './link-terms.ts';
+import type { LinkSettings } from './link-settings.ts';
 import { LoopGuard } from './loop-guard.ts';
 import { OpenLink } from './open-link.ts';
 import { connectFields, infoLine, type OwnFacts } from './own-info.ts';
@@ -173,7 +173,7 @@ export class LeafNodes {
   }
 
   hasHub(account: string): boolean {
-    return [...this.#links].some(({ terms }) => terms.isHub && terms.account === account);
+    return [...this.#links].some(({ settings }) => settings.isHub && settings.account === account);
   }
 
   /** @throws the listener's error, e.g. EADDRINUSE */
@@ -281,14 +281,14 @@ export class LeafNodes {
       minVersion: options.minVersion,
       cluster: this.#own().cluster,
       isolates: options.isolate,
-      termsInfo: ({ account }: Identity, rules) => {
+      settingsInfo: ({ account }: Identity, rules) => {
         const isSystem = account === serverOptions().security.systemAccount;
         const { connectionId } = address;
-        return infoLine(this.#own(), { kind: 'terms', connectionId, account, isSystem, ...rules });
+        return infoLine(this.#own(), { kind: 'settings', connectionId, account, isSystem, ...rules });
       },
-      opened: (terms) => {
+      opened: (settings) => {
         pendingSlot?.release();
-        return this.#openAccepted(connection, terms);
+        return this.#openAccepted(connection, settings);
       },
       refused: (refusal) => {
         frontEnd.refusals.connectionClosed(refusal.reason);
@@ -312,9 +312,9 @@ export class LeafNodes {
       isolates: this.#options.isolate,
       info,
       connect,
-      opened: (terms, latest) => {
+      opened: (settings, latest) => {
         remote.discovered(latest);
-        this.#open(connection, terms, remote);
+        this.#open(connection, settings, remote);
       },
     });
     connection.begin(stage);
@@ -331,30 +331,32 @@ export class LeafNodes {
   }
 
   /** Opens an accepted link. Returns the error text if the account has too many links, otherwise undefined. */
-  #openAccepted(connection: LinkConnection, terms: LinkTerms): string | undefined {
-    this.#replacement.replaceBy(terms);
-    const limit = this.#parts.accounts.all().find(({ name }) => name === terms.account)?.maxLeafNodes ?? -1;
-    if (limit >= 0 && this.#acceptedIn(terms.account).length >= limit) return ERR.maxAccountConnections;
-    this.#open(connection, terms, undefined);
+  #openAccepted(connection: LinkConnection, settings: LinkSettings): string | undefined {
+    this.#replacement.replaceBy(settings);
+    const limit = this.#parts.accounts.all().find(({ name }) => name === settings.account)?.maxLeafNodes ?? -1;
+    if (limit >= 0 && this.#acceptedIn(settings.account).length >= limit) return ERR.maxAccountConnections;
+    this.#open(connection, settings, undefined);
     return undefined;
   }
 
   #acceptedIn(account: string): LinkRights[] {
-    const accepted = [...this.#links].filter(({ terms }) => terms.account === account && terms.identity !== undefined);
-    return accepted.map(({ terms }) => terms.rights);
+    const accepted = [...this.#links].filter(
+      ({ settings }) => settings.account === account && settings.identity !== undefined,
+    );
+    return accepted.map(({ settings }) => settings.rights);
   }
 
-  #open(connection: LinkConnection, terms: LinkTerms, remote: Remote | undefined): void {
+  #open(connection: LinkConnection, settings: LinkSettings, remote: Remote | undefined): void {
     const { frontEnd, logger, serverOptions, watcher } = this.#parts;
     const { security, defaultDomains } = serverOptions();
-    const { account, far, isHub } = terms;
+    const { account, far, isHub } = settings;
     const shared = this.#account(account);
     const { domain, jetStream, linksSystem } = this.#own();
     const isSystem = account === security.systemAccount;
     const defaultDomain = defaultDomains[account];
     const hasSameDomain = jetStream && far.jetStream && far.domain === domain;
     const isExtension = hasSameDomain && (isSystem || (remote === undefined ? far.linksSystem : linksSystem));
-    const link = new OpenLink(connection, terms, {
+    const link = new OpenLink(connection, settings, {
       router: frontEnd.router,
       shared: { isSystem, sharesApi: defaultDomain === '', domain: defaultDomain === domain ? '' : domain },
       marksStored: isExtension,
@@ -363,7 +365,7 @@ export class LeafNodes {
       onInfo: (info) => remote?.discovered(info),
     });
     this.#links.add(link);
-    const unwatch = frontEnd.watchRights(terms.rights);
+    const unwatch = frontEnd.watchRights(settings.rights);
     const unlink = isHub ? shared.delegates.linked(link.leaf.cluster) : undefined;
     connection.onClosed((reason) => {
       this.#links.delete(link);
@@ -375,7 +377,7 @@ export class LeafNodes {
         {
           ...connection.logSentence('Leafnode connection closed'),
           account,
-          user: terms.identity?.user || undefined,
+          user: settings.identity?.user || undefined,
           server: far.name,
           reason,
         },
@@ -454,7 +456,7 @@ export class LeafNodes {
     if (urls === this.#announcedUrls || this.#closed) return;
     this.#announcedUrls = urls;
     const line = infoLine(this.#own(), { kind: 'addresses' });
-    for (const { connection, terms } of this.#links) if (terms.identity !== undefined) connection.bytes(line);
+    for (const { connection, settings } of this.#links) if (settings.identity !== undefined) connection.bytes(line);
   }
 
   #limits(): LinkLimits {

@@ -30,16 +30,16 @@ export class LinkReplacement {
     });
   }
 
-  /** Call it before a link with these terms opens. Links on this node that it replaces are closed on return. */
-  replaceBy(terms: OpenLink['terms']): void {
-    if (terms.far.name === '') return;
-    const key = keyOf(terms);
+  /** Call it before a link with these settings opens. Links on this node that it replaces are closed on return. */
+  replaceBy(settings: OpenLink['settings']): void {
+    if (settings.far.name === '') return;
+    const key = keyOf(settings);
     for (const {
       connection,
-      terms: { far },
+      settings: { far },
     } of this.#linksOn(key.route)) {
       // Another remote of the same process is a standby for this one. If either were closed, they would evict each other.
-      const isTwin = far.serverId === terms.far.serverId && far.remote !== terms.far.remote;
+      const isTwin = far.serverId === settings.far.serverId && far.remote !== settings.far.remote;
       if (isTwin) connection.closeUnlessAlive(DUPLICATE);
       else connection.close(DUPLICATE, DUPLICATE);
     }
@@ -54,19 +54,21 @@ export class LinkReplacement {
 
   /** A server may have links to several nodes on purpose. If it does not say which link is replaced, each is tested. */
   #linkedElsewhere({ route, remote, attempt }: LinkKey): void {
-    for (const { connection, terms } of this.#linksOn(route)) {
-      const own = keyOf(terms);
+    for (const { connection, settings } of this.#linksOn(route)) {
+      const own = keyOf(settings);
       if (remote === '' || remote !== own.remote) connection.closeUnlessAlive(DUPLICATE);
       else if (own.attempt < attempt) connection.close(DUPLICATE, DUPLICATE);
     }
   }
 
   #linksOn(route: string): OpenLink[] {
-    return [...this.#links()].filter(({ terms }) => terms.identity !== undefined && keyOf(terms).route === route);
+    return [...this.#links()].filter(
+      ({ settings }) => settings.identity !== undefined && keyOf(settings).route === route,
+    );
   }
 }
 
-function keyOf({ account, far }: OpenLink['terms']): LinkKey {
+function keyOf({ account, far }: OpenLink['settings']): LinkKey {
   return {
     route: JSON.stringify([far.name, far.cluster, far.account, account]),
     remote: far.remote === 0 ? '' : `${far.serverId} ${far.remote}`,

@@ -30,7 +30,7 @@ import { type LeafInfo, readInfo } from './far-server.ts';
 import { HubPulls } from './hub-pulls.ts';
 import type { LinkConnection } from './link-connection.ts';
 import { LinkStage } from './link-stage.ts';
-import { commonRules, ownDomainRules, type LinkTerms, type SharedAccount } from './link-terms.ts';
+import { commonRules, ownDomainRules, type LinkSettings, type SharedAccount } from './link-settings.ts';
 import { isAckReply, writeMessage } from './link-writer.ts';
 import { LOOP_SUBJECTS, type LoopGuard } from './loop-guard.ts';
 import type { OwnServices } from './own-services.ts';
@@ -83,7 +83,7 @@ export interface LinkParts {
 export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   /** A message over a link is always for subscribers without a queue group, too. */
   readonly plain = true;
-  readonly terms: LinkTerms;
+  readonly settings: LinkSettings;
   readonly leaf: LeafPeer;
   readonly traffic: LinkTraffic = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0, dropped: 0 };
   readonly loopMarks = new Set<string>();
@@ -108,18 +108,18 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   /** Queue groups for which the other side has sent the current message. */
   #groups = NO_GROUPS;
 
-  constructor(connection: LinkConnection, terms: LinkTerms, parts: LinkParts) {
+  constructor(connection: LinkConnection, settings: LinkSettings, parts: LinkParts) {
     super(connection);
-    this.terms = terms;
+    this.settings = settings;
     this.#parts = parts;
     const { runtime } = connection.context;
-    const { far, isHub, isolated, identity } = terms;
+    const { far, isHub, isolated, identity } = settings;
     const common = commonRules(parts.shared);
-    this.#outgoing = new SubjectGate(common, ownDomainRules(parts.shared), ...terms.outgoing);
-    this.#incoming = new SubjectGate(common, ...terms.incoming);
+    this.#outgoing = new SubjectGate(common, ownDomainRules(parts.shared), ...settings.outgoing);
+    this.#incoming = new SubjectGate(common, ...settings.incoming);
     this.#answers = identity?.responses && new AllowedAnswers(runtime, identity.responses);
     this.#startUs = runtime.wallUs();
-    this.#account = parts.router.account(terms.account);
+    this.#account = parts.router.account(settings.account);
     this.leaf = new LeafPeer(this, {
       name: far.name,
       cluster: far.cluster || connection.label,
@@ -129,12 +129,12 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     });
     this.#source = new Source(isHub ? 'hub' : 'spoke', this.#account, this);
     this.#source.choice = this;
-    this.#pulls = isHub ? new HubPulls({ router: parts.router, runtime, account: terms.account }) : undefined;
+    this.#pulls = isHub ? new HubPulls({ router: parts.router, runtime, account: settings.account }) : undefined;
     this.#announced = new AnnouncedInterest({
       runtime,
       account: this.#account,
       peer: this.leaf,
-      gate: new SubjectGate(common, ...terms.announced),
+      gate: new SubjectGate(common, ...settings.announced),
       services: parts.services,
       write: (line) => {
         connection.line(line);
@@ -144,7 +144,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
 
   begin(): void {
     this.connection.enter(this);
-    this.connection.opened(this.terms.far);
+    this.connection.opened(this.settings.far);
     this.connection.onClosed(() => {
       this.#announced.end();
       this.#account.dropPeer(this.leaf);
@@ -169,7 +169,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   }
 
   get account(): string {
-    return this.terms.account;
+    return this.settings.account;
   }
 
   get isFallingBehind(): boolean {
@@ -181,16 +181,16 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   }
 
   mayPublish(subject: string): boolean {
-    return this.terms.identity?.permissions?.mayPublish(byteString(subject)) !== false;
+    return this.settings.identity?.permissions?.mayPublish(byteString(subject)) !== false;
   }
 
   get description(): LinkDescription {
-    const { name, version } = this.terms.far;
+    const { name, version } = this.settings.far;
     const { host } = this.connection.address;
     const { roundTripMs } = this.connection.liveness;
     return {
       name,
-      user: this.terms.identity?.user ?? '',
+      user: this.settings.identity?.user ?? '',
       host,
       lang: '',
       version,
@@ -247,7 +247,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
       writer,
       message,
       isMarked ? withStoredMark(groups) : groups,
-      this.terms.far.headers,
+      this.settings.far.headers,
     );
     transport.added(message, writer.pendingBytes - pending, isOwn);
     this.#requested(message);
@@ -284,15 +284,15 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   }
 
   override onInterest(subject: string, queue: string | undefined, weight: number): void {
-    const { connection, terms } = this;
+    const { connection, settings } = this;
     if (classifySubject(subject) === 'invalid') {
       connection.line("-ERR 'Invalid Subscription'\r\n");
       return;
     }
     if (this.#parts.loops.isOwn(subject)) {
-      connection.context.logger.error({ server: terms.far.name }, 'Loop detected for a leaf link');
+      connection.context.logger.error({ server: settings.far.name }, 'Loop detected for a leaf link');
       const wait = 'Delaying attempt to reconnect for 30s';
-      connection.close('Loop Detected', `Loop detected for leafnode account="${terms.account}". ${wait}`);
+      connection.close('Loop Detected', `Loop detected for leafnode account="${settings.account}". ${wait}`);
       return;
     }
     this.#want(subject, queue, weight);
@@ -330,7 +330,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     if (trace === undefined) return false;
     // The trace is published in the name of the other server.
     const destination = Buffer.from(trace.destination, 'latin1');
-    const { identity } = this.terms;
+    const { identity } = this.settings;
     const isPermitted = identity === undefined || mayPublish(identity, destination);
     const isAllowed = !trace.isOwn || (isPermitted && this.#incoming.passes(destination, 0, destination.length));
     if (trace.destination === '') return trace.only;
@@ -345,8 +345,8 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     const key = queue === undefined ? subject : `${subject} ${queue}`;
     const before = this.#wanted.get(key) ?? 0;
     if (before === members) return;
-    if (before === 0 && !this.terms.rights.admitsInterest(subject, queue)) return;
-    if (members === 0) this.terms.rights.interestEnded();
+    if (before === 0 && !this.settings.rights.admitsInterest(subject, queue)) return;
+    if (members === 0) this.settings.rights.interestEnded();
     if (members === 0) this.#wanted.delete(key);
     else this.#wanted.set(key, members);
     if (members === 0) this.loopMarks.delete(subject);
@@ -364,7 +364,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
    * them.
    */
   #mayPublish({ buffer, subjectStart, subjectEnd }: Message): boolean {
-    const { permissions } = this.terms.identity ?? {};
+    const { permissions } = this.settings.identity ?? {};
     if (permissions === undefined) return true;
     const subject = buffer.toString('latin1', subjectStart, subjectEnd);
     const isAllowed = permissions.mayPublish(subject);

@@ -38,7 +38,7 @@ export type InfoOccasion =
   | { readonly kind: 'offer'; readonly compression: string }
   /** After CONNECT: which subjects the other side may receive and send. */
   | {
-      readonly kind: 'terms';
+      readonly kind: 'settings';
       readonly connectionId: number;
       readonly account: string;
       readonly isSystem: boolean;
@@ -82,7 +82,7 @@ function fieldsFor(occasion: InfoOccasion): object {
     }
     case 'offer':
       return { compression: occasion.compression };
-    case 'terms': {
+    case 'settings': {
       const { connectionId, account, isSystem, imports, exports } = occasion;
       return {
         client_id: connectionId,

@@ -16,22 +16,22 @@ export class Remotes {
     return this.#remotes.values();
   }
 
-  /** Links to new remotes, and ends the links of removed ones. A remote with other terms links again. */
+  /** Links to new remotes, and ends the links of removed ones. A remote with other settings links again. */
   configure(configured: readonly LeafRemoteOptions[]): void {
-    const wanted = new Map(configured.map((options) => [termsOf(options), options]));
-    for (const [terms, remote] of this.#remotes) {
-      if (wanted.has(terms)) continue;
+    const wanted = new Map(configured.map((options) => [settingsOf(options), options]));
+    for (const [settings, remote] of this.#remotes) {
+      if (wanted.has(settings)) continue;
       remote.stop('Remote Removed');
-      this.#remotes.delete(terms);
+      this.#remotes.delete(settings);
     }
-    for (const [terms, options] of wanted) {
-      const running = this.#remotes.get(terms);
+    for (const [settings, options] of wanted) {
+      const running = this.#remotes.get(settings);
       if (running !== undefined) {
         running.options = options;
         continue;
       }
       const remote = new Remote(options, ++this.#lastNumber, this.#parts);
-      this.#remotes.set(terms, remote);
+      this.#remotes.set(settings, remote);
       remote.start();
     }
   }
@@ -43,7 +43,7 @@ export class Remotes {
 }
 
 /** Leaves out what only matters while a link is being opened, such as certificates, or while there is none. */
-function termsOf(options: LeafRemoteOptions): string {
+function settingsOf(options: LeafRemoteOptions): string {
   const withoutEffect = { firstInfoTimeoutMs: 0, dialTimeoutMs: 0, migrateAfterMs: 0 };
   return JSON.stringify({ ...options, ...withoutEffect, tls: options.tls !== undefined });
 }

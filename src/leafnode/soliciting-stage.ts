@@ -5,8 +5,8 @@ import { readInfo, type LeafInfo } from './far-server.ts';
 import type { LinkConnection } from './link-connection.ts';
 import { LinkRights } from './link-rights.ts';
 import { HandshakeStage } from './link-stage.ts';
-import type { LinkTerms } from './link-terms.ts';
-import { TERMS_TIMEOUT_MS } from './time-limits.ts';
+import type { LinkSettings } from './link-settings.ts';
+import { SETTINGS_TIMEOUT_MS } from './time-limits.ts';
 
 export interface SolicitingParts {
   readonly remote: LeafRemoteOptions;
@@ -17,12 +17,12 @@ export interface SolicitingParts {
   /** The fields of CONNECT. */
   readonly connect: JsonObject;
   /** `info`: the other side's latest INFO. */
-  readonly opened: (terms: LinkTerms, info: LeafInfo) => void;
+  readonly opened: (settings: LinkSettings, info: LeafInfo) => void;
 }
 
 export class SolicitingStage extends HandshakeStage {
   readonly #parts: SolicitingParts;
-  #termsCame: () => void = () => undefined;
+  #settingsCame: () => void = () => undefined;
 
   constructor(connection: LinkConnection, parts: SolicitingParts) {
     super(connection);
@@ -32,17 +32,17 @@ export class SolicitingStage extends HandshakeStage {
   begin(): void {
     const { info, connect } = this.#parts;
     this.connection.bytes(Buffer.from(`CONNECT ${JSON.stringify(connect)}\r\n`));
-    if (!info.termsFollow) {
+    if (!info.settingsFollow) {
       this.#open(info);
       return;
     }
-    const timer = this.connection.context.runtime.after(TERMS_TIMEOUT_MS, () => {
+    const timer = this.connection.context.runtime.after(SETTINGS_TIMEOUT_MS, () => {
       this.connection.close('Stale Connection', 'Stale Leaf Node Connection - Closing');
     });
     this.connection.onClosed(() => {
       timer.cancel();
     });
-    this.#termsCame = () => {
+    this.#settingsCame = () => {
       timer.cancel();
     };
   }
@@ -54,8 +54,8 @@ export class SolicitingStage extends HandshakeStage {
       return;
     }
     const info = readInfo(fields);
-    if (!info.isTerms) return;
-    this.#termsCame();
+    if (!info.isSettings) return;
+    this.#settingsCame();
     this.#open({ ...info, headers: info.headers || this.#parts.info.headers });
   }
 

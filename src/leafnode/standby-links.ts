@@ -3,13 +3,13 @@
  * would carry every message. So one is used, and the others stay open as standbys until it closes.
  */
 import type { Runtime } from '../base/runtime.ts';
-import type { LinkTerms } from './link-terms.ts';
+import type { LinkSettings } from './link-settings.ts';
 import { STANDBY_REVIEW_MS } from './time-limits.ts';
 
 const DOUBLED = 'Another link leads to the same cluster';
 
 export interface StandbyLink {
-  readonly terms: LinkTerms;
+  readonly settings: LinkSettings;
   /** The subjects for detecting loops that the other side has announced. */
   readonly loopMarks: ReadonlySet<string>;
   /** Starts the exchange of interest, and with it that of messages. */
@@ -29,7 +29,7 @@ export class StandbyLinks {
 
   /** Uses the link now, or keeps it as a standby. */
   add(link: StandbyLink): void {
-    if (link.terms.identity === undefined) this.#assignRole(link);
+    if (link.settings.identity === undefined) this.#assignRole(link);
     else link.carry();
   }
 
@@ -40,7 +40,7 @@ export class StandbyLinks {
   }
 
   #assignRole(link: StandbyLink): void {
-    const key = keyOf(link.terms);
+    const key = keyOf(link.settings);
     const similar = this.#usedWith(key);
     const twin = similar.find((each) => compare(link, each) !== 'apart');
     this.#links.set(link, { key, twin });
@@ -69,7 +69,7 @@ export class StandbyLinks {
 }
 
 /** Links with different rules carry different messages, so each of them is used. */
-function keyOf({ account, far, isHub, isolated, outgoing, incoming, announced }: LinkTerms): string {
+function keyOf({ account, far, isHub, isolated, outgoing, incoming, announced }: LinkSettings): string {
   return JSON.stringify([
     account,
     far.cluster,

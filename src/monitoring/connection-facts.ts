@@ -112,7 +112,7 @@ export function connectionFacts(
 }
 
 export function openLink(link: OpenLink): ConnectionFacts {
-  const { connection, account, traffic, wanted, terms, pendingBytes } = link;
+  const { connection, account, traffic, wanted, settings, pendingBytes } = link;
   const { connectionId, host: ip, port } = connection.address;
   const report = {
     ...link.description,
@@ -124,7 +124,7 @@ export function openLink(link: OpenLink): ConnectionFacts {
     pendingBytes,
     lastActivityUs: connection.lastActivityUs,
     subscriptionCount: wanted.size,
-    signed: terms.identity?.signed,
+    signed: settings.identity?.signed,
     stalls: 0,
     security: undefined,
     stopUs: undefined,

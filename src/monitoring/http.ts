@@ -18,7 +18,7 @@ const CHARS_PER_PART = 256 * 1024;
 /** Other paths wait for the end of the start, because launchers take an answer to them as the sign to connect. */
 const ANSWERED_DURING_START = new Set(['/healthz', '/metrics']);
 
-export interface MonitoringTerms {
+export interface MonitoringSettings {
   readonly basePath: string;
   /** Time for a connection to send its next request. Default: unlimited. */
   readonly requestTimeoutMs?: number;
@@ -45,10 +45,10 @@ export class MonitoringServer {
 
   constructor(
     endpoints: MonitoringEndpoints,
-    terms: MonitoringTerms,
+    settings: MonitoringSettings,
     parts: { readonly runtime: Runtime; readonly logger: Logger },
   ) {
-    const { basePath, handshakes, console, started } = terms;
+    const { basePath, handshakes, console, started } = settings;
     this.#started = started;
     this.#endpoints = endpoints;
     this.#basePath = basePath;
@@ -58,7 +58,7 @@ export class MonitoringServer {
     const { pendingConnections } = LISTENERS.monitoring;
     this.#idle = new PendingConnections(
       'monitoring',
-      { ...pendingConnections, limitMs: terms.requestTimeoutMs },
+      { ...pendingConnections, limitMs: settings.requestTimeoutMs },
       parts,
     );
     this.#served = new PendingConnections('monitoring', pendingConnections, parts);

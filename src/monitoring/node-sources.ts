@@ -135,13 +135,13 @@ function routes(parts: MonitoredParts): RouteFacts[] {
 
 function leafs(parts: MonitoredParts): LeafFacts[] {
   return Array.from(parts.leafNodes()?.links() ?? [], (link) => {
-    const { connection, terms, traffic: counted, wanted } = link;
+    const { connection, settings, traffic: counted, wanted } = link;
     const { roundTripMs } = connection.liveness;
     return {
       id: connection.address.connectionId,
-      name: terms.far.name,
-      isSpoke: terms.isHub,
-      isIsolated: terms.isolated,
+      name: settings.far.name,
+      isSpoke: settings.isHub,
+      isIsolated: settings.isolated,
       account: link.account,
       ip: connection.address.host,
       port: connection.address.port,

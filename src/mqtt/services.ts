@@ -87,8 +87,8 @@ export class Services {
     if (!isText(bytes) || !isLiteralSubject(subject) || subject.startsWith(OWN_PREFIX))
       return refusal(400, 'invalid subject');
     const mayPublish = (given: string): boolean => publisher.mayPublish?.(fromByteString(given)) !== false;
-    const terms = { account: this.#name, user: publisher.description.user, publisher };
-    const author = new Author(this.#context, { isSystemAccount: false, permissions: { mayPublish } }, terms);
+    const settings = { account: this.#name, user: publisher.description.user, publisher };
+    const author = new Author(this.#context, { isSystemAccount: false, permissions: { mayPublish } }, settings);
     const envelope = { ...decodeHeaders(headers, 'live', 1), from: undefined };
     const message = author.permit({ subject, envelope, payload });
     if (message === undefined)

@@ -333,15 +333,15 @@ export class Server {
     this.#console.start();
     const [HttpServer] = await Promise.all([loadMonitoringServer(), endpoints.loadExporter()]);
     const { basePath, secure, host } = monitoring;
-    const requestTimeoutMs = LISTENERS.monitoring.terms(this.#state.options)!.loginTimeoutMs;
-    const terms = {
+    const requestTimeoutMs = LISTENERS.monitoring.settings(this.#state.options)!.loginTimeoutMs;
+    const settings = {
       basePath,
       requestTimeoutMs,
       handshakes: this.#listeners.handshakes('monitoring'),
       console: this.#console,
       started,
     };
-    this.#monitoring = new HttpServer(endpoints, terms, { runtime: this.#runtime, logger: this.#logger });
+    this.#monitoring = new HttpServer(endpoints, settings, { runtime: this.#runtime, logger: this.#logger });
     await this.#monitoring.listen(monitoring);
     const { port } = this.#monitoring;
     this.#listeners.opened('monitoring', { port });

@@ -30,7 +30,7 @@ export interface OperationHandler {
   /** Returns false if the options are not acceptable JSON. The parser then treats the line as malformed. */
   onConnect(json: Buffer): boolean;
   /**
-   * Another operation came where CONNECT is required. It is refused, unless the handler changes the parser's terms, or
+   * Another operation came where CONNECT is required. It is refused, unless the handler changes the parser's settings, or
    * pauses it while it decides.
    */
   onMissingConnect?(): void;
@@ -39,7 +39,7 @@ export interface OperationHandler {
 }
 
 /** Rules that may change with CONNECT and with the user who logs in. */
-export interface ParserTerms {
+export interface ParserSettings {
   readonly maxPayload: number;
   /** Whether HPUB is allowed. */
   readonly headersAllowed: boolean;
@@ -49,7 +49,7 @@ export interface ParserTerms {
 
 export interface ParserOptions {
   readonly maxControlLine: number;
-  readonly terms: ParserTerms;
+  readonly settings: ParserSettings;
   /** Undefined: there is always room. */
   readonly memory?: InputMemory;
 }
@@ -58,7 +58,7 @@ const LOWER_C = 0x63;
 const LOWER_CASE = 0x20;
 
 export class ClientParser extends ProtocolParser {
-  #terms: ParserTerms;
+  #settings: ParserSettings;
   readonly #maxControlLine: number;
   #handler: OperationHandler;
 
@@ -66,7 +66,7 @@ export class ClientParser extends ProtocolParser {
     super(options.memory);
     this.#handler = handler;
     this.#maxControlLine = options.maxControlLine;
-    this.#terms = options.terms;
+    this.#settings = options.settings;
   }
 
   /** `handler` gets the next operation and all later ones. */
@@ -75,8 +75,8 @@ export class ClientParser extends ProtocolParser {
   }
 
   /** The new rules apply from the next operation. */
-  setTerms(terms: ParserTerms): void {
-    this.#terms = terms;
+  setSettings(settings: ParserSettings): void {
+    this.#settings = settings;
     this.forgetLine();
   }
 
@@ -110,13 +110,13 @@ export class ClientParser extends ProtocolParser {
   }
 
   #lacksConnect(buffer: Buffer, at: number): boolean {
-    return this.#terms.connectRequired && (buffer[at]! | LOWER_CASE) !== LOWER_C;
+    return this.#settings.connectRequired && (buffer[at]! | LOWER_CASE) !== LOWER_C;
   }
 
   /** Returns `at` if the operation is to be read again. */
   #missingConnect(at: number): number {
     this.#handler.onMissingConnect?.();
-    return this.#terms.connectRequired && !this.isHalted ? this.#fail('connectRequired') : at;
+    return this.#settings.connectRequired && !this.isHalted ? this.#fail('connectRequired') : at;
   }
 
   /** Whether the arguments exceed the limit. Blanks before them do not count, but are limited as well. */
@@ -128,8 +128,8 @@ export class ClientParser extends ProtocolParser {
   #readPublish(buffer: Buffer, at: number, withHeaders: boolean): number {
     const names = lineArguments.count - (withHeaders ? 2 : 1);
     const isValid = (names === 1 || names === 2) && this.readSizes(buffer, withHeaders);
-    if (!isValid || (withHeaders && !this.#terms.headersAllowed)) return this.#fail('malformed');
-    if (this.messageLine.total > this.#terms.maxPayload) return this.#fail('payloadTooLarge');
+    if (!isValid || (withHeaders && !this.#settings.headersAllowed)) return this.#fail('malformed');
+    if (this.messageLine.total > this.#settings.maxPayload) return this.#fail('payloadTooLarge');
     this.placeSubjects(at, names - 1);
     return MESSAGE;
   }

@@ -3,7 +3,7 @@
  */
 export { equalBytes, NO_BYTES } from './bytes.ts';
 export { ChunkPool } from './chunk-pool.ts';
-export { ClientParser, type OperationHandler, type ParseFailure, type ParserTerms } from './client-parser.ts';
+export { ClientParser, type OperationHandler, type ParseFailure, type ParserSettings } from './client-parser.ts';
 export { type ConnectOptions, type Credentials, DEFAULT_OPTIONS, parseConnectOptions } from './connect-options.ts';
 export { isBlank, lineArguments } from './control-line.ts';
 export { formatInfo, type ServerInfo } from './info.ts';

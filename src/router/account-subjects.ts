@@ -11,7 +11,7 @@ import { MatchResult } from './match/match-result.ts';
 import { SubjectTrie } from '../base/matching/subject-trie.ts';
 import { RouteTable } from './route-table.ts';
 import type { SubjectMappings } from './subject-mappings.ts';
-import { type Handler, type Peer, type Receiver, Subscription, type SubscriptionTerms } from './subscription.ts';
+import { type Handler, type Peer, type Receiver, Subscription, type SubscriptionSettings } from './subscription.ts';
 import type { Flushable, TurnEnd } from './turn-end.ts';
 import type { AnnouncedInterest, Publisher } from './types.ts';
 
@@ -142,8 +142,8 @@ export class AccountSubjects implements Flushable {
   }
 
   /** Subscribes `receiver` until the returned function is called. */
-  add(receiver: Receiver, terms: SubscriptionTerms): () => void {
-    const subscription = new Subscription(receiver, terms);
+  add(receiver: Receiver, settings: SubscriptionSettings): () => void {
+    const subscription = new Subscription(receiver, settings);
     this.subscribe(subscription);
     return () => {
       this.unsubscribe(subscription);

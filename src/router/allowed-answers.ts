@@ -7,7 +7,7 @@ import type { Runtime } from '../base/runtime.ts';
 /** The most open requests per connection. Beyond that, the oldest can no longer be answered. */
 const MAX_OPEN = 16_384;
 
-export interface AnswerTerms {
+export interface AnswerSettings {
   readonly max: number;
   readonly expiresMs: number;
 }
@@ -19,20 +19,20 @@ interface Open {
 
 export class AllowedAnswers {
   readonly #runtime: Runtime;
-  readonly #terms: AnswerTerms;
+  readonly #settings: AnswerSettings;
   /** Oldest first. All expire after the same time. */
   readonly #open = new Map<string, Open>();
 
-  constructor(runtime: Runtime, terms: AnswerTerms) {
+  constructor(runtime: Runtime, settings: AnswerSettings) {
     this.#runtime = runtime;
-    this.#terms = terms;
+    this.#settings = settings;
   }
 
   /** A message with this reply subject was delivered to the connection. */
   requested(reply: string): void {
     const nowMs = this.#runtime.monotonicMs();
     this.#open.delete(reply);
-    this.#open.set(reply, { answers: this.#terms.max, untilMs: nowMs + this.#terms.expiresMs });
+    this.#open.set(reply, { answers: this.#settings.max, untilMs: nowMs + this.#settings.expiresMs });
     for (const [oldest, { untilMs }] of this.#open) {
       if (untilMs > nowMs && this.#open.size <= MAX_OPEN) break;
       this.#open.delete(oldest);

@@ -34,14 +34,14 @@ export class LeafPeer implements LinkPeer {
   isDelegate = false;
   readonly #port: LeafPort;
 
-  constructor(port: LeafPort, terms: Pick<LeafPeer, 'name' | 'isHub' | 'cluster' | 'isolated' | 'traces'>) {
+  constructor(port: LeafPort, settings: Pick<LeafPeer, 'name' | 'isHub' | 'cluster' | 'isolated' | 'traces'>) {
     this.#port = port;
-    this.name = terms.name;
-    this.isHub = terms.isHub;
-    this.cluster = terms.cluster;
-    this.spokeCluster = terms.isHub ? '' : terms.cluster;
-    this.isolated = terms.isolated;
-    this.traces = terms.traces;
+    this.name = settings.name;
+    this.isHub = settings.isHub;
+    this.cluster = settings.cluster;
+    this.spokeCluster = settings.isHub ? '' : settings.cluster;
+    this.isolated = settings.isolated;
+    this.traces = settings.traces;
   }
 
   /** The reach of messages from this server. */

@@ -43,7 +43,7 @@ export interface GateParts {
   readonly account: AccountSubjects;
 }
 
-export interface GateTerms {
+export interface GateSettings {
   /** Undefined: the client's connection has ended. */
   readonly publisher?: Publisher | undefined;
   /** No subject with this beginning is permitted, whatever the rights say. */
@@ -66,7 +66,7 @@ export class PublishGate {
   #isSubjectRefused = false;
   #isSubjectStale = true;
 
-  constructor(parts: GateParts, rights: PublishRights, { publisher, reserved }: GateTerms) {
+  constructor(parts: GateParts, rights: PublishRights, { publisher, reserved }: GateSettings) {
     this.#parts = parts;
     this.#source = new Source('server', parts.account, publisher);
     this.#source.reach = REACH_FROM.client;

@@ -13,7 +13,7 @@ import { runInSlices, type Sliced } from '../base/slices.ts';
 import { isServerReply, Message, NO_BYTES, noRespondersStatus, SHARED_PAYLOAD_BYTES } from '../protocol/index.ts';
 import { AccountSubjects, type Announce } from './account-subjects.ts';
 import { ImportedPublisher, type ServerNames } from './imports/request-info.ts';
-import { ServiceImports, type ServiceTerms } from './imports/service-imports.ts';
+import { ServiceImports, type ServiceSettings } from './imports/service-imports.ts';
 import type { ImportedSubject } from './imports/stream-imports.ts';
 import { countedBytes, passesWatcher } from './inbox-watch.ts';
 import type { MatchResult } from './match/match-result.ts';
@@ -21,7 +21,7 @@ import { type KeptFromService, MessagePath } from './message-path.ts';
 import { RoutePeer, type RoutedTraffic } from './nodes/route-peer.ts';
 import { RoutedFrameReader } from './nodes/routed-frame.ts';
 import { DeferredReceiver, OwnSubscriber, ServiceReceiver, StreamReceiver } from './own-receivers.ts';
-import { type GateTerms, mayPublish, PublishGate } from './publish-gate.ts';
+import { type GateSettings, mayPublish, PublishGate } from './publish-gate.ts';
 import { Route } from './route.ts';
 import { Source } from './source.ts';
 import { LateReplies } from './stopping/late-replies.ts';
@@ -53,7 +53,7 @@ const NO_NAMES: ServerNames = { server: '', cluster: '' };
 /** One import of an account. `account` is the exporting one. */
 export type AccountImport = ImportedSubject & { readonly account: string } & (
     | { readonly kind: 'stream' }
-    | ({ readonly kind: 'service' } & ServiceTerms)
+    | ({ readonly kind: 'service' } & ServiceSettings)
   );
 
 export interface RouterOptions {
@@ -318,9 +318,9 @@ export class SubjectRouter implements Router {
   }
 
   /** Returns the way into the account for one client's publishes. */
-  gate(account: AccountSubjects, rights: PublishRights, terms: GateTerms): PublishGate {
+  gate(account: AccountSubjects, rights: PublishRights, settings: GateSettings): PublishGate {
     const { path, traced } = this;
-    return new PublishGate({ runtime: this.#options.runtime, path, traced, account }, rights, terms);
+    return new PublishGate({ runtime: this.#options.runtime, path, traced, account }, rights, settings);
   }
 
   publishAsClient(

@@ -165,7 +165,7 @@ export interface Trace {
   forward(hop: Hop, message: Message, from: Sender, plain: boolean): boolean;
 }
 
-export interface SubscriptionTerms {
+export interface SubscriptionSettings {
   /** A byte string. */
   readonly subject: string;
   readonly queue?: string | undefined;
@@ -195,7 +195,7 @@ export class Subscription<R extends Receiver = Subscriber> {
   /** Index in the list that holds the subscription. The list keeps it up to date, so that removing needs no search. */
   position = -1;
 
-  constructor(subscriber: R, { subject, queue, sid = '', members = 1, leafs }: SubscriptionTerms) {
+  constructor(subscriber: R, { subject, queue, sid = '', members = 1, leafs }: SubscriptionSettings) {
     this.subscriber = subscriber;
     this.subject = subject;
     this.queue = queue;

@@ -4,7 +4,7 @@ import type { DeliveryStamp, DeliveryTracking } from '../base/delivery-stamp.ts'
 import type { SignedUser } from '../base/signed-user.ts';
 import type { NodeId, TimestampUs } from '../base/brand.ts';
 import type { Message, Publication } from '../protocol/index.ts';
-import type { AnswerTerms } from './allowed-answers.ts';
+import type { AnswerSettings } from './allowed-answers.ts';
 
 export type { Publication } from '../protocol/index.ts';
 
@@ -27,7 +27,7 @@ export interface PublishRights {
         deniesPublish?(subject: string): boolean;
       }
     | undefined;
-  readonly responses?: AnswerTerms | undefined;
+  readonly responses?: AnswerSettings | undefined;
 }
 
 /** The sender of a message. The router needs it for `echo` and `no_responders`, and to slow down a fast publisher. */

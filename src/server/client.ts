@@ -20,7 +20,7 @@ export interface Client extends RightsHolder {
   /** Does what depends on time. It is called at least once a second. */
   tick(nowMs: number): void;
   /** A reload has changed the limits. */
-  termsChanged(): void;
+  settingsChanged(): void;
   /** A reload may have changed which lines about clients are logged. */
   protocolLogChanged(): void;
   report(): ConnectionReport;

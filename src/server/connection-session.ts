@@ -14,7 +14,7 @@ import {
   type Message,
   type OperationHandler,
   type ParseFailure,
-  type ParserTerms,
+  type ParserSettings,
   parseConnectOptions,
   deliveryViolation,
   publishViolation,
@@ -89,7 +89,7 @@ export interface SessionConnection extends Subscriber, Publisher, Applicant {
   /** The client ended a subscription. */
   unsubscribed(sid: string): void;
   /** The rules for the client's operations changed, see `ClientSession.parserTerms`. */
-  termsChanged(): void;
+  settingsChanged(): void;
   /** Reads nothing more from the client until `resume`, because its login is being decided. */
   holdForLogin(): void;
   /** `why`: what the log says, in place of the reason. */
@@ -184,7 +184,7 @@ export class ClientSession implements OperationHandler {
     return Math.min(this.#context.limits.maxPayload, this.#identity.maxPayload ?? Number.POSITIVE_INFINITY);
   }
 
-  get parserTerms(): ParserTerms {
+  get parserSettings(): ParserSettings {
     return {
       maxPayload: this.maxPayload,
       headersAllowed: this.#options.headers,
@@ -311,7 +311,7 @@ export class ClientSession implements OperationHandler {
   changeIdentity(identity: Identity): void {
     this.#identity = identity;
     this.#gate.changeRights(identity);
-    this.#connection.termsChanged();
+    this.#connection.settingsChanged();
     for (const subscription of [...this.subscriptions.all()]) {
       const { subject, queue } = subscription;
       if (identity.permissions?.maySubscribe(subject, queue) !== false) continue;
@@ -417,7 +417,7 @@ export class ClientSession implements OperationHandler {
     // A second CONNECT may lead to another account. No state of the first account may remain.
     this.subscriptions.moveTo(this.#gate.account);
     this.#connected = true;
-    this.#connection.termsChanged();
+    this.#connection.settingsChanged();
     this.#connection.liveness.connected();
     this.#context.onConnected(this.#connection.connectionId);
     const sentConnect = options !== DEFAULT_OPTIONS;

@@ -18,7 +18,7 @@ const INBOXES_BYTES = 4 * 1024;
 /** Subscriptions of a closed connection that leave the router in one turn. */
 const REMOVED_PER_SLICE = 512;
 
-export interface SubscriptionTerms {
+export interface SubscriptionSettings {
   readonly subject: string;
   readonly queue: string | undefined;
   readonly sid: string;
@@ -52,21 +52,21 @@ export class ConnectionSubscriptions {
   }
 
   /** False if the node is too short of memory for this subscription. */
-  hasRoomFor(terms: SubscriptionTerms): boolean {
+  hasRoomFor(settings: SubscriptionSettings): boolean {
     const { kept, pressure, isShort } = this.#budget;
     if (!isShort) return true;
     return (
-      this.#bytes + bytesOf(terms) <=
+      this.#bytes + bytesOf(settings) <=
       (kept.isUsedUp || pressure === 'critical' ? INBOXES_BYTES : FEW_SUBSCRIPTIONS_BYTES)
     );
   }
 
-  add(terms: SubscriptionTerms): void {
-    const bytes = bytesOf(terms);
+  add(settings: SubscriptionSettings): void {
+    const bytes = bytesOf(settings);
     this.#bytes += bytes;
     this.#budget.kept.charge(bytes);
-    const subscription = new Subscription(this.#subscriber, terms);
-    this.#bySid.set(terms.sid, subscription);
+    const subscription = new Subscription(this.#subscriber, settings);
+    this.#bySid.set(settings.sid, subscription);
     this.#account.subscribe(subscription);
   }
 
@@ -119,7 +119,7 @@ export class ConnectionSubscriptions {
   }
 }
 
-function bytesOf({ subject, queue = '', sid }: SubscriptionTerms): number {
+function bytesOf({ subject, queue = '', sid }: SubscriptionSettings): number {
   let tokens = 1;
   for (let dot = subject.indexOf('.'); dot >= 0; dot = subject.indexOf('.', dot + 1)) tokens++;
   const textBytes = 2 * (subject.length + queue.length + sid.length);

@@ -123,7 +123,7 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
     this.#writer = this.#transport.writer;
     this.parser = new ClientParser(this.#session, {
       maxControlLine: limits.maxControlLine,
-      terms: this.#session.parserTerms,
+      settings: this.#session.parserSettings,
       memory: this.#transport.memory,
     });
     this.#acceptedMs = runtime.monotonicMs();
@@ -364,8 +364,8 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
   }
 
   /** Call this when CONNECT was accepted or limits changed, because the parser's rules depend on them. */
-  termsChanged(): void {
-    this.parser.setTerms(this.#session.parserTerms);
+  settingsChanged(): void {
+    this.parser.setSettings(this.#session.parserSettings);
   }
 
   /** Does what depends on time: sends PINGs, and closes clients that do not answer, read or log in. */

@@ -201,7 +201,7 @@ export class FrontEnd {
       const [surplus] = connections.splice(Math.floor(this.#options.runtime.random() * connections.length), 1);
       surplus?.close('Maximum Connections Exceeded', ERR.maxConnections);
     }
-    for (const connection of connections) connection.termsChanged();
+    for (const connection of connections) connection.settingsChanged();
   }
 
   /** Call this when the protocol log was switched on or off. It takes effect at once, also for existing connections. */

@@ -95,7 +95,7 @@ export function idsOutlastPause({ name, mirror, restoring }: StreamConfig, rules
   return ((rules & IDS_OUTLAST_PAUSE) !== 0 || isByName) && mirror === undefined && restoring !== true;
 }
 
-export interface RuleTerms {
+export interface RuleSettings {
   /** Returns whether all members know the rules of an apply level. */
   readonly rulesAreKnown: (level: number) => boolean;
   /** See `StreamOptions.idsOutlastPauses`. */
@@ -103,7 +103,7 @@ export interface RuleTerms {
 }
 
 /** Returns level and flags for the header of a stream's next entry: the lowest level that has all its usable rules. */
-export function headerRules(config: StreamConfig, { rulesAreKnown, idsOutlastPauses }: RuleTerms): number {
+export function headerRules(config: StreamConfig, { rulesAreKnown, idsOutlastPauses }: RuleSettings): number {
   const { interestKeepsSchedules, timePerMessage } = LEVEL_OF;
   if (rulesAreKnown(LEVEL_OF.wholeLineage)) return LEVEL_OF.wholeLineage | (idsOutlastPauses ? IDS_OUTLAST_PAUSE : 0);
   if (idsOutlastPauses && rulesAreKnown(LEVEL_OF.idsOutlastPauses))

@@ -37,7 +37,7 @@ export interface Descent {
   readonly ancestors: readonly Ancestor[];
 }
 
-export interface ForkTerms {
+export interface ForkSettings {
   readonly createdUs: TimestampUs;
   /** Random. */
   readonly life: string;
@@ -52,7 +52,7 @@ export function identityOf(createdUs: TimestampUs, life: string): string {
 }
 
 /** A stream forgets an ancestor only when it has none of the shared messages left, so that no source can take one twice. */
-export function forked(before: Descent, { createdUs, life, firstSeq, lastSeq }: ForkTerms): Descent {
+export function forked(before: Descent, { createdUs, life, firstSeq, lastSeq }: ForkSettings): Descent {
   const [own, base, baseSeq] = identityOf(createdUs, before.life).split(SEPARATOR);
   if (Number(baseSeq) === lastSeq) return { life: [life, base, lastSeq].join(SEPARATOR), ancestors: before.ancestors };
   const all = [...before.ancestors, [own!, lastSeq] as const];
@@ -61,7 +61,7 @@ export function forked(before: Descent, { createdUs, life, firstSeq, lastSeq }: 
 }
 
 /** A fork below apply level 7. */
-export function forkedAtLevel6(before: Descent, { createdUs, life, lastSeq }: ForkTerms): Descent {
+export function forkedAtLevel6(before: Descent, { createdUs, life, lastSeq }: ForkSettings): Descent {
   const ancestors = [...before.ancestors, [identityOf(createdUs, before.life), lastSeq] as const];
   return { life, ancestors: ancestors.slice(-LATEST_ANCESTORS) };
 }

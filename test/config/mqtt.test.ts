@@ -54,7 +54,7 @@ test('MQTT needs streams within reach, and a name in a cluster', () => {
   }
 });
 
-test('a reload changes the terms of sessions, but neither adds nor moves the listener', () => {
+test('a reload changes the settings of sessions, but neither adds nor moves the listener', () => {
   const running = optionsOf('port: 1883, authorization { token: old }');
   assert.deepEqual(planReload(running, optionsOf('port: 1883, ack_wait: "5s", authorization { token: new }')), {
     kind: 'apply',

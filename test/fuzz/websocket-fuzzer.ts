@@ -61,8 +61,8 @@ async function answers(
   });
   const { compression } = input;
   const maxCompressedBytes = (): number => MAX_COMPRESSED_BYTES;
-  const terms = { runtime, compression, unmasked: false, maxCompressedBytes };
-  const stream = new WebSocketStream(socket, Buffer.alloc(0), terms);
+  const settings = { runtime, compression, unmasked: false, maxCompressedBytes };
+  const stream = new WebSocketStream(socket, Buffer.alloc(0), settings);
   const connection = frontEnd.accept(stream, { host: '127.0.0.1', port: 50_000 });
   stream.user = connection;
   for (const chunk of input.chunks) {

@@ -30,7 +30,7 @@ test('a server that opens a link gets INFO, then the link settings, then the int
     await local.roundTrip('UNSUB 2\r\nUNSUB 1\r\n');
     await peer.expect(/LS- hub\.q G\r\n/);
     await peer.expect(/LS- hub\.a\r\n/);
-    const links = [...server.leafNodes.links()].map(({ terms }) => [terms.far.name, terms.isHub]);
+    const links = [...server.leafNodes.links()].map(({ settings }) => [settings.far.name, settings.isHub]);
     assert.deepEqual(links, [['LEAF', false]]);
   }));
 

@@ -208,14 +208,14 @@ test('a link over WebSocket passes an HTTP proxy, which other links ignore', { s
   });
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-  const terms = `proxy { url: "${url}", username: u, password: p, timeout: 30 }, first_info_timeout: 30`;
+  const settings = `proxy { url: "${url}", username: u, password: p, timeout: 30 }, first_info_timeout: 30`;
   const { certFile, keyFile } = authority!.issue();
   const tls = `tls { cert_file: "${certFile}", key_file: "${keyFile}", timeout: 20 }`;
   try {
-    await exchange(`leafnodes { ${LISTENER} }`, (port) => `url: "nats://127.0.0.1:${port}", ${terms}`);
+    await exchange(`leafnodes { ${LISTENER} }`, (port) => `url: "nats://127.0.0.1:${port}", ${settings}`);
     assert.equal(logins.length, 0);
     await exchange(`leafnodes { ${LISTENER} }\nwebsocket { ${LISTENER}, ${tls} }`, (port) => {
-      return `url: "wss://localhost:${port}", tls { ca_file: "${authority!.caFile}" }, ${terms}`;
+      return `url: "wss://localhost:${port}", tls { ca_file: "${authority!.caFile}" }, ${settings}`;
     });
     assert.equal(logins[0], 'Basic dTpw');
   } finally {

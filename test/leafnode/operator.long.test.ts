@@ -40,8 +40,8 @@ async function relink(remote?: { readonly account: KeyPair; readonly user: TestU
     const credentials = join(directory, user.key.getPublicKey());
     await writeFile(credentials, fmtCreds(user.jwt, user.key));
     const url = `nats://127.0.0.1:${(await listeningPorts(hub.first.monitorPort)).leaf}`;
-    const terms = `url: "${url}", account: ${account.getPublicKey()}, credentials: "${credentials}"`;
-    await appendFile(file, `\nleafnodes { reconnect: "50ms", remotes: [{ ${terms} }] }`);
+    const settings = `url: "${url}", account: ${account.getPublicKey()}, credentials: "${credentials}"`;
+    await appendFile(file, `\nleafnodes { reconnect: "50ms", remotes: [{ ${settings} }] }`);
   }
   process.kill(spoke.first.pid!, 'SIGHUP');
   return linksOf(remote?.account);

@@ -100,8 +100,8 @@ async function withConsole(setup: Setup, body: (page: Page) => Promise<void>, ba
     loginRefused: () => refused++,
   });
   const metrics = new ServerMetrics();
-  const terms = { basePath, console: entry };
-  const server = new MonitoringServer(new MonitoringEndpoints(from, metrics), terms, {
+  const settings = { basePath, console: entry };
+  const server = new MonitoringServer(new MonitoringEndpoints(from, metrics), settings, {
     runtime: new SystemRuntime(),
     logger: silentLogger,
   });

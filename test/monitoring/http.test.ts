@@ -147,8 +147,8 @@ test('HTTPS serves the same documents, to clients without certificates', { skip:
   const command = parseCommandLine(['node', 'nats-server', '--tlscert', certFile, '--tlskey', keyFile], {});
   assert.equal(command.kind, 'run');
   const parts = { options: command.options.tls!, runtime: new SystemRuntime(), logger: silentLogger };
-  const terms = { basePath: '', handshakes: new TlsHandshakes(parts) };
-  const server = new MonitoringServer(new MonitoringEndpoints(sources(), metrics), terms, {
+  const settings = { basePath: '', handshakes: new TlsHandshakes(parts) };
+  const server = new MonitoringServer(new MonitoringEndpoints(sources(), metrics), settings, {
     runtime: new SystemRuntime(),
     logger: silentLogger,
   });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { shortHash } from '../../src/base/short-hash.ts';
 import { scenario } from '../sim/scenario.ts';
-import { connect, knock, login, Probe, type ProbeTerms, QUIET_MS } from './probe.ts';
+import { connect, knock, login, Probe, type ProbeSettings, QUIET_MS } from './probe.ts';
 
 const ONE = { nodes: 1, mqtt: '' };
 const SMALL = { ...ONE, settings: 'max_payload: 2048' };
@@ -13,14 +13,14 @@ scenario(
   { nodes: 1, mqtt: 'reject_qos2_publish: true' },
   async (stage) => {
     const will = { topic: 'a', payload: Buffer.from('x') };
-    const refusals: [ProbeTerms, number | undefined, number][] = [
+    const refusals: [ProbeSettings, number | undefined, number][] = [
       [login('stranger'), 5, 0x87],
       [{ will: { ...will, topic: 'a/#' } }, undefined, 0x90],
       [{ will: { ...will, qos: 2 } }, 0x10, 0x9b],
     ];
-    for (const [terms, old, modern] of refusals)
+    for (const [settings, old, modern] of refusals)
       assert.deepEqual(
-        [await knock(stage, 'c', terms).ended(), await knock(stage, 'c', { ...terms, version: 5 }).ended()],
+        [await knock(stage, 'c', settings).ended(), await knock(stage, 'c', { ...settings, version: 5 }).ended()],
         [old, modern],
       );
     assert.equal(await knock(stage, 'c', { version: 5, properties: { authenticationMethod: 'SCRAM' } }).ended(), 0x8c);

@@ -217,8 +217,8 @@ scenario(
     }
     assert.deepEqual(await probe.unsubscribe('+', '#', 'never'), [0, 0, 0x11]);
 
-    const terms = { ...LASTING, properties: { ...LASTING.properties, topicAliasMaximum: 1, maximumPacketSize: 64 } };
-    let small = await connect(stage, 'small', terms);
+    const settings = { ...LASTING, properties: { ...LASTING.properties, topicAliasMaximum: 1, maximumPacketSize: 64 } };
+    let small = await connect(stage, 'small', settings);
     await small.subscribe({ 's/+': 1 });
     await probe.publish('s/a', '1', { qos: 1, properties: { topicAlias: 3 } });
     await probe.publish('', 'x'.repeat(64), { qos: 1, properties: { topicAlias: 3 } });
@@ -392,8 +392,8 @@ scenario(
 );
 
 scenario('QoS 1 and 2 cross an import, also to an absent session', { ...ONE, accounts: ACCOUNTS }, async (stage) => {
-  const terms = { ...login('shop'), clean: false };
-  let shop = await connect(stage, 'same id', terms);
+  const settings = { ...login('shop'), clean: false };
+  let shop = await connect(stage, 'same id', settings);
   const farmer = await connect(stage, 'same id', login('farmer'));
   await shop.subscribe({ 'farm/+': 2 });
   for (const qos of QOS) await farmer.publish('milk', 'x', { qos });
@@ -401,7 +401,7 @@ scenario('QoS 1 and 2 cross an import, also to an absent session', { ...ONE, acc
   await shop.disconnect();
   await farmer.publish('eggs', 'y', { qos: 1 });
   await stage.world.sleep(QUIET_MS);
-  shop = await connect(stage, 'same id', terms);
+  shop = await connect(stage, 'same id', settings);
   assert.deepEqual(await shop.messages(), ['farm/eggs=y q1']);
   await assert.rejects(connect(stage, 'x', login('bare')), { actual: 3 }, 'an account without JetStream');
 });

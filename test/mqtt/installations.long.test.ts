@@ -99,13 +99,13 @@ scenario(
   },
 );
 
-for (const [limit, terms] of Object.entries({
+for (const [limit, settings] of Object.entries({
   server: { jetstream: SMALL_STORE },
   account: { app: 'jetstream { max_file: 4MB }' },
 })) {
   scenario(
     `all that frees room works at the ${limit}'s limit`,
-    { nodes: 1, mqtt: 'max_queued_bytes: 0', ...terms },
+    { nodes: 1, mqtt: 'max_queued_bytes: 0', ...settings },
     async (stage) => {
       for (const name of ['reader', 'restarted', 'removed']) {
         const device = await connect(stage, name, LASTING);
@@ -155,10 +155,10 @@ for (const [where, at] of [
   ['another', 2],
 ] as const) {
   scenario(`a silent member on ${where} node keeps only a few messages of its group`, THREE, async (stage) => {
-    const terms = { version: 5, properties: { receiveMaximum: 10 } } as const;
+    const settings = { version: 5, properties: { receiveMaximum: 10 } } as const;
     const [healthy, silent] = [
-      await connect(stage, 'healthy', { ...terms, at: 1 }),
-      await connect(stage, 'silent', { ...terms, at }),
+      await connect(stage, 'healthy', { ...settings, at: 1 }),
+      await connect(stage, 'silent', { ...settings, at }),
     ];
     for (const member of [healthy, silent]) await member.subscribe({ '$share/g/jobs': 1 });
     const publisher = await connect(stage, 'publisher');
@@ -184,8 +184,8 @@ scenario(
   'messages keep their order whatever their QoS, with a small window and after a resume',
   THREE,
   async (stage) => {
-    const terms = { ...LASTING, properties: { ...LASTING.properties, receiveMaximum: 2 }, at: 1 };
-    let subscriber = await connect(stage, 'subscriber', terms);
+    const settings = { ...LASTING, properties: { ...LASTING.properties, receiveMaximum: 2 }, at: 1 };
+    let subscriber = await connect(stage, 'subscriber', settings);
     await subscriber.subscribe({ 't/+': 2, 't/#': 1 });
     const publisher = await connect(stage, 'publisher', { at: 2 });
     const sent: string[] = [];
@@ -204,7 +204,7 @@ scenario(
     assert.deepEqual(await received(), sent.splice(0));
     await subscriber.disconnect();
     for (let count = 0; count < 20; count++) await publish(1);
-    subscriber = await connect(stage, 'subscriber', terms);
+    subscriber = await connect(stage, 'subscriber', settings);
     await stage.world.sleep(50);
     for (const qos of [0, 1, 0] as const) await publish(qos);
     assert.deepEqual(await received(), sent);
@@ -308,15 +308,15 @@ scenario('live messages pass retained ones that take long, and no older value fo
 // ---- older versions and bridges -----------------------------------------------------------------------------------
 
 scenario('a client of MQTT 3.1 has a lasting session, and may mark a repeated SUBSCRIBE', ONE, async (stage) => {
-  const terms = { protocolId: 'MQIsdp', protocolVersion: 3, clean: false } as const;
-  const phone = await connect(stage, 'phone', terms);
+  const settings = { protocolId: 'MQIsdp', protocolVersion: 3, clean: false } as const;
+  const phone = await connect(stage, 'phone', settings);
   phone.wire.write(Buffer.from('8a06000100017401', 'hex'));
   assert.deepEqual((await phone.next('suback')).granted, [1]);
   await phone.disconnect();
   await (await connect(stage, 'publisher')).publish('t', 'x', { qos: 1 });
-  const back = await connect(stage, 'phone', terms);
+  const back = await connect(stage, 'phone', settings);
   assert.deepEqual([back.connack?.sessionPresent, await back.messages()], [false, ['t=x q1']]);
-  assert.equal(await knock(stage, 'phone', { ...terms, username: 'stranger' }).ended(), 5);
+  assert.equal(await knock(stage, 'phone', { ...settings, username: 'stranger' }).ended(), 5);
 });
 
 for (const [level, name] of [

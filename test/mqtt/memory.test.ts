@@ -132,8 +132,8 @@ scenario(
   ONE,
   async (stage) => {
     const publisher = await retain(stage, 2, Buffer.from('value'));
-    const terms = { version: 5, properties: { receiveMaximum: 1 } } as const;
-    const devices = await Promise.all(Array.from({ length: 120 }, (_, at) => connect(stage, `device${at}`, terms)));
+    const settings = { version: 5, properties: { receiveMaximum: 1 } } as const;
+    const devices = await Promise.all(Array.from({ length: 120 }, (_, at) => connect(stage, `device${at}`, settings)));
     await Promise.all(devices.map((device) => device.subscribe({ 'kept/#': 1, live: 0 })));
     await publisher.publish('kept/new', 'waits for the window', { qos: 1 });
     await stage.world.sleep(QUIET_MS);
@@ -152,8 +152,11 @@ scenario(
   'devices that read nothing share the payload of a large message, and later get it whole',
   ONE,
   async (stage) => {
-    const terms = (at: number) => (at % 2 === 0 ? {} : ({ version: 5, properties: { topicAliasMaximum: 4 } } as const));
-    const devices = await Promise.all(Array.from({ length: 20 }, (_, at) => connect(stage, `device${at}`, terms(at))));
+    const settings = (at: number) =>
+      at % 2 === 0 ? {} : ({ version: 5, properties: { topicAliasMaximum: 4 } } as const);
+    const devices = await Promise.all(
+      Array.from({ length: 20 }, (_, at) => connect(stage, `device${at}`, settings(at))),
+    );
     const filterOf = (at: number): string => (at < 10 ? 'live' : `$share/group${at}/live`);
     await Promise.all(devices.map((device, at) => device.subscribe({ [filterOf(at)]: 0 })));
     const publisher = await connect(stage, 'pub');

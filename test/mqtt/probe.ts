@@ -4,15 +4,15 @@ import type { IConnackPacket, IPublishPacket, ISubscribePacket, ISubscription, P
 import type { Client } from '../sim/clients/client.ts';
 import { streamInfo } from '../sim/clients/jetstream.ts';
 import type { Message } from '../sim/clients/message-reader.ts';
-import { type ConnectTerms, MqttWire } from '../sim/clients/mqtt-wire.ts';
+import { type ConnectSettings, MqttWire } from '../sim/clients/mqtt-wire.ts';
 import type { ServerNode } from '../sim/server-node.ts';
 import type { Stage } from '../sim/stage.ts';
 
 type Qos = 0 | 1 | 2;
 type Of<C extends Packet['cmd']> = Extract<Packet, { cmd: C }>;
-export type PublishTerms = Partial<Pick<IPublishPacket, 'qos' | 'retain' | 'dup' | 'messageId' | 'properties'>>;
+export type PublishSettings = Partial<Pick<IPublishPacket, 'qos' | 'retain' | 'dup' | 'messageId' | 'properties'>>;
 
-export interface ProbeTerms extends Partial<ConnectTerms> {
+export interface ProbeSettings extends Partial<ConnectSettings> {
   readonly version?: 4 | 5;
   /** Index of the node. Default: the first. */
   readonly at?: number;
@@ -34,7 +34,7 @@ export class Probe {
   #lastId = 0;
 
   /** Opens a connection, and sends nothing. */
-  constructor(stage: Stage, { version = 4, at = 0, node, clientId = 'probe' }: ProbeTerms = {}) {
+  constructor(stage: Stage, { version = 4, at = 0, node, clientId = 'probe' }: ProbeSettings = {}) {
     this.#stage = stage;
     const place = { node: node ?? stage.world.nodes[at]!, name: clientId, version };
     this.wire = new MqttWire(stage.world, place, {
@@ -71,8 +71,8 @@ export class Probe {
     filters: Record<string, Qos | Omit<ISubscription, 'topic'>>,
     properties?: ISubscribePacket['properties'],
   ) {
-    const subscriptions = Object.entries(filters).map(([topic, terms]) =>
-      typeof terms === 'number' ? { topic, qos: terms } : { topic, ...terms },
+    const subscriptions = Object.entries(filters).map(([topic, settings]) =>
+      typeof settings === 'number' ? { topic, qos: settings } : { topic, ...settings },
     );
     this.wire.send({ cmd: 'subscribe', messageId: ++this.#lastId, subscriptions, ...(properties && { properties }) });
     return (await this.next('suback')).granted;
@@ -84,18 +84,18 @@ export class Probe {
   }
 
   /** Sends a PUBLISH, and returns its packet id. */
-  send(topic: string, payload: string | Buffer, terms: PublishTerms = {}): number {
-    const { messageId = ++this.#lastId } = terms;
-    this.wire.send({ cmd: 'publish', topic, payload, qos: 0, retain: false, dup: false, ...terms, messageId });
+  send(topic: string, payload: string | Buffer, settings: PublishSettings = {}): number {
+    const { messageId = ++this.#lastId } = settings;
+    this.wire.send({ cmd: 'publish', topic, payload, qos: 0, retain: false, dup: false, ...settings, messageId });
     return messageId;
   }
 
   /** Sends a PUBLISH, completes its handshake, and returns the reason code. Other packets stay unread. */
-  async publish(topic: string, payload: string | Buffer, terms: PublishTerms = {}): Promise<number> {
-    const messageId = this.send(topic, payload, terms);
-    if (!terms.qos) return 0;
-    const { reasonCode = 0 } = await this.#pick(terms.qos === 1 ? 'puback' : 'pubrec');
-    if (terms.qos === 1 || reasonCode >= 0x80) return reasonCode;
+  async publish(topic: string, payload: string | Buffer, settings: PublishSettings = {}): Promise<number> {
+    const messageId = this.send(topic, payload, settings);
+    if (!settings.qos) return 0;
+    const { reasonCode = 0 } = await this.#pick(settings.qos === 1 ? 'puback' : 'pubrec');
+    if (settings.qos === 1 || reasonCode >= 0x80) return reasonCode;
     this.wire.send({ cmd: 'pubrel', messageId });
     return (await this.#pick('pubcomp')).reasonCode ?? 0;
   }
@@ -123,8 +123,8 @@ export class Probe {
     return (await this.drain(options)).map(textOf);
   }
 
-  async disconnect(terms: Omit<Of<'disconnect'>, 'cmd'> = {}): Promise<void> {
-    this.wire.send({ cmd: 'disconnect', ...terms });
+  async disconnect(settings: Omit<Of<'disconnect'>, 'cmd'> = {}): Promise<void> {
+    this.wire.send({ cmd: 'disconnect', ...settings });
     await this.ended();
   }
 
@@ -155,20 +155,20 @@ export function textOf({ topic, payload, qos, retain, dup }: IPublishPacket): st
 }
 
 /** Sends CONNECT, and doesn't wait for the answer. */
-export function knock(stage: Stage, clientId: string, { version, at, node, ...terms }: ProbeTerms = {}): Probe {
+export function knock(stage: Stage, clientId: string, { version, at, node, ...settings }: ProbeSettings = {}): Probe {
   const probe = new Probe(stage, { clientId, version: version ?? 4, at: at ?? 0, node });
-  probe.wire.send(probe.wire.connectPacket({ ...terms, clientId }));
+  probe.wire.send(probe.wire.connectPacket({ ...settings, clientId }));
   return probe;
 }
 
-export async function connect(stage: Stage, clientId: string, terms: ProbeTerms = {}): Promise<Probe> {
-  const probe = knock(stage, clientId, terms);
+export async function connect(stage: Stage, clientId: string, settings: ProbeSettings = {}): Promise<Probe> {
+  const probe = knock(stage, clientId, settings);
   probe.connack = await probe.next('connack');
   assert.equal(probe.connack.reasonCode ?? probe.connack.returnCode, 0, `${clientId} is refused`);
   return probe;
 }
 
-export function login(user: string): ProbeTerms {
+export function login(user: string): ProbeSettings {
   return { username: user, password: Buffer.from('secret') };
 }
 

@@ -20,7 +20,7 @@ const USERS = [
 ];
 const ONE = { nodes: 1, mqtt: '', accounts: `HOME { jetstream: enabled, users: [${USERS.join(', ')}] }` };
 const THREE = { ...ONE, nodes: 3 };
-const as = (name: string, terms = {}) => ({ ...login(name), ...terms });
+const as = (name: string, settings = {}) => ({ ...login(name), ...settings });
 
 function removeLeaving({ world }: Stage): void {
   for (const node of world.nodes) node.reload((config) => config.replace(`${user('leaving')},`, ''));

@@ -6,17 +6,17 @@ import { SECOND_TIER } from '../harness/seeds.ts';
 import { addConsumer, api, streamInfo } from '../sim/clients/jetstream.ts';
 import { createStream, restart, restartLeader, scenario } from '../sim/scenario.ts';
 import type { Stage } from '../sim/stage.ts';
-import { connect, expectNothingLeft, knock, LASTING, listen, type ProbeTerms, QUIET_MS, textOf } from './probe.ts';
+import { connect, expectNothingLeft, knock, LASTING, listen, type ProbeSettings, QUIET_MS, textOf } from './probe.ts';
 
 const ONE = { nodes: 1, mqtt: '' };
 const THREE = { nodes: 3, mqtt: '' };
 const KEPT = { clean: false };
 
-const willOf = (name: string, terms = {}): NonNullable<ProbeTerms['will']> => ({
+const willOf = (name: string, settings = {}): NonNullable<ProbeSettings['will']> => ({
   topic: `will/${name}`,
   payload: Buffer.from('gone'),
   qos: 1,
-  ...terms,
+  ...settings,
 });
 const withIds = (messages: IPublishPacket[]): unknown =>
   messages.map(({ payload, messageId }) => [payload.toString(), messageId]);
@@ -232,7 +232,8 @@ scenario(
   async (stage) => {
     const watcher = await connect(stage, 'watcher');
     await watcher.subscribe({ 'will/#': 1 });
-    const arrive = (name: string, terms: ProbeTerms = {}) => connect(stage, name, { will: willOf(name), ...terms });
+    const arrive = (name: string, settings: ProbeSettings = {}) =>
+      connect(stage, name, { will: willOf(name), ...settings });
     const expectWill = async (...names: string[]): Promise<void> => {
       assert.deepEqual(
         await watcher.messages(),

@@ -4,7 +4,7 @@ import fc from '../harness/properties.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { type Message, type OperationHandler, type ParseFailure, ClientParser } from '../../src/protocol/index.ts';
 
-const TERMS = { maxPayload: 1000, headersAllowed: true, connectRequired: false };
+const SETTINGS = { maxPayload: 1000, headersAllowed: true, connectRequired: false };
 const MAX_CONTROL_LINE = 200;
 
 /** Records every operation, and checks that `sameSubject` is correct. */
@@ -59,7 +59,7 @@ class Recorder implements OperationHandler {
 /** Parses `input`, split at the given offsets. Each chunk is a copy, which is overwritten after it was parsed. */
 function parse(input: Buffer, cuts: readonly number[] = []): string[] {
   const recorder = new Recorder();
-  const parser = new ClientParser(recorder, { maxControlLine: MAX_CONTROL_LINE, terms: TERMS });
+  const parser = new ClientParser(recorder, { maxControlLine: MAX_CONTROL_LINE, settings: SETTINGS });
   const ends = [...cuts].sort((a, b) => a - b);
   let start = 0;
   for (const end of [...ends, input.length]) {
@@ -158,7 +158,7 @@ test('pausing at any point loses and changes nothing', () => {
   const whole = parse(SESSION);
   for (let pauseAfter = 1; pauseAfter < whole.length; pauseAfter++) {
     const recorder = new Recorder();
-    const parser = new ClientParser(recorder, { maxControlLine: MAX_CONTROL_LINE, terms: TERMS });
+    const parser = new ClientParser(recorder, { maxControlLine: MAX_CONTROL_LINE, settings: SETTINGS });
     recorder.onNoted = () => {
       if (recorder.operations.length === pauseAfter) parser.pause();
     };
@@ -171,8 +171,8 @@ test('pausing at any point loses and changes nothing', () => {
 });
 
 test('no memory is allocated for a payload that was only announced', () => {
-  const terms = { ...TERMS, maxPayload: 900_000_000 };
-  const parser = new ClientParser(new Recorder(), { maxControlLine: MAX_CONTROL_LINE, terms });
+  const settings = { ...SETTINGS, maxPayload: 900_000_000 };
+  const parser = new ClientParser(new Recorder(), { maxControlLine: MAX_CONTROL_LINE, settings });
   const before = process.memoryUsage().arrayBuffers;
   parser.feed(Buffer.from('PUB a 899999999\r\n'));
   for (let i = 0; i < 100; i++) parser.feed(Buffer.from('x'.repeat(100)));
@@ -183,7 +183,7 @@ test('a payload in many small chunks is assembled in linear time', () => {
   const recorder = new Recorder();
   const parser = new ClientParser(recorder, {
     maxControlLine: MAX_CONTROL_LINE,
-    terms: { ...TERMS, maxPayload: 8_000_000 },
+    settings: { ...SETTINGS, maxPayload: 8_000_000 },
   });
   parser.feed(Buffer.from('PUB a 4000000\r\n'));
   const chunk = Buffer.alloc(400, 'x');
@@ -195,10 +195,10 @@ test('a payload in many small chunks is assembled in linear time', () => {
 
 test('a repeated control line is checked again after the rules have changed', () => {
   const recorder = new Recorder();
-  const parser = new ClientParser(recorder, { maxControlLine: MAX_CONTROL_LINE, terms: TERMS });
+  const parser = new ClientParser(recorder, { maxControlLine: MAX_CONTROL_LINE, settings: SETTINGS });
   const publish = Buffer.from('HPUB a 2 4\r\nabcd\r\n');
   parser.feed(publish);
-  parser.setTerms({ ...TERMS, headersAllowed: false });
+  parser.setSettings({ ...SETTINGS, headersAllowed: false });
   parser.feed(publish);
   assert.deepEqual(recorder.operations, ['PUB a||ab|cd', 'FAILED malformed']);
 });
@@ -206,8 +206,8 @@ test('a repeated control line is checked again after the rules have changed', ()
 test('if CONNECT is required, any other first byte is refused', () => {
   for (const input of ['PING\r\n', 'p', 'INFO {}\r\n']) {
     const recorder = new Recorder();
-    const terms = { ...TERMS, connectRequired: true };
-    new ClientParser(recorder, { maxControlLine: MAX_CONTROL_LINE, terms }).feed(Buffer.from(input));
+    const settings = { ...SETTINGS, connectRequired: true };
+    new ClientParser(recorder, { maxControlLine: MAX_CONTROL_LINE, settings }).feed(Buffer.from(input));
     assert.deepEqual(recorder.operations, ['FAILED connectRequired']);
   }
 });

@@ -50,7 +50,7 @@ function parserFor(onPublish: (message: Message) => void): ClientParser {
   const fail = (): never => assert.fail('only publishes were sent');
   return new ClientParser(
     { onPublish, onSubscribe: fail, onUnsubscribe: fail, onPing: fail, onPong: fail, onConnect: fail, onFailure: fail },
-    { maxControlLine: 4096, terms: { maxPayload: 2 ** 20, headersAllowed: true, connectRequired: false } },
+    { maxControlLine: 4096, settings: { maxPayload: 2 ** 20, headersAllowed: true, connectRequired: false } },
   );
 }
 

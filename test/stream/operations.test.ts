@@ -39,8 +39,8 @@ function purge(fixture: Fixture, options: { filter?: string; seq?: number; keep?
 }
 
 /** A stream with messages 1 to 6 on the subjects a, b, a, b, a, b. */
-async function six(...terms: Parameters<typeof openFixture>): Promise<Fixture> {
-  const fixture = await openFixture(...terms);
+async function six(...settings: Parameters<typeof openFixture>): Promise<Fixture> {
+  const fixture = await openFixture(...settings);
   for (let i = 0; i < 6; i++) await fixture.publish(i % 2 === 0 ? 'a' : 'b');
   return fixture;
 }

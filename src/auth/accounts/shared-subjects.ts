@@ -28,9 +28,9 @@ export class SharedSubjects implements AccountWatcher {
     const before = this.#imports.get(name) ?? new Map<string, () => void>();
     const now = new Map<string, () => void>();
     const wanted = new Map(imports.map((imported) => [JSON.stringify(imported), imported]));
-    for (const [terms, remove] of before) if (!wanted.has(terms)) remove();
-    for (const [terms, imported] of wanted) {
-      now.set(terms, before.get(terms) ?? this.#router.addImport(name, imported));
+    for (const [settings, remove] of before) if (!wanted.has(settings)) remove();
+    for (const [settings, imported] of wanted) {
+      now.set(settings, before.get(settings) ?? this.#router.addImport(name, imported));
     }
     if (now.size > 0) this.#imports.set(name, now);
     else this.#imports.delete(name);

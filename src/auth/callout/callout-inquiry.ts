@@ -11,7 +11,7 @@ import { randomToken } from '../../base/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { AuthenticationAttempt, ServerIdentity } from '../../server/index.ts';
 import { CALLOUT_SUBJECT } from '../../config/index.ts';
-import type { CalloutAnswer, CalloutService, CalloutTerms } from '../login/index.ts';
+import type { CalloutAnswer, CalloutService, CalloutSettings } from '../login/index.ts';
 import type { ServerInfo } from '../../protocol/index.ts';
 import type { Router } from '../../router/index.ts';
 import { CalloutBox } from './callout-box.ts';
@@ -56,7 +56,7 @@ export class CalloutInquiry implements CalloutService {
   }
 
   /** Asks the service and calls `settle` once with its answer. The returned function cancels the request. */
-  ask(attempt: CalloutAttempt, terms: CalloutTerms, settle: (answer: CalloutAnswer) => void): () => void {
+  ask(attempt: CalloutAttempt, settings: CalloutSettings, settle: (answer: CalloutAnswer) => void): () => void {
     const userKey = encodeNkey('user', rawKey(generateKeyPairSync('ed25519').publicKey));
     const reply = `_INBOX.${randomToken(this.#runtime, TOKEN_LENGTH)}`;
     let isOpen = true;
@@ -70,14 +70,14 @@ export class CalloutInquiry implements CalloutService {
       end();
       settle(typeof read === 'string' ? { kind: 'refused', why: read } : { kind: 'user', claims: read });
     };
-    const timer = this.#runtime.after(terms.timeoutMs, () => {
+    const timer = this.#runtime.after(settings.timeoutMs, () => {
       end();
       settle({ kind: 'silence' });
     });
-    const unsubscribe = this.#router.subscribe(terms.account, reply, ({ payload }) => {
-      void this.#read(payload, userKey, terms).then(finish);
+    const unsubscribe = this.#router.subscribe(settings.account, reply, ({ payload }) => {
+      void this.#read(payload, userKey, settings).then(finish);
     });
-    void this.#send(this.#request(attempt, userKey, terms), reply, terms);
+    void this.#send(this.#request(attempt, userKey, settings), reply, settings);
     return end;
   }
 
@@ -85,14 +85,14 @@ export class CalloutInquiry implements CalloutService {
     this.#onRefusal(refusal);
   }
 
-  async #send(request: string, reply: string, { account, xkey }: CalloutTerms): Promise<void> {
+  async #send(request: string, reply: string, { account, xkey }: CalloutSettings): Promise<void> {
     const payload = xkey === undefined ? Buffer.from(request) : await this.#box.seal(request, xkey);
     const headers = Buffer.from(`NATS/1.0\r\nNats-Server-Xkey: ${this.#identity.curveKey}\r\n\r\n`);
     this.#router.request(account, { subject: CALLOUT_SUBJECT, reply, payload, ...(xkey !== undefined && { headers }) });
     this.#router.flushSoon();
   }
 
-  #request(attempt: CalloutAttempt, userKey: string, terms: CalloutTerms): string {
+  #request(attempt: CalloutAttempt, userKey: string, settings: CalloutSettings): string {
     const { serverName, host, version, cluster } = this.#serverInfo();
     const { serverId, curveKey } = this.#identity;
     const tags = this.#serverTags();
@@ -100,9 +100,9 @@ export class CalloutInquiry implements CalloutService {
     const claims = {
       aud: 'nats-authorization-request',
       iss: serverId,
-      sub: terms.issuer,
+      sub: settings.issuer,
       iat: issuedAt,
-      exp: issuedAt + Math.ceil(terms.timeoutMs / 1000),
+      exp: issuedAt + Math.ceil(settings.timeoutMs / 1000),
       jti: randomToken(this.#runtime, TOKEN_LENGTH),
       nats: {
         server_id: {
@@ -123,14 +123,14 @@ export class CalloutInquiry implements CalloutService {
     return encodeClaims(claims, (text) => this.#identity.sign(text));
   }
 
-  async #read(payload: Buffer, userKey: string, terms: CalloutTerms): Promise<Claims | string> {
-    const isPlain = terms.xkey === undefined || payload.subarray(0, 3).toString('latin1') === 'eyJ';
-    const text = isPlain ? payload.toString('utf8') : await this.#box.open(payload, terms.xkey);
-    return text === undefined ? 'the response can not be decrypted' : this.#check(text, userKey, terms);
+  async #read(payload: Buffer, userKey: string, settings: CalloutSettings): Promise<Claims | string> {
+    const isPlain = settings.xkey === undefined || payload.subarray(0, 3).toString('latin1') === 'eyJ';
+    const text = isPlain ? payload.toString('utf8') : await this.#box.open(payload, settings.xkey);
+    return text === undefined ? 'the response can not be decrypted' : this.#check(text, userKey, settings);
   }
 
   /** Returns the user's claims, or why the answer has no valid ones, in the words that services know from events. */
-  #check(text: string, userKey: string, { issuer, signers }: CalloutTerms): Claims | string {
+  #check(text: string, userKey: string, { issuer, signers }: CalloutSettings): Claims | string {
     if (text === '') return 'no reason supplied';
     const response = decodeClaims(text);
     if (!response.ok) return `the response is not valid: ${response.reason}`;

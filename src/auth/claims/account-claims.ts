@@ -44,7 +44,7 @@ export interface AccountClaims {
    * Options that accounts in the configuration have as well, except exports and imports, which depend on other
    * accounts.
    */
-  readonly terms: Omit<AccountOptions, 'exports' | 'imports'>;
+  readonly settings: Omit<AccountOptions, 'exports' | 'imports'>;
   /** True for an account of the configuration, for which an auth callout service signs users. */
   readonly isConfigured: boolean;
   /** Further keys that may sign users, with the scope of these users if it is limited. */
@@ -113,7 +113,7 @@ function accountOf(jwt: string, claims: Claims): AccountClaims {
     key,
     jwt,
     claims,
-    terms: {
+    settings: {
       name: key,
       jwt,
       ...(claims.name !== '' && { title: claims.name }),

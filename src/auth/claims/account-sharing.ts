@@ -71,8 +71,8 @@ export function shareAccounts(
   const problems = new Problems();
   const { exports, imports } = assembleSharing(drafts, problems);
   return {
-    accounts: [...accounts.values()].map(({ key, terms }) => ({
-      ...terms,
+    accounts: [...accounts.values()].map(({ key, settings }) => ({
+      ...settings,
       exports: exports.get(key) ?? [],
       imports: imports.get(key) ?? [],
     })),

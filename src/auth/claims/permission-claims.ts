@@ -11,8 +11,8 @@ export function permissionClaims(claims: JsonObject): PermissionOptions | undefi
   const mayAnswer = isObject(claims['resp']);
   const isOpen = [publish, subscribe].every(({ allow, deny }) => allow === undefined && deny.length === 0);
   if (isOpen && !mayAnswer) return undefined;
-  const terms = { max: numberIn(response, 'max'), expiresMs: numberIn(response, 'ttl') / NS_PER_MS };
-  return withResponses({ publish, subscribe, responses: mayAnswer ? responseOptions(terms) : undefined });
+  const settings = { max: numberIn(response, 'max'), expiresMs: numberIn(response, 'ttl') / NS_PER_MS };
+  return withResponses({ publish, subscribe, responses: mayAnswer ? responseOptions(settings) : undefined });
 }
 
 /** Reads the rules for one direction. An empty list restricts nothing. */

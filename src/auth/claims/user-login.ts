@@ -1,6 +1,6 @@
 /** Decides whether the claims of a user and of its account let it be connected now, and with which rights. */
 import { BlockList, isIP } from 'node:net';
-import { CLAIM_FIELDS, fieldProblem, SCOPE, USER_TERMS } from '../../base/claim-fields.ts';
+import { CLAIM_FIELDS, fieldProblem, SCOPE, USER_SETTINGS } from '../../base/claim-fields.ts';
 import { flagIn, type JsonObject, numberIn, objectIn, textIn, textsIn } from '../../base/json-fields.ts';
 import { type Claims, timeProblem } from '../../base/nats-jwt.ts';
 import { ERR } from '../../protocol/index.ts';
@@ -57,19 +57,19 @@ export function admit(login: UserLogin, account: AccountClaims, rules: Admission
   const scope = account.signers.get(claims.issuer);
   const invalid = invalidity(claims, account, rules);
   if (invalid !== undefined) return invalid;
-  const terms = scope === undefined ? claims.nats : objectIn(scope, 'template');
-  const isBearer = flagIn(terms, 'bearer_token');
+  const settings = scope === undefined ? claims.nats : objectIn(scope, 'template');
+  const isBearer = flagIn(settings, 'bearer_token');
   if (isBearer && account.disallowsBearers) return refused('bearer', 'the account allows no bearer tokens');
-  if (!allowsType(terms, login.connectionType))
+  if (!allowsType(settings, login.connectionType))
     return refused('terms', `the user may not connect as ${login.connectionType}`);
-  if (!allowsHost(terms, login.host)) return refused('terms', 'the user may not connect from this address');
-  const secondsLeft = allowedSeconds(terms, new Date(rules.nowMs));
+  if (!allowsHost(settings, login.host)) return refused('terms', 'the user may not connect from this address');
+  const secondsLeft = allowedSeconds(settings, new Date(rules.nowMs));
   if (secondsLeft === 0) return refused('terms', 'the user may not connect at this time of day');
-  const claimed = permissionsOf(claims, account, scope === undefined ? undefined : terms);
+  const claimed = permissionsOf(claims, account, scope === undefined ? undefined : settings);
   if (claimed === 'impossible') return refused('terms', "the templates in the signing key's scope can't be filled");
   const permissions = account.callout === undefined ? claimed : withoutCalloutRequests(claimed);
   const limit = (name: 'subs' | 'payload'): number => {
-    const value = numberIn(terms, name, claims.version === 1 ? -1 : 0);
+    const value = numberIn(settings, name, claims.version === 1 ? -1 : 0);
     // Callout services for configured accounts often leave the limits out, because the reference server ignores them.
     return account.isConfigured && value === 0 ? -1 : value;
   };
@@ -87,9 +87,9 @@ export function admit(login: UserLogin, account: AccountClaims, rules: Admission
     grant: { claims, host: login.host, atMs: rules.nowMs },
     permissions: permissions && new UserPermissions(permissions),
     responses: permissions?.responses,
-    maxPayload: lower(limit('payload'), account.terms.maxPayloadBytes),
-    maxSubscriptions: lower(limit('subs'), account.terms.maxSubscriptions),
-    maxConnections: lower(account.terms.maxConnections, -1),
+    maxPayload: lower(limit('payload'), account.settings.maxPayloadBytes),
+    maxSubscriptions: lower(limit('subs'), account.settings.maxSubscriptions),
+    maxConnections: lower(account.settings.maxConnections, -1),
     expiry: expiryOf(claims, account, {
       timesEndMs: (Math.floor(rules.nowMs / 1000) + secondsLeft) * 1000,
       endsAt: rules.endsAt ?? Infinity,
@@ -109,7 +109,7 @@ function invalidity(claims: Claims, account: AccountClaims, rules: AdmissionRule
   if (ofUser !== undefined) return refused('userExpired', `the user's ${ofUser}`);
   if (isRevoked(claims, account)) return refused('revoked', 'the user is revoked');
   const scope = account.signers.get(claims.issuer);
-  if (scope !== undefined && Object.keys(USER_TERMS).some((field) => isSet(claims.nats[field]))) {
+  if (scope !== undefined && Object.keys(USER_SETTINGS).some((field) => isSet(claims.nats[field]))) {
     return refused('terms', 'the user has rights of its own, although its signing key has a scope');
   }
   const problem = fieldProblem(claims.nats, CLAIM_FIELDS.user) ?? fieldProblem(scope ?? {}, SCOPE);
@@ -148,14 +148,16 @@ function permissionsOf(
 }
 
 /** Whether the claims allow this type of connection. Unknown names of types are ignored. */
-function allowsType(terms: JsonObject, type: ConnectionType): boolean {
-  const written = textsIn(terms, 'allowed_connection_types').map((name) => name.toUpperCase());
+function allowsType(settings: JsonObject, type: ConnectionType): boolean {
+  const written = textsIn(settings, 'allowed_connection_types').map((name) => name.toUpperCase());
   return written.length === 0 || CONNECTION_TYPES.some((known) => known === type && written.includes(known));
 }
 
 /** Whether the claims allow this address. Old claims have a text with commas instead of a list. */
-function allowsHost(terms: JsonObject, host: string): boolean {
-  const networks = [...textsIn(terms, 'src'), ...textIn(terms, 'src').split(',')].filter((network) => network !== '');
+function allowsHost(settings: JsonObject, host: string): boolean {
+  const networks = [...textsIn(settings, 'src'), ...textIn(settings, 'src').split(',')].filter(
+    (network) => network !== '',
+  );
   if (networks.length === 0) return true;
   const allowed = new BlockList();
   for (const network of networks) {

@@ -16,7 +16,7 @@ export function decideByCallout(
   const { callout, systemAccount, timeoutMs } = rules;
   const { issuer, xkey } = callout;
   if (answer === undefined)
-    return { kind: 'needsCallout', terms: { account: callout.account, issuer, xkey, timeoutMs } };
+    return { kind: 'needsCallout', settings: { account: callout.account, issuer, xkey, timeoutMs } };
   if (answer.kind !== 'user') return withoutUser(answer);
   const { claims } = answer;
   const account = rules.accounts.get(claims.audience);
@@ -40,19 +40,19 @@ export function withoutUser(answer: Exclude<CalloutAnswer, { kind: 'user' }>): R
 }
 
 /** Describes an account of the configuration like one with signed claims, for which the service may sign users. */
-function asClaimed(terms: AccountOptions, user: Claims, callout: CalloutOptions): AccountClaims {
+function asClaimed(settings: AccountOptions, user: Claims, callout: CalloutOptions): AccountClaims {
   return {
-    key: terms.name,
+    key: settings.name,
     jwt: '',
     claims: { ...user, kind: 'account', expiresAt: 0, notBefore: 0 },
     // In the configuration, a limit of 0 subscriptions means none.
-    terms: { ...terms, maxSubscriptions: terms.maxSubscriptions || -1 },
+    settings: { ...settings, maxSubscriptions: settings.maxSubscriptions || -1 },
     isConfigured: true,
     signers: new Map([[user.issuer, undefined]]),
     revocations: {},
     disallowsBearers: false,
     defaultPermissions: undefined,
-    callout: terms.name === callout.account ? callout : undefined,
+    callout: settings.name === callout.account ? callout : undefined,
     tags: [],
     activations: new Map(),
   };

@@ -2,7 +2,7 @@
 import type { Claims } from '../../base/nats-jwt.ts';
 import type { UserLogin } from '../claims/index.ts';
 import type { Identity } from '../../server/index.ts';
-import type { CalloutTerms } from './proofs.ts';
+import type { CalloutSettings } from './proofs.ts';
 
 export interface Accepted {
   readonly kind: 'accepted';
@@ -24,7 +24,7 @@ export type Need =
   | { readonly kind: 'needsSecret'; readonly secret: string; readonly of: 'password' | 'token'; readonly user: string }
   | { readonly kind: 'needsAccount'; readonly account: string }
   /** `claims`: under an operator, the verified claims with which the client came. */
-  | { readonly kind: 'needsCallout'; readonly terms: CalloutTerms; readonly claims?: Claims };
+  | { readonly kind: 'needsCallout'; readonly settings: CalloutSettings; readonly claims?: Claims };
 
 export type Decision = Accepted | Refused | Need;
 

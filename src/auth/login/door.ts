@@ -19,7 +19,7 @@ import { decide, shownName } from './decide.ts';
 import type { Accepted, Need, Refused } from './decision.ts';
 import type { KnownLogins } from './known-logins.ts';
 import { presentRights } from './past-logins.ts';
-import { type CalloutAnswer, type CalloutTerms, type Proofs, proofsOf } from './proofs.ts';
+import { type CalloutAnswer, type CalloutSettings, type Proofs, proofsOf } from './proofs.ts';
 import type { LoginRules } from './rules.ts';
 
 /** The accounts that an operator has signed. */
@@ -34,7 +34,7 @@ export interface CalloutService {
   /** Calls `settle` once, later. The returned function cancels the request. */
   ask(
     attempt: AuthenticationAttempt & { readonly claims?: Claims | undefined },
-    terms: CalloutTerms,
+    settings: CalloutSettings,
     settle: (answer: CalloutAnswer) => void,
   ): () => void;
   /** Tells the service in `account` that a client about which it was asked did not get in. */
@@ -108,7 +108,7 @@ export class Door implements Authenticator {
         }
         settle(refusal(decision, user));
       } else {
-        if (decision.kind === 'needsCallout') calloutAccount = decision.terms.account;
+        if (decision.kind === 'needsCallout') calloutAccount = decision.settings.account;
         cancels.push(this.#fetch(decision, attempt, proofs, proceed));
       }
     };
@@ -145,7 +145,7 @@ export class Door implements Authenticator {
         // Services find the JWT in its usual place, also if it is the sentinel's or came as a token.
         const credentials = { ...attempt.options.credentials, jwt: proofs.signed?.jwt ?? offeredJwt(attempt) };
         const asked = { ...attempt, options: { ...attempt.options, credentials }, claims: need.claims };
-        return callout!.ask(asked, need.terms, (answer) => {
+        return callout!.ask(asked, need.settings, (answer) => {
           fetched({ ...this.#withAccounts(proofs), answer });
         });
       }

@@ -8,7 +8,7 @@ import type { Authenticator, Identity } from '../../server/index.ts';
 import type { ServerOptions } from '../../config/index.ts';
 import { Door, type DoorParts } from './door.ts';
 import { KnownLogins } from './known-logins.ts';
-import { type DoorTerms, loginRules } from './rules.ts';
+import { type DoorSettings, loginRules } from './rules.ts';
 import { admitUnderOperator } from './signed-users.ts';
 
 type LoginOptions = Pick<ServerOptions, 'security' | 'tls' | 'webSocket' | 'mqtt' | 'leafNodes'>;
@@ -17,24 +17,24 @@ const DOORS = {
   client: ({ security }) => ({ security }),
   websocket: ({ security, webSocket }) => ({ security: webSocket?.security ?? security }),
   mqtt: ({ security, mqtt }) => ({ security: mqtt?.security ?? security }),
-  leafnode: leafTerms,
+  leafnode: leafSettings,
   // As in the reference server, `no_auth_user` of the WebSocket listener counts for servers, but not its user or token.
   leafnodeOverWebSocket: (options) => {
     const own = options.webSocket?.security;
-    return leafTerms({ ...options, security: own?.anonymous.kind === 'user' ? own : options.security });
+    return leafSettings({ ...options, security: own?.anonymous.kind === 'user' ? own : options.security });
   },
   // The monitoring port shows the users' names, and doesn't ask for the certificate that the client port may demand.
   console: ({ security, tls }) => ({ security, needsSecret: true, ...(tls?.verify === true && { takesNames: false }) }),
-} satisfies Record<string, (options: LoginOptions) => DoorTerms>;
+} satisfies Record<string, (options: LoginOptions) => DoorSettings>;
 
 export type DoorName = keyof typeof DOORS;
 
-function leafTerms({ security, leafNodes }: LoginOptions): DoorTerms {
+function leafSettings({ security, leafNodes }: LoginOptions): DoorSettings {
   const login = leafNodes?.listener?.login;
   return { security: login?.security ?? security, openAccount: login?.account };
 }
 
-function termsOf(door: DoorName, options: LoginOptions): DoorTerms {
+function settingsOf(door: DoorName, options: LoginOptions): DoorSettings {
   return { takesNames: !mapsCertificates(options), ...DOORS[door](options) };
 }
 
@@ -87,7 +87,7 @@ export class Doors {
   configure(options: LoginOptions): void {
     this.#options = options;
     this.#parts.known.begin();
-    for (const [name, door] of this.#doors) door.rules = loginRules(termsOf(name, options), this.#parts.known);
+    for (const [name, door] of this.#doors) door.rules = loginRules(settingsOf(name, options), this.#parts.known);
     this.#warnOfUsersWithoutProof();
   }
 
@@ -116,14 +116,14 @@ export class Doors {
 
   #door(name: DoorName): Door {
     const door =
-      this.#doors.get(name) ?? new Door(loginRules(termsOf(name, this.#options), this.#parts.known), this.#parts);
+      this.#doors.get(name) ?? new Door(loginRules(settingsOf(name, this.#options), this.#parts.known), this.#parts);
     this.#doors.set(name, door);
     return door;
   }
 
   #warnOfUsersWithoutProof(): void {
     if (mapsCertificates(this.#options)) return;
-    const securities = Object.values(DOORS).map((terms) => terms(this.#options).security);
+    const securities = Object.values(DOORS).map((settings) => settings(this.#options).security);
     const defaults = securities.map(({ anonymous }) => (anonymous.kind === 'user' ? anonymous.user : undefined));
     const users = [...new Set(securities)]
       .flatMap(({ accounts }) => accounts.flatMap((account) => account.users))

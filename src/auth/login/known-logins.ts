@@ -26,9 +26,9 @@ export class KnownLogins {
     return this.#secrets.get(expected, () => createSecret(expected, this.#threads));
   }
 
-  /** `terms`: everything that `create` uses for the identity. */
-  identity(terms: object, create: () => Identity): Identity {
-    return this.#identities.get(JSON.stringify(terms), create);
+  /** `settings`: everything that `create` uses for the identity. */
+  identity(settings: object, create: () => Identity): Identity {
+    return this.#identities.get(JSON.stringify(settings), create);
   }
 }
 

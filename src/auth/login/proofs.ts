@@ -43,7 +43,7 @@ export interface SignedProof {
 }
 
 /** Where an auth callout service listens, and how its answers are recognised. */
-export interface CalloutTerms {
+export interface CalloutSettings {
   /** Account in which the service listens for requests. */
   readonly account: string;
   /** Public key that signs the answers of the service. */

@@ -14,7 +14,7 @@ import type { KnownLogins } from './known-logins.ts';
 /** The name under which monitoring and events show a client that logged in with the token. */
 export const TOKEN_USER = '[REDACTED]';
 
-export interface DoorTerms {
+export interface DoorSettings {
   readonly security: SecurityOptions;
   /** Account of all who enter while no login is configured. Undefined: the global one. */
   readonly openAccount?: string | undefined;
@@ -47,8 +47,8 @@ export interface LoginRules extends Pick<SecurityOptions, 'systemAccount' | 'tim
   readonly accounts: ReadonlyMap<string, AccountOptions>;
 }
 
-export function loginRules(terms: DoorTerms, known: KnownLogins): LoginRules {
-  const { security, openAccount, needsSecret = false, takesNames = false } = terms;
+export function loginRules(settings: DoorSettings, known: KnownLogins): LoginRules {
+  const { security, openAccount, needsSecret = false, takesNames = false } = settings;
   const { systemAccount, timeoutMs, operator, callout, anonymous, token, tokenPermissions } = security;
   const accounts = new Map(security.accounts.map((account) => [account.name, account]));
   const prepare = (account: AccountOptions, user: UserOptions): ConfiguredUser => {
@@ -101,13 +101,13 @@ export function isDelegated(account: string, { allowedAccounts }: CalloutOptions
 function identityOf(
   account: AccountOptions,
   user: string,
-  terms: {
+  settings: {
     readonly systemAccount: string;
     readonly permissions: PermissionOptions | undefined;
     readonly known: KnownLogins;
   },
 ): Identity {
-  const { systemAccount, permissions, known } = terms;
+  const { systemAccount, permissions, known } = settings;
   const facts = {
     responses: permissions?.responses,
     maxConnections: account.maxConnections >= 0 ? account.maxConnections : undefined,

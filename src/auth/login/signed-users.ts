@@ -23,8 +23,8 @@ export function decideByClaims(rules: OperatorRules, proofs: Proofs, nowMs: numb
     return signed.isSentinel && rules.needsSecret ? refused('the client has no user JWT') : own;
   }
   if (answer === undefined) {
-    const terms = { account: key, issuer: key, signers, xkey: callout.xkey, timeoutMs: rules.timeoutMs };
-    return { kind: 'needsCallout', terms, claims };
+    const settings = { account: key, issuer: key, signers, xkey: callout.xkey, timeoutMs: rules.timeoutMs };
+    return { kind: 'needsCallout', settings, claims };
   }
   if (answer.kind !== 'user') return withoutUser(answer);
   const target = accountOfUser(answer.claims);

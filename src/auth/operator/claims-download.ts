@@ -14,9 +14,11 @@ export async function downloadClaims(address: string, tls: DialingTlsOptions | u
   const signal = AbortSignal.timeout(DOWNLOAD_TIMEOUT_MS);
   let url = new URL(address);
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
-    const terms = { signal, agent: false };
+    const settings = { signal, agent: false };
     const request =
-      url.protocol === 'https:' ? getHttps(url, { ...terms, ...dialingContextOptions(tls) }) : getHttp(url, terms);
+      url.protocol === 'https:'
+        ? getHttps(url, { ...settings, ...dialingContextOptions(tls) })
+        : getHttp(url, settings);
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     // From now on, errors of the request end the response as well.
     request.on('error', () => undefined);

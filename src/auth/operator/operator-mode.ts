@@ -69,7 +69,7 @@ export class OperatorMode {
   /** Makes connection limits count the clients of all nodes. `cluster` must not have been started yet. */
   countClientsWith(cluster: ClusterNode, frontEnd: FrontEnd): void {
     if (!cluster.clustered) return;
-    const limitOf = (account: string): number => this.#accounts.get(account)?.terms.maxConnections ?? -1;
+    const limitOf = (account: string): number => this.#accounts.get(account)?.settings.maxConnections ?? -1;
     this.#clusterClients = new ClusterClients({ cluster, frontEnd, runtime: this.#options.runtime, limitOf });
   }
 

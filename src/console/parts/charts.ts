@@ -12,7 +12,7 @@ const MIN_SAMPLES = 24;
 const COLOURS = ['--accent', '--second'];
 
 /** A chart takes as many lines of the history as it has labels, in their order. */
-export interface ChartTerms {
+export interface ChartSettings {
   readonly title: string;
   readonly labels: readonly string[];
 }
@@ -23,9 +23,9 @@ export class Charts {
   readonly #charted: QueryParameters;
 
   /** `charted` names a stream or consumer, and is empty for the cluster. */
-  constructor(charted: QueryParameters, charts: readonly ChartTerms[]) {
+  constructor(charted: QueryParameters, charts: readonly ChartSettings[]) {
     this.#charted = charted;
-    this.#charts = charts.map((terms) => new Chart(terms));
+    this.#charts = charts.map((settings) => new Chart(settings));
     this.element = element('div', { class: 'charts' }, ...this.#charts.map((chart) => chart.element));
   }
 
@@ -61,7 +61,7 @@ class Chart {
   readonly #plot: uPlot;
   readonly #resizing: ResizeObserver;
 
-  constructor({ title, labels }: ChartTerms) {
+  constructor({ title, labels }: ChartSettings) {
     this.labels = labels;
     const caption = element('figcaption', {}, element('strong', {}, title), this.#legend);
     this.element = element('figure', { class: 'card', 'aria-label': title }, caption, this.#area);

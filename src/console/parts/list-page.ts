@@ -3,7 +3,7 @@ import type { RowState, ViewRows } from '../shapes.ts';
 import { button, element, heading, input, labelled, update, type Child, type Page } from './elements.ts';
 import { exact, type Rates } from './format.ts';
 import { CHANGED, view, type QueryParameters } from './server.ts';
-import { Table, type TableTerms } from './table.ts';
+import { Table, type TableSettings } from './table.ts';
 
 const ROWS = 50;
 /** The server returns no page that begins later. */
@@ -12,7 +12,7 @@ const STATES: Readonly<Record<RowState, string>> = { stopped: 'Stopped', trouble
 
 type Listed = 'streams' | 'consumers' | 'connections';
 
-export interface ListTerms<Name extends Listed> extends TableTerms<ViewRows[Name]> {
+export interface ListSettings<Name extends Listed> extends TableSettings<ViewRows[Name]> {
   readonly view: Name;
   readonly title: string;
   /** The rates that the columns show. */
@@ -23,7 +23,7 @@ export interface ListTerms<Name extends Listed> extends TableTerms<ViewRows[Name
   readonly buttons?: () => readonly Child[];
 }
 
-export function listPage<Name extends Listed>(terms: ListTerms<Name>): Page {
+export function listPage<Name extends Listed>(settings: ListSettings<Name>): Page {
   let [sort, offset, total] = ['', 0, 0];
   const showFrom = (first: number): void => {
     offset = first;
@@ -34,12 +34,12 @@ export function listPage<Name extends Listed>(terms: ListTerms<Name>): Page {
   };
   const search = input({ type: 'search', input: restart });
   const states = (['stopped', 'trouble', 'healthy'] as const).filter(
-    (each) => each !== 'stopped' || terms.view === 'streams',
+    (each) => each !== 'stopped' || settings.view === 'streams',
   );
   const options = new Map(states.map((each) => [each, element('option', { value: each }, STATES[each])]));
   const state = element('select', { change: restart }, element('option', { value: '' }, 'All'), ...options.values());
   const table = new Table({
-    ...terms,
+    ...settings,
     sorted: (key) => {
       sort = sort === key ? '' : key;
       restart();
@@ -59,29 +59,29 @@ export function listPage<Name extends Listed>(terms: ListTerms<Name>): Page {
     element: element(
       'div',
       {},
-      heading(terms.title, [], buttons),
+      heading(settings.title, [], buttons),
       element('div', { class: 'tools' }, labelled('Search', search), labelled('State', state)),
       silent,
       table.element,
       pager,
     ),
     async refresh() {
-      const asked = { ...terms.fixed, search: search.value, state: state.value, sort, offset, limit: ROWS };
-      const shown = await view(terms.view, asked);
+      const asked = { ...settings.fixed, search: search.value, state: state.value, sort, offset, limit: ROWS };
+      const shown = await view(settings.view, asked);
       const { rows, counts, silent: servers } = shown;
       ({ total } = shown);
       if (rows.length === 0 && asked.offset > 0) showFrom(Math.max(0, asked.offset - ROWS));
-      const column = terms.columns.find((each) => each.sort === asked.sort);
+      const column = settings.columns.find((each) => each.sort === asked.sort);
       const order = column === undefined ? 'trouble first, then the busiest' : `by ${column.title.toLowerCase()}`;
       const range = total > ROWS ? `${exact(asked.offset + 1)} to ${exact(asked.offset + rows.length)}` : rows.length;
-      terms.rates?.begin();
+      settings.rates?.begin();
       table.show(rows, total === 0 ? 'None found' : `${range} of ${exact(total)}, ${order}`, asked.sort);
       for (const [each, option] of options) update(option, `${STATES[each]} (${exact(counts[each])})`);
       pager.hidden = total <= ROWS;
       // Unlike `disabled`, this leaves the focus on the button when the first or last page is reached.
       previous.ariaDisabled = String(offset === 0);
       next.ariaDisabled = String(!hasNext());
-      update(buttons, ...(terms.buttons?.() ?? []));
+      update(buttons, ...(settings.buttons?.() ?? []));
       update(silent, servers.length > 0 && `The list may be incomplete: no answer from ${servers.join(', ')}.`);
     },
   };

@@ -5,7 +5,7 @@ import { act } from './server.ts';
 
 export const PAGE_SIZE = 25;
 
-export interface MessageListTerms {
+export interface MessageListSettings {
   /** Loads a page that begins at sequence `upTo`, or with the newest message. */
   readonly load: (upTo: number | undefined) => Promise<MessagePage>;
   /** Undefined: the message is not listed. */
@@ -16,7 +16,7 @@ export interface MessageListTerms {
 
 export class MessageList {
   readonly element: HTMLElement;
-  readonly #terms: MessageListTerms;
+  readonly #settings: MessageListSettings;
   readonly #list = element('div', { class: 'messages' });
   readonly #status = element('span', { class: 'faint' });
   readonly #older = button('Load older', () => act(() => this.#showOlder()));
@@ -29,8 +29,8 @@ export class MessageList {
   /** Counts the calls of `reset`, after which answers to earlier requests are stale. */
   #resets = 0;
 
-  constructor(terms: MessageListTerms) {
-    this.#terms = terms;
+  constructor(settings: MessageListSettings) {
+    this.#settings = settings;
     const head = element('div', { class: 'status' }, this.#status, this.#resume);
     this.element = element('div', {}, head, this.#list, element('div', { class: 'tools' }, this.#older));
     this.#list.addEventListener('toggle', this.#showStatus, { capture: true });
@@ -51,7 +51,7 @@ export class MessageList {
   async follow(stream: StreamRow | undefined): Promise<void> {
     const [version, resets] = [`${stream?.lastSeq ?? 0} ${stream?.messages ?? 0}`, this.#resets];
     if (version === this.#version || this.#isHeld()) return;
-    const page = await this.#terms.load(undefined);
+    const page = await this.#settings.load(undefined);
     if (resets !== this.#resets || this.#isHeld()) return;
     const kept = this.#items;
     this.#items = new Map();
@@ -68,7 +68,7 @@ export class MessageList {
   async #showOlder(): Promise<string> {
     const [next, resets] = [this.#next, this.#resets];
     this.#hasOlderPages = true;
-    const page = await this.#terms.load(next);
+    const page = await this.#settings.load(next);
     if (resets === this.#resets && next === this.#next) this.#add(page, this.#items);
     return '';
   }
@@ -81,14 +81,14 @@ export class MessageList {
 
   #add({ messages, next }: MessagePage, kept: ReadonlyMap<number, HTMLDetailsElement>): void {
     for (const message of messages) {
-      const item = kept.get(message.seq) ?? this.#terms.render(message);
+      const item = kept.get(message.seq) ?? this.#settings.render(message);
       if (item !== undefined) this.#items.set(message.seq, item);
     }
     this.#next = next;
     const shown: Element[] = [...this.#items.values()];
     if (shown.length === 0) {
       shown.push(
-        element('p', { class: 'faint' }, next === undefined ? this.#terms.none : 'None among the latest messages.'),
+        element('p', { class: 'faint' }, next === undefined ? this.#settings.none : 'None among the latest messages.'),
       );
     }
     // Items that stay are not moved, so that they keep the focus.

@@ -13,7 +13,7 @@ export interface SortableColumn<Row> {
   readonly sort?: string;
 }
 
-export interface TableTerms<Row> {
+export interface TableSettings<Row> {
   readonly columns: readonly SortableColumn<Row>[];
   readonly keyOf: (row: Row) => string | number;
   /** Called with a column's `sort` when the user clicks its title. */
@@ -22,16 +22,16 @@ export interface TableTerms<Row> {
 
 export class Table<Row> {
   readonly element: HTMLElement;
-  readonly #terms: TableTerms<Row>;
+  readonly #settings: TableSettings<Row>;
   readonly #body = element('tbody');
   readonly #caption = element('caption', {}, 'Loading …');
   readonly #head: HTMLElement;
   readonly #titles: readonly HTMLElement[];
   #lines = new Map<string | number, HTMLTableRowElement>();
 
-  constructor(terms: TableTerms<Row>) {
-    const { columns, sorted } = terms;
-    this.#terms = terms;
+  constructor(settings: TableSettings<Row>) {
+    const { columns, sorted } = settings;
+    this.#settings = settings;
     this.#titles = columns.map((column) => {
       const { title, sort } = column;
       const content =
@@ -47,7 +47,7 @@ export class Table<Row> {
   }
 
   show(rows: readonly Row[], caption: string, sort = ''): void {
-    const { columns } = this.#terms;
+    const { columns } = this.#settings;
     update(this.#caption, caption);
     this.#head.hidden = rows.length === 0;
     for (const [i, column] of columns.entries()) {
@@ -60,7 +60,7 @@ export class Table<Row> {
   }
 
   #showLines(rows: readonly Row[]): void {
-    const { columns, keyOf } = this.#terms;
+    const { columns, keyOf } = this.#settings;
     const before = this.#lines;
     this.#lines = new Map(rows.map((row) => [keyOf(row), before.get(keyOf(row)) ?? this.#newLine()]));
     for (const [key, line] of before) if (!this.#lines.has(key)) line.remove();
@@ -72,7 +72,7 @@ export class Table<Row> {
   }
 
   #newLine(): HTMLTableRowElement {
-    const cells = this.#terms.columns.map((column) =>
+    const cells = this.#settings.columns.map((column) =>
       element('td', { class: classesOf(column), 'data-title': column.title }),
     );
     return element('tr', {}, ...cells);

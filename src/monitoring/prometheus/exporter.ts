@@ -54,10 +54,10 @@ export class OwnMetrics {
     this.#server = server;
     this.#runtime = runtime;
     this.#surveyor = new Surveyor(runtime);
-    const terms = { buckets: LATENCY_BOUNDS_S, registers: [this.#latencies] };
+    const settings = { buckets: LATENCY_BOUNDS_S, registers: [this.#latencies] };
     server.metrics.latencies = {
-      fsync: new Histogram({ ...LATENCIES.fsync, ...terms }),
-      commit: new Histogram({ ...LATENCIES.commit, ...terms }),
+      fsync: new Histogram({ ...LATENCIES.fsync, ...settings }),
+      commit: new Histogram({ ...LATENCIES.commit, ...settings }),
     };
   }
 
@@ -83,13 +83,13 @@ function textOf({ name, help, type, labels, samples }: Family, scrape: Scrape): 
   const present = samples(scrape).filter(([, value]) => value !== undefined);
   if (present.length === 0) return '';
   const registry = new Registry();
-  const terms = { name, help, labelNames: labels, registers: [registry] };
+  const settings = { name, help, labelNames: labels, registers: [registry] };
   if (type === 'counter') {
-    const counter = new Counter(terms);
+    const counter = new Counter(settings);
     for (const [own, value] of present) counter.inc(own, Number(value));
   } else {
     // The summary of prom-client can't take quantiles that are computed already.
-    const gauge = Object.assign(new Gauge(terms), { type });
+    const gauge = Object.assign(new Gauge(settings), { type });
     for (const [own, value] of present) gauge.set(own, Number(value));
   }
   return registry.metrics();

@@ -169,10 +169,10 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
     this.#publish(`$SYS.SERVER.ACCOUNT.${account}.CONNS`, 'account_connections', fields);
   }
 
-  #leafNode({ account, connectionId, description, terms }: OpenLink, stopUs?: TimestampUs): object {
+  #leafNode({ account, connectionId, description, settings }: OpenLink, stopUs?: TimestampUs): object {
     const { host, ...facts } = description;
     // As in the reference server, the server that began the link says nothing about the other one except its address.
-    const hidden = terms.identity === undefined ? { name: '', version: '' } : {};
+    const hidden = settings.identity === undefined ? { name: '', version: '' } : {};
     return this.#client({ ...facts, ...hidden, connectionId, account, ip: host, stopUs }, 'Leafnode');
   }
 

@@ -151,7 +151,7 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Tra
     }
   }
 
-  termsChanged(): void {
+  settingsChanged(): void {
     this.maxPayload = Math.min(this.#context.limits.maxPayload, this.identity?.maxPayload ?? Infinity);
     if (this.identity === undefined) return;
     // Version 5 has been told a limit for the whole packet. In 3.1.1 the topic comes on top.
@@ -170,7 +170,7 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Tra
     const login = recordLogin(this.#broker.context, identity, this.#context.connectionType);
     this.#lifecycle?.intake?.forgetLastTopic();
     this.#author = new Author(this.#broker.context, identity, { account, user, login, publisher: this });
-    this.termsChanged();
+    this.settingsChanged();
     this.#lifecycle?.session?.rightsChanged();
   }
 

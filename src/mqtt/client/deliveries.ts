@@ -56,8 +56,8 @@ class DeviceSubscription extends Subscription {
   /** Undefined: it takes the deliveries of the session's consumer. */
   readonly filter: Filter | undefined;
 
-  constructor(subscriber: Subscriber, terms: { subject: string; queue?: string | undefined; filter?: Filter }) {
-    const { subject, queue, filter } = terms;
+  constructor(subscriber: Subscriber, settings: { subject: string; queue?: string | undefined; filter?: Filter }) {
+    const { subject, queue, filter } = settings;
     super(subscriber, { subject: byteString(subject), queue: queue === undefined ? undefined : byteString(queue) });
     this.filter = filter;
   }
@@ -89,7 +89,7 @@ class WideSubscriber implements Subscriber {
   }
 }
 
-export interface DeliveryTerms {
+export interface DeliverySettings {
   readonly key: string;
   readonly window: number;
   readonly isDurable: boolean;
@@ -133,15 +133,15 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
   #sharedKeptAtMs = 0;
   #chargedBytes = 0;
 
-  constructor(context: BrokerContext, account: MqttAccount, device: Device, terms: DeliveryTerms) {
+  constructor(context: BrokerContext, account: MqttAccount, device: Device, settings: DeliverySettings) {
     this.#context = context;
     this.#account = account;
     this.#device = device;
     this.#firstRights = device.rights;
-    this.#key = terms.key;
-    this.save = terms.save;
-    this.#position = new FeedPosition(terms.state.floor);
-    this.outbox = new Outbox(this, terms);
+    this.#key = settings.key;
+    this.save = settings.save;
+    this.#position = new FeedPosition(settings.state.floor);
+    this.outbox = new Outbox(this, settings);
   }
 
   get connectionId(): number {

@@ -9,7 +9,7 @@ import {
   encodeUnsuback,
   type Filter,
   type FilterRequest,
-  hasSameTerms,
+  hasSameSettings,
   isFailure,
   isStored,
   type Outgoing,
@@ -78,12 +78,17 @@ export class LiveSession implements IntakeSession {
   #keptBytes = 0;
 
   /** `window`: most unacknowledged messages. */
-  constructor(context: BrokerContext, account: MqttAccount, device: Device, terms: { claim: Claim; window: number }) {
+  constructor(
+    context: BrokerContext,
+    account: MqttAccount,
+    device: Device,
+    settings: { claim: Claim; window: number },
+  ) {
     this.#context = context;
     this.#account = account;
     this.#device = device;
-    this.claim = terms.claim;
-    this.#window = terms.window;
+    this.claim = settings.claim;
+    this.#window = settings.window;
   }
 
   get claimId(): string {
@@ -170,7 +175,7 @@ export class LiveSession implements IntakeSession {
       if (typeof filter === 'number') return filter;
       if (former === undefined && !room.take(filter))
         return this.#refuse('Subscription Limit', filter.filter, REASON.quotaExceeded);
-      if (former === undefined || !hasSameTerms(former, filter)) byText.set(filter.filter, filter);
+      if (former === undefined || !hasSameSettings(former, filter)) byText.set(filter.filter, filter);
       const isWanted = request.sendRetained === 'always' || (request.sendRetained === 'ifNew' && former === undefined);
       if (isWanted && filter.group === undefined) wantRetained.push(filter);
       return filter.qos;

@@ -97,7 +97,7 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
     this.session = session;
     await session.resume(() => {
       this.intake = new Intake(this.#context, this.#account, this.#device, session);
-      accept({ reason: REASON.success, sessionPresent: isPresent, properties: this.#terms(connect) });
+      accept({ reason: REASON.success, sessionPresent: isPresent, properties: this.#settings(connect) });
     });
   }
 
@@ -194,7 +194,7 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
   }
 
   /** The properties of CONNACK. What they leave out has the standard's default, which is "available". */
-  #terms({ clientId, keepAliveS }: Connect): Properties {
+  #settings({ clientId, keepAliveS }: Connect): Properties {
     const { expiryS } = this.#arrival;
     const maxS = Math.ceil(maxExpiryMs(this.#context) / 1000);
     return {

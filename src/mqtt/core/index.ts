@@ -38,7 +38,7 @@ export { type Delivery, FeedPosition, parseDelivery } from './session/feed-posit
 export {
   candidatesAmong,
   type Filter,
-  hasSameTerms,
+  hasSameSettings,
   isStored,
   type Outgoing,
   outgoing,

@@ -8,7 +8,7 @@ import type { Ground, Permitted, Publisher, PublishGate, PublishRights } from '.
 import type { BrokerContext } from '../context.ts';
 import { rightsOf } from '../past-rights.ts';
 
-export interface AuthorTerms {
+export interface AuthorSettings {
   readonly account: string;
   readonly user: string;
   /** Undefined: the rights of this client can't be looked up later. */
@@ -23,7 +23,7 @@ export class Author {
   readonly publisher: Publisher | undefined;
   readonly gate: PublishGate;
 
-  constructor({ router }: BrokerContext, rights: PublishRights, { account, user, login, publisher }: AuthorTerms) {
+  constructor({ router }: BrokerContext, rights: PublishRights, { account, user, login, publisher }: AuthorSettings) {
     this.user = user;
     this.login = login;
     this.publisher = publisher;

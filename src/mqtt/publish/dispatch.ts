@@ -189,10 +189,10 @@ export class Dispatch {
   #toUsersStreams(
     match: MatchResult,
     { subject, envelope, payload }: TopicMessage,
-    terms: { publisher: Publisher | undefined; receipts: Receipts; messageId: string | undefined },
+    settings: { publisher: Publisher | undefined; receipts: Receipts; messageId: string | undefined },
   ): void {
     const { link } = this.#parts;
-    const { publisher, receipts, messageId } = terms;
+    const { publisher, receipts, messageId } = settings;
     for (const to of streamsIn(match)) {
       const own = encodeHeaders(envelope, 'live');
       // The first header of a name counts, so a device's own id wins.

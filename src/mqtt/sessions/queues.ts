@@ -56,9 +56,9 @@ export class Queues {
   /** Reads the queue's headers. `fitting`: how many of its newest messages fit into `keptBytes`. @throws {StoreError} */
   async measure(info: ConsumerInfo, keptBytes: number): Promise<{ bytes: number; fitting: number }> {
     const { config, ack_floor: floor, delivered, num_ack_pending: inFlight } = info;
-    const terms = { fromSeq: (inFlight === 0 ? delivered : floor).stream_seq + 1, headersOnly: true };
+    const settings = { fromSeq: (inFlight === 0 ? delivered : floor).stream_seq + 1, headersOnly: true };
     const sizes: number[] = [];
-    for await (const page of this.#stores.streams.read(MESSAGES, config.filter_subjects ?? [], terms))
+    for await (const page of this.#stores.streams.read(MESSAGES, config.filter_subjects ?? [], settings))
       for (const { subject, headers } of page)
         sizes.push(subject.length + headers.length + Number(headerValue(headers, 'Nats-Msg-Size') ?? 0));
     let bytes = 0;

@@ -47,7 +47,7 @@ export interface Readership {
   readonly excess: number;
 }
 
-export interface ShareTerms {
+export interface ShareSettings {
   readonly consumer: string;
   /** The consumer delivers to this subject. */
   readonly subject: string;
@@ -79,7 +79,7 @@ export class Share implements Subscriber {
   pendingBytes = 0;
   readonly #context: BrokerContext;
   readonly #link: StreamLink;
-  readonly #terms: ShareTerms;
+  readonly #settings: ShareSettings;
   readonly #members = new Map<ShareMember, Membership>();
   /** By sequence, in the order of arrival. */
   readonly #waiting = new Map<number, SharedJob>();
@@ -91,14 +91,14 @@ export class Share implements Subscriber {
   #keptAtMs = 0;
   #isTicking = false;
 
-  constructor(context: BrokerContext, link: StreamLink, terms: ShareTerms) {
+  constructor(context: BrokerContext, link: StreamLink, settings: ShareSettings) {
     this.#context = context;
     this.#link = link;
-    this.#terms = terms;
+    this.#settings = settings;
   }
 
   add(member: ShareMember, filter: Filter): void {
-    const membership = new Membership(this, this.#terms.subject, member, filter);
+    const membership = new Membership(this, this.#settings.subject, member, filter);
     this.#members.set(member, membership);
     this.#link.account.subscribe(membership);
   }
@@ -116,7 +116,7 @@ export class Share implements Subscriber {
     const delivery = parseDelivery(reply);
     if (delivery === undefined || !(chosen instanceof Membership) || chosen.closed) return false;
     // Any client that may pull can have another consumer's messages sent to this subject.
-    if (delivery.consumer !== this.#terms.consumer) return false;
+    if (delivery.consumer !== this.#settings.consumer) return false;
     if (delivery.attempts > 1 && this.#has(delivery)) return true;
     const job = { delivery, reply, message: storedMessageOf(given) };
     const receiver = this.#receiverOf(job, chosen);
@@ -197,7 +197,7 @@ export class Share implements Subscriber {
     for (const member of this.#members.keys()) this.serve(member);
     const [seq] = this.#waiting.keys();
     if (seq !== this.#oldest.seq) this.#oldest = { seq, sinceMs: nowMs };
-    const group = this.#link.account.exact(this.#terms.subject)?.queues.get(SHARE_QUEUE);
+    const group = this.#link.account.exact(this.#settings.subject)?.queues.get(SHARE_QUEUE);
     this.#isStalled =
       seq !== undefined && nowMs - this.#oldest.sinceMs >= SHARE_STALL_MS && (group?.far.length ?? 0) > 0;
     const mustKeep = nowMs - this.#keptAtMs >= MAX_REPEAT_MS / 3;
@@ -216,7 +216,7 @@ export class Share implements Subscriber {
     const unread = this.#unread;
     this.#unread = new Map();
     this.#isJudging = true;
-    const readership = await this.#terms.readership().catch(asStoreError);
+    const readership = await this.#settings.readership().catch(asStoreError);
     this.#isJudging = false;
     if (readership instanceof StoreError) return;
     const delayMs = Math.max(MAX_REPEAT_MS, readership.unfinished / PUT_OFF_PER_MS);

@@ -150,12 +150,12 @@ export class Consumers {
     }
   }
 
-  #config(key: string, subjects: readonly string[], terms: object): ConsumerConfig {
+  #config(key: string, subjects: readonly string[], settings: object): ConsumerConfig {
     return {
       durable_name: this.nameOf(key),
       deliver_subject: this.deliverSubject(key),
       filter_subjects: subjects.map((subject) => MESSAGE_PREFIX + subject),
-      ...terms,
+      ...settings,
     };
   }
 

@@ -40,7 +40,7 @@ export interface StreamMessage {
 
 export type MessageSelector = { readonly seq: number } | { readonly last_by_subj: string };
 
-export interface PageTerms {
+export interface PageSettings {
   readonly fromSeq: number;
   /** True: the header `Nats-Msg-Size` stands in for each payload. */
   readonly headersOnly?: boolean;
@@ -151,20 +151,20 @@ export class Streams {
   async *read(
     stream: string,
     subjects: readonly string[],
-    { fromSeq = 1, ...terms }: Partial<PageTerms> = {},
+    { fromSeq = 1, ...settings }: Partial<PageSettings> = {},
   ): AsyncGenerator<readonly StreamMessage[]> {
     for (let seq: number | undefined = fromSeq; seq !== undefined;) {
-      const page: MessagePage<StreamMessage> = await this.page(stream, subjects, { ...terms, fromSeq: seq });
+      const page: MessagePage<StreamMessage> = await this.page(stream, subjects, { ...settings, fromSeq: seq });
       if (page.messages.length > 0) yield page.messages;
       seq = page.nextSeq;
     }
   }
 
   /** Reads about a MiB of the messages that match. A change of leader ends a read, which is then repeated. @throws {StoreError} */
-  async page(stream: string, subjects: readonly string[], terms: PageTerms): Promise<MessagePage<StreamMessage>> {
+  async page(stream: string, subjects: readonly string[], settings: PageSettings): Promise<MessagePage<StreamMessage>> {
     for (let attempt = 1; attempt <= PAGE_ATTEMPTS; attempt++) {
       const { messages, isLast } = await this.#pages.run(
-        () => this.#readPage(stream, subjects, terms),
+        () => this.#readPage(stream, subjects, settings),
         (page) => payloadBytes(page.messages),
       );
       if (isLast || messages.length > 0) return { messages, nextSeq: isLast ? undefined : messages.at(-1)!.seq + 1 };
@@ -173,7 +173,7 @@ export class Streams {
   }
 
   /** A direct consumer exists only on the leader, and costs no write. Its flow control bounds the page. */
-  async #readPage(stream: string, subjects: readonly string[], { fromSeq, headersOnly }: PageTerms): Promise<Page> {
+  async #readPage(stream: string, subjects: readonly string[], { fromSeq, headersOnly }: PageSettings): Promise<Page> {
     const { runtime, router } = this.#context;
     const name = randomToken(runtime, 12);
     // A consumer that has delivered nothing may be slow, or its messages may have been replaced since it was created.

@@ -37,7 +37,7 @@ export class Introduction {
   /** Returns the INFO for the clients of a listener. */
   info(name: ClientListenerName = 'client'): ServerInfo {
     const { options } = this.#state;
-    const { host = '', tls } = LISTENERS[name].terms(options) ?? {};
+    const { host = '', tls } = LISTENERS[name].settings(options) ?? {};
     const isOptional = name === 'client' && options.allowNonTls;
     const advertised = parseAdvertised(
       (name === 'client' ? options.clientAdvertise : options.webSocket?.advertise) ?? '',

@@ -100,9 +100,9 @@ export function createJetStream(
     refusals: parts.refusals,
   });
   parts.accounts.follow({
-    accountChanged: ({ name, jetStream: terms, imports }) => {
-      accounts.set(name, terms);
-      if (imports.some((each) => replacesApi(each, terms !== undefined))) importsApi.add(name);
+    accountChanged: ({ name, jetStream: settings, imports }) => {
+      accounts.set(name, settings);
+      if (imports.some((each) => replacesApi(each, settings !== undefined))) importsApi.add(name);
       else importsApi.delete(name);
       service.accountChanged(name);
     },

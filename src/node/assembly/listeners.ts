@@ -56,8 +56,8 @@ export class Listeners {
 
   /** Returns `host:port` for each address that others are told. */
   urls(name: ListenerName): string[] {
-    const [terms, port] = [LISTENERS[name].terms(this.#state.options), this.port(name)];
-    return terms === undefined || port === undefined ? [] : clientUrls({ ...terms, port });
+    const [settings, port] = [LISTENERS[name].settings(this.#state.options), this.port(name)];
+    return settings === undefined || port === undefined ? [] : clientUrls({ ...settings, port });
   }
 
   closeForClients(): void {

@@ -85,7 +85,7 @@ function openLinks(options: ServerOptions, named: Named, { machine, memoryBudget
     named.logger.warn({ ...logSentence(text), host: cluster.host }, 'cluster.unprotected');
   }
   const listen = { host: cluster.host, port: Math.max(0, cluster.port) };
-  const { tls, loginTimeoutMs } = LISTENERS.cluster.terms(options)!;
+  const { tls, loginTimeoutMs } = LISTENERS.cluster.settings(options)!;
   const pendingConnections = {
     ...LISTENERS.cluster.pendingConnections,
     limitMs: (tls?.timeoutMs ?? 0) + loginTimeoutMs,

@@ -48,12 +48,12 @@ export class TimeSkipper {
     // Lets the node read what its clients sent before the launcher asked.
     await nextSlice(runtime);
     for (;;) {
-      const terms = [...node.service.streams.all()].flatMap(({ consumers }) => consumers.term ?? []);
-      await Promise.all(terms.flatMap((term) => term.settled('deliveries') ?? []));
-      await Promise.all(terms.flatMap((term) => term.settled('removals') ?? []));
+      const settings = [...node.service.streams.all()].flatMap(({ consumers }) => consumers.term ?? []);
+      await Promise.all(settings.flatMap((term) => term.settled('deliveries') ?? []));
+      await Promise.all(settings.flatMap((term) => term.settled('removals') ?? []));
       const nowMs = runtime.monotonicMs();
       if (step.isFirst) this.#firstReportMs = nowMs;
-      const deliveries = terms.reduce((sum, term) => sum + term.deliveries, 0);
+      const deliveries = settings.reduce((sum, term) => sum + term.deliveries, 0);
       const isQuiet = deliveries === this.#deliveries;
       // Under steady traffic some deliveries always await their ack. Stopping for them would make a jump endless.
       const { inMs, name } = nextDue(node, step.peers, isQuiet ? 0 : nowMs - this.#firstReportMs);

@@ -22,7 +22,7 @@ const FAILURES = {
 
 export type RequestFailure = keyof typeof FAILURES;
 
-export interface LatencyTerms {
+export interface LatencySettings {
   /** Subject of the results. */
   readonly subject: string;
   /** Percentage of requests. Those that a tracing system has chosen are measured in any case. */
@@ -41,7 +41,7 @@ interface MeterOptions {
   readonly router: Pick<Router, 'publish' | 'openRoute'>;
   readonly importer: string;
   readonly exporter: string;
-  readonly terms: LatencyTerms;
+  readonly settings: LatencySettings;
 }
 
 export class LatencyMeter {
@@ -53,8 +53,8 @@ export class LatencyMeter {
 
   /** Undefined: the request is no sample. `describe` returns what the service may know about its client. */
   begin(request: Message, describe: () => JsonObject): Measurement | undefined {
-    const { runtime, terms } = this.#options;
-    const isDrawn = terms.sampling !== 'headers' && runtime.random() * 100 < terms.sampling;
+    const { runtime, settings } = this.#options;
+    const isDrawn = settings.sampling !== 'headers' && runtime.random() * 100 < settings.sampling;
     const headers = isDrawn ? undefined : samplingHeaders(request);
     if (!isDrawn && headers === undefined) return undefined;
     return new Measurement(this.#options, describe(), headers);
@@ -113,7 +113,7 @@ export class Measurement {
 
   #report(outcome: object): void {
     this.cancel();
-    const { runtime, router, exporter, terms } = this.#options;
+    const { runtime, router, exporter, settings } = this.#options;
     const nowUs = runtime.wallUs();
     const startUs = nowUs - Math.round((this.#elapsedNs() + numberIn(this.#requestor, 'rtt')) / 1000);
     const result = {
@@ -125,6 +125,6 @@ export class Measurement {
       start: formatRfc3339(startUs),
       ...outcome,
     };
-    router.publish(exporter, { subject: byteString(terms.subject), payload: Buffer.from(JSON.stringify(result)) });
+    router.publish(exporter, { subject: byteString(settings.subject), payload: Buffer.from(JSON.stringify(result)) });
   }
 }

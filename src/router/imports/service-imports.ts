@@ -19,7 +19,7 @@ import { Source } from '../source.ts';
 import type { Handler, Sender, Subscriber, Subscription } from '../subscription.ts';
 import { untraced } from '../trace/message-trace.ts';
 import type { Publisher, Router } from '../types.ts';
-import { LatencyMeter, type LatencyTerms, type Measurement } from './latency-meter.ts';
+import { LatencyMeter, type LatencySettings, type Measurement } from './latency-meter.ts';
 import { NOTE_QUEUE, NOTE_SUFFIX, readNote, RemoteResponders } from './remote-responders.ts';
 import { MEASURED_SUFFIX, type OpenReply, REPLY_PREFIX, ReplyTable, type ResponseRule } from './reply-table.ts';
 import { ImportedPublisher, requestorInfo, responderInfo, type ServerNames, withRequestInfo } from './request-info.ts';
@@ -28,11 +28,11 @@ import { type ImportedSubject, transformsOf } from './stream-imports.ts';
 /** Acks keep their subject, because it names a consumer of the exporting account. */
 const ACK_PREFIX = Buffer.from('$JS.ACK.');
 
-export interface ServiceTerms {
+export interface ServiceSettings {
   /** Whether the service learns more about the client than its account. */
   readonly share: boolean;
   readonly response: ResponseRule;
-  readonly latency?: LatencyTerms;
+  readonly latency?: LatencySettings;
 }
 
 /** Requests go from `importer` to `exporter`. */
@@ -61,11 +61,11 @@ export class ServiceImports {
   }
 
   /** Adds an import. The returned function removes it. */
-  add(accounts: Accounts, terms: ImportedSubject & ServiceTerms): () => void {
-    const wayBack = new WayBack(accounts, terms.response, this.#dependencies);
-    const service = new ServiceImport(wayBack, terms, this.#dependencies);
-    const remove = accounts.importer.add(service, { subject: byteString(terms.local) });
-    const endNotes = terms.latency && this.#exchangeNotes(wayBack);
+  add(accounts: Accounts, settings: ImportedSubject & ServiceSettings): () => void {
+    const wayBack = new WayBack(accounts, settings.response, this.#dependencies);
+    const service = new ServiceImport(wayBack, settings, this.#dependencies);
+    const remove = accounts.importer.add(service, { subject: byteString(settings.local) });
+    const endNotes = settings.latency && this.#exchangeNotes(wayBack);
     return () => {
       remove();
       wayBack.close();
@@ -117,7 +117,7 @@ class ServiceImport implements Handler {
   readonly kind = 'serviceImport';
   readonly pendingBytes = 0;
   readonly #wayBack: WayBack;
-  readonly #terms: ImportedSubject & ServiceTerms;
+  readonly #settings: ImportedSubject & ServiceSettings;
   readonly #dependencies: Dependencies;
   readonly #toRemote: SubjectTransform | undefined;
   readonly #meter: LatencyMeter | undefined;
@@ -126,21 +126,26 @@ class ServiceImport implements Handler {
   /** Imports form no cycle, but together with subject mappings they can lead a request back here. */
   #isBusy = false;
 
-  constructor(wayBack: WayBack, terms: ImportedSubject & ServiceTerms, dependencies: Dependencies) {
+  constructor(wayBack: WayBack, settings: ImportedSubject & ServiceSettings, dependencies: Dependencies) {
     this.#wayBack = wayBack;
-    this.#terms = terms;
+    this.#settings = settings;
     this.#dependencies = dependencies;
-    this.#toRemote = transformsOf(terms).toRemote;
+    this.#toRemote = transformsOf(settings).toRemote;
     const { importer, exporter } = wayBack.accounts;
     this.#meter =
-      terms.latency &&
-      new LatencyMeter({ ...dependencies, importer: importer.name, exporter: exporter.name, terms: terms.latency });
+      settings.latency &&
+      new LatencyMeter({
+        ...dependencies,
+        importer: importer.name,
+        exporter: exporter.name,
+        settings: settings.latency,
+      });
   }
 
   take(message: Message, from: Sender): boolean {
     if (this.#isBusy) return false;
     const { path, names } = this.#dependencies;
-    const { share, allowTrace = false } = this.#terms;
+    const { share, allowTrace = false } = this.#settings;
     const client = from.publisher ?? from.account.ownPublisher;
     const source = this.#sourceFor(client);
     const request = new Message();

@@ -34,11 +34,11 @@ export class MessageTrace implements Trace {
   /** Account in which the message arrived. */
   #account = '';
 
-  constructor(runtime: Runtime, terms: { readonly only: boolean; readonly origin: string; readonly hop: string }) {
+  constructor(runtime: Runtime, settings: { readonly only: boolean; readonly origin: string; readonly hop: string }) {
     this.#runtime = runtime;
-    this.only = terms.only;
-    this.#origin = terms.origin;
-    this.#hop = terms.hop;
+    this.only = settings.only;
+    this.#origin = settings.origin;
+    this.#hop = settings.hop;
   }
 
   /** Records the publisher. `given`: the message as it was sent. `error`: why it was refused. */

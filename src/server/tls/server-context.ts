@@ -34,8 +34,8 @@ interface Candidate extends TlsKeyPair {
 export function serverContextOptions(options: TlsOptions): NodeTlsOptions {
   const candidates = options.pairs.map(candidateOf);
   const byDefault = contextOptions(options, candidates);
-  const terms = { requestCert: options.verify, rejectUnauthorized: options.verify, ...byDefault };
-  if (candidates.length === 1) return terms;
+  const settings = { requestCert: options.verify, rejectUnauthorized: options.verify, ...byDefault };
+  if (candidates.length === 1) return settings;
   const contexts = new Map<string, SecureContext>();
   const contextFor = (serverName: string): SecureContext => {
     const fitting = candidates.filter(({ parsed }) => parsed.checkHost(serverName) !== undefined);
@@ -49,7 +49,7 @@ export function serverContextOptions(options: TlsOptions): NodeTlsOptions {
     return context;
   };
   return {
-    ...terms,
+    ...settings,
     SNICallback: (serverName, answer) => {
       answer(null, contextFor(serverName));
     },

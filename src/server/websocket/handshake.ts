@@ -1,5 +1,5 @@
 /**
- * Answers a WebSocket upgrade request (RFC 6455, section 4.2) with the terms of the connection, or with the reason for
+ * Answers a WebSocket upgrade request (RFC 6455, section 4.2) with the settings of the connection, or with the reason for
  * refusing it.
  */
 import { createHash } from 'node:crypto';

@@ -30,7 +30,7 @@ export interface StreamUser {
   readonly closeReason: CloseReason | undefined;
 }
 
-export interface WebSocketTerms {
+export interface WebSocketSettings {
   readonly runtime: Runtime;
   readonly compression: boolean;
   readonly unmasked: boolean;
@@ -44,7 +44,7 @@ export class WebSocketStream extends Duplex implements FrameEvents {
   /** The connection that uses the stream, once there is one. */
   user: StreamUser | undefined;
   readonly #socket: Duplex;
-  readonly #terms: WebSocketTerms;
+  readonly #settings: WebSocketSettings;
   readonly #decoder: FrameDecoder;
   /** The large message that is being decompressed, and the piece of it that is in progress. */
   #inflation: Inflation | undefined;
@@ -58,11 +58,11 @@ export class WebSocketStream extends Duplex implements FrameEvents {
   #ponging = false;
 
   /** `head`: bytes that were received together with the handshake. */
-  constructor(socket: Duplex, head: Buffer, terms: WebSocketTerms) {
+  constructor(socket: Duplex, head: Buffer, settings: WebSocketSettings) {
     super();
     this.#socket = socket;
-    this.#terms = terms;
-    this.#decoder = new FrameDecoder(this, terms);
+    this.#settings = settings;
+    this.#decoder = new FrameDecoder(this, settings);
     translateSocket(socket, this, (chunk) => {
       this.#decoder.feed(chunk);
     });
@@ -76,7 +76,7 @@ export class WebSocketStream extends Duplex implements FrameEvents {
   }
 
   onCompressed(piece: Buffer, isLast: boolean): boolean {
-    const maxBytes = this.#terms.maxCompressedBytes();
+    const maxBytes = this.#settings.maxCompressedBytes();
     const whole = isLast && this.#inflation === undefined ? inflateSmall(piece, maxBytes) : undefined;
     if (typeof whole === 'string') {
       this.#inflateFailed(whole);
@@ -197,7 +197,7 @@ export class WebSocketStream extends Duplex implements FrameEvents {
     socket.removeAllListeners('data');
     socket.resume();
     socket.end();
-    const timer = this.#terms.runtime.after(LINGER_MS, () => socket.destroy());
+    const timer = this.#settings.runtime.after(LINGER_MS, () => socket.destroy());
     socket.once('close', () => {
       timer.cancel();
     });
@@ -215,7 +215,7 @@ export class WebSocketStream extends Duplex implements FrameEvents {
       callback();
       return;
     }
-    if (!this.#terms.compression || bytes <= MIN_COMPRESSED_BYTES) {
+    if (!this.#settings.compression || bytes <= MIN_COMPRESSED_BYTES) {
       this.#sendFrame(frameHeader(OPCODE.binary, bytes), chunks, bytes, callback);
       return;
     }
@@ -233,7 +233,7 @@ export class WebSocketStream extends Duplex implements FrameEvents {
         callback(error);
         return;
       }
-      this.#terms.runtime.defer(() => {
+      this.#settings.runtime.defer(() => {
         if (this.#closeSent || this.destroyed) callback();
         else this.#sendCompressed(chunks, callback);
       });
@@ -242,7 +242,7 @@ export class WebSocketStream extends Duplex implements FrameEvents {
 
   /** Returns a frame, or its header, in the form that this side must send. */
   #sent(frame: Buffer): Buffer {
-    return this.#terms.isClient === true ? withEmptyMask(frame) : frame;
+    return this.#settings.isClient === true ? withEmptyMask(frame) : frame;
   }
 
   #sendFrame(

@@ -8,7 +8,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { nextSlice } from '../../base/slices.ts';
 import type { GroupHandle, Term } from '../../raft/index.ts';
-import { headerRules, LEVEL_OF, type RuleTerms } from '../apply-level.ts';
+import { headerRules, LEVEL_OF, type RuleSettings } from '../apply-level.ts';
 import type { AbandonReason } from '../batches/atomic-intake.ts';
 import type { BatchBudget } from '../batches/batch-limits.ts';
 import { CounterSink } from '../counters/counter-sink.ts';
@@ -47,7 +47,7 @@ import { Upkeep } from './upkeep.ts';
 const NO_MESSAGES = Buffer.alloc(4);
 
 /** Objects that a stream's leader uses and that outlive its term. */
-export interface LeaderDependencies extends RuleTerms {
+export interface LeaderDependencies extends RuleSettings {
   readonly createdUs: TimestampUs;
   readonly group: GroupHandle;
   readonly runtime: Runtime;

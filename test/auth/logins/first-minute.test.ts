@@ -72,7 +72,7 @@ test("a callout's user without a name of its own keeps its login name, unless th
   );
   assert.ok(decoded.ok);
   const callout: CalloutService = {
-    ask: (_attempt, _terms, settle) => {
+    ask: (_attempt, _settings, settle) => {
       settle({ kind: 'user', claims: decoded.claims });
       return () => undefined;
     },

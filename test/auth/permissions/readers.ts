@@ -1,5 +1,5 @@
 /** The subscribers of the permission tester, on every kind of connection. */
-import { connect, LASTING, login, type Probe, type ProbeTerms } from '../../mqtt/probe.ts';
+import { connect, LASTING, login, type Probe, type ProbeSettings } from '../../mqtt/probe.ts';
 import type { Client, ClientOptions } from '../../sim/clients/client.ts';
 import type { Stage } from '../../sim/stage.ts';
 import { subjectOf } from './generator.ts';
@@ -21,7 +21,7 @@ export interface Reader {
   close(): void;
 }
 
-type Terms = Pick<Reader, 'user' | 'filter'> & { readonly isShared: boolean };
+type Settings = Pick<Reader, 'user' | 'filter'> & { readonly isShared: boolean };
 
 export class NatsReader implements Reader {
   readonly name: string;
@@ -31,7 +31,7 @@ export class NatsReader implements Reader {
   readonly client: Client;
   readonly #arrivals: Arrival[] = [];
 
-  constructor(stage: Stage, { user, filter, isShared }: Terms, options: ClientOptions) {
+  constructor(stage: Stage, { user, filter, isShared }: Settings, options: ClientOptions) {
     this.client = stage.client(user, { user, stays: true, ...options });
     this.name = this.client.name;
     this.user = user;
@@ -59,9 +59,9 @@ export class DeviceReader implements Reader {
   /** Undefined while the device is away. */
   probe: Probe | undefined;
   readonly #stage: Stage;
-  readonly #terms: ProbeTerms;
+  readonly #settings: ProbeSettings;
 
-  constructor(stage: Stage, name: string, { user, filter, isShared }: Terms) {
+  constructor(stage: Stage, name: string, { user, filter, isShared }: Settings) {
     const { random } = stage;
     this.name = name;
     this.user = user;
@@ -71,12 +71,12 @@ export class DeviceReader implements Reader {
     this.key = isShared ? `share${Math.min(this.qos, 1)}${filter}` : name;
     this.#stage = stage;
     const lasting = random.chance(0.5) ? LASTING : { clean: false };
-    this.#terms = { ...login(user), ...(!isShared && lasting) };
+    this.#settings = { ...login(user), ...(!isShared && lasting) };
   }
 
   async connect(): Promise<void> {
     const at = this.#stage.random.below(this.#stage.world.nodes.length);
-    this.probe = await connect(this.#stage, this.name, { ...this.#terms, at });
+    this.probe = await connect(this.#stage, this.name, { ...this.#settings, at });
   }
 
   /** Returns false if the subscription is refused. */

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import type { IConnectPacket } from 'mqtt-packet';
-import { connect, knock, LASTING, login, type Probe, type ProbeTerms } from '../../mqtt/probe.ts';
+import { connect, knock, LASTING, login, type Probe, type ProbeSettings } from '../../mqtt/probe.ts';
 import { Random } from '../../sim/random.ts';
 import type { Client } from '../../sim/clients/client.ts';
 import { addStream, streamInfo } from '../../sim/clients/jetstream.ts';
@@ -124,11 +124,11 @@ class Trial {
 
   async #fromDevice(): Promise<void> {
     const { deed, topic, version, properties } = this.#deviceDeed();
-    const terms = { qos: this.#random.pick([0, 1, 2] as const), retain: this.#random.chance(0.3) };
+    const settings = { qos: this.#random.pick([0, 1, 2] as const), retain: this.#random.chance(0.3) };
     const payload = this.#name('device');
     const device = await this.#device(deed.user, { version });
-    this.#ledger.expect(deed, payload, terms);
-    await device.publish(topic, payload, { ...terms, properties });
+    this.#ledger.expect(deed, payload, settings);
+    await device.publish(topic, payload, { ...settings, properties });
     await device.disconnect();
   }
 
@@ -152,12 +152,12 @@ class Trial {
   async #will(): Promise<void> {
     const { deed, topic, version, properties } = this.#deviceDeed();
     if (!this.#users.mayCause(deed)) return;
-    const terms = { qos: this.#random.pick([0, 1, 2] as const), retain: this.#random.chance(0.5) };
+    const settings = { qos: this.#random.pick([0, 1, 2] as const), retain: this.#random.chance(0.5) };
     const payload = this.#name('will');
     const isDelayed = version === 5 && this.#random.chance(0.5);
     const willDelayInterval = isDelayed ? RELINK_MS / 1000 + WILL_DELAY_S : 0;
     const will: IConnectPacket['will'] = {
-      ...terms,
+      ...settings,
       topic,
       payload: Buffer.from(payload),
       properties: { ...properties, willDelayInterval },
@@ -165,7 +165,7 @@ class Trial {
     const device = await this.#device(deed.user, { ...(isDelayed && LASTING), version, will });
     if (isDelayed) device.wire.close();
     await this.#reload(deed.user);
-    this.#ledger.expect(deed, payload, terms);
+    this.#ledger.expect(deed, payload, settings);
     device.wire.close();
     await this.#stage.world.sleep(2000 * WILL_DELAY_S);
   }
@@ -219,16 +219,16 @@ class Trial {
     const isShared = way !== 'leaf' && random.chance(0.5);
     const user = way === 'leaf' ? LINK : this.#user();
     // Groups have few filters, so that they get several members.
-    const terms = { user, isShared, filter: isShared ? random.pick(['*.*', 'door.*']) : randomFilter(random) };
-    const isPermitted = this.#users.maySubscribe(user, terms.filter);
+    const settings = { user, isShared, filter: isShared ? random.pick(['*.*', 'door.*']) : randomFilter(random) };
+    const isPermitted = this.#users.maySubscribe(user, settings.filter);
     if (way !== 'mqtt') {
       const options = { overWebSocket: way === 'websocket', ...(way === 'leaf' && { node: this.#leaf }) };
-      if (isPermitted || way !== 'leaf') readers.add(new NatsReader(this.#stage, terms, options));
+      if (isPermitted || way !== 'leaf') readers.add(new NatsReader(this.#stage, settings, options));
       await this.#ledger.settle();
       this.#dropEndedReaders();
       return;
     }
-    const reader = new DeviceReader(this.#stage, this.#name(user), terms);
+    const reader = new DeviceReader(this.#stage, this.#name(user), settings);
     await reader.connect();
     assert.equal(await reader.subscribe(), isPermitted, `the subscription of ${reader.name}`);
     readers.add(reader);
@@ -332,8 +332,8 @@ class Trial {
     return client;
   }
 
-  #device(user: string, terms: ProbeTerms): Promise<Probe> {
+  #device(user: string, settings: ProbeSettings): Promise<Probe> {
     const at = this.#random.below(this.#stage.world.nodes.length);
-    return connect(this.#stage, this.#name('sender'), { ...login(user), at, ...terms });
+    return connect(this.#stage, this.#name('sender'), { ...login(user), at, ...settings });
   }
 }

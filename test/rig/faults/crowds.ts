@@ -253,8 +253,8 @@ export const CROWDS: Readonly<Record<string, (stage: Stage) => void>> = {
   mqttMessages(stage) {
     const { random } = stage;
     const [topic, reads, qos] = [stage.name(), random.pick(PACES), random.pick([0, 1, 1, 2] as const)];
-    const terms = { topic, payload: payloadOf(random), qos, messageId: 1, dup: false, retain: random.chance(0.3) };
-    const packet = generate({ cmd: 'publish', ...terms });
+    const settings = { topic, payload: payloadOf(random), qos, messageId: 1, dup: false, retain: random.chance(0.3) };
+    const packet = generate({ cmd: 'publish', ...settings });
     const first = subscribeTo([random.pick([topic, `$share/all/${topic}`])], 1);
     times(random.pick([1, 100, 600]), () => {
       device(stage, { reads, first });
@@ -302,8 +302,8 @@ export const CROWDS: Readonly<Record<string, (stage: Stage) => void>> = {
   mqttAliases({ crowd, mqttPort, name }) {
     const version = { protocolVersion: 5 } as const;
     const first = times(64, (at) => {
-      const terms = { topic: `${at}${'a'.repeat(4000)}`, payload: '', properties: { topicAlias: at + 1 } };
-      return generate({ cmd: 'publish', qos: 0, ...terms, ...NO_FLAGS }, version);
+      const settings = { topic: `${at}${'a'.repeat(4000)}`, payload: '', properties: { topicAlias: at + 1 } };
+      return generate({ cmd: 'publish', qos: 0, ...settings, ...NO_FLAGS }, version);
     });
     times(1000, () => {
       crowd.add({ port: mqttPort(), greeting: generate({ cmd: 'connect', clientId: name(), ...version }), first });

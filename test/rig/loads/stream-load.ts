@@ -76,13 +76,13 @@ export class StreamLoad {
     const { stream, config, ackWaitMs, pullMs } = plan;
     const load = new StreamLoad(client, plan);
     const { streams, consumers } = await load.manager();
-    const terms = {
+    const settings = {
       durable_name: CONSUMER,
       ack_policy: AckPolicy.Explicit,
       ...(ackWaitMs && { ack_wait: nanos(ackWaitMs) }),
     };
     await client.persist(`create ${stream}`, () => streams.add({ ...streamConfig(stream), ...config }));
-    await client.persist(`create the consumer of ${stream}`, () => consumers.add(stream, terms));
+    await client.persist(`create the consumer of ${stream}`, () => consumers.add(stream, settings));
     for (const [number, connection] of plan.workers.entries()) {
       const js = load.#jetstream(connection);
       const consumer = await client.persist(`open the consumer of ${stream}`, () => js.consumers.get(stream, CONSUMER));
@@ -272,8 +272,8 @@ export class StreamLoad {
     try {
       for (;;) {
         const request = { seq: (copy.seqs.at(-1) ?? 0) + 1, next_by_subj: this.stream, batch: MESSAGES_PER_GET };
-        const terms = { isComplete, timeoutMs: GET_PATIENCE_MS };
-        const answers = await client.request(`$JS.API.DIRECT.GET.${this.stream}`, JSON.stringify(request), terms);
+        const settings = { isComplete, timeoutMs: GET_PATIENCE_MS };
+        const answers = await client.request(`$JS.API.DIRECT.GET.${this.stream}`, JSON.stringify(request), settings);
         const status = statusOf(answers.at(-1));
         if (status === undefined || status === '503') throw new Error('no replica answers');
         if (answers.length === 1) return copy;

@@ -168,9 +168,16 @@ export class Client {
   }
 
   #logIn(): void {
-    const terms = { user: this.user, pass: 'secret', verbose: false, protocol: 1, headers: true, no_responders: true };
+    const settings = {
+      user: this.user,
+      pass: 'secret',
+      verbose: false,
+      protocol: 1,
+      headers: true,
+      no_responders: true,
+    };
     const subscriptions = Array.from(this.#subscriptions.values(), ({ line }) => line).join('');
-    this.#write(`CONNECT ${JSON.stringify(terms)}\r\nPING\r\n${subscriptions}`);
+    this.#write(`CONNECT ${JSON.stringify(settings)}\r\nPING\r\n${subscriptions}`);
     this.isConnected = true;
     this.#world.history.note(this.name, `is connected to ${this.node.name}`);
     if (++this.connections > 1) for (const listener of this.#reconnectListeners) listener();

@@ -5,7 +5,7 @@
 import type { IPublishPacket, Packet } from 'mqtt-packet';
 import type { Timer } from '../../../src/base/runtime.ts';
 import type { World } from '../world.ts';
-import { type ConnectTerms, MqttWire } from './mqtt-wire.ts';
+import { type ConnectSettings, MqttWire } from './mqtt-wire.ts';
 
 /** A server that has sent nothing for three of these intervals is given up. */
 const PING_MS = 2000;
@@ -23,7 +23,7 @@ interface Open {
 export interface DeviceOptions {
   readonly version: 4 | 5;
   readonly filters?: readonly { readonly topic: string; readonly qos: 0 | 1 | 2 }[];
-  readonly will?: ConnectTerms['will'];
+  readonly will?: ConnectSettings['will'];
   /** True: it acknowledges no message. */
   readonly isSilent?: boolean;
   readonly receive?: (packet: IPublishPacket) => void;

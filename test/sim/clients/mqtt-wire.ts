@@ -7,7 +7,7 @@ import type { Socket } from '../machine/network.ts';
 import type { ServerNode } from '../server-node.ts';
 import { MQTT_PORT, type World } from '../world.ts';
 
-export type ConnectTerms = Partial<IConnectPacket> & { readonly clientId: string };
+export type ConnectSettings = Partial<IConnectPacket> & { readonly clientId: string };
 
 export interface WireEvents {
   packet(packet: Packet): void;
@@ -53,9 +53,9 @@ export class MqttWire {
   }
 
   /** By default the client is the user `app`, with a clean session and no keep-alive. */
-  connectPacket(terms: ConnectTerms): IConnectPacket {
+  connectPacket(settings: ConnectSettings): IConnectPacket {
     const login = { username: 'app', password: Buffer.from('secret') };
-    return { cmd: 'connect', protocolVersion: this.version, clean: true, keepalive: 0, ...login, ...terms };
+    return { cmd: 'connect', protocolVersion: this.version, clean: true, keepalive: 0, ...login, ...settings };
   }
 
   encode(packet: Packet): Buffer {

@@ -126,8 +126,16 @@ onBoth('an endpoint answers, refuses, and carries packets in order until one sid
       return { welcome: describe('n1', ''), open: (opened) => (outlet = opened), ended: () => events.push('left') };
     },
   });
-  const terms = { protocol: 1, oldestProtocol: 1, cluster: '', from: describe('n2', ''), to: '', link: 0, session: 1 };
-  const hello = (secret: string): Hello => ({ ...terms, secret });
+  const settings = {
+    protocol: 1,
+    oldestProtocol: 1,
+    cluster: '',
+    from: describe('n2', ''),
+    to: '',
+    link: 0,
+    session: 1,
+  };
+  const hello = (secret: string): Hello => ({ ...settings, secret });
   const attach = (secret: string) =>
     caller.attach(`${host}:${port}`, hello(secret), {
       welcomed: ({ node }) => events.push(`welcomed by ${node}`),

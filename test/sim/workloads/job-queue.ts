@@ -13,7 +13,7 @@ const MAX_DELIVER = 3;
 const KEYS = 4;
 const TARGET = { subjects: ['dead.>'], discard: 'new', metadata: { 'millrace.accept_dead_letters': 'true' } };
 
-interface Terms {
+interface Settings {
   readonly meanPauseMs: number;
   readonly ackWaitMs: number;
   readonly isOrdered: boolean;
@@ -60,7 +60,7 @@ export const deadLetters = jobsWith({
   },
 });
 
-function jobsWith(terms: Terms): Workload {
+function jobsWith(settings: Settings): Workload {
   return async (stage) => {
     const { random, world, operator } = stage;
     const publishes = new PublishHistory(stage, 'JOBS');
@@ -68,18 +68,18 @@ function jobsWith(terms: Terms): Workload {
     const metadata = {
       'millrace.dead_letter': 'dead',
       'millrace.nak_delay': '50ms,200ms',
-      ...(terms.isOrdered && { 'millrace.order_by': 'tokens:2' }),
+      ...(settings.isOrdered && { 'millrace.order_by': 'tokens:2' }),
       ...(random.chance(0.5) && { 'millrace.release_after_disconnect': '500ms' }),
     };
-    await stage.addConsumer(CONSUMER, { ack_wait: terms.ackWaitMs * NS_PER_MS, max_deliver: MAX_DELIVER, metadata });
+    await stage.addConsumer(CONSUMER, { ack_wait: settings.ackWaitMs * NS_PER_MS, max_deliver: MAX_DELIVER, metadata });
     const handled = new Map<Published, Handling>();
-    for (let worker = 0; worker < 2; worker++) void work(stage, terms, { publishes, handled });
+    for (let worker = 0; worker < 2; worker++) void work(stage, settings, { publishes, handled });
     const client = stage.client('publisher');
     const publish = () => publishes.publish(client, `jobs.${random.below(KEYS)}`);
-    const published = stage.repeat(client.name, terms.meanPauseMs, () =>
+    const published = stage.repeat(client.name, settings.meanPauseMs, () =>
       Promise.all(Array.from({ length: random.pick([1, 3]) }, publish)),
     );
-    await terms.addTarget(stage);
+    await settings.addTarget(stage);
 
     return async () => {
       await published();
@@ -95,14 +95,14 @@ function jobsWith(terms: Terms): Workload {
         const job = publishes.find(letter.payload);
         stage.history.check(isTruthful(letter, job, handled.get(job)), () => `a wrong dead letter: ${letter.headers}`);
       }
-      checkJobs(stage, publishes.acknowledged(), { handled, dead, isOrdered: terms.isOrdered });
+      checkJobs(stage, publishes.acknowledged(), { handled, dead, isOrdered: settings.isOrdered });
     };
   };
 }
 
 async function work(
   stage: Stage,
-  { poisonEvery, failures }: Terms,
+  { poisonEvery, failures }: Settings,
   { publishes, handled }: { readonly publishes: PublishHistory; readonly handled: Map<Published, Handling> },
 ): Promise<never> {
   const { world, history, random } = stage;

@@ -60,10 +60,10 @@ export async function readKeys(session: UserSession, input: ActionInput): Promis
   const stored = new StoredMessages(session, listing.stream);
   const [subjects, from] = [listing.subjects, sequence(input, 'from')];
   const test = (message: ApiMessage): Promise<boolean> => listing.isCurrent(message, (last) => stored.get(last));
-  const terms = { count: MAX_MESSAGES, only: { test, maxScanned: MAX_SCANNED_VALUES } };
+  const settings = { count: MAX_MESSAGES, only: { test, maxScanned: MAX_SCANNED_VALUES } };
   const { messages, ...rest } = await (input['isNewestFirst'] === true
-    ? pageOf(stored.newestFirst(subjects, from || Infinity), { ...terms, step: -1 })
-    : pageOf(stored.oldestFirst(subjects, from), { ...terms, step: 1 }));
+    ? pageOf(stored.newestFirst(subjects, from || Infinity), { ...settings, step: -1 })
+    : pageOf(stored.oldestFirst(subjects, from), { ...settings, step: 1 }));
   return { keys: messages.map((message) => listing.withKey(message)), ...rest };
 }
 

@@ -76,7 +76,7 @@ export class StoredMessages {
   }
 }
 
-export interface PageTerms {
+export interface PageSettings {
   readonly count: number;
   /** 1 if the messages come oldest first, -1 if newest first. */
   readonly step: 1 | -1;
@@ -86,7 +86,7 @@ export interface PageTerms {
 
 export async function pageOf(
   source: AsyncIterable<ApiMessage>,
-  { count, step, only }: PageTerms,
+  { count, step, only }: PageSettings,
 ): Promise<MessagePage> {
   const messages: ShownMessage[] = [];
   let scanned = 0;

@@ -56,7 +56,7 @@ export function isStored({ qos, group }: Filter): boolean {
   return qos > 0 && group === undefined;
 }
 
-export function hasSameTerms(a: Filter, b: Filter): boolean {
+export function hasSameSettings(a: Filter, b: Filter): boolean {
   return (['qos', 'noLocal', 'retainAsPublished', 'subscriptionId'] as const).every((term) => a[term] === b[term]);
 }
 

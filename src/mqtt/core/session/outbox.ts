@@ -122,14 +122,14 @@ export class Outbox {
 
   constructor(
     effects: OutboxEffects,
-    terms: { readonly window: number; readonly isDurable: boolean; readonly state: OutboxState },
+    settings: { readonly window: number; readonly isDurable: boolean; readonly state: OutboxState },
   ) {
     this.#effects = effects;
-    this.#window = Math.min(terms.window, STORED_IDS);
-    this.#isDurable = terms.isDurable;
-    this.#floor = terms.state.floor;
-    this.#sentSeq = terms.state.sentSeq;
-    for (const { source, seq, id, qos, step } of terms.state.flights) {
+    this.#window = Math.min(settings.window, STORED_IDS);
+    this.#isDurable = settings.isDurable;
+    this.#floor = settings.state.floor;
+    this.#sentSeq = settings.state.sentSeq;
+    for (const { source, seq, id, qos, step } of settings.state.flights) {
       const flight = new Flight(source, seq);
       Object.assign(flight, { id, qos, step: step === 'sent' ? 'queued' : step });
       if (source === 'stored' && seq > this.#floor.seq) this.#expected.push(flight);

@@ -243,8 +243,8 @@ function referenceRecord({ id, origin, clean, subs, cons, pubrel }: RecordJson, 
   };
 }
 
-function withSubjects(terms: OwnJson['filters'][number]): Filter[] {
-  const { filter, qos, noLocal = false, retainAsPublished = false, subscriptionId, afterSeq } = terms;
+function withSubjects(settings: OwnJson['filters'][number]): Filter[] {
+  const { filter, qos, noLocal = false, retainAsPublished = false, subscriptionId, afterSeq } = settings;
   const parsed = parseFilter(filter);
   if (parsed === undefined) return [];
   const { subjects, group } = parsed;

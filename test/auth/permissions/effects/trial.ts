@@ -3,7 +3,7 @@
  * random steps, and judges what each has done to streams, jobs and sessions.
  */
 import assert from 'node:assert/strict';
-import { connect, knock, LASTING, login, type ProbeTerms } from '../../../mqtt/probe.ts';
+import { connect, knock, LASTING, login, type ProbeSettings } from '../../../mqtt/probe.ts';
 import type { Client } from '../../../sim/clients/client.ts';
 import { addConsumer, addStream, type Delivery, fetch } from '../../../sim/clients/jetstream.ts';
 import type { History } from '../../../sim/history.ts';
@@ -199,13 +199,13 @@ class EffectTrial {
     const filter = this.#random.pick(['lamp.*', 'door.*', '*.*']);
     if (!this.#users.maySubscribe(owner.id, filter)) return;
     const clientId = this.#name('device');
-    const device = await connect(stage, clientId, { ...this.#terms(owner), ...LASTING });
+    const device = await connect(stage, clientId, { ...this.#settings(owner), ...LASTING });
     await device.subscribe({ [filter.replace('.', '/').replaceAll('*', '+')]: 1 });
     await device.disconnect();
     const sender = await connect(stage, 'sender', login(ADMIN));
     for (const subject of PLAIN) await sender.publish(subject.replace('.', '/'), subject, { qos: 1 });
     await sender.disconnect();
-    const guest = knock(stage, clientId, { ...this.#terms(intruder), ...LASTING, clean: this.#random.chance(0.3) });
+    const guest = knock(stage, clientId, { ...this.#settings(intruder), ...LASTING, clean: this.#random.chance(0.3) });
     const isAdmitted = (await guest.next('connack')).reasonCode === 0;
     assert.ok(isAdmitted || intruder !== owner, `${owner.id} is refused its own session`);
     await guest.drain();
@@ -216,7 +216,7 @@ class EffectTrial {
       const lost = mayRead(owner).filter((subject) => !mayRead(intruder).includes(subject));
       assert.ok(lost.length === 0, `${intruder.id} has cost ${owner.id} the messages ${lost.join()}`);
     } else {
-      const back = await connect(stage, clientId, { ...this.#terms(owner), ...LASTING });
+      const back = await connect(stage, clientId, { ...this.#settings(owner), ...LASTING });
       const got = (await back.drain()).map(({ payload }) => payload.toString());
       assert.deepEqual(got, mayRead(owner), `the session of ${owner.id} has changed`);
       await back.disconnect();
@@ -235,7 +235,7 @@ class EffectTrial {
     const unsubscribe = this.#admin.subscribe(subject, (message) => (copies += Number(message.payload === payload)));
     const properties = { willDelayInterval: WILL_DELAY_S };
     const will = { topic: subject.replace('.', '/'), payload: Buffer.from(payload), qos: 1 as const, properties };
-    const device = await connect(this.#stage, payload, { ...this.#terms(actor), ...LASTING, will });
+    const device = await connect(this.#stage, payload, { ...this.#settings(actor), ...LASTING, will });
     const rights = this.#users.get(actor.id)!;
     const isRemoved = this.#random.chance(0.3);
     if (isRemoved) this.#users.delete(actor.id);
@@ -259,7 +259,7 @@ class EffectTrial {
       );
   }
 
-  #terms({ id, name, home }: Actor): ProbeTerms {
+  #settings({ id, name, home }: Actor): ProbeSettings {
     return { ...login(name), node: this.#nodeOf(home), ...(home === 'callout' && { password: Buffer.from(id) }) };
   }
 

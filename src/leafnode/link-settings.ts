@@ -8,7 +8,7 @@ import type { LinkRights } from './link-rights.ts';
 import type { GateRules } from './subject-gate.ts';
 import { INTERNAL_SUBJECTS } from './delegates.ts';
 
-export interface LinkTerms {
+export interface LinkSettings {
   /** The account on this side. */
   readonly account: string;
   readonly far: FarServer;
