@@ -8,11 +8,12 @@ import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { connect as connectLater } from '@nats-io/transport-node';
 import { connect, headers, RequestStrategy, type NatsConnection, type PubAck } from 'nats';
+import { OLDEST_PROTOCOL_VERSION } from '../../src/cluster/wire/versions.ts';
 import { LEVEL_OF } from '../../src/stream/apply-level.ts';
 import { nextBeat } from '../harness/pace.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { executableOf } from '../harness/release-builds.ts';
-import { LAST_RELEASE, missingReleases, RELEASES, type Release } from '../harness/releases.ts';
+import { findRelease, LAST_RELEASE, missingReleases, RELEASES, type Release } from '../harness/releases.ts';
 import { MILLRACE, startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { addDecidedStreams, changeLeaders, DECIDED_STREAMS, requestDecisions } from './decided-requests.ts';
@@ -333,7 +334,7 @@ describe('a cluster of the last release', { skip }, () => {
   }
 
   test('a node of an earlier release is refused, and both sides log why', async () => {
-    const earlier = RELEASES.findLast(({ version }) => version !== LAST_RELEASE.version)!;
+    const earlier = RELEASES.findLast(({ protocol }) => protocol < OLDEST_PROTOCOL_VERSION)!;
     const servers = await startServers({ nodes: 3, binary: await executableOf(earlier) });
     const [upgraded, old] = servers.nodes as [ServerProcess, ServerProcess];
     try {
@@ -342,7 +343,7 @@ describe('a cluster of the last release', { skip }, () => {
       upgraded.binary = MILLRACE;
       upgraded.start();
       const reason = new RegExp(
-        `${old.name} runs version ${earlier.version}.*too old for this cluster: upgrade every node to ${LAST_RELEASE.version} first`,
+        `${old.name} runs version ${earlier.version}.*too old for this cluster: upgrade every node to 0.3.0 first`,
       );
       for (const node of [upgraded, old])
         await waitFor(`the reason on ${node.name}`, async () => reason.test(await node.log()));
@@ -377,8 +378,8 @@ describe('a cluster of the last release', { skip }, () => {
     }
   });
 
-  test('a cluster with two histories asks for the upgrade of its last old node, and then rescues itself', async () => {
-    const servers = await startServers({ nodes: 3, binary });
+  test('a cluster with two histories asks for the upgrade of a node of 0.3.0, and then rescues itself', async () => {
+    const servers = await startServers({ nodes: 3, binary: await executableOf(findRelease('0.3.0')!) });
     const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
     const acked = new Map<number, number>();
     try {

@@ -22,6 +22,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.1.0', commit: '48e6bd9e', storeFormats: { plain: 4, encrypted: 5 }, protocol: 1, applyLevel: 4 },
   { version: '0.2.0', commit: 'b2fb7678', storeFormats: { plain: 4, encrypted: 5 }, protocol: 1, applyLevel: 5 },
   { version: '0.3.0', commit: 'bdaf16e5', storeFormats: { plain: 4, encrypted: 5 }, protocol: 2, applyLevel: 6 },
+  { version: '0.4.0', commit: '798d26f8', storeFormats: { plain: 4, encrypted: 5 }, protocol: 2, applyLevel: 7 },
 ];
 
 /** The only release whose nodes must form a cluster with nodes of this version. */
