@@ -4,9 +4,8 @@ import type { Message } from '../protocol/index.ts';
 import { ImportedPublisher, withoutRequestInfo } from './imports/request-info.ts';
 import type { MatchResult } from './match/match-result.ts';
 import type { Handler, Sender, StreamImport, Subscriber, Subscription } from './subscription.ts';
+import { untraced } from './trace/message-trace.ts';
 import type { CaptureHandler, InPlaceReceiver, ReceivedMessage, ServiceHandler } from './types.ts';
-
-const DOLLAR = 0x24;
 
 export class StreamReceiver implements Handler {
   readonly kind = 'stream';
@@ -23,14 +22,22 @@ export class StreamReceiver implements Handler {
   take(given: Message, source: Sender, via: StreamImport | undefined): boolean {
     source.trace?.stored(this.stream.stream, given, via);
     if (source.trace?.only === true) return true;
-    let message = inOneBuffer(given, source);
-    // The stream answers in its own account. Another account must not use that answer to call the server's API there.
-    if (via !== undefined && message.replyEnd > message.replyStart && message.buffer[message.replyStart] === DOLLAR) {
-      message = message.copy();
-      message.replyEnd = message.replyStart;
-    }
+    const message = inOneBuffer(via === undefined ? given : asImported(given, source, via), source);
     return this.stream.capture(message, source.publisher ?? source.account.ownPublisher);
   }
+}
+
+/**
+ * Removes the subjects that the exporter has named, and that would take effect in the importing account: the reply
+ * subject, unless the answer returns through an import, and the destination of a trace, which is stored with the message.
+ */
+function asImported(given: Message, { account, trace }: Sender, via: StreamImport): Message {
+  const reply = given.replyBuffer.toString('latin1', given.replyStart, given.replyEnd);
+  const keepsReply = reply === '' || (reply.startsWith('_INBOX') && account.streamImports.has(via.importer, reply));
+  if (keepsReply && trace === undefined) return given;
+  const message = trace === undefined ? given.copy() : given.copy(untraced(given));
+  if (!keepsReply) message.replyEnd = message.replyStart;
+  return message;
 }
 
 /** The streams of the account itself that capture a subject. */

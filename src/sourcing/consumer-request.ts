@@ -5,6 +5,7 @@
 import { apiError, type ApiError } from '../base/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { parseObject } from '../base/json-fields.ts';
+import { isLiteralSubject } from '../base/subjects.ts';
 import { formatAsSent } from '../base/time/go-time.ts';
 import { NS_PER_MS } from '../base/time/units.ts';
 import type { StreamSource } from '../stream/index.ts';
@@ -156,7 +157,8 @@ export function readAnswer(answer: { readonly headers: Buffer; readonly payload:
     const { code, err_code: errCode, description } = error;
     return { kind: 'refused', error: apiError(Number(code), Number(errCode), String(description)), origin };
   }
-  if (typeof name !== 'string') return undefined;
+  // The name becomes the last token of the request that deletes the consumer.
+  if (typeof name !== 'string' || name.includes('.') || !isLiteralSubject(name)) return undefined;
   return {
     kind: 'made',
     name,

@@ -16,9 +16,11 @@ export function sourcedHeaders(buffer: Buffer, start: number, end: number, line:
   return withHeader(withoutHeaders(buffer.subarray(start, end), isConsumedOrSource), line, 'latin1');
 }
 
-/** Whether the header concerned only the original publish. */
+/** Whether the header concerned only the original publish. With its hop, a linked server would continue a trace. */
 function isConsumed(header: HeaderCursor): boolean {
-  return header.nameStartsWith('Nats-Expected-') || header.nameStartsWith('Nats-Batch-');
+  return (
+    header.nameStartsWith('Nats-Expected-') || header.nameStartsWith('Nats-Batch-') || header.isNamed('Nats-Trace-Hop')
+  );
 }
 
 function isConsumedOrSource(header: HeaderCursor): boolean {

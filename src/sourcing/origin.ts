@@ -2,7 +2,9 @@
  * Builds the names that identify an origin, the stream that a mirror or source copies. They appear in requests to that
  * stream, and in the copied messages.
  */
+import { byteString } from '../base/byte-string.ts';
 import { shortHash } from '../base/short-hash.ts';
+import { isLiteralSubject } from '../base/subjects.ts';
 import { transformOf, type StreamSource } from '../stream/index.ts';
 import type { SubjectTransform } from '../base/matching/subject-transform.ts';
 
@@ -70,6 +72,16 @@ export function consumerName(
   );
   if (kind === 'mirror') return `JS_MIRROR_${own}`;
   return `JS_SRC_${shortHash(isRepeated ? `${own} ${indexName(source)}` : own)}`;
+}
+
+/**
+ * Whether an answer on `subject`, a byte string that the origin has named, goes to the flow control of this consumer
+ * there. The origin may add an ending to the consumer's name, and put its domain and account before the stream's.
+ */
+export function isFlowSubject(subject: string, origin: StreamSource, consumer: string): boolean {
+  const [stream, name = ''] = subject.split('.').slice(-3);
+  const isOurs = origin.consumer === undefined ? name.startsWith(byteString(consumer)) : name === byteString(consumer);
+  return subject.startsWith('$JS.FC.') && isLiteralSubject(subject) && stream === byteString(origin.name) && isOurs;
 }
 
 /**

@@ -48,6 +48,7 @@ export interface UpstreamPort {
     answered: (answer: { readonly headers: Buffer; readonly payload: Buffer } | undefined) => void,
   ): () => void;
   subscribe(subject: string, receiver: DeliveryReceiver): () => void;
+  /** `subject` is a byte string. */
   publish(subject: string, headers: Buffer): void;
   /** `changed` is called when the stream was created or another node leads it, so that a new attempt is worthwhile. */
   watchStream(name: string, changed: () => void): () => void;

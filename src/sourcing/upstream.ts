@@ -6,6 +6,9 @@
  * Each consumer session starts with a request and its own delivery subject. It continues as long as delivery numbers
  * have no gap and heartbeats match. A flow-control request is answered once all messages before it are stored. This
  * limits the messages in flight, and tells the origin which messages are stored.
+ *
+ * The origin may belong to another account or site, so it chooses neither where an answer goes, nor a subject outside the
+ * source's filters for a message.
  */
 import {
   MIRROR_NEEDS_FLOW_CONTROL,
@@ -18,6 +21,7 @@ import { headerValue } from '../base/headers/header-block.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import { randomToken } from '../base/random-token.ts';
+import { SubjectMatcher } from '../base/subjects.ts';
 import type { StreamSource } from '../stream/index.ts';
 import { AckReply } from './ack-reply.ts';
 import { Attempts } from './attempts.ts';
@@ -35,7 +39,7 @@ import {
 import { EarlyDeliveries } from './early-deliveries.ts';
 import { FlowStall } from './flow-stall.ts';
 import type { Copied, OriginFacts } from './history-headers.ts';
-import type { OriginKind, Downstream } from './origin.ts';
+import { type Downstream, filtersOf, isFlowSubject, type OriginKind } from './origin.ts';
 import {
   MAX_SILENCE_TIMEOUT_MS,
   SHORT_TIMEOUT_MS,
@@ -49,11 +53,16 @@ const UNAVAILABLE = 503;
 const LEVEL_REQUIRED = 10185;
 const INVALID_JSON = 10025;
 const IDENTITY_MISMATCH = 10225;
+/** A service import replaces a reply subject by a random one that begins like this, and leads back through it. */
+const IMPORT_REPLY = '_R_.';
+/** The gateways of the reference server put this before a reply subject. */
+const GATEWAY_PREFIX = /^_GR_\.[^.]+\.[^.]+\./;
 const NO_BYTES = Buffer.alloc(0);
 const NOTHING_COPIED: Readonly<Record<OriginKind, Copied>> = {
   source: { identity: '' },
   mirror: { identity: '', end: { lastSeq: 0, newestSeq: 0, newestUs: 0 } },
 };
+const FLOW_STALLED = 'answers to flow control do not reach the origin: import or allow $JS.FC.>';
 const MIRROR_STOPPED = mirrorConsumerFailed(
   'the mirror has stopped, and keeps its messages, because its origin has another history now: ' +
     'promote, purge or recreate the mirror',
@@ -103,6 +112,8 @@ export class Upstream implements DeliveryReceiver {
   readonly #reply = new AckReply();
   readonly #held = new EarlyDeliveries();
   readonly #stall = new FlowStall();
+  /** Undefined: the origin is in this account, or all its subjects are wanted. */
+  readonly #wanted: SubjectMatcher | undefined;
   #maxWaitMs = SILENCE_TIMEOUT_MS;
   /** Receivers of the last request to an external origin. Undefined: the origin is not external. */
   #way: ReceiverWatch | undefined;
@@ -129,6 +140,8 @@ export class Upstream implements DeliveryReceiver {
 
   constructor(options: UpstreamOptions) {
     this.#options = options;
+    const filters = options.source.external === undefined ? [] : filtersOf(options.source);
+    this.#wanted = filters.length === 0 ? undefined : new SubjectMatcher(filters);
     this.#attempts = new Attempts(options.runtime, () => {
       this.#ask();
     });
@@ -432,6 +445,10 @@ export class Upstream implements DeliveryReceiver {
       this.#lost('a delivery is missing');
       return;
     }
+    if (this.#wanted?.matches(delivery.subjectBuffer, delivery.subjectStart, delivery.subjectEnd) === false) {
+      this.#distrust('the origin has sent a message that matches no filter');
+      return;
+    }
     this.#error = undefined;
     this.#deliverySeq = reply.deliverySeq;
     this.#streamSeq = reply.seq;
@@ -444,7 +461,8 @@ export class Upstream implements DeliveryReceiver {
   #status({ buffer, headersStart, payloadStart, replyBuffer, replyStart, replyEnd }: UpstreamDelivery): void {
     const reply = replyBuffer.toString('latin1', replyStart, replyEnd);
     if (reply !== '') {
-      this.#answerFlowControl(reply);
+      const named = reply.replace(GATEWAY_PREFIX, '');
+      if (named.startsWith(IMPORT_REPLY) || this.#isFlowSubject(named)) this.#answerFlowControl(reply);
       return;
     }
     const headers = buffer.subarray(headersStart, payloadStart);
@@ -456,18 +474,27 @@ export class Upstream implements DeliveryReceiver {
     const stalled = headerValue(headers, 'Nats-Consumer-Stalled', 'latin1');
     this.#maxWaitMs = SILENCE_TIMEOUT_MS;
     if (!this.#stall.isStalled(stalled, this.#options.runtime.monotonicMs())) this.#error = undefined;
-    else if (this.#error === undefined) this.#reportStall();
-    if (stalled !== undefined) this.#answerFlowControl(stalled);
+    else if (this.#error === undefined) this.#warn(FLOW_STALLED, 'origin.stalled');
+    if (stalled !== undefined && this.#isFlowSubject(stalled)) this.#answerFlowControl(stalled);
   }
 
-  #reportStall(): void {
+  /** Ends the session if the subject is any other. */
+  #isFlowSubject(subject: string): boolean {
+    const { source, name } = this.#options;
+    if (isFlowSubject(subject, source, source.consumer?.name ?? name)) return true;
+    this.#distrust('the origin has asked for an answer on a subject that is not its flow control');
+    return false;
+  }
+
+  #distrust(reason: string): void {
+    this.#warn(reason, 'origin.misbehaved');
+    this.#failed(reason);
+  }
+
+  #warn(reason: string, event: string): void {
     const { logger, source, downstream } = this.#options;
-    const text = 'answers to flow control do not reach the origin: import or allow $JS.FC.>';
-    this.#report(text);
-    logger.warn(
-      { account: downstream.account, stream: downstream.stream, origin: source.name, reason: text },
-      'origin.stalled',
-    );
+    this.#report(reason);
+    logger.warn({ account: downstream.account, stream: downstream.stream, origin: source.name, reason }, event);
   }
 
   #answerFlowControl(reply: string): void {

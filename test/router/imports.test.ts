@@ -297,7 +297,7 @@ test('a request that mappings lead back to its import ends there, without a resp
   assert.equal(router.publish('B', { subject: 'a.help', reply: 'inbox', payload: text('?') }), false);
 });
 
-test("a stream stores imported messages, and does not answer them on the API's subjects", () => {
+test('a stream stores imported messages, and answers only on inboxes that the exporter imports', () => {
   const { router } = startNode(MAPPED);
   const stored: string[][] = [];
   router.addCapture('B', ['m.>'], {
@@ -307,10 +307,21 @@ test("a stream stores imported messages, and does not answer them on the API's s
         buffer.toString('latin1', replyStart, replyEnd),
       ]) > 0,
   });
-  for (const reply of ['inbox', '$JS.API.STREAM.PURGE.S'])
+  const inboxes = '_INBOX.a.>';
+  router.addImport('A', {
+    ...MAPPED,
+    account: 'B',
+    subject: inboxes,
+    local: inboxes,
+    localMapping: inboxes,
+    remoteMapping: inboxes,
+  });
+  for (const reply of ['_INBOX.a.1', '_INBOX.b.1', 'jobs', '$JS.API.STREAM.PURGE.S'])
     router.publish('A', { subject: 'map.1.2', reply, payload: text('x') });
   assert.deepEqual(stored, [
-    ['m.2.1', 'inbox'],
+    ['m.2.1', '_INBOX.a.1'],
+    ['m.2.1', ''],
+    ['m.2.1', ''],
     ['m.2.1', ''],
   ]);
 });

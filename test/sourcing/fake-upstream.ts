@@ -28,6 +28,8 @@ export class FakeUpstream implements UpstreamPort {
   messages: (UpstreamMessage | undefined)[] = [];
   identity = 'IDENTITY';
   storage = 'file';
+  /** The reply subject for flow control of the latest consumer. */
+  flowSubject = '';
   /** If set, requests get this error. */
   refusal: { readonly code: number; readonly err_code: number; readonly description: string } | undefined;
   readonly requests: (UpstreamRequest & { readonly json: Readonly<Record<string, unknown>> })[] = [];
@@ -144,8 +146,9 @@ export class FakeUpstream implements UpstreamPort {
       return;
     }
     const { config } = JSON.parse(body.toString()) as {
-      readonly config: { readonly deliver_subject: string; readonly opt_start_seq?: number };
+      readonly config: { readonly name: string; readonly deliver_subject: string; readonly opt_start_seq?: number };
     };
+    this.flowSubject = `$JS.FC.UP.${config.name}.1`;
     const next = config.opt_start_seq ?? 1;
     this.#consumer = { deliverSubject: config.deliver_subject, next, deliverySeq: 0 };
     const headers = Buffer.from(`NATS/1.0\r\nNats-Stream-Identity: ${this.identity}\r\n\r\n`);

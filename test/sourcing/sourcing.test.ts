@@ -180,14 +180,14 @@ test('a flow control request is answered only when all earlier messages are stor
   upstream.messages = numbered(3);
   await pass(20);
   upstream.deliver(3);
-  upstream.askForFlow('$JS.FC.UP.C.1');
+  upstream.askForFlow(upstream.flowSubject);
   runtime.advance(10);
   await settled();
   assert.deepEqual(upstream.published, []);
   await group.run();
   await settled();
   assert.deepEqual(upstream.published, [
-    ['$JS.FC.UP.C.1', 'NATS/1.0\r\nNats-Last-Consumer: 3\r\nNats-Last-Stream: 3\r\n\r\n'],
+    [upstream.flowSubject, 'NATS/1.0\r\nNats-Last-Consumer: 3\r\nNats-Last-Stream: 3\r\n\r\n'],
   ]);
 });
 
@@ -333,16 +333,46 @@ test('a source reports answers to flow control that have no effect, until messag
   const { upstream, runtime, pass, sourcing: sourced } = await sourcing({ sources: [FAR_ORIGIN] });
   const errorAfter = async (ms: number): Promise<string | undefined> => {
     runtime.advance(ms);
-    upstream.beat('$JS.FC.UP.C.1');
+    upstream.beat(upstream.flowSubject);
     await pass(0);
     return sourced.info()[0]!.error?.description;
   };
   upstream.messages = numbered(1);
   await pass(20);
-  upstream.askForFlow('$JS.FC.UP.C.1');
+  upstream.askForFlow(upstream.flowSubject);
   await pass(0);
   assert.equal(await errorAfter(2_000), undefined);
   assert.equal(await errorAfter(1_000), 'answers to flow control do not reach the origin: import or allow $JS.FC.>');
   upstream.deliver(1);
   assert.equal(sourced.info()[0]!.error, undefined);
+});
+
+for (const [form, isAnswered] of [
+  ['$JS.FC.hub.ACCOUNT.UP.NAME_ending.1', true],
+  ['_GR_.one.two.$JS.FC.UP.NAME.1', true],
+  ['_R_.table.token', true],
+  ['_GR_.one.two.orders', false],
+  ['$JS.FC.OTHER.NAME.1', false],
+  ['$JS.FC.UP.worker.1', false],
+  ['$JS.ACK.UP.NAME.1', false],
+  ['$JS.FC.UP.NAME.>', false],
+] as const) {
+  test(`a flow control request on ${form} is ${isAnswered ? 'answered' : 'reported as an error'}`, async () => {
+    const { upstream, pass, sourcing: sourced } = await sourcing({ sources: [FAR_ORIGIN] });
+    await pass(20);
+    upstream.askForFlow(form.replace('NAME', upstream.flowSubject.split('.')[3]!));
+    await pass(0);
+    assert.equal(upstream.published.length, Number(isAnswered));
+    assert.equal(sourced.info()[0]!.error === undefined, isAnswered);
+  });
+}
+
+test("a source stores no message of another account that lies outside the source's filter", async () => {
+  const taking = await sourcing({ sources: [{ ...FAR_ORIGIN, filterSubject: 'wanted.*' }] });
+  taking.upstream.messages = ['wanted.1', 'other'].map((subject) => ({ subject, payload: subject }));
+  await taking.pass(20);
+  taking.upstream.deliver(2);
+  await taking.pass(20);
+  assert.deepEqual(payloads(taking), ['wanted.1']);
+  assert.match(taking.sourcing.info()[0]!.error!.description, /matches no filter/);
 });

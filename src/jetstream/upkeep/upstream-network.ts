@@ -43,7 +43,7 @@ export class UpstreamNetwork {
       request: (request, answered) => this.#request(account, request, answered),
       subscribe: (subject, receiver) => this.#router.subscribeInPlace(account, subject, receiver),
       publish: (subject, headers) => {
-        this.#router.answer(account, { subject: byteString(subject), headers, payload: NO_PAYLOAD });
+        this.#router.answer(account, { subject, headers, payload: NO_PAYLOAD });
         this.#router.flushSoon();
       },
       watchReceivers: (subject, changed) => this.#router.openRoute(account, byteString(subject), changed),
