@@ -5,6 +5,7 @@
 import type { MemoryBudget } from '../base/memory-budget.ts';
 import type { NodeId, TimestampUs } from '../base/brand.ts';
 import type { MemoryPressure } from '../base/memory-pressure.ts';
+import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { Catalogue, ClusterNode, StreamAssignment } from '../cluster/index.ts';
 import type { ConsumerSet, RedrivePorts } from '../consumer/index.ts';
@@ -199,6 +200,7 @@ export interface ApiArchives {
 export interface ApiBackend {
   readonly replicas: ApiReplicas;
   readonly runtime: Runtime;
+  readonly logger: Logger;
   readonly node: NodeId;
   readonly clusterName: string;
   /** False on a standalone server. Its answers leave out cluster information. */

@@ -14,18 +14,29 @@ export interface AnswerSettings {
 
 interface Open {
   answers: number;
-  readonly untilMs: number;
+  untilMs: number;
 }
 
 export class AllowedAnswers {
   readonly #runtime: Runtime;
-  readonly #settings: AnswerSettings;
-  /** Oldest first. All expire after the same time. */
+  #settings: AnswerSettings;
+  /** Oldest first, which is also the order in which they expire. */
   readonly #open = new Map<string, Open>();
 
   constructor(runtime: Runtime, settings: AnswerSettings) {
     this.#runtime = runtime;
     this.#settings = settings;
+  }
+
+  /** Applies new limits. Open requests may still be answered, but no more often and no later than a new one. */
+  change(settings: AnswerSettings): this {
+    this.#settings = settings;
+    const latestMs = this.#runtime.monotonicMs() + settings.expiresMs;
+    for (const open of this.#open.values()) {
+      open.answers = Math.min(open.answers, settings.max);
+      open.untilMs = Math.min(open.untilMs, latestMs);
+    }
+    return this;
   }
 
   /** A message with this reply subject was delivered to the connection. */

@@ -81,7 +81,8 @@ export class PublishGate {
 
   changeRights(rights: PublishRights): void {
     this.#rights = rights;
-    this.answers = rights.responses && new AllowedAnswers(this.#parts.runtime, rights.responses);
+    const { responses } = rights;
+    this.answers = responses && (this.answers?.change(responses) ?? new AllowedAnswers(this.#parts.runtime, responses));
     this.forgetSubject();
   }
 

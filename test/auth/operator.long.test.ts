@@ -1,12 +1,13 @@
 /** How changes of accounts by an operator affect connected clients, and the directory of claims. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import {
+  type Account,
   type AuthorizationRequest,
   decode,
   encodeAuthorizationResponse,
@@ -65,6 +66,7 @@ async function end(connection: NatsConnection): Promise<string> {
 
 const publicKey = (key: KeyPair): string => key.getPublicKey();
 const seconds = (): number => Math.floor(Date.now() / 1000);
+const mappedTo = (subject: string): object => ({ mappings: { old: [{ subject }] } });
 
 test('an account can be pushed, listed, looked up and deleted', async () => {
   const account = createAccount();
@@ -83,6 +85,45 @@ test('an account can be pushed, listed, looked up and deleted', async () => {
   assert.match(await end(client), /Account Authentication Expired/i);
   assert.equal((await readdir(directory)).includes(`${name}.jwt.deleted`), true);
   assert.equal(await ask(`$SYS.REQ.ACCOUNT.${name}.CLAIMS.LOOKUP`), '');
+});
+
+test('claims with a faulty part are refused whole, and the working ones stay', async () => {
+  const account = createAccount();
+  const working = await operator.account('WHOLE', account, mappedTo('new'));
+  await push(working);
+  const exporter = publicKey(createAccount());
+  const flaws: [Partial<Account>, RegExp][] = [
+    [mappedTo('new.$1'), /Error adding mapping/],
+    [{ exports: [{ name: 'e', type: 'stream', subject: 'a..b' }] }, /failed - Error adding stream export/],
+    [
+      { imports: [{ name: 'i', type: 'stream', account: exporter, subject: 'a.*', local_subject: 'b' }] },
+      /stream import/,
+    ],
+    [{ trace: { dest: 'traces.>' } } as Partial<Account>, /destination of traces/],
+  ];
+  for (const [claims, reason] of flaws) {
+    const answer = await ask('$SYS.REQ.CLAIMS.UPDATE', await operator.account('WHOLE', account, claims));
+    assert.match(answer, /"code":500/);
+    assert.match(answer, reason);
+  }
+  assert.equal(await ask(`$SYS.REQ.ACCOUNT.${publicKey(account)}.CLAIMS.LOOKUP`), working);
+});
+
+test('a start accepts preloaded claims with a faulty mapping, and a reload refuses new ones', async (t) => {
+  const account = createAccount();
+  const claimsWith = (subject: string): Promise<string> => operator.account('OLD', account, mappedTo(subject));
+  const old = await claimsWith('new.$1');
+  const own = await startServers({ nodes: 1, config: await operator.config({ [publicKey(account)]: old }) });
+  t.after(() => own.stop());
+  const client = await login(await createTestUser(account), own);
+  t.after(() => client.close());
+  const { configFile, pid } = own.first;
+  await writeFile(configFile, (await readFile(configFile, 'utf8')).replace(old, await claimsWith('new.$2')));
+  process.kill(pid!, 'SIGHUP');
+  await waitFor('the refusal', async () =>
+    /Failed to reload.*are refused: Error adding mapping/.test(await own.first.log()),
+  );
+  await client.flush();
 });
 
 test('an order to delete accounts needs no type, as nsc signs it', async () => {

@@ -1,5 +1,6 @@
 /** Checks a new or changed stream against the limits of its account and its servers. */
 import {
+  apiError,
   INSUFFICIENT_MEMORY,
   INSUFFICIENT_STORAGE,
   MAX_STREAMS_REACHED,
@@ -15,6 +16,10 @@ import { limitsFor } from '../account-tiers.ts';
 import type { AccountLimits, ApiBackend } from '../backend.ts';
 import { isEnlarged } from '../config-growth.ts';
 import { assignedConfig } from './stream-info-json.ts';
+
+const PURGE_ADVICE =
+  'streams of accounts that are deleted or not in use still reserve room, until a system user sends ' +
+  '$JS.API.ACCOUNT.PURGE.<account>';
 
 /** The part of a configuration that counts against an account's limits. */
 type Reservation = Pick<StreamConfig, 'name' | 'storage' | 'maxBytes' | 'numReplicas'>;
@@ -62,7 +67,21 @@ export function checkRoom(
   if (haveRoom(backend, config, previous)) return undefined;
   // A cluster reports this with the same error as when no nodes are suitable.
   const isPlaced = backend.clustered && previous === undefined && config.maxBytes > 0;
-  return isPlaced ? noSuitablePeers('no suitable peers for placement, insufficient storage') : insufficient(config);
+  const error = isPlaced
+    ? noSuitablePeers('no suitable peers for placement, insufficient storage')
+    : insufficient(config);
+  return withAbandonedRoom(backend, config, error);
+}
+
+/** Adds what frees the room, if former accounts have reserved some. Only the log names them. */
+function withAbandonedRoom(backend: ApiBackend, { storage }: Reservation, error: ApiError): ApiError {
+  const reserves = (stream: StreamAssignment): boolean => reservedPerReplica(assignedConfig(stream), storage) > 0;
+  const accounts = backend.catalogue
+    .accounts()
+    .filter((name) => backend.accounts.get(name) === undefined && backend.catalogue.streams(name).some(reserves));
+  if (accounts.length === 0) return error;
+  backend.logger.warn({ accounts, advice: PURGE_ADVICE }, 'account.streamsLeft');
+  return apiError(error.code, error.errCode, `${error.description}: ${PURGE_ADVICE}`);
 }
 
 /**

@@ -28,10 +28,11 @@ export class SharedSubjects implements AccountWatcher {
     const before = this.#imports.get(name) ?? new Map<string, () => void>();
     const now = new Map<string, () => void>();
     const wanted = new Map(imports.map((imported) => [JSON.stringify(imported), imported]));
-    for (const [settings, remove] of before) if (!wanted.has(settings)) remove();
     for (const [settings, imported] of wanted) {
       now.set(settings, before.get(settings) ?? this.#router.addImport(name, imported));
     }
+    // Only now, so that a changed service import takes over the open requests.
+    for (const [settings, remove] of before) if (!wanted.has(settings)) remove();
     if (now.size > 0) this.#imports.set(name, now);
     else this.#imports.delete(name);
     if (mappings.length === 0 && this.#router.account(name).mappings === undefined) return;

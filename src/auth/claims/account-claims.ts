@@ -123,7 +123,7 @@ function accountOf(jwt: string, claims: Claims): AccountClaims {
       maxSubscriptions: limit('subs'),
       maxConnections: limit('conn'),
       maxLeafNodes: limit('leaf'),
-      mappings: mappingsOf(objectIn(nats, 'mappings')),
+      mappings: mappingsOf(nats).filter(({ source, destinations }) => !mappingProblem(source, destinations)),
       ...traceOf(objectIn(nats, 'trace')),
     },
     isConfigured: false,
@@ -196,14 +196,15 @@ function storageLimits(limits: JsonObject): AccountJetStreamOptions {
   };
 }
 
-/** Reads subject mappings. A destination without a weight gets all messages. */
-function mappingsOf(mappings: JsonObject): readonly SubjectMappingOptions[] {
-  return Object.keys(mappings).flatMap((source) => {
+/** Reads subject mappings, also invalid ones. A destination without a weight gets all messages. */
+export function mappingsOf(nats: JsonObject): readonly SubjectMappingOptions[] {
+  const mappings = objectIn(nats, 'mappings');
+  return Object.keys(mappings).map((source) => {
     const destinations = objectsIn(mappings, source).map((destination) => ({
       subject: textIn(destination, 'subject'),
       percent: numberIn(destination, 'weight') || 100,
       cluster: textIn(destination, 'cluster') || undefined,
     }));
-    return mappingProblem(source, destinations) === undefined ? [{ source, destinations }] : [];
+    return { source, destinations };
   });
 }

@@ -80,6 +80,23 @@ export function shareAccounts(
   };
 }
 
+/** Returns why an export is invalid, or an import even if its account exported everything. Undefined: none is. */
+export function ownSharingProblem(account: AccountClaims): string | undefined {
+  const position = { file: account.key, line: 1, column: 1 };
+  const imports = distinctImports(account)
+    .map((imported) => ({ ...importDraft(imported), position }))
+    .filter((imported) => imported.account !== account.key);
+  const everything = (['stream', 'service'] as const).map((kind) => ({ kind, subject: '>', position }));
+  const exporters = [...new Set(imports.map((imported) => imported.account ?? ''))];
+  const exports = exportsOf(account.claims.nats, false).map((exported) => ({ ...exportDraft(exported), position }));
+  const problems = new Problems();
+  assembleSharing(
+    [{ name: account.key, exports, imports }, ...exporters.map((name) => ({ name, exports: everything, imports: [] }))],
+    problems,
+  );
+  return problems.errors[0]?.replace(`${account.key}:1:1: `, '');
+}
+
 function distinctImports({ claims }: AccountClaims): readonly JsonObject[] {
   const seen = new Set<string>();
   return objectsIn(claims.nats, 'imports').filter((imported) => {

@@ -4,12 +4,13 @@
  */
 import { errorText } from '../../base/error-text.ts';
 import { textsIn } from '../../base/json-fields.ts';
+import type { Logger } from '../../base/logger.ts';
 import { decodeClaims } from '../../base/nats-jwt.ts';
 import { isNkey } from '../../base/nkey.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { DirectoryResolverOptions, OperatorOptions } from '../../config/index.ts';
 import type { ReceivedMessage, Router } from '../../router/index.ts';
-import { readAccount } from '../claims/index.ts';
+import { flawOf, readAccount } from '../claims/index.ts';
 import { FIRST_SYNC_MS, SYNC_TIMEOUT_MS } from '../time-limits.ts';
 import type { ClaimsDirectory } from './claims-directory.ts';
 import type { ClaimsInquiry } from './claims-inquiry.ts';
@@ -28,6 +29,7 @@ export interface ClaimsServicesOptions {
   readonly inquiry: ClaimsInquiry;
   readonly router: Router;
   readonly runtime: Runtime;
+  readonly logger: Logger;
   /** Returns the data by which this server identifies itself in an answer. */
   readonly header: () => object;
 }
@@ -109,7 +111,11 @@ export class ClaimsServices {
     const { accounts, store, operator, systemAccount } = this.#options;
     // Differs from the reference server, which also stores claims that are not valid.
     const read = readAccount(jwt, operator.trustedKeys);
-    if (!read.ok) return { account, failed: `jwt validation failed - ${read.reason}` };
+    const reason = read.ok ? flawOf(read.account) : read.reason;
+    if (reason !== undefined) {
+      this.#options.logger.warn({ account, reason }, 'account.claimsRefused');
+      return { account, failed: `jwt validation failed - ${reason}` };
+    }
     const isNew = accounts.get(account) === undefined;
     const kind = store.directoryOptions?.kind;
     if (isNew && kind === 'cache' && account !== systemAccount)

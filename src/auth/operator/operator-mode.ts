@@ -8,7 +8,7 @@ import type { ClusterNode } from '../../cluster/index.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
 import type { FrontEnd } from '../../server/index.ts';
 import type { DefaultDomains, OperatorOptions } from '../../config/index.ts';
-import { type AccountClaims, provisionalAccount, readAccount } from '../claims/index.ts';
+import { type AccountClaims, flawOf, provisionalAccount, readAccount } from '../claims/index.ts';
 import type { Doors, SignedAccounts } from '../login/index.ts';
 import { ClaimsInquiry } from './claims-inquiry.ts';
 import { ClaimsServices } from './claims-services.ts';
@@ -99,9 +99,19 @@ export class OperatorMode {
     this.#hub = new HubClaims({ ...this.#options, ...shared, hasHub });
   }
 
-  /** Applies changed claims from the configuration and from files. @throws the error of the file system */
-  reload(operator: OperatorOptions): void {
+  /** The steps of a reload that can fail. @throws if new claims of the configuration are faulty, or files unreadable */
+  prepareReload({ preload, trustedKeys }: OperatorOptions): void {
+    const before = new Set(this.#options.operator.preload.map(({ jwt }) => jwt));
+    for (const { account, jwt } of preload.filter((each) => !before.has(each.jwt))) {
+      const read = readAccount(jwt, trustedKeys);
+      const reason = read.ok ? flawOf(read.account) : read.reason;
+      if (reason !== undefined) throw new Error(`the claims of ${account} in resolver_preload are refused: ${reason}`);
+    }
     this.#store.directory?.read();
+  }
+
+  /** Applies changed claims from the configuration and from files, after `prepareReload`. */
+  reload(operator: OperatorOptions): void {
     const isPinnedAnew = String(operator.pinnedAccounts) !== String(this.#options.operator.pinnedAccounts);
     Object.assign(this.#options.operator, operator);
     if (isPinnedAnew)

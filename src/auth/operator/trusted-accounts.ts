@@ -9,7 +9,7 @@ import { isNkey } from '../../base/nkey.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
 import { type DefaultDomains, type OperatorOptions, withDefaultDomain } from '../../config/index.ts';
-import { type AccountClaims, type ReadAccount, readAccount, shareAccounts } from '../claims/index.ts';
+import { type AccountClaims, flawOf, type ReadAccount, readAccount, shareAccounts } from '../claims/index.ts';
 import { MAX_REVIEW_MS, RENEWAL_GAP_MS } from '../time-limits.ts';
 
 export interface TrustedAccountsOptions {
@@ -85,8 +85,15 @@ export class TrustedAccounts {
       if (!read.ok) {
         refused.push(read.reason);
       } else if (this.#accounts.get(read.account.key)?.jwt !== jwt) {
-        this.#accounts.set(read.account.key, read.account);
-        changed.push(read.account.key);
+        const { key: account } = read.account;
+        const flaw = flawOf(read.account);
+        if (flaw !== undefined && this.#accounts.has(account)) {
+          refused.push(`${account}: ${flaw}`);
+          continue;
+        }
+        if (flaw !== undefined) this.#options.logger.warn({ account, reason: flaw }, 'account.claimsFlawed');
+        this.#accounts.set(account, read.account);
+        changed.push(account);
       }
     }
     this.#changed(changed);

@@ -61,6 +61,7 @@ export class NodeBackend implements ApiBackend {
   readonly clusterName: string;
   readonly clustered: boolean;
   readonly runtime: Runtime;
+  readonly logger: Logger;
   readonly serverVersion: string;
   readonly domain: string;
   readonly systemAccount: string;
@@ -87,6 +88,7 @@ export class NodeBackend implements ApiBackend {
     this.clusterName = options.cluster.clusterName;
     this.clustered = options.cluster.clustered;
     this.runtime = options.runtime;
+    this.logger = options.logger;
     this.serverVersion = options.serverVersion;
     this.domain = options.domain;
     this.systemAccount = options.systemAccount;

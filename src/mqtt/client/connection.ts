@@ -169,7 +169,9 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Tra
     const { account, user } = identity;
     const login = recordLogin(this.#broker.context, identity, this.#context.connectionType);
     this.#lifecycle?.intake?.forgetLastTopic();
-    this.#author = new Author(this.#broker.context, identity, { account, user, login, publisher: this });
+    const gate = this.#author?.gate;
+    gate?.changeRights(identity);
+    this.#author = new Author(this.#broker.context, identity, { account, user, login, publisher: this, gate });
     this.settingsChanged();
     this.#lifecycle?.session?.rightsChanged();
   }

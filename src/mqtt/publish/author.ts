@@ -15,6 +15,8 @@ export interface AuthorSettings {
   readonly login?: PastLogin | undefined;
   /** Undefined: the client has no connection. */
   readonly publisher?: Publisher | undefined;
+  /** The connection's gate from before its rights changed, which knows the answers that it owes. */
+  readonly gate?: PublishGate | undefined;
 }
 
 export class Author {
@@ -23,11 +25,12 @@ export class Author {
   readonly publisher: Publisher | undefined;
   readonly gate: PublishGate;
 
-  constructor({ router }: BrokerContext, rights: PublishRights, { account, user, login, publisher }: AuthorSettings) {
+  constructor({ router }: BrokerContext, rights: PublishRights, settings: AuthorSettings) {
+    const { account, user, login, publisher, gate } = settings;
     this.user = user;
     this.login = login;
     this.publisher = publisher;
-    this.gate = router.gate(router.account(account), rights, { publisher, reserved: OWN_PREFIX });
+    this.gate = gate ?? router.gate(router.account(account), rights, { publisher, reserved: OWN_PREFIX });
   }
 
   /** Returns a former client with its present rights. Undefined: its user is gone. */

@@ -107,6 +107,9 @@ export function createJetStream(
       service.accountChanged(name);
     },
     accountGone: (name) => {
+      const streams = cluster.catalogue.streams(name).length;
+      const advice = `they keep their data and their room until a system user sends $JS.API.ACCOUNT.PURGE.${name}`;
+      if (streams > 0) parts.logger.warn({ account: name, streams, advice }, 'account.streamsLeft');
       accounts.set(name, undefined);
       service.accountChanged(name);
     },

@@ -24,6 +24,7 @@ export class Listeners {
   constructor(state: ServerState, parts: { readonly runtime: Runtime; readonly logger: Logger }) {
     this.#state = state;
     this.#parts = parts;
+    this.checkTls(state.options);
     this.configureTls(state.options);
   }
 
@@ -32,10 +33,14 @@ export class Listeners {
     return this.#handshakes.get(name);
   }
 
-  /** Applies to new connections on all listeners. @throws like the constructor; then nothing changes */
+  /** @throws like the constructor */
+  checkTls(options: ServerOptions): void {
+    for (const { tls } of configuredListeners(options)) if (tls !== undefined) checkCertificates(tls);
+  }
+
+  /** Applies checked options to new connections on all listeners. */
   configureTls(options: ServerOptions): void {
     const listeners = configuredListeners(options);
-    for (const { tls } of listeners) if (tls !== undefined) checkCertificates(tls);
     // On the cluster's port, gRPC does the handshakes.
     for (const { name, tls } of listeners.filter((each) => each.name !== 'cluster')) {
       const running = this.#handshakes.get(name);

@@ -66,10 +66,12 @@ function apply(parts: ReloadedParts, options: ServerOptions): void {
   const { state, frontEnd } = parts;
   const before = state.options;
   // Steps that can fail come first.
-  parts.listeners.configureTls(options);
-  if (options.cluster !== undefined) reloadLinks(parts.node?.links, options.cluster);
+  parts.listeners.checkTls(options);
+  if (options.security.operator !== undefined) parts.logins.operator?.prepareReload(options.security.operator);
   if (options.pidFile !== undefined && options.pidFile !== before.pidFile) writePidFile(options.pidFile);
   parts.log.configure(options.log);
+  parts.listeners.configureTls(options);
+  if (options.cluster !== undefined) reloadLinks(parts.node?.links, options.cluster);
   frontEnd.setLimits(connectionLimits(options));
   state.options = options;
   if (options.portsFileDir !== before.portsFileDir) parts.portsDirectoryChanged();

@@ -41,9 +41,10 @@ export interface OpenReply {
 export class ReplyTable {
   /** Prefix of this table's temporary subjects, as a byte string. */
   readonly prefix: string;
-  readonly rule: ResponseRule;
+  /** A change applies to later requests, and to the time for the next answer of an open one. */
+  rule: ResponseRule;
   readonly #runtime: Runtime;
-  /** Ordered by deadline, because all have the same timeout. */
+  /** Ordered by deadline, except for a while after the timeout was shortened. */
   readonly #open = new Map<string, OpenReply>();
   #timer: Timer | undefined;
 

@@ -56,20 +56,32 @@ export class ServiceImports {
   /** Each account that exports a service with measured latency has an entry. */
   readonly #responders = new Map<AccountSubjects, RemoteResponders>();
 
+  /** By the accounts and subjects of their imports. */
+  readonly #inUse = new Map<string, WayBack>();
+
   constructor(options: Omit<Dependencies, 'waysBack'>) {
     this.#dependencies = { ...options, waysBack: new Map() };
   }
 
-  /** Adds an import. The returned function removes it. */
+  /**
+   * Adds an import. The returned function removes it. To change its settings, add the new import before removing the
+   * old one: the open requests are then still answered.
+   */
   add(accounts: Accounts, settings: ImportedSubject & ServiceSettings): () => void {
-    const wayBack = new WayBack(accounts, settings.response, this.#dependencies);
+    const key = JSON.stringify([accounts.importer.name, accounts.exporter.name, settings.subject, settings.local]);
+    const wayBack = this.#inUse.get(key) ?? new WayBack(accounts, settings.response, this.#dependencies);
+    this.#inUse.set(key, wayBack);
+    wayBack.imports++;
+    wayBack.replies.rule = settings.response;
     const service = new ServiceImport(wayBack, settings, this.#dependencies);
     const remove = accounts.importer.add(service, { subject: byteString(settings.local) });
     const endNotes = settings.latency && this.#exchangeNotes(wayBack);
     return () => {
       remove();
-      wayBack.close();
       endNotes?.();
+      if (--wayBack.imports > 0) return;
+      wayBack.close();
+      this.#inUse.delete(key);
     };
   }
 
@@ -211,6 +223,8 @@ class WayBack implements Subscriber {
   readonly wantsNoResponders = false;
   readonly accounts: Accounts;
   readonly replies: ReplyTable;
+  /** Number of imports that need this object. */
+  imports = 0;
   readonly #dependencies: Dependencies;
   readonly #unsubscribe: () => void;
   /** For answers that are requests themselves. Few are, so it is created when needed. */
