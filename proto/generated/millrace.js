@@ -4096,6 +4096,7 @@ export const millrace = $root.millrace = (() => {
         Request.prototype.comeBack = null;
         Request.prototype.settle = null;
         Request.prototype.catalogueIndex = null;
+        Request.prototype.adoptConfig = null;
         Request.prototype.api = null;
         Request.prototype.directGets = null;
         Request.prototype.readIndex = null;
@@ -4108,7 +4109,7 @@ export const millrace = $root.millrace = (() => {
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Request.prototype, "call", {
-            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "serverId", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "join", "observe", "comeBack", "settle", "catalogueIndex", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters"]),
+            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "serverId", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Request.encode = function (message, writer, _depth) {
@@ -4154,6 +4155,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.Settlement.encode(message.settle, writer.uint32(/* id 33, wireType 2 =*/266).fork(), _depth + 1).ldelim();
             if (message.catalogueIndex != null && $Object.hasOwnProperty.call(message, "catalogueIndex"))
                 $root.millrace.Empty.encode(message.catalogueIndex, writer.uint32(/* id 34, wireType 2 =*/274).fork(), _depth + 1).ldelim();
+            if (message.adoptConfig != null && $Object.hasOwnProperty.call(message, "adoptConfig"))
+                $root.millrace.ConfigInForce.encode(message.adoptConfig, writer.uint32(/* id 35, wireType 2 =*/282).fork(), _depth + 1).ldelim();
             if (message.api != null && $Object.hasOwnProperty.call(message, "api"))
                 $root.millrace.ApiQuestion.encode(message.api, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
             if (message.directGets != null && $Object.hasOwnProperty.call(message, "directGets"))
@@ -4330,6 +4333,13 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.catalogueIndex = $root.millrace.Empty.decode(reader, reader.size(), $undefined, _depth + 1, message.catalogueIndex);
                         message.call = "catalogueIndex";
+                        continue;
+                    }
+                case 35: {
+                        if (wireType !== 2)
+                            break;
+                        message.adoptConfig = $root.millrace.ConfigInForce.decode(reader, reader.size(), $undefined, _depth + 1, message.adoptConfig);
+                        message.call = "adoptConfig";
                         continue;
                     }
                 case 40: {
@@ -5028,6 +5038,118 @@ export const millrace = $root.millrace = (() => {
             return message;
         };
         return Settlement;
+    })();
+    millrace.ConfigInForce = (function() {
+        const ConfigInForce = function (properties) {
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        ConfigInForce.prototype.group = 0;
+        ConfigInForce.prototype.groupName = "";
+        ConfigInForce.prototype.revision = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        ConfigInForce.prototype.config = $util.newBuffer([]);
+        ConfigInForce.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== 0)
+                writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.group);
+            if (message.groupName != null && $Object.hasOwnProperty.call(message, "groupName") && message.groupName !== "")
+                writer.uint32(/* id 2, wireType 2 =*/18).string(message.groupName);
+            if (message.revision != null && $Object.hasOwnProperty.call(message, "revision") && (typeof message.revision === "object" ? message.revision.low || message.revision.high : message.revision !== 0))
+                writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.revision);
+            if (message.config != null && $Object.hasOwnProperty.call(message, "config") && message.config.length)
+                writer.uint32(/* id 4, wireType 2 =*/34).bytes(message.config);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        ConfigInForce.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.ConfigInForce();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.uint32())
+                            message.group = value;
+                        else
+                            delete message.group;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.groupName = value;
+                        else
+                            delete message.groupName;
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.revision = value;
+                        else
+                            delete message.revision;
+                        continue;
+                    }
+                case 4: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.bytes()).length)
+                            message.config = value;
+                        else
+                            delete message.config;
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        return ConfigInForce;
     })();
     millrace.CatalogueIndex = (function() {
         const CatalogueIndex = function (properties) {
@@ -10914,6 +11036,7 @@ export const millrace = $root.millrace = (() => {
             Weight.prototype.unshared = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Weight.prototype.bytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Weight.prototype.roomBytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            Weight.prototype.overdrawnBytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             // Virtual OneOf for proto3 optional field
@@ -10944,6 +11067,8 @@ export const millrace = $root.millrace = (() => {
                     writer.uint32(/* id 7, wireType 0 =*/56).uint64(message.bytes);
                 if (message.roomBytes != null && $Object.hasOwnProperty.call(message, "roomBytes") && (typeof message.roomBytes === "object" ? message.roomBytes.low || message.roomBytes.high : message.roomBytes !== 0))
                     writer.uint32(/* id 8, wireType 0 =*/64).uint64(message.roomBytes);
+                if (message.overdrawnBytes != null && $Object.hasOwnProperty.call(message, "overdrawnBytes") && (typeof message.overdrawnBytes === "object" ? message.overdrawnBytes.low || message.overdrawnBytes.high : message.overdrawnBytes !== 0))
+                    writer.uint32(/* id 9, wireType 0 =*/72).uint64(message.overdrawnBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -11044,6 +11169,15 @@ export const millrace = $root.millrace = (() => {
                                 message.roomBytes = value;
                             else
                                 delete message.roomBytes;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.overdrawnBytes = value;
+                            else
+                                delete message.overdrawnBytes;
                             continue;
                         }
                     }

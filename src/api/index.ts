@@ -11,9 +11,10 @@ export {
   type ReplicaJson,
 } from './streams/stream-info-json.ts';
 export { replaceMember } from './streams/stream-members.ts';
-export { dynamicMetadata, streamStateJson } from './streams/stream-wire.ts';
+export { dynamicMetadata, streamStateJson, toStreamConfigRequest } from './streams/stream-wire.ts';
 export { peerId } from './wire.ts';
 export type * from './backend.ts';
 export { findEndpoint, mayRepeat, routed, type RoutedRequest } from './routes.ts';
 export { NO_USAGE, sumOfUsage, tierName } from './account-tiers.ts';
 export { archivedConfigJson } from './streams/stream-snapshot.ts';
+export { plainConfig } from './streams/stream-request.ts';

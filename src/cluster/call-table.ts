@@ -41,6 +41,8 @@ export interface CallTable {
   /** Records that a stream's group has reached its new members. */
   settle(question: { account: string; name: string; generation: number }): void;
   catalogueIndex(question: Nothing): { index: LogIndex; nextGroup: GroupId };
+  /** Gives the catalogue the configuration in a stream's log, unless it has a later one. */
+  adoptConfig(question: InGroup<{ groupName: string; revision: number; config: Buffer }>): void;
 
   // --- To a stream's leader, or to a replica that may answer for it. No answer: ask again, perhaps another node. ---
 

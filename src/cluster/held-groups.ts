@@ -40,6 +40,8 @@ export interface HeldGroupsOptions {
   readonly catalogueIsCurrent: () => Promise<void>;
   /** See `Leaders.leaderOf`. */
   readonly leaderOf: (group: GroupId) => NodeId | undefined;
+  /** See `Rescue.mayOpen`. */
+  readonly mayOpen: (group: GroupId, retry: () => void) => boolean;
   readonly machine: (assignment: StreamAssignment, group: GroupHandle) => StateMachine;
   /** Called when the group takes part in replication on this node. */
   readonly opened: (assignment: StreamAssignment) => void;
@@ -210,16 +212,14 @@ export class HeldGroups {
   }
 
   async #giveUpLost(group: GroupId): Promise<void> {
-    const { host, catalogue } = this.#options;
     await this.#close(group);
-    const isUnreadable = host.stored.describe(group)?.storage === 'file' && !storedReplica(host, group, catalogue);
-    if (!this.#catalogueIsCurrent) this.#awaitingCatalogue.add(group);
-    else if (!isUnreadable) await this.#setAsideAndDestroy(group);
+    if (this.#catalogueIsCurrent) await this.#setAsideAndDestroy(group);
+    else this.#awaitingCatalogue.add(group);
   }
 
   async #setAsideAndDestroy(group: GroupId): Promise<void> {
-    const { host, catalogue, runtime, setAside } = this.#options;
-    const replica = storedReplica(host, group, catalogue);
+    const { host, runtime, setAside } = this.#options;
+    const replica = storedReplica(host, group);
     try {
       if (replica !== undefined) await setAside(replica);
     } catch (error) {
@@ -248,6 +248,10 @@ export class HeldGroups {
       this.#awaitingCatalogue.add(group);
       return;
     }
+    const retry = (): void => {
+      this.review(group);
+    };
+    if (others.nodes.length > 0 && !this.#options.mayOpen(group, retry)) return;
     await host.openGroup({
       id: group,
       name: groupName,

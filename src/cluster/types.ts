@@ -78,7 +78,6 @@ export interface StreamAssignment {
 
 /** Says whose data a group has (catalogue/stream-label.ts). */
 export interface StreamLabel {
-  /** Empty if it is not known. */
   readonly account: string;
   readonly name: string;
   readonly createdUs: TimestampUs;
@@ -87,9 +86,11 @@ export interface StreamLabel {
 }
 
 /** A file stream on this node's disk. */
-export interface StoredReplica extends StreamLabel {
+export interface StoredReplica {
   readonly group: GroupId;
   readonly groupName: string;
+  /** Undefined if a version before 0.4 has stored the stream, and no catalogue on this node has listed it since. */
+  readonly label: StreamLabel | undefined;
 }
 
 /** The catalogue as applied on this node. Lookups are fast enough for every API request. */
@@ -266,6 +267,8 @@ export interface Rescue {
   /** When this process last took part in a rescue. */
   readonly lastRescueUs: number | undefined;
   listen(listener: RescueListener): void;
+  /** See `InheritedReplicas.mayOpen`. */
+  mayOpen(group: GroupId, retry: () => void): boolean;
 }
 
 /** Node name of a single server without a name. It must not change, because stores depend on it. */

@@ -23,7 +23,8 @@ import { MessageSource } from './delivery/message-source.ts';
 import { LeaderTerm, type TermServices } from './leader/leader-term.ts';
 import type { Registration } from './registration.ts';
 import { archiveConsumer, restoreOperation, withoutMissing } from './state/archived-state.ts';
-import { encodeOperation, type ConsumerAction, type ConsumerOperation } from './state/operations.ts';
+import { changesDurable, hasAcks } from './state/promises.ts';
+import { decodeOperation, encodeOperation, type ConsumerAction, type ConsumerOperation } from './state/operations.ts';
 import { ReplicatedClock } from './state/replicated-clock.ts';
 import { NamedLocks } from '../base/named-locks.ts';
 import type {
@@ -300,6 +301,11 @@ class StreamConsumers implements ConsumerSet {
     this.registry.applyProgress(body, context);
     this.term?.continueSweep();
     if (context.ownProposal) this.term?.recorder.applied();
+  }
+
+  onlyReads(kind: 'operation' | 'progress', body: Buffer): boolean {
+    if (kind === 'progress') return !hasAcks(body);
+    return !changesDurable(decodeOperation(body), (name) => this.registry.get(name)?.replicated.config);
   }
 
   // ---- calls from the stream ------------------------------------------------------------------------------------

@@ -26,6 +26,7 @@ import type { Witnesses } from './consume/witnesses.ts';
 import type { LocalStreams } from './local-streams.ts';
 import { Republisher } from './publish/republisher.ts';
 import type { Advisories } from './upkeep/advisories.ts';
+import { ConfigKeeper } from './upkeep/config-keeper.ts';
 import { SetAside } from './upkeep/set-aside.ts';
 import type { UpstreamNetwork } from './upkeep/upstream-network.ts';
 
@@ -64,6 +65,7 @@ interface Options {
 export class StreamOpener {
   readonly groups: HeldGroups;
   readonly setAside: SetAside;
+  readonly configs: ConfigKeeper;
   readonly #options: Options;
   readonly #streams: LocalStreams;
   readonly #batches: BatchBudget;
@@ -73,6 +75,7 @@ export class StreamOpener {
   constructor(options: Options) {
     this.#options = options;
     this.#streams = options.streams;
+    this.configs = new ConfigKeeper(options);
     const { cluster, witnesses, runtime, logger, maxPendingBytes } = options;
     this.#outlets = { targets: 0, witnesses, runtime, maxPendingBytes };
     const outlet = (account: string): RouterOutlet => this.#outletOf(account);
@@ -86,6 +89,7 @@ export class StreamOpener {
       setAside: (replica, shared) => this.setAside.add(replica, shared),
       catalogueIsCurrent: () => cluster.catalogueIsCurrent(),
       leaderOf: (group) => cluster.leaders.leaderOf(group),
+      mayOpen: (group, retry) => cluster.rescue?.mayOpen(group, retry) ?? true,
       machine: (assignment, group) => this.#createStream(assignment, group),
       opened: ({ group }) => {
         const current = cluster.catalogue.streamOfGroup(group);
@@ -181,7 +185,7 @@ export class StreamOpener {
           sourcing?.statusChanged(status);
           this.#streams.noteStatus(assignment.group, status);
           this.#options.statusChanged(assignment.group, status);
-          if (status.ready) this.#configureIfOutdated(assignment.group);
+          if (status.ready) this.configs.review(assignment.group);
           if (status.ready && status.role === 'leader' && status.term !== ledTerm) {
             ledTerm = status.term;
             if (current().members.length !== 1)
@@ -210,27 +214,7 @@ export class StreamOpener {
 
   #changed(assignment: StreamAssignment): void {
     this.#streams.noteAssignment(assignment);
-    this.#configureIfOutdated(assignment.group);
-  }
-
-  /**
-   * The leader copies a new configuration from the catalogue to the stream's log. It takes effect when that entry is
-   * applied.
-   */
-  #configureIfOutdated(group: GroupId): void {
-    const local = this.#streams.get(group);
-    if (local === undefined || !local.instance.status.ready) return;
-    const { revision } = local.assignment;
-    if (local.instance.configRevision >= revision) return;
-    local.instance
-      .execute({ op: 'configure', config: assignedConfig(local.assignment), revision })
-      .then(() => {
-        this.#streams.wake(group);
-      })
-      .catch((error: unknown) => {
-        // The next leader will notice that the stream's configuration is out of date, and change it then.
-        this.#options.logger.debug({ group, error: String(error) }, 'stream configuration deferred');
-      });
+    this.configs.review(assignment.group);
   }
 
   #deleted({ group }: StreamAssignment): void {

@@ -77,6 +77,9 @@ export const QUORUM_LOST_INTERVAL_MS = 10_000;
 export const PRESSURE_FRESH_MS = 20;
 export const SPACE_POLL_MS = 2_000;
 export const REHOMING_POLL_MS = 2_000;
+export const ADOPTION_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
+/** Pause after a stream has offered its configuration to the catalogue, before it compares the two again. */
+export const ADOPTION_RETRY_MS = 500;
 /** How long publishes wait while a full leader hands its stream to a member with room. */
 export const HANDOVER_TIMEOUT_MS = 2 * FAILOVER_MS;
 /** Delay before a full leader tries again to hand the same stream over. The other members may have no more room. */

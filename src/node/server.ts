@@ -436,7 +436,9 @@ export class Server {
       running: () => {
         const node = this.#node;
         const holder = node?.service.holder;
-        return holder && { cluster: node.cluster, balancer: holder.balancer, setAside: holder.opener.setAside };
+        if (node === undefined || holder === undefined) return undefined;
+        const { setAside, configs } = holder.opener;
+        return { cluster: node.cluster, balancer: holder.balancer, setAside, configs };
       },
       drain: () => {
         if (!this.#state.lameDuck) void this.lameDuck().then(this.#parts.drained);

@@ -114,7 +114,7 @@ export interface StateMachine {
    * that were committed. Returns a record that becomes the first entry of the term; undefined if none is needed.
    */
   forkRecord?(): Buffer | undefined;
-  /** True for an entry that no client has caused, such as a fork's. A history with only such entries loses nothing. */
+  /** True for an entry that promises a client nothing, such as a delivery. A history with only such entries loses nothing. */
   isBookkeeping?(entry: Entry): boolean;
 
   /**
@@ -415,6 +415,8 @@ export interface StoreUsage {
 export interface StoredGroups {
   /** Undefined if the group is not stored, or its description is damaged. */
   describe(id: GroupId): Pick<GroupOptions, 'name' | 'storage' | 'label'> | undefined;
+  /** Stores labels with groups that are not open. */
+  label(labels: ReadonlyMap<GroupId, object>): Promise<void>;
   /** The standing of a file group that is not open, and so can't vote. */
   standing(id: GroupId): Promise<Standing>;
   /** Like `GroupCare.entryAt`, for a file group that is not open. */

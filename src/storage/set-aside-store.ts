@@ -37,11 +37,11 @@ export class SetAsideStore {
     this.#write = write;
   }
 
-  /** Bytes that can be added before the node would refuse publishes. */
+  /** Bytes that can be added before the node would refuse publishes. Negative if it does already. */
   get roomBytes(): number {
     const { space } = this.#storage;
     if (space === undefined) return Number.MAX_SAFE_INTEGER;
-    return Math.max(0, Math.floor(space.freeBytes - spaceMarks(space.totalBytes).lowWaterBytes));
+    return Math.floor(space.freeBytes - spaceMarks(space.totalBytes).lowWaterBytes);
   }
 
   /** The complete archives, oldest first. */

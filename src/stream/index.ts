@@ -40,3 +40,4 @@ export { originsOf } from './config/origin-rules.ts';
 export type { Shortage, StoreGate } from './publish/store-gate.ts';
 export { transformOf } from './publish/subject-rewriter.ts';
 export { leastTtl, raisedTtl } from './expiry/ttl-rewriter.ts';
+export { LoggedMessages } from './entries/logged-messages.ts';

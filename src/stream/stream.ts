@@ -26,6 +26,7 @@ import {
   ENTRY_CONSUMER_OPERATION,
   ENTRY_CONSUMER_PROGRESS,
   ENTRY_OPERATION,
+  ENTRY_PRODUCED_BATCH,
   entryKind,
   entryPayload,
   entryTimestamp,
@@ -61,6 +62,8 @@ import type {
 } from './types.ts';
 
 const LIFE_CHARS = 12;
+/** The operations that a leader writes without a client's request. */
+const UNREQUESTED = new Set<LoggedOperation['op']>(['fork', 'identify', 'expire', 'expireMessages', 'sweep']);
 
 export interface StreamOptions {
   readonly account: string;
@@ -326,9 +329,12 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
   }
 
   isBookkeeping({ body }: Entry): boolean {
-    if (entryKind(body) !== ENTRY_OPERATION) return false;
-    const { op } = JSON.parse(entryPayload(body).toString()) as LoggedOperation;
-    return op === 'fork' || op === 'identify';
+    const kind = entryKind(body);
+    if (kind === ENTRY_CONSUMER_OPERATION) return this.consumers.onlyReads('operation', entryPayload(body));
+    if (kind === ENTRY_CONSUMER_PROGRESS) return this.consumers.onlyReads('progress', entryPayload(body));
+    // Delete markers and the messages of schedules come from the clock, so any history produces them.
+    if (kind !== ENTRY_OPERATION) return kind === ENTRY_PRODUCED_BATCH;
+    return UNREQUESTED.has((JSON.parse(entryPayload(body).toString()) as LoggedOperation).op);
   }
 
   beforeHandover(): Promise<void> {

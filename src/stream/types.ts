@@ -352,6 +352,8 @@ export interface ConsumerMachine {
   applyOperation(body: Buffer, context: ApplyContext): unknown;
   /** Applies progress on every replica. */
   applyProgress(body: Buffer, context: ApplyContext): void;
+  /** True if an entry, which is not applied yet, records no ack and changes no durable consumer. */
+  onlyReads(kind: 'operation' | 'progress', body: Buffer): boolean;
   /**
    * A live message was removed, for any reason. Called in ascending order within one operation. The subject is in
    * subject[start, end) if it is known; otherwise consumers with filters must count their pending messages again.

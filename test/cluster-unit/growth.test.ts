@@ -39,6 +39,7 @@ function holdStreams(node: ClusterNode): void {
       node.groupStatusChanged(group, node.host.group(group)!.status);
     },
     leaving: ignore,
+    mayOpen: () => true,
   });
   node.catalogue.onChange(({ previous, current }) => {
     held.review((current ?? previous)!.group);

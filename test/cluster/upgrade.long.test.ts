@@ -404,7 +404,46 @@ describe('a cluster of the last release', { skip }, () => {
       await servers.stop('SIGKILL');
     }
   });
+
+  test('a disk of 0.3.0 sets its messages aside, although the old disks have forgotten that they served without it', async () => {
+    const servers = await startServers({ nodes: 3, binary: await executableOf(findRelease('0.3.0')!) });
+    const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
+    const fill = async (node: ServerProcess, name: string, config: object, count: number): Promise<void> => {
+      const connection = await connect({ servers: node.url });
+      await (await connection.jetstreamManager(PATIENT)).streams.add({ name, ...config });
+      for (let left = count; left > 0; left--) await connection.jetstream(PATIENT).publish(name);
+      await connection.close();
+    };
+    try {
+      await fill(first, 'SHARED', { num_replicas: 3 }, 2);
+      await stopAndCopy(servers, [first, second]);
+      await servers.start();
+      for (const name of ['SHARED', 'LOST']) await fill(third, name, { num_replicas: 3 }, 5);
+      await waitFor('the last disk', async () => (await messagesOn(third)) === 12);
+      for (const node of [third, first, second]) await node.kill('SIGKILL');
+
+      for (const node of [first, second]) await upgradeOnCopy(node, node.binary);
+      await Promise.all([first.ready(), second.ready()]);
+      // It gets the number of LOST, and its limit would leave one of those messages.
+      await fill(first, 'OTHER', { num_replicas: 2, max_msgs: 1 }, 200);
+      for (const node of [first, second, third]) {
+        if (node !== third) await node.kill('SIGTERM');
+        node.binary = MILLRACE;
+        node.start();
+        await node.ready();
+      }
+      for (const name of ['SHARED', 'LOST'])
+        await waitFor(name, async () => (await third.log()).includes(`5 messages of ${name} are set aside`));
+    } finally {
+      await servers.stop('SIGKILL');
+    }
+  });
 });
+
+async function messagesOn({ monitorPort }: ServerProcess): Promise<number> {
+  const answer = await fetch(`http://127.0.0.1:${monitorPort}/jsz`);
+  return ((await answer.json()) as { readonly messages: number }).messages;
+}
 
 /**
  * Stops all nodes, and copies the stores of `copied`. Those stop first: a node that is elected while its peers stop keeps
@@ -415,11 +454,11 @@ async function stopAndCopy({ nodes }: Servers, copied: readonly ServerProcess[])
   for (const node of copied) await cp(storeOf(node), `${storeOf(node)}.copy`, { recursive: true });
 }
 
-/** Rolls the store of a stopped node back to its copy, and starts this build on it. */
-async function upgradeOnCopy(node: ServerProcess): Promise<void> {
+/** Rolls the store of a stopped node back to its copy, and starts this build or another on it. */
+async function upgradeOnCopy(node: ServerProcess, binary = MILLRACE): Promise<void> {
   await rm(storeOf(node), { recursive: true });
   await rename(`${storeOf(node)}.copy`, storeOf(node));
-  node.binary = MILLRACE;
+  node.binary = binary;
   node.start();
 }
 

@@ -100,6 +100,7 @@ export const baseConfig: StreamConfig = plainStreamConfig({ duplicateWindowMs: 1
  */
 export class RecordingConsumers implements ConsumerMachine {
   readonly events: string[] = [];
+  readonly onlyReads = (): boolean => false;
   interest: (subject: string) => boolean = () => true;
   pagesWritten: readonly (readonly [Buffer, Buffer])[] = [[Buffer.from('k'), Buffer.from('v')]];
   restored: readonly (readonly [Buffer, Buffer])[] = [];

@@ -82,6 +82,7 @@ describe('replicas are compared', () => {
       [128, 2, null],
     ]);
     assert.equal(verdict(first, behind), 'equal: at entry 128');
+    assert.match(verdict(first, { ...behind, configDiffers: true }), /^incomplete: its configuration differs/);
     assert.equal(verdict(first, replica('n2', [[128, 9, 6]])), 'different: at entry 128');
     assert.equal(verdict(first, replica('n2', [[128, 2, 9]])), 'different: at entry 128');
     assert.equal(verdict(first, replica('n2', [[192, 2, 6]])), 'open: it changes too fast to compare');

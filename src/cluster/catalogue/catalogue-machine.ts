@@ -131,6 +131,10 @@ export class CatalogueMachine implements StateMachine {
     return nextGroup > this.#state.nextGroup ? encodeRecords([{ op: 'reserve', nextGroup }]) : undefined;
   }
 
+  isBookkeeping({ body }: Entry): boolean {
+    return decodeRecords(body).every(({ op }) => op === 'settle' || op === 'reserve');
+  }
+
   statusChanged(status: GroupStatus): void {
     if (this.#showsRival && status.caughtUp) {
       this.#showsRival = false;

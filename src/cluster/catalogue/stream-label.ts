@@ -2,25 +2,41 @@
  * The label that a node stores with each stream's data: its account, name and configuration. With it, the messages can
  * still be read after the catalogue has forgotten the stream.
  */
-import type { GroupId, RaftHost } from '../../raft/index.ts';
-import type { Catalogue, StoredReplica, StreamAssignment, StreamLabel } from '../types.ts';
+import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
+import type { StoredReplica, StreamAssignment, StreamLabel } from '../types.ts';
+import { CatalogueMachine, type MetaListener } from './catalogue-machine.ts';
+import { CatalogueState } from './catalogue-state.ts';
+
+const ignore = (): void => undefined;
+const NO_LISTENER: MetaListener = { applied: ignore, statusChanged: ignore, canProposeAgain: ignore, closed: ignore };
 
 export function labelOf({ account, name, createdUs, config, firstConfig = config }: StreamAssignment): StreamLabel {
   return { account, name, createdUs, config: firstConfig };
 }
 
-/** Undefined for a memory stream, and for data of which nothing is known. */
-export function storedReplica(
-  host: Pick<RaftHost, 'stored'>,
-  group: GroupId,
-  catalogue: Pick<Catalogue, 'streamOfGroup'>,
-): StoredReplica | undefined {
+/** Undefined for a memory stream. */
+export function storedReplica(host: Pick<RaftHost, 'stored'>, group: GroupId): StoredReplica | undefined {
   const stored = host.stored.describe(group);
   if (stored?.storage !== 'file') return undefined;
-  const { name: groupName } = stored;
-  if (stored.label !== undefined) return { ...(stored.label as StreamLabel), group, groupName };
-  // Versions before 0.4 stored no label. Another stream's configuration is good enough to read the messages with.
-  const listed = catalogue.streamOfGroup(group);
-  const owner = listed?.groupName === groupName ? {} : { account: '', name: groupName };
-  return listed && { ...labelOf(listed), ...owner, group, groupName };
+  return { group, groupName: stored.name, label: stored.label as StreamLabel | undefined };
+}
+
+/**
+ * Labels the streams that a version before 0.4 has stored, and resolves with their groups. Call it before the meta group
+ * is opened, because its leader may replace this node's catalogue with another history.
+ */
+export async function labelOldStreams(host: RaftHost): Promise<GroupId[]> {
+  const replicas = (await host.storedGroups()).flatMap((group) => storedReplica(host, group) ?? []);
+  const old = replicas.filter(({ group, label }) => group !== META_GROUP && label === undefined);
+  if (old.length === 0) return [];
+  const catalogue = new CatalogueState();
+  // If the catalogue is damaged, each stream gets its label when it is opened.
+  await host.stored.read(META_GROUP, () => new CatalogueMachine(catalogue, NO_LISTENER), ignore).catch(ignore);
+  const labels = new Map<GroupId, StreamLabel>();
+  for (const { group, groupName } of old) {
+    const listed = catalogue.streamOfGroup(group);
+    if (listed?.groupName === groupName) labels.set(group, labelOf(listed));
+  }
+  if (labels.size > 0) await host.stored.label(labels);
+  return [...labels.keys()];
 }

@@ -9,12 +9,15 @@ import type { GroupCare, GroupHandle, GroupId, GroupStatus, RaftHost } from '../
 import { CatalogueMachine } from '../catalogue/catalogue-machine.ts';
 import { CatalogueState } from '../catalogue/catalogue-state.ts';
 import { CatalogueWriter, type CatalogueWriterOptions } from '../catalogue/catalogue-writer.ts';
+import { labelOldStreams } from '../catalogue/stream-label.ts';
 
 export const META_GROUP_NAME = '_meta_';
 
 export class MetaMember {
   readonly catalogue = new CatalogueState();
   readonly writer: CatalogueWriter;
+  /** The groups that a version before 0.4 has written last, until they are current (rescue/inherited-replicas.ts). */
+  readonly inherited = new Set<GroupId>();
   readonly #host: RaftHost;
   #handle: GroupHandle | undefined;
   #machine: CatalogueMachine | undefined;
@@ -84,6 +87,7 @@ export class MetaMember {
    */
   async open(membership: { readonly voters: readonly NodeId[]; readonly learners: readonly NodeId[] }): Promise<void> {
     const firstLeader = membership.learners.length === 0 ? membership.voters[0] : undefined;
+    for (const group of await labelOldStreams(this.#host)) this.inherited.add(group).add(META_GROUP);
     const handle = await this.#host.openGroup({
       id: META_GROUP,
       name: META_GROUP_NAME,

@@ -8,7 +8,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import { SET_ASIDE_RETRY_MS } from '../time-limits.ts';
-import { type AskPatiently, checkRoom, lossOfRival, RescueObstacle, setAside } from './losses.ts';
+import { type AskPatiently, RescueObstacle, setAsideRival } from './losses.ts';
 import type { RescueSteps } from './steps.ts';
 
 export interface ForkedReplicasOptions {
@@ -61,9 +61,7 @@ export class ForkedReplicas {
     }
     if (group !== META_GROUP && fork?.hasWrites === true) {
       if (runtime.monotonicMs() < this.#nextSetAsideMs) return;
-      const losses = [await lossOfRival({ group, node: host.node, best: leader }, askPatiently)];
-      checkRoom(losses, ', and let a new node take its place');
-      await setAside(losses, askPatiently);
+      await setAsideRival({ group, node: host.node, best: leader }, askPatiently);
     }
     // A rescue that has begun meanwhile may choose this very replica.
     if (!steps.isClaimed && host.care(group)?.standing().fork !== undefined) {

@@ -26,6 +26,14 @@ export interface Loss extends RescueLoss {
   readonly shared: MessageMark | undefined;
   readonly bytes: number;
   readonly roomBytes: number;
+  readonly overdrawnBytes: number;
+}
+
+/** `node` has the rival, and `best` the history that continues. */
+interface Rivalry {
+  readonly group: GroupId;
+  readonly node: NodeId;
+  readonly best: NodeId;
 }
 
 /** Something that only a person can remove is in the way of the rescue. */
@@ -51,10 +59,7 @@ export async function lossesOfRivals(streams: readonly DiagnosedStream[], ask: A
  * Finds the last shared message by going back in time, on both sides in turn. One round is enough if the history that
  * continues was written after the other, and two are if it was written before.
  */
-export async function lossOfRival(
-  { group, node, best }: { readonly group: GroupId; readonly node: NodeId; readonly best: NodeId },
-  ask: AskPatiently,
-): Promise<Loss> {
+async function lossOfRival({ group, node, best }: Rivalry, ask: AskPatiently): Promise<Loss> {
   let { lastTimestampUs: untilUs } = await ask(node, 'weigh', { group });
   for (let round = 1; ; round++) {
     const { newest: shared, messages, lastTimestampUs } = await ask(best, 'weigh', { group, untilUs });
@@ -67,9 +72,9 @@ export async function lossOfRival(
 
 /** `alternative`: the end of the advice, for an operator who can't make room. @throws {RescueObstacle} */
 export function checkRoom(losses: readonly Loss[], alternative = ', and then run "millrace server rescue"'): void {
-  for (const { node, roomBytes } of losses.filter(({ bytes }) => bytes > 0)) {
+  for (const { node, roomBytes, overdrawnBytes } of losses.filter(({ bytes }) => bytes > 0)) {
     const own = losses.filter((loss) => loss.node === node);
-    const bytes = own.reduce((sum, loss) => sum + loss.bytes, 0);
+    const bytes = own.reduce((sum, loss) => sum + loss.bytes, overdrawnBytes);
     if (bytes <= roomBytes) continue;
     throw new RescueObstacle(
       `${node} lacks ${bytes - roomBytes} bytes to set aside messages of another history: free them or enlarge its ` +
@@ -87,6 +92,13 @@ export async function setAside(losses: readonly Loss[], ask: AskPatiently): Prom
     done.push({ ...loss, ...lossOf(node, group, weight), shared });
   }
   return done;
+}
+
+/** For a node that gives up its history outside a rescue. @throws {RescueObstacle} */
+export async function setAsideRival(rivalry: Rivalry, ask: AskPatiently): Promise<void> {
+  const losses = [await lossOfRival(rivalry, ask)];
+  checkRoom(losses, ', and let a new node take its place');
+  await setAside(losses, ask);
 }
 
 /** The part of the losses that an operator sees. */

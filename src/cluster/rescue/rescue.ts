@@ -13,6 +13,7 @@ import { OTHER_RESCUE_WAIT_MS, RESCUE_POLL_MS } from '../time-limits.ts';
 import type { Rescue, RescueListener, RescueReport } from '../types.ts';
 import { compareLogs } from './comparison.ts';
 import { ForkedReplicas } from './forked-replicas.ts';
+import { InheritedReplicas } from './inherited-replicas.ts';
 import { type AskPatiently, checkRoom, type Loss, lossesOfOrphans, lossesOfRivals, RescueObstacle } from './losses.ts';
 import { type Course, planOf, resultOf } from './report.ts';
 import { RescueRun } from './rescue-run.ts';
@@ -35,6 +36,7 @@ export class ClusterRescue implements Rescue {
   readonly #options: RescueOptions;
   readonly #steps: RescueSteps;
   readonly #watch: RescueWatch;
+  readonly #inherited: InheritedReplicas;
   #listener: RescueListener | undefined;
 
   constructor(options: RescueOptions) {
@@ -45,12 +47,16 @@ export class ClusterRescue implements Rescue {
     this.#steps = new RescueSteps({ ...options, processOf, objectionTo, listener: () => this.#listener });
     const askPatiently = this.#askingPatiently([], undefined);
     const isOld = (node: NodeId): boolean => this.#isOld(node);
-    const forked = new ForkedReplicas({ ...options, steps: this.#steps, askPatiently, isOld });
+    const answering = (): NodeId[] => this.#answering();
+    const shared = { ...options, steps: this.#steps, askPatiently, isOld, answering };
+    const forked = new ForkedReplicas(shared);
+    this.#inherited = new InheritedReplicas(shared);
     this.#watch = new RescueWatch({
       ...options,
       tick: () => {
         this.#steps.review();
         void forked.review();
+        void this.#inherited.review();
       },
       processes: () => this.#answering().map(processOf).join(),
       look: () => this.#look(this.#answering()),
@@ -75,6 +81,10 @@ export class ClusterRescue implements Rescue {
 
   listen(listener: RescueListener): void {
     this.#listener = listener;
+  }
+
+  mayOpen(group: GroupId, retry: () => void): boolean {
+    return this.#inherited.mayOpen(group, retry);
   }
 
   advice(group: GroupId): string | undefined {

@@ -82,6 +82,8 @@ export interface Weight {
   readonly bytes: number;
   /** The space that the node has for setting messages aside. */
   readonly roomBytes: number;
+  /** The space that must be freed before there is any room. */
+  readonly overdrawnBytes: number;
 }
 
 export interface Reassignment {

@@ -48,7 +48,7 @@ export interface StepsOptions {
 
 export const STOPPED: Outcome = { state: 'stopped', end: undefined };
 
-/** The weight of a memory stream, and of data of which nothing is known. Neither is set aside. */
+/** The weight of a memory stream, which is not set aside. */
 const WEIGHTLESS: Weight = {
   account: '',
   stream: '',
@@ -57,6 +57,7 @@ const WEIGHTLESS: Weight = {
   unshared: 0,
   bytes: 0,
   roomBytes: 0,
+  overdrawnBytes: 0,
 };
 
 export type Step = keyof StepQuestions;
@@ -216,9 +217,9 @@ export class RescueSteps {
     question: { readonly group: GroupId },
     work: (listener: RescueListener, replica: StoredReplica) => Promise<Weight>,
   ): Promise<{ weight: Weight | undefined }> {
-    const { host, meta, runtime, listener } = this.#options;
+    const { host, runtime, listener } = this.#options;
     const start = async (): Promise<Weight> => {
-      const replica = storedReplica(host, question.group, await meta.catalogueAtEnd());
+      const replica = storedReplica(host, question.group);
       return replica === undefined ? WEIGHTLESS : work(listener()!, replica);
     };
     const text = JSON.stringify(question);

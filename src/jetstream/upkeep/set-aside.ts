@@ -2,22 +2,36 @@
  * Turns the messages of a replica that a rescue discards into an archive, and keeps it until an operator deletes it.
  * The archive is that of an ordinary backup, before compression.
  */
-import { ArchiveWriter } from '../../archive/index.ts';
-import { archivedConfigJson, archivedConsumerJson, assignedConfig, streamStateJson } from '../../api/index.ts';
+import { ArchiveWriter, type WrittenMessage } from '../../archive/index.ts';
+import {
+  archivedConfigJson,
+  archivedConsumerJson,
+  assignedConfig,
+  streamStateJson,
+  toStreamConfigRequest,
+} from '../../api/index.ts';
 import { lowerBound } from '../../base/lower-bound.ts';
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { type Logger, logSentence } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { Semaphore } from '../../base/semaphore.ts';
-import type { MessageMark, StoredReplica, Weight } from '../../cluster/index.ts';
+import { formatRfc3339 } from '../../base/time/rfc3339.ts';
+import type { MessageMark, RescueListener, StoredReplica, Weight } from '../../cluster/index.ts';
 import { type ConsumerSet, createConsumers, type Outlet } from '../../consumer/index.ts';
-import type { RaftHost } from '../../raft/index.ts';
-import { createStream, type StreamInstance } from '../../stream/index.ts';
+import type { GroupHandle, RaftHost } from '../../raft/index.ts';
+import {
+  createStream,
+  LoggedMessages,
+  type StreamConfig,
+  type StreamInstance,
+  type StreamState,
+} from '../../stream/index.ts';
 
 /** The archive is written in batches of about this size. */
 const BATCH_BYTES = 1024 * 1024;
 /** The most sequences that a binary search can cover. */
 const MAX_SEARCHED = 2 ** 30;
+const NO_TIME = 0 as TimestampUs;
 
 export interface SetAsideItem {
   readonly id: number;
@@ -36,12 +50,22 @@ interface About extends Omit<SetAsideItem, 'id' | 'bytes' | 'chunks'> {
   /** Equal if the same data is set aside again, because a node crashed before it had given it up. */
   readonly fingerprint: string;
   /** As `backup.json` has them. */
-  readonly head: { readonly config: object; readonly state: object };
+  readonly head: { readonly config: object; readonly state: object; readonly created?: string | undefined };
 }
 
-interface Opened {
-  readonly stream: StreamInstance;
-  readonly consumers: ConsumerSet;
+type Asked = Parameters<RescueListener['weigh']>[1];
+
+/** A replica while it is being read. */
+interface Content {
+  readonly config: StreamConfig;
+  readonly appliedIndex: number;
+  readonly messages: number;
+  /** See `Weight.newest`. */
+  readonly newest?: MessageMark | undefined;
+  /** Describes the messages that `read` yields. */
+  readonly unshared: StreamState;
+  consumers(): readonly (readonly [name: string, json: object])[];
+  read(): AsyncIterable<WrittenMessage> | Iterable<WrittenMessage>;
 }
 
 export interface SetAsideOptions {
@@ -95,14 +119,8 @@ export class SetAside {
   }
 
   /** See `RescueListener.weigh`. */
-  weigh(
-    replica: StoredReplica,
-    asked: { untilUs?: number | undefined; shared?: MessageMark | undefined },
-  ): Promise<Weight> {
-    return this.#read(replica, async ({ stream }) => {
-      const newest = asked.untilUs === undefined ? undefined : newestUntil(stream, asked.untilUs);
-      return Promise.resolve({ ...this.#weightOf(replica, stream, asked.shared), newest });
-    });
+  weigh(replica: StoredReplica, asked: Asked): Promise<Weight> {
+    return this.#read(replica, asked, (content) => Promise.resolve(this.#weightOf(replica, content)));
   }
 
   /**
@@ -111,22 +129,20 @@ export class SetAside {
    */
   add(replica: StoredReplica, shared: MessageMark | undefined): Promise<Weight> {
     const { host, runtime } = this.#options;
-    return this.#read(replica, async (opened) => {
-      const { stream } = opened;
-      const weight = this.#weightOf(replica, stream, shared);
-      const { account, unshared: messages, lastTimestampUs, bytes } = weight;
-      const [firstSeq, { lastSeq }] = [firstUnshared(stream, shared), stream.state()];
-      const fingerprint = [replica.groupName, firstSeq, lastSeq, lastTimestampUs, stream.appliedIndex].join();
+    return this.#read(replica, { shared }, async (content) => {
+      const weight = this.#weightOf(replica, content);
+      const { messages, firstSeq, lastSeq, lastTimestampUs } = content.unshared;
+      const fingerprint = [replica.groupName, firstSeq, lastSeq, lastTimestampUs, content.appliedIndex].join();
       const isKept = host.setAside
         .list()
         .some(({ about }) => (about as About | undefined)?.fingerprint === fingerprint);
       if (isKept || (messages === 0 && shared !== undefined)) return weight;
-      const part = { firstSeq, firstTimestampUs: stream.timeOf(firstSeq), messages, bytes, numDeleted: 0 };
-      const state = streamStateJson({ ...stream.state(), ...(messages > 0 && part) }, {});
-      const head = { config: archivedConfigJson(stream.config), state };
-      const facts = { account, stream: weight.stream, messages, firstSeq, lastSeq, lastTimestampUs };
+      const state = streamStateJson(content.unshared, {});
+      const created = replica.label && formatRfc3339(replica.label.createdUs);
+      const head = { config: archivedConfigJson(content.config), state, created };
+      const facts = { account: weight.account, stream: weight.stream, messages, firstSeq, lastSeq, lastTimestampUs };
       const about: About = { ...facts, setAsideUs: runtime.wallUs(), fingerprint, head };
-      await host.setAside.add(archiveOf(opened, state, firstSeq), about);
+      await host.setAside.add(archiveOf(content, state), about);
       this.#log(this.list().at(-1)!);
       return weight;
     });
@@ -137,31 +153,74 @@ export class SetAside {
     this.#options.logger.error({ ...logSentence(text), id, account, stream, messages }, 'stream.setAside');
   }
 
-  #weightOf({ account, name }: StoredReplica, stream: StreamInstance, shared: MessageMark | undefined): Weight {
-    const { messages, bytes, lastTimestampUs } = stream.state();
-    const unshared = countMessages(stream, firstUnshared(stream, shared));
-    const size = {
-      bytes: Math.ceil((bytes * unshared) / (messages || 1)),
-      roomBytes: this.#options.host.setAside.roomBytes,
+  #weightOf({ label }: StoredReplica, { config, messages, unshared, newest }: Content): Weight {
+    const { roomBytes } = this.#options.host.setAside;
+    return {
+      ...{ account: label?.account ?? '', stream: config.name, messages, newest },
+      ...{ lastTimestampUs: unshared.lastTimestampUs, unshared: unshared.messages, bytes: unshared.bytes },
+      ...{ roomBytes: Math.max(0, roomBytes), overdrawnBytes: Math.max(0, -roomBytes) },
     };
-    return { account, stream: name, messages, lastTimestampUs, unshared, ...size };
   }
 
-  #read<T>(replica: StoredReplica, use: (opened: Opened) => Promise<T>): Promise<T> {
+  #read<T>(
+    { group, groupName, label }: StoredReplica,
+    asked: Asked,
+    use: (content: Content) => Promise<T>,
+  ): Promise<T> {
     const { host, runtime, outlet } = this.#options;
-    const { account, name, createdUs } = replica;
-    const logger = this.#options.logger.child({ account, stream: name });
+    const { account = '', createdUs = NO_TIME } = label ?? {};
+    const config = label === undefined ? configWithoutLimits(groupName) : assignedConfig(label);
+    const logger = this.#options.logger.child({ account, stream: config.name });
     let consumers: ConsumerSet | undefined;
-    const create = (group: Parameters<typeof createStream>[0]['group']): ReturnType<typeof createStream> =>
+    const create = (handle: GroupHandle): ReturnType<typeof createStream> =>
       createStream({
-        ...{ account, createdUs, group, runtime, logger, config: assignedConfig(replica), revision: 1 },
+        ...{ account, createdUs, group: handle, runtime, logger, config, revision: 1 },
         createConsumerMachine: (stream) =>
           (consumers = createConsumers(stream, { runtime, logger, outlet: outlet(account) })),
       });
-    return this.#readings.run(() =>
-      host.stored.read(replica.group, create, (stream) => use({ stream, consumers: consumers! })),
-    );
+    return this.#readings.run(async () => {
+      const logged = new LoggedMessages();
+      if (label === undefined) await host.stored.read(group, () => logged, ignore);
+      if (label === undefined && !logged.hasCheckpoint) return use(contentOfLog(logged, config));
+      return host.stored.read(group, create, (stream) => use(contentOfStream(stream, consumers!, asked)));
+    });
   }
+}
+
+function configWithoutLimits(name: string): StreamConfig {
+  const unlimited = { maxConsumers: -1, maxMsgs: -1, maxBytes: -1, maxMsgsPerSubject: -1, maxMsgSize: -1 };
+  return { ...toStreamConfigRequest({ name }), ...unlimited, numReplicas: 1, subjects: [name] };
+}
+
+function contentOfStream(stream: StreamInstance, consumers: ConsumerSet, { shared, untilUs }: Asked): Content {
+  const state = stream.state();
+  const firstSeq = firstUnshared(stream, shared);
+  const messages = countMessages(stream, firstSeq);
+  const bytes = Math.ceil((state.bytes * messages) / (state.messages || 1));
+  const first = messages > 0 && { firstSeq, firstTimestampUs: stream.timeOf(firstSeq), numDeleted: 0 };
+  return {
+    config: stream.config,
+    appliedIndex: stream.appliedIndex,
+    messages: state.messages,
+    newest: untilUs === undefined ? undefined : newestUntil(stream, untilUs),
+    unshared: { ...state, ...first, messages, bytes },
+    consumers: () => consumers.registry.names().map((name) => [name, archivedConsumerJson(consumers.archived(name)!)]),
+    read: () => messagesFrom(stream, firstSeq),
+  };
+}
+
+function contentOfLog(logged: LoggedMessages, config: StreamConfig): Content {
+  const sum = { messages: 0, bytes: 0, firstTimestampUs: NO_TIME, lastTimestampUs: NO_TIME };
+  for (const { start, end, timestampUs } of logged.messages()) {
+    sum.messages++;
+    sum.bytes += end - start;
+    sum.firstTimestampUs ||= timestampUs as TimestampUs;
+    sum.lastTimestampUs = timestampUs as TimestampUs;
+  }
+  const seqs = { firstSeq: Math.min(1, sum.messages) as Seq, lastSeq: sum.messages as Seq };
+  const unshared = { ...sum, ...seqs, numSubjects: 0, numDeleted: 0, consumerCount: 0 };
+  const { messages } = sum;
+  return { config, appliedIndex: 0, messages, unshared, consumers: () => [], read: () => logged.messages() };
 }
 
 function ignore(): void {
@@ -196,24 +255,30 @@ function firstUnshared(stream: StreamInstance, shared: MessageMark | undefined):
 }
 
 /** A message whose record is damaged is left out. The stream logs that. */
-async function* archiveOf({ stream, consumers }: Opened, state: object, from: Seq): AsyncIterable<Buffer> {
-  const writer = new ArchiveWriter();
-  writer.state(state);
-  for (const name of consumers.registry.names()) writer.consumer(name, archivedConsumerJson(consumers.archived(name)!));
+async function* messagesFrom(stream: StreamInstance, position: Seq): AsyncIterable<WrittenMessage> {
   let wake = ignore;
   const onReady = (): void => {
     wake();
   };
-  const cursor = stream.openCursor({ position: from, filter: undefined, onReady });
+  const cursor = stream.openCursor({ position, filter: undefined, onReady });
   try {
     for (let step = cursor.advance(); step !== 'end'; step = cursor.advance()) {
-      if (step === 'message') writer.message(cursor.view);
+      if (step === 'message') yield cursor.view;
       else if (step === 'wait') await new Promise<void>((resolve) => (wake = resolve));
       else cursor.seek((cursor.position + 1) as Seq);
-      if (writer.bytes >= BATCH_BYTES) yield writer.take();
     }
   } finally {
     cursor.close();
+  }
+}
+
+async function* archiveOf(content: Content, state: object): AsyncIterable<Buffer> {
+  const writer = new ArchiveWriter();
+  writer.state(state);
+  for (const [name, json] of content.consumers()) writer.consumer(name, json);
+  for await (const message of content.read()) {
+    writer.message(message);
+    if (writer.bytes >= BATCH_BYTES) yield writer.take();
   }
   writer.end();
   yield writer.take();

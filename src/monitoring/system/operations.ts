@@ -5,7 +5,7 @@
  */
 import type { ClusterNode } from '../../cluster/index.ts';
 import { META_GROUP, type GroupHandle, type LogIndex } from '../../raft/index.ts';
-import { type LeaderBalancer, type SetAside, unsettledStreams } from '../../jetstream/index.ts';
+import { type ConfigKeeper, type LeaderBalancer, type SetAside, unsettledStreams } from '../../jetstream/index.ts';
 import { BadRequest, list, text } from './request.ts';
 
 /** The most groups in one answer. */
@@ -22,6 +22,7 @@ interface RunningNode {
   readonly cluster: ClusterNode;
   readonly balancer: LeaderBalancer;
   readonly setAside: SetAside;
+  readonly configs: ConfigKeeper;
 }
 
 export interface OperationsOptions {
@@ -54,7 +55,7 @@ export function serveOperations(options: OperationsOptions): void {
     return { draining: true };
   });
   answer(`${prefix}.STEPDOWN`, () => stepDown(needed()));
-  answer(`${prefix}.DIGESTS`, (body) => digests(needed().cluster, options.systemAccount, body));
+  answer(`${prefix}.DIGESTS`, (body) => digests(needed(), options.systemAccount, body));
   answer(`${prefix}.CHECK`, (body) => checkRecords(needed().cluster, body));
   answer(`${prefix}.UNSETTLED`, (body) => {
     const question = { node: text(body, 'node'), account: text(body, 'account'), stream: text(body, 'stream') };
@@ -94,7 +95,7 @@ async function stepDown({ cluster: { host }, balancer }: RunningNode): Promise<o
   return { led: led.length, moved: moved.filter(Boolean).length };
 }
 
-function digests(cluster: ClusterNode, systemAccount: string, body: Body): object {
+function digests({ cluster, configs }: RunningNode, systemAccount: string, body: Body): object {
   const [account, stream] = [text(body, 'account'), text(body, 'stream')];
   const offset = count(body, 'offset');
   const groups = [...cluster.host.groups()].sort((a, b) => a.id - b.id);
@@ -104,6 +105,7 @@ function digests(cluster: ClusterNode, systemAccount: string, body: Body): objec
   const shown = described.slice(offset, offset + MAX_GROUPS).map(({ id, ...about }) => ({
     group: id,
     ...about,
+    configDiffers: configs.differs(id),
     digests: (cluster.host.care(id)?.digests() ?? []).map(({ index, state, log }) => [index, state, log ?? null]),
   }));
   return { total: described.length, offset, groups: shown, foreignRoutes: cluster.foreignRoutes() };

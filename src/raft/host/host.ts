@@ -38,6 +38,7 @@ import {
   RecordMemory,
   recoverGroup,
   SetAsideStore,
+  type WriteBatch,
 } from '../../storage/index.ts';
 import { DiskGroups } from './stored-groups.ts';
 import { TickTimer } from './tick-timer.ts';
@@ -170,10 +171,10 @@ export class Host implements RaftHost, GroupHost<Group> {
         this.#turn();
       },
     });
-    this.stored = new DiskGroups(options.storage, this.#memory, options.runtime);
-    this.setAside = new SetAsideStore(options.storage, (batch) =>
-      this.#writer.exclusively(() => options.storage.commit(batch, 'forced')),
-    );
+    const write = (batch: WriteBatch): Promise<void> =>
+      this.#writer.exclusively(() => options.storage.commit(batch, 'forced'));
+    this.stored = new DiskGroups(options.storage, this.#memory, options.runtime, write);
+    this.setAside = new SetAsideStore(options.storage, write);
     this.#amnesia = new Amnesia({
       peers: this.#peers,
       storage: options.storage,

@@ -1,5 +1,5 @@
 /**
- * Reads groups straight from the disk, whether they are open or not, and changes nothing. A rescue needs that for the
+ * Reads groups straight from the disk, whether they are open or not, and changes only labels. A rescue needs that for the
  * groups that the catalogue doesn't know yet, and for entries that were never committed on this node.
  */
 import { StorageError, UnavailableError } from '../../base/errors.ts';
@@ -15,6 +15,7 @@ import {
   type RecordMemory,
   type RecoveredGroup,
   recoverGroup,
+  type WriteBatch,
 } from '../../storage/index.ts';
 import { FORK_OF_EARLIER_PROCESS } from '../group/repair/history-status.ts';
 import type {
@@ -37,8 +38,16 @@ export class DiskGroups implements StoredGroups {
   readonly #storage: NodeStorage;
   readonly #memory: RecordMemory;
   readonly #runtime: Runtime;
+  readonly #write: (batch: WriteBatch) => Promise<void>;
 
-  constructor(storage: NodeStorage, memory: RecordMemory, runtime: Runtime) {
+  /** `write` commits a batch with a sync, when the disk is free for it. */
+  constructor(
+    storage: NodeStorage,
+    memory: RecordMemory,
+    runtime: Runtime,
+    write: (batch: WriteBatch) => Promise<void>,
+  ) {
+    this.#write = write;
     this.#storage = storage;
     this.#memory = memory;
     this.#runtime = runtime;
@@ -46,6 +55,16 @@ export class DiskGroups implements StoredGroups {
 
   describe(id: GroupId): Pick<GroupInfo, 'name' | 'storage' | 'label'> | undefined {
     return this.#storage.hasGroup(id) ? readGroupInfo(this.#storage.disk, id) : undefined;
+  }
+
+  label(labels: ReadonlyMap<GroupId, object>): Promise<void> {
+    const batch = this.#storage.begin();
+    for (const [id, label] of labels) {
+      const storage = new GroupStorage(this.#storage, id, 'file', this.#memory);
+      storage.putInfo(batch, { ...readGroupInfo(this.#storage.disk, id)!, label });
+      storage.close();
+    }
+    return this.#write(batch);
   }
 
   standing(id: GroupId): Promise<Standing> {

@@ -58,6 +58,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
   join: [{}, metaGroup],
   observe: [{}, metaGroup],
   comeBack: [{}, undefined],
+  adoptConfig: [{ group: 7, groupName: 'S-R3F-abcdefgh', revision: 3, config: Buffer.from('{}') }, undefined],
   settle: [{ account: 'A', name: 'S', generation: 2 }, undefined],
   catalogueIndex: [{}, { index, nextGroup: 8 }],
   api: [
@@ -120,7 +121,7 @@ const standing = {
   fork: { from: { index: -1, term: -1, checksum: 0 }, hasWrites: true },
 } as const;
 const shared = { seq: 2 ** 40, timestampUs };
-const sizes = { messages: 5, unshared: 4, bytes: 2 ** 40, roomBytes: Number.MAX_SAFE_INTEGER };
+const sizes = { messages: 5, unshared: 4, bytes: 2 ** 40, roomBytes: Number.MAX_SAFE_INTEGER, overdrawnBytes: 7 };
 const weight = { account: 'A', stream: 'S', lastTimestampUs: timestampUs, newest: shared, ...sizes };
 
 /** A call carries one of these steps. */

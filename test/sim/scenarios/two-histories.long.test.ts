@@ -265,9 +265,10 @@ day('without room to set messages aside, the rescue waits for a person', { jetst
   newest.start();
   await day.stage.world.sleep(2 * LONG_MS);
   for (const node of day.nodes) await day.healthSays(node, /n3 lacks \d+ bytes to set aside/);
-  assert.match((await day.operator.request(a, [])) as string, /n3 lacks \d+ bytes/);
+  const [, lacking] = /n3 lacks (\d+) bytes/.exec((await day.operator.request(a, [])) as string)!;
   assert.deepEqual([day.hasLogged('rescue.begun'), (await day.ledger.heldBy('n3', newest.volume)).size], [false, 30]);
-  newest.volume.foreignBytes = 0;
+  // The node's own files grow a little meanwhile.
+  newest.volume.foreignBytes -= Number(lacking) + 2 ** 16;
   await day.stage.world.sleep(LONG_MS);
   await day.healthy();
   assert.deepEqual(await setAside(day), { 'APP/S': 20 });

@@ -36,7 +36,7 @@ interface Item extends Listed {
 }
 
 /** Only the first chunk comes with the stream's configuration and state. */
-type Chunk = Pick<BackupPart, 'config' | 'state'> & { readonly data: string };
+type Chunk = Pick<BackupPart, 'config' | 'state'> & { readonly data: string; readonly created?: string };
 
 const NEEDS_SYSTEM_ACCOUNT = 'Needs a user of the system account, unless the server has no logins at all.';
 const NOTHING = 'Nothing is set aside.';
@@ -172,7 +172,7 @@ async function backUp(item: Item, parent: string, context: Context): Promise<str
   const file = await writeWholly(directory, DATA_FILE, compressed(), (length) => (bytes += length));
   const time = new Date(item.setAsideUs / 1000).toISOString();
   const part = { ...file, config: first.config, state: first.state, bytes, time };
-  await writeWhole(directory, { created: undefined, parts: [part] });
+  await writeWhole(directory, { created: first.created, parts: [part] });
   return directory;
 }
 

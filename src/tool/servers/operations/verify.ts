@@ -28,6 +28,8 @@ interface Replica {
   readonly members: readonly string[];
   readonly current: boolean;
   readonly repairing: boolean;
+  /** True if the replica has another configuration than the catalogue. Missing before version 0.5. */
+  readonly configDiffers?: boolean;
   readonly digests: readonly Digest[];
 }
 
@@ -57,7 +59,7 @@ const ATTEMPTS = 20;
 export const VERIFY = command({
   summary: 'Compare the replicas of all streams by checksums',
   details:
-    'Fails if replicas differ, if one is missing, or while data is still to move to other servers. With --read each server also reads and checks all its stored data, and repairs damage from other replicas. Needs a user of the system account.',
+    'Fails if replicas differ from each other or from the configuration in the catalogue, if one is missing, or while data is still to move to other servers. With --read each server also reads and checks all its stored data, and repairs damage from other replicas. Needs a user of the system account.',
   parameters: {
     account: text('Only streams of this account', { placeholder: 'NAME' }),
     stream: text('Only this stream', { placeholder: 'STREAM' }),
@@ -154,7 +156,11 @@ export function judge(held: readonly Held[]): readonly Verdict[] {
     }
     const behind = counted.filter(({ current, repairing }) => !current || repairing).map(({ server }) => server);
     if (behind.length > 0) return { ...about, verdict: 'incomplete', detail: `${behind.join(', ')} is catching up` };
-    return { ...about, ...compare(counted) };
+    const compared = compare(counted);
+    if (compared.verdict === 'equal' && counted.some(({ configDiffers }) => configDiffers === true)) {
+      return { ...about, verdict: 'incomplete', detail: "its configuration differs from the catalogue's" };
+    }
+    return { ...about, ...compared };
   });
   return verdicts.sort(byName);
 }
