@@ -9,7 +9,10 @@ export const IDLE_THREAD_MS = 10_000;
 
 // Claims
 
-/** Time limit for fetching an account's claims from a URL. It ends before the two seconds that a login may take. */
+/**
+ * First time limit for fetching an account's claims from a URL. It ends before the two seconds that a login may take,
+ * but grows, so that a slow resolver's answer serves the next login.
+ */
 export const DOWNLOAD_TIMEOUT_MS = 1900;
 /**
  * Delay of the first attempt to get claims from the other servers, which must connect first. Each further delay

@@ -174,6 +174,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     });
     this.#currency = new CatalogueCurrency({
       runtime,
+      logger,
       calls: this.calls,
       status: () => this.meta.status,
       leader: () => this.leaders.leaderOf(META_GROUP),

@@ -1,6 +1,6 @@
 /**
  * Keeps the node's durable state (node-state.ts) in memory. It is verified when loaded, and changes are saved one after
- * another.
+ * another. Those that wait for the disk together share one write.
  */
 import { crc32c } from '../base/bytes/checksum.ts';
 import { StorageError } from '../base/errors.ts';
@@ -14,6 +14,8 @@ export class StateKeeper {
   readonly #fatal: (error: Error) => void;
   #state: NodeState;
   #saved: Promise<void> = Promise.resolve();
+  /** True while a write has been queued and has not begun. */
+  #isQueued = false;
 
   private constructor(durable: DurableState, state: NodeState, fatal: (error: Error) => void) {
     this.#durable = durable;
@@ -46,16 +48,22 @@ export class StateKeeper {
    */
   async update(changes: Partial<NodeState>): Promise<void> {
     this.#state = { ...this.#state, ...changes };
-    const body = encodeNodeState(this.#state);
-    const checksum = Buffer.alloc(CHECKSUM_BYTES);
-    checksum.writeUInt32BE(crc32c(body));
-    this.#saved = this.#saved.then(() => this.#durable.save(Buffer.concat([checksum, body])));
+    if (!this.#isQueued) this.#saved = this.#saved.then(() => this.#save());
+    this.#isQueued = true;
     try {
       await this.#saved;
     } catch (error) {
       this.#fatal(error as Error);
       throw error;
     }
+  }
+
+  #save(): Promise<void> {
+    this.#isQueued = false;
+    const body = encodeNodeState(this.#state);
+    const checksum = Buffer.alloc(CHECKSUM_BYTES);
+    checksum.writeUInt32BE(crc32c(body));
+    return this.#durable.save(Buffer.concat([checksum, body]));
   }
 }
 

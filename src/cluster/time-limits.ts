@@ -13,7 +13,7 @@ import { MINUTE_MS } from '../base/time/units.ts';
 
 // Links
 
-/** Time limit for the handshake. It allows for a peer that is busy with its own start. */
+/** First time limit for the handshake, which grows. It allows for a peer that is busy with its own start. */
 export const GREET_TIMEOUT_MS = 3 * NODE_ANSWER_MS;
 /** Interval in which the links are checked for silence. */
 export const LIVENESS_TICK_MS = 250;
@@ -40,9 +40,14 @@ export const PROBE_WHEN_COMPLETE_MS = 10_000;
 
 // Founding and joining
 
-/** After this time any node may propose the founding, not only the one with the smallest name. */
+/**
+ * After this time without a request of a proposer, any node may propose the founding, not only the one with the
+ * smallest name. It grows with each attempt of its own that fails.
+ */
 export const ANY_FOUNDER_AFTER_MS = 6000;
+/** How much longer than the proposer's own disk another node may take for its vote. It grows. */
 export const FOUNDING_REQUEST_TIMEOUT_MS = 1500;
+export const MAX_FOUNDING_REQUEST_MS = 5 * MINUTE_MS;
 /** Wait between two attempts, drawn from [min, 2 min), so that competing nodes don't repeat at the same time. */
 export const FOUNDING_RETRY_MS = 200;
 /** A running member greets each node in its routes within this time, unless it has a link to it. */
@@ -62,7 +67,7 @@ export const META_CHANGE_TIMEOUT_MS = 10 * FAILOVER_MS;
 
 // The catalogue, and moving streams
 
-/** Time limit for learning from the meta leader how far the catalogue is. */
+/** First time limit for learning from the meta leader how far the catalogue is. It grows. */
 export const CATALOGUE_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
 export const CATALOGUE_RETRY_MS = 50;
 /** Time limit for telling the meta leader that a move is complete. */
@@ -101,7 +106,7 @@ export const REPORT_LEADERLESS_MS = 5_000;
 assertAscending({ RECENT_CONTACT_MS, ELECTION_TIMEOUT_MS });
 assertAscending({ REDIAL_MIN_MS, REDIAL_MAX_MS });
 assertAscending({ PROBE_MS, SLOW_PROBE_MS, PROBE_WHEN_COMPLETE_MS });
-assertAscending({ FOUNDING_REQUEST_TIMEOUT_MS, FOUNDERS_LATE_MS, ANY_FOUNDER_AFTER_MS });
+assertAscending({ FOUNDING_REQUEST_TIMEOUT_MS, FOUNDERS_LATE_MS, ANY_FOUNDER_AFTER_MS, MAX_FOUNDING_REQUEST_MS });
 assertAscending({ META_CHANGE_TIMEOUT_MS, JOIN_TIMEOUT_MS });
 assertAscending({ LEADERLESS_MS, RESCUE_AFTER_MS });
 // A rescue that still works keeps its claim, and a second one outlasts the claim of a failed one.

@@ -46,6 +46,8 @@ export interface JetStreamServiceOptions {
   readonly hasFileLimit: boolean;
   /** Whether the disk is almost full. */
   readonly lowOnSpace: () => boolean;
+  /** Bytes of messages that the disk can keep. Undefined: its size is not known. */
+  readonly keepableBytes: () => number | undefined;
   readonly memory: NodeMemory;
   readonly factories?: StreamFactories | undefined;
   readonly memoryBudget: MemoryBudget;

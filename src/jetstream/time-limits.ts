@@ -61,9 +61,8 @@ export const BACKUP_INTEREST_MS = 2_000;
 export const BACKUP_ACK_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
 /** If a sender is silent for this long, the restore fails. */
 export const RESTORE_IDLE_MS = CLIENT_TIMEOUT_MS;
-export const RESTORE_PART_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
-/** How long a stream may be without a leader before its restore fails. */
-export const RESTORE_LEADERLESS_MS = 3 * RESTORE_PART_TIMEOUT_MS;
+/** Time for finding the stream's leader and storing one part there. */
+export const RESTORE_PART_TIMEOUT_MS = 3 * CLIENT_TIMEOUT_MS;
 /** How long to wait before the next attempt to delete a stream whose restore failed. */
 export const RESTORE_CLEANING_RETRY_MS = 500;
 
@@ -80,6 +79,8 @@ export const REHOMING_POLL_MS = 2_000;
 export const ADOPTION_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
 /** Pause after a stream has offered its configuration to the catalogue, before it compares the two again. */
 export const ADOPTION_RETRY_MS = 500;
+/** When disk space runs low, publishes to a limited stream wait this long for its garbage to be removed. */
+export const CLEANING_WAIT_MS = 2_000;
 /** How long publishes wait while a full leader hands its stream to a member with room. */
 export const HANDOVER_TIMEOUT_MS = 2 * FAILOVER_MS;
 /** Delay before a full leader tries again to hand the same stream over. The other members may have no more room. */
@@ -97,4 +98,5 @@ assertAscending({
 });
 assertAscending({ REMOTE_GET_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS });
 assertAscending({ HANDOVER_TIMEOUT_MS, LEADER_WAIT_MS, HANDOVER_RETRY_MS });
+assertAscending({ CLEANING_WAIT_MS, LEADER_WAIT_MS });
 assertAscending({ BALANCING_PERIOD_MS, MOVE_AGAIN_MS });

@@ -311,6 +311,7 @@ export class LeafNodes {
       remote: remote.options,
       isolates: this.#options.isolate,
       info,
+      loginLimit: remote.loginLimit,
       connect,
       opened: (settings, latest) => {
         remote.discovered(latest);

@@ -4,12 +4,13 @@
  */
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
+import { GrowingLimit } from '../base/time/growing-limit.ts';
 import { LOG_AGAIN_MS } from '../base/time-limits.ts';
 import { parseAddress, type LeafRemoteOptions, type LeafUrl } from '../config/index.ts';
 import type { dial, Dialled, DialOptions } from './dial.ts';
 import type { LeafInfo } from './far-server.ts';
 import type { LinkConnection } from './link-connection.ts';
-import { REFUSED_WAIT_MS, TOO_OLD_WAIT_MS } from './time-limits.ts';
+import { REFUSED_WAIT_MS, SETTINGS_TIMEOUT_MS, TOO_OLD_WAIT_MS } from './time-limits.ts';
 
 const MAX_DISCOVERED = 256;
 
@@ -28,6 +29,7 @@ export class Remote {
   options: LeafRemoteOptions;
   /** Distinguishes the remotes of this process, from 1 on. */
   readonly number: number;
+  readonly loginLimit = new GrowingLimit(SETTINGS_TIMEOUT_MS);
   readonly #parts: RemoteParts;
   readonly #configured: readonly LeafUrl[];
   #discovered: readonly LeafUrl[] = [];

@@ -1,12 +1,12 @@
 /** Handles the handshake of a leaf connection that this server opened, after the other side's first INFO. */
 import { type JsonObject, parseObject } from '../base/json-fields.ts';
+import type { GrowingLimit } from '../base/time/growing-limit.ts';
 import type { LeafRemoteOptions } from '../config/index.ts';
 import { readInfo, type LeafInfo } from './far-server.ts';
 import type { LinkConnection } from './link-connection.ts';
 import { LinkRights } from './link-rights.ts';
 import { HandshakeStage } from './link-stage.ts';
 import type { LinkSettings } from './link-settings.ts';
-import { SETTINGS_TIMEOUT_MS } from './time-limits.ts';
 
 export interface SolicitingParts {
   readonly remote: LeafRemoteOptions;
@@ -14,6 +14,8 @@ export interface SolicitingParts {
   readonly isolates: boolean;
   /** The first INFO, which was read before this stage. */
   readonly info: LeafInfo;
+  /** The time in which the other side must decide the login. */
+  readonly loginLimit: GrowingLimit;
   /** The fields of CONNECT. */
   readonly connect: JsonObject;
   /** `info`: the other side's latest INFO. */
@@ -30,13 +32,16 @@ export class SolicitingStage extends HandshakeStage {
   }
 
   begin(): void {
-    const { info, connect } = this.#parts;
+    const { info, connect, loginLimit } = this.#parts;
     this.connection.bytes(Buffer.from(`CONNECT ${JSON.stringify(connect)}\r\n`));
     if (!info.settingsFollow) {
       this.#open(info);
       return;
     }
-    const timer = this.connection.context.runtime.after(SETTINGS_TIMEOUT_MS, () => {
+    const timer = this.connection.context.runtime.after(loginLimit.ms, () => {
+      const sentence = this.connection.logSentence(`the other server did not answer the login in ${loginLimit.ms} ms`);
+      this.connection.context.logger.warn(sentence, 'leaf.loginDelayed');
+      loginLimit.exceeded();
       this.connection.close('Stale Connection', 'Stale Leaf Node Connection - Closing');
     });
     this.connection.onClosed(() => {

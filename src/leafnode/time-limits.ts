@@ -5,7 +5,7 @@ import { MINUTE_MS } from '../base/time/units.ts';
 // Opening a link
 
 export const DEFAULT_TLS_TIMEOUT_MS = 2_000;
-/** How long to wait for the other side's INFO with this side's permissions. */
+/** How long to wait for the other side's INFO with this side's permissions. It grows. */
 export const SETTINGS_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
 /** Delay after the other side has refused this version. */
 export const TOO_OLD_WAIT_MS = 5_000;

@@ -23,7 +23,7 @@
  *
  * storage/ keeps the data, and cluster/ carries the frames. docs/internals/raft.md has the details.
  */
-export type { CheckpointPolicy } from './group/checkpoints/checkpointer.ts';
+export { type CheckpointPolicy, DEFAULT_CHECKPOINT_POLICY } from './group/checkpoints/checkpointer.ts';
 export type * from './frames.ts';
 export { createRaftHost } from './host/host.ts';
 export type { HostMetrics } from './host-metrics.ts';

@@ -2,6 +2,9 @@
 import { assertAscending, FAILOVER_MS, HEARTBEAT_MS, LEADERLESS_MS, NODE_ANSWER_MS } from '../base/time-limits.ts';
 import { MINUTE_MS } from '../base/time/units.ts';
 
+/** Longest time that an election allows for slow disks. One write that hung must not put off the next campaign for long. */
+export const MAX_ELECTION_DISK_MS = 5 * FAILOVER_MS;
+
 // Catching up
 
 /**

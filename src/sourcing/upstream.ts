@@ -22,6 +22,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import { randomToken } from '../base/random-token.ts';
 import { SubjectMatcher } from '../base/subjects.ts';
+import { GrowingLimit } from '../base/time/growing-limit.ts';
 import type { StreamSource } from '../stream/index.ts';
 import { AckReply } from './ack-reply.ts';
 import { Attempts } from './attempts.ts';
@@ -114,7 +115,7 @@ export class Upstream implements DeliveryReceiver {
   readonly #stall = new FlowStall();
   /** Undefined: the origin is in this account, or all its subjects are wanted. */
   readonly #wanted: SubjectMatcher | undefined;
-  #maxWaitMs = SILENCE_TIMEOUT_MS;
+  readonly #maxWait = new GrowingLimit(SILENCE_TIMEOUT_MS, MAX_SILENCE_TIMEOUT_MS);
   /** Receivers of the last request to an external origin. Undefined: the origin is not external. */
   #way: ReceiverWatch | undefined;
   #state: 'stopped' | 'waiting' | 'asking' | 'running' = 'stopped';
@@ -228,7 +229,7 @@ export class Upstream implements DeliveryReceiver {
     const unsubscribe = port.subscribe(deliverSubject, this);
     const request = this.#request(deliverSubject, sink.start(this.#isOtherStream));
     if (source.external !== undefined) this.#watchWay(request.subject);
-    const cancel = port.request({ ...request, timeoutMs: this.#maxWaitMs }, (answer) => {
+    const cancel = port.request({ ...request, timeoutMs: this.#maxWait.ms }, (answer) => {
       this.#answered(answer && readAnswer(answer));
     });
     this.#endSubscription = () => {
@@ -246,7 +247,7 @@ export class Upstream implements DeliveryReceiver {
         this.#report(noWay);
         if (this.isRunning) this.#lost('the way to upstream is gone');
       } else if (!this.isRunning || runtime.monotonicMs() - this.#quietSinceMs >= SUSPECT_MS) {
-        this.#maxWaitMs = SILENCE_TIMEOUT_MS;
+        this.#maxWait.reset();
         this.#attempts.retrySoon();
       }
     });
@@ -263,7 +264,7 @@ export class Upstream implements DeliveryReceiver {
   #timedOut(reason: string): void {
     if (this.#way?.taken === true) {
       this.#report(reason);
-      this.#maxWaitMs = Math.min(2 * this.#maxWaitMs, MAX_SILENCE_TIMEOUT_MS);
+      this.#maxWait.exceeded();
     }
     this.#lost(reason);
   }
@@ -472,7 +473,7 @@ export class Upstream implements DeliveryReceiver {
       return;
     }
     const stalled = headerValue(headers, 'Nats-Consumer-Stalled', 'latin1');
-    this.#maxWaitMs = SILENCE_TIMEOUT_MS;
+    this.#maxWait.reset();
     if (!this.#stall.isStalled(stalled, this.#options.runtime.monotonicMs())) this.#error = undefined;
     else if (this.#error === undefined) this.#warn(FLOW_STALLED, 'origin.stalled');
     if (stalled !== undefined && this.#isFlowSubject(stalled)) this.#answerFlowControl(stalled);
@@ -514,7 +515,7 @@ export class Upstream implements DeliveryReceiver {
 
   #watchSilence(): void {
     const { runtime } = this.#options;
-    const leftMs = this.#quietSinceMs + this.#maxWaitMs - runtime.monotonicMs();
+    const leftMs = this.#quietSinceMs + this.#maxWait.ms - runtime.monotonicMs();
     if (leftMs <= 0) {
       if (this.#deliverySeq === 0) this.#timedOut('nothing comes from the origin');
       else this.#lost('nothing comes from upstream any more');

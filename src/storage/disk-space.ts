@@ -15,6 +15,8 @@ const INDEX_BYTES = 8 * MIB;
 const MIN_RESERVE_BYTES = 2 * INDEX_BYTES;
 const MAX_SEGMENT_BYTES = 64 * MIB;
 const MIN_SEGMENT_BYTES = 4 * MIB;
+/** A stream that replaces its messages at full speed leaves this many segments of garbage before they are removed. */
+const GARBAGE_SEGMENTS = 6;
 const SLICE_BYTES = MIB;
 /** Space counts as sufficient again at this multiple of the low-water mark. */
 const ENOUGH_AGAIN = 1.25;
@@ -29,16 +31,25 @@ export interface SpaceMarks {
   readonly lowWaterBytes: number;
   /** Size of a log segment: a small volume must not be filled by segments that wait to be cleaned. */
   readonly segmentBytes: number;
+  /** Space that can't hold messages: the reserve, the low-water mark, and garbage that waits to be removed. */
+  readonly overheadBytes: number;
 }
 
 export function spaceMarks(totalBytes: number): SpaceMarks {
-  const part = Math.floor(totalBytes / 16);
-  const reserveBytes = Math.min(MAX_RESERVE_BYTES, Math.max(MIN_RESERVE_BYTES, part));
-  return {
-    reserveBytes,
-    lowWaterBytes: Math.min(4 * MAX_RESERVE_BYTES, Math.max(2 * reserveBytes, 2 * part)),
-    segmentBytes: Math.min(MAX_SEGMENT_BYTES, Math.max(MIN_SEGMENT_BYTES, part)),
-  };
+  // These shares leave nine tenths of a volume to messages, from 1 GiB upwards.
+  const reserveBytes = Math.floor(Math.min(MAX_RESERVE_BYTES, Math.max(MIN_RESERVE_BYTES, totalBytes / 64)));
+  const lowWaterBytes = Math.floor(Math.min(4 * MAX_RESERVE_BYTES, Math.max(2 * reserveBytes, totalBytes / 32)));
+  const part = Math.max(totalBytes / 128, Math.min(totalBytes / 16, INDEX_BYTES));
+  const segmentBytes = Math.floor(Math.min(MAX_SEGMENT_BYTES, Math.max(MIN_SEGMENT_BYTES, part)));
+  const overheadBytes = reserveBytes + lowWaterBytes + GARBAGE_SEGMENTS * segmentBytes;
+  return { reserveBytes, lowWaterBytes, segmentBytes, overheadBytes };
+}
+
+/** Returns how many bytes of messages a store can keep in the long run. `storeBytes`: the size of its log and index. */
+export function keepableBytes({ freeBytes, totalBytes }: VolumeSpace, storeBytes: number): number {
+  const { overheadBytes, reserveBytes } = spaceMarks(totalBytes);
+  // The reserve usually exists already, and is then not part of the free space.
+  return Math.max(0, Math.min(totalBytes, freeBytes + storeBytes + reserveBytes) - overheadBytes);
 }
 
 export class DiskSpace {

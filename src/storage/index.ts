@@ -21,6 +21,7 @@
  */
 export type { CheckpointRoot, PageVersion } from './checkpoint-store.ts';
 export { type Cell, ColdRecords, type Replacement } from './cold-records.ts';
+export { keepableBytes, spaceMarks } from './disk-space.ts';
 export type { EncryptionOptions } from './encryption/store-lock.ts';
 export type { CipherName } from './encryption/value-cipher.ts';
 export { type GroupInfo, GroupStorage, readGroupInfo } from './group-storage.ts';

@@ -29,7 +29,10 @@ test(
       // A download has a short time limit, so it is repeated on a busy machine.
       const outcome = (path: string, tls: Parameters<typeof downloadClaims>[1]): Promise<string> =>
         waitFor('an outcome in time', async () => {
-          const text = await downloadClaims(origin + path, tls).then((claims) => claims ?? 'unknown', String);
+          const text = await downloadClaims(origin + path, tls, AbortSignal.timeout(1900)).then(
+            (claims) => claims ?? 'unknown',
+            String,
+          );
           return !text.includes('aborted') && text;
         });
       assert.equal(await outcome('/moved', operator?.resolverTls), 'claims');

@@ -143,6 +143,15 @@ test('an unused consumer is deleted after its inactive_threshold, but not while 
   assert.deepEqual(summary(sent).at(-1), '$JS.EVENT.ADVISORY.CONSUMER.DELETED.S.C');
 });
 
+test('the inactive_threshold of a paused consumer counts from the end of its pause', async () => {
+  const group = await groupWith({ inactiveThresholdMs: 1000 }, 1);
+  await group.settle(group.consumers.pause('C', (group.leader.runtime.wallUs() + 5e6) as TimestampUs));
+  await group.run(5900);
+  assert.deepEqual(group.consumers.registry.names(), ['C']);
+  await group.run(1200);
+  assert.deepEqual(group.consumers.registry.names(), []);
+});
+
 test('a push consumer is deleted when its inactive_threshold has passed since the last subscriber left', async () => {
   const group = await groupWith({ deliverSubject: 'd', inactiveThresholdMs: 1000 });
   group.outlet.listen('d');

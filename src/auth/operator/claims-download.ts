@@ -4,14 +4,16 @@ import { get as getHttp, type IncomingMessage } from 'node:http';
 import { get as getHttps } from 'node:https';
 import type { DialingTlsOptions } from '../../config/index.ts';
 import { dialingContextOptions } from '../../server/index.ts';
-import { DOWNLOAD_TIMEOUT_MS } from '../time-limits.ts';
 
 const MAX_ANSWER_BYTES = 1024 * 1024;
 const MAX_REDIRECTS = 5;
 
 /** Resolves with undefined if the resolver does not know the account. @throws if there is no complete answer in time */
-export async function downloadClaims(address: string, tls: DialingTlsOptions | undefined): Promise<string | undefined> {
-  const signal = AbortSignal.timeout(DOWNLOAD_TIMEOUT_MS);
+export async function downloadClaims(
+  address: string,
+  tls: DialingTlsOptions | undefined,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   let url = new URL(address);
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
     const settings = { signal, agent: false };

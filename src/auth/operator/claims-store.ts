@@ -2,12 +2,15 @@
 import type { Logger } from '../../base/logger.ts';
 import type { DirectoryResolverOptions, OperatorOptions } from '../../config/index.ts';
 import { decodeClaims } from '../../base/nats-jwt.ts';
+import { GrowingLimit } from '../../base/time/growing-limit.ts';
+import { DOWNLOAD_TIMEOUT_MS } from '../time-limits.ts';
 import { ClaimsDirectory } from './claims-directory.ts';
 import type { ClaimsInquiry } from './claims-inquiry.ts';
 
 export class ClaimsStore {
   readonly #operator: OperatorOptions;
   readonly #logger: Logger;
+  readonly #downloadLimit = new GrowingLimit(DOWNLOAD_TIMEOUT_MS);
   /** Undefined if claims are not stored on disk. */
   readonly directory: ClaimsDirectory | undefined;
   /** Undefined until other servers can be asked. */
@@ -72,11 +75,15 @@ export class ClaimsStore {
   }
 
   async #download(url: string, account: string): Promise<string | undefined> {
+    const { downloadClaims } = await import('./claims-download.ts');
+    const limitMs = this.#downloadLimit.ms;
+    const signal = AbortSignal.timeout(limitMs);
     try {
-      const { downloadClaims } = await import('./claims-download.ts');
-      return await downloadClaims(url + account, this.#operator.resolverTls);
-    } catch (error) {
-      this.#logger.warn({ account: account || undefined, error: String(error) }, 'account.notResolved');
+      return await downloadClaims(url + account, this.#operator.resolverTls, signal);
+    } catch (thrown) {
+      if (signal.aborted) this.#downloadLimit.exceeded(limitMs);
+      const error = signal.aborted ? `no complete answer in ${limitMs} ms` : String(thrown);
+      this.#logger.warn({ account: account || undefined, error }, 'account.notResolved');
       return undefined;
     }
   }

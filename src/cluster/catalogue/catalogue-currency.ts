@@ -5,7 +5,9 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
+import type { Logger } from '../../base/logger.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
+import { GrowingLimit } from '../../base/time/growing-limit.ts';
 import type { GroupId, GroupStatus } from '../../raft/index.ts';
 import type { Answer } from '../call-table.ts';
 import type { Calls } from '../calls.ts';
@@ -13,6 +15,7 @@ import { CATALOGUE_RETRY_MS, CATALOGUE_TIMEOUT_MS } from '../time-limits.ts';
 
 export interface CatalogueCurrencyOptions {
   readonly runtime: Runtime;
+  readonly logger: Logger;
   readonly calls: Pick<Calls, 'call' | 'serve'>;
   readonly status: () => GroupStatus | undefined;
   readonly leader: () => NodeId | undefined;
@@ -48,13 +51,19 @@ export class CatalogueCurrency {
   }
 
   async #find(): Promise<void> {
-    const { leader, calls, status, nextGroup, newGroupsBeginAt } = this.#options;
+    const { leader, calls, logger, status, nextGroup, newGroupsBeginAt } = this.#options;
+    const limit = new GrowingLimit(CATALOGUE_TIMEOUT_MS);
     let index: number | undefined;
     while (!this.#stopped) {
       const node = leader();
       if (index === undefined && node !== undefined) {
         // The node may not lead any more. The next attempt asks the current leader.
-        const answer = await calls.call(node, 'catalogueIndex', {}, CATALOGUE_TIMEOUT_MS).catch(() => undefined);
+        const answer = await calls.call(node, 'catalogueIndex', {}, limit.ms).catch((error: unknown) => {
+          if (!(error instanceof UnavailableError) || error.reason !== 'timeout') return undefined;
+          logger.warn({ reason: error.message }, 'catalogue.delayed');
+          limit.exceeded();
+          return undefined;
+        });
         index = answer?.index;
         // Streams that are created while this node catches up are new to it, too.
         if (answer !== undefined) newGroupsBeginAt(answer.nextGroup);

@@ -12,19 +12,22 @@
  * Routes that name only seeds hide the other nodes, so N may be too small. The proposer then first gives the members of
  * an existing cluster time to greet their seed. A member that is down can't be known of.
  *
- * Proposer: the connected node with the smallest name, so that ballots rarely compete; after a longer time any node, in
- * case the first one can't. A node without routes doesn't know N: it accepts values, but never proposes one. A node
+ * Proposer: the connected node with the smallest name, so that ballots rarely compete; any node that has
+ * had no request for a while, in case the first one can't. A node without routes doesn't know N: it accepts values, but never proposes one. A node
  * that has a meta group, or is connected to a node that has one, no longer takes part: it joins that group
  * (meta-entry.ts).
  */
 import type { NodeId } from '../../base/brand.ts';
+import { errorText } from '../../base/error-text.ts';
 import type { Logger } from '../../base/logger.ts';
 import { majorityOf } from '../../base/majority.ts';
-import type { Runtime, Timer } from '../../base/runtime.ts';
+import { type Runtime, type Timer, waitAtMost } from '../../base/runtime.ts';
+import { GrowingLimit } from '../../base/time/growing-limit.ts';
 import {
   ANY_FOUNDER_AFTER_MS,
   FOUNDING_REQUEST_TIMEOUT_MS,
   FOUNDING_RETRY_MS,
+  MAX_FOUNDING_REQUEST_MS,
   MEMBERS_GREET_MS,
 } from '../time-limits.ts';
 import {
@@ -63,7 +66,11 @@ interface Participants {
 
 export class Formation {
   readonly #options: FormationOptions;
-  readonly #startedMs: number;
+  readonly #answerLimit = new GrowingLimit(FOUNDING_REQUEST_TIMEOUT_MS);
+  readonly #precedence = new GrowingLimit(ANY_FOUNDER_AFTER_MS);
+  /** When this node started, or last finished a vote. */
+  #votedMs: number;
+  #openVotes = 0;
   #attempting = false;
   #done = false;
   #timer: Timer | undefined;
@@ -75,7 +82,7 @@ export class Formation {
 
   constructor(options: FormationOptions) {
     this.#options = options;
-    this.#startedMs = options.runtime.monotonicMs();
+    this.#votedMs = options.runtime.monotonicMs();
     options.calls.serve('form', (request) => this.#answer(request));
   }
 
@@ -96,7 +103,10 @@ export class Formation {
       const isComplete = participants !== undefined && participants.nodes.length >= participants.size;
       this.#completeSinceMs = isComplete ? (this.#completeSinceMs ?? this.#options.runtime.monotonicMs()) : undefined;
       const isDue = participants !== undefined && this.#isDue(participants);
-      if (isDue) await this.#attempt(participants);
+      if (isDue) {
+        await this.#attempt(participants);
+        this.#precedence.exceeded();
+      }
       this.#failures = isDue ? this.#failures + 1 : 0;
     } finally {
       this.#attempting = false;
@@ -144,7 +154,8 @@ export class Formation {
     if (knownNodes.self.expectedNodes === 0 || nodes.length < needed) return false;
     if (keeper.state.accepted === undefined && this.#awaitsMembers(size)) return false;
     const first = this.#connected().find(({ expectedNodes }) => expectedNodes > 0)!;
-    return first.node === knownNodes.self.node || runtime.monotonicMs() - this.#startedMs >= ANY_FOUNDER_AFTER_MS;
+    const quietMs = runtime.monotonicMs() - Math.max(this.#votedMs, this.#completeSinceMs ?? 0);
+    return first.node === knownNodes.self.node || (this.#openVotes === 0 && quietMs >= this.#precedence.ms);
   }
 
   /** True while a member that the routes don't name may still greet. Two nodes may be the seeds of a larger cluster. */
@@ -183,18 +194,29 @@ export class Formation {
    * ballots are used.
    */
   async #ask(nodes: readonly NodeId[], request: FormationRequest): Promise<Map<NodeId, FormationReply>> {
-    const granted = new Map<NodeId, FormationReply>();
+    const { calls, knownNodes, logger, runtime } = this.#options;
+    const results = new Map<NodeId, FormationReply | string>();
     const asked = nodes.map(async (node) => {
-      try {
-        return await this.#options.calls.call(node, 'form', request, FOUNDING_REQUEST_TIMEOUT_MS);
-      } catch {
-        // The node is unreachable or too slow: it counts as not granted, and is asked again in the next attempt.
-        return undefined;
-      }
+      results.set(node, await calls.call(node, 'form', request, MAX_FOUNDING_REQUEST_MS).catch(errorText));
     });
-    for (const [i, reply] of (await Promise.all(asked)).entries()) {
-      this.#highestRound = Math.max(this.#highestRound, reply?.promised?.round ?? 0);
-      if (reply?.granted === true) granted.set(nodes[i]!, reply);
+    // The disks of the others are likely to be as slow as this node's.
+    await asked[nodes.indexOf(knownNodes.self.node)];
+    const limitMs = this.#answerLimit.ms;
+    await waitAtMost(
+      runtime,
+      limitMs,
+      Promise.all(asked).then(() => undefined),
+    );
+    const granted = new Map<NodeId, FormationReply>();
+    for (const node of nodes) {
+      if (!results.has(node)) this.#answerLimit.exceeded(limitMs);
+      const reply = results.get(node) ?? `${node} took more than ${limitMs} ms longer than this node to store its vote`;
+      if (typeof reply === 'string') {
+        if (!this.#done) logger.warn({ step: request.step, reason: reply }, 'meta.foundingDelayed');
+        continue;
+      }
+      this.#highestRound = Math.max(this.#highestRound, reply.promised?.round ?? 0);
+      if (reply.granted) granted.set(node, reply);
     }
     return granted;
   }
@@ -222,7 +244,10 @@ export class Formation {
     const order = compareBallots(ballot, keeper.state.promised);
     if (value === undefined ? order <= 0 : order < 0) return false;
     const accepting = value === undefined ? {} : { acceptedBallot: ballot, accepted: value };
+    this.#openVotes++;
     await keeper.update({ promised: ballot, ...accepting });
+    this.#openVotes--;
+    this.#votedMs = this.#options.runtime.monotonicMs();
     // A higher ballot may have been promised during the write. Both promises are valid, because this one came first.
     return true;
   }

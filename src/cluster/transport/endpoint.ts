@@ -54,7 +54,7 @@ export interface IntakeEvents {
 export interface Endpoint {
   /** Starts to listen. Resolves with the port, which is chosen by the system if `port` is 0. */
   listen(host: string, port: number, handler: EndpointHandler): Promise<number>;
-  /** Asks the node at `address` for the nodes that it knows. Rejects after `GREET_TIMEOUT_MS` at the latest. */
+  /** Asks the node at `address` for the nodes that it knows. Rejects after `GREET_TIMEOUT_MS`, or a few times that. */
   greet(address: string, hello: Hello): Promise<readonly Description[]>;
   /** Opens one stream. */
   attach(address: string, hello: Hello, on: IntakeEvents): Intake;

@@ -11,6 +11,7 @@ import * as grpc from '@grpc/grpc-js';
 import { invariant } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { listenOn } from '../../base/platform/listen-host.ts';
+import { GrowingLimit } from '../../base/time/growing-limit.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { type PendingLimits, PendingConnections } from '../../base/pending-connections.ts';
 import { parseAddress } from '../addresses.ts';
@@ -85,6 +86,7 @@ export class GrpcEndpoint implements Endpoint {
   readonly #certified = new Map<() => void, Buffer | undefined>();
   readonly #logger: Logger;
   readonly #via: LinkOptions['via'];
+  readonly #greetLimit = new GrowingLimit(GREET_TIMEOUT_MS, 4 * GREET_TIMEOUT_MS);
 
   constructor({ runtime, logger, tls, sharesCertificate, via, pendingConnections = NO_LIMITS }: LinkOptions) {
     this.#via = via;
@@ -146,7 +148,12 @@ export class GrpcEndpoint implements Endpoint {
           if (nodes !== undefined) resolve(nodes);
           else reject(new Error(error === null ? 'malformed answer' : reasonOf(error)));
         });
-        const timeout = this.#runtime.after(GREET_TIMEOUT_MS, () => {
+        const limitMs = this.#greetLimit.ms;
+        const timeout = this.#runtime.after(limitMs, () => {
+          // A dead address must not make the search for the other nodes slower.
+          const isConnected = client.getChannel().getConnectivityState(false) === grpc.connectivityState.READY;
+          if (isConnected) this.#greetLimit.exceeded(limitMs);
+          reject(new Error(`no ${isConnected ? 'answer' : 'connection'} in ${limitMs} ms`));
           call.cancel();
         });
       });

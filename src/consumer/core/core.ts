@@ -549,6 +549,7 @@ export class ConsumerCore {
     if (clients.dueMs <= nowMs) clients.due(nowMs, ledger.state.deliveredConsumerSeq, this.#lastSeq());
     if (this.#pause.dueMs <= nowMs && this.#pause.ended()) {
       this.#advisePause();
+      this.#used();
       this.#effects.mayDeliver = true;
     }
     if (this.#priority.dueMs <= nowMs) this.unpin('timeout');
@@ -632,7 +633,7 @@ export class ConsumerCore {
 
   /** A client used the consumer. */
   #used(): void {
-    this.#inactivity.used(this.config, this.pushActive);
+    this.#inactivity.used(this.config, this.pushActive || this.#pause.dueMs !== Infinity);
   }
 
   #checkInactive(nowMs: number): void {

@@ -12,9 +12,9 @@ export class Inactivity {
     this.#environment = environment;
   }
 
-  /** A client used the consumer. `listened`: it has subscribers, and so can't become inactive. */
-  used(config: ConsumerConfig, listened: boolean): void {
-    if (config.inactiveThresholdMs === 0 || listened) {
+  /** A client used the consumer. `isKept`: it has subscribers or is paused, and so can't become inactive. */
+  used(config: ConsumerConfig, isKept: boolean): void {
+    if (config.inactiveThresholdMs === 0 || isKept) {
       this.dueMs = Infinity;
       return;
     }

@@ -1,7 +1,9 @@
 /**
  * Watches this node's free disk space and memory, and reports them to the other nodes, so that new replicas are placed
  * where there is space. If disk space runs low, the node tells the operator and transfers leadership of the meta group.
+ * It warns earlier if the limits promise more than the disk can keep.
  */
+import { type Logger, logSentence } from '../../base/logger.ts';
 import type { MemoryPressure } from '../../base/memory-pressure.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
@@ -14,13 +16,17 @@ import type { Storage } from './store-totals.ts';
 
 /** A change by less than this fraction of the last reported value is not reported. */
 const MIN_REPORTED_CHANGE = 1 / 32;
+const MIB = 1024 * 1024;
 
 export interface NodeSpaceOptions {
   readonly cluster: ClusterNode;
   readonly streams: LocalStreams;
   readonly runtime: Runtime;
+  readonly logger: Logger;
   /** The current limits. A reload may raise them. */
   readonly serverLimits: Pick<ServerLimits, 'maxFileBytes' | 'maxMemoryBytes'>;
+  readonly hasFileLimit: boolean;
+  readonly keepableBytes: () => number | undefined;
   readonly lowOnSpace: () => boolean;
   /** True if this node stores no further data of this kind. */
   readonly isFull: (storage: Storage) => boolean;
@@ -34,6 +40,8 @@ export class NodeSpace {
   #reported = { fileBytes: -Infinity, memoryBytes: -Infinity, filesFull: false, memoryFull: false };
   #reportedPressure: MemoryPressure = 'normal';
   #wasLow = false;
+  /** The sizes that were last compared with the disk. */
+  readonly #promised = new Map<string, number>();
   #timer: Timer | undefined;
 
   constructor(options: NodeSpaceOptions) {
@@ -60,8 +68,13 @@ export class NodeSpace {
     this.#wasLow = isLow;
     const meta = cluster.host.group(META_GROUP);
     if (isLow && meta?.status.role === 'leader') void meta.transferLeadership();
-    // A stream takes what it stores or what it reserves, whichever is more.
     const streams = Array.from(this.#options.streams.all(), summaryOf);
+    if (this.#options.hasFileLimit) this.#checkPromise('max_file_store', maxFileBytes);
+    this.#checkPromise(
+      'the max_bytes of the streams on this server',
+      sumByStorage(streams, ({ maxBytes }) => maxBytes).file,
+    );
+    // A stream takes what it stores or what it reserves, whichever is more.
     const taken = sumByStorage(streams, ({ bytes, maxBytes }) => Math.max(bytes, maxBytes));
     const fileBytes = isLow ? 0 : Math.max(0, maxFileBytes - taken.file);
     const memoryBytes = Math.max(0, maxMemoryBytes - taken.memory);
@@ -82,5 +95,17 @@ export class NodeSpace {
       fileLimitBytes: maxFileBytes,
       memoryLimitBytes: maxMemoryBytes,
     });
+  }
+
+  /** Warns if a size has grown beyond what the disk can keep. */
+  #checkPromise(what: string, bytes: number): void {
+    const hasGrown = bytes > (this.#promised.get(what) ?? 0);
+    this.#promised.set(what, bytes);
+    const keepableBytes = hasGrown ? this.#options.keepableBytes() : undefined;
+    if (keepableBytes === undefined || bytes <= keepableBytes) return;
+    const text =
+      `The disk can keep ${Math.floor(keepableBytes / MIB)} MiB of messages, which is less than ${what} ` +
+      `(${Math.ceil(bytes / MIB)} MiB). Beyond that, publishes are refused, and "discard: old" drops nothing`;
+    this.#options.logger.warn(logSentence(text, { bytes, keepableBytes }), 'disk.tooSmall');
   }
 }

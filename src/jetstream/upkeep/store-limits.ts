@@ -7,17 +7,21 @@
 import { INSUFFICIENT_RESOURCES } from '../../base/api-errors.ts';
 import type { MemoryPressure } from '../../base/memory-pressure.ts';
 import { MQTT_SESSIONS_STREAM } from '../../base/mqtt-session-api.ts';
+import type { Runtime } from '../../base/runtime.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { Shortage, StoreGate } from '../../stream/index.ts';
 import type { ServerLimits } from '../../api/index.ts';
+import { CLEANING_WAIT_MS } from '../time-limits.ts';
 import type { AccountQuotas } from './account-quotas.ts';
 import type { Storage, StoreTotals } from './store-totals.ts';
 
 const NO_MEMORY: Shortage = { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: 0 };
+const WAIT: Shortage = { kind: 'moving' };
 /** An MQTT device must write its session's record before it can take the messages that fill the store. */
 const SESSIONS_GRACE_BYTES = 4 * 1024 * 1024;
 
 export interface StoreLimitsOptions {
+  readonly runtime: Runtime;
   readonly totals: StoreTotals;
   readonly quotas: AccountQuotas;
   /** The current limits. A reload may raise them. */
@@ -32,6 +36,7 @@ export interface StoreLimitsOptions {
 
 export class StoreLimits {
   readonly #options: StoreLimitsOptions;
+  #lowSinceMs: number | undefined;
 
   constructor(options: StoreLimitsOptions) {
     this.#options = options;
@@ -75,12 +80,12 @@ export class StoreLimits {
         const pressure = pressureOf(group);
         if (bytes > 0 && (pressure === 'critical' || (pressure === 'high' && storage === 'memory'))) return NO_MEMORY;
         const isLow = this.#isLow(storage);
+        // A stream at its limit may have filled the disk with removed messages, faster than they are cleaned away.
+        if (isLow && (bytes === 0 || stream.hasMaxBytes()) && this.#lowForMs() < CLEANING_WAIT_MS) return WAIT;
         const roomBytes = isLow ? 0 : this.#roomBytes(storage);
         // A stream that removes as much as it stores needs no additional room.
         if (isLow || (bytes > 0 && bytes > roomBytes)) {
-          return withGrace(
-            stream.seekRoom() ? { kind: 'moving' } : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes },
-          );
+          return withGrace(stream.seekRoom() ? WAIT : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes });
         }
         return withGrace(
           quotas.shortage(account, storage, {
@@ -94,7 +99,14 @@ export class StoreLimits {
   }
 
   #isLow(storage: Storage): boolean {
-    return storage === 'file' && this.#options.lowOnSpace();
+    const { lowOnSpace, runtime } = this.#options;
+    if (storage !== 'file') return false;
+    this.#lowSinceMs = lowOnSpace() ? (this.#lowSinceMs ?? runtime.monotonicMs()) : undefined;
+    return this.#lowSinceMs !== undefined;
+  }
+
+  #lowForMs(): number {
+    return this.#options.runtime.monotonicMs() - this.#lowSinceMs!;
   }
 
   #roomBytes(storage: Storage): number {

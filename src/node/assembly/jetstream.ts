@@ -14,6 +14,7 @@ import type {
 } from '../../config/index.ts';
 import { JetStreamService, type StreamFactories, WHOLE_API } from '../../jetstream/index.ts';
 import type { ServerLogger } from '../../logging/index.ts';
+import { keepableBytes } from '../../storage/index.ts';
 import type { OpenNode } from './node.ts';
 import type { ServerState } from './server-state.ts';
 
@@ -93,6 +94,7 @@ export function createJetStream(
       },
     },
     lowOnSpace: () => storage.lowOnSpace,
+    keepableBytes: () => storage.space && keepableBytes(storage.space, storage.disk.usage?.().fileBytes ?? 0),
     memory,
     factories: parts.factories,
     hasFileLimit: jetStream === undefined || jetStream.maxFileBytes !== undefined,

@@ -15,8 +15,14 @@ import {
   UNNAMED_NODE,
   volatileState,
 } from '../../cluster/index.ts';
-import { createRaftHost, type GroupId, type RaftHost, type RaftTransport } from '../../raft/index.ts';
-import { type NodeStorage, openNodeStorage, openVolatileStorage } from '../../storage/index.ts';
+import {
+  createRaftHost,
+  DEFAULT_CHECKPOINT_POLICY,
+  type GroupId,
+  type RaftHost,
+  type RaftTransport,
+} from '../../raft/index.ts';
+import { type NodeStorage, openNodeStorage, openVolatileStorage, spaceMarks } from '../../storage/index.ts';
 import { APPLY_LEVEL } from '../../stream/index.ts';
 import { ownVersion } from '../cli/index.ts';
 import { type ClusterOptions, type JetStreamOptions, type ServerOptions, LISTENERS } from '../../config/index.ts';
@@ -72,7 +78,10 @@ export async function openNode(options: ServerOptions, parts: NodeParts): Promis
   const storage = await (jetStream === undefined ? openVolatileStorage(named) : openStorage(jetStream, named, machine));
   const transport = links?.raft ?? NO_TRANSPORT;
   const createHost = machine.factories?.createRaftHost ?? createRaftHost;
-  const host = createHost({ ...named, transport, storage, metrics, memoryBudget, onFatal: fatal });
+  // Removed messages keep their space until the next checkpoint, which a small volume can't afford for long.
+  const { segmentBytes } = spaceMarks(storage.space?.totalBytes ?? Infinity);
+  const checkpoints = { afterBytes: Math.min(DEFAULT_CHECKPOINT_POLICY.afterBytes, segmentBytes) };
+  const host = createHost({ ...named, transport, storage, metrics, memoryBudget, checkpoints, onFatal: fatal });
   const { serverId } = parts;
   late.cluster = await joinCluster(options, { named, serverId, machine, host, links, hasOperator, fatal });
   return { cluster: late.cluster, storage, links };

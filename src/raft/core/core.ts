@@ -253,6 +253,11 @@ export class RaftCore {
     return this.#asLeader()?.awaitsMajority ?? false;
   }
 
+  /** False while the term or the vote is on its way to the disk. */
+  get termIsDurable(): boolean {
+    return this.#member.termIsDurable;
+  }
+
   get mayCampaign(): boolean {
     return this.#member.mayCampaign;
   }

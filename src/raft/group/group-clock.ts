@@ -8,6 +8,7 @@ import type { RaftInput } from '../core/input.ts';
 import type { GroupView } from './group-view.ts';
 import type { RequestVote } from '../messages.ts';
 import type { NodeView } from './node-view.ts';
+import { MAX_ELECTION_DISK_MS } from '../time-limits.ts';
 import { TICKS_PER_HEARTBEAT } from '../timing.ts';
 
 /**
@@ -21,6 +22,8 @@ const PRECEDENCE_MS_PER_GROUP = 5;
  * own start is an election timeout ago, it refuses.
  */
 const EAGER_TICKS = 16;
+/** After a member has stored a vote, the others store theirs, and the winner its first entry. */
+const WRITES_PER_ELECTION = 2;
 
 export class GroupClock {
   readonly #node: NodeView;
@@ -29,6 +32,8 @@ export class GroupClock {
   #drawnTimeoutMs = 0;
   #quietBeats = 0;
   #eagerTicks = 0;
+  /** The tick since which this member, which knows no leader, has been storing its term or vote. */
+  #storingSinceTick: number | undefined;
   /** The member that this one voted for before its start, as long as that one may campaign first. */
   #precedence: { readonly node: NodeId; readonly sinceMs: number } | undefined;
 
@@ -67,6 +72,7 @@ export class GroupClock {
 
   tick(tick: number, isBeat: boolean, group: GroupView): Actions {
     if (group.isLeader) return this.#leaderTick(isBeat, group);
+    this.#allowForDisks(tick, group);
     if (this.#eagerTicks > 0 && this.#campaignsEagerly(group)) return this.#campaign(group);
     const isDue = this.#electionTick < tick + 1 && !this.#hasLongerTimeout(group.core.leader);
     if (!isDue && !isBeat) return NO_ACTIONS;
@@ -80,8 +86,28 @@ export class GroupClock {
     return actions;
   }
 
+  /**
+   * Gives an election the time that the disks need, judging by this node's. If that is more than an election timeout,
+   * each campaign would otherwise be overtaken by the next before its votes are stored.
+   */
+  #allowForDisks(tick: number, { core }: GroupView): void {
+    if (core.leader === undefined && !core.termIsDurable) {
+      this.#storingSinceTick ??= tick;
+      this.#electionTick = Math.max(this.#electionTick, tick + 1);
+      return;
+    }
+    if (this.#storingSinceTick === undefined) return;
+    const { timing, runtime } = this.#node;
+    const tickMs = timing.heartbeatMs / TICKS_PER_HEARTBEAT;
+    const neededMs = Math.min(WRITES_PER_ELECTION * (tick - this.#storingSinceTick) * tickMs, MAX_ELECTION_DISK_MS);
+    this.#storingSinceTick = undefined;
+    if (core.leader !== undefined || neededMs <= timing.electionTimeoutMinMs) return;
+    this.#electionTick = Math.max(this.#electionTick, tick + (neededMs * (1 + runtime.random())) / tickMs);
+  }
+
   #leaderTick(isBeat: boolean, group: GroupView): Actions {
     this.#eagerTicks = 0;
+    this.#storingSinceTick = undefined;
     if (isBeat) return [{ kind: 'step', input: this.#beat(group) }];
     const { commitIndex, lastIndex } = group.core;
     return commitIndex < lastIndex ? [{ kind: 'step', input: { kind: 'holdTimeout' } }] : NO_ACTIONS;

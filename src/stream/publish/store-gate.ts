@@ -12,7 +12,7 @@ import type { Proposer } from './proposer.ts';
 import type { PublishReplies } from './publish-replies.ts';
 import { SplitSubmission } from './split-submission.ts';
 
-/** `moving`: leadership is moving to a node that has room. */
+/** `moving`: the sender should try again, because leadership is moving to a node that has room, or room is being freed. */
 export type Shortage = Refusal | { readonly kind: 'moving' };
 
 interface Refusal {

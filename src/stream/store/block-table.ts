@@ -21,6 +21,8 @@ import { PageTracker } from './page-tracker.ts';
 const REBUILDS_AT_ONCE = 4;
 /** The entries of a block are reported as released when this share of its live bytes was removed. */
 const WORTH_REPORTING = 1 / 16;
+/** In a block of large messages that share would be a good part of a small volume, so this much is enough. */
+const WORTH_REPORTING_BYTES = 4 * 1024 * 1024;
 const ANY_SUBJECT = -1;
 
 export class BlockTable {
@@ -174,7 +176,7 @@ export class BlockTable {
   /** Returns the entries that have lost messages since the last call, if that is worth a look at their records. */
   takeReleased(): IndexRanges {
     for (const block of this.#thinned) {
-      if (block.removedBytes < block.liveBytes * WORTH_REPORTING) continue;
+      if (block.removedBytes < Math.min(block.liveBytes * WORTH_REPORTING, WORTH_REPORTING_BYTES)) continue;
       this.#release(this.#positionOf(block.id));
       this.#thinned.delete(block);
       block.removedBytes = 0;

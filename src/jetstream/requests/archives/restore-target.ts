@@ -10,7 +10,7 @@ import { readArchivedConsumer, type ApiBackend } from '../../../api/index.ts';
 import { askLeader } from '../../leader-call.ts';
 import type { LeaderRoute } from '../../leader-route.ts';
 import type { LocalStreams } from '../../local-streams.ts';
-import { RESTORE_LEADERLESS_MS, RESTORE_PART_TIMEOUT_MS, STREAM_READY_MS } from '../../time-limits.ts';
+import { RESTORE_PART_TIMEOUT_MS, STREAM_READY_MS } from '../../time-limits.ts';
 
 /** A batch of messages with fixed sequences (empty name), or a consumer's document. */
 export interface ArchivePart {
@@ -57,8 +57,7 @@ export class RestoreTarget {
         question: part,
         bytes: part.body.length,
         mayRepeat: true,
-        maxWaitMs: RESTORE_LEADERLESS_MS,
-        timeoutMs: RESTORE_PART_TIMEOUT_MS,
+        maxWaitMs: RESTORE_PART_TIMEOUT_MS,
       },
     );
     return answer === undefined ? 'the stream has no leader' : answer.problem;
