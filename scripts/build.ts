@@ -98,6 +98,8 @@ const { metafile } = await build({
   // Smaller files load faster. Names are kept for profiles and stack traces.
   minifyWhitespace: true,
   minifySyntax: true,
+  // See `invariant`.
+  dropLabels: ['AUDIT'],
   splitting: true,
   format: 'esm',
   platform: 'node',

@@ -7,7 +7,7 @@ const LANGUAGE = `
   no-extra-boolean-cast no-fallthrough no-global-assign no-invalid-regexp no-irregular-whitespace no-loss-of-precision
   no-misleading-character-class no-nonoctal-decimal-escape no-prototype-builtins no-regex-spaces no-self-assign
   no-shadow-restricted-names no-sparse-arrays no-unassigned-vars no-unexpected-multiline no-unsafe-finally
-  no-unsafe-optional-chaining no-unused-expressions no-unused-labels no-unused-private-class-members no-unused-vars
+  no-unsafe-optional-chaining no-unused-expressions no-unused-private-class-members no-unused-vars
   no-useless-assignment no-useless-backreference no-useless-catch no-useless-constructor no-useless-escape no-var
   prefer-const prefer-rest-params prefer-spread preserve-caught-error require-yield use-isnan valid-typeof
 `;

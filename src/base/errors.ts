@@ -91,7 +91,8 @@ export class InvariantError extends Error {
 
 /**
  * Asserts a condition that must hold for any input. If it fails, the code has a bug: the group or the node stops, and
- * recovers through Raft. The hot path passes a constant message, or throws an `InvariantError` itself.
+ * recovers through Raft. The hot path passes a constant message, or throws an `InvariantError` itself. One that is
+ * too costly even so gets the label `AUDIT`: the build drops it, and it runs only in the simulator and the unit tests.
  */
 export function invariant(condition: boolean, message: string): asserts condition {
   if (!condition) throw new InvariantError(message);

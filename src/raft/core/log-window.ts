@@ -181,6 +181,7 @@ export class LogWindow {
     if (from < this.firstInMemory) return undefined;
     const end = Math.min(through, this.#lastIndex) - from + 1;
     const start = this.#head + from - this.firstInMemory;
+    AUDIT: invariant(end <= 0 || this.#entries[start]!.index === from, 'entries in memory must have no gaps');
     let count = 0;
     let bytes = 0;
     while (count < end) {

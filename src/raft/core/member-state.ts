@@ -272,6 +272,7 @@ export class MemberState {
     const from = (this.#applyIndex + 1) as LogIndex;
     const entries = this.log.slice(from, this.#commitIndex, Number.POSITIVE_INFINITY);
     if (entries !== undefined) {
+      AUDIT: invariant(entries.length === this.#commitIndex - this.#applyIndex, 'no committed entry may be skipped');
       for (const entry of entries) effects.apply.push(entry);
       this.#applyIndex = this.#commitIndex;
       return;

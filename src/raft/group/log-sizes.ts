@@ -2,6 +2,7 @@
  * Tracks how many bytes the applied entries of a Raft log take, to within a few kilobytes or one applied slice, and
  * finds where to truncate the log so that it keeps a given size.
  */
+import { invariant } from '../../base/errors.ts';
 import { lowerBound } from '../../base/lower-bound.ts';
 import type { LogIndex } from '../types.ts';
 
@@ -26,6 +27,7 @@ export class LogSizes {
   applied(index: LogIndex, bytes: number): void {
     this.#bytes += bytes;
     const last = this.#marks.at(-1)!;
+    AUDIT: invariant(index >= last.index, 'the applied index must not fall');
     if (index > last.index && (bytes === 0 || this.#bytes - last.bytes >= BYTES_PER_MARK)) {
       this.#marks.push({ index, bytes: this.#bytes });
     }

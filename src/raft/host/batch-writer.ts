@@ -119,6 +119,7 @@ export class BatchWriter {
   async #commit(batch: WriteBatch, writes: Writes, durability: Durability): Promise<void> {
     const { runtime, metrics, free } = this.#options;
     const startMs = runtime.monotonicMs();
+    AUDIT: invariant(this.#batchesInFlight < MAX_BATCHES_IN_FLIGHT, 'batches in flight must stay within their limit');
     this.#batchesInFlight++;
     try {
       await this.#storage.commit(batch, durability);

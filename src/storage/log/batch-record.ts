@@ -94,6 +94,7 @@ export function encodeBatch(
   content: readonly Change[],
   header: { readonly database: number; readonly number: number; readonly durableNumber: number },
 ): EncodedBatch {
+  AUDIT: invariant(header.durableNumber < header.number, 'a batch must not call itself durable');
   const isMarked = header.durableNumber < header.number - 1;
   const changes = isMarked ? [durableMark(header.durableNumber), ...content] : content;
   let headBytes = BATCH_HEADER_BYTES;
