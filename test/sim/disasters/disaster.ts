@@ -86,7 +86,7 @@ export class Disaster {
     history.count(operator.rescues > rescues ? 'rounds with a command' : 'rounds without a command');
     if (operator.rescues > rescues) this.#judgeCommand(verdict, hadNewDisk);
     await verdict.judge();
-    followers.mayHaveGaps ||= verdict.mayConfuseFollowers;
+    followers.sequencesGivenAgain(verdict.givenAgain.get('APP/A') ?? []);
     await followers.check();
     history.count(ROUNDS);
     for (const excuse of verdict.excuses) history.count(`excuse: ${EXCUSES[excuse]}`);

@@ -2,10 +2,12 @@
 import type { Client } from '../clients/client.ts';
 import { addStream, streamInfo } from '../clients/jetstream.ts';
 import type { Stage } from '../stage.ts';
-import type { Ledger } from './ledger.ts';
+import type { Ack, Ledger } from './ledger.ts';
 
 /** A follower that has failed several times waits up to this long before it tries again. */
 const CATCH_UP_MS = 90_000;
+/** Most publishes to the origin that are stored and not acknowledged when a disaster strikes. */
+const IN_FLIGHT = 2;
 
 /** The origins of each follower, all by path. */
 export const COPIES: Readonly<Record<string, readonly string[] | undefined>> = {
@@ -22,8 +24,8 @@ export class Followers {
   readonly #stage: Stage;
   readonly #ledger: Ledger;
   readonly #client: Client;
-  /** True once the origin has given sequences again under one identity. The manual then says to recreate followers. */
-  mayHaveGaps = false;
+  /** The sequences that the origin has given again under one identity. The source takes them for known ones. */
+  readonly #givenAgain = new Set<number>();
 
   constructor(stage: Stage, ledger: Ledger, client: Client) {
     this.#stage = stage;
@@ -41,6 +43,12 @@ export class Followers {
         );
       });
     }
+  }
+
+  /** `lost`: the acknowledged messages that had them. Those in flight beside them had the neighbouring ones. */
+  sequencesGivenAgain(lost: readonly Ack[]): void {
+    for (const { seq } of lost)
+      for (let near = seq - IN_FLIGHT; near <= seq + IN_FLIGHT; near++) this.#givenAgain.add(near);
   }
 
   /** Call it while nothing is published. Streams that were lost with their nodes are left out. */
@@ -63,8 +71,8 @@ export class Followers {
       const taken = [...(await this.#ledger.contentOf(this.#client, 'ALL')).values()];
       const twice = taken.find((payload, at) => taken.indexOf(payload) < at);
       history.check(twice === undefined, () => `the source has taken ${twice} twice`);
-      lacking = [...origin.values()].find((payload) => !taken.includes(payload));
-      return lacking === undefined || this.mayHaveGaps;
+      lacking = [...origin].find(([seq, payload]) => !taken.includes(payload) && !this.#givenAgain.has(seq))?.[1];
+      return lacking === undefined;
     };
     await world.within(CATCH_UP_MS, () => `the source takes ${lacking}`, isComplete, 2000);
   }

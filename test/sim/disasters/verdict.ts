@@ -44,6 +44,8 @@ export interface Evidence {
 export class Verdict {
   /** The excuses that this round has needed. */
   readonly excuses = new Set<keyof typeof EXCUSES>();
+  /** By path, the lost messages whose sequences a stream gives again, without its followers' noticing. */
+  readonly givenAgain = new Map<string, readonly Ack[]>();
   readonly #evidence: Evidence;
   /** The payload of each sequence, by the path of the stream. */
   readonly #contents = new Map<string, ReadonlyMap<number, string>>();
@@ -83,11 +85,6 @@ export class Verdict {
     }
     if (setAside.size > 0) stage.history.count('rounds that set messages aside');
     for (const client of clients) await this.#judgeIdentities(client);
-  }
-
-  /** True if the stream may have given a sequence again without its followers' noticing. Call it after `judge`. */
-  get mayConfuseFollowers(): boolean {
-    return this.excuses.has('keptIdentity');
   }
 
   #isMissing({ path, seq, payload }: Ack): boolean {
@@ -185,6 +182,7 @@ export class Verdict {
       const { sharedSeq } = await ledger.lineageOf(client, stream, identity);
       const twice = lost.find(({ seq }) => seq <= sharedSeq);
       if (twice === undefined) continue;
+      this.givenAgain.set(path, lost);
       if (this.#unawareOf(path) >= quorum) this.excuses.add('keptIdentity');
       else stage.history.violation(`${path} gives ${JSON.stringify(twice)} again under one identity`);
     }
