@@ -3,33 +3,44 @@
  * that it loads, which takes longer than most tests.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build, type Plugin } from 'esbuild';
+import { withProbes } from './probes.ts';
 import type { TestProcess } from './run-plan.ts';
 
 /** Packages are found from there. */
 const cache = resolve(import.meta.dirname, '..', '..', 'node_modules', '.cache');
 
+export const SOURCES = resolve(import.meta.dirname, '..', '..', 'src');
+
+/** Changes the text of a file of the server. `path` is relative to src/. */
+export type SourceEdit = (text: string, path: string) => string;
+
 const UNTRACKED_PROMISES = 'harness/untracked-promises';
 const PRELUDE = `import ${JSON.stringify(join(import.meta.dirname, 'prelude.ts'))};`;
 
 /** Tests find other files by the place of their own source. Each test file starts with the prelude. */
-const sourcePlaces: Plugin = {
+const sourcePlaces = (edit: SourceEdit): Plugin => ({
   name: 'source-places',
   setup(bundler) {
     bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
-      const text = readFileSync(path, 'utf8');
+      const [written, place] = [readFileSync(path, 'utf8'), relative(SOURCES, path)];
+      const text = place.startsWith('..') ? written : withProbes(edit(written, place), place);
       const contents = text
         .replaceAll('import.meta.dirname', JSON.stringify(dirname(path)))
         .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path).href));
       return { contents: path.endsWith('.test.ts') ? PRELUDE + contents : contents, loader: 'ts' };
     });
   },
-};
+});
 
 /** Returns a folder in which the files lie as their sources do in `directory`. It is removed when this process ends. */
-export async function bundleTests(directory: string, sources: readonly string[]): Promise<string> {
+export async function bundleTests(
+  directory: string,
+  sources: readonly string[],
+  edit: SourceEdit = (text) => text,
+): Promise<string> {
   mkdirSync(cache, { recursive: true });
   const output = mkdtempSync(join(cache, 'tests-'));
   process.once('exit', () => {
@@ -47,7 +58,7 @@ export async function bundleTests(directory: string, sources: readonly string[])
     platform: 'node',
     target: 'node20',
     packages: 'external',
-    plugins: [sourcePlaces],
+    plugins: [sourcePlaces(edit)],
     sourcemap: true,
     sourcesContent: false,
     logLevel: 'warning',

@@ -321,6 +321,26 @@ export const MACHINE_FAULTS = {
       if (!node.isRunning) node.start();
     }),
 
+  /** The process has nearly reached its memory limit. */
+  async memoryPressure(storm) {
+    const [node] = storm.pair();
+    storm.stage.history.note('MEMORY', `of ${node.name} is short`);
+    node.isShortOfMemory = true;
+    await storm.lasts();
+    node.isShortOfMemory = false;
+  },
+
+  /** The connections between two nodes are reset, several times, while both run and can reach each other. */
+  async brokenLinks(storm) {
+    const { world, random, history } = storm.stage;
+    for (let round = random.integer(1, 4); round > 0; round--) {
+      const [a, b] = storm.pair();
+      history.note('NETWORK', `resets the connections of ${a.name} and ${b.name}`);
+      world.network.reset(a.host, b.host);
+      await world.sleep(storm.durationMs() / 4);
+    }
+  },
+
   clockJump: settingClock([-600_000, -3000, 3000, 600_000]),
   clockLeap: settingClock([-2 * HOUR_MS, -1000, 0, 2000, 2 * HOUR_MS]),
 } satisfies Record<string, Fault>;

@@ -110,7 +110,7 @@ export class Inspector {
     return {
       createRaftHost: (options) => {
         const { disk } = options.storage;
-        if (checkpoints !== undefined) Object.assign(disk, { overlapBytes: 1 });
+        if (checkpoints !== undefined) Object.defineProperty(disk, 'overlapBytes', { value: 1 });
         this.#promises.reborn(options.node, this.#latest.get(node)?.volume !== node.volume);
         const transport = withFrameFaults(options.transport, this.#world.network.frameFaults, process);
         const checked = this.#checked(options.node, process, transport);

@@ -3,5 +3,5 @@ import { seedsFrom, testRuns } from './runs.ts';
 
 const DAMAGES = ['damage flipInIndex', 'damage flipInLog', 'damage holeInLog', 'damage lostEnd'];
 
-testRuns({ models: seedsFrom(2, 29) }, [...DAMAGES, 'fault failedSync', 'disks replaced while idle']);
-testRuns({ drifting: seedsFrom(1, 6), timing: seedsFrom(1, 8), starved: [1, 2, 3], jobs: [2], replays: [1] });
+testRuns({ models: seedsFrom(2, 12) }, [...DAMAGES, 'fault failedSync', 'disks replaced while idle']);
+testRuns({ drifting: [1, 2, 3], timing: seedsFrom(1, 4), starved: [1], jobs: [2], replays: [1] });

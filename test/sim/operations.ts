@@ -129,6 +129,15 @@ export const OPERATIONS = {
     }
   },
 
+  /** A user is added or removed, on every node that serves. No other client may notice. */
+  async reload(storm) {
+    const [guest, anchor] = ['{ user: guest, password: secret }, ', '{ user: app,'];
+    const edit = (config: string) =>
+      config.includes(guest) ? config.replace(guest, '') : config.replace(anchor, guest + anchor);
+    for (const node of storm.stage.world.nodes) node.reloadSoon(edit);
+    await storm.lasts();
+  },
+
   async moveMetaLeader({ stage }) {
     stage.history.note('OPERATOR', 'moves the meta leader');
     await api(stage.operator.system, 'META.LEADER.STEPDOWN');

@@ -3,28 +3,40 @@ import type { CheckpointPolicy } from '../../src/raft/index.ts';
 import { MAX_CHOSEN_SEQ, type StreamConfig } from '../../src/stream/index.ts';
 import type { DrillName } from './drills.ts';
 import { MACHINE_FAULTS } from './faults.ts';
+import { SMALL_CHECKPOINTS, widened } from './one-world.ts';
 import { OPERATIONS } from './operations.ts';
 import { Random } from './random.ts';
+import type { RareEvent } from './rare/rare-events.ts';
+import { batches } from './workloads/batches.ts';
+import { branch } from './workloads/branch.ts';
 import { bucket } from './workloads/bucket.ts';
 import { consumers } from './workloads/consumers.ts';
 import { coreMessages } from './workloads/core-messages.ts';
+import { counters } from './workloads/counters.ts';
 import { devices } from './workloads/devices.ts';
 import { deadLetters, jobQueue } from './workloads/job-queue.ts';
+import { library } from './workloads/library.ts';
 import { drawJobSettings } from './workloads/modelled/consumer-plan.ts';
 import { drawScheduling, drawStream, type ModelPlan, NO_MODELS } from './workloads/modelled/stream-plan.ts';
 import { drawTakers } from './workloads/modelled/taker-plan.ts';
 import { newStream, passingStreams } from './workloads/new-streams.ts';
 import { observer } from './workloads/observer.ts';
+import { quotas } from './workloads/quotas.ts';
 import { replicaReads } from './workloads/replica-reads.ts';
+import { retained } from './workloads/retained.ts';
 import { streams } from './workloads/streams.ts';
 import { workers } from './workloads/workers.ts';
-import type { ServerLimits } from './world.ts';
+import type { ServerLimits, WorldOptions } from './world.ts';
 
 const MIXED_WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, passingStreams };
-export const WORKLOADS = { ...MIXED_WORKLOADS, newStream, observer, devices, workers, deadLetters, replicaReads };
+export const WORKLOADS = {
+  ...MIXED_WORKLOADS,
+  ...{ newStream, observer, devices, workers, deadLetters, replicaReads },
+  ...{ batches, branch, counters, library, quotas, retained },
+};
 export const FAULTS = { ...MACHINE_FAULTS, ...OPERATIONS };
 
-type WorkloadName = keyof typeof WORKLOADS;
+export type WorkloadName = keyof typeof WORKLOADS;
 export type FaultName = keyof typeof FAULTS;
 
 export interface Plan extends ModelPlan {
@@ -34,7 +46,7 @@ export interface Plan extends ModelPlan {
   readonly delayMs: number;
   readonly syncMs: number;
   /** Undefined: the policy of production. See `Inspector.attach`. */
-  readonly checkpoints?: Partial<CheckpointPolicy>;
+  readonly checkpoints?: Partial<CheckpointPolicy> | undefined;
   readonly limits?: ServerLimits | undefined;
   /** Where the streams begin, except mirrors and those with sources. Undefined: at 1. */
   readonly firstSeq?: number | undefined;
@@ -47,6 +59,14 @@ export interface Plan extends ModelPlan {
   readonly faultScale: number;
   /** New storms begin for this long. */
   readonly durationMs: number;
+  readonly rareEvents?: readonly RareEvent[];
+  /** The constants that have their value of `SMALL_LIMITS`, each as its file and name. */
+  readonly smallLimits?: readonly string[];
+  readonly cipher?: WorldOptions['cipher'];
+  /** The apply level of a node that is upgraded in the middle of the storms. Undefined: all nodes have the newest. */
+  readonly olderLevel?: number | undefined;
+  /** True: the plan is not widened, and no cause is checked. That shows what the checkers of symptoms find alone. */
+  readonly isPlain?: boolean;
 }
 
 const SEEDS_PER_DEVICE_RUN = 7;
@@ -116,11 +136,7 @@ const models: Draw = (random, seed) => {
     nodes,
     delayMs: 1,
     syncMs: random.pick([1, 12]),
-    checkpoints: random.pick([
-      { afterEntries: 10, trailingEntries: 2, packBytes: 2048 },
-      { afterEntries: 60, trailingEntries: 10, packBytes: 8192 },
-      {},
-    ]),
+    checkpoints: random.pick([...SMALL_CHECKPOINTS, {}]),
     workloads: [],
     streams: Array.from({ length: random.chance(0.7) ? 1 : 2 }, (_, at) => drawStream(random, `S${at}`, nodes)),
     faults: ROUGH.filter(() => random.chance(0.5)),
@@ -245,7 +261,9 @@ function drawFirstSeq(random: Random): number | undefined {
 export function planOf(kind: PlanKind, seed: number, changes: Partial<Plan> = {}): Plan {
   const random = new Random(~seed);
   const drawn = KINDS[kind](random.fork(), seed);
-  const plan = { ...drawn, limits: drawLimits(random.fork()), firstSeq: drawFirstSeq(random.fork()), ...changes };
+  const narrow = { ...drawn, limits: drawLimits(random.fork()), firstSeq: drawFirstSeq(random.fork()) };
+  const all = { faults: Object.keys(FAULTS) as FaultName[], workloads: Object.keys(WORKLOADS) as WorkloadName[] };
+  const plan = { ...(changes.isPlain ? narrow : widened(narrow, random.fork(), all)), ...changes };
   if (plan.mayLoseMemory || plan.streams.every(({ storage }) => storage === 'file')) return plan;
   // A memory stream keeps its messages only if its nodes restart one at a time.
   return { ...plan, faults: plan.faults.map((name) => (ENDING_PROCESSES.includes(name) ? 'loneCrash' : name)) };

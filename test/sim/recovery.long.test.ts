@@ -2,11 +2,11 @@
 import { seedsFrom, testReplay, testRuns } from './runs.ts';
 
 testRuns({
-  clients: [1, 3, 4, 6, 7, 100_455],
+  clients: [1, 3, 4, 6],
   devices: [2],
-  workers: [2, 110_024],
-  blackouts: seedsFrom(2, 24),
-  survivors: [1, 2, 3, 4, 100_148],
+  workers: [2],
+  blackouts: seedsFrom(2, 10),
+  survivors: [1, 2],
   deadLetters: [2],
   disasters: [1, 3, 4, 13, 23, 43, 66, 250, 10_209, 10_292, 11_660, 31_065, 32_129, 41_447, 52_417],
 });

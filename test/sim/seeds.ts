@@ -2,9 +2,10 @@
 import { parseArgs } from 'node:util';
 import { ROUNDS, STRICT_ROUNDS } from './disasters/verdict.ts';
 import { withAllFaulty } from './faulty.ts';
+import type { WorkloadName } from './plan.ts';
 import { PLANTED_BUGS } from './planted/all.ts';
-import { type PlantedBug, symptomIn } from './planted/planted-bug.ts';
-import { type Kind, KINDS, simulate } from './simulation.ts';
+import { changesFor, type PlantedBug, symptomIn } from './planted/planted-bug.ts';
+import { type Kind, KINDS, kindOfSeed, simulate } from './simulation.ts';
 import type { World } from './world.ts';
 
 const PROGRESS_SEEDS = 100;
@@ -19,6 +20,7 @@ const { values } = parseArgs({
     seeds: { type: 'string', default: '200' },
     from: { type: 'string', default: '1' },
     duration: { type: 'string' },
+    workload: { type: 'string', multiple: true },
     plant: { type: 'string' },
     verbose: { type: 'boolean', default: false },
     traffic: { type: 'boolean', default: false },
@@ -28,17 +30,15 @@ const bug = new Map<string | undefined, PlantedBug>(Object.entries(PLANTED_BUGS)
 if (values.plant !== undefined && bug === undefined)
   throw new Error(`--plant: one of ${Object.keys(PLANTED_BUGS).join(', ')}`);
 const flagged = values.taking && values.moving ? 'takingMoving' : KINDS.find((kind) => values[kind]);
-const changes = { ...bug?.plan, ...(values.duration !== undefined && { durationMs: Number(values.duration) }) };
+const changes = {
+  ...(bug && changesFor(bug)),
+  ...(values.duration !== undefined && { durationMs: Number(values.duration) }),
+  ...(values.workload && { workloads: values.workload as WorkloadName[] }),
+};
 let seeds = 0;
 const failed: number[] = [];
 const counts = new Map<string, number>();
 const durations = new Map<string, number[]>();
-
-/** Unless a flag names the kind, odd seeds have clients of all sorts, and even ones go through the other kinds. */
-function kindOf(seed: number): Kind {
-  const others = KINDS.filter((kind) => kind !== 'clients');
-  return bug?.kind ?? flagged ?? (seed % 2 === 1 ? 'clients' : others[(seed / 2) % others.length]!);
-}
 
 function prepare({ history }: World, plan: object): void {
   if (values.verbose || values.traffic) console.log(JSON.stringify(plan));
@@ -49,7 +49,7 @@ function prepare({ history }: World, plan: object): void {
 }
 
 async function runSeed(seed: number): Promise<void> {
-  const kind = kindOf(seed);
+  const kind = bug?.kind ?? flagged ?? kindOfSeed(seed);
   const history = await simulate(kind, seed, { changes, prepare });
   for (const [what, count] of history.counts) counts.set(what, (counts.get(what) ?? 0) + count);
   for (const [what, each] of history.durations) durations.set(what, [...(durations.get(what) ?? []), ...each]);
@@ -64,8 +64,9 @@ async function runSeed(seed: number): Promise<void> {
   failed.push(seed);
   const how = bug === undefined ? `--${kind}` : `--plant ${values.plant}`;
   const duration = values.duration === undefined ? '' : ` --duration ${values.duration}`;
+  const workloads = (values.workload ?? []).map((name) => ` --workload ${name}`).join('');
   console.log(`seed ${seed}: ${violation}`);
-  console.log(`  replay: npm run sim -- --seeds 1 --from ${seed} ${how}${duration} --verbose`);
+  console.log(`  replay: npm run sim -- --seeds 1 --from ${seed} ${how}${duration}${workloads} --verbose`);
 }
 
 async function runSeeds(): Promise<void> {

@@ -5,10 +5,13 @@
 import { errorWithClass } from '../../src/base/error-text.ts';
 import { StorageError } from '../../src/base/errors.ts';
 import { emptyOverrides, type LoadedOptions, loadOptions } from '../../src/config/index.ts';
+import { createConsumers } from '../../src/consumer/index.ts';
 import type { ServerLog, ServerLogger } from '../../src/logging/log.ts';
 import { OwnMetrics } from '../../src/monitoring/prometheus/index.ts';
 import type { Factories } from '../../src/node/assembly/machine.ts';
 import { Server } from '../../src/node/server.ts';
+import { createRaftHost } from '../../src/raft/index.ts';
+import { createStream } from '../../src/stream/index.ts';
 import { exceptionsInFields } from '../harness/logged-exceptions.ts';
 import type { Random } from './random.ts';
 import type { VirtualTime } from './virtual-time.ts';
@@ -110,6 +113,12 @@ export class ServerNode {
     return held.filter(([share, bytes]) => share !== 'kept' && bytes !== 0).map((entry) => entry.join(' '));
   }
 
+  /** Puts another layer around the functions that create the parts of the processes that start from now on. */
+  wrapFactories(wrap: (inner: Factories, process: Process) => Factories): void {
+    const inner = this.factories;
+    this.factories = (process) => wrap(inner?.(process) ?? { createRaftHost, createStream, createConsumers }, process);
+  }
+
   /** Switches the machine on if it is off, and starts a process unless one runs. */
   start(): void {
     if (this.isRunning) return;
@@ -147,6 +156,12 @@ export class ServerNode {
     this.#config = edit(this.#config);
     const problem = this.#running?.server.reload();
     if (problem !== undefined) this.#around.history.violation(`${this.name} can't reload: ${problem}`);
+  }
+
+  /** Like `reload`, for a process that may be starting or frozen. It gets the signal when it can handle it. */
+  reloadSoon(edit: (config: string) => string): void {
+    const running = this.#running;
+    void running?.started.then(() => running.process.sleep(0)).then(this.reload.bind(this, edit));
   }
 
   /** Like SIGKILL. */

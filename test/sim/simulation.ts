@@ -2,24 +2,40 @@
  * Runs one random simulation from start to end. The cluster starts, the workloads begin, drills time a change of
  * leader, and storms of faults follow each other. Then everything must work.
  */
+import { checkCauses } from './causes/causes.ts';
 import { disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
 import { Drills } from './drills.ts';
 import { Storm } from './faults.ts';
+import { withAllFaulty } from './faulty.ts';
 import type { History } from './history.ts';
+import { withoutThreadPool } from './machine/thread-pool.ts';
+import { drawRarities, settingsFor } from './one-world.ts';
 import { FAULTS, type Plan, PLAN_KINDS, type PlanKind, planOf, WORKLOADS } from './plan.ts';
-import { isDiskFailure } from './server-node.ts';
+import { withSmallLimits } from './probed.ts';
+import { Random } from './random.ts';
+import { holdLevelBack } from './rare/older-level.ts';
+import { RareEvents } from './rare/rare-events.ts';
+import { isDiskFailure, type ServerNode } from './server-node.ts';
 import { Stage } from './stage.ts';
 import { modelledStreams } from './workloads/modelled/modelled-streams.ts';
-import { World } from './world.ts';
+import { loadOptionalCode, World } from './world.ts';
 
 /** Time for what no client waits for: the last entries on followers, and requests whose clients have given up. */
 const SETTLING_MS = 10_000;
 const MAX_FAULTS_PER_STORM = 4;
 /** The workloads run without faults at first, so that there is something to lose. */
 const CALM_MS = 400;
+/** Rare events end with the last storm, or this long after the last one could have begun. */
+const RARE_AFTERMATH_MS = 2000;
 
 export type Kind = PlanKind | 'disasters';
 export const KINDS: readonly Kind[] = [...PLAN_KINDS, 'disasters'];
+
+/** The default mix: odd seeds have clients of all sorts, and even ones go through the other kinds. */
+export function kindOfSeed(seed: number): Kind {
+  const others = KINDS.filter((kind) => kind !== 'clients');
+  return seed % 2 === 1 ? 'clients' : others[(seed / 2) % others.length]!;
+}
 
 export interface RunOptions {
   /** Replace parts of the seed's plan. Disasters have plans of their own, and ignore these. */
@@ -31,10 +47,18 @@ export interface RunOptions {
 export async function simulate(kind: Kind, seed: number, { changes, prepare }: RunOptions = {}): Promise<History> {
   if (kind === 'disasters') {
     const plan = disasterPlanOf(seed);
-    return simulateDisasters(plan, (world) => prepare?.(world, plan));
+    let history: History;
+    const { smallLimits = [] } = changes?.isPlain ? {} : drawRarities(new Random(seed).fork());
+    await withRarities({ seed, smallLimits }, async () => {
+      history = await simulateDisasters(plan, {
+        isPlain: changes?.isPlain,
+        prepare: (world) => prepare?.(world, { ...plan, smallLimits }),
+      });
+    });
+    return history!;
   }
   const plan = planOf(kind, seed, changes);
-  const world = new World({ ...plan, mqtt: plan.workloads.includes('devices') ? '' : undefined });
+  const world = new World({ ...plan, ...settingsFor(plan.workloads) });
   world.network.delayMs = plan.delayMs;
   for (const node of world.nodes) {
     node.volume.syncMs = plan.syncMs;
@@ -42,13 +66,23 @@ export async function simulate(kind: Kind, seed: number, { changes, prepare }: R
     if (plan.clocksBehindMs > 0) node.setClock(-plan.clocksBehindMs);
   }
   prepare?.(world, plan);
-  await world.run(() => play(new Stage(world, plan.firstSeq), plan));
+  const rare = new RareEvents(world, new Random(seed).fork().fork(), plan.rareEvents ?? []);
+  const run = () => world.run(() => play(new Stage(world, plan.firstSeq), plan, rare));
+  await withRarities(plan, () => withAllFaulty(rare.changes, run));
   return world.history;
 }
 
-async function play(stage: Stage, plan: Plan): Promise<void> {
+async function withRarities({ seed, smallLimits = [] }: Pick<Plan, 'seed' | 'smallLimits'>, run: () => Promise<void>) {
+  await loadOptionalCode();
+  await withoutThreadPool(new Random(seed), () => withSmallLimits(smallLimits, run));
+}
+
+async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   const { world, history } = stage;
   stage.inspector.attach(plan.checkpoints);
+  if (!plan.isPlain) checkCauses(world, { seed: plan.seed, keepsCommits: true });
+  rare.attach();
+  if (plan.olderLevel !== undefined) holdLevelBack(stage, plan.olderLevel, CALM_MS + plan.durationMs / 2);
   for (const node of world.nodes) {
     node.onLog = (event, { error, msg }) => {
       history.check(!String(msg).includes('(Pending Bytes)'), () => `${node.name} has overrun a client`);
@@ -65,7 +99,7 @@ async function play(stage: Stage, plan: Plan): Promise<void> {
   if (plan.streams.length > 0) workloads.push(modelledStreams(plan));
   const checks = await Promise.all(workloads.map((start) => start(stage)));
   for (const name of plan.drills ?? []) await drills?.run(name);
-  await rage(stage, plan);
+  await rage(stage, plan, rare);
 
   stage.endFaults();
   const endedMs = world.nowMs;
@@ -76,16 +110,28 @@ async function play(stage: Stage, plan: Plan): Promise<void> {
 }
 
 /** The faults of a storm overlap. The next storm begins when they have ended. */
-async function rage(stage: Stage, { faults, faultScale, durationMs }: Plan): Promise<void> {
+async function rage(stage: Stage, { faults, faultScale, durationMs, streams }: Plan, rare: RareEvents): Promise<void> {
   const { world, random } = stage;
   await world.sleep(CALM_MS);
   const endMs = world.nowMs + durationMs;
   const storm = new Storm(stage, faultScale);
+  rare.isOn = true;
+  // Memory streams keep their messages only if their nodes restart one at a time.
+  if (streams.every(({ storage }) => storage === 'file')) rare.restart = (node) => void storm.withNode(restart, [node]);
+  // An operator's step may wait for a healthy cluster, which rare events would put off for ever.
+  world.clients.after(durationMs + RARE_AFTERMATH_MS, () => (rare.isOn = false));
   if (faults.length === 0) await world.sleep(durationMs);
   while (faults.length > 0 && world.nowMs < endMs) {
     const names = Array.from({ length: random.integer(1, MAX_FAULTS_PER_STORM + 1) }, () => random.pick(faults));
     await Promise.all(names.map((name) => storm.strike(name, FAULTS[name])));
   }
+  rare.isOn = false;
+}
+
+function restart(node: ServerNode): Promise<void> {
+  node.kill();
+  node.start();
+  return Promise.resolve();
 }
 
 async function checkAtRest({ world, operator }: Stage): Promise<void> {

@@ -6,6 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { errorWithClass } from '../../src/base/error-text.ts';
 import { loadClusteredCode } from '../../src/cluster/index.ts';
 import { loadLeafNodes, loadMqtt, loadWebSockets } from '../../src/node/assembly/optional-code.ts';
+import type { EncryptionOptions } from '../../src/storage/index.ts';
 import { Random } from './random.ts';
 import { VirtualTime } from './virtual-time.ts';
 import { History } from './history.ts';
@@ -17,6 +18,8 @@ import { ServerNode, STORE_DIRECTORY } from './server-node.ts';
 export const CLIENT_PORT = 4222;
 export const MQTT_PORT = 1883;
 export const WEBSOCKET_PORT = 8080;
+const CLUSTER_NAME = 'simulated';
+const STORE_KEY = 'a simulated key';
 const CLUSTER_PORT = 6222;
 const CLIENTS_HOST = '192.0.2.100';
 /** A script may take this long in virtual time, unless it asks for more. */
@@ -37,8 +40,12 @@ export interface WorldOptions {
   readonly accounts?: string;
   /** Further settings of the account that has the streams. */
   readonly app?: string;
+  /** Further users of that account. */
+  readonly appUsers?: string;
   /** Further settings at the top level. */
   readonly settings?: string;
+  /** Encrypts the stores. */
+  readonly cipher?: EncryptionOptions['cipher'] | undefined;
   /** Undefined: the defaults of production, and 1 GiB of memory. */
   readonly limits?: ServerLimits | undefined;
 }
@@ -57,8 +64,16 @@ export class World {
   readonly nodes: readonly ServerNode[];
   /** The process of all clients and scripts. It never fails. */
   readonly clients: Process;
+  readonly clusterName: string;
+  readonly encryption: EncryptionOptions | undefined;
 
   constructor(options: WorldOptions) {
+    this.clusterName = options.nodes > 1 ? CLUSTER_NAME : '';
+    this.encryption = options.cipher && {
+      cipher: options.cipher,
+      passphrase: STORE_KEY,
+      previousPassphrase: undefined,
+    };
     this.random = new Random(options.seed);
     this.network = new Network(this.time, this.random.fork());
     this.clients = new Process(CLIENTS_HOST, this.time, this.random.fork());
@@ -111,8 +126,7 @@ export class World {
 
   /** Runs `script` on the virtual clock, until it ends or a promise is broken. Any exception counts as a violation. */
   async run(script: () => Promise<void>, limitMs = MAX_RUN_MS): Promise<void> {
-    // Virtual time doesn't wait for the module loader.
-    await Promise.all([loadClusteredCode(), loadMqtt(), loadLeafNodes(), loadWebSockets()]);
+    await loadOptionalCode();
     const leaked = (where: string): void => {
       this.history.violation(`the former bytes of a buffer have reached ${where}`);
     };
@@ -147,14 +161,20 @@ export class World {
   }
 }
 
+/** Virtual time doesn't wait for the module loader. */
+export async function loadOptionalCode(): Promise<void> {
+  await Promise.all([loadClusteredCode(), loadMqtt(), loadLeafNodes(), loadWebSockets()]);
+}
+
 class Overdue extends Error {}
 
 function configOf(node: { name: string; host: string; hosts: readonly string[] }, options: WorldOptions): string {
   const { name, host, hosts } = node;
   const { jetstream = '', mqtt, accounts = '', app = '', settings = '', limits } = options;
+  const appUsers = options.appUsers === undefined ? '' : `${options.appUsers}, `;
   const routes = hosts.map((each) => `"nats://${each}:${CLUSTER_PORT}"`).join(', ');
   const cluster = `cluster {
-    name: simulated, listen: "${host}:${CLUSTER_PORT}", routes: [${routes}]
+    name: ${CLUSTER_NAME}, listen: "${host}:${CLUSTER_PORT}", routes: [${routes}]
     authorization { user: node, password: secret }
   }`;
   return `
@@ -164,12 +184,13 @@ function configOf(node: { name: string; host: string; hosts: readonly string[] }
     ${settings}
     jetstream { store_dir: "${STORE_DIRECTORY}", max_file_store: 1GB, max_memory_store: 64MB
       ${jetstream}
+      ${options.cipher === undefined ? '' : `key: "${STORE_KEY}", cipher: ${options.cipher}`}
     }
     ${hosts.length > 1 ? cluster : ''}
     ${mqtt === undefined ? '' : `mqtt { listen: "${host}:${MQTT_PORT}"\n${mqtt}\n}`}
     accounts {
       ${accounts}
-      APP { jetstream: enabled, users: [{ user: app, password: secret }], ${app} }
+      APP { jetstream: enabled, users: [${appUsers}{ user: app, password: secret }], ${app} }
       SYS { users: [{ user: operator, password: secret }] }
     }
     system_account: SYS`;

@@ -60,11 +60,17 @@ export class Device {
     return this.#open.size < MAX_OPEN;
   }
 
-  publish(topic: string, payload: string, qos: 1 | 2, acknowledged: () => void): void {
+  publish(
+    topic: string,
+    payload: string,
+    qos: 1 | 2,
+    acknowledged: () => void,
+    more: Partial<IPublishPacket> = {},
+  ): void {
     do this.#lastId = (this.#lastId % PACKET_IDS) + 1;
     while (this.#open.has(this.#lastId));
     const packet = { cmd: 'publish', topic, payload, qos, messageId: this.#lastId, dup: false, retain: false } as const;
-    const open: Open = { packet, acknowledged, step: 'new' };
+    const open: Open = { packet: { ...packet, ...more }, acknowledged, step: 'new' };
     this.#open.set(this.#lastId, open);
     if (this.isConnected) this.#send(open);
   }

@@ -1,4 +1,5 @@
 /** Draws a plan of disasters from a seed, and simulates it: one or two rounds (disaster.ts), or a run of crashes. */
+import { checkCauses } from '../causes/causes.ts';
 import type { History } from '../history.ts';
 import { Random } from '../random.ts';
 import { Stage } from '../stage.ts';
@@ -66,13 +67,17 @@ function roundOf(nodes: number, random: Random): Round {
   return { ...incidents, fates, startsAfterMs, restartsEarly: false };
 }
 
-export async function simulateDisasters(plan: DisasterPlan, prepare?: (world: World) => void): Promise<History> {
+export async function simulateDisasters(
+  plan: DisasterPlan,
+  { isPlain, prepare }: { readonly isPlain?: boolean | undefined; readonly prepare?: (world: World) => void } = {},
+): Promise<History> {
   const world = new World({ ...plan, jetstream: `sync_interval: "${plan.syncInterval}"`, accounts: OTHER_ACCOUNT });
   world.network.delayMs = plan.delayMs;
   for (const node of world.nodes) node.volume.syncMs = plan.syncMs;
   prepare?.(world);
   await world.run(async () => {
     const stage = new Stage(world);
+    if (!isPlain) checkCauses(world, { seed: plan.seed, keepsCommits: false });
     for (const node of world.nodes) node.start();
     await stage.healthy();
     const [ledger, clients] = [new Ledger(stage), ['app', 'other'].map((user) => stage.client(user, { user }))];

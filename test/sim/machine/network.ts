@@ -104,6 +104,13 @@ export class Socket {
     this.#stopReading();
   }
 
+  /** Drops what is on its way, and tells the process that the connection has ended. */
+  reset(): void {
+    this.#segments = [];
+    this.#hasEnded = true;
+    this.process?.whenAwake(this.#tell.bind(this, 'end'));
+  }
+
   pause(): void {
     this.#isPaused = true;
   }
@@ -225,6 +232,12 @@ export class Network {
   /** Closes the connections of a process that has ended. */
   processEnded(process: Process): void {
     for (const socket of this.#sockets) if (socket.process === process) socket.close();
+  }
+
+  /** Resets the open connections between two hosts, as a firewall may. */
+  reset(a: string, b: string): void {
+    const open = [...this.#sockets].filter(({ host, peer }) => host === a && peer.host === b && peer.process);
+    for (const socket of open.flatMap((each) => [each, each.peer])) socket.reset();
   }
 
   powerOff(host: string): void {

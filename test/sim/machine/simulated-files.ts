@@ -27,7 +27,7 @@ export class SimulatedFiles implements FileSystem {
 
   /** Resolves after the time of one call. */
   call(): Promise<void> {
-    return this.#process.sleep(CALL_MS * 2 * this.#process.random());
+    return this.#process.sleep(CALL_MS * 2 * this.#process.random() + (this.#volume.extraMs?.('call') ?? 0));
   }
 
   /** Calls `done` after the time of one sync. @throws EIO */
@@ -37,6 +37,8 @@ export class SimulatedFiles implements FileSystem {
     this.#volume.failingSync = undefined;
     if (failingSync !== 'lost') done();
     if (failingSync !== undefined) throw failure('EIO', 'sync');
+    const extraMs = this.#volume.extraMs?.('sync') ?? 0;
+    if (extraMs > 0) await this.#process.sleep(extraMs);
   }
 
   /** @throws ENOENT, ENOTDIR */
@@ -89,6 +91,7 @@ export class SimulatedFiles implements FileSystem {
     await this.call();
     const parent = this.#lookUp(dirname(path));
     if (parent instanceof Directory) parent.names.delete(basename(path));
+    this.#volume.onRemoval?.();
   }
 
   async rename(from: string, to: string): Promise<void> {
@@ -134,6 +137,7 @@ export class SimulatedFiles implements FileSystem {
   }
 
   #handle(file: File, path: string, mode: OpenMode): OpenFile {
+    const directory = this.directory(dirname(path));
     let isOpen = true;
     const check = (isAllowed = true): void => {
       if (!isOpen || !isAllowed) throw failure('EBADF', path);
@@ -145,7 +149,12 @@ export class SimulatedFiles implements FileSystem {
       const grows = offset + wanted > file.length;
       const bytes = grows ? Math.min(wanted, file.length + this.#volume.freeBytes - offset) : wanted;
       if (bytes <= 0 && wanted > 0) throw failure('ENOSPC', path);
-      if (this.#process.isAlive) file.write(buffers, offset, bytes);
+      if (!this.#process.isAlive) return bytes;
+      file.write(buffers, offset, bytes);
+      let isSynced = false;
+      const isDurable = (): boolean =>
+        (isSynced ||= directory.hasDurably(basename(path), file) && file.isDurable(offset, offset + bytes));
+      if (bytes === wanted) this.#volume.onWrite?.({ path, buffers, isDurable });
       return bytes;
     };
     const sync = async (): Promise<void> => {

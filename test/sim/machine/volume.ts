@@ -95,6 +95,23 @@ export class File {
     return copy;
   }
 
+  /** Whether a power cut would leave the bytes [from, to) as they are now. */
+  isDurable(from: number, to: number): boolean {
+    for (let page = Math.floor(from / PAGE); page * PAGE < to; page++) if (this.#dirty.has(page)) return false;
+    return to <= Math.max(this.#durableLength, this.#durablePages.length * PAGE);
+  }
+
+  /** Unlike `copy`, it leaves unsynced what is unsynced. */
+  clone(): File {
+    const clone = new File();
+    clone.length = this.length;
+    clone.#pages = [...this.#pages];
+    clone.#durableLength = this.#durableLength;
+    clone.#durablePages.push(...this.#durablePages);
+    for (const page of this.#dirty) clone.#dirty.add(page);
+    return clone;
+  }
+
   /** Each unsynced page survives with the chance `keptShare`. */
   losePower(random: Random, keptShare = 0.5): void {
     for (const page of this.#dirty) if (random.chance(keptShare)) this.#durablePages[page] = this.#pages[page];
@@ -140,12 +157,35 @@ export class Directory {
     return copy;
   }
 
+  /** Whether a power cut would leave `file` under this name. */
+  hasDurably(name: string, file: File): boolean {
+    return this.#durableNames.get(name) === file;
+  }
+
+  /** See `File.clone`. */
+  clone(): Directory {
+    const clone = new Directory();
+    const clones = new Map([...this.names.values(), ...this.#durableNames.values()].map((each) => [each, each]));
+    for (const each of clones.keys()) clones.set(each, each.clone());
+    clone.index = this.index?.copy();
+    for (const [name, each] of this.names) clone.names.set(name, clones.get(each)!);
+    for (const [name, each] of this.#durableNames) clone.#durableNames.set(name, clones.get(each)!);
+    return clone;
+  }
+
   losePower(random: Random, keptShare = 0.5): void {
     if (random.chance(1 - keptShare)) this.names = this.#durableNames;
     this.sync();
     this.index?.losePower(random, keptShare);
     for (const each of this.names.values()) each.losePower(random, keptShare);
   }
+}
+
+export interface FileWrite {
+  readonly path: string;
+  readonly buffers: readonly Buffer[];
+  /** Returns whether a power cut would leave the whole write, and the file's name. */
+  readonly isDurable: () => boolean;
 }
 
 export class Volume {
@@ -162,6 +202,11 @@ export class Volume {
   syncMs = 1;
   /** Lets the next sync report a failure, after it has made the data durable or without that. */
   failingSync: 'applied' | 'lost' | undefined;
+  /** Returns how much later than usual the process hears of the end of a sync, or of another call. */
+  extraMs: ((after: 'sync' | 'call') => number) | undefined;
+  /** Called after each complete write to a file, and after each removal. */
+  onWrite: ((write: FileWrite) => void) | undefined;
+  onRemoval: (() => void) | undefined;
 
   constructor(root = new Directory()) {
     this.root = root;
@@ -171,6 +216,13 @@ export class Volume {
   copy(): Volume {
     const { id, isDamaged, syncMs } = this;
     return Object.assign(new Volume(this.root.copy()), { id, isDamaged, syncMs });
+  }
+
+  /** What a power cut would leave now. This volume stays as it is. */
+  afterPowerCut(random: Random, keptShare: number): Volume {
+    const left = new Volume(this.root.clone());
+    left.root.losePower(random, keptShare);
+    return left;
   }
 
   get freeBytes(): number {

@@ -22,6 +22,11 @@ export interface PlantedBug {
   readonly seed: number;
 }
 
+/** Unless a bug asks for them, its runs have no checkers of causes, which would end them before the symptom shows. */
+export function changesFor({ plan }: PlantedBug): Partial<Plan> {
+  return { isPlain: true, ...plan };
+}
+
 export function symptomIn({ violations }: History, { symptom }: PlantedBug): string | undefined {
   return violations.find((violation) => symptom.test(violation));
 }
@@ -30,7 +35,7 @@ export function symptomIn({ violations }: History, { symptom }: PlantedBug): str
 export function testFound(bug: PlantedBug): void {
   const search = async (): Promise<void> => {
     for (const seed of new Set([bug.seed, ...Array.from({ length: LUCKY_SEEDS }, (_, at) => at + 1)])) {
-      if (symptomIn(await simulate(bug.kind, seed, { changes: bug.plan }), bug) === undefined) continue;
+      if (symptomIn(await simulate(bug.kind, seed, { changes: changesFor(bug) }), bug) === undefined) continue;
       if (seed !== bug.seed) console.log(`To save time, give "seed: ${seed}" to the planted bug "${bug.what}".`);
       return;
     }

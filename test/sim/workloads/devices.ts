@@ -23,11 +23,15 @@ interface Series {
 /** Its window, and what its node keeps for it. */
 const HELD_BY_SILENT = 13;
 
-export const devices: Workload = async (stage) => {
-  const { world, history, random } = stage;
-  // A clock may jump by more than the default duplicate window.
+/** The broker would create them itself, but a clock may jump by more than the default duplicate window. */
+export async function addBrokerStreams(stage: Stage): Promise<void> {
   await stage.addStream('$MQTT_msgs', { subjects: ['$MQTT.msgs.>'], retention: 'interest' });
   await stage.addStream('$MQTT_sess', { subjects: ['$MQTT.sess.>'], max_msgs_per_subject: 1 });
+}
+
+export const devices: Workload = async (stage) => {
+  const { world, history, random } = stage;
+  await addBrokerStreams(stage);
   await stage.addStream('STRICT', { subjects: ['refused'], max_msgs: 1, discard: 'new' });
   const subscribers = ([4, 5] as const).map((version) => subscriber(stage, version));
   const shared = new Set<string>();

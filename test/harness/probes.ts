@@ -1,0 +1,23 @@
+/**
+ * Lets the simulator reach what the server keeps to itself: the private fields of its objects, and the constants that
+ * size its batches and caches. The probes are added while the tests are bundled, so the built server has none of them.
+ * No probe adds a line, which keeps the lines of stack traces right.
+ */
+import { SMALL_LIMITS } from '../sim/rare/small-limits.ts';
+
+const CLASS = /^((?:export )?(?:abstract )?class [^]*?\n)\}$/gm;
+const PRIVATE_FIELD = /^ {2}(?:readonly )?(#\w+)[?!]?(?::| =|;)/gm;
+
+/** `path` is relative to src/. */
+export function withProbes(source: string, path: string): string {
+  let probed = source.replace(CLASS, (whole, body: string) => {
+    const fields = [...body.matchAll(PRIVATE_FIELD)].map(([, name]) => `'${name}': this.${name}`);
+    return fields.length === 0 ? whole : `${body}'#'() { return { ...super['#']?.(), ${fields.join(', ')} }; } }`;
+  });
+  for (const name of Object.keys(SMALL_LIMITS[path] ?? {})) {
+    const swap = `(value) => ([value, ${name}] = [${name}, value])[0]`;
+    probed = probed.replace(new RegExp(`^(export )?const (?=${name} =)`, 'm'), '$1let ');
+    probed += `(globalThis.limitProbes ??= new Map()).set('${path} ${name}', ${swap});`;
+  }
+  return probed;
+}

@@ -1,0 +1,56 @@
+/**
+ * Attaches the checkers of causes to the servers of a run. They look at a step when it is taken, and don't wait for the
+ * second fault that would let a client suffer from it.
+ */
+import assert from 'node:assert/strict';
+import { Host } from '../../../src/raft/host/host.ts';
+import { Random } from '../random.ts';
+import type { ServerNode } from '../server-node.ts';
+import type { World } from '../world.ts';
+import { CheckpointTwins } from './checkpoint-twins.ts';
+import { DiskLedger } from './disk-ledger.ts';
+import { RaftSteps } from './raft-steps.ts';
+
+/** The chance of a rehearsed power cut after a write to a file, and after a file's removal, where mistakes cost most. */
+const REHEARSAL = { afterWrite: 0.003, afterRemoval: 0.3 };
+
+/** Call it after `Inspector.attach`, and before the nodes start. `keepsCommits`: no majority loses its disks. */
+export function checkCauses(world: World, options: { readonly seed: number; readonly keepsCommits: boolean }): void {
+  const random = new Random(options.seed).fork();
+  const [steps, twins] = [new RaftSteps(world.history, options), new CheckpointTwins(world)];
+  const watch = (node: ServerNode): void => {
+    let ledgers: readonly DiskLedger[] = [];
+    node.wrapFactories((inner, process) => ({
+      ...inner,
+      createRaftHost(hostOptions) {
+        const { volume } = node;
+        const ledger = new DiskLedger(world, { storage: hostOptions.storage, volume, process });
+        const formerLedgers = ledgers.filter((former) => former.volume !== volume || volume.isDamaged);
+        ledgers = [...formerLedgers, ledger];
+        const rehearseSoon = (chance: number): void => {
+          if (random.chance(chance)) process.soon(() => void ledger.rehearsePowerCut(random));
+        };
+        volume.onWrite = (write) => {
+          ledger.reachedFile(write);
+          rehearseSoon(REHEARSAL.afterWrite);
+        };
+        volume.onRemoval = rehearseSoon.bind(undefined, REHEARSAL.afterRemoval);
+        const host = inner.createRaftHost(hostOptions);
+        assert(host instanceof Host);
+        steps.watch({ host, process, ledger, formerLedgers });
+        const openGroup = host.openGroup.bind(host);
+        host.openGroup = (group) =>
+          openGroup({
+            ...group,
+            machine(handle) {
+              const machine = group.machine(handle);
+              twins.watch({ node: node.name, name: group.name, handle, machine, volume });
+              return machine;
+            },
+          });
+        return host;
+      },
+    }));
+  };
+  for (const node of world.nodes) watch(node);
+}

@@ -1,0 +1,124 @@
+/**
+ * Takes a picture of a state machine's state, as plain data that can be compared. Every field of every object is in it,
+ * private ones too, unless a rule here says that a checkpoint need not keep it. So a new field is compared until its
+ * author has either stored it or named it here.
+ */
+import { CatalogueMachine } from '../../../src/cluster/catalogue/catalogue-machine.ts';
+import { CatalogueState } from '../../../src/cluster/catalogue/catalogue-state.ts';
+import { AckPending } from '../../../src/consumer/acks/ack-pending.ts';
+import { ConsumerRegistry } from '../../../src/consumer/consumer-registry.ts';
+import { InterestSweep } from '../../../src/consumer/interest-sweep.ts';
+import { AscendingSet } from '../../../src/consumer/state/ascending-set.ts';
+import { ExhaustedMessages } from '../../../src/consumer/state/exhausted-messages.ts';
+import { ReplicatedConsumer } from '../../../src/consumer/state/replicated-state.ts';
+import { DedupeWindow } from '../../../src/stream/publish/dedupe-window.ts';
+import { ReplicatedState } from '../../../src/stream/replicated-state.ts';
+import { Block, Slot } from '../../../src/stream/store/block.ts';
+import { BlockTable } from '../../../src/stream/store/block-table.ts';
+import type { InternedStrings } from '../../../src/stream/store/interned-strings.ts';
+import { MessageStore } from '../../../src/stream/store/message-store.ts';
+import { PageTracker } from '../../../src/stream/store/page-tracker.ts';
+import { SeqList } from '../../../src/stream/store/seq-list.ts';
+import { SubjectIndex } from '../../../src/stream/store/subject-index.ts';
+import { type Fields, fieldsOf } from '../probed.ts';
+
+interface Rule<T> {
+  /** Caches, links to other parts, and the fields that `content` shows in a form that doesn't depend on their history. */
+  readonly without: string;
+  readonly content?: (object: T, fields: Fields) => unknown;
+}
+
+const RULES = new Map<unknown, Rule<never> & { readonly left: ReadonlySet<string> }>();
+
+function rule<T>(owner: { readonly prototype: T }, given: Rule<T>): void {
+  RULES.set(owner.prototype, { ...given, left: new Set(given.without.split(/\s+/)) });
+}
+
+rule(ReplicatedState, {
+  without: 'expiries appliedIndex entryLevel lastFork lastMsgId #hashed',
+  content: ({ lastMsgId, lastMsgIdBytes }) => lastMsgId.toString('latin1', 0, lastMsgIdBytes),
+});
+rule(MessageStore, { without: 'positions #listener #next #lastSubject #batchCount #hasOwnTimes #batchFirst #open' });
+rule(BlockTable, { without: 'releasedBytes #home #found #sparse #thinned #released' });
+rule(Block, {
+  without: 'removedBytes dueUs #home #removed #links #subjects #columns #freeSlots #page #isStored',
+  content(block) {
+    const slot = new Slot();
+    const live = Array.from({ length: block.slots }, (_, at) => at).filter((at) => block.isLive(at));
+    return live.map((at) => Object.values(block.read(at, slot)).join()).join(' ');
+  },
+});
+rule(SubjectIndex, {
+  without: '#strings #summary #known #lastFilter #visits #nextGeneration #sweepAt',
+  content(subjects) {
+    const ids = Array.from({ length: subjects.idLimit }, (_, id) => id).filter((id) => subjects.isLive(id));
+    return ids.map((id) => `${id} ${subjects.toString(id)} ${subjects.countOf(id)}`).join();
+  },
+});
+rule(DedupeWindow, {
+  without: '#ids #queue #base #freed #head #tail',
+  content({ head, size }, fields) {
+    const [ids, base] = [fields['#ids'] as InternedStrings, fields['#base'] as number];
+    const rows = (fields['#queue'] as Float64Array[]).flatMap((page) => [...page]);
+    return Array.from({ length: size }, (_, at) => {
+      const [seq, timeUs, id] = rows.slice(3 * (head + at - base), 3 * (head + at - base + 1));
+      return `${seq} ${timeUs} ${ids.toString(id!)}`;
+    }).join();
+  },
+});
+rule(ConsumerRegistry, { without: 'pages index #host #clock #replica #byId #tracking #sortedNames #persistent' });
+rule(InterestSweep, { without: '#stream #consumers' });
+rule(ReplicatedConsumer, { without: 'formerFilters' });
+rule(AckPending, {
+  without: `#seqs #firstDeliveries #lastDeliveries #witnesses #deliveredMs #messageUs #attempts #head #tail #peak #hint`,
+  content(pending) {
+    const positions = Array.from({ length: pending.tail - pending.head }, (_, at) => pending.head + at);
+    const columns = ['seq', 'attempts', 'firstDelivery', 'deliveredMs', 'messageUs', 'witnesses'] as const;
+    // The number of the last delivery only serves to question its witnesses.
+    const asked = (at: number) => (pending.witnessesAt(at) === '' ? '' : pending.lastDeliveryAt(at));
+    const row = (at: number): string => [...columns.map((column) => pending[`${column}At`](at)), asked(at)].join();
+    return positions.filter((at) => pending.attemptsAt(at) > 0).map(row);
+  },
+});
+rule(ExhaustedMessages, { without: '#highest #disorder #lowest' });
+rule(AscendingSet, { without: '#values #head #tail', content: (set) => set.toArray() });
+rule(SeqList, { without: '#state #ready', content: ({ isReady }, fields) => isReady && fields['#state'] });
+rule(CatalogueMachine, {
+  without: 'reservedBelow #shown #shownThrough #listener #changed #frozen #frozenHead #written #showsRival',
+});
+rule(CatalogueState, { without: '#sorted #subjects #listeners' });
+
+/** Whatever is empty, such as an empty list or an object of such lists, is the same as nothing. */
+export function pictureOf(value: unknown): unknown {
+  if (typeof value === 'function' || value instanceof PageTracker) return undefined;
+  if (typeof value !== 'object' || value === null) return value === 0 || value === '' ? undefined : value;
+  if (ArrayBuffer.isView(value)) return (value as Uint8Array).join() || undefined;
+  if (value instanceof Set) return pictureOfParts([...value].map((member) => [String(member), true]));
+  if (value instanceof Map) return pictureOfParts([...value].map(([key, each]) => [String(key), each]));
+  const [fields, found] = [fieldsOf(value), RULES.get(Object.getPrototypeOf(value))];
+  const parts = Object.entries(fields).filter(([name]) => found?.left.has(name) !== true);
+  return pictureOfParts([...parts, ['content', found?.content?.(value as never, fields)]]);
+}
+
+function pictureOfParts(parts: readonly (readonly [string, unknown])[]): unknown {
+  let picture: Record<string, unknown> | undefined;
+  for (const [name, value] of parts) {
+    const part = pictureOf(value);
+    if (part !== undefined) (picture ??= {})[name] = part;
+  }
+  return picture;
+}
+
+/** Names the first field in which two pictures differ. Undefined if they are equal. */
+export function difference(live: unknown, restored: unknown): string | undefined {
+  if (Object.is(live, restored)) return undefined;
+  if (typeof (live ?? {}) !== 'object' || typeof (restored ?? {}) !== 'object') {
+    return ` is ${JSON.stringify(restored)} instead of ${JSON.stringify(live)}`;
+  }
+  const [a, b] = [(live ?? {}) as Fields, (restored ?? {}) as Fields];
+  for (const name of new Set([...Object.keys(a), ...Object.keys(b)])) {
+    const found = difference(a[name], b[name]);
+    if (found !== undefined) return `.${name}${found}`;
+  }
+  return undefined;
+}

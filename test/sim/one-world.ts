@@ -1,0 +1,96 @@
+/**
+ * Widens the plan of a run, so that any workload can meet any fault, and both meet rare events and small limits. The
+ * kinds of runs only say what is likely. The few combinations that are left out lose data by the manual's own words.
+ */
+import type { CheckpointPolicy } from '../../src/raft/index.ts';
+import { APPLY_LEVEL, LEVEL_OF } from '../../src/stream/apply-level.ts';
+import type { FaultName, Plan, WorkloadName } from './plan.ts';
+import type { Random } from './random.ts';
+import { RARE_EVENTS } from './rare/rare-events.ts';
+import { SMALL_LIMITS } from './rare/small-limits.ts';
+import { BRANCH_SETTINGS, BRANCH_USER } from './workloads/branch.ts';
+import { THRIFTY_ACCOUNT } from './workloads/quotas.ts';
+import type { WorldOptions } from './world.ts';
+
+export const SMALL_CHECKPOINTS: readonly Partial<CheckpointPolicy>[] = [
+  { afterEntries: 10, trailingEntries: 2, packBytes: 2048 },
+  { afterEntries: 60, trailingEntries: 10, packBytes: 8192 },
+];
+
+/** These leave a majority of the nodes their memory, and every replica where it is. */
+const KEEPING_MEMORY: readonly FaultName[] = [
+  ...(['partition', 'cutPair', 'oneWayCut', 'delay', 'thinLink', 'badFrames', 'brokenLinks'] as const),
+  ...(['freeze', 'freezeAll', 'scarceTime', 'frozenLeader', 'slowDisk', 'memoryPressure', 'clockJump'] as const),
+  ...(['moveLeaders', 'moveMetaLeader', 'reload', 'loneCrash'] as const),
+];
+/** An impatient operator may leave a stream with one replica, which these would take away. */
+const NEEDING_REPLICAS: readonly FaultName[] = ['newDisks', 'rescale', 'replaceReplica'];
+
+/** No kind of run has these by itself, so they are drawn twice as often. */
+const WITHOUT_KIND: readonly WorkloadName[] = ['batches', 'branch', 'counters', 'library', 'quotas', 'retained'];
+/** Each of these counts what is left in the MQTT broker's streams, or names streams as the other one does. */
+const WITH_BROKER: readonly WorkloadName[] = ['devices', 'retained'];
+const WITH_JOBS: readonly WorkloadName[] = ['jobQueue', 'deadLetters'];
+
+function fitsBeside(workloads: readonly WorkloadName[], name: WorkloadName): boolean {
+  const rivals = [WITH_BROKER, WITH_JOBS].find((names) => names.includes(name)) ?? [name];
+  return !workloads.some((other) => rivals.includes(other));
+}
+
+/** What the workloads need in the nodes' configuration. */
+export function settingsFor(workloads: readonly WorkloadName[]): Partial<WorldOptions> {
+  return {
+    ...(workloads.some((name) => WITH_BROKER.includes(name)) && { mqtt: '' }),
+    ...(workloads.includes('quotas') && { accounts: THRIFTY_ACCOUNT }),
+    ...(workloads.includes('branch') && { settings: BRANCH_SETTINGS, appUsers: BRANCH_USER }),
+  };
+}
+
+/** `all`: the names of all faults and workloads. */
+export function widened(
+  plan: Plan,
+  random: Random,
+  all: { readonly faults: readonly FaultName[]; readonly workloads: readonly WorkloadName[] },
+): Plan {
+  const some = <T>(items: readonly T[], counts: readonly number[]): T[] =>
+    random.shuffled(items).slice(0, random.pick(counts));
+  const usesMemory = plan.streams.some(({ storage }) => storage === 'memory');
+  // Clients repeat a publish under its id, which a stream forgets when its clock leaps by hours.
+  const candidates = plan.clocksBehindMs > 0 ? [] : all.workloads.filter((name) => fitsBeside(plan.workloads, name));
+  const more = some(
+    [...candidates, ...candidates.filter((name) => WITHOUT_KIND.includes(name))],
+    plan.streams.length > 0 ? [0, 1] : [1],
+  );
+  const workloads = [...plan.workloads, ...more];
+  const isPossible = (name: FaultName): boolean => {
+    if (name === 'reshuffle' || name === 'clockLeap') return false;
+    if (usesMemory) return KEEPING_MEMORY.includes(name);
+    return !plan.faults.includes('reshuffle') || !NEEDING_REPLICAS.includes(name);
+  };
+  const faults = [...plan.faults, ...some(all.faults.filter(isPossible), [0, 1, 2, 3])];
+  const needsLevels = plan.streams.length > 0 || workloads.some((name) => WITH_BROKER.includes(name));
+  return {
+    ...plan,
+    ...drawRarities(random),
+    workloads,
+    faults: faults.map((name) => (name === 'clockLeap' && more.length > 0 ? 'clockJump' : name)),
+    checkpoints: plan.checkpoints ?? random.pick([...SMALL_CHECKPOINTS, undefined]),
+    streams: plan.streams.map((config) =>
+      config.storage === 'file' && random.chance(0.2) ? { ...config, compression: 's2' } : config,
+    ),
+    cipher: random.chance(0.1) ? random.pick(['aes', 'chacha'] as const) : undefined,
+    olderLevel: !needsLevels && random.chance(0.2) ? random.integer(LEVEL_OF.witnesses, APPLY_LEVEL) : undefined,
+  };
+}
+
+/** A seed has none, a few or many of each. */
+export function drawRarities(random: Random): Pick<Plan, 'rareEvents' | 'smallLimits'> {
+  const [eventShare, limitShare] = [random.pick([0, 0.2, 0.4]), random.pick([0, 0.15, 0.6])];
+  const limits = Object.entries(SMALL_LIMITS).flatMap(([path, ofFile = {}]) =>
+    Object.keys(ofFile).map((name) => `${path} ${name}`),
+  );
+  return {
+    rareEvents: RARE_EVENTS.filter(() => random.chance(eventShare)),
+    smallLimits: limits.filter(() => random.chance(limitShare)),
+  };
+}

@@ -1,0 +1,25 @@
+/** Uses the probes that the bundler of the tests has added to the server (../harness/probes.ts). */
+import { SMALL_LIMITS } from './rare/small-limits.ts';
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+/** The object's own fields, with the private ones under names such as `#head`. */
+export function fieldsOf(object: object): Fields {
+  return { ...object, ...(object as { '#'?: () => Fields })['#']?.() };
+}
+
+/** Gives constants of the server their small values while `run` runs. `limits`: each as its file and name. */
+export async function withSmallLimits(limits: readonly string[], run: () => Promise<void>): Promise<void> {
+  const { limitProbes } = globalThis as { limitProbes?: Map<string, (value: number) => number> };
+  const restorers = limits.map((limit) => {
+    const [path = '', name = ''] = limit.split(' ');
+    const swap = limitProbes?.get(limit);
+    if (swap === undefined) throw new Error(`src/${path} is not loaded from a bundle of the tests`);
+    return swap.bind(undefined, swap(SMALL_LIMITS[path]![name]!));
+  });
+  try {
+    await run();
+  } finally {
+    for (const restore of restorers) restore();
+  }
+}

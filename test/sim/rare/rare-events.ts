@@ -1,0 +1,182 @@
+/**
+ * Makes rare events common, as FoundationDB's `BUGGIFY` does. Each event is something that a caller must handle, and
+ * that real faults cause only once in thousands of runs. A seed switches on a few of them while its storms last.
+ */
+import assert from 'node:assert/strict';
+import { UnavailableError, type UnavailableReason } from '../../../src/base/errors.ts';
+import { Calls } from '../../../src/cluster/calls.ts';
+import { Host } from '../../../src/raft/host/host.ts';
+import type { GroupHandle } from '../../../src/raft/index.ts';
+import type { StreamInstance } from '../../../src/stream/index.ts';
+import type { StoreGate } from '../../../src/stream/publish/store-gate.ts';
+import { faulty, type Faulty, sound } from '../faulty.ts';
+import type { Process } from '../machine/process.ts';
+import { fieldsOf } from '../probed.ts';
+import type { Random } from '../random.ts';
+import type { ServerNode } from '../server-node.ts';
+import type { World } from '../world.ts';
+
+/** The chance of each event, at each occasion for it. */
+const CHANCES = {
+  /** A full leader refuses a write while it looks for another one, and then stays. */
+  moving: 0.05,
+  /** A stream's leader has too much to do, and refuses a write or an operation. */
+  overloaded: 0.04,
+  /** A call to another node is refused, or loses its answer. */
+  failedCall: 0.08,
+  /** A leader can't confirm a read, or gives up a change of members. */
+  failedRequest: 0.15,
+  /** The word that hands leadership over is lost. */
+  failedHandover: 0.6,
+  /** A leader hands over just after it has proposed an entry. */
+  suddenHandover: 0.01,
+  /** A leader has no lease, and must ask its followers. */
+  noLease: 0.7,
+  /** A sync is done, and the process hears of it much later. */
+  lateSync: 0.02,
+  /** A read, or another call that needs no sync, takes long. */
+  slowCall: 0.03,
+  /** The process stands still while it waits for a majority to confirm a read or to store an entry. */
+  stallInRead: 0.06,
+  stallInWrite: 0.004,
+  /** The process is killed between a proposal and its answer, and starts again at once. */
+  deathInWrite: 0.003,
+} as const;
+
+export type RareEvent = keyof typeof CHANCES;
+export const RARE_EVENTS = Object.keys(CHANCES) as RareEvent[];
+
+const REFUSALS: readonly UnavailableReason[] = ['refused', 'overloaded', 'unreachable'];
+const LOST_ANSWERS: readonly UnavailableReason[] = ['linkLost', 'timeout', 'failed'];
+const GIVEN_UP: readonly UnavailableReason[] = ['notLeader', 'leadershipLost', 'replaced', 'closed'];
+/** Shorter than a lease, about as long as an election, and longer than most time limits. */
+const DELAYS_MS = [10, 80, 400, 900, 1500];
+const SLOW_CALL_MS = 30;
+
+export class RareEvents {
+  isOn = false;
+  /** Kills a node and starts it again, unless a fault is handling it. */
+  restart: (node: ServerNode) => void = () => undefined;
+  readonly #world: World;
+  readonly #random: Random;
+  readonly #events: ReadonlySet<RareEvent>;
+
+  constructor(world: World, random: Random, events: readonly RareEvent[]) {
+    this.#world = world;
+    this.#random = random;
+    this.#events = new Set(events);
+  }
+
+  /** Call it before the nodes start, and run them with `changes`. */
+  attach(): void {
+    if (this.#events.size > 0) for (const node of this.#world.nodes) this.#attach(node);
+  }
+
+  /** For the classes whose objects no factory creates. */
+  get changes(): Faulty[] {
+    const real = sound(Calls, 'call');
+    const fails = (): boolean => this.#happens('failedCall');
+    const error = this.#error.bind(this);
+    const failingCalls = faulty(Calls, {
+      async call(to, call, question, timeoutMs) {
+        const isRemote = to !== fieldsOf(this)['#self'];
+        if (isRemote && fails()) throw error(REFUSALS);
+        const answer = await real.call(this, to, call, question, timeoutMs);
+        if (isRemote && fails()) throw error(LOST_ANSWERS);
+        return answer as never;
+      },
+    });
+    return this.#events.has('failedCall') ? [failingCalls] : [];
+  }
+
+  #happens(event: RareEvent): boolean {
+    if (!this.isOn || !this.#events.has(event) || !this.#random.chance(CHANCES[event])) return false;
+    this.#world.history.count(`rare ${event}`);
+    if (event !== 'noLease' && event !== 'slowCall') this.#world.history.note('RARE', event);
+    return true;
+  }
+
+  #error(reasons: readonly UnavailableReason[]): UnavailableError {
+    return new UnavailableError(this.#random.pick(reasons), 'a rare event');
+  }
+
+  #delayMs(): number {
+    return this.#random.pick(DELAYS_MS) * (0.5 + this.#random.next());
+  }
+
+  #attach(node: ServerNode): void {
+    node.wrapFactories((inner, process) => ({
+      ...inner,
+      createRaftHost: (options) => {
+        node.volume.extraMs = (after) => {
+          if (after === 'sync') return this.#happens('lateSync') ? this.#delayMs() / 4 : 0;
+          return this.#happens('slowCall') ? SLOW_CALL_MS * this.#random.next() : 0;
+        };
+        const host = inner.createRaftHost(options);
+        assert(host instanceof Host);
+        const [send, openGroup] = [host.send.bind(host), host.openGroup.bind(host)];
+        host.send = (group, message, mayWait) => {
+          if (message.kind !== 'timeoutNow' || !this.#happens('failedHandover')) send(group, message, mayWait);
+        };
+        host.openGroup = async (group) => {
+          const handle = await openGroup(group);
+          this.#disturbGroup(handle, node, process);
+          return handle;
+        };
+        return host;
+      },
+      createStream: (options) => {
+        const stream = inner.createStream({ ...options, ...(options.gate && { gate: this.#moving(options.gate) }) });
+        this.#overload(stream);
+        return stream;
+      },
+    }));
+  }
+
+  #disturbGroup(handle: GroupHandle, node: ServerNode, process: Process): void {
+    const [propose, readBarrier] = [handle.propose.bind(handle), handle.readBarrier.bind(handle)];
+    const [hasLease, changeMembership] = [handle.hasLease.bind(handle), handle.changeMembership.bind(handle)];
+    // A little later, so that the frames may have left, or a follower's answer may wait in a socket.
+    const shortly = (task: () => void): void => void process.sleep(this.#random.pick([0, 0.5, 3])).then(task);
+    const stall = (): void => {
+      node.freeze(this.#delayMs());
+    };
+    handle.hasLease = () => hasLease() && !this.#happens('noLease');
+    handle.propose = (record) => {
+      if (this.#happens('stallInWrite')) shortly(stall);
+      if (this.#happens('deathInWrite')) shortly(this.restart.bind(this, node));
+      if (this.#happens('suddenHandover')) shortly(() => void handle.transferLeadership());
+      return propose(record);
+    };
+    handle.readBarrier = async () => {
+      if (this.#happens('stallInRead')) shortly(stall);
+      await readBarrier();
+      if (this.#happens('failedRequest')) throw new UnavailableError('notLeader', 'a rare event');
+    };
+    handle.changeMembership = async (members) => {
+      await changeMembership(members);
+      if (this.#happens('failedRequest')) throw this.#error(GIVEN_UP);
+    };
+  }
+
+  #moving(gate: StoreGate): StoreGate {
+    return {
+      shortage: (bytes) => (this.#happens('moving') ? { kind: 'moving' } : gate.shortage(bytes)),
+      isShortOfMemory: gate.isShortOfMemory.bind(gate),
+      holds: gate.holds.bind(gate),
+    };
+  }
+
+  #overload(stream: StreamInstance): void {
+    const [submit, execute] = [stream.submit.bind(stream), stream.execute.bind(stream)];
+    const storeSequenced = stream.storeSequenced.bind(stream);
+    const refusal = (): Promise<never> | undefined =>
+      this.#happens('overloaded') ? Promise.reject(this.#error(['overloaded'])) : undefined;
+    stream.submit = (submission) => {
+      if (this.#happens('overloaded')) submission.settle({ kind: 'refused', reason: 'overloaded' });
+      else submit(submission);
+    };
+    stream.execute = (operation) => refusal() ?? execute(operation);
+    stream.storeSequenced = (batch) => refusal() ?? storeSequenced(batch);
+  }
+}
