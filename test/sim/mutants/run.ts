@@ -35,10 +35,14 @@ const { values } = parseArgs({
 });
 const candidates = draw(SPARE * Number(values.mutants));
 const program = await bundled('mutants/trial.ts', (source, path) =>
-  withSwitches(source, [...candidates.entries()].filter(([, mutation]) => mutation.path === path)),
+  withSwitches(
+    source,
+    [...candidates.entries()].filter(([, mutation]) => mutation.path === path),
+  ),
 );
 const surveyed = await runSeeds(Array.from({ length: Number(values.survey) }, (_, at) => at + 1));
-for (const { seed, violation } of surveyed) if (violation) console.log(`seed ${seed} fails without a mutant: ${violation}`);
+for (const { seed, violation } of surveyed)
+  if (violation) console.log(`seed ${seed} fails without a mutant: ${violation}`);
 
 const reached = [...candidates.keys()].filter((id) => seedsFor(id).length > 0).slice(0, Number(values.mutants));
 const tried = reached.filter((id) => values.only?.includes(String(id)) ?? true);
@@ -48,7 +52,9 @@ for (const id of tried) {
   const results = await runSeeds(seedsFor(id), id);
   const { seed, violation } = results.at(-1)!;
   const outcome = violation ? `found in run ${results.length}, seed ${seed}` : `SURVIVES ${results.length} seeds`;
-  console.log(`${id} src/${path}:${line} ${what}: ${outcome}${violation ? `\n    ${violation.split('\n')[0]!.slice(0, 160)}` : ''}`);
+  console.log(
+    `${id} src/${path}:${line} ${what}: ${outcome}${violation ? `\n    ${violation.split('\n')[0]!.slice(0, 160)}` : ''}`,
+  );
   if (violation !== undefined) found++;
 }
 console.log(`${found} of ${tried.length} mutants were found`);
@@ -60,7 +66,8 @@ function draw(count: number): Mutation[] {
     .flatMap((path) => mutationsOf(path, readFileSync(join(SOURCES, path), 'utf8')));
   const drawn: Mutation[] = [];
   for (const one of new Random(Number(values.draw)).shuffled(all)) {
-    const overlaps = ({ path, start, end }: Mutation): boolean => path === one.path && start < one.end && one.start < end;
+    const overlaps = ({ path, start, end }: Mutation): boolean =>
+      path === one.path && start < one.end && one.start < end;
     if (drawn.length < count && !drawn.some(overlaps)) drawn.push(one);
   }
   return drawn;
@@ -70,7 +77,8 @@ function draw(count: number): Mutation[] {
 function seedsFor(id: number): number[] {
   const worth = ({ differences, costMs }: SeedResult): number => Math.sqrt(new Map(differences).get(id) ?? 0) / costMs;
   const best = surveyed.filter((each) => !each.violation && worth(each) > 0).sort((a, b) => worth(b) - worth(a));
-  const turn = (each: SeedResult): number => best.filter(({ kind }) => kind === each.kind).indexOf(each) / (each.kind === 'clients' ? 4 : 1);
+  const turn = (each: SeedResult): number =>
+    best.filter(({ kind }) => kind === each.kind).indexOf(each) / (each.kind === 'clients' ? 4 : 1);
   const ordered = best.toSorted((a, b) => Math.floor(turn(a)) - Math.floor(turn(b)));
   return ordered.slice(0, Number(values.seeds)).map(({ seed }) => seed);
 }
@@ -78,7 +86,10 @@ function seedsFor(id: number): number[] {
 /** Each mutant gets a process of its own, because it may leave anything behind. A crash or a hang counts as a failure. */
 async function runSeeds(seeds: readonly number[], mutant?: number): Promise<SeedResult[]> {
   const env = { ...process.env, ...(mutant !== undefined && { MUTANT: String(mutant) }) };
-  const child = spawn(process.execPath, [...program, ...seeds.map(String)], { env, stdio: ['ignore', 'pipe', 'ignore'] });
+  const child = spawn(process.execPath, [...program, ...seeds.map(String)], {
+    env,
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
   const watchdog = setTimeout(() => child.kill('SIGKILL'), HANG_MS);
   const results: SeedResult[] = [];
   for await (const line of createInterface(child.stdout)) {
