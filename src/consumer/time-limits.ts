@@ -1,5 +1,6 @@
 /** Timeouts, intervals and default durations of consumers. */
 import {
+  ABANDONED_MS,
   assertAscending,
   CLIENT_TIMEOUT_MS,
   ELECTION_TIMEOUT_MS,
@@ -62,6 +63,8 @@ export const FAR_AHEAD_MS = 10_000;
 
 /** Pause of deliveries to a client that reads too slowly. */
 export const CONGESTION_RETRY_MS = SHORT_POLL_MS;
+/** How long a recorded message without acks waits for its subscriber, if that has left meanwhile. */
+export const SUBSCRIBER_RETURN_MS = ABANDONED_MS;
 /** Longest lateness that a consumer with a rate limit makes up for. */
 export const MAX_RATE_SLACK_MS = 50;
 /**

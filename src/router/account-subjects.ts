@@ -172,6 +172,16 @@ export class AccountSubjects implements Flushable {
     this.statistics.removes++;
   }
 
+  /** Makes other nodes stop sending for a local subscription, which still gets the messages that are on their way. */
+  withdraw(subscription: Subscription<Receiver>): void {
+    const interest = this.#trie.get(subscription.subject);
+    if (interest === undefined || subscription.position < 0 || subscription.isWithdrawn) return;
+    subscription.isWithdrawn = true;
+    interest.membersIn(subscription.queue).withdrawn++;
+    this.#touch(interest);
+    this.streamImports.withdraw(subscription);
+  }
+
   /** Sets the number of members that another node, or a server at the other end of a link, has. 0: none any more. */
   setPeerInterest(peer: Peer, subject: string, queue: string | undefined, { members, leafs }: AnnouncedMembers): void {
     const ofPeer = this.#byPeer.get(peer) ?? new Map<string, Subscription<Peer>>();

@@ -33,6 +33,8 @@ export class Members {
   /** The value that was last announced to other nodes. */
   announced = 0;
   announcedLeafs: string | undefined;
+  /** The number of local subscriptions with `isWithdrawn`. */
+  withdrawn = 0;
   #handlers: Subscription<Handler>[] | undefined;
   #far: Subscription<Peer>[] | undefined;
 
@@ -77,11 +79,12 @@ export class Members {
       last.position = subscription.position;
     }
     subscription.position = -1;
+    if (subscription.isWithdrawn) this.withdrawn--;
   }
 
   /** Returns what to tell other nodes: the receivers that a message from them would reach here. */
   forNodes(): AnnouncedMembers {
-    if (this.local.length > 0) return { members: this.local.length };
+    if (this.local.length > this.withdrawn) return { members: this.local.length - this.withdrawn };
     if (this.far.every(isNode)) return NO_MEMBERS;
     const spokes = this.far.filter((to) => mayReach(to, REACH_FROM.node, ''));
     const clusters = new Set(spokes.map(spokeClusterOf));

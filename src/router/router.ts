@@ -136,6 +136,12 @@ export class SubjectRouter implements Router {
     return this.#peers.values();
   }
 
+  /** Resolves when other nodes send nothing more for the subscriptions that were withdrawn before this turn. */
+  async lastMessages(): Promise<void> {
+    const { traffic } = this.#options;
+    await Promise.allSettled([...this.#peers.keys()].map(async (node) => traffic.echo?.(node)));
+  }
+
   /** Undefined until `keepLateReplies` was called. */
   get lateReplies(): LateReplies | undefined {
     return this.#lateReplies;

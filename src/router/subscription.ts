@@ -193,6 +193,10 @@ export class Subscription<R extends Receiver = Subscriber> {
   /** The subscription is removed after this number of messages. 0: no limit. */
   max = 0;
   closed = false;
+  /** Whether a consumer has delivered to it. */
+  hasConsumer = false;
+  /** True if other nodes are told that it has ended, although it still gets what they have sent. */
+  isWithdrawn = false;
   /** Index in the list that holds the subscription. The list keeps it up to date, so that removing needs no search. */
   position = -1;
 

@@ -2,6 +2,7 @@
 import type { MemoryBudget } from '../base/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { runInSlices, type Sliced } from '../base/slices.ts';
+import { hasWildcards } from '../base/subjects.ts';
 import { type AccountSubjects, type Subscriber, Subscription } from '../router/index.ts';
 
 /** Memory of a subscription with a short subject. */
@@ -88,6 +89,18 @@ export class ConnectionSubscriptions {
   remove(subscription: Subscription): void {
     if (this.#bySid.delete(subscription.sid)) this.#release(bytesOf(subscription));
     this.#account.unsubscribe(subscription);
+  }
+
+  /**
+   * Tells other nodes that consumers must stop delivering to this connection. Returns false if none does. A wildcard
+   * may also cover the client's requests, and a queue group passes its messages on to other members.
+   */
+  withdrawFromConsumers(): boolean {
+    const targets = [...this.#bySid.values()].filter(
+      ({ hasConsumer, subject, queue }) => hasConsumer && queue === undefined && !hasWildcards(subject),
+    );
+    for (const subscription of targets) this.#account.withdraw(subscription);
+    return targets.length > 0;
   }
 
   /** The subscriptions get no further message. If they are many, they leave the router over several turns. */

@@ -254,6 +254,7 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
     this.#questions?.received(message);
     this.#session.received(message);
     subscription.delivered++;
+    if (message.routedByOther) subscription.hasConsumer = true;
     const isLast = subscription.delivered === subscription.max;
     if (isLast) this.#session.subscriptions.remove(subscription);
     if (this.#trace !== undefined) {
@@ -283,6 +284,11 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
    */
   watchQuestions({ isNew = false } = {}): OpenQuestions {
     return (this.#questions ??= new OpenQuestions(this.#context.runtime, { isNew }));
+  }
+
+  /** See `ConnectionSubscriptions.withdrawFromConsumers`. */
+  withdrawFromConsumers(): boolean {
+    return this.#session.subscriptions.withdrawFromConsumers();
   }
 
   queueGroups(): QueueGroup[] {
@@ -416,12 +422,12 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
 
   /**
    * Closes the connection of a client that will continue at another node. Messages that it sent before it noticed are
-   * still published, and the other node delivers the answers.
+   * still published, and the other node delivers the answers, if the client is there within `returnsWithinMs`.
    */
-  handOver(reason: CloseReason): void {
+  handOver(reason: CloseReason, returnsWithinMs?: number): void {
     if (this.identity === undefined) this.close(reason);
     if (this.closed) return;
-    this.#end(reason);
+    this.#end(reason, undefined, returnsWithinMs);
     this.parser.setHandler(new LastPublishes(this.#operations));
     this.#transport.handOver({ quietMs: HANDOVER_MS, extendedMs: 0 });
   }
@@ -483,7 +489,7 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
   }
 
   /** Removes the connection from the router and from all counts, so that it gets no more messages. */
-  #end(reason: CloseReason, why?: string): void {
+  #end(reason: CloseReason, why?: string, returnsWithinMs?: number): void {
     const { router, runtime, protocolLog } = this.#context;
     if (why !== undefined || !ORDINARY_ENDS.has(reason)) {
       const source = `${this.host} ${this.#session.user}`;
@@ -500,7 +506,8 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
     }
     // This must happen before its subscriptions end. Then the interest of this node does not change, and other nodes
     // need not be told.
-    if (this.#questions !== undefined) this.#standIn = router.lateReplies?.standInFor(this.#session.absence());
+    if (this.#questions !== undefined)
+      this.#standIn = router.lateReplies?.standInFor(this.#session.absence(), returnsWithinMs);
     for (const reply of this.#questions?.asked() ?? []) this.#standIn?.expect(reply);
     this.#session.closed();
     router.lateReplies?.clientLeft();

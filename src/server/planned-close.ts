@@ -2,8 +2,10 @@
  * Closes the clients' connections in a planned stop (assembly/planned-stop.ts), so that no request fails:
  *
  * 1. `begin` starts to track the open requests of each connection.
- * 2. `closeAll` or `closeGradually` closes each connection at a moment when it has none.
- * 3. Clients that come back are accepted and closed again (`sendOn`), until they have all found another node.
+ * 2. `closeAll` or `closeGradually` closes each connection at a moment when it has none. Before that, consumers on
+ *    other nodes stop delivering to it, and their last messages arrive: without acks they would not be sent again.
+ * 3. Clients that come back are accepted and closed again (`sendOn`), until they have all found another node, or
+ *    for a second.
  * 4. The listener closes, and the last bytes are written.
  *
  * A server without other nodes skips step 3, and refuses new clients from the beginning.
@@ -39,12 +41,21 @@ export interface OpenClients {
   readonly outputWritten: () => Promise<void>;
 }
 
+interface Departure {
+  readonly isAlone: boolean;
+  readonly servingMs: number;
+  /** Known for a client that has reconnected once. */
+  readonly returnsWithinMs?: number;
+}
+
 export class PlannedClose {
   readonly #clients: OpenClients;
   readonly #runtime: Runtime;
   readonly #departures: QueueDepartures;
   /** True if new clients are accepted, and soon disconnected, so that they try another node. */
   #sendsOn = false;
+  /** The wait for the last messages of other nodes that has not begun yet, so that more connections can share it. */
+  #nextLastMessages: Promise<void> | undefined;
 
   constructor(clients: OpenClients) {
     this.#clients = clients;
@@ -110,18 +121,26 @@ export class PlannedClose {
    * gets its last answers through another node (`router/stopping/late-replies.ts`). If there is no other node, the
    * server stops reading from the client, and closes the connection after the last answer.
    */
-  #closeOnceAnswered(
-    connection: ClientConnection,
-    { isAlone, servingMs }: { readonly isAlone: boolean; readonly servingMs: number },
-  ): Promise<void> {
+  #closeOnceAnswered(connection: ClientConnection, { isAlone, servingMs, returnsWithinMs }: Departure): Promise<void> {
     const runtime = this.#runtime;
     const questions = connection.watchQuestions();
-    const servedUntilMs = runtime.monotonicMs() + servingMs;
+    let servedUntilMs = runtime.monotonicMs() + servingMs;
     let isRead = true;
+    let consumers: 'deliver' | 'stop' | 'stopped' = isAlone ? 'stopped' : 'deliver';
+    const stopConsumers = (): void => {
+      consumers = connection.withdrawFromConsumers() ? 'stop' : 'stopped';
+      if (consumers === 'stopped') return;
+      void this.#lastMessages().then(() => {
+        consumers = 'stopped';
+        servedUntilMs = runtime.monotonicMs();
+      });
+    };
     return new Promise((resolve) => {
       const close = (): void => {
+        if (consumers === 'deliver') stopConsumers();
         if (isAlone) connection.close(REASON);
-        else if (this.#departures.tryLeave(connection.queueGroups())) connection.handOver(REASON);
+        else if (consumers === 'stopped' && this.#departures.tryLeave(connection.queueGroups()))
+          connection.handOver(REASON, returnsWithinMs);
         if (connection.closed) resolve();
       };
       const closeIfAnswered = (): void => {
@@ -150,6 +169,13 @@ export class PlannedClose {
     });
   }
 
+  #lastMessages(): Promise<void> {
+    return (this.#nextLastMessages ??= pause(this.#runtime, CLOSE_POLL_MS).then(() => {
+      this.#nextLastMessages = undefined;
+      return this.#clients.router.lastMessages();
+    }));
+  }
+
   /**
    * Call this for each new connection. During a stop, it is closed soon after its login. Many clients first try the
    * server that they know, and one that is refused there would lose the messages that it writes meanwhile.
@@ -165,7 +191,7 @@ export class PlannedClose {
     while (!connection.closed && !connection.greeted && runtime.monotonicMs() < untilMs)
       await pause(this.#runtime, CLOSE_POLL_MS);
     await pause(this.#runtime, SETTLING_MS);
-    await this.#closeOnceAnswered(connection, { isAlone: false, servingMs: 0 });
+    await this.#closeOnceAnswered(connection, { isAlone: false, servingMs: 0, returnsWithinMs: RETURN_MS });
   }
 
   /** Resolves once no client has been connected for `RETURN_MS`. */

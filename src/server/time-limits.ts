@@ -74,11 +74,11 @@ export const LOGIN_MS = 3_000;
 export const SETTLING_MS = 50;
 /** Step 3: clients try to reconnect within this time, even busy ones. */
 export const RETURN_MS = 500;
-/** Step 3: after this time, the server refuses clients that still reconnect to it. */
-export const MAX_RETURNS_MS = 5_000;
+/** Step 3: after this time, the server refuses clients that still reconnect to it. They know no other node. */
+export const MAX_RETURNS_MS = 1_000;
 
 assertAscending({ MIN_TICK_MS, MAX_TICK_MS, SHORT_WRITE_DEADLINE_MS });
 assertAscending({ LINGER_MS, HANDOVER_MS, SHUTDOWN_MS });
 assertAscending({ DEVICE_LINGER_MS, MAX_DEVICE_LINGER_MS });
 assertAscending({ CLOSE_POLL_MS, QUIET_MS, OPEN_PULL_MS, OPEN_REQUEST_MS, CLIENT_TIMEOUT_MS });
-assertAscending({ RETURN_MS, LOGIN_MS, MAX_RETURNS_MS });
+assertAscending({ SETTLING_MS, RETURN_MS, MAX_RETURNS_MS });

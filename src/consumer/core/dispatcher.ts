@@ -38,7 +38,7 @@ import type { KeyOrder } from '../order/key-order.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';
 import type { WaitingPull } from '../pull/waiting-pull.ts';
 import type { Ledger } from '../state/ledger.ts';
-import { CONGESTION_RETRY_MS } from '../time-limits.ts';
+import { CONGESTION_RETRY_MS, SUBSCRIBER_RETURN_MS } from '../time-limits.ts';
 import type { DeliveryTarget } from '../types.ts';
 import type { ConsumerEffects } from './effects.ts';
 import type { CoreEnvironment } from './environment.ts';
@@ -92,6 +92,8 @@ export class Dispatcher {
   retryAtMs = Infinity;
   /** True if the last slice ended at a message that is being loaded from disk. */
   isLoading = false;
+  /** Until when recorded messages wait for the subscriber that has left. */
+  #awaitedUntilMs: number | undefined;
   /** Undefined until the first delivery, because thousands of consumers may be idle. */
   #reply: AckReplyWriter | undefined;
   /** The message that is delivered again, or was deferred. */
@@ -492,6 +494,7 @@ export class Dispatcher {
     const { held, state } = this.#ledger;
     for (let next = held.recorded; next !== undefined; next = held.recorded) {
       const { seq, request, kept } = next;
+      if (kept !== undefined && this.#awaitsSubscriber()) return false;
       // An ack of an earlier attempt may have arrived while this one waited.
       if (kept !== undefined || state.pending.has(seq)) {
         if (this.#hasStrayed(next)) {
@@ -512,6 +515,19 @@ export class Dispatcher {
       this.#finishRecorded(request);
     }
     return false;
+  }
+
+  /** A message without acks is recorded as delivered, so it waits a while for a subscriber that is reconnecting. */
+  #awaitsSubscriber(): boolean {
+    if (this.push?.active !== false) {
+      this.#awaitedUntilMs = undefined;
+      return false;
+    }
+    const nowMs = this.#environment.nowMs();
+    this.#awaitedUntilMs ??= nowMs + SUBSCRIBER_RETURN_MS;
+    if (nowMs >= this.#awaitedUntilMs) return false;
+    this.#retryAt(this.#awaitedUntilMs);
+    return true;
   }
 
   #recordedWitnesses(seq: number): string {

@@ -123,7 +123,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
 
   /** True if a delivery is noted, and its message is not sent yet. */
   get hasUnsent(): boolean {
-    return !this.#core.ledger.held.isEmpty;
+    return !this.#core.ledger.held.isEmpty && this.#core.dispatcher.push?.active !== false;
   }
 
   // ---- begin and end --------------------------------------------------------------------------------------------

@@ -3,6 +3,7 @@
  * cluster, nothing is sent.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import { type ClusterNode, TRAFFIC } from '../../cluster/index.ts';
 import type { Routing } from '../../server/index.ts';
 import type { Announce, RoutedTraffic } from '../../router/index.ts';
@@ -20,6 +21,10 @@ export class RouterLink implements RoutedTraffic {
 
   pendingTraffic(node: NodeId): number {
     return this.#cluster?.pendingTraffic(node) ?? 0;
+  }
+
+  echo(node: NodeId): Promise<unknown> | undefined {
+    return this.#cluster?.calls.call(node, 'echo', {}, NODE_ANSWER_MS);
   }
 
   /** Starts the exchange of interest and messages. `cluster` must not have been started yet. */

@@ -32,6 +32,7 @@ interface Subjects {
   interests(): Iterable<Interest>;
   subscribe(subscription: Subscription<Receiver>): void;
   unsubscribe(subscription: Subscription<Receiver>): void;
+  withdraw(subscription: Subscription<Receiver>): void;
 }
 
 interface FollowedImport extends StreamImport {
@@ -93,6 +94,13 @@ export class StreamImports {
 
   follow(subscription: Subscription<Receiver>): void {
     for (const via of this.#imports) follow(via, subscription);
+  }
+
+  withdraw(subscription: Subscription<Receiver>): void {
+    for (const { exporter, followers } of this.#imports) {
+      const follower = followers.get(subscription);
+      if (follower !== undefined) exporter.withdraw(follower);
+    }
   }
 
   leave(subscription: Subscription<Receiver>): void {

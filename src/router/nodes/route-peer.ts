@@ -24,6 +24,8 @@ export interface RoutedTraffic {
   /** Sends the frame without copying it. Returns false if the node is not connected. */
   send(node: NodeId, frame: Buffer): boolean;
   pendingTraffic(node: NodeId): number;
+  /** Settles once the node has this one's interest, and its earlier messages have arrived, or after a time limit. */
+  echo?(node: NodeId): Promise<unknown> | undefined;
 }
 
 export interface PeerStatistics {

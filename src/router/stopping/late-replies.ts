@@ -45,21 +45,22 @@ export class LateReplies {
   }
 
   /** Receives answers in place of a client whose connection is being closed, until the client is back. */
-  standInFor(client: AbsentClient): StandIn {
+  standInFor(client: AbsentClient, returnsWithinMs = LATE_REPLY_MS): StandIn {
+    const untilMs = this.#runtime.monotonicMs() + returnsWithinMs;
     const standIn = new StandIn(client, (message) => {
-      this.keep(client.account, message);
+      this.keep(client.account, message, untilMs);
     });
-    this.#standIns.set(standIn, this.#runtime.monotonicMs() + LATE_REPLY_MS);
+    this.#standIns.set(standIn, untilMs);
     this.#expireLater();
     return standIn;
   }
 
   /** Keeps a copy of an answer that has no receiver. Drops it if too many are kept. */
-  keep(account: AccountSubjects, message: Message): void {
+  keep(account: AccountSubjects, message: Message, wantedUntilMs = this.#runtime.monotonicMs() + LATE_REPLY_MS): void {
     const bytes = OVERHEAD_BYTES + message.subjectEnd - message.subjectStart + message.bodyBytes;
     if (this.#keptBytes + bytes > this.#maxBytes) return;
     this.#keptBytes += bytes;
-    const untilMs = this.#untilMs ?? this.#runtime.monotonicMs() + LATE_REPLY_MS;
+    const untilMs = this.#untilMs ?? wantedUntilMs;
     this.#kept.push({ account, message: message.copy(), bytes, untilMs });
     this.#expireLater();
   }
