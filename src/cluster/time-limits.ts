@@ -89,7 +89,9 @@ export const SURVEY_AGAIN_MS = 10_000;
 export const RESCUE_POLL_MS = 200;
 /** A node that is still weighing or copying a stream says so after this time. */
 export const RESCUE_WORK_MS = 2_000;
+/** The time for one step, which may need several syncs, grows from the first to the longest. */
 export const RESCUE_STEP_TIMEOUT_MS = 10_000;
+export const MAX_RESCUE_STEP_MS = 40_000;
 /** A rescue gives up a node that is silent for this long, and a node gives up the rescue. */
 export const RESCUE_SILENCE_MS = 15_000;
 /** A rescue gives up waiting after this time without progress. */
@@ -115,6 +117,7 @@ assertAscending({
   RESCUE_STEP_TIMEOUT_MS,
   RESCUE_SILENCE_MS,
   RESCUE_STALL_TIMEOUT_MS,
+  MAX_RESCUE_STEP_MS,
   RESCUE_CLAIM_MS,
   OTHER_RESCUE_WAIT_MS,
 });

@@ -7,6 +7,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import { isMajority } from '../../base/majority.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
+import { GrowingLimit } from '../../base/time/growing-limit.ts';
 import { type GroupCare, type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import { storedReplica } from '../catalogue/stream-label.ts';
 import type { MetaEntry } from '../meta/meta-entry.ts';
@@ -15,6 +16,7 @@ import type { MetaMember } from '../meta/meta-member.ts';
 import type { Calls } from '../calls.ts';
 import type { LeaderTable } from '../leader-table.ts';
 import {
+  MAX_RESCUE_STEP_MS,
   RESCUE_CLAIM_MS,
   RESCUE_POLL_MS,
   RESCUE_SILENCE_MS,
@@ -80,6 +82,7 @@ export class RescueSteps {
   readonly #surveyor: Surveyor;
   /** The long steps whose results were not fetched yet, by their questions. */
   readonly #work = new Map<string, Promise<Weight>>();
+  readonly #stepLimit = new GrowingLimit(RESCUE_STEP_TIMEOUT_MS, MAX_RESCUE_STEP_MS);
   #claim: Claim | undefined;
   #hasDeletedOrphans = false;
   /** No node of the last rescue had a group with this id or a higher one. */
@@ -115,13 +118,15 @@ export class RescueSteps {
 
   async #askOnce<S extends Step>(node: NodeId, step: S, question: Question<S>): Promise<Answer<S>> {
     const { calls, runtime } = this.#options;
-    // Calls to this node itself have no time limit of their own.
+    // Calls to this node itself have no time limit of their own, so this one applies to all.
     const answers = await new Promise<Partial<Record<Step, unknown>>>((resolve, reject) => {
-      const timer = runtime.after(RESCUE_STEP_TIMEOUT_MS, () => {
-        reject(new UnavailableError('timeout', `${node} did not answer in ${RESCUE_STEP_TIMEOUT_MS} ms`));
+      const limitMs = this.#stepLimit.ms;
+      const timer = runtime.after(limitMs, () => {
+        this.#stepLimit.exceeded(limitMs);
+        reject(new UnavailableError('timeout', `${node} did not finish the step "${step}" in ${limitMs} ms`));
       });
       void calls
-        .call(node, 'rescue', { [step]: question }, RESCUE_STEP_TIMEOUT_MS)
+        .call(node, 'rescue', { [step]: question }, RESCUE_CLAIM_MS)
         .then(resolve, reject)
         .finally(() => {
           timer.cancel();
