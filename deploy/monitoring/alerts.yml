@@ -273,7 +273,7 @@ groups:
 
       # Reads the metrics of kube-state-metrics, because a server doesn't know whether a backup has succeeded.
       - alert: MillraceBackupFailing
-        expr: kube_cronjob_status_last_schedule_time{cronjob=~".*millrace.*backup"} unless kube_cronjob_status_last_successful_time >= kube_cronjob_status_last_schedule_time
+        expr: kube_cronjob_status_last_schedule_time{cronjob=~".*(millrace|nats).*backup"} unless kube_cronjob_status_last_successful_time >= kube_cronjob_status_last_schedule_time
         for: 2h
         labels: { severity: warning }
         annotations:

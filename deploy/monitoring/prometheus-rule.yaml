@@ -274,7 +274,7 @@ spec:
             summary: The {{ $labels.listener }} certificate of {{ $labels.instance }} expires in {{ $value | printf "%.1f" }} days
             runbook_url: http://localhost:9090/user/docs/operations.md#a-certificate-expires
         - alert: MillraceBackupFailing
-          expr: kube_cronjob_status_last_schedule_time{cronjob=~".*millrace.*backup"} unless kube_cronjob_status_last_successful_time >= kube_cronjob_status_last_schedule_time
+          expr: kube_cronjob_status_last_schedule_time{cronjob=~".*(millrace|nats).*backup"} unless kube_cronjob_status_last_successful_time >= kube_cronjob_status_last_schedule_time
           for: 2h
           labels:
             severity: warning

@@ -73,6 +73,14 @@ test('all pods of the chart pull, trust and are placed as the values say', () =>
   }
 });
 
+test("the chart's requests give way to lower limits", () => {
+  const { template } = renderedAs('helm-moved')
+    .pods()
+    .find(({ owner }) => owner.kind === 'StatefulSet')!;
+  const wanted = { cpu: '250m', memory: '512Mi' };
+  assert.deepEqual(template.spec.containers[0]!.resources, { requests: wanted, limits: wanted });
+});
+
 test('Prometheus and KEDA reach the monitoring port from their own namespaces', () => {
   for (const name of ['k8s-base', 'helm-defaults']) {
     const { ingress } = renderedAs(name).ofKind('NetworkPolicy')[0]!.spec as { readonly ingress: readonly object[] };

@@ -428,7 +428,7 @@ const OF_COPIES: readonly Incident[] = [
     async play({ recording, minutes }) {
       const report = (times: Readonly<Record<'schedule' | 'successful', number>>): void => {
         recording.foreign = Object.entries(times).map(([what, value]) => {
-          return { name: `kube_cronjob_status_last_${what}_time`, labels: { cronjob: 'millrace-backup' }, value };
+          return { name: `kube_cronjob_status_last_${what}_time`, labels: { cronjob: 'nats-backup' }, value };
         });
       };
       report({ schedule: 86_400, successful: 600 });

@@ -148,7 +148,7 @@ container:
   image: { repository: millrace, tag: '', pullPolicy: '', registry: '', digest: '', fullImageName: '' }
   ports: { nats: {}, cluster: {}, monitor: {}, websocket: {}, leafnodes: {}, mqtt: {} }
   env: {} # NAME: text, or NAME: { valueFrom: … }
-  # The heap is given half of the memory limit.
+  # The heap is given half of the memory limit. These defaults give way to a lower limit, or a higher request, of yours.
   resources:
     requests: { cpu: 500m, memory: 1Gi }
     limits: { memory: 1Gi }

@@ -574,10 +574,11 @@ spec:
           timeoutSeconds: 5
         resources:
           limits:
-            memory: 1Gi
+            cpu: 250m
+            memory: 512Mi
           requests:
-            cpu: 500m
-            memory: 1Gi
+            cpu: 250m
+            memory: 512Mi
         securityContext:
           allowPrivilegeEscalation: false
           capabilities:

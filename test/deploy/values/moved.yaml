@@ -12,6 +12,9 @@ config:
   leafnodes: { enabled: true }
   websocket: { enabled: true, ingress: { enabled: true, hosts: [ws.example.org] } }
   mqtt: { enabled: true }
+container:
+  merge:
+    resources: { limits: { cpu: 250m, memory: 512Mi } }
 service:
   ports: { nats: { port: 4222 }, monitor: { enabled: true } }
 serviceAccount: { enabled: true }

@@ -156,3 +156,31 @@ securityContext:
 volumeMounts:
   {{- include "millrace.watchedMounts" . | nindent 2 }}
 {{- end }}
+
+{{/*
+Kubernetes refuses a request above its limit. Values that set only one of the two would meet the other's default in
+values.yaml, which therefore gives way. Takes and returns the container as YAML.
+*/}}
+{{- define "millrace.withFittingResources" -}}
+{{- $container := fromYaml . }}
+{{- $requests := ($container.resources).requests | default dict }}
+{{- $limits := ($container.resources).limits | default dict }}
+{{- range $resource, $default := dict "cpu" "500m" "memory" "1Gi" }}
+{{- $request := get $requests $resource }}
+{{- $limit := get $limits $resource }}
+{{- if and $request $limit }}
+{{- if gt (include "millrace.quantity" $request | float64) (include "millrace.quantity" $limit | float64) }}
+{{- if eq (toString $request) $default }}{{ $_ := set $requests $resource $limit }}
+{{- else if and (eq $resource "memory") (eq (toString $limit) $default) }}{{ $_ := set $limits $resource $request }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- toYaml $container }}
+{{- end }}
+
+{{/* A quantity of Kubernetes, such as 512Mi or 250m, as a number. */}}
+{{- define "millrace.quantity" -}}
+{{- $unit := regexFind "[a-zA-Z]*$" (toString .) }}
+{{- $factors := dict "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- mulf (trimSuffix $unit (toString .) | float64) (get $factors $unit | default 1) }}
+{{- end }}

@@ -4,7 +4,8 @@
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  {{- include "millrace.metadata" (dict "root" . "name" $name) | nindent 2 }}
+  {{- /* Kubernetes allows a CronJob 52 characters. */}}
+  {{- include "millrace.metadata" (dict "root" . "name" (printf "%s-backup" (include "millrace.fullname" . | trunc 45 | trimSuffix "-"))) | nindent 2 }}
 spec:
   schedule: {{ quote .Values.backup.schedule }}
   concurrencyPolicy: Forbid
