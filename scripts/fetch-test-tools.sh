@@ -14,26 +14,32 @@ fail() {
 }
 
 # Unpacks the executable $1 from the package of the same name, without touching the machine's package lists. Only
-# Debian's unstable suite has a nats-server that is recent enough.
+# Debian's unstable suite has a nats-server that is recent enough. $3 names another suite, and $4 the file.
 unpack() {
-  local mirror apt
+  local mirror apt suite=${3:-unstable}
+  local work=$work/$suite
   mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' 2>/dev/null | grep -E '/debian/?$' | head -n 1) || true
   [[ -n $mirror ]] || fail "$1" "This machine has no Debian mirror. $2"
   apt=(apt-get -qq -o "Dir::Etc::SourceList=$work/sources.list" -o Dir::Etc::SourceParts=/nonexistent
     -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work/cache" -o "APT::Sandbox::User=$(id -un)")
   if [[ ! -d $work/lists ]]; then
     mkdir -p "$work/lists/partial" "$work/cache/archives/partial"
-    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror unstable main" >"$work/sources.list"
+    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror $suite main" >"$work/sources.list"
     "${apt[@]}" update --error-on=any || fail "$1" "The package list of $mirror is not available. $2"
   fi
   (cd "$work" && "${apt[@]}" download "$1" && dpkg --extract "$1"_*.deb "$1") || fail "$1" "$2"
-  install -m 755 "$(find "$work/$1/usr" -type f -path "*bin/$1")" "$tools/$1"
+  install -m 755 "$(find "$work/$1/usr" -type f -path "*bin/$1")" "$tools/${4:-$1}"
 }
 
 if [[ -z ${PEER:-} && ! -x $tools/nats-server ]]; then
   unpack nats-server 'Set PEER to the path of a nats-server 2.15.'
 fi
 "${PEER:-$tools/nats-server}" --version
+
+if [[ -z ${OLD_PEER:-} && ! -x $tools/nats-server-old ]]; then
+  unpack nats-server 'Set OLD_PEER to the path of a nats-server 2.9.' bookworm nats-server-old
+fi
+"${OLD_PEER:-$tools/nats-server-old}" --version
 
 export PATH="$PATH:$tools"
 command -v promtool >/dev/null || unpack promtool 'Put promtool on the PATH.'

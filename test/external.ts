@@ -10,6 +10,7 @@ import { startServers } from './harness/server-process.ts';
 const ROOT = join(import.meta.dirname, '..');
 const TOOLS = join(ROOT, '.peer');
 const PEER = process.env['PEER'] ?? join(TOOLS, 'nats-server');
+const OLD_PEER = process.env['OLD_PEER'] ?? join(TOOLS, 'nats-server-old');
 
 /** Files with tests that `npm test` skips without the reference server, a browser, or promtool. */
 const NEEDING_TOOLS = [
@@ -72,6 +73,7 @@ const PATH = [process.env['PATH'], TOOLS].join(delimiter);
 const results = {
   'tests that need other programs': await passes(NEEDING_TOOLS, {
     PEER,
+    OLD_PEER,
     PATH,
     MIGRATION: process.env['MIGRATION'] ?? '1500',
   }),

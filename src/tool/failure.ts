@@ -37,6 +37,10 @@ export const JETSTREAM_UNAVAILABLE = 10008;
 export const CONSUMER_NOT_FOUND = 10014;
 export const STREAM_NOT_FOUND = 10059;
 export const MESSAGE_NOT_FOUND = 10037;
+/** The answer to a restore whose name is taken. */
+export const NAME_IN_USE = 10130;
+/** The answer of a server that doesn't know a field of the request. */
+export const INVALID_JSON = 10025;
 
 /** Returns the `err_code` of an API error, thrown by this program or by the client library; otherwise undefined. */
 export function apiCode(error: unknown): number | undefined {

@@ -36,6 +36,10 @@ export const BACKUP_SILENCE_MS = 30_000;
 export const RESTORE_CHUNK_TIMEOUT_MS = 30_000;
 /** Time in which a new meta leader is elected, and deletes what an interrupted restore has left. */
 export const RESTORE_AGAIN_MS = 1_000;
+/** A server gives up a restore whose sender was killed after five seconds, and then frees its name. */
+export const ABANDONED_RESTORE_MS = 15_000;
+/** Time for clients to acknowledge the messages of a stream that makes way for a restore. */
+export const NEWCOMER_DRAIN_MS = 2_000;
 /** Longest wait for the last answer, as the server first builds the stream. */
 export const RESTORE_END_TIMEOUT_MS = 10 * MINUTE_MS;
 export const LOCK_TOUCH_MS = 1000;

@@ -49,6 +49,17 @@ describe('backups and version 0.2', { skip: missingReleases() }, () => {
     assert.equal(await current.restored(`${directory}/S --at ${first}`), '1:a 2:b 3:c');
   });
 
+  test('a merge works with the old server, which knows no deletion with a condition', async () => {
+    const directory = join(root, 'merge');
+    await old.add('M', 'a');
+    await old.backUp(`stream backup M ${directory}`);
+    await old.output('stream rm M --force');
+    await old.add('M', 'b');
+    for (let run = 1; run <= 2; run++) await old.output(`stream restore ${directory} --merge`);
+    assert.equal(await old.content('M'), '1:a 2:b');
+    assert.doesNotMatch(await old.output('stream ls --names'), /MERGING/);
+  });
+
   test('the old tool restores the current chain, and one that was set aside', async () => {
     const directory = join(root, 'new');
     await current.add('N', 'a b c');

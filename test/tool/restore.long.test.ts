@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
 import { connect as connectDevice } from 'mqtt';
 import { AckPolicy } from 'nats';
-import { startServers, type Servers } from '../harness/server-process.ts';
+import { startServers, withServers, type Servers } from '../harness/server-process.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { join as joinBroker } from '../mqtt/real-device.ts';
@@ -174,6 +174,59 @@ test('a restore with --merge loses no message of a program that creates its stre
   );
 });
 
+test('a merge takes along the folder that version 0.4 has left, and any other restore names it', async () => {
+  const directory = join(root, 'left');
+  await stage.add('S', 'a');
+  await stage.backUp(`server backup ${directory}`);
+  await stage.removeAll();
+  await stage.add('S', 'b');
+  await stage.backUp(`stream backup S ${directory}/.merging-abc/S --consumers`);
+  await stage.removeAll();
+  assert.match((await stage.run(`server restore ${directory}`)).stderr, /has left 1 message in .*\.merging-abc/);
+  const late = await stage.run(`server restore ${directory} --merge`);
+  assert.deepEqual([late.code, await stage.content('S')], [1, '1:a']);
+  assert.match(late.stderr, /\.merging-abc.* --name S_NEWER/);
+  await stage.removeAll();
+  await stage.add('S', 'c');
+  await stage.output(`server restore ${directory} --merge`);
+  assert.deepEqual([await stage.content('S'), chainNames(directory)], ['1:a 2:b 3:c', 'S']);
+});
+
+test('a stream makes way only if it began empty after the backup, and a deletion can name the stream that it means', async () => {
+  const directory = join(root, 'doubt');
+  await stage.add('OLDER', 'x');
+  await stage.add('S', 'a');
+  await stage.backUp(`stream backup S ${directory}/first`);
+  await stage.publish('S', 'b');
+  await stage.backUp(`stream backup S ${directory}/second`);
+  await stage.output('stream rm S --force');
+  await stage.output(`stream restore ${directory}/first`);
+  await stage.publish('S', 'c');
+  for (const options of ['', '--name OLDER --subjects OLDER']) {
+    const { code, stderr } = await stage.run(`stream restore ${directory}/second --merge ${options}`);
+    assert.deepEqual([code, /To have both: .* --name \w+_OLD/.test(stderr)], [1, true]);
+  }
+  const deletion = await (
+    await stage.client()
+  ).request('$JS.API.STREAM.DELETE.S', '{"created":"2020-01-01T00:00:00Z"}');
+  assert.match(deletion.string(), /stream not found/);
+  assert.deepEqual([await stage.content('S'), await stage.content('OLDER')], ['1:a 2:c', '1:x']);
+});
+
+test('a consumer that had done all of the backup gets only those newer messages that it has not done', async () => {
+  const directory = join(root, 'done');
+  const { consumers } = await (await stage.client()).jetstreamManager();
+  for (const words of ['a', 'b c']) {
+    await stage.removeAll();
+    await stage.add('S', words);
+    await consumers.add('S', { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+    await (await (await (await stage.client()).jetstream().consumers.get('S', 'worker')).next())!.ackAck();
+    if (words === 'a') await stage.backUp(`server backup ${directory}`);
+  }
+  await stage.output(`server restore ${directory} --merge`);
+  assert.equal((await consumers.info('S', 'worker')).num_pending, 1);
+});
+
 test('a watcher that was ahead of a restored stream gets all that is stored after the restore', async () => {
   const directory = join(root, 'watcher');
   await stage.add('S', 'a');
@@ -218,4 +271,34 @@ test('MQTT sessions get their queues back although devices have reconnected, and
     await eager.endAsync(true);
     await removeAll();
   }
+});
+
+test('an account at its limit of streams replaces an empty stream, and is told before one with messages is sealed', async () => {
+  const directory = join(root, 'limit');
+  const config = 'accounts { A { jetstream: { max_streams: 1 }, users: [{ user: a, password: a }] } }, no_auth_user: a';
+  await withServers({ nodes: 1, config }, async ({ first }) => {
+    const run = (line: string) => new CommandLine(first.url).run(line.split(' '));
+    const lines = [
+      'stream add S',
+      'pub S a -J',
+      `server backup ${directory}`,
+      'stream rm S -f',
+      'stream add S',
+      'pub S b -J',
+    ];
+    for (const line of lines) await run(line);
+    assert.match(
+      (await run(`stream restore ${directory}/S --merge`)).stderr,
+      /of their own meanwhile: .* only 1 streams/,
+    );
+    for (const line of [
+      'pub S c -J',
+      'stream rm S -f',
+      'stream add S',
+      'consumer add S new --pull',
+      `server restore ${directory}`,
+      'consumer info S new',
+    ])
+      assert.equal((await run(line)).code, 0, line);
+  });
 });

@@ -1,5 +1,7 @@
 /** Advises the user when the name of a stream or consumer is unknown or already taken. */
+import type { StreamInfo } from '@nats-io/jetstream';
 import type { Context } from '../context.ts';
+import { HOLDING_PREFIX, unfinishedOf, unfinishedText } from '../streams/unfinished.ts';
 import { didYouMean } from '../suggestion.ts';
 import type { Advice, Failure } from './adviser.ts';
 
@@ -7,6 +9,11 @@ export async function unknownStream({ input: { stream } }: Failure, context: Con
   if (typeof stream !== 'string') return undefined;
   const names = await (await context.api()).list<string>('STREAM.NAMES', 'streams');
   if (names.includes(stream)) return undefined;
+  for (const name of names.filter((each) => each.startsWith(HOLDING_PREFIX))) {
+    const { config } = await (await context.api()).request<StreamInfo>(`STREAM.INFO.${name}`);
+    const unfinished = unfinishedOf(config);
+    if (unfinished?.work === 'restore' && unfinished.stream === stream) return unfinishedText(config);
+  }
   return `No stream is called ${stream}${didYouMean(stream, names) || '. List them with: millrace stream ls'}`;
 }
 

@@ -57,6 +57,12 @@ export class ApiClient {
     return go?.startsWith('go') === false;
   }
 
+  /** True for a `nats-server` before version 2.`minor`. */
+  isBefore(minor: number): boolean {
+    const [, major = '', own = ''] = /^(\d+)\.(\d+)/.exec(this.connection.info!.version) ?? [];
+    return !this.isOurs && major === '2' && Number(own) < minor;
+  }
+
   /**
    * Sends a request. `call` is its subject without the prefix, `T` the documented type of the answer.
    * @throws {ApiError} if the answer is an error

@@ -3,17 +3,11 @@ import { activeIn, isSettingKey, SETTING_PREFIX } from '../../base/setting-keys.
 import { shortHash } from '../../base/short-hash.ts';
 import { openConfig } from '../streams/closed-stream.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
-
-/** API prefix without a responder. A mirror with this origin gets its messages from this command. */
-const COPIED = '$MILLRACE.IMPORT.';
+import { IMPORT_PREFIX } from '../streams/unfinished.ts';
 
 /** Identifies the source stream by its creation time, because a stream can be deleted and created again. */
 export function copyOrigin(created: string): string {
-  return COPIED + shortHash(created);
-}
-
-export function isCopied({ mirror }: StreamDocument): boolean {
-  return mirror?.external?.api.startsWith(COPIED) === true;
+  return IMPORT_PREFIX + shortHash(created);
 }
 
 /**

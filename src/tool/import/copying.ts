@@ -4,12 +4,13 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo, StreamState } from '@nats-io/jetstream';
-import { ArchiveError, type ArchivedMessage } from '../../archive/index.ts';
+import type { ArchivedMessage } from '../../archive/index.ts';
 import type { ApiClient } from '../connection/index.ts';
-import { ApiRefusal, apiCode, ToolError } from '../failure.ts';
+import { ApiRefusal, apiCode, INVALID_JSON, NAME_IN_USE, ToolError } from '../failure.ts';
 import {
   archivedMessages,
   encodeArchive,
+  isUnreadable,
   withoutOrigin,
   type BackupConsumer,
   type Messages,
@@ -27,8 +28,6 @@ import { singleMessages } from './single-messages.ts';
 const MAX_SINGLE_REQUESTS = 2000;
 /** nats-server always sends the whole stream. That is worth it if at least this share is missing. */
 const SINGLE_SHARE = 0.05;
-const NAME_IN_USE = 10130;
-const INVALID_JSON = 10025;
 const REPLICAS_NEED_CLUSTER = 10074;
 
 /** Called with the number of copied messages. */
@@ -165,8 +164,4 @@ async function* later(messages: Messages, after: number): AsyncGenerator<readonl
     const missing = some.filter(({ seq }) => seq > after);
     if (missing.length > 0) yield missing;
   }
-}
-
-export function isUnreadable(error: unknown): boolean {
-  return error instanceof ToolError && error.cause instanceof ArchiveError && error.cause.message.includes('version');
 }

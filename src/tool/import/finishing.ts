@@ -4,7 +4,7 @@
  * message is lost or processed twice. After a failure, source streams without an open copy are reopened.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { StreamInfo } from '@nats-io/jetstream';
+import type { ConsumerInfo, StreamInfo } from '@nats-io/jetstream';
 import type { Context } from '../context.ts';
 import { apiCode, describe, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
 import { archivedMessages, encodeArchive, withoutOrigin, type BackupConsumer } from '../streams/archives.ts';
@@ -12,14 +12,16 @@ import { unacknowledged } from '../streams/close.ts';
 import {
   awaitAcks,
   closeSharedQueues,
-  formerPauses,
+  pausesOf,
   holdDeliveries,
   refusePublishes,
   reopen,
+  withPause,
 } from '../streams/closed-stream.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { sendArchive } from '../streams/send-archive.ts';
 import { openSnapshot } from '../streams/snapshot.ts';
+import { marked } from '../streams/unfinished.ts';
 import { FINISHING_PAUSE_MS } from '../time-limits.ts';
 import { formatCountOf } from '../units.ts';
 import { compareAll, compareSome, difference } from './comparison.ts';
@@ -54,7 +56,6 @@ export class Finish {
   readonly #options: FinishOptions;
   readonly #copies: readonly MirrorCopy[];
   readonly #wholes: readonly Move[];
-  readonly #pauses = new Map<string, Readonly<Record<string, string>>>();
   readonly #consumers = new Map<string, readonly BackupConsumer[]>();
   readonly #compared = new Map<string, number>();
   /** Names of streams that are open on the target. */
@@ -111,21 +112,14 @@ export class Finish {
   async #closeSource(): Promise<void> {
     const { from } = this.#sides;
     const { holds, drainMs } = this.#options;
-    if (holds) {
-      await mapConcurrently(this.#names, async (name) => {
-        this.#pauses.set(name, {
-          ...formerPauses((await streamInfo(from, name)).config),
-          ...(await holdDeliveries(from, name)),
-        });
-      });
-    }
+    if (holds) await mapConcurrently(this.#names, (name) => holdDeliveries(from, name));
     await Promise.all([this.#drain(drainMs), mapConcurrently(this.#copies, (copy) => this.#copyMeanwhile(copy))]);
     await mapConcurrently(this.#copies, async (copy) => {
       await copy.step();
       await removeGone(this.#sides, copy.move);
     });
-    await closeSharedQueues(from, this.#names, this.#pauses);
-    await mapConcurrently(this.#names, (name) => refusePublishes(from, name, this.#pauses.get(name)));
+    await closeSharedQueues(from, this.#names);
+    await mapConcurrently(this.#names, (name) => refusePublishes(from, name));
   }
 
   async #drain(maxWaitMs: number): Promise<void> {
@@ -179,7 +173,7 @@ export class Finish {
   async #complete(copy: MirrorCopy): Promise<void> {
     const { name } = copy.move;
     const { closes, comparesAll } = this.#options;
-    this.#consumers.set(name, await positionsOf(this.#sides.from, name, this.#pauses.get(name) ?? {}));
+    this.#consumers.set(name, await positionsOf(this.#sides.from, name));
     let problem: string | undefined;
     for (let round = 0; round < ROUNDS; round++) {
       this.#checkInterruption();
@@ -204,13 +198,18 @@ export class Finish {
     for (let round = 0; round < ROUNDS || this.#options.closes; round++) if ((await copy.step()) === 0) return;
   }
 
-  /** Turns the mirror into a normal stream. */
+  /** Turns the mirror into a normal stream. Its consumers wait until then, because another run would replace them. */
   async #open(move: Move): Promise<Finished> {
     const { name, config } = move;
     const consumers = this.#consumers.get(name) ?? [];
-    await setPositions(this.#sides, move, consumers);
-    const { state } = await this.#sides.to.request<StreamInfo>(`STREAM.UPDATE.${name}`, config);
+    const { to } = this.#sides;
+    const pauses = pausesOf(consumers.map((each) => ({ name: each.name, config: (each.json as ConsumerInfo).config })));
+    const paused = consumers.map((each) => ({ ...each, json: withPause(each.json) }));
+    await setPositions(this.#sides, move, paused);
+    const wanted = paused.length > 0 ? marked(config, { work: 'import', pauses }) : config;
+    const { state } = await to.request<StreamInfo>(`STREAM.UPDATE.${name}`, wanted);
     this.#opened.add(name);
+    if (paused.length > 0) await reopen(to, name);
     return {
       stream: name,
       messages: state.messages,
@@ -221,7 +220,7 @@ export class Finish {
 
   async #takeWhole({ name, config }: Move): Promise<Finished> {
     const { from, to } = this.#sides;
-    const consumers = await positionsOf(from, name, this.#pauses.get(name) ?? {});
+    const consumers = await positionsOf(from, name);
     const { snapshot, chunks } = await openSnapshot(from, name, { consumers: false });
     const progress = this.#context.progress({ label: name, total: snapshot.state.messages, unit: 'messages' });
     const messages = archivedMessages(chunks, `the snapshot of ${name}`);

@@ -2,6 +2,8 @@
  * Imports from a backup: a directory written by `account backup` of this tool or of `nats`, or the backup of a single
  * stream.
  */
+import type { StreamInfo } from '@nats-io/jetstream';
+import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { ToolError } from '../failure.ts';
 import { chainsIn, hasChain, leftOut, runAt } from '../streams/backup-chains.ts';
@@ -9,8 +11,10 @@ import { keptMessages } from '../streams/backup-content.ts';
 import { holdsBackup, type Backup } from '../streams/backup-files.ts';
 import { isClosed, reopen } from '../streams/closed-stream.ts';
 import { streamInfo } from '../streams/configure.ts';
-import { sendBackup } from '../streams/restoration.ts';
+import { ancestorsOf, wasRestored } from '../streams/newcomers.ts';
+import { sendBackup } from '../streams/send-backup.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
+import { marked, unfinishedOf } from '../streams/unfinished.ts';
 import { compareMessages, messagesOf } from './comparison.ts';
 import { finalConfig, takesFromOthers } from './configurations.ts';
 import type { Finished } from './finishing.ts';
@@ -23,6 +27,8 @@ export interface SavedStream {
   /** Configuration on the target. */
   readonly config: StreamDocument;
   readonly isThere: boolean;
+  /** True if an earlier run has restored the stream, but has not reopened it. */
+  readonly isPaused: boolean;
 }
 
 /** @throws {ToolError} that names all conflicts */
@@ -39,15 +45,27 @@ export async function planRestores(
   for (const { config: before, ...found } of choose(saved, selection.streams)) {
     const name = before.name!;
     const config = finalConfig(before, selection.replicas);
-    const isTaken = here.some((stream) => stream.config.name === name);
-    const isThere = isTaken && (await hasCome(api, name, found.backup.parts.at(-1)!.state));
-    if (isTaken && !isThere) problems.push(`the name ${name} is taken by another stream`);
-    streams.push({ ...found, name, config, isThere });
+    const taken = here.find((stream) => stream.config.name === name);
+    const isThere = taken !== undefined && (await isCopyOf(api, taken, found.backup));
+    if (taken !== undefined && !isThere) problems.push(`the name ${name} is taken by another stream`);
+    streams.push({
+      ...found,
+      name,
+      config,
+      isThere,
+      isPaused: isThere && unfinishedOf(taken.config)?.work === 'import',
+    });
   }
   const coming = streams.filter(({ isThere }) => !isThere);
   problems.push(...overlaps(coming, here));
   if (problems.length > 0) throw new ToolError(problems.join('; '));
   return streams.sort((a, b) => Number(takesFromOthers(a.config)) - Number(takesFromOthers(b.config)));
+}
+
+async function isCopyOf(api: ApiClient, info: StreamInfo, backup: Backup): Promise<boolean> {
+  if (await hasCome(api, info.config.name, backup.parts.at(-1)!.state)) return true;
+  // Workers may have emptied it since.
+  return api.isOurs && wasRestored(info, await ancestorsOf(api, info), backup);
 }
 
 type Found = Pick<SavedStream, 'directory' | 'backup' | 'config'>;
@@ -79,9 +97,11 @@ export async function restoreSaved(
   const api = await context.api();
   // A closed stream stays closed until it is restored completely.
   const wanted = isClosed(before)
-    ? { ...config, subjects: before.subjects, sources: [], metadata: before.metadata }
+    ? marked({ ...config, subjects: before.subjects, sources: [], metadata: before.metadata } as StreamDocument, {
+        work: 'import',
+      })
     : config;
-  await sendBackup(wanted as StreamDocument, { directory, backup }, context);
+  await sendBackup(wanted, { directory, backup }, context);
   const compared = comparesAll
     ? await compareMessages(keptMessages(directory, backup), await messagesOf(api, name), name)
     : 0;

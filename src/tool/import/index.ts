@@ -7,6 +7,7 @@ import { apiCode, describe, JETSTREAM_UNAVAILABLE, ToolError, UsageError } from 
 import type { Column } from '../output/index.ts';
 import { count, flag, manyNames, text, type Input } from '../parameters/index.ts';
 import { CLOSING_OPTIONS } from '../streams/close.ts';
+import { reopen } from '../streams/closed-stream.ts';
 import { CATCH_UP_MS, DEFAULT_DRAIN_MS, FOLLOW_MS } from '../time-limits.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { formatCount } from '../units.ts';
@@ -101,6 +102,7 @@ async function importFolder(directory: string, input: ImportInput, context: Cont
   const rows: Row[] = [];
   for (const stream of streams) {
     const { messages } = stream.backup.parts.at(-1)!.state;
+    if (stream.isPaused && !input.dryRun) await reopen(await context.api(), stream.name);
     if (stream.isThere) rows.push({ stream: stream.name, messages, status: 'there already' });
     else if (input.dryRun) rows.push({ stream: stream.name, messages, status: 'would come over' });
     else rows.push({ ...(await restoreSaved(stream, input.compareAll, context)), status: 'open here' });
@@ -110,13 +112,14 @@ async function importFolder(directory: string, input: ImportInput, context: Cont
 
 async function importServer(sides: Sides, input: ImportInput, context: Context): Promise<void> {
   const moves = await planMoves(sides, input);
-  const done = moves.filter(({ standing }) => standing === 'done').map((move) => row(move, 'there already'));
-  const coming = moves.filter(({ standing }) => standing !== 'done');
+  const coming = moves.filter(({ standing }) => standing === 'new' || standing === 'begun');
+  const done = moves.filter((move) => !coming.includes(move)).map((move) => row(move, 'there already'));
   if (input.dryRun) {
     const planned = coming.map((move) => row(move, move.standing === 'begun' ? 'would go on' : 'would come over'));
     await show([...done, ...planned], context);
     return;
   }
+  for (const { name, standing } of moves) if (standing === 'paused') await reopen(sides.to, name);
   const total = coming.reduce((sum, { state }) => sum + state.messages, 0);
   const progress = context.progress({ label: 'Importing', total, unit: 'messages' });
   const copies = coming

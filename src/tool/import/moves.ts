@@ -7,8 +7,9 @@ import { isClosed } from '../streams/closed-stream.ts';
 import { servingStreams, streamInfo } from '../streams/configure.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
 import type { MessageGetAnswer } from '../streams/stored-message.ts';
+import { isCopied, unfinishedOf } from '../streams/unfinished.ts';
 import { formatBytes } from '../units.ts';
-import { copyOrigin, finalConfig, isCopied, isLinkable, mustComeWhole } from './configurations.ts';
+import { copyOrigin, finalConfig, isLinkable, mustComeWhole } from './configurations.ts';
 import { microseconds } from './single-messages.ts';
 
 /** The source and the target of an import. */
@@ -31,7 +32,8 @@ export interface Move {
   readonly way: 'copied' | 'linked' | 'whole';
   /** API prefix of the mirror's origin. */
   readonly origin: string;
-  readonly standing: 'new' | 'begun' | 'done';
+  /** `paused`: the copy is complete and takes publishes, but its consumers still wait. */
+  readonly standing: 'new' | 'begun' | 'paused' | 'done';
 }
 
 export interface Selection {
@@ -115,6 +117,8 @@ async function planMove(
     }
     return `${name} is here as the copy of another stream of this name, which was deleted at the source: delete it first`;
   }
+  if (unfinishedOf(existing.config)?.work === 'import')
+    return { name, config, state, created, way, origin: asked, standing: 'paused' };
   // Streams without messages are compared by their subjects. A closed source was moved by an earlier import.
   const isEmpty = state.last_seq === 0 && String(existing.config.subjects) === String(config.subjects);
   const hasMoved = isClosed(before) && existing.state.last_seq >= state.last_seq;

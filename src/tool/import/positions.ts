@@ -1,10 +1,11 @@
 /** Transfers consumers during an import, with their configuration, position and unacknowledged messages. */
 import type { ConsumerInfo, StreamState } from '@nats-io/jetstream';
 import type { ApiClient } from '../connection/index.ts';
-import { archivedMessages, type BackupConsumer } from '../streams/archives.ts';
-import { consumersOf, isClients, withoutPause } from '../streams/closed-stream.ts';
+import { archivedMessages, isUnreadable, type BackupConsumer } from '../streams/archives.ts';
+import { consumersOf, formerPauses, isClients, withoutPause } from '../streams/closed-stream.ts';
+import { streamInfo } from '../streams/configure.ts';
 import { openSnapshot } from '../streams/snapshot.ts';
-import { isUnreadable, load } from './copying.ts';
+import { load } from './copying.ts';
 import type { Move, Sides } from './moves.ts';
 import { singleMessage } from './single-messages.ts';
 
@@ -12,15 +13,12 @@ import { singleMessage } from './single-messages.ts';
 const WINDOW_BYTES = 128 * 1024;
 const NO_STATE = { last_seq: 0 } as StreamState;
 
-/** Reads the consumers of clients. `pauses`: end of the pauses that users had set before the stream was closed. */
-export async function positionsOf(
-  api: ApiClient,
-  name: string,
-  pauses: Readonly<Record<string, string>>,
-): Promise<readonly BackupConsumer[]> {
+/** Reads the consumers of clients, with the pauses that they had before the stream was closed. */
+export async function positionsOf(api: ApiClient, name: string): Promise<readonly BackupConsumer[]> {
   const infos = (await consumersOf(api, name)).filter((info) => isClients(info) && !isOrdered(info));
   if (infos.length === 0) return [];
   const archived = (await archivedConsumers(api, name)) ?? infos.map(archivedFrom);
+  const pauses = formerPauses((await streamInfo(api, name)).config);
   const wanted = new Set(infos.map((info) => info.name));
   return archived
     .filter((consumer) => wanted.has(consumer.name))

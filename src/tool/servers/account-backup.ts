@@ -14,9 +14,11 @@ import { finishRenames, leftOut, runAt, setAside, streamChainsIn, timeOf } from 
 import { holdsBackup, readBackup } from '../streams/backup-files.ts';
 import { LOCK, withLock } from '../streams/backup-lock.ts';
 import { streamInfo } from '../streams/configure.ts';
+import { leftFolders, leftFolderText } from '../streams/left-folders.ts';
 import { Rehearsal } from '../streams/restore-rehearsal.ts';
 import type { Restoration, RestoreJob } from '../streams/restoration.ts';
 import { restorationOf, RESTORE_OPTIONS } from '../streams/restore.ts';
+import { noteUnfinished } from '../streams/unfinished.ts';
 import { formatCount } from '../units.ts';
 
 interface Row {
@@ -108,6 +110,8 @@ async function backUpAccount(input: AccountBackup, context: Context): Promise<vo
       report.attempt(name, () => infoOrSetAside(name, directory, context)),
     );
     const streams = mirrorsFirst(infos.filter((info) => info !== undefined));
+    noteUnfinished(streams, context);
+    for (const folder of await leftFolders(directory)) context.note(leftFolderText(folder));
     if (keep !== undefined && streams.length > 0) await makeRoomForAll(directory, keep, streams, report, context);
     for (const info of streams) {
       const stream = info.config.name;
@@ -204,7 +208,7 @@ export const RESTORE = command({
       all.set(name, await restorationOf({ config, run, chains, merges: merge }, context));
     }
     const rehearsal = dryRun ? await Rehearsal.begin(context) : undefined;
-    if (rehearsal === undefined) await restoreAll(await checked(all, merge, report, context), report);
+    if (rehearsal === undefined) await restoreAll(await checked(all, report), report);
     else {
       for (const [stream, restoration] of all)
         await report.attempt(stream, async () => {
@@ -218,26 +222,11 @@ export const RESTORE = command({
 
 type Chosen = Pick<RestoreJob, 'run' | 'chains'> & { readonly name: string };
 
-/** Returns the restores that may go ahead. With `--merge`, a run completes an earlier one. */
-async function checked(
-  all: ReadonlyMap<string, Restoration>,
-  merges: boolean,
-  report: Report,
-  context: Context,
-): Promise<Map<string, Restoration>> {
-  const sound = new Map<string, Restoration>();
-  for (const [stream, restoration] of all) {
-    await report.attempt(stream, async () => {
-      await restoration.check();
-      const { occupant } = restoration;
-      if (!merges || occupant.kind !== 'restored') sound.set(stream, restoration);
-      else {
-        context.note(`${stream} was restored before, and stays as it is.`);
-        report.add({ stream, messages: occupant.info.state.messages });
-      }
-    });
-  }
-  return sound;
+/** Returns the restores that may go ahead. */
+async function checked(all: ReadonlyMap<string, Restoration>, report: Report): Promise<Map<string, Restoration>> {
+  for (const [stream, restoration] of all) await report.attempt(stream, () => restoration.check());
+  const { failed } = report;
+  return new Map([...all].filter(([stream]) => !failed.has(stream)));
 }
 
 /**

@@ -7,6 +7,7 @@ import {
   ArchiveError,
   ArchiveReader,
   ArchiveWriter,
+  FileStoreWriter,
   S2Decoder,
   S2Encoder,
   type ArchivedMessage,
@@ -22,6 +23,33 @@ const BLOCK_BYTES = 128 * 1024;
 export interface BackupConsumer {
   readonly name: string;
   readonly json: object;
+}
+
+/** The state of a consumer in an archive (api/consumers/archived-consumer.ts). */
+export interface ArchivedProgress {
+  readonly delivered: { readonly consumer_seq: number; readonly stream_seq: number };
+  readonly pending?: Readonly<Record<string, unknown>>;
+  readonly _millrace?: {
+    readonly passed_over?: readonly number[];
+    readonly dead?: readonly { readonly stream_seq: number; readonly reason: string }[];
+  };
+  readonly _millrace_exhausted?: Readonly<Record<string, number>>;
+}
+
+/** The sequence before the first message that a consumer in an archive has no ack for. */
+export function doneThrough(json: object): number {
+  const {
+    delivered,
+    pending,
+    _millrace: jobs,
+    _millrace_exhausted: exhausted,
+  } = (json as { readonly state: ArchivedProgress }).state;
+  const open = [
+    ...Object.keys({ ...pending, ...exhausted }).map(Number),
+    ...(jobs?.passed_over ?? []),
+    ...(jobs?.dead ?? []).map(({ stream_seq: seq }) => seq),
+  ];
+  return open.reduce((least, seq) => Math.min(least, seq - 1), delivered.stream_seq);
 }
 
 /** The entries of an archive that come before its messages. */
@@ -92,6 +120,27 @@ export async function* encodeArchive({ state, lineage, consumers, messages }: Ar
   }
   writer.end();
   yield* blocks(encoder, writer.take());
+}
+
+/** Yields an archive for `nats-server` before 2.15. Each consumer continues at its first unacknowledged message. */
+export async function* encodeFileStore(
+  config: { readonly name?: string },
+  content: ArchiveContent,
+): AsyncGenerator<Buffer> {
+  const [encoder, writer] = [new S2Encoder(), new FileStoreWriter(config.name!, new Date().toISOString())];
+  yield* blocks(encoder, writer.begin(config));
+  for (const { name, json } of content.consumers) {
+    const { config: own, state } = json as { readonly config: object; readonly state: ArchivedProgress };
+    const position = { consumerSeq: state.delivered.consumer_seq, streamSeq: doneThrough(json) };
+    yield* blocks(encoder, writer.consumer({ name, config: own, ...position }));
+  }
+  for await (const some of content.messages)
+    for (const message of some) yield* blocks(encoder, writer.message(message));
+  yield* blocks(encoder, writer.end(content.state.last_seq));
+}
+
+export function isUnreadable(error: unknown): boolean {
+  return error instanceof ToolError && error.cause instanceof ArchiveError && error.cause.message.includes('version');
 }
 
 /** Splits the data, as a message can be larger than a block. */

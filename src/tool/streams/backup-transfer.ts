@@ -6,12 +6,10 @@ import { createHash } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Context } from '../context.ts';
-import { apiCode } from '../failure.ts';
+import { apiCode, INVALID_JSON } from '../failure.ts';
 import { discardPart, filesOfPart, type Backup, type BackupFile, type BackupPart } from './backup-files.ts';
 import { openSnapshot, type BackupRequest, type Transfer } from './snapshot.ts';
 
-/** The answer of a server that doesn't know a field of the request. */
-const INVALID_JSON = 10025;
 const OTHER_HISTORY = 10225;
 
 export interface Wanted {

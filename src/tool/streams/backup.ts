@@ -26,6 +26,7 @@ import { LOCK, withLock } from './backup-lock.ts';
 import { receiveIncrement, receiveWhole, type Wanted } from './backup-transfer.ts';
 import { NAME, streamInfo } from './configure.ts';
 import type { Snapshot } from './snapshot.ts';
+import { noteUnfinished } from './unfinished.ts';
 
 /** After this many parts, the next backup begins a new chain, because a restore reads all parts. */
 const MAX_PARTS = 100;
@@ -49,6 +50,7 @@ export const BACKUP = command({
     const { directory, keep } = input;
     checkKeep(input);
     const info = await streamInfo(await context.api(), input.stream);
+    noteUnfinished([info], context);
     const options = { ...input, directory: resolve(directory), verifies: keep !== undefined };
     if (keep !== undefined) await makeRoom(options.directory, keep, context);
     const { config, state, bytes, added, damage } = await backUp(info, options, context);

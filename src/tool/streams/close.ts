@@ -28,16 +28,15 @@ export const CLOSE = command({
   run: async (input, context) => {
     const api = await context.api();
     const names = await namesOf(input, api);
-    const pauses = new Map<string, Readonly<Record<string, string>>>();
-    if (input.pause !== false) for (const name of names) pauses.set(name, await holdDeliveries(api, name));
+    if (input.pause !== false) for (const name of names) await holdDeliveries(api, name);
     const deadline = performance.now() + (input.drain ?? DEFAULT_DRAIN_MS);
     for (const name of names) {
       const waiting = await awaitAcks(api, name, deadline - performance.now());
       if (waiting > 0) context.note(unacknowledged(name, waiting));
     }
-    await closeSharedQueues(api, names, pauses);
+    await closeSharedQueues(api, names);
     // Concurrently, so that all streams are closed at almost the same time.
-    await Promise.all(names.map((name) => refusePublishes(api, name, pauses.get(name))));
+    await Promise.all(names.map((name) => refusePublishes(api, name)));
     await say(context, names, 'Closed');
   },
 });

@@ -7,44 +7,72 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ConsumerInfo, StreamInfo, StreamSource } from '@nats-io/jetstream';
 import { CLOSED_KEY } from '../../base/setting-keys.ts';
 import { noAnswerFrom, type ApiClient } from '../connection/index.ts';
-import { isNoResponders, ToolError } from '../failure.ts';
+import { apiCode, CONSUMER_NOT_FOUND, ToolError } from '../failure.ts';
 import { CLOSED_POLL_MS, CLOSED_QUIET_MS, CONFIRMED_MS } from '../time-limits.ts';
 import type { StreamDocument } from './stream-config.ts';
+import { marked, type Pauses, unfinishedOf, unfinishedText, unmarked } from './unfinished.ts';
 
 /** Prefix of the only subject of a closed stream, on which no client publishes. */
 const CLOSED_SUBJECTS = '$MILLRACE.CLOSED.';
 /** End of the pauses that `holdDeliveries` sets. */
 const FOR_EVER = '2200-01-01T00:00:00Z';
+/** Begins the description of a closed stream on a server that has no metadata. */
+const CLOSED_DESCRIPTION = `${CLOSED_KEY}=`;
 
 /** Settings that `reopen` restores. */
 interface Former {
   readonly subjects: readonly string[];
   readonly sources?: readonly StreamSource[];
-  /** End of the pauses set by users, by consumer. */
-  readonly pauses?: Readonly<Record<string, string>>;
+  readonly pauses?: Pauses;
+  /** Only where the description has these settings. */
+  readonly description?: string;
 }
 
-export function isClosed({ metadata }: StreamDocument): boolean {
-  return metadata?.[CLOSED_KEY] !== undefined;
+export function isClosed(config: StreamDocument): boolean {
+  return formerText(config) !== undefined;
 }
 
 /** Returns the configuration before the stream was closed. Returns that of an open stream unchanged. */
 export function openConfig(config: StreamDocument): StreamDocument {
-  const former = formerOf(config);
-  if (former === undefined) return config;
-  const metadata = Object.fromEntries(Object.entries(config.metadata!).filter(([key]) => key !== CLOSED_KEY));
-  const { subjects, sources = [] } = former;
-  return { ...config, metadata, subjects: [...subjects], ...(sources.length > 0 && { sources: [...sources] }) };
+  const [former, plain] = [formerOf(config), unmarked(config)];
+  if (former === undefined) return plain;
+  const { [CLOSED_KEY]: _, ...metadata } = plain.metadata ?? {};
+  const { subjects, sources = [], description } = former;
+  return {
+    ...plain,
+    ...(description === undefined ? { metadata } : { description }),
+    subjects: [...subjects],
+    ...(sources.length > 0 && { sources: [...sources] }),
+  };
 }
 
-function formerOf({ metadata, name }: StreamDocument): Former | undefined {
-  const text = metadata?.[CLOSED_KEY];
+function formerText({ metadata, description = '' }: StreamDocument): string | undefined {
+  const described = description.startsWith(CLOSED_DESCRIPTION)
+    ? description.slice(CLOSED_DESCRIPTION.length)
+    : undefined;
+  return metadata?.[CLOSED_KEY] ?? described;
+}
+
+function formerOf(config: StreamDocument): Former | undefined {
+  const text = formerText(config);
   if (text === undefined) return undefined;
   try {
     return JSON.parse(text) as Former;
   } catch (error) {
-    throw new ToolError(`the metadata "${CLOSED_KEY}" of ${name} is not JSON`, { cause: error });
+    throw new ToolError(`the metadata "${CLOSED_KEY}" of ${config.name} is not JSON`, { cause: error });
   }
+}
+
+function withFormer(api: ApiClient, config: StreamDocument, former: Former): StreamDocument {
+  const { description = '', metadata } = config;
+  return api.isBefore(10)
+    ? { ...config, description: CLOSED_DESCRIPTION + JSON.stringify({ ...former, description }) }
+    : { ...config, metadata: { ...metadata, [CLOSED_KEY]: JSON.stringify(former) } };
+}
+
+/** Returns the end of the pauses that users had set before `holdDeliveries`. */
+export function formerPauses(config: StreamDocument): Pauses {
+  return { ...formerOf(config)?.pauses, ...unfinishedOf(config)?.pauses };
 }
 
 /** False for consumers that servers have created for mirrors and sources. */
@@ -58,33 +86,43 @@ export function consumersOf(api: ApiClient, stream: string): Promise<readonly Co
   return api.list<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
 }
 
-/**
- * Pauses all consumers. Clients can still acknowledge delivered messages. Resolves with the end of pauses that users
- * had set before.
- */
-export async function holdDeliveries(api: ApiClient, stream: string): Promise<Readonly<Record<string, string>>> {
+/** Pauses all consumers, after the stream has noted their own pauses. Clients can still acknowledge delivered messages. */
+export async function holdDeliveries(api: ApiClient, stream: string): Promise<void> {
   const consumers = (await consumersOf(api, stream)).filter(isClients);
-  const pauses = consumers.flatMap(({ name, config }) => {
-    const { pause_until: until } = config;
-    return until === undefined || isOurPause(until) || Date.parse(until) < Date.now() ? [] : [[name, until] as const];
-  });
-  await Promise.all(consumers.map(({ name }) => pause(api, stream, name, FOR_EVER)));
+  const running = consumers.filter(({ config }) => !isOurPause(config.pause_until));
+  if (running.length === 0) return;
+  if (api.isBefore(11)) {
+    throw new ToolError('this server is too old to hold back deliveries: stop the clients, and give --no-pause');
+  }
+  const { config } = await api.request<StreamInfo>(`STREAM.INFO.${stream}`);
+  const pauses = { ...formerPauses(config), ...pausesOf(running) };
+  const former = formerOf(config);
+  await api.request(
+    `STREAM.UPDATE.${stream}`,
+    former === undefined
+      ? marked(config, { work: 'close', ...unfinishedOf(config), pauses })
+      : withFormer(api, config, { ...former, pauses }),
+  );
+  await Promise.all(running.map(({ name }) => pause(api, stream, name, FOR_EVER)));
+}
+
+export function pausesOf(consumers: readonly Pick<ConsumerInfo, 'name' | 'config'>[]): Pauses {
+  const pauses = consumers.flatMap(({ name, config: { pause_until: until } }) =>
+    until === undefined || Date.parse(until) < Date.now() ? [] : [[name, until] as const],
+  );
   return Object.fromEntries(pauses);
 }
 
-function isOurPause(until: string): boolean {
-  return Date.parse(until) === Date.parse(FOR_EVER);
+function isOurPause(until: string | undefined): boolean {
+  return until !== undefined && Date.parse(until) === Date.parse(FOR_EVER);
 }
 
 async function pause(api: ApiClient, stream: string, consumer: string, until: string | undefined): Promise<void> {
   try {
     await api.request(`CONSUMER.PAUSE.${stream}.${consumer}`, until === undefined ? {} : { pause_until: until });
   } catch (error) {
-    const isOld = error instanceof Error && isNoResponders(error.cause);
-    if (!isOld) throw error;
-    throw new ToolError('this server is too old to hold back deliveries: stop the clients, and give --no-pause', {
-      cause: error,
-    });
+    // Its reader has left meanwhile.
+    if (apiCode(error) !== CONSUMER_NOT_FOUND) throw error;
   }
 }
 
@@ -103,23 +141,22 @@ export async function awaitAcks(api: ApiClient, stream: string, maxWaitMs: numbe
  * Removes the stream's subjects and sources, so that publishers get an error. A reopened stream continues with its
  * sources where it stopped. Mirrors have no subjects, and continue.
  */
-export async function refusePublishes(
-  api: ApiClient,
-  stream: string,
-  pauses: Readonly<Record<string, string>> = {},
-): Promise<void> {
+export async function refusePublishes(api: ApiClient, stream: string): Promise<void> {
   const { config } = await api.request<StreamInfo>(`STREAM.INFO.${stream}`);
-  if (isClosed(config) || config.sealed) return;
-  const { sources } = config;
-  // Mirrors have no subjects.
-  const subjects = (config as StreamDocument).subjects ?? [];
-  const former: Former = { subjects, ...(sources !== undefined && { sources }), pauses };
-  await api.request(`STREAM.UPDATE.${stream}`, {
-    ...config,
-    ...(config.mirror === undefined && { subjects: [`${CLOSED_SUBJECTS}${stream}`], sources: [] }),
-    metadata: { ...config.metadata, [CLOSED_KEY]: JSON.stringify(former) },
-  });
-  if (config.mirror === undefined) await awaitQuiet(api, stream);
+  const { sources, mirror, sealed } = config;
+  const takesMessages = mirror === undefined && !sealed;
+  const unfinished = unfinishedOf(config);
+  if (unfinished?.work === 'restore') throw new ToolError(unfinishedText(config));
+  if (!isClosed(config) && (!sealed || unfinished !== undefined)) {
+    // Mirrors have no subjects.
+    const subjects = (config as StreamDocument).subjects ?? [];
+    const former: Former = { subjects, ...(sources !== undefined && { sources }), pauses: formerPauses(config) };
+    await api.request(`STREAM.UPDATE.${stream}`, {
+      ...withFormer(api, unmarked(config), former),
+      ...(takesMessages && { subjects: [`${CLOSED_SUBJECTS}${stream}`], sources: [] }),
+    });
+  }
+  if (takesMessages) await awaitQuiet(api, stream);
 }
 
 /**
@@ -128,26 +165,24 @@ export async function refusePublishes(
  *
  * @throws {ToolError} if they are not confirmed in time
  */
-export async function closeSharedQueues(
-  api: ApiClient,
-  names: readonly string[],
-  pauses: ReadonlyMap<string, Readonly<Record<string, string>>>,
-): Promise<void> {
+export async function closeSharedQueues(api: ApiClient, names: readonly string[]): Promise<void> {
   const { found, silent } = await api.partialList<StreamInfo>('STREAM.LIST', 'streams');
   const unknown = silent.filter((name) => names.includes(name));
   if (unknown.length > 0) throw new ToolError(noAnswerFrom(unknown));
-  const queues = found.filter(({ config }) => names.includes(config.name) && isOpenQueue(config));
+  // An earlier run may have ended while it waited for a closed queue, or after it had closed the streams that confirm.
+  const takesNoMore = (queue: string): boolean =>
+    found.some(({ config }) => formerOf(config)?.sources?.some(({ name }) => name === queue));
+  const queues = found.filter(({ config }) => {
+    const isQueue = names.includes(config.name) && config.retention === 'workqueue' && config.mirror === undefined;
+    return isQueue && !(isClosed(config) && takesNoMore(config.name));
+  });
   await Promise.all(
     queues.map(async ({ config: { name } }) => {
       if ((await consumersOf(api, name)).every(isClients)) return;
-      await refusePublishes(api, name, pauses.get(name));
+      await refusePublishes(api, name);
       await awaitConfirmed(api, name);
     }),
   );
-}
-
-function isOpenQueue(config: StreamDocument): boolean {
-  return config.retention === 'workqueue' && config.mirror === undefined && !isClosed(config);
 }
 
 async function awaitConfirmed(api: ApiClient, stream: string): Promise<void> {
@@ -177,29 +212,27 @@ async function awaitQuiet(api: ApiClient, stream: string): Promise<void> {
   }
 }
 
-/** Restores subjects and sources, and ends the pauses of `holdDeliveries`. */
-export async function reopen(api: ApiClient, stream: string): Promise<StreamInfo> {
-  const info = await api.request<StreamInfo>(`STREAM.INFO.${stream}`);
-  const { pauses = {} } = formerOf(info.config) ?? {};
-  const opened = isClosed(info.config)
-    ? await api.request<StreamInfo>(`STREAM.UPDATE.${stream}`, openConfig(info.config))
-    : info;
-  const held = (await consumersOf(api, stream)).filter(
-    ({ config: { pause_until: until } }) => until !== undefined && isOurPause(until),
-  );
+/** Ends the pauses of `holdDeliveries`, and then restores subjects and sources, with which the stream forgets the pauses. */
+export async function reopen(api: ApiClient, stream: string): Promise<void> {
+  const { config } = await api.request<StreamInfo>(`STREAM.INFO.${stream}`);
+  const unfinished = unfinishedOf(config);
+  if (unfinished?.work === 'restore') throw new ToolError(unfinishedText(config));
+  const pauses = formerPauses(config);
+  const held = (await consumersOf(api, stream)).filter((info) => isOurPause(info.config.pause_until));
   await Promise.all(held.map(({ name }) => pause(api, stream, name, pauses[name])));
-  return opened;
+  if (isClosed(config) || unfinished !== undefined) await api.request(`STREAM.UPDATE.${stream}`, openConfig(config));
 }
 
 /** Removes the pause of `holdDeliveries` from a consumer in an archive. */
 export function withoutPause(json: object, former: string | undefined): object {
-  const { config, ...rest } = json as { readonly config: Readonly<Record<string, unknown>> };
+  const { config, ...rest } = json as Pick<ConsumerInfo, 'config'>;
   const { pause_until: until, ...others } = config;
-  if (typeof until !== 'string' || !isOurPause(until)) return json;
+  if (!isOurPause(until)) return json;
   return { config: { ...others, ...(former !== undefined && { pause_until: former }) }, ...rest };
 }
 
-/** Returns the end of pauses that users had set before the stream was closed. */
-export function formerPauses(config: StreamDocument): Readonly<Record<string, string>> {
-  return formerOf(config)?.pauses ?? {};
+/** Gives a consumer in an archive the pause of `holdDeliveries`. */
+export function withPause(json: object): object {
+  const { config, ...rest } = json as Pick<ConsumerInfo, 'config'>;
+  return { config: { ...config, pause_until: FOR_EVER }, ...rest };
 }

@@ -4,7 +4,7 @@ import { command } from '../command.ts';
 import { differences, differencesText, writeConfigFile } from '../config-file.ts';
 import type { ApiClient, PartialList } from '../connection/index.ts';
 import type { Context } from '../context.ts';
-import { UsageError } from '../failure.ts';
+import { apiCode, STREAM_NOT_FOUND, UsageError } from '../failure.ts';
 import { flag, nameArgument, numberArgument, optional, text } from '../parameters/index.ts';
 import { changedConfig, tightens, type StreamDocument } from './stream-config.ts';
 import { STREAM_CONFIG_OPTIONS } from './config-options.ts';
@@ -15,6 +15,14 @@ export const FORCE = flag('Skip the confirmation', { short: 'f' });
 
 export async function streamInfo(api: ApiClient, name: string): Promise<StreamInfo> {
   return api.request<StreamInfo>(`STREAM.INFO.${name}`);
+}
+
+/** Undefined if there is no such stream. */
+export function findStream(api: ApiClient, name: string): Promise<StreamInfo | undefined> {
+  return streamInfo(api, name).catch((error: unknown) => {
+    if (apiCode(error) !== STREAM_NOT_FOUND) throw error;
+    return undefined;
+  });
 }
 
 export const ADD = command({

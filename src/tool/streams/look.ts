@@ -7,6 +7,7 @@ import { formatAge, formatBytes, formatCount, formatTime } from '../units.ts';
 import { NAME, streamInfo } from './configure.ts';
 import { streamText } from './info-text.ts';
 import { showState } from './state.ts';
+import { noteUnfinished } from './unfinished.ts';
 
 export const INFO = command({
   summary: 'Show the configuration and state of a stream',
@@ -14,6 +15,7 @@ export const INFO = command({
   examples: ['stream info ORDERS', 'stream info ORDERS --state', 'stream info ORDERS --json'],
   run: async ({ stream, state }, context) => {
     const info = await streamInfo(await context.api(), stream);
+    noteUnfinished([info], context);
     if (state) await showState(info, context);
     else await context.output.document(info, () => streamText(info, context.output));
   },
@@ -58,6 +60,7 @@ export const LS = command({
       return;
     }
     const streams = await context.listToShow<StreamInfo>('STREAM.LIST', 'streams', filter);
+    noteUnfinished(streams, context);
     const columns = verbose ? REPORT_COLUMNS : LIST_COLUMNS;
     await context.output.document(streams, () => context.output.table(columns, streams, 'No streams.'));
   },
@@ -115,6 +118,7 @@ export const REPORT = command({
   run: async (input, context) => {
     const filter = input.subject === undefined ? {} : { subject: input.subject };
     const streams = await context.listToShow<StreamInfo>('STREAM.LIST', 'streams', filter);
+    noteUnfinished(streams, context);
     const short = (['consumers', 'messages', 'storage'] as const).find((order) => input[order]);
     const order: Order = input.sort ?? short ?? 'name';
     const sorted = streams

@@ -1,22 +1,40 @@
-/** Restores one stream: checks the backup, deals with an existing stream of that name, and sends the archive. */
+/**
+ * Restores one stream: checks the backup, deals with an existing stream of that name, and sends the archive. It keeps no
+ * state of its own from one step to the next that the cluster doesn't have, so any run can finish an earlier one.
+ */
+import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo } from '@nats-io/jetstream';
+import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
-import { AdvisedError, apiCode, ToolError } from '../failure.ts';
+import { AdvisedError, apiCode, NAME_IN_USE, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
+import { harmlessLine } from '../output/index.ts';
 import { RESTORE_AGAIN_MS } from '../time-limits.ts';
 import { formatCountOf } from '../units.ts';
-import { encodeArchive } from './archives.ts';
 import { restoreCommand, timeOf, type Chains, type Run } from './backup-chains.ts';
-import { contentOf, hasSources } from './backup-content.ts';
+import { contentOf } from './backup-content.ts';
 import { checkFiles } from './backup-damage.ts';
-import { readPart } from './backup-files.ts';
-import { BucketRenaming } from './bucket-renaming.ts';
-import { discard, merged, occupantOf, preserve, seal, type Displaced, type Occupant } from './newcomers.ts';
+import { Departure } from './departure.ts';
+import {
+  hold,
+  holdingConfig,
+  holdingName,
+  holdingsOf,
+  holdNewcomer,
+  oldestFirst,
+  seal,
+  type Holding,
+} from './holdings.ts';
+import { leftFolders, leftFolderText, removeLeftFolder, type LeftFolder } from './left-folders.ts';
+import { identityOf, isAfter, occupantOf, type Occupant } from './newcomers.ts';
 import { Rehearsal } from './restore-rehearsal.ts';
-import { InterruptedRestore, sendArchive } from './send-archive.ts';
+import { InterruptedRestore } from './send-archive.ts';
+import { sendBackup } from './send-backup.ts';
 import type { StreamDocument } from './stream-config.ts';
+import type { UnfinishedRestore } from './unfinished.ts';
 
-const NAME_IN_USE = 10130;
+/** The answer of a server before 0.5 to a deletion with a condition. */
+const EMPTY_REQUEST_EXPECTED = 10038;
 /** Rarely, a program creates the stream again just after its deletion, or an election interrupts the restore. */
 const MAX_ATTEMPTS = 5;
 
@@ -31,55 +49,59 @@ export interface RestoreJob {
 export class Restoration {
   readonly #job: RestoreJob;
   readonly #context: Context;
-  readonly #displaced: Displaced[] = [];
+  readonly #name: string;
+  readonly #mark: UnfinishedRestore;
   #occupant: Occupant = { kind: 'none' };
+  #holdings: Holding[] = [];
+  #folders: readonly LeftFolder[] = [];
+  #departure: Departure | undefined;
+  #knowsConditions = true;
 
   constructor(job: RestoreJob, context: Context) {
     this.#job = job;
     this.#context = context;
-  }
-
-  /** The result of `check` for an existing stream of this name. */
-  get occupant(): Occupant {
-    return this.#occupant;
+    this.#name = job.config.name!;
+    this.#mark = { work: 'restore', stream: this.#name, backup: identityOf(job.run.backup), at: timeOf(job.run) };
   }
 
   /** The dry run. Resolves with the number of messages. @throws {ToolError} */
   async rehearse(rehearsal: Rehearsal): Promise<number> {
-    const { config, run, chains } = this.#job;
-    await checkFiles(run, chains);
-    if (rehearsal.hasServer) await this.#look(this.#job.merges);
-    const replaces = this.#occupant.kind === 'newcomer';
-    const messages = await rehearsal.restore(config, run, { replaces });
-    if (replaces) this.#context.note(`${config.name!} was created again. A restore keeps its messages and consumers.`);
+    await checkFiles(this.#job.run, this.#job.chains);
+    if (rehearsal.hasServer) await this.#survey();
+    const messages = await this.#tryOut(rehearsal);
+    await this.#departure?.askServer();
+    if (this.#occupant.kind === 'newcomer')
+      this.#context.note(`${this.#name} was created again. A restore keeps its messages and consumers.`);
+    for (const { name } of this.#holdings)
+      this.#context.note(`The restore of ${this.#name} is unfinished. A restore takes the content of ${name} along.`);
     return messages;
   }
 
   /** Changes nothing. @throws {ToolError} if the backup is damaged, or the stream in its way must stay */
   async check(): Promise<void> {
-    const { config, run, chains, merges } = this.#job;
-    await checkFiles(run, chains);
-    await this.#look(merges);
-    if (this.#occupant.kind !== 'newcomer') return;
-    await (await Rehearsal.begin(this.#context)).restore(config, run, { replaces: true });
+    await checkFiles(this.#job.run, this.#job.chains);
+    await this.#survey();
+    if (this.#occupant.kind === 'newcomer') await this.#tryOut(await Rehearsal.begin(this.#context));
   }
 
   /** Keeps a newcomer from changing while other streams are restored. A mirror can't be sealed, and is deleted. */
   async hold(): Promise<void> {
     if (this.#occupant.kind !== 'newcomer') return;
-    const { name, mirror } = this.#occupant.info.config;
+    const { info } = this.#occupant;
     const api = await this.#context.api();
-    if (mirror === undefined) await seal(api, name);
-    else if (await this.#preserveNewcomer()) await api.request(`STREAM.DELETE.${name}`);
+    if (info.config.mirror === undefined) return seal(api, info, this.#mark);
+    await this.#preserve(api);
+    await this.#delete(api, info);
+    if (!this.#knowsConditions) await this.#delete(api, info);
+    this.#occupant = { kind: 'none' };
   }
 
   /** Like `hold`, but first creates the stream if there is none. */
   async reserve(): Promise<void> {
     const api = await this.#context.api();
     if (this.#occupant.kind === 'none' && api.isOurs) {
-      const { config } = this.#job;
       // If another client was faster, its stream serves as well. Any other refusal comes again in the restore.
-      await api.request(`STREAM.CREATE.${config.name!}`, config).catch(() => undefined);
+      await api.request(`STREAM.CREATE.${this.#name}`, this.#job.config).catch(() => undefined);
       await this.#look(true);
     }
     await this.hold();
@@ -87,101 +109,176 @@ export class Restoration {
 
   /** Call it after `check`. @throws {ToolError} */
   async carryOut(): Promise<StreamInfo> {
-    const info = await this.#sendUntilAccepted().catch((error: unknown) => {
-      const commands = this.#displaced.flatMap(({ saved }) => (saved ? [restoreCommand(saved.directory)] : []));
-      if (commands.length === 0) throw error;
-      throw new AdvisedError(error, `The newer messages were saved. To bring them back: ${commands.join('; ')}`);
+    const api = await this.#context.api();
+    const occupant = this.#occupant;
+    if (occupant.kind === 'restored' && (this.#job.merges || this.#holdings.length > 0)) {
+      this.#context.note(`${this.#name} was restored before, and stays as it is.`);
+      return this.#cleanUp(api, occupant);
+    }
+    const restored = await this.#sendUntilAccepted(api).catch((error: unknown) => {
+      throw this.#advised(error);
     });
-    for (const displaced of this.#displaced) await discard(displaced);
-    const kept = this.#displaced.reduce((sum, { saved }) => sum + (saved?.backup.parts.at(-1)!.state.messages ?? 0), 0);
-    if (kept > 0) this.#context.note(`Merged ${formatCountOf(kept, 'newer message')} into ${info.config.name}.`);
+    const kept = this.#holdings.reduce((sum, { messages }) => sum + messages, 0);
+    const info = await this.#cleanUp(api, restored);
+    if (kept > 0) this.#context.note(`Merged ${formatCountOf(kept, 'newer message')} into ${this.#name}.`);
     return info;
   }
 
-  async #sendUntilAccepted(): Promise<StreamInfo> {
-    let wasInterrupted = false;
+  async #sendUntilAccepted(api: ApiClient): Promise<Restored> {
     for (let attempt = 1; ; attempt++) {
-      const replaces = await this.#preserveNewcomer();
+      const before = this.#occupant;
       try {
-        return await sendBackup(
+        await this.#preserve(api);
+        const makeWay = before.kind === 'newcomer' ? () => this.#delete(api, before.info) : undefined;
+        const holdings = before.kind === 'newcomer' || before.kind === 'none' ? this.#holdings : [];
+        const info = await sendBackup(
           this.#job.config,
-          { ...this.#job.run, displaced: this.#displaced, replaces },
+          { ...this.#job.run, holdings, makeWay, departure: this.#departure },
           this.#context,
         );
+        return { info, ancestors: holdings.map(({ name }) => [name, 0]) };
       } catch (error) {
         const isInterrupted = error instanceof InterruptedRestore;
-        if ((!isInterrupted && apiCode(error) !== NAME_IN_USE) || attempt === MAX_ATTEMPTS) throw error;
-        if (isInterrupted)
-          this.#context.note(`The restore of ${this.#job.config.name!} was interrupted, and begins again.`);
-        // The hidden stream of an interrupted restore keeps its name for a moment.
-        if ((wasInterrupted ||= isInterrupted)) await delay(RESTORE_AGAIN_MS);
-        await this.#look(this.#job.merges || this.#displaced.length > 0);
-        // The election may have come between the last step and its answer.
-        if (wasInterrupted && this.#occupant.kind === 'restored') return this.#occupant.info;
-        const mayBeFree = (replaces || wasInterrupted) && this.#occupant.kind === 'none';
-        if (this.#occupant.kind !== 'newcomer' && !mayBeFree) throw error;
+        const mayPass = isInterrupted || (apiCode(error) === NAME_IN_USE && before.kind !== 'restored');
+        if (!mayPass || attempt === MAX_ATTEMPTS) throw error;
+        if (isInterrupted) {
+          this.#context.note(`The restore of ${this.#name} was interrupted, and begins again.`);
+          await delay(RESTORE_AGAIN_MS);
+        }
+        const occupant = await this.#look(this.#job.merges || before.kind === 'newcomer');
+        // An election may have come between the last step and its answer, or an earlier run has just ended.
+        if (occupant.kind === 'restored') return occupant;
+        if (occupant.kind === 'other') throw error;
       }
     }
   }
 
-  async #look(merges: boolean): Promise<void> {
-    const { config, run, chains } = this.#job;
-    const occupant = await occupantOf(await this.#context.api(), config, { backup: run.backup, merges });
-    this.#occupant = occupant;
-    if (occupant.kind !== 'written') return;
-    const renamed = config.name === run.backup.parts.at(-1)!.config.name ? undefined : 'add --merge';
-    throw new AdvisedError(
-      new ToolError(`the name ${config.name!} is taken by another stream, which has stored messages`),
-      `To keep them after those of the backup: ${renamed ?? `${restoreCommand(chains.directory)} --at ${timeOf(run)} --merge`}`,
+  #advised(error: unknown): unknown {
+    const names = this.#holdings.filter(({ unsaved }) => unsaved === undefined).map(({ name }) => name);
+    if (names.length > 0 || this.#occupant.kind === 'newcomer') {
+      const place = names.length > 0 ? names.join(', ') : `${this.#name}, which may be sealed`;
+      return new AdvisedError(error, `The newer messages are kept in ${place}. To finish, run this command again.`);
+    }
+    if (apiCode(error) !== NAME_IN_USE) return error;
+    const other = `${this.#name}_OLD`;
+    const subjects = /^(KV|OBJ)_/.test(other) ? '' : ` --subjects ${other}`;
+    return new AdvisedError(
+      error,
+      `Only a stream that was created anew after the backup makes way. To have both: ${this.#command} --name ${other}${subjects}`,
     );
   }
 
-  /** False: there is none. Otherwise the caller must delete it. */
-  async #preserveNewcomer(): Promise<boolean> {
-    if (this.#occupant.kind !== 'newcomer') return false;
-    this.#displaced.push(await preserve(this.#occupant.info, this.#job.run, this.#context));
-    this.#occupant = { kind: 'none' };
-    return true;
+  get #command(): string {
+    return `${restoreCommand(this.#job.chains.directory)} --at ${timeOf(this.#job.run)}`;
+  }
+
+  /** Finds what earlier runs have left, and the stream in the way. */
+  async #survey(): Promise<void> {
+    const { run, merges } = this.#job;
+    const api = await this.#context.api();
+    this.#departure = await Departure.plan(api, this.#job.config, run);
+    for (const note of this.#departure?.notes ?? []) this.#context.note(harmlessLine(note));
+    // A user who may not list streams can't have begun a merge, which needs that.
+    this.#context.ignoreComplaints();
+    const listing = api.isOurs ? holdingsOf(api, this.#name) : Promise.resolve([]);
+    this.#holdings = await listing.catch((error: unknown) => {
+      if (!isForbidden(error)) throw error;
+      return [];
+    });
+    const { kind } = await this.#look(merges);
+    const foreign = this.#holdings.find(
+      ({ restore, messages, created }) =>
+        restore.backup !== this.#mark.backup && messages > 0 && !isAfter(run.backup, created),
+    );
+    if (foreign !== undefined && kind !== 'restored') {
+      throw new AdvisedError(
+        new ToolError(`the restore of another backup of ${this.#name} is unfinished`),
+        `Finish it with --at ${foreign.restore.at} --merge, or give up its newer messages with: millrace stream rm '${foreign.name}'`,
+      );
+    }
+    const folders = (await leftFolders(dirname(run.directory))).filter(({ stream }) => stream === this.#name);
+    const fits = ({ created }: LeftFolder): boolean =>
+      merges && api.isOurs && kind !== 'other' && isAfter(run.backup, created);
+    this.#folders = folders.filter(fits);
+    for (const folder of folders) if (!fits(folder)) this.#context.note(leftFolderText(folder));
+  }
+
+  async #look(mayMerge: boolean): Promise<Occupant> {
+    const { config, run } = this.#job;
+    const merges = mayMerge || this.#holdings.some(({ messages }) => messages > 0);
+    const occupant = await occupantOf(await this.#context.api(), config, { backup: run.backup, merges });
+    this.#occupant = occupant;
+    if (occupant.kind !== 'written') return occupant;
+    const isRenamed = this.#name !== run.backup.parts.at(-1)!.config.name;
+    throw new AdvisedError(
+      new ToolError(`the name ${this.#name} is taken by another stream, which has stored messages`),
+      `To keep them after those of the backup: ${isRenamed ? 'add --merge' : `${this.#command} --merge`}`,
+    );
+  }
+
+  /** A seal can't be undone, so the room for a holding must be certain before. */
+  #tryOut(rehearsal: Rehearsal): Promise<number> {
+    const { config, run } = this.#job;
+    const newcomer = this.#occupant.kind === 'newcomer' ? this.#occupant.info : undefined;
+    const needsHolding = newcomer !== undefined && newcomer.state.messages > 0 && !this.#holds(newcomer.created);
+    const { bytes = 0 } = newcomer?.state ?? {};
+    const holding = needsHolding ? { config: holdingConfig(newcomer, this.#name, bytes), bytes } : undefined;
+    return rehearsal.restore(config, run, { replaces: newcomer !== undefined, holding });
+  }
+
+  #holds(created: string): boolean {
+    return this.#holdings.some((holding) => holding.created === created);
+  }
+
+  /** Afterwards, the newcomer and each folder that an earlier version has left are in holding streams. */
+  async #preserve(api: ApiClient): Promise<void> {
+    const keep = (holding: Holding | undefined): void => {
+      if (holding !== undefined) this.#holdings = oldestFirst([...this.#holdings, holding]);
+    };
+    const occupant = this.#occupant;
+    if (occupant.kind === 'newcomer' && !this.#holds(occupant.info.created))
+      keep(await holdNewcomer(api, occupant.info, this.#mark));
+    for (const { directory, backup, created } of this.#folders) {
+      if (this.#holds(created)) continue;
+      this.#context.note(`Taking along ${directory}, which an interrupted restore has left.`);
+      const { config } = backup.parts.at(-1)!;
+      keep(await hold(api, { ...(await contentOf(directory, backup)), config, created }, this.#mark));
+    }
+  }
+
+  /** Another run may have put the restored stream in the newcomer's place. A server before 0.5 can't rule that out. */
+  async #delete(api: ApiClient, { created }: StreamInfo): Promise<void> {
+    try {
+      await api.request(`STREAM.DELETE.${this.#name}`, this.#knowsConditions ? { created } : undefined);
+    } catch (error) {
+      if (apiCode(error) === EMPTY_REQUEST_EXPECTED) this.#knowsConditions = false;
+      else if (apiCode(error) !== STREAM_NOT_FOUND) throw error;
+    }
+  }
+
+  /** Removes what the stream has got. @throws {ToolError} if something is left, because it was restored without that */
+  async #cleanUp(api: ApiClient, { info, ancestors }: Restored): Promise<StreamInfo> {
+    const has = (name: string): boolean => ancestors.some(([identity]) => identity === name);
+    const advice: string[] = [];
+    for (const folder of this.#folders) {
+      if (has(holdingName(this.#name, folder.created))) await removeLeftFolder(folder);
+      else advice.push(leftFolderText(folder));
+    }
+    for (const { name, messages, unsaved } of this.#holdings) {
+      if (!has(name) && messages > 0) advice.push(`Publish those of the stream ${name} again, and then delete it.`);
+      else if (unsaved === undefined) {
+        await api.request(`STREAM.DELETE.${name}`).catch((error: unknown) => {
+          if (apiCode(error) !== STREAM_NOT_FOUND) throw error;
+        });
+      }
+    }
+    if (advice.length === 0) return info;
+    throw new AdvisedError(new ToolError(`${this.#name} was restored without its newer messages`), advice.join('\n'));
   }
 }
 
-interface Source extends Pick<Run, 'directory' | 'backup'> {
-  /** Their content follows that of the backup. */
-  readonly displaced?: readonly Displaced[];
-  /** True: the stream that has the name now is deleted. */
-  readonly replaces?: boolean;
-}
+type Restored = Pick<Occupant & { readonly kind: 'restored' }, 'info' | 'ancestors'>;
 
-/** Creates a stream from a backup. */
-export async function sendBackup(config: StreamDocument, source: Source, context: Context): Promise<StreamInfo> {
-  const { parts } = source.backup;
-  const sizes = parts.map(({ bytes }) => bytes);
-  const total = sizes.includes(undefined) ? undefined : sizes.reduce<number>((sum, size) => sum + size!, 0);
-  const progress = context.progress({ label: 'Restoring', total, unit: 'bytes' });
-  const chunks = await archiveOf(config.name!, source);
-  const request = { config, state: parts.at(-1)!.state };
-  const api = await context.api();
-  // Both requests leave together. A round trip between them would give programs time to create the stream again.
-  const deletion = source.replaces === true ? api.request(`STREAM.DELETE.${config.name!}`) : undefined;
-  const sending = sendArchive(api, config.name!, request, chunks, (bytes) => {
-    progress.add(bytes);
-  });
-  const [deleted, sent] = await Promise.allSettled([deletion, sending]);
-  if (deleted.status === 'rejected' && sent.status === 'rejected') throw deleted.reason;
-  const info = await sending;
-  progress.end();
-  return info;
-}
-
-/** A full backup that needs no change is sent as it is, so it may also have the format of other tools. */
-async function archiveOf(
-  stream: string,
-  { directory, backup, displaced = [] }: Source,
-): Promise<AsyncIterable<Buffer>> {
-  const renaming = BucketRenaming.between(backup.parts.at(-1)!.config, stream);
-  const isUnchanged = backup.parts.length === 1 && !hasSources(backup) && !renaming && displaced.length === 0;
-  if (isUnchanged) return readPart(directory, backup.parts[0]);
-  const content = await contentOf(directory, backup);
-  const first = renaming?.content(content) ?? content;
-  return encodeArchive(displaced.reduce((all, newcomer) => merged(stream, all, newcomer), first));
+function isForbidden(error: unknown): boolean {
+  return error instanceof Error && (error.name === 'PermissionViolationError' || isForbidden(error.cause));
 }

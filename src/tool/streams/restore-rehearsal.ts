@@ -7,6 +7,7 @@ import { describe, ToolError } from '../failure.ts';
 import { formatBytes } from '../units.ts';
 import type { Run } from './backup-chains.ts';
 import { verify } from './backup.ts';
+import { isClosed, openConfig } from './closed-stream.ts';
 import type { StreamDocument } from './stream-config.ts';
 
 /** The server as the restore would find it. */
@@ -17,11 +18,27 @@ interface Target {
   readonly account: JetStreamAccountStats;
 }
 
+interface Sized {
+  readonly config: StreamDocument;
+  readonly bytes: number;
+}
+
+interface Displacement {
+  /** True if the present stream of that name would make way. */
+  readonly replaces: boolean;
+  /** The stream that would keep its messages meanwhile. */
+  readonly holding: Sized | undefined;
+}
+
+function sizeOf({ config, bytes }: Sized): number {
+  return bytes * Math.max(1, config.num_replicas ?? 1);
+}
+
 export class Rehearsal {
   readonly #context: Context;
   readonly #target: Target | undefined;
   /** The streams that the restore would have created so far, and their sizes. */
-  readonly #restored: { readonly config: StreamDocument; readonly bytes: number }[] = [];
+  readonly #restored: Sized[] = [];
   /** Streams that the backup was made of, and that still exist. */
   readonly #originals: string[] = [];
   readonly #replaced = new Set<string>();
@@ -51,14 +68,16 @@ export class Rehearsal {
   }
 
   /**
-   * Resolves with the number of messages. `replaces`: the present stream of that name would make way.
+   * Resolves with the number of messages.
    * @throws {ToolError} if the backup is damaged, or would be refused
    */
   async restore(
     config: StreamDocument,
     { directory, backup }: Run,
-    { replaces }: { readonly replaces: boolean },
+    { replaces, holding }: Displacement,
   ): Promise<number> {
+    const noRoom = holding && (this.#conflict(holding.config) ?? this.#lack(holding.config, sizeOf(holding)));
+    if (noRoom !== undefined) throw new ToolError(`the newer messages need a stream of their own meanwhile: ${noRoom}`);
     if (replaces) this.#replaced.add(config.name!);
     const messages = await verify(directory, backup, this.#context);
     const present = this.#target?.streams.find((stream) => stream.config.name === config.name);
@@ -66,8 +85,14 @@ export class Rehearsal {
       this.#originals.push(config.name!);
       return messages;
     }
-    const bytes = backup.parts.at(-1)!.state.bytes * Math.max(1, config.num_replicas ?? 1);
-    const problem = this.#conflict(config) ?? this.#lack(config, bytes);
+    // It was left behind by a move, which this restore takes back.
+    if (present !== undefined && !replaces && isClosed(config)) {
+      const state = isClosed(present.config) ? 'closed' : 'open, so it may have messages that the backup lacks';
+      this.#context.note(`${config.name!} is still there, and ${state}. Back it up and delete it before the restore.`);
+      this.#replaced.add(config.name!);
+    }
+    const bytes = sizeOf({ config, bytes: backup.parts.at(-1)!.state.bytes + (holding?.bytes ?? 0) });
+    const problem = this.#conflict(config) ?? this.#conflict(openConfig(config)) ?? this.#lack(config, bytes);
     if (problem !== undefined) throw new ToolError(problem);
     this.#restored.push({ config, bytes });
     return messages;
@@ -106,7 +131,10 @@ export class Rehearsal {
     if (maxStreams > 0 && streams >= maxStreams) return `the account may have only ${maxStreams} streams`;
     const [limit, used] = storage === 'memory' ? [maxMemory, account.memory] : [maxStorage, account.storage];
     const alike = this.#restored.filter(({ config }) => config.storage === storage);
-    const free = Math.max(0, limit - used - alike.reduce((sum, each) => sum + each.bytes, 0));
+    const freed = this.#target.streams
+      .filter(({ config }) => this.#replaced.has(config.name) && config.storage === storage && isClosed(config))
+      .reduce((sum, { config, state }) => sum + sizeOf({ config, bytes: state.bytes }), 0);
+    const free = Math.max(0, limit - used + freed - alike.reduce((sum, each) => sum + each.bytes, 0));
     return limit >= 0 && bytes > free
       ? `not enough room: ${formatBytes(bytes)} needed, ${formatBytes(free)} free`
       : undefined;

@@ -1,8 +1,15 @@
 /** Sends an archive to a server in chunks. Each chunk is a request, whose answer allows the next one. */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo } from '@nats-io/jetstream';
 import { parseAnswer, type ApiClient } from '../connection/index.ts';
-import { apiCode, isNoResponders, JETSTREAM_UNAVAILABLE, ToolError } from '../failure.ts';
-import { RESTORE_AGAIN_MS, RESTORE_CHUNK_TIMEOUT_MS, RESTORE_END_TIMEOUT_MS } from '../time-limits.ts';
+import { apiCode, isNoResponders, JETSTREAM_UNAVAILABLE, NAME_IN_USE, ToolError } from '../failure.ts';
+import {
+  ABANDONED_RESTORE_MS,
+  RESTORE_AGAIN_MS,
+  RESTORE_CHUNK_TIMEOUT_MS,
+  RESTORE_END_TIMEOUT_MS,
+} from '../time-limits.ts';
+import { findStream } from './configure.ts';
 
 const CHUNKS_IN_FLIGHT = 8;
 
@@ -21,7 +28,7 @@ export async function sendArchive(
   chunks: AsyncIterable<Uint8Array>,
   sent: (bytes: number) => void = () => undefined,
 ): Promise<StreamInfo> {
-  const begun = await api.request<{ readonly deliver_subject: string }>(`STREAM.RESTORE.${stream}`, request);
+  const begun = await begin(api, stream, request);
   const send = async (data: Uint8Array | string, timeout: number): Promise<object | undefined> => {
     try {
       const answer = (await api.connection.request(begun.deliver_subject, data, { timeout })).string();
@@ -48,6 +55,19 @@ export async function sendArchive(
   await Promise.all(inFlight);
   const sendEnd = (): Promise<object | undefined> => send('', RESTORE_END_TIMEOUT_MS);
   return (await (api.isOurs ? repeatUntilAnswered(sendEnd) : sendEnd())) as StreamInfo;
+}
+
+/** The hidden stream of a restore that was interrupted keeps the name until the server has given that restore up. */
+async function begin(api: ApiClient, stream: string, request: object): Promise<{ readonly deliver_subject: string }> {
+  for (let waitedMs = 0; ; waitedMs += RESTORE_AGAIN_MS) {
+    try {
+      return await api.request(`STREAM.RESTORE.${stream}`, request);
+    } catch (error) {
+      const mayBeHidden = apiCode(error) === NAME_IN_USE && waitedMs < ABANDONED_RESTORE_MS;
+      if (!mayBeHidden || (await findStream(api, stream)) !== undefined) throw error;
+    }
+    await delay(RESTORE_AGAIN_MS);
+  }
 }
 
 /**

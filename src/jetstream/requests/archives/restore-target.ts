@@ -5,7 +5,7 @@
 import { CONSUMER_EXISTS } from '../../../base/api-errors.ts';
 import { NoRoomError, UnavailableError } from '../../../base/errors.ts';
 import type { Answer, ClusterNode, Question, StreamAssignment } from '../../../cluster/index.ts';
-import { LEVEL_OF, type Lineage } from '../../../stream/index.ts';
+import type { Lineage } from '../../../stream/index.ts';
 import { readArchivedConsumer, type ApiBackend } from '../../../api/index.ts';
 import { askLeader } from '../../leader-call.ts';
 import type { LeaderRoute } from '../../leader-route.ts';
@@ -42,9 +42,8 @@ export class RestoreTarget {
     return this.#send({ group, kind: consumer === '' ? 'messages' : 'consumer', name: consumer, body });
   }
 
-  /** Like `send`. While this node has not seen every other one, the stream goes without its lineage. */
-  async sendLineage({ group }: StreamAssignment, lineage: Lineage): Promise<string | undefined> {
-    if (!this.#backend.knowsSettings(LEVEL_OF.lineage)) return undefined;
+  /** Like `send`. Every node that may join the cluster knows lineages. */
+  sendLineage({ group }: StreamAssignment, lineage: Lineage): Promise<string | undefined> {
     return this.#send({ group, kind: 'lineage', name: '', body: Buffer.from(JSON.stringify(lineage)) });
   }
 
