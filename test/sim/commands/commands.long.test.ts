@@ -1,0 +1,192 @@
+/**
+ * Kills each command that changes a cluster in several steps, after every one of its requests in turn, while clients
+ * work. The command is then repeated on a machine that has only the user's backup.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Client } from '../clients/client.ts';
+import { addConsumer, addStream, api, type ConsumerInfo, fetch, readStream, streamInfo } from '../clients/jetstream.ts';
+import { createStream } from '../scenario.ts';
+import type { Stage } from '../stage.ts';
+import { Crew, killedAtEachRequest, type Trial } from './killed-command.ts';
+import { urlOf } from './simulated-tool.ts';
+
+const CONFIGS = { LOG: { num_replicas: 3 }, JOBS: { num_replicas: 3, retention: 'workqueue' } } as const;
+const WORKER = { ack_wait: 1e9 };
+const USERS_PAUSE = '2040-01-01T00:00:00Z';
+
+/** Creates LOG and JOBS, each with a consumer and three messages. A user has paused that of LOG. */
+async function furnish(stage: Stage, crew: Crew, client: Client): Promise<void> {
+  for (const [name, config] of Object.entries(CONFIGS)) {
+    await createStream(stage, name, config, client);
+    await crew.fill(client, name, 3);
+  }
+  assert.ok(await addConsumer(client, 'JOBS.worker', WORKER));
+  assert.ok(await addConsumer(client, 'LOG.paused', { pause_until: USERS_PAUSE }));
+}
+
+async function payloadsOf(stage: Stage, stream: string): Promise<string[]> {
+  const read = await stage.eventually(`${stream} is read`, () => readStream(stage.world, stage.operator.admin, stream));
+  return read.map(({ payload }) => payload);
+}
+
+/** Nothing is missing or doubled, both streams serve as before, and no command has left anything behind. */
+async function assertWhole(trial: Trial, crew: Crew): Promise<void> {
+  const { admin } = trial.stage.operator;
+  await crew.stop('publishing');
+  for (const name of Object.keys(CONFIGS)) await crew.fill(admin, name, 1);
+  await crew.finishJobs('JOBS');
+  crew.assertHasAll('LOG', await payloadsOf(trial.stage, 'LOG'));
+  assert.equal((await api<ConsumerInfo>(admin, 'CONSUMER.INFO.LOG.paused'))?.config['pause_until'], USERS_PAUSE);
+  assert.doesNotMatch(JSON.stringify(await api(admin, 'STREAM.LIST')), /MERGING|unfinished|closed/);
+}
+
+/** If a stream is sealed or held, or a worker is kept waiting although its stream is open, `stream ls` must say so. */
+async function assertTold(trial: Trial): Promise<void> {
+  const { admin } = trial.stage.operator;
+  const streams = JSON.stringify(await api(admin, 'STREAM.LIST'));
+  const worker = await api<{ paused?: boolean }>(admin, 'CONSUMER.INFO.JOBS.worker');
+  const isStuck = streams.includes('"sealed":true') || (worker?.paused === true && !streams.includes('CLOSED.JOBS'));
+  const isStill = async (): Promise<boolean> => JSON.stringify(await api(admin, 'STREAM.LIST')) === streams;
+  if (isStuck && !(await trial.run('stream ls')).includes('is unfinished')) assert.ok(!(await isStill()));
+}
+
+async function backUpAndLose(trial: Trial, crew: Crew): Promise<string> {
+  const { admin } = trial.stage.operator;
+  const backups = trial.directory();
+  await furnish(trial.stage, crew, admin);
+  await trial.run(`server backup ${backups}`);
+  for (const name of Object.keys(CONFIGS)) assert.ok(await api(admin, `STREAM.DELETE.${name}`));
+  return backups;
+}
+
+killedAtEachRequest('a restore, while publishers wait for their streams', async (trial) => {
+  const [crew, program] = [new Crew(trial.stage), trial.stage.client('program')];
+  const backups = await backUpAndLose(trial, crew);
+  for (const name of Object.keys(CONFIGS)) crew.keepPublishing([program], name);
+  crew.keepWorking(program, 'JOBS.worker');
+  await trial.kill(`server restore ${trial.directory(backups)}`);
+  await trial.run(`server restore ${trial.directory(backups)} --merge`);
+  await assertWhole(trial, crew);
+});
+
+killedAtEachRequest('a merge, while programs create their streams again', async (trial) => {
+  const [crew, program] = [new Crew(trial.stage), trial.stage.client('program')];
+  const backups = await backUpAndLose(trial, crew);
+  for (const [name, config] of Object.entries(CONFIGS)) {
+    const declare = async (): Promise<unknown> =>
+      (await addStream(program, name, config)) && name === 'JOBS' && addConsumer(program, 'JOBS.worker', WORKER);
+    await declare();
+    await crew.fill(program, name, 9);
+    crew.keepPublishing([program], name, declare);
+  }
+  crew.keepWorking(program, 'JOBS.worker');
+  await trial.killAndRepeat(
+    () => `server restore ${trial.directory(backups)} --merge`,
+    () => assertTold(trial),
+  );
+  await assertWhole(trial, crew);
+});
+
+killedAtEachRequest('a merge into the original, of a backup that names no identity', async (trial) => {
+  const [crew, { admin }] = [new Crew(trial.stage), trial.stage.operator];
+  const backup = trial.directory();
+  await furnish(trial.stage, crew, admin);
+  await trial.run(`stream backup LOG ${backup} --consumers`);
+  // Version 0.4 has written what was set aside like this, and other tools write no more.
+  const file = join(backup, 'backup.json');
+  const { config, state } = JSON.parse(readFileSync(file, 'utf8')) as Record<string, unknown>;
+  writeFileSync(file, JSON.stringify({ config, state }));
+  crew.keepPublishing([admin], 'LOG');
+  crew.keepWorking(admin, 'JOBS.worker');
+  await trial.kill(`stream restore ${backup} --merge`);
+  await assert.rejects(
+    trial.run(`stream restore ${trial.directory(backup)} --merge`),
+    /To have both: .* --name LOG_OLD/,
+  );
+  await assertWhole(trial, crew);
+});
+
+killedAtEachRequest('a backup that adds to its chains', async (trial) => {
+  const [crew, { admin }] = [new Crew(trial.stage), trial.stage.operator];
+  const backups = trial.directory();
+  await furnish(trial.stage, crew, admin);
+  await trial.run(`server backup ${backups}`);
+  crew.keepPublishing([admin], 'LOG');
+  crew.keepWorking(admin, 'JOBS.worker');
+  await trial.kill(`server backup ${backups}`);
+  await trial.run(`server restore ${backups} --dry-run`);
+  await crew.stop('publishing');
+  await trial.run(`server backup ${backups}`);
+  assert.ok(await api(admin, 'STREAM.DELETE.LOG'));
+  await trial.run(`stream restore ${backups}/LOG`);
+  await assertWhole(trial, crew);
+});
+
+killedAtEachRequest('an import that switches, while clients use both sides', async (trial) => {
+  const { stage } = trial;
+  // Each message costs the import some requests, so its clients are slow.
+  const crew = new Crew(stage, 150);
+  const sides = [stage.client('old', { user: 'other' }), stage.client('new')] as const;
+  await furnish(stage, crew, sides[0]);
+  for (const name of Object.keys(CONFIGS)) crew.keepPublishing(sides, name);
+  for (const side of sides) crew.keepWorking(side, 'JOBS.worker');
+  await trial.killAndRepeat(
+    () => `import --from ${urlOf(stage.world, 'other')} --switch`,
+    () => assertTold(trial),
+  );
+  await assertWhole(trial, crew);
+  assert.equal(await crew.publish(sides[0], 'LOG'), false);
+});
+
+killedAtEachRequest('an import of closed streams from a backup', async (trial) => {
+  const { stage } = trial;
+  const [crew, program, backups] = [new Crew(stage), stage.client('program'), trial.directory()];
+  await furnish(stage, crew, stage.client('old', { user: 'other' }));
+  for (const line of ['stream close --all', `account backup ${backups}`])
+    await trial.run(`${line} --server ${urlOf(stage.world, 'other')}`);
+  for (const name of Object.keys(CONFIGS)) crew.keepPublishing([program], name);
+  crew.keepWorking(program, 'JOBS.worker');
+  await trial.killAndRepeat(
+    () => `import --from ${trial.directory(backups)}`,
+    () => assertTold(trial),
+  );
+  await assertWhole(trial, crew);
+});
+
+for (const killed of ['close', 'reopen']) {
+  killedAtEachRequest(`stream ${killed}`, async (trial) => {
+    const [crew, program] = [new Crew(trial.stage), trial.stage.client('program')];
+    await furnish(trial.stage, crew, program);
+    for (const name of Object.keys(CONFIGS)) crew.keepPublishing([program], name);
+    crew.keepWorking(program, 'JOBS.worker');
+    for (const verb of ['close', 'reopen']) {
+      const line = (): string => `stream ${verb} --all`;
+      await (verb === killed ? trial.killAndRepeat(line, () => assertTold(trial)) : trial.run(line()));
+      if (verb === 'close') assert.equal(await crew.publish(program, 'JOBS'), false);
+    }
+    await assertWhole(trial, crew);
+  });
+}
+
+killedAtEachRequest('a redrive, while a worker takes the jobs', async (trial) => {
+  const { stage } = trial;
+  const [crew, { admin }, letters] = [new Crew(stage), stage.operator, 600];
+  const metadata = { 'millrace.accept_dead_letters': 'true' };
+  await createStream(stage, 'DEAD', { subjects: ['dead.>'], num_replicas: 3, metadata });
+  await createStream(stage, 'JOBS', CONFIGS.JOBS);
+  assert.ok(await addConsumer(admin, 'JOBS.worker', { metadata: { 'millrace.dead_letter': 'dead' } }));
+  await Promise.all(Array.from({ length: letters }, () => crew.publish(admin, 'JOBS')));
+  const jobs = await fetch(stage.world, admin, { consumer: 'JOBS.worker', batch: letters, expiresMs: 1000 });
+  for (const { reply } of jobs) admin.publish(reply, '+TERM');
+  const held = async (name: string): Promise<number | undefined> => (await streamInfo(admin, name))?.state.messages;
+  await stage.eventually('the letters', async () => (await held('DEAD')) === letters && (await held('JOBS')) === 0);
+  // A call works for half a second, so on slow links the command needs several.
+  stage.world.network.delayMs = 100;
+  crew.keepWorking(admin, 'JOBS.worker');
+  await trial.killAndRepeat(() => 'consumer redrive JOBS worker');
+  stage.world.network.delayMs = 0.2;
+  await crew.finishJobs('JOBS');
+  assert.deepEqual([await held('DEAD'), (await streamInfo(admin, 'JOBS'))?.state.last_seq], [0, 2 * letters]);
+});

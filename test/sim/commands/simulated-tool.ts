@@ -1,0 +1,88 @@
+/**
+ * Runs the real command-line tool, with its client library, as a process of a simulated world. Each run evaluates the
+ * tool's bundle anew, so it remembers nothing of an earlier one, and it can be killed after any of its requests.
+ */
+import { mkdtempSync, symlinkSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { compileFunction } from 'node:vm';
+import { buildSync } from 'esbuild';
+import type { runTool } from '../../../src/tool/index.ts';
+import { extractSources } from '../../harness/releases.ts';
+import { temporaryDirectory } from '../../harness/temporary-directory.ts';
+import { Process } from '../machine/process.ts';
+import { CLIENT_PORT, type World } from '../world.ts';
+import { globalsOf } from './tool-machine.ts';
+
+const ROOT = join(import.meta.dirname, '..', '..', '..');
+const HOST = '192.0.2.101';
+/** Matches a command of the protocol, and the length of its payload if it has one. */
+const COMMAND = /^(?:H?PUB .* (\d+)|.*)\r\n/;
+const LONGEST_LINE = 4096;
+
+export const scratch = temporaryDirectory('commands');
+const bundle = bundleOf(process.env['TOOL_COMMIT']);
+let program: ((...globals: unknown[]) => void) | undefined;
+
+/** `commit`: the tool of an earlier version, to see whether a test would have found its faults. */
+function bundleOf(commit: string | undefined): string {
+  const root = commit === undefined ? ROOT : mkdtempSync(join(scratch, 'sources-'));
+  if (commit !== undefined) {
+    extractSources(commit, root, ['src', 'package.json']);
+    symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'));
+  }
+  // Virtual time doesn't wait for the module loader.
+  createRequire(import.meta.url)('snappy');
+  return buildSync({
+    entryPoints: [join(root, 'src', 'tool', 'index.ts')],
+    ...({ bundle: true, write: false, format: 'cjs', platform: 'node', target: 'node20', logLevel: 'error' } as const),
+    external: ['snappy', '@node-rs/crc32', 'bcryptjs'],
+    supported: { 'dynamic-import': false },
+  }).outputFiles[0]!.text;
+}
+
+export interface ToolRun {
+  /** Undefined if the run was killed. */
+  readonly code: number | undefined;
+  /** All that it has printed. */
+  readonly text: string;
+}
+
+export function urlOf(world: World, user = 'app'): string {
+  return `nats://${user}:secret@${world.random.pick(world.nodes).host}:${CLIENT_PORT}`;
+}
+
+/** `killedAfter`: the number of the last message that leaves the process. No answer to that one is read. */
+export function runCommand(world: World, line: string, killedAfter = Infinity): Promise<ToolRun> {
+  const own = new Process(HOST, world.time, world.random.fork());
+  world.history.note('TOOL', line);
+  return new Promise((resolve, reject) => {
+    let [text, sent] = ['', 0];
+    const end = (code: number | undefined): void => {
+      if (!own.isAlive) return;
+      own.stop();
+      world.network.processEnded(own);
+      world.history.note('TOOL', `${code === undefined ? 'IS KILLED' : `ends with ${code}`} ${text.slice(0, 600)}`);
+      resolve({ code, text });
+    };
+    const write = (bytes: Buffer, send: (bytes: Buffer) => void): void => {
+      for (let at = 0; at < bytes.length && own.isAlive;) {
+        const [head, payloadBytes] = COMMAND.exec(bytes.toString('latin1', at, at + LONGEST_LINE))!;
+        const next = at + head.length + (payloadBytes === undefined ? 0 : Number(payloadBytes) + 2);
+        send(bytes.subarray(at, next));
+        at = next;
+        if (payloadBytes === undefined || ++sent < killedAfter) continue;
+        world.history.note('TOOL', `sends its last message: ${head.trim()}`);
+        end(undefined);
+      }
+    };
+    const temporary = mkdtempSync(join(scratch, 'tmp-'));
+    const module = { exports: {} as { runTool: typeof runTool } };
+    const globals = { module, ...globalsOf({ world, process: own, temporaryDirectory: temporary, write }) };
+    program ??= compileFunction(bundle, Object.keys(globals), { filename: 'tool.js' }) as NonNullable<typeof program>;
+    program(...Object.values(globals));
+    const output = { write: (more: string): boolean => (text += more) !== '' };
+    const io = { stdin: {}, stdout: output, stderr: output, env: { NATS_URL: urlOf(world), HOME: temporary } };
+    module.exports.runTool(line.split(' '), io as unknown as Parameters<typeof runTool>[1]).then(end, reject);
+  });
+}
