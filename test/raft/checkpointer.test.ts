@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Checkpointer } from '../../src/raft/group/checkpoints/checkpointer.ts';
+import { ReplicaCondition } from '../../src/raft/group/replica-condition.ts';
 import type { SnapshotPoint } from '../../src/storage/format/stored-state.ts';
 import type { GroupStorage } from '../../src/storage/group-storage.ts';
 import type { DiskBatch } from '../../src/storage/key-value-disk.ts';
@@ -19,7 +20,9 @@ test('the pages of a checkpoint count as readable once its root is on disk', asy
     digest: () => 0,
     writePages: () => true,
   } as unknown as StateMachine;
-  const checkpointer = new Checkpointer(storage, machine, new ManualRuntime());
+  const condition = new ReplicaCondition();
+  condition.note('loaded');
+  const checkpointer = new Checkpointer(storage, machine, new ManualRuntime(), condition);
 
   checkpointer.begin({ index: 5 as LogIndex } as SnapshotPoint);
   await checkpointer.rootIsReadable(); // The one before is.

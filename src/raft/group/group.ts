@@ -28,6 +28,7 @@ import type { AppendEntries, PeerMessage } from '../messages.ts';
 import { loadEntries } from './record-access.ts';
 import { GroupRepair } from './repair/group-repair.ts';
 import { HistoryStatus, type Loss } from './repair/history-status.ts';
+import { ReplicaCondition } from './replica-condition.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { GroupUpkeep, type GroupForUpkeep } from './upkeep/group-upkeep.ts';
 import { type GroupStorage, type RecoveredGroup, stateToReload, type WriteBatch } from '../../storage/index.ts';
@@ -63,7 +64,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
   readonly #status: StatusReporter;
   readonly #urgency: MessageUrgency;
   readonly #contact = new LeaderContact();
-  #closed = false;
+  readonly #condition = new ReplicaCondition();
   /** `lastApplied` at the previous call of `evictOldEntries`. */
   #evictable = 0 as LogIndex;
   /**
@@ -74,8 +75,6 @@ export class Group implements HandledGroup, GroupForUpkeep {
   startedAfterMemoryLoss = false;
   /** Belongs to `GroupQueue`. */
   queues = 0;
-  /** True until the state machine's state is complete. Until then the group handles no messages and applies nothing. */
-  #rebuilding = true;
 
   constructor(host: GroupHost<Group>, options: GroupOptions, storage: GroupStorage, state: CoreOptions['state']) {
     const { id, name } = options;
@@ -96,9 +95,18 @@ export class Group implements HandledGroup, GroupForUpkeep {
     const applier = new Applier(machine, snapshotIndex);
     this.#applier = applier;
     const readRecord = (index: LogIndex) => this.handle.readRecord(index);
-    const checkpoints = new GroupCheckpoints(host, { name, storage, machine, applier, membership, readRecord });
+    const condition = this.#condition;
+    const checkpoints = new GroupCheckpoints(host, {
+      name,
+      storage,
+      machine,
+      applier,
+      condition,
+      membership,
+      readRecord,
+    });
     this.#checkpoints = checkpoints;
-    this.#repair = new GroupRepair(host, { storage, applier, checkpoints, logger });
+    this.#repair = new GroupRepair(host, { storage, applier, checkpoints, condition, logger });
     this.#disk = new GroupDisk(storage, this.#effects, checkpoints.checkpointer);
     this.upkeep = new GroupUpkeep(host, this, { applier, checkpoints });
     this.#feed = new FollowerFeed(host, this, storage);
@@ -152,7 +160,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
   }
 
   #startCore(silentSinceMs?: number): void {
-    this.#rebuilding = false;
+    this.#condition.note('loaded');
     const now = this.#host.runtime.monotonicMs();
     this.members.refresh(false);
     const alone = this.members.isAlone;
@@ -166,9 +174,9 @@ export class Group implements HandledGroup, GroupForUpkeep {
    * Replaces the state with what is left: the valid part of the log, the persistent pages (`withPages`), or nothing.
    */
   async #reloadState(withPages: boolean): Promise<void> {
-    this.#rebuilding = true;
+    this.#condition.note('load');
     // A checkpoint that a leader offers meanwhile would share its version with the one made from the persistent pages.
-    this.#checkpoints.stopApplying();
+    this.#checkpoints.receiver.giveUp();
     this.#contact.forget();
     this.#effects.clear();
     this.upkeep.reset();
@@ -201,11 +209,11 @@ export class Group implements HandledGroup, GroupForUpkeep {
   }
 
   get isInUse(): boolean {
-    return !this.#closed;
+    return this.#condition.now !== 'closed';
   }
 
   get takesInputs(): boolean {
-    return !this.#closed && !this.#rebuilding;
+    return this.#condition.takesInputs;
   }
 
   get isLeader(): boolean {
@@ -232,7 +240,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
   }
 
   get isReplacing(): boolean {
-    return this.#checkpoints.isReplacing || this.#installs();
+    return this.#condition.now !== 'sound' || this.#installs();
   }
 
   /** True if a received checkpoint will take effect with the next batch. */
@@ -259,7 +267,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
 
   /** See `Applier.comparableDigests`. Empty while the state is being replaced. */
   comparableDigests(): readonly (readonly [LogIndex, number])[] {
-    return this.isReplacing || this.#rebuilding ? [] : this.#applier.comparableDigests();
+    return this.isReplacing ? [] : this.#applier.comparableDigests();
   }
 
   // --- Inputs ---
@@ -303,7 +311,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     const core = this.#core;
     if (!core.repairing && !this.#applier.compare(digestIndex, digest)) this.#reportMismatch(digestIndex);
     this.step({ kind: 'peer', message });
-    if (this.#rebuilding || from !== core.leader || term !== core.currentTerm) return;
+    if (!this.takesInputs || from !== core.leader || term !== core.currentTerm) return;
     const nowMs = this.#host.runtime.monotonicMs();
     if (this.#contact.heard(message, this.#applier.lastApplied, nowMs)) this.#effects.statusChanged = true;
   }
@@ -407,7 +415,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     clearArray(effects.snapshots);
     if (effects.brokenChain !== undefined) void this.#run(this.#repair.brokenChain(effects.brokenChain, this));
     effects.brokenChain = undefined;
-    if (!this.#rebuilding && this.#contact.review(core, this.#applier.lastApplied)) effects.statusChanged = true;
+    if (this.takesInputs && this.#contact.review(core, this.#applier.lastApplied)) effects.statusChanged = true;
     if (effects.statusChanged) this.#statusChanged();
     // Without anything to write, messages need not wait for the disk.
     if (effects.sendOncePersisted.length > 0 && !this.#disk.isWriting && !this.needsDisk) {
@@ -444,7 +452,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
 
   async #run(actions: AsyncIterable<Action>): Promise<void> {
     for await (const action of actions) {
-      if (this.#closed) return;
+      if (!this.isInUse) return;
       this.perform(action);
     }
   }
@@ -475,7 +483,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
         return;
       case 'later':
         afterReads(host.runtime, action.delayMs, () => {
-          if (!this.#closed) this.#performAll(action.then());
+          if (this.isInUse) this.#performAll(action.then());
         });
         return;
       case 'snapshotReceived':
@@ -519,7 +527,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
 
   get hasToApply(): boolean {
     // Entries after a snapshot must not reach the state machine before the snapshot does.
-    return this.#applier.hasWork && !this.isReplacing && !this.#rebuilding && !this.#closed;
+    return this.#applier.hasWork && !this.isReplacing;
   }
 
   /** Applies some committed entries. Returns true if there are more. */
@@ -563,7 +571,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
   // --- Writing ---
 
   get needsDisk(): boolean {
-    return !this.#rebuilding && this.#disk.hasWork;
+    return this.takesInputs && this.#disk.hasWork;
   }
 
   /** See `GroupDisk.overlappingBytes`. */
@@ -595,7 +603,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
   /** The changes that `collect` added are on disk. */
   written(write: GroupWrite): void {
     this.#disk.written(write);
-    if (this.#closed) return;
+    if (!this.isInUse) return;
     if (write.index > 0 || write.hardState !== undefined) {
       this.step({ kind: 'persisted', index: write.index, term: write.term, hardState: write.hardState });
     }
@@ -622,8 +630,8 @@ export class Group implements HandledGroup, GroupForUpkeep {
 
   /** The host closes the group: from now on it applies, answers and writes nothing. */
   close(): void {
-    if (this.#closed) return;
-    this.#closed = true;
+    if (!this.isInUse) return;
+    this.#condition.note('close');
     this.handle.close();
     this.#feed.close();
     this.#checkpoints.sender.stop();

@@ -7,6 +7,7 @@ import type { Runtime } from '../../../base/runtime.ts';
 import type { SnapshotPoint } from '../../../storage/format/index.ts';
 import type { CheckpointRoot, DiskBatch, GroupStorage } from '../../../storage/index.ts';
 import type { LogIndex, StateMachine } from '../../types.ts';
+import type { ReplicaCondition } from '../replica-condition.ts';
 import { checkpointMs } from './replay-bound.ts';
 
 /** Bytes of pages per batch. */
@@ -63,6 +64,7 @@ export class Checkpointer {
   readonly #storage: GroupStorage;
   readonly #machine: StateMachine;
   readonly #runtime: Runtime;
+  readonly #condition: ReplicaCondition;
   #composeMs = 0;
   /** Estimated cost of the last checkpoint in milliseconds. */
   #costMs = checkpointMs(0, 0);
@@ -72,11 +74,10 @@ export class Checkpointer {
   #durableIndex: LogIndex;
   /** The checkpoints that transfers are reading. */
   readonly #pinned: CheckpointRoot[] = [];
-  /** True while the state machine's state is being replaced. Its readers still need its pages. */
-  isStateStale = false;
   #waiting: (() => void)[] = [];
 
-  constructor(storage: GroupStorage, machine: StateMachine, runtime: Runtime) {
+  constructor(storage: GroupStorage, machine: StateMachine, runtime: Runtime, condition: ReplicaCondition) {
+    this.#condition = condition;
     this.#storage = storage;
     this.#machine = machine;
     this.#runtime = runtime;
@@ -114,10 +115,10 @@ export class Checkpointer {
 
   /** True if old pages can be deleted. */
   get hasGarbage(): boolean {
-    // Until the root is durable, the pages that it replaces are those of the valid checkpoint.
-    return (
-      this.#pinned.length === 0 && !this.isStateStale && !this.isRootInFlight && this.#storage.checkpoints.hasGarbage
-    );
+    // Readers of a state that is being replaced still need its pages. And until the root is durable, the pages that it
+    // replaces are those of the valid checkpoint.
+    const isUnread = this.#pinned.length === 0 && this.#condition.now === 'sound' && !this.isRootInFlight;
+    return isUnread && this.#storage.checkpoints.hasGarbage;
   }
 
   get hasWork(): boolean {
@@ -127,7 +128,7 @@ export class Checkpointer {
   /** Freezes the state machine's current state as a checkpoint. `point` is the last entry that it has applied. */
   begin(point: SnapshotPoint): void {
     invariant(!this.isRunning, 'a checkpoint must end before the next one begins');
-    invariant(!this.isStateStale, 'a state that is being replaced must not be saved');
+    invariant(this.#condition.now === 'sound', 'a state that is being replaced must not be saved');
     const startMs = this.#runtime.monotonicMs();
     this.#machine.beginCheckpoint();
     this.#storage.checkpoints.begin(false);

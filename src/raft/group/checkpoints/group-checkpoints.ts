@@ -17,6 +17,7 @@ import { Checkpointer, isCheckpointDue } from './checkpointer.ts';
 import { PersistentKeeper } from './persistent-keeper.ts';
 import { replayMs, type Replayed } from './replay-bound.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
+import type { ReplicaCondition } from '../replica-condition.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 
 /** Memory of the objects that describe an entry of a memory group, until it is packed. */
@@ -29,6 +30,7 @@ export interface CheckpointedGroup {
   readonly storage: GroupStorage;
   readonly machine: StateMachine;
   readonly applier: Applier;
+  readonly condition: ReplicaCondition;
   /** The membership at start. */
   readonly membership: Membership;
   /** Reads a live entry. If it is damaged, its repair has started when this rejects. */
@@ -48,7 +50,7 @@ export class GroupCheckpoints implements Replayed {
     const { storage, machine, readRecord } = group;
     this.#node = node;
     this.#group = group;
-    this.checkpointer = new Checkpointer(storage, machine, node.runtime);
+    this.checkpointer = new Checkpointer(storage, machine, node.runtime, group.condition);
     this.sender = new SnapshotSender(node, { storage, machine, checkpointer: this.checkpointer, readRecord });
     this.receiver = new SnapshotReceiver(node, storage, this.checkpointer);
     this.persistent = storage.storage === 'memory' ? new PersistentKeeper(group) : undefined;
@@ -59,17 +61,6 @@ export class GroupCheckpoints implements Replayed {
     if (message.term !== group.core.currentTerm) return NO_ACTIONS;
     if (message.kind === 'installSnapshot') return this.receiver.offered(message, group);
     return group.isLeader ? this.sender.reply(message) : NO_ACTIONS;
-  }
-
-  /** True while the state machine's state is being replaced, or is not trustworthy: no entries are applied to it. */
-  get isReplacing(): boolean {
-    return this.checkpointer.isStateStale;
-  }
-
-  /** The state is not trustworthy: stops applying entries to it, and ignores a checkpoint that is arriving. */
-  stopApplying(): void {
-    this.checkpointer.isStateStale = true;
-    this.receiver.giveUp();
   }
 
   /** Begins a checkpoint if enough was applied since the last one. */
@@ -114,14 +105,14 @@ export class GroupCheckpoints implements Replayed {
   }
 
   get canCheckpoint(): boolean {
-    return !this.checkpointer.isRunning && !this.isReplacing && !this.receiver.isReceiving;
+    return !this.checkpointer.isRunning && this.#group.condition.now === 'sound' && !this.receiver.isReceiving;
   }
 
   /** Adds the received checkpoint to `batch`, which makes it valid. */
   install(batch: WriteBatch, { snapshot, keepLog }: NonNullable<Effects['install']>): void {
     this.receiver.install(batch, snapshot, keepLog);
     this.checkpointer.replaced(snapshot.index);
-    this.checkpointer.isStateStale = true;
+    this.#group.condition.note('install');
   }
 
   /** Restores the state from this node's own checkpoint. @throws {StorageError} STORAGE_CORRUPT if it is damaged */
@@ -144,6 +135,7 @@ export class GroupCheckpoints implements Replayed {
       yield isCorruption(error) ? { kind: 'rebuild' } : { kind: 'fail', error };
       return;
     }
+    this.#group.condition.note('installed');
     yield { kind: 'turn' };
     if (this.persistent !== undefined && !group.isReplacing) yield* this.persistent.keepPages(group);
   }
@@ -153,7 +145,6 @@ export class GroupCheckpoints implements Replayed {
     await machine.restore({ appliedIndex, pages: storage.checkpoints.load(machine.retiredPages) });
     // Only now: until the restore was complete, readers saw the old state, and `lastApplied` must match it.
     applier.reset(appliedIndex);
-    this.checkpointer.isStateStale = false;
   }
 
   /** Restores the initial state, before the first entry. All valid entries are then applied again. */
@@ -161,7 +152,6 @@ export class GroupCheckpoints implements Replayed {
     const { machine, applier } = this.#group;
     await machine.restore({ appliedIndex: 0 as LogIndex, pages: noPages() });
     applier.restart();
-    this.checkpointer.isStateStale = false;
   }
 }
 

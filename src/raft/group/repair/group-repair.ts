@@ -13,12 +13,14 @@ import type { GroupStorage, WriteBatch } from '../../../storage/index.ts';
 import type { LogIndex } from '../../types.ts';
 import type { DigestNotice, PersistentNotice, NothingLeft } from '../../frames.ts';
 import { DigestVote } from './digest-vote.ts';
+import type { ReplicaCondition } from '../replica-condition.ts';
 import { MemoryLoss } from './memory-loss.ts';
 
 export interface RepairedGroup {
   readonly storage: GroupStorage;
   readonly applier: Applier;
   readonly checkpoints: GroupCheckpoints;
+  readonly condition: ReplicaCondition;
   readonly logger: Logger;
 }
 
@@ -29,7 +31,6 @@ export class GroupRepair {
   readonly #node: NodeView;
   readonly #group: RepairedGroup;
   readonly #digestVote: DigestVote;
-  #isRebuilding = false;
 
   constructor(node: NodeView, group: RepairedGroup) {
     const { storage, logger } = group;
@@ -61,7 +62,7 @@ export class GroupRepair {
    */
   quarantine(index: LogIndex, group: GroupView): Actions {
     // The state is being replaced already.
-    if (group.core.repairing || this.#isRebuilding || group.isReplacing) return NO_ACTIONS;
+    if (group.core.repairing || group.isReplacing) return NO_ACTIONS;
     this.#node.metrics.digestMismatch();
     this.#group.logger.error({ index }, 'group.digestMismatch');
     const rebuild = this.rebuildState();
@@ -76,10 +77,10 @@ export class GroupRepair {
 
   /** Durably removes this replica from the quorum, then rebuilds its state from the beginning. */
   rebuildState(log: 'keepLog' | 'voidLog' = 'keepLog'): Actions {
-    if (this.#isRebuilding) return NO_ACTIONS;
-    this.#isRebuilding = true;
-    const { storage, checkpoints } = this.#group;
-    checkpoints.stopApplying();
+    const { storage, checkpoints, condition } = this.#group;
+    if (condition.isDistrusted) return NO_ACTIONS;
+    condition.note('distrust');
+    checkpoints.receiver.giveUp();
     return [
       {
         kind: 'write',
@@ -90,10 +91,7 @@ export class GroupRepair {
           storage.setRepairing(batch, true, false);
           storage.voidLog(batch);
         },
-        durable: () => {
-          this.#isRebuilding = false;
-          return [{ kind: 'reloadState', isDamaged: log === 'keepLog' && storage.storage === 'file' }];
-        },
+        durable: () => [{ kind: 'reloadState', isDamaged: log === 'keepLog' && storage.storage === 'file' }],
       },
     ];
   }
