@@ -43,6 +43,10 @@ export function isClosedStorage(error: unknown): boolean {
 const SAFE_TO_RETRY = {
   /** This node doesn't lead the group, or the group has no leader. */
   notLeader: true,
+  /** This node was elected, and has yet to apply the entries of earlier leaders. */
+  notReady: true,
+  /** This leader looks for another one. It stays if it finds none. */
+  handingOver: true,
   /** Another node or a state of the cluster forbids the request at the moment. */
   refused: true,
   /** Too many requests wait already. */

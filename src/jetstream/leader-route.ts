@@ -12,11 +12,14 @@
  *
  * Tasks that must take effect in the order in which they arrived share a lane:
  *
- * | Task | Lane | If the leader fails before it has answered | |---|---|---| | publishes of one turn | one for the
- * stream | repeated if all have a message id; otherwise no answer, because they may be stored | | ack | one for the
- * stream's consumers | repeated | | pull request | the same | repeated with what is left of it
- * (consume/pull-carrier.ts) | | API call that only reads, or is idempotent | its own | repeated | | any other API call
- * | its own | not repeated; the client gets no answer, or that JetStream is unavailable |
+ *     Task                            Lane                     If the leader fails before it has answered
+ *     publishes of one turn           one for the stream       repeated if all have a message id; otherwise no
+ *                                                              answer, because they may be stored
+ *     ack                             one for its consumers    repeated
+ *     pull request                    the same                 repeated with what is left (consume/pull-carrier.ts)
+ *     reading or idempotent API call  its own                  repeated
+ *     any other API call              its own                  not repeated; the client gets no answer, or hears
+ *                                                              that JetStream is unavailable
  */
 import type { NodeId } from '../base/brand.ts';
 import { renewedIfEmpty } from '../base/collections.ts';

@@ -1,7 +1,13 @@
 /**
  * One stream on this node: the object that the server, the consumers and the Raft group all use. It always has a
- * replica, which applies the committed entries. While this node leads, it also has a `StreamLeader`, which takes
- * publishes.
+ * replica, which applies the committed entries. While this node leads and is ready, it also has a `StreamLeader`, which
+ * takes publishes:
+ *
+ *     following ── elected ──▶ preparing ── has applied all earlier entries ──▶ serving ── term ends ──▶ following
+ *
+ * Only `serving` has any state. Before it, everything is refused, and waits at its sender for the next attempt
+ * (jetstream/leader-route.ts): an earlier entry may change the configuration by which a publish is rewritten, the
+ * counter that it adds to, or the rules that entries must name.
  */
 import type { NodeId, Seq, TimestampUs } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
@@ -117,7 +123,7 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
   readonly #waiters: AppliedWaiters;
   readonly #replicaOptions: StreamReplicaOptions;
   readonly #leaderOptions: LeaderDependencies;
-  /** Undefined if this node doesn't lead the stream, or is just restoring its state. */
+  /** Undefined unless this node serves as the leader. */
   #leader: StreamLeader | undefined;
   /** True while the state is restored. This node may be elected meanwhile, but can't do a leader's work. */
   #isRestoring = false;
@@ -178,16 +184,16 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
   }
 
   get overdueExpiry(): Promise<void> | undefined {
-    return this.#leader?.overdueExpiry;
+    return this.#leader?.upkeep.overdueExpiry;
   }
 
   get due(): StreamInstance['due'] {
-    return this.#leader?.timed?.due;
+    return this.#leader?.upkeep.due;
   }
 
   timeSkipped(): void {
     this.clock.skipped();
-    this.#leader?.timed?.timeSkipped();
+    this.#leader?.upkeep.timeSkipped();
   }
 
   get originIdentity(): string {
@@ -227,7 +233,7 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
 
   submit(submission: Submission): void {
     const leader = this.#leader;
-    if (leader === undefined) submission.settle({ kind: 'refused', reason: 'notLeader' });
+    if (leader === undefined) submission.settle({ kind: 'refused', reason: this.#refusal });
     else leader.submit(submission);
   }
 
@@ -310,10 +316,10 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
   }
 
   statusChanged(status: GroupStatus): void {
-    this.#follow(status);
+    const newLeader = this.#follow(status);
     this.#noteHeld();
     this.consumers.statusChanged(status);
-    if (status.ready) this.#leader?.ready();
+    newLeader?.start();
     this.#events.statusChanged?.(status);
   }
 
@@ -415,10 +421,8 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
     this.clock.restored(clockUs);
     this.#continueTime();
     this.consumers.restore(consumerPages);
-    const { status } = this.group;
-    this.#follow(status);
+    this.#follow(this.group.status)?.start();
     this.#noteHeld();
-    if (status.ready) this.#leader?.ready();
     this.#events.configChanged?.(config, configRevision);
     this.#waiters.applied(appliedIndex);
   }
@@ -436,17 +440,24 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
 
   // --- Terms ---
 
-  /** @throws {UnavailableError} if this node doesn't lead the stream. */
+  /** Why this node doesn't serve as the leader. */
+  get #refusal(): 'notLeader' | 'notReady' {
+    return this.group.status.role === 'leader' && !this.#isClosed ? 'notReady' : 'notLeader';
+  }
+
+  /** @throws {UnavailableError} if this node doesn't serve as the leader. */
   #requireLeader(): StreamLeader {
-    if (this.#leader === undefined) throw new UnavailableError('notLeader', 'this node does not lead the stream');
+    if (this.#leader === undefined) throw new UnavailableError(this.#refusal, 'this node does not lead the stream');
     return this.#leader;
   }
 
-  /** Ends the leader of an earlier term, and makes one if this node leads now. */
-  #follow({ role, term }: GroupStatus): void {
-    const leads = role === 'leader' && !this.#isRestoring;
-    if (!leads || this.#leader?.term !== term) this.#endTerm();
-    if (leads) this.#leader ??= new StreamLeader(term, this.replica.state, this.#leaderOptions);
+  /** Ends the leader of an earlier term. Returns a new one if this node begins to serve, for the caller to start. */
+  #follow({ ready, term }: GroupStatus): StreamLeader | undefined {
+    const serves = ready && !this.#isRestoring;
+    if (serves && this.#leader?.term === term) return undefined;
+    this.#endTerm();
+    if (serves) this.#leader = new StreamLeader(term, this.replica.state, this.#leaderOptions);
+    return this.#leader;
   }
 
   #endTerm(): void {

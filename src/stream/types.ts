@@ -72,10 +72,10 @@ export type SubmissionOutcome =
       readonly exceptions: readonly SubmissionException[];
     }
   /**
-   * Nothing was proposed, because this node doesn't lead or its queue is full: the submission may be sent again
-   * elsewhere.
+   * Nothing was proposed, so the submission may be sent again. The reasons are those of `UnavailableError`: only
+   * `notLeader` says that this node's term is over.
    */
-  | { readonly kind: 'refused'; readonly reason: 'notLeader' | 'overloaded' }
+  | { readonly kind: 'refused'; readonly reason: 'notLeader' | 'notReady' | 'handingOver' | 'overloaded' }
   /** Proposed, but this node lost leadership before it knew the result: clients get no answer. */
   | { readonly kind: 'unknown' };
 

@@ -147,8 +147,9 @@ test('a new leader accepts no increments before it has applied all entries of ea
   const { group, submit } = await openCounters(THREE);
   await group.campaign();
   assert.deepEqual([group.status.role, group.status.ready], ['leader', false]);
+  assert.deepEqual(submit([increment('a', 1)]).outcome, { kind: 'refused', reason: 'notReady' });
+  await group.run();
   const result = submit([increment('a', 1)]);
-  assert.equal(group.pending.length, 0);
   await group.run();
   assert.deepEqual(answers(result), ['1']);
 });

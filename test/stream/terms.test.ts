@@ -7,6 +7,7 @@ import { baseConfig, checkpoint, openFixture, readAll, sortedPages, THREE } from
 import { pass } from './timed.ts';
 
 const REFUSED = { kind: 'refused', reason: 'notLeader' };
+const NOT_READY = { kind: 'refused', reason: 'notReady' };
 
 test('a follower refuses a submission as a whole, even if a leader would answer one of its messages with an error', async () => {
   const { submit, group } = await openFixture({ allowAtomic: true }, THREE);
@@ -16,34 +17,26 @@ test('a follower refuses a submission as a whole, even if a leader would answer 
   assert.deepEqual(submit([incomplete, { subject: 'b' }]).outcome, REFUSED);
 });
 
-test('a new leader rewrites a publish by a configuration that it has yet to apply', async () => {
+test('a new leader takes nothing before it has applied the configuration by which a publish is rewritten', async () => {
   const { submit, group, stream } = await openFixture({}, THREE);
   const config = { ...baseConfig, subjectTransform: { src: 'a', dest: 'new' } };
   const update = assert.rejects(stream.execute({ op: 'configure', config, revision: 2 }), UnavailableError);
   await group.campaignWithPending();
   await update;
   assert.equal(stream.configRevision, 1);
+  assert.deepEqual(submit([{ subject: 'a', payload: 'early' }]).outcome, NOT_READY);
+  await assert.rejects(stream.execute({ op: 'deleteMessage', seq: 1, erase: false }), { reason: 'notReady' });
+  await group.run();
   submit([{ subject: 'a', payload: 'm' }]);
   await group.run();
   assert.deepEqual(readAll(stream), ['1 new m']);
 });
 
-test('a leader that is deposed before it is ready refuses the publishes that have waited for it', async () => {
-  const { submit, group } = await openFixture({}, THREE);
-  await group.campaign();
-  const result = submit([{ subject: 'a' }]);
-  await group.depose();
-  assert.deepEqual(result.outcome, REFUSED);
-});
-
-test('a waiting publish does not overtake one that the new leader refuses', async () => {
-  const shortage = (bytes: number): Shortage | undefined => (bytes > 1000 ? { kind: 'moving' } : undefined);
+test('a full leader that looks for another one says so, and not that its term is over', async () => {
+  const shortage = (): Shortage => ({ kind: 'moving' });
   const gate = { shortage, isShortOfMemory: () => false, holds: () => undefined };
-  const { submit, group } = await openFixture({}, { ...THREE, gate });
-  await group.campaign();
-  const results = [submit([{ subject: 'a', payload: 'x'.repeat(2000) }]), submit([{ subject: 'b' }])];
-  await group.run();
-  assert.deepEqual(results, [{ outcome: REFUSED }, { outcome: REFUSED }]);
+  const { submit } = await openFixture({}, { ...THREE, gate });
+  assert.deepEqual(submit([{ subject: 'a' }]).outcome, { kind: 'refused', reason: 'handingOver' });
 });
 
 test('expired messages whose removal was lost with its leader are removed in the next term of the same node', async () => {
@@ -92,7 +85,7 @@ test('a node that is elected while it restores its state accepts publishes once 
   }
   const restored = machine.restore({ appliedIndex: source.group.status.lastApplied, pages: slowly() });
   await group.reelect();
-  assert.deepEqual(submit([{ subject: 'b' }]).outcome, REFUSED);
+  assert.deepEqual(submit([{ subject: 'b' }]).outcome, NOT_READY);
   read();
   await restored;
   submit([{ subject: 'b', payload: 'new' }]);

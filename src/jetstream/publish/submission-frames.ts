@@ -29,6 +29,7 @@ const EXCEPTION_HEADER_BYTES = 9;
 const STORED = 1;
 const UNANSWERED = 2;
 const KINDS = ['applied', 'refused', 'unknown'] as const;
+/** A sender treats all refusals alike, so the other reasons travel as the first. */
 const REASONS = ['notLeader', 'overloaded'] as const;
 
 export interface SubmissionFrame {
@@ -76,7 +77,8 @@ export function encodeOutcome({ group, id, outcome, appliedIndex }: OutcomeFrame
   const bytes = replies.reduce((sum, reply) => sum + EXCEPTION_HEADER_BYTES + reply.length, OUTCOME_BYTES);
   const frame = Buffer.allocUnsafe(bytes).fill(0);
   const writer = new ByteWriter(frame).u32(group).u32(id).u8(KINDS.indexOf(outcome.kind)).f64(appliedIndex);
-  if (outcome.kind === 'refused') writer.u8(REASONS.indexOf(outcome.reason));
+  if (outcome.kind === 'refused')
+    writer.u8(REASONS.indexOf(outcome.reason === 'overloaded' ? 'overloaded' : 'notLeader'));
   if (outcome.kind === 'applied') writer.f64(outcome.firstSeq).u32(exceptions.length);
   exceptions.forEach(({ ordinal, stored, reply }, i) => {
     const flags = (stored ? STORED : 0) | (reply === undefined ? UNANSWERED : 0);

@@ -1,9 +1,9 @@
 /**
  * The leader of a stream for one term. It takes publishes and operations, proposes them, answers when they are applied,
- * and starts the background tasks. Each term has a new `StreamLeader`.
+ * and starts the background tasks. Each term has a new `StreamLeader`, from the moment at which the node has applied
+ * everything that earlier leaders have acknowledged.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
-import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { nextSlice } from '../../base/slices.ts';
@@ -22,7 +22,6 @@ import {
 import type { LoggedOperation } from '../entries/operation-applier.ts';
 import { encodeProducedBatch } from '../entries/produced-batch.ts';
 import { identityOf } from '../lineage.ts';
-import { EarlyPublishes } from '../publish/early-publishes.ts';
 import { PublishIntake } from '../publish/intake.ts';
 import { Proposer, type PublishSink } from '../publish/proposer.ts';
 import type { PublishReplies } from '../publish/publish-replies.ts';
@@ -69,7 +68,7 @@ export interface LeaderDependencies extends RuleSettings {
 export class StreamLeader {
   readonly term: Term;
   readonly proposer: Proposer;
-  readonly #early: EarlyPublishes;
+  readonly upkeep: Upkeep;
   readonly #admission: StoreAdmission;
   readonly #dependencies: LeaderDependencies;
   readonly #state: ReplicatedState;
@@ -78,8 +77,6 @@ export class StreamLeader {
   readonly #counters: CounterSink | undefined;
   /** Proposes publishes that need no further changes, except for the values of counters. */
   readonly #sink: PublishSink;
-  /** Background tasks; undefined until this leader has applied everything acknowledged by earlier ones. */
-  #upkeep: Upkeep | undefined;
   /** Settles when the stream's identity is recorded. */
   #identified: Promise<unknown> = Promise.resolve();
 
@@ -92,9 +89,6 @@ export class StreamLeader {
     const rules = (): number => headerRules(state.config, dependencies);
     this.proposer = new Proposer(group, { term, nowUs, rules, beforeWrite: dependencies.beforeWrite });
     const { proposer } = this;
-    // A stream never returns to older rules, and the entries that this leader has yet to apply may use newer ones.
-    proposer.isHeld =
-      !group.status.ready && rules() !== headerRules(state.config, { ...dependencies, rulesAreKnown: () => true });
     this.#counters = state.config.allowMsgCounter
       ? new CounterSink({ proposer, group, nowUs, replies, state, read })
       : undefined;
@@ -112,53 +106,25 @@ export class StreamLeader {
       this.#take(submission);
     };
     this.#admission = new StoreAdmission({ gate: dependencies.gate, replies, state, proposer, take });
-    this.#early = new EarlyPublishes(this.#admission);
+    this.upkeep = this.#newUpkeep();
   }
 
   /** See `StreamInstance.submit`. */
   submit(submission: Submission): void {
-    this.#early.submit(submission);
+    this.#admission.submit(submission);
   }
 
-  /** Call it when this leader has applied everything acknowledged by earlier ones; further calls do nothing. */
-  ready(): void {
-    if (this.#upkeep !== undefined) return;
-    const { group, runtime, logger, clock, read } = this.#dependencies;
-    const state = this.#state;
-    if (group.startedAfterMemoryLoss && state.life === '') this.#identify();
-    const context: UpkeepContext = {
-      state,
-      runtime,
-      logger,
-      clock,
-      reader: new MessageReader(read, runtime),
-      expiryGuard: () => this.#dependencies.consumerMachine().term?.expiryGuard(),
-      execute: (operation) => this.#log(operation),
-      produce: (batch) => this.proposer.execute(ENTRY_PRODUCED_BATCH, encodeProducedBatch(batch)),
-      passTime: () => this.proposer.execute(ENTRY_BATCH, NO_MESSAGES),
-    };
-    this.#upkeep = new Upkeep(context, this.#newPurgeKeeper());
-    this.proposer.isHeld = false;
-    this.proposer.flush();
-    this.#early.release();
-    this.#upkeep.reschedule();
-    this.#upkeep.schedule();
-  }
-
-  /** See `StreamInstance.overdueExpiry`. */
-  get overdueExpiry(): Promise<void> | undefined {
-    return this.#upkeep?.overdueExpiry;
-  }
-
-  /** Undefined until this leader is ready. */
-  get timed(): Pick<Upkeep, 'timeSkipped' | 'due'> | undefined {
-    return this.#upkeep;
+  /** Starts the background tasks. Call it once, after the consumers have begun their term. */
+  start(): void {
+    if (this.#dependencies.group.startedAfterMemoryLoss && this.#state.life === '') this.#identify();
+    this.upkeep.reschedule();
+    this.upkeep.schedule();
   }
 
   /** Call this after the replica has applied entries. */
   applied(): void {
     this.#counters?.pump();
-    this.#upkeep?.schedule();
+    this.upkeep.schedule();
   }
 
   canProposeAgain(): void {
@@ -168,25 +134,20 @@ export class StreamLeader {
 
   configChanged(config: StreamConfig): void {
     this.#intake.configChanged(config);
-    this.#upkeep?.reschedule();
+    this.upkeep.reschedule();
   }
 
   /** The term is over: gives every waiting caller a result, and cancels all tasks. */
   end(): void {
     this.proposer.end();
-    this.#early.refuseAll();
     this.#intake.end();
     this.#counters?.end();
-    this.#upkeep?.end();
+    this.upkeep.end();
   }
 
   /** See `StreamInstance.execute`. */
   execute(operation: StreamOperation): Promise<OperationResult> {
-    if (operation.op !== 'purge') return this.#log(operation);
-    // Without all earlier entries a purge would miss some messages (found by a random simulation run).
-    if (this.#upkeep === undefined)
-      return Promise.reject(new UnavailableError('notLeader', 'the new leader is not ready yet'));
-    return this.#upkeep.purges.run(operation);
+    return operation.op === 'purge' ? this.upkeep.purges.run(operation) : this.#log(operation);
   }
 
   /** See `StreamInstance.storeSequenced`. */
@@ -223,6 +184,22 @@ export class StreamLeader {
     this.#identified = this.#log({ op: 'identify', life: String(this.term) });
     // An error is reported to callers that ask for the identity.
     this.#identified.catch(() => undefined);
+  }
+
+  #newUpkeep(): Upkeep {
+    const { runtime, logger, clock, read } = this.#dependencies;
+    const context: UpkeepContext = {
+      state: this.#state,
+      runtime,
+      logger,
+      clock,
+      reader: new MessageReader(read, runtime),
+      expiryGuard: () => this.#dependencies.consumerMachine().term?.expiryGuard(),
+      execute: (operation) => this.#log(operation),
+      produce: (batch) => this.proposer.execute(ENTRY_PRODUCED_BATCH, encodeProducedBatch(batch)),
+      passTime: () => this.proposer.execute(ENTRY_BATCH, NO_MESSAGES),
+    };
+    return new Upkeep(context, this.#newPurgeKeeper());
   }
 
   #newPurgeKeeper(): PurgeKeeper {

@@ -61,8 +61,6 @@ export interface BatchResult {
 export type PublishSink = Pick<Proposer, 'submit'>;
 
 export class Proposer {
-  /** While this is true, operations wait. Call `flush` after clearing it, and only then submit publishes. */
-  isHeld = false;
   readonly #group: GroupHandle;
   readonly #term: Term;
   /** Returns the stream's time. */
@@ -163,7 +161,6 @@ export class Proposer {
 
   /** Proposes everything that waits, as far as the group accepts it. */
   flush(): void {
-    if (this.isHeld) return;
     if (this.#group.canPropose) this.#proposedConcurrently = false;
     while (this.#operations.length + this.#queue.length > 0 && this.#group.canPropose) {
       // Progress, operations and messages share the write: a steady supply of one must not starve the others.

@@ -61,7 +61,7 @@ export class StoreAdmission {
     const shortage = this.#shortage(messages.length + count * MAX_EXTRA_BYTES);
     if (shortage === undefined) this.#bytesAtShortage = undefined;
     if (shortage === undefined) this.#take(submission);
-    else if (shortage.kind === 'moving') submission.settle({ kind: 'refused', reason: 'notLeader' });
+    else if (shortage.kind === 'moving') submission.settle({ kind: 'refused', reason: 'handingOver' });
     else this.#takeInShortage(submission, shortage);
     this.noteHeld();
   }
@@ -81,7 +81,7 @@ export class StoreAdmission {
     const shortage = this.#shortage(bytes);
     if (shortage?.kind === 'refused') throw new NoRoomError(shortage.error.description);
     if (shortage?.kind === 'moving')
-      throw new UnavailableError('notLeader', 'the stream moves to a node that has room');
+      throw new UnavailableError('handingOver', 'the stream moves to a node that has room');
     if (this.#forbiddenGrowth(bytes) !== undefined) throw new NoRoomError(INSUFFICIENT_RESOURCES.description);
   }
 
