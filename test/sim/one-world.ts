@@ -10,6 +10,7 @@ import { RARE_EVENTS } from './rare/rare-events.ts';
 import { SMALL_LIMITS } from './rare/small-limits.ts';
 import { BRANCH_SETTINGS, BRANCH_USER } from './workloads/branch.ts';
 import { THRIFTY_ACCOUNT } from './workloads/quotas.ts';
+import { SLEEPER_SETTINGS } from './workloads/sleepers.ts';
 import type { WorldOptions } from './world.ts';
 
 export const SMALL_CHECKPOINTS: readonly Partial<CheckpointPolicy>[] = [
@@ -21,15 +22,18 @@ export const SMALL_CHECKPOINTS: readonly Partial<CheckpointPolicy>[] = [
 const KEEPING_MEMORY: readonly FaultName[] = [
   ...(['partition', 'cutPair', 'oneWayCut', 'delay', 'thinLink', 'badFrames', 'brokenLinks'] as const),
   ...(['freeze', 'freezeAll', 'scarceTime', 'frozenLeader', 'slowDisk', 'memoryPressure', 'clockJump'] as const),
-  ...(['moveLeaders', 'moveMetaLeader', 'reload', 'loneCrash'] as const),
+  ...(['moveLeaders', 'moveMetaLeader', 'reload', 'lookAround', 'loneCrash'] as const),
 ];
 /** An impatient operator may leave a stream with one replica, which these would take away. */
 const NEEDING_REPLICAS: readonly FaultName[] = ['newDisks', 'rescale', 'replaceReplica'];
 
-/** No kind of run has these by itself, so they are drawn twice as often. */
-const WITHOUT_KIND: readonly WorkloadName[] = ['batches', 'branch', 'counters', 'library', 'quotas', 'retained'];
+/** Some kind of run has these by itself. The others are drawn three times as often. */
+const WITH_KIND: readonly WorkloadName[] = [
+  ...(['streams', 'consumers', 'jobQueue', 'bucket', 'coreMessages', 'passingStreams'] as const),
+  ...(['newStream', 'observer', 'devices', 'workers', 'deadLetters', 'replicaReads'] as const),
+];
 /** Each of these counts what is left in the MQTT broker's streams, or names streams as the other one does. */
-const WITH_BROKER: readonly WorkloadName[] = ['devices', 'retained'];
+const WITH_BROKER: readonly WorkloadName[] = ['devices', 'retained', 'sleepers'];
 const WITH_JOBS: readonly WorkloadName[] = ['jobQueue', 'deadLetters'];
 
 function fitsBeside(workloads: readonly WorkloadName[], name: WorkloadName): boolean {
@@ -40,7 +44,7 @@ function fitsBeside(workloads: readonly WorkloadName[], name: WorkloadName): boo
 /** What the workloads need in the nodes' configuration. */
 export function settingsFor(workloads: readonly WorkloadName[]): Partial<WorldOptions> {
   return {
-    ...(workloads.some((name) => WITH_BROKER.includes(name)) && { mqtt: '' }),
+    ...(workloads.some((name) => WITH_BROKER.includes(name)) && { mqtt: workloads.includes('sleepers') ? SLEEPER_SETTINGS : '' }),
     ...(workloads.includes('quotas') && { accounts: THRIFTY_ACCOUNT }),
     ...(workloads.includes('branch') && { settings: BRANCH_SETTINGS, appUsers: BRANCH_USER }),
   };
@@ -58,7 +62,7 @@ export function widened(
   // Clients repeat a publish under its id, which a stream forgets when its clock leaps by hours.
   const candidates = plan.clocksBehindMs > 0 ? [] : all.workloads.filter((name) => fitsBeside(plan.workloads, name));
   const more = some(
-    [...candidates, ...candidates.filter((name) => WITHOUT_KIND.includes(name))],
+    candidates.flatMap((name) => (WITH_KIND.includes(name) ? [name] : [name, name, name])),
     plan.streams.length > 0 ? [0, 1] : [1],
   );
   const workloads = [...plan.workloads, ...more];

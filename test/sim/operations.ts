@@ -3,9 +3,13 @@
  * changes of membership. The operator follows docs/operations.md, and takes a copy of the data away only from a healthy
  * cluster. So do the other faults here, which damage a disk or empty a node's memory.
  */
+import assert from 'node:assert/strict';
+import { DigestRing } from '../../src/raft/group/repair/digest-ring.ts';
+import type { GroupHandle } from '../../src/raft/index.ts';
 import { api, settledMembers, streamInfo, type StreamInfo } from './clients/jetstream.ts';
 import { type Fault, outage, SUDDEN_ENDS } from './faults.ts';
 import { DAMAGES, flushIndex } from './machine/damage.ts';
+import { fieldsOf } from './probed.ts';
 import type { ServerNode } from './server-node.ts';
 import type { Stage } from './stage.ts';
 
@@ -13,6 +17,30 @@ import type { Stage } from './stage.ts';
 const STEP_MS = 90_000;
 /** Within this time peers hear of a node's writes, and a node that starts hears from them which ones it has lost. */
 const NEWS_MS = 500;
+/** A difference of digests is decided within this time, unless other faults hold that up. */
+const DIGEST_VOTE_MS = 1500;
+
+/** Until its state is replaced, the replica remembers wrong digests. `mend` ends that, and returns true if it was. */
+function falsifyDigests(handle: GroupHandle): { mend: () => boolean } {
+  const ring = ['#group', '#applier', '#digests'].reduce((at, name) => fieldsOf(at)[name] as object, handle as object);
+  assert(ring instanceof DigestRing);
+  const [add, clear] = [ring.add.bind(ring), ring.clear.bind(ring)];
+  let wasReplaced = false;
+  ring.add = (index, digest) => {
+    add(index, wasReplaced ? digest : ~digest >>> 0);
+  };
+  ring.clear = () => {
+    wasReplaced = true;
+    clear();
+  };
+  return {
+    mend() {
+      const was = wasReplaced;
+      ring.clear();
+      return was;
+    },
+  };
+}
 
 function healthy({ world, operator }: Stage, nodes = world.nodes): Promise<boolean> {
   return world.within(
@@ -137,6 +165,41 @@ export const OPERATIONS = {
     for (const node of storm.stage.world.nodes) node.reloadSoon(edit);
     await storm.lasts();
   },
+
+  /** An operator asks each node what it holds, which must harm nothing. */
+  async lookAround({ stage }) {
+    const { world, random, operator } = stage;
+    const requests = [
+      ['JSZ', { accounts: true, streams: true, consumer: true, config: true, raft: true }],
+      ['MILLRACE.UNSETTLED', { node: random.pick(['', random.pick(world.nodes).name]) }],
+      ['MILLRACE.CHECK', { group: random.integer(1, 5), from: 0 }],
+      ['RAFTZ', {}],
+    ] as const;
+    for (const node of world.nodes) {
+      for (const [request, body] of requests) await operator.askNode(node, request, body);
+      void node.scrape();
+    }
+  },
+
+  /** A follower's state goes wrong, as by a flipped bit in memory. It must notice that, and get the state again. */
+  wrongState: (storm) =>
+    storm.alone(async () => {
+      const { stage } = storm;
+      const { world, random, history, inspector } = stage;
+      if (!(await canSpareNode(stage))) return;
+      const replicas = inspector.replicasOf(random.pick(stage.streams));
+      const followers = replicas.filter(({ handle, instance }) => handle.status.role === 'follower' && instance.config.storage === 'file');
+      if (followers.length === 0) return;
+      const { node, handle } = random.pick(followers);
+      await storm.withNode(async ({ volume }) => {
+        history.note('MEMORY', `of ${node} is damaged in group ${handle.id}`);
+        volume.isDamaged = true;
+        const digests = falsifyDigests(handle);
+        await world.sleep(DIGEST_VOTE_MS);
+        if (digests.mend()) history.count('wrong states rebuilt');
+        await healthy(stage);
+      }, [world.node(node)]);
+    }),
 
   async moveMetaLeader({ stage }) {
     stage.history.note('OPERATOR', 'moves the meta leader');

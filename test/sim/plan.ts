@@ -14,6 +14,7 @@ import { consumers } from './workloads/consumers.ts';
 import { coreMessages } from './workloads/core-messages.ts';
 import { counters } from './workloads/counters.ts';
 import { devices } from './workloads/devices.ts';
+import { dispatch } from './workloads/dispatch.ts';
 import { deadLetters, jobQueue } from './workloads/job-queue.ts';
 import { library } from './workloads/library.ts';
 import { drawJobSettings } from './workloads/modelled/consumer-plan.ts';
@@ -24,7 +25,9 @@ import { observer } from './workloads/observer.ts';
 import { quotas } from './workloads/quotas.ts';
 import { replicaReads } from './workloads/replica-reads.ts';
 import { retained } from './workloads/retained.ts';
+import { sleepers } from './workloads/sleepers.ts';
 import { streams } from './workloads/streams.ts';
+import { tinkering } from './workloads/tinkering.ts';
 import { workers } from './workloads/workers.ts';
 import type { ServerLimits, WorldOptions } from './world.ts';
 
@@ -32,7 +35,7 @@ const MIXED_WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, pa
 export const WORKLOADS = {
   ...MIXED_WORKLOADS,
   ...{ newStream, observer, devices, workers, deadLetters, replicaReads },
-  ...{ batches, branch, counters, library, quotas, retained },
+  ...{ batches, branch, counters, library, quotas, retained, dispatch, sleepers, tinkering },
 };
 export const FAULTS = { ...MACHINE_FAULTS, ...OPERATIONS };
 

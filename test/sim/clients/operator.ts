@@ -51,6 +51,12 @@ export class Operator {
     return held.length > 0 && others.length === 0;
   }
 
+  /** Sends a request to one server. Undefined: it has not answered. */
+  async askNode(node: ServerNode, request: string, body: object): Promise<unknown> {
+    const id = (await this.#health(node))?.server.id;
+    return id && this.#ask(`${id}.${request}`, body);
+  }
+
   #health({ name }: ServerNode): Promise<Answer<{ status: string; error?: string }> | undefined> {
     return this.#ask('PING.HEALTHZ', { server_name: name, exact_match: true });
   }

@@ -36,6 +36,8 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'jetstream/publish/open-submission.ts': { INITIAL_MESSAGE_BYTES: 16, INITIAL_REPLY_BYTES: 16, INITIAL_MESSAGES: 1 },
   'jetstream/publish/stream-ingest.ts': { MAX_SUBMISSION_BYTES: 256 },
   'jetstream/requests/remote-gets.ts': { GETS_PER_FRAME: 1 },
+  'jetstream/time-limits.ts': { BALANCING_PERIOD_MS: 1500 },
+  'jetstream/upkeep/leader-moves.ts': { MIN_LOAD: 1 },
   'kv/direct-get.ts': { MESSAGES_PER_SLICE: 2 },
   'mqtt/client/intake.ts': { RELEASES_AT_ONCE: 1 },
   'mqtt/core/session/filters.ts': { FEW_FILTERS: 1 },

@@ -69,16 +69,19 @@ async function fill(stage: Stage): Promise<Book[]> {
 class Reader {
   readonly #stage: Stage;
   readonly #books: readonly Book[];
-  readonly #client: Client;
+  readonly #clients: readonly Client[];
+  #client: Client;
   #consumers = 0;
 
   constructor(stage: Stage, books: readonly Book[]) {
     this.#stage = stage;
     this.#books = books;
-    this.#client = stage.client('librarian');
+    this.#clients = stage.world.nodes.map((node) => stage.client('librarian', { node }));
+    this.#client = this.#clients[0]!;
   }
 
   ask(): Promise<unknown> {
+    this.#client = this.#stage.random.pick(this.#clients);
     const dice = this.#stage.random.below(5);
     if (dice < 2) return this.#get();
     if (dice === 2) return this.#getMany();
