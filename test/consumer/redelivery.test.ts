@@ -167,6 +167,23 @@ test('with max_deliver, each delivery says correctly how many messages remain', 
   );
 });
 
+for (const [what, interfere] of [
+  ['its message is removed', (group: ConsumerGroup) => group.remove(1)],
+  ['the consumer is reset', (group: ConsumerGroup) => group.leader.consumers.reset('C', 2)],
+  ['the consumer is deleted', (group: ConsumerGroup) => group.leader.consumers.delete('C')],
+] as const) {
+  test(`a pull that an attempt has filled gets a status if ${what} before that attempt is sent`, async () => {
+    const group = await groupWith({ maxDeliver: 3 }, 1, { replicas: 3 });
+    group.quorum = false;
+    const interfered = interfere(group);
+    group.pull({ batch: 1, expires: 1e9 });
+    assert.deepEqual(await group.run(10), []);
+    await group.heal();
+    await interfered;
+    assert.match(summary(await group.run(1500)).join(), /inbox NATS\/1.0 408/);
+  });
+}
+
 test('an advisory names each message that a stream limit removed while it awaited its ack', async () => {
   const group = await groupWith({}, 4);
   group.pull({ batch: 3 });

@@ -189,8 +189,8 @@ export class ConsumerCore {
    * their clients.
    */
   replace(former: ConsumerCore): void {
-    former.ledger.held.close(this.#effects);
     this.#pulls.takeOver(former.#pulls);
+    this.#refundHeld(former);
     this.dispatcher.rate = former.dispatcher.rate;
     former.close();
     this.#startOrder();
@@ -203,9 +203,19 @@ export class ConsumerCore {
 
   /** The consumer was deleted: ends all waiting pull requests with that status. */
   deleted(): void {
-    this.ledger.held.close(this.#effects);
+    this.#refundHeld(this);
     this.#pulls.consumerDeleted();
     this.close();
+  }
+
+  /** The deliveries that `core` holds will never be sent. A request that they have filled would end without a word. */
+  #refundHeld(core: ConsumerCore): void {
+    for (const { request, bytes } of core.ledger.held.unsent) {
+      if (request === undefined) continue;
+      this.#pulls.refund(request, bytes);
+      this.#pulls.release(request);
+    }
+    core.ledger.held.close(this.#effects);
   }
 
   /** Another node leads now. Ends waiting pull requests, except those in `known`: the new leader ends these. */

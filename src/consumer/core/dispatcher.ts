@@ -390,7 +390,7 @@ export class Dispatcher {
       return 'send';
     }
     const kept = ledger.state.config.ackPolicy === 'none' ? viewToKeep(message) : undefined;
-    ledger.held.hold({ seq, consumerSeq, attempts: attempt, left, request, kept });
+    ledger.held.hold({ seq, consumerSeq, attempts: attempt, left, request, bytes, kept });
     this.#effects.record(0);
     this.#charge(message);
     return 'held';
@@ -495,7 +495,7 @@ export class Dispatcher {
     for (let next = held.recorded; next !== undefined; next = held.recorded) {
       const { seq, request, kept } = next;
       if (kept !== undefined && this.#awaitsSubscriber()) return false;
-      // An ack of an earlier attempt may have arrived while this one waited.
+      // An ack of an earlier attempt may have arrived while this one waited, or the message was removed.
       if (kept !== undefined || state.pending.has(seq)) {
         if (this.#hasStrayed(next)) {
           this.#redirectHeld();
@@ -512,6 +512,7 @@ export class Dispatcher {
           return true;
         }
       }
+      if (request !== undefined) this.#pulls.refund(request, next.bytes);
       this.#finishRecorded(request);
     }
     return false;
@@ -551,16 +552,15 @@ export class Dispatcher {
 
   /** `delivery` was sent. */
   sentRecorded(outcome: DeliveryOutcome): void {
-    const { message, replyBytes } = this.delivery;
-    const { seq } = message;
-    const request = this.#ledger.held.recorded?.request;
+    const { seq } = this.delivery.message;
+    const { request, bytes } = this.#ledger.held.recorded!;
     if (outcome === true) {
       this.#ledger.sentHeld(seq);
       this.#sampling.delivered(seq);
     } else if (outcome === false || !this.#keepForOthers(seq, request)) {
       this.#notTaken(seq, request);
     } else if (request !== undefined) {
-      this.#pulls.refund(request, replyBytes + this.#contentBytes(message));
+      this.#pulls.refund(request, bytes);
     }
     this.#finishRecorded(request);
   }

@@ -22,6 +22,8 @@ export interface HeldDelivery {
   readonly left: number;
   /** The pull request that gets the message; undefined for push consumers. */
   readonly request: WaitingPull | undefined;
+  /** What the request was charged for it. */
+  readonly bytes: number;
   /** The message, if the consumer has no acks: recording its delivery may remove it from the stream. */
   readonly kept: StoredMessage | undefined;
 }
@@ -117,9 +119,14 @@ export class HeldDeliveries {
     this.#next = 0;
   }
 
+  /** The deliveries that have not been sent, oldest first. */
+  get unsent(): HeldDelivery[] {
+    return [...this.#recorded.slice(this.#next), ...this.#waiting];
+  }
+
   /** Drops all deliveries, and closes pull requests that ended and only waited for their last message. */
   close(effects: ConsumerEffects): void {
-    for (const { request } of [...this.#waiting, ...this.#recorded.slice(this.#next)]) {
+    for (const { request } of this.unsent) {
       if (request === undefined || request.held === 0) continue;
       request.held = 0;
       if (request.ended) effects.close(request.target);
