@@ -18,6 +18,9 @@ export const SMALL_CHECKPOINTS: readonly Partial<CheckpointPolicy>[] = [
   { afterEntries: 60, trailingEntries: 10, packBytes: 8192 },
 ];
 
+const CALM_SHARE = 0.2;
+const CALM = { isCalm: true, faults: [], rareEvents: [], drills: undefined, clockDrift: 0 } satisfies Partial<Plan>;
+
 /** These leave a majority of the nodes their memory, and every replica where it is. */
 const KEEPING_MEMORY: readonly FaultName[] = [
   ...(['partition', 'cutPair', 'oneWayCut', 'delay', 'thinLink', 'badFrames', 'brokenLinks'] as const),
@@ -44,7 +47,9 @@ function fitsBeside(workloads: readonly WorkloadName[], name: WorkloadName): boo
 /** What the workloads need in the nodes' configuration. */
 export function settingsFor(workloads: readonly WorkloadName[]): Partial<WorldOptions> {
   return {
-    ...(workloads.some((name) => WITH_BROKER.includes(name)) && { mqtt: workloads.includes('sleepers') ? SLEEPER_SETTINGS : '' }),
+    ...(workloads.some((name) => WITH_BROKER.includes(name)) && {
+      mqtt: workloads.includes('sleepers') ? SLEEPER_SETTINGS : '',
+    }),
     ...(workloads.includes('quotas') && { accounts: THRIFTY_ACCOUNT }),
     ...(workloads.includes('branch') && { settings: BRANCH_SETTINGS, appUsers: BRANCH_USER }),
   };
@@ -73,7 +78,7 @@ export function widened(
   };
   const faults = [...plan.faults, ...some(all.faults.filter(isPossible), [0, 1, 2, 3])];
   const needsLevels = plan.streams.length > 0 || workloads.some((name) => WITH_BROKER.includes(name));
-  return {
+  const wide: Plan = {
     ...plan,
     ...drawRarities(random),
     workloads,
@@ -84,7 +89,11 @@ export function widened(
     ),
     cipher: random.chance(0.1) ? random.pick(['aes', 'chacha'] as const) : undefined,
     olderLevel: !needsLevels && random.chance(0.2) ? random.integer(LEVEL_OF.witnesses, APPLY_LEVEL) : undefined,
+    endsWithDeletion: random.chance(0.5),
   };
+  if (!random.chance(CALM_SHARE) || plan.clocksBehindMs > 0) return wide;
+  const smallLimits = wide.smallLimits!.filter((limit) => !limit.includes('BALANCING'));
+  return { ...wide, ...CALM, smallLimits, durationMs: plan.streams.length > 0 ? 3000 : 6000 };
 }
 
 /** A seed has none, a few or many of each. */

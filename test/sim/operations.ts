@@ -188,17 +188,22 @@ export const OPERATIONS = {
       const { world, random, history, inspector } = stage;
       if (!(await canSpareNode(stage))) return;
       const replicas = inspector.replicasOf(random.pick(stage.streams));
-      const followers = replicas.filter(({ handle, instance }) => handle.status.role === 'follower' && instance.config.storage === 'file');
+      const followers = replicas.filter(
+        ({ handle, instance }) => handle.status.role === 'follower' && instance.config.storage === 'file',
+      );
       if (followers.length === 0) return;
       const { node, handle } = random.pick(followers);
-      await storm.withNode(async ({ volume }) => {
-        history.note('MEMORY', `of ${node} is damaged in group ${handle.id}`);
-        volume.isDamaged = true;
-        const digests = falsifyDigests(handle);
-        await world.sleep(DIGEST_VOTE_MS);
-        if (digests.mend()) history.count('wrong states rebuilt');
-        await healthy(stage);
-      }, [world.node(node)]);
+      await storm.withNode(
+        async ({ volume }) => {
+          history.note('MEMORY', `of ${node} is damaged in group ${handle.id}`);
+          volume.isDamaged = true;
+          const digests = falsifyDigests(handle);
+          await world.sleep(DIGEST_VOTE_MS);
+          if (digests.mend()) history.count('wrong states rebuilt');
+          await healthy(stage);
+        },
+        [world.node(node)],
+      );
     }),
 
   async moveMetaLeader({ stage }) {

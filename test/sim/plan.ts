@@ -55,13 +55,16 @@ export interface Plan extends ModelPlan {
   readonly firstSeq?: number | undefined;
   readonly workloads: readonly WorkloadName[];
   /** Undefined: the run has no clients that time a change of leader. */
-  readonly drills?: readonly DrillName[];
+  readonly drills?: readonly DrillName[] | undefined;
   /** Each storm draws from these. A name that is listed twice is twice as likely. */
   readonly faults: readonly FaultName[];
   /** Factor for the duration of each fault, and for the pause before it. */
   readonly faultScale: number;
   /** New storms begin for this long. */
   readonly durationMs: number;
+  /** True: the run has no faults, and its checkers are strict about time instead. */
+  readonly isCalm?: boolean;
+  readonly endsWithDeletion?: boolean;
   readonly rareEvents?: readonly RareEvent[];
   /** The constants that have their value of `SMALL_LIMITS`, each as its file and name. */
   readonly smallLimits?: readonly string[];

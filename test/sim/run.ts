@@ -4,7 +4,7 @@
  *     npm run sim -- [--seeds N] [--from M] [--KIND] [--workload NAME] [--duration MS] [--plant BUG] [--verbose | --traffic]
  *
  * A flag such as `--devices` or `--disasters` names the kind of run (plan.ts). Without one, the kinds take turns.
- * With `--plant`, the servers have one of the bugs in planted/, and the search ends when its symptom shows.
+ * `--list 3,17,40` names single seeds. With `--plant`, the servers have one of the bugs in planted/, and the search ends when its symptom shows.
  */
 import { spawnSync } from 'node:child_process';
 import { bundled } from './bundled.ts';

@@ -19,6 +19,7 @@ const { values } = parseArgs({
     ...(Object.fromEntries(KINDS.map((kind) => [kind, FLAG])) as Record<Kind, typeof FLAG>),
     seeds: { type: 'string', default: '200' },
     from: { type: 'string', default: '1' },
+    list: { type: 'string' },
     duration: { type: 'string' },
     workload: { type: 'string', multiple: true },
     plant: { type: 'string' },
@@ -70,9 +71,11 @@ async function runSeed(seed: number): Promise<void> {
 }
 
 async function runSeeds(): Promise<void> {
-  while (seeds < Number(values.seeds) && (bug === undefined || failed.length === 0)) {
-    await runSeed(Number(values.from) + seeds++);
-    if (seeds % PROGRESS_SEEDS === 0) console.log(`${seeds} seeds, ${failed.length} failed`);
+  const range = Array.from({ length: Number(values.seeds) }, (_, at) => Number(values.from) + at);
+  for (const seed of values.list?.split(',').map(Number) ?? range) {
+    if (bug !== undefined && failed.length > 0) return;
+    await runSeed(seed);
+    if (++seeds % PROGRESS_SEEDS === 0) console.log(`${seeds} seeds, ${failed.length} failed`);
   }
 }
 

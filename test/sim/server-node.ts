@@ -86,6 +86,10 @@ export class ServerNode {
     return this.volume.isDamaged;
   }
 
+  get server(): Server | undefined {
+    return this.#running?.server;
+  }
+
   get isRunning(): boolean {
     return this.#running !== undefined;
   }

@@ -2,6 +2,7 @@
  * Runs one random simulation from start to end. The cluster starts, the workloads begin, drills time a change of
  * leader, and storms of faults follow each other. Then everything must work.
  */
+import { checkAtRest, checkDeletion } from './at-rest.ts';
 import { checkCauses } from './causes/causes.ts';
 import { disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
 import { Drills } from './drills.ts';
@@ -20,8 +21,6 @@ import { Stage } from './stage.ts';
 import { modelledStreams } from './workloads/modelled/modelled-streams.ts';
 import { loadOptionalCode, World } from './world.ts';
 
-/** Time for what no client waits for: the last entries on followers, and requests whose clients have given up. */
-const SETTLING_MS = 10_000;
 const MAX_FAULTS_PER_STORM = 4;
 /** The workloads run without faults at first, so that there is something to lose. */
 const CALM_MS = 400;
@@ -84,7 +83,9 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   rare.attach();
   if (plan.olderLevel !== undefined) holdLevelBack(stage, plan.olderLevel, CALM_MS + plan.durationMs / 2);
   for (const node of world.nodes) {
-    node.onLog = (event, { error, msg }) => {
+    node.onLog = (event, { error, msg, term }) => {
+      const isUpset = event === 'peer.down' || (event === 'group.leader' && Number(term) > 1);
+      history.check(!world.isCalm || !isUpset, () => `${node.name} logged ${event} without any fault`);
       history.check(!String(msg).includes('(Pending Bytes)'), () => `${node.name} has overrun a client`);
       // These faults must heal by Raft's own rules. A rescue would hide that they don't.
       history.check(event !== 'rescue.begun', () => `${node.name} has begun a rescue`);
@@ -98,14 +99,17 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   const workloads = plan.workloads.map((name) => WORKLOADS[name]);
   if (plan.streams.length > 0) workloads.push(modelledStreams(plan));
   const checks = await Promise.all(workloads.map((start) => start(stage)));
+  world.isCalm = plan.isCalm === true;
   for (const name of plan.drills ?? []) await drills?.run(name);
   await rage(stage, plan, rare);
 
+  world.isCalm = false;
   stage.endFaults();
   const endedMs = world.nowMs;
   await Promise.all([drills?.finish(), stage.healthy(), ...checks.map((check) => check())]);
   if (plan.streams.length === 0) history.measure('recovery', world.nowMs - endedMs);
   await checkAtRest(stage);
+  if (plan.endsWithDeletion) await checkDeletion(stage);
   history.measure('run', world.nowMs);
 }
 
@@ -132,16 +136,4 @@ function restart(node: ServerNode): Promise<void> {
   node.kill();
   node.start();
   return Promise.resolve();
-}
-
-async function checkAtRest({ world, operator }: Stage): Promise<void> {
-  await world.within(
-    SETTLING_MS,
-    () => `the replicas agree (${operator.problem})`,
-    () => operator.replicasAgree(),
-  );
-  for (const node of world.nodes) {
-    const what = (): string => `${node.name} has released its memory (${node.bytesInTransit().join(', ')})`;
-    await world.within(SETTLING_MS, what, () => node.bytesInTransit().length === 0);
-  }
 }

@@ -64,6 +64,8 @@ export class World {
   readonly nodes: readonly ServerNode[];
   /** The process of all clients and scripts. It never fails. */
   readonly clients: Process;
+  /** True while a run has had no fault and no rare event. Then every request is answered, and all work is on time. */
+  isCalm = false;
   readonly clusterName: string;
   readonly encryption: EncryptionOptions | undefined;
 

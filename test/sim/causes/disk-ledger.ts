@@ -23,6 +23,7 @@ import { InstantProcess } from './instant-process.ts';
 
 const DATA_DIRECTORY = '/jetstream';
 const AT_DATABASE_MARK = 4;
+const HARD_STATE_KEY = keys.hardStateKey(0 as GroupId);
 
 /** The data of all groups, by keys in latin1. */
 type Content = Map<string, Buffer>;
@@ -49,6 +50,7 @@ export class DiskLedger {
   readonly #pending: Batch[] = [];
   /** The batch that has last changed each key. */
   readonly #changedBy = new Map<string, number>();
+  readonly #termCounters = new Map<string, number>();
   /** The counter of the last batch whose write has ended. */
   #endedCounter = 0;
 
@@ -81,6 +83,11 @@ export class DiskLedger {
 
   hardState(group: GroupId): StoredHardState | undefined {
     return openHardState(group, this.#value(keys.hardStateKey(group)));
+  }
+
+  /** The batch in which this process has first stored the term; 0 if it has not. */
+  counterOfTerm(group: GroupId, term: number): number {
+    return this.#termCounters.get(`${group}/${term}`) ?? 0;
   }
 
   record(group: GroupId, index: LogIndex): Buffer | undefined {
@@ -167,7 +174,7 @@ export class DiskLedger {
     disk.write = async (real, sync) => {
       const batch = batches.get(real)!;
       this.#pending.push(batch);
-      for (const [key] of batch.changes) this.#changedBy.set(key, batch.counter);
+      for (const [key, value] of batch.changes) this.#changed(key, value, batch.counter);
       await write(real, sync);
       this.#endedCounter = batch.counter;
       if (sync && this.durableCounter < batch.counter) {
@@ -186,6 +193,14 @@ export class DiskLedger {
       }
       return value;
     };
+  }
+
+  #changed(key: string, value: Buffer | undefined, counter: number): void {
+    this.#changedBy.set(key, counter);
+    if (key.length !== HARD_STATE_KEY.length || key.charCodeAt(key.length - 1) !== HARD_STATE_KEY.at(-1)) return;
+    const group = keys.groupOfKey(Buffer.from(key, 'latin1'));
+    const term = `${group}/${openHardState(group, value)?.hardState.term}`;
+    if (!this.#termCounters.has(term)) this.#termCounters.set(term, counter);
   }
 
   #latest(key: string): Buffer | undefined {

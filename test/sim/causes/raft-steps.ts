@@ -75,7 +75,16 @@ export class RaftSteps {
       send(group, message, mayWait);
       if (!process.isAlive) return;
       this.#sent(group, member, message);
-      if ('journal' in message) checkCounter(message.journal);
+      if (!('journal' in message)) return;
+      checkCounter(message.journal);
+      // By this number a peer later shows the node that its disk has lost the promise.
+      const isPromise = message.kind === 'requestVoteReply' ? message.voteGranted && !message.preVote : message.success;
+      const least = isPromise && ledger.syncsAlways ? ledger.counterOfTerm(group.id, message.term) : 0;
+      this.#check(
+        group,
+        message.journal >= least,
+        () => `names batch ${message.journal} for a promise of batch ${least}`,
+      );
     };
     host.sendFrame = (to, frame, link) => {
       if (process.isAlive && frame.kind === 'journal') checkCounter(frame.counter);

@@ -13,6 +13,9 @@ import { frameOf, FrameReader, HANDSHAKE } from './websocket-framing.ts';
 const PING_MS = 2000;
 const RECONNECT_MS = 100;
 export const REQUEST_MS = 5000;
+/** In a calm run, a request that waits this long must get its answer, and never that JetStream is unavailable. */
+const PATIENT_MS = 1000;
+const UNAVAILABLE = '"err_code":10008';
 
 export interface ClientOptions {
   /** The first server. Default: any. */
@@ -114,6 +117,9 @@ export class Client {
       const settle = (answer?: Message): void => {
         timer.cancel();
         this.#requests.delete(reply);
+        const isServed = answer === undefined ? timeoutMs < PATIENT_MS : !answer.payload.includes(UNAVAILABLE);
+        if (!isServed && this.#world.isCalm)
+          this.#world.history.violation(`${subject} is not served, without any fault`);
         resolve(answer);
       };
       const timer = this.#world.clients.after(timeoutMs, settle);

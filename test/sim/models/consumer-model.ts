@@ -15,6 +15,8 @@ interface Story {
   attempts: number;
   /** Earliest time of a redelivery. -Infinity: at any time, for example after a change of leaders. */
   notBeforeMs: number;
+  /** Latest time at which a redelivery becomes due, if no fault interferes. */
+  dueMs: number;
 }
 
 /** Settings that determine when a message is redelivered. */
@@ -60,7 +62,7 @@ export class ConsumerModel {
 
   delivered(delivery: Delivery, nowMs: number): void {
     const { seq, attempts } = delivery;
-    const story = this.#stories.get(seq) ?? { deliveries: 0, attempts: 0, notBeforeMs: -Infinity };
+    const story = this.#stories.get(seq) ?? { deliveries: 0, attempts: 0, notBeforeMs: -Infinity, dueMs: 0 };
     this.#stories.set(seq, story);
     if (this.isConfirmed(seq)) this.#complain(`${seq} came again after its ack was confirmed`);
     const { maxDeliver } = this.#rules;
@@ -70,8 +72,13 @@ export class ConsumerModel {
       this.#complain(`${seq} came ${story.deliveries} times, and says it is attempt ${attempts}`);
     }
     if (nowMs < story.notBeforeMs) this.#complain(`${seq} came again ${story.notBeforeMs - nowMs} ms early`);
-    story.notBeforeMs = nowMs + this.#waitMs(attempts);
+    story.dueMs = story.notBeforeMs = nowMs + this.#waitMs(attempts);
     this.outstanding.push(delivery);
+  }
+
+  /** When the message becomes due again at the latest. Infinity: it was acked, or not delivered yet. */
+  dueMs(seq: number): number {
+    return this.isFinished(seq) ? Infinity : (this.#stories.get(seq)?.dueMs ?? Infinity);
   }
 
   /** The client has sent a double ack, or a termination with a reply subject. */
@@ -85,17 +92,26 @@ export class ConsumerModel {
     else this.#finishedThrough = Math.max(this.#finishedThrough, seq);
   }
 
-  /** The client has rejected the message, which may be redelivered after `delayMs`. */
-  naked(seq: number, nowMs: number, delayMs = 0): void {
+  /** The client has rejected the message, which may be redelivered after `delayMs`. `attempts`: of that delivery. */
+  naked(seq: number, nowMs: number, delayMs = 0, attempts = 0): void {
     const story = this.#stories.get(seq);
+    if (story === undefined) return;
     // The server may ignore the nak, so it must not delay the redelivery.
-    if (story !== undefined) story.notBeforeMs = Math.min(story.notBeforeMs, nowMs + delayMs);
+    story.notBeforeMs = Math.min(story.notBeforeMs, nowMs + delayMs);
+    const isExact = attempts === story.attempts && this.#rules.backoffMs.length === 0;
+    story.dueMs = isExact ? nowMs + delayMs : Math.max(story.dueMs, nowMs + delayMs + this.#waitMs(story.attempts));
   }
 
   /** The client has extended its ack wait. */
   inProgress(seq: number, nowMs: number): void {
     const attempts = this.#stories.get(seq)?.attempts ?? 1;
     this.#delayed(seq, nowMs, nowMs + this.#waitMs(attempts));
+  }
+
+  /** The client has asked for more time, which the consumer may or may not grant. */
+  mayBeExtended(seq: number, nowMs: number): void {
+    const story = this.#stories.get(seq);
+    if (story !== undefined) story.dueMs = Math.max(story.dueMs, nowMs + this.#waitMs(story.attempts));
   }
 
   /** An empty answer has arrived. Returns the sequence that it confirms, if any. */

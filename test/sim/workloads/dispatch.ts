@@ -39,7 +39,12 @@ export const dispatch: Workload = async (stage) => {
     stage.repeat('changing the crew', 700, async () => {
       const pause_until = new Date(world.time.wallUs / 1000 + 300).toJSON();
       if (random.chance(0.2)) await api(foreman, `CONSUMER.PAUSE.${CONSUMER}`, { pause_until });
-      else await addConsumer(foreman, CONSUMER, { ...settings, filter_subjects: random.pick(FILTERS), max_ack_pending: random.pick([2, 100]) });
+      else
+        await addConsumer(foreman, CONSUMER, {
+          ...settings,
+          filter_subjects: random.pick(FILTERS),
+          max_ack_pending: random.pick([2, 100]),
+        });
     }),
     ...workers.map((worker) => stage.repeat(worker.name, 100, () => crew.pull(worker))),
   ];
@@ -75,7 +80,11 @@ class Crew {
     const request = {
       batch: faultsAreOver ? 50 : random.integer(1, 5),
       ...(!faultsAreOver && random.chance(0.3) && { max_bytes: random.pick([20, 400]) }),
-      ...random.pick([{ no_wait: true }, { no_wait: true, expires: PULL_MS * NS_PER_MS }, { expires: PULL_MS * NS_PER_MS, idle_heartbeat: 100 * NS_PER_MS }]),
+      ...random.pick([
+        { no_wait: true },
+        { no_wait: true, expires: PULL_MS * NS_PER_MS },
+        { expires: PULL_MS * NS_PER_MS, idle_heartbeat: 100 * NS_PER_MS },
+      ]),
     };
     const got = { messages: 0, bytes: 0 };
     const unsubscribe = worker.subscribe(inbox, (message) => {
@@ -94,7 +103,10 @@ class Crew {
   async #work(worker: Client, message: Message, pulledMs: number): Promise<void> {
     const { world, random, history, faultsAreOver } = this.#stage;
     const { id } = this.#publishes.seen(deliveryOf(message));
-    history.check(pulledMs <= (this.ackedMs.get(id) ?? Infinity), () => `${id} is delivered after its ack was confirmed`);
+    history.check(
+      pulledMs <= (this.ackedMs.get(id) ?? Infinity),
+      () => `${id} is delivered after its ack was confirmed`,
+    );
     if (!faultsAreOver && random.chance(0.3)) {
       worker.publish(message.reply, random.pick(OTHER_ANSWERS));
       return;

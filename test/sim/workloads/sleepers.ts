@@ -51,7 +51,9 @@ export const sleepers: Workload = async (stage) => {
   return async () => {
     for (const isOver of loads) await isOver();
     await stage.eventually('the last alarm is stored', ring);
-    await stage.eventually('the sleepers get the last alarm', () => all.every(({ name }) => latest.get(name) === alarms));
+    await stage.eventually('the sleepers get the last alarm', () =>
+      all.every(({ name }) => latest.get(name) === alarms),
+    );
     all[1]!.stop();
     await stage.eventually('a session is deleted', async () => {
       await call('API.SESSION.DELETE', JSON.stringify({ client_id: all[1]!.name }));
@@ -69,7 +71,14 @@ async function misbehave({ world, random, history }: Stage): Promise<void> {
   wire.send(wire.connectPacket({ clientId: 'rascal', will, password }));
   const flags = { qos: 0, dup: false, retain: false } as const;
   wire.send({ cmd: 'publish', topic: 'spBv1.0/plant/NBIRTH/edge', payload: SPARKPLUG_PAYLOAD, ...flags });
-  wire.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: '$share/rascals/alarm', qos: 1 }, { topic: '$sparkplug/#', qos: 0 }] });
+  wire.send({
+    cmd: 'subscribe',
+    messageId: 1,
+    subscriptions: [
+      { topic: '$share/rascals/alarm', qos: 1 },
+      { topic: '$sparkplug/#', qos: 0 },
+    ],
+  });
   await world.sleep(200);
   if (random.chance(0.5)) wire.send({ cmd: 'unsubscribe', messageId: 2, unsubscriptions: ['$share/rascals/alarm'] });
   for (const byte of Buffer.from(random.pick(BAD_PACKETS), 'hex')) wire.write(Buffer.of(byte));

@@ -22,18 +22,44 @@ const STREAM_SETTINGS: Choices = {
   ...{ allow_msg_counter: BOTH, allow_msg_schedules: [true], persist_mode: ['async', 'default'], first_seq: [7] },
   ...{ subject_delete_marker_ttl: [-1, 1, SECOND], description: ['tinkered'], placement: [{ tags: ['none'] }] },
   consumer_limits: [{ max_ack_pending: 2 }, { inactive_threshold: 600 * SECOND }],
-  republish: [{ src: '>', dest: 'again.>' }, { src: '>', dest: '>' }, { dest: 'again.>', headers_only: true }],
-  subject_transform: [{ src: '*.a', dest: '{{wildcard(1)}}.b' }, { src: '*.a', dest: '{{wildcard(2)}}' }],
-  sources: [[{ name: 'NONE' }], [{ name: 'NONE' }, { name: 'NONE' }], [{ name: 'N.O' }], [{ name: 'NONE', external: { api: '$JS.API' } }]],
+  republish: [
+    { src: '>', dest: 'again.>' },
+    { src: '>', dest: '>' },
+    { dest: 'again.>', headers_only: true },
+  ],
+  subject_transform: [
+    { src: '*.a', dest: '{{wildcard(1)}}.b' },
+    { src: '*.a', dest: '{{wildcard(2)}}' },
+  ],
+  sources: [
+    [{ name: 'NONE' }],
+    [{ name: 'NONE' }, { name: 'NONE' }],
+    [{ name: 'N.O' }],
+    [{ name: 'NONE', external: { api: '$JS.API' } }],
+  ],
   mirror: [{ name: 'NONE' }, { name: 'NONE', filter_subject: 'a', subject_transforms: [{ src: 'a', dest: 'b' }] }],
   metadata: [{ own: 'text' }, { 'millrace.reads': 'linearizable' }, { 'millrace.unknown': '1' }],
 };
 const CONSUMER_SETTINGS: Choices = {
   ...{ ack_policy: ['none', 'all', 'explicit', 'flow_control'], ack_wait: [-1, SECOND / 5], max_deliver: [1, 2] },
-  ...{ deliver_policy: ['last', 'new', 'last_per_subject', 'by_start_sequence'], opt_start_seq: [2], rate_limit_bps: [8000] },
+  ...{
+    deliver_policy: ['last', 'new', 'last_per_subject', 'by_start_sequence'],
+    opt_start_seq: [2],
+    rate_limit_bps: [8000],
+  },
   ...{ backoff: [[SECOND / 5], [-1], [SECOND, SECOND, SECOND]], max_ack_pending: [1, 5000], max_waiting: [1, -1] },
-  ...{ filter_subject: ['*.a', '*.b', 'a..b'], filter_subjects: [['*.a', '*.b'], ['*.a', '>'], ['']], headers_only: BOTH },
-  ...{ max_batch: [1, -1], max_expires: [1, SECOND], max_bytes: [10, 5000], sample_freq: ['100%', '-1'], num_replicas: [1, 7] },
+  ...{
+    filter_subject: ['*.a', '*.b', 'a..b'],
+    filter_subjects: [['*.a', '*.b'], ['*.a', '>'], ['']],
+    headers_only: BOTH,
+  },
+  ...{
+    max_batch: [1, -1],
+    max_expires: [1, SECOND],
+    max_bytes: [10, 5000],
+    sample_freq: ['100%', '-1'],
+    num_replicas: [1, 7],
+  },
   ...{ deliver_subject: ['pushed', 'pushed.*'], deliver_group: ['g'], flow_control: BOTH, idle_heartbeat: [1, SECOND] },
   ...{ priority_policy: ['overflow', 'pinned_client'], priority_groups: [['g'], ['']], replay_policy: ['original'] },
   metadata: [{ 'millrace.rate': '20/s' }, { 'millrace.max_per_worker': '1' }, { 'millrace.nak_delay': 'never' }],
@@ -41,7 +67,12 @@ const CONSUMER_SETTINGS: Choices = {
 const HEADERS: Choices = {
   ...{ 'Nats-TTL': ['1s', 'never', 'soon'], 'Nats-Rollup': ['sub', 'all', 'some'], 'Nats-Incr': ['+1', 'one'] },
   ...{ 'Nats-Expected-Last-Sequence': [0, 2], 'Nats-Expected-Stream': ['OTHER'], 'Nats-Expected-Last-Msg-Id': ['a'] },
-  ...{ 'Nats-Msg-Id': ['a', 'b'], 'Nats-Batch-Id': ['u'], 'Nats-Batch-Sequence': [1, 2], 'Nats-Batch-Commit': [1, 'eob', 2] },
+  ...{
+    'Nats-Msg-Id': ['a', 'b'],
+    'Nats-Batch-Id': ['u'],
+    'Nats-Batch-Sequence': [1, 2],
+    'Nats-Batch-Commit': [1, 'eob', 2],
+  },
 };
 const SCHEDULES = ['0 0 12 ? JAN-MAR mon,fri', '*/2 * * * * *', '0 30 2 * * *', '@hourly', '@every 1s', '61 * * * * *'];
 
@@ -126,7 +157,12 @@ class Tinkerer {
     const consumer = `${stream}.${durable_name}`;
     const before = this.#promised.get(`CONSUMER.INFO.${consumer}`) ?? { durable_name, ack_policy: 'explicit' };
     const config = { ...before, ...this.#some(CONSUMER_SETTINGS, 3) };
-    const request = { stream_name: stream, config, pedantic: random.chance(0.2), action: random.pick(['', '', 'create', 'update']) };
+    const request = {
+      stream_name: stream,
+      config,
+      pedantic: random.chance(0.2),
+      action: random.pick(['', '', 'create', 'update']),
+    };
     this.#note(`CONSUMER.INFO.${consumer}`, await tryApi(this.#client, `CONSUMER.CREATE.${consumer}`, request));
     for (const { reply } of await fetch(world, this.#client, { consumer, batch: 2, expiresMs: 0 })) {
       this.#client.publish(reply, random.pick(['', '-NAK', '+TERM', '+WPI']));

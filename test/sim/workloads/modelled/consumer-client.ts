@@ -10,7 +10,9 @@ import { ConsumerModel, type Delivery } from '../../models/consumer-model.ts';
 import type { History } from '../../history.ts';
 import { PinModel } from '../../models/pin-model.ts';
 import type { Random } from '../../random.ts';
+import { Punctuality } from './punctuality.ts';
 import type { ReceivedMessage } from './recording-outlet.ts';
+import { PullModel } from '../../models/pull-model.ts';
 import type { ReferenceConsumer } from '../../models/reference-consumer.ts';
 import type { Replica } from '../../inspector.ts';
 import type { SimulatedWorkers } from './simulated-workers.ts';
@@ -36,6 +38,7 @@ interface Surroundings {
   readonly workers: SimulatedWorkers;
   readonly nowMs: () => number;
   readonly wallUs: () => number;
+  readonly isCalm: () => boolean;
   /** The consumer according to the committed log. Undefined: it does not exist. */
   readonly reference: () => ReferenceConsumer | undefined;
   /** Announces the creation of the consumer. Call the returned function when it is confirmed. */
@@ -45,6 +48,8 @@ interface Surroundings {
 export class ConsumerClient {
   readonly config: ConsumerConfig;
   readonly model: ConsumerModel;
+  readonly punctuality: Punctuality;
+  readonly #pullModel: PullModel;
   readonly #surroundings: Surroundings;
   readonly #complain: Complain;
   readonly #pins: PinModel;
@@ -69,12 +74,17 @@ export class ConsumerClient {
     this.#complain = surroundings.history.complainAbout(`consumer ${config.name}`);
     this.model = new ConsumerModel(config, this.#complain);
     this.#pins = new PinModel(this.#complain);
+    this.#pullModel = new PullModel(this.#complain);
+    const reference = () => (surroundings.isCalm() ? this.#reference : undefined);
+    const parts = { model: this.model, pulls: this.#pullModel, complain: this.#complain };
+    this.punctuality = new Punctuality({ ...parts, nowMs: surroundings.nowMs, reference });
   }
 
   /** Performs one random action of a client. */
   act(leader: Replica): void {
     const { random } = this.#surroundings;
     const dice = random.next();
+    this.punctuality.check();
     if (this.#reference === undefined) this.#create(leader);
     else if (dice < 0.02) void this.#ignoringLoss(leader.consumers.reset(this.config.name, 0));
     else if (dice < 0.03) this.#pause(leader, Math.floor(this.#surroundings.wallUs() + PAUSE_US) as TimestampUs);
@@ -133,12 +143,19 @@ export class ConsumerClient {
     this.#lastSource = source;
     this.#last = { consumerSeq, seq };
     if (message.pin !== undefined) this.#pinned(message.pin, Number(to.split('.')[2]));
+    this.punctuality.delivered(attempts, this.#pullModel.delivered(to));
     this.model.delivered({ seq, attempts, reply: message.reply }, nowMs());
     if (this.config.ackPolicy === 'none' || this.config.ackPolicy === 'flow_control') this.model.outstanding.pop();
     if (this.#releaseMs === 0) return undefined;
     const client = this.#client(this.#isPull ? Number(to.split('.')[2]) : seq % CLIENTS);
     this.#clientOf.set(seq, client);
     return RECEIPT_PREFIX + this.#surroundings.workers.of(client);
+  }
+
+  /** A status has arrived, other than a heartbeat. */
+  pullEnded(inbox: string, status: number): void {
+    const pull = this.#pullModel.ended(inbox);
+    if (pull !== undefined && (status === 404 || status === 408)) this.punctuality.pullEndedEmpty(pull);
   }
 
   /** Checks that the message is first in its key according to the committed log, and that no attempt is in two hands. */
@@ -201,11 +218,14 @@ export class ConsumerClient {
   began(start: number): void {
     this.model.reset(start - 1);
     this.#sentAttempts.clear();
+    this.#pullModel.forget();
+    this.punctuality.began();
   }
 
   /** The consumer was deleted. */
   ended(): void {
     this.model.reset(0);
+    this.#pullModel.forget();
   }
 
   /** According to the log, message `seq` is acked. `through`: also all messages before it. */
@@ -369,11 +389,13 @@ export class ConsumerClient {
     const { random } = this.#surroundings;
     const client = random.integer(0, CLIENTS);
     const wanted = { batch, expires: expiresNs ?? random.pick([0.05, 0.5]) * SECOND_NS, no_wait: random.chance(0.3) };
-    consumers.pull(this.config.name, {
-      reply: this.#inbox(client),
-      headers: Buffer.alloc(0),
-      body: Buffer.from(JSON.stringify({ ...wanted, ...this.#groupOfRequest(client) })),
-    });
+    const [reply, group, sentMs] = [this.#inbox(client), this.#groupOfRequest(client), this.#surroundings.nowMs()];
+    const takesAny = !('min_pending' in group || 'id' in group);
+    const priority = 'priority' in group ? Number(group.priority) : 0;
+    const endMs = sentMs + wanted.expires / MS_NS;
+    if (this.#reference !== undefined) this.#pullModel.sent(reply, { sentMs, endMs, priority, takesAny, left: batch });
+    const body = Buffer.from(JSON.stringify({ ...wanted, ...group }));
+    consumers.pull(this.config.name, { reply, headers: Buffer.alloc(0), body });
   }
 
   #inbox(client: number): string {
@@ -407,7 +429,7 @@ export class ConsumerClient {
         const delayMs = random.pick([0, 50, 700]);
         const delays = this.config.jobs?.nakDelaysMs ?? [];
         const plainMs = delays[Math.min(delivery.attempts, delays.length) - 1] ?? 0;
-        this.model.naked(delivery.seq, nowMs(), delayMs || plainMs);
+        this.model.naked(delivery.seq, nowMs(), delayMs || plainMs, delivery.attempts);
         this.send(leader, delivery.reply, delayMs === 0 ? '-NAK' : `-NAK {"delay":${delayMs * MS_NS}}`);
         return;
       }
@@ -418,6 +440,7 @@ export class ConsumerClient {
       case 3:
         // A deposed leader may not know that it is, and its successor never learns of the consumer machine.
         if (leader.handle.hasLease()) this.model.inProgress(delivery.seq, nowMs());
+        this.model.mayBeExtended(delivery.seq, nowMs());
         this.send(leader, delivery.reply, '+WPI');
         outstanding.push(delivery);
         return;

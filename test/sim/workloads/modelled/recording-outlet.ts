@@ -14,6 +14,7 @@ export interface ReceivedMessage {
 
 export interface ClientInbox {
   message(to: string, message: ReceivedMessage): void;
+  pullEnded(inbox: string, status: number): void;
   /** The consumer has sent a flow control request with this reply subject. */
   flowAsked(subject: string): void;
   /** The consumer has published an answer to an ack, or an advisory. */
@@ -67,6 +68,8 @@ export class RecordingOutlet implements Outlet {
     if (isTaker(target)) return this.#server.status(target, headers, reply);
     const asked = reply ?? /\r\nNats-Consumer-Stalled: (\S+)\r\n/.exec(headers.toString())?.[1];
     if (asked !== undefined) this.#inbox?.flowAsked(asked);
+    const status = Number(headers.toString().split(' ')[1]?.slice(0, 3));
+    if (status > 100) this.#inbox?.pullEnded(target.subject, status);
     return true;
   }
 

@@ -31,6 +31,7 @@ import type { ModelPlan } from './stream-plan.ts';
 const ANSWER_MS = 1;
 /** Longest allowed delay between the expiry of a message and its removal. */
 const OVERDUE_MS = 15_000;
+const CALM_OVERDUE_MS = 500;
 /** A stream's time advances at least this fast, also after a clock was set back. */
 const SLOWEST_TIME = 0.8;
 /** Largest allowed difference between a stream's time and the true time at the end. */
@@ -107,7 +108,9 @@ export class WatchedStream implements StreamWatcher {
     const { reference } = this;
     const { lastSeq } = reference.model;
     history.note(this.name, `commits ${index}@${term}`);
+    for (const { punctuality } of this.consumers) punctuality.review();
     reference.apply(body);
+    for (const { punctuality } of this.consumers) punctuality.review();
     const { firstSeq, lastSeq: newSeq } = reference.model;
     for (let seq = Math.max(lastSeq + 1, firstSeq); seq <= newSeq; seq++) this.#storedMs.set(seq, world.nowMs);
     this.#kept.applied(index, reference.persistent);
@@ -168,16 +171,24 @@ export class WatchedStream implements StreamWatcher {
     for (const { node, instance } of replicas) {
       if (instance.status.current) this.#replicaReads.read(node, instance.state().lastSeq);
     }
+    const overdue = this.#stage.world.isCalm ? this.#expiredSince(CALM_OVERDUE_MS) : undefined;
+    if (overdue !== undefined) this.complain(`${overdue} has expired and is still there, without any fault`);
   }
 
   /** Whether no schedules, unfinished purges or expired messages are left. */
   get isQuiet(): boolean {
     const { model, openPurges } = this.reference;
-    const isOverdue = ([seq, { timestampUs }]: [number, { readonly timestampUs: number }]): boolean => {
-      const passedMs = this.#stage.world.nowMs - (this.#storedMs.get(seq) ?? Infinity) - OVERDUE_MS;
-      return passedMs > 0 && model.isDue(seq, timestampUs + passedMs * 1000 * SLOWEST_TIME);
-    };
-    return model.schedules.size === 0 && openPurges.size === 0 && ![...model.messages].some(isOverdue);
+    return model.schedules.size === 0 && openPurges.size === 0 && this.#expiredSince(OVERDUE_MS) === undefined;
+  }
+
+  /** Returns a message that should have been removed this long ago. */
+  #expiredSince(lateMs: number): number | undefined {
+    const { model } = this.reference;
+    for (const [seq, { timestampUs }] of model.messages) {
+      const passedMs = this.#stage.world.nowMs - (this.#storedMs.get(seq) ?? Infinity) - lateMs;
+      if (passedMs > 0 && model.isDue(seq, timestampUs + passedMs * 1000 * SLOWEST_TIME)) return seq;
+    }
+    return undefined;
   }
 
   /** Returns whether the stream has all messages of its origins, and all its consumers are finished. */
@@ -257,6 +268,7 @@ export class WatchedStream implements StreamWatcher {
           history,
           nowMs: () => world.nowMs * fastestClock,
           wallUs: () => world.time.wallUs,
+          isCalm: () => world.isCalm,
           reference: () => this.reference.consumers.get(config.name),
           creating: () => this.#kept.creating(config.name),
         }),
@@ -285,6 +297,9 @@ export class WatchedStream implements StreamWatcher {
         const receipt = consumerOf(reply)?.received(node, to, message);
         if (receipt !== undefined) answerIn(0, (replica) => consumerOf(reply)?.send(replica, reply, receipt));
         if (this.reference.stored.get(seq)?.payload !== payload) this.complain(`${seq} was delivered with other bytes`);
+      },
+      pullEnded: (inbox, status) => {
+        this.#consumer(inbox.split('.')[1]!)?.pullEnded(inbox, status);
       },
       flowAsked: (subject) => {
         answerIn(ANSWER_MS, (replica) => consumerOf(subject)?.flowAsked(replica, subject));
