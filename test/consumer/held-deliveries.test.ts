@@ -9,7 +9,7 @@ const MIB = 1024 * 1024;
 function hold(held: HeldDeliveries, buffer: Buffer, count: number): void {
   const kept = { ...emptyStoredMessage(), buffer };
   for (let seq = 1; seq <= count; seq++)
-    held.hold({ seq, consumerSeq: seq, attempts: 1, left: 0, request: undefined, kept });
+    held.hold({ seq, consumerSeq: seq, attempts: 1, left: 0, bytes: 0, request: undefined, kept });
 }
 
 function sendAll(held: HeldDeliveries): void {
