@@ -6,7 +6,7 @@ import { META_GROUP } from '../../../src/raft/index.ts';
 import { Handle } from '../../../src/raft/group/group-handle.ts';
 import { MemoryLoss } from '../../../src/raft/group/repair/memory-loss.ts';
 import { ColdRecords, GroupStorage } from '../../../src/storage/index.ts';
-import { encodeMessage } from '../../../src/stream/index.ts';
+import { encodeMessage, type SubmissionOutcome } from '../../../src/stream/index.ts';
 import { addStream, api, settledMembers } from '../clients/jetstream.ts';
 import { faulty, sound, withAllFaulty, withFaulty } from '../faulty.ts';
 import type { Replica } from '../inspector.ts';
@@ -194,7 +194,7 @@ scenario('a new leader refuses a purge until it has applied all that was acknowl
   leader.kill();
   const { instance } = await elected(stage);
   const purge = { op: 'purge', filter: undefined, seq: undefined, keep: undefined } as const;
-  await assert.rejects(instance.execute(purge), /not ready yet/);
+  await assert.rejects(instance.execute(purge), { reason: 'notReady' });
   await stage.eventually('it is ready', () => instance.status.ready);
   assert.deepEqual(await instance.execute(purge), { kind: 'done', purged: 3 });
 });
@@ -229,8 +229,11 @@ scenario(
     const { instance } = await elected(stage);
     assert.equal(instance.state().lastSeq, 0);
     const message = encodeMessage({ subject: Buffer.from('S'), headers: Buffer.alloc(0), payload: Buffer.alloc(0) });
-    await new Promise((settle) => {
-      instance.submit({ messages: Buffer.concat([message, message]), count: 2, settle });
+    await stage.eventually('the batch is stored', async () => {
+      const outcome = await new Promise<SubmissionOutcome>((settle) => {
+        instance.submit({ messages: Buffer.concat([message, message]), count: 2, settle });
+      });
+      return outcome.kind === 'applied';
     });
     // Under the first rules, all messages of a batch have the same time.
     assert.equal(instance.timeOf(3 as Seq), instance.timeOf(2 as Seq) + 1);
