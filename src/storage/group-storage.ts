@@ -284,10 +284,10 @@ export class GroupStorage {
   }
 
   /** Resolves when neither the cache nor any file has a record of these entries that was replaced or deleted. */
-  async scrub(entries: IndexRanges): Promise<void> {
+  async erase(entries: IndexRanges): Promise<void> {
     for (const index of this.#cached.keys())
       if (entries.overlaps(index, index)) this.#cache.forget(this.#cached, index);
-    await this.#data.scrub?.(this.group, entries);
+    await this.#data.erase?.(this.group, entries);
   }
 
   /** The entry up to which this node has finished all erasures; 0 if that is not known. */

@@ -61,7 +61,7 @@ export interface KeyValueDisk {
    * Resolves when no file has a value of these entries that was replaced or deleted before this call. Missing if the
    * disk keeps no such values.
    */
-  scrub?(group: GroupId, entries: IndexRanges): Promise<void>;
+  erase?(group: GroupId, entries: IndexRanges): Promise<void>;
   usage?(): DiskUsage;
   batch(): DiskBatch;
   /**

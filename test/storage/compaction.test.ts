@@ -187,12 +187,12 @@ test('an erasure in a damaged pack is finished only when the pack was repaired a
   cluster.crash(node);
   node.disk.damage(pack, flipped);
   const scrubs: boolean[] = [];
-  const scrub = (): Promise<void> => {
+  const erase = (): Promise<void> => {
     scrubs.push([...node.disk.visible().values()].some((value) => value.includes('message 50 ')));
     return Promise.resolve();
   };
   const mount = node.disk.mount.bind(node.disk);
-  node.disk.mount = () => Object.assign(mount(), { scrub });
+  node.disk.mount = () => Object.assign(mount(), { erase });
   await cluster.start(node);
   await cluster.rest();
   await cluster.remove({ op: 'deleteMessage', seq: 50, erase: true }, (seq) => seq === 50);

@@ -333,7 +333,7 @@ async function assertErasedAfter(fault: (place: Place, disk: LoggedDisk) => Prom
     batch.delete(secret);
   });
   // The erasure's timer doesn't keep the process alive.
-  await within('the erasure', disk.scrub(GROUP, IndexRanges.from([[1, 1]])));
+  await within('the erasure', disk.erase(GROUP, IndexRanges.from([[1, 1]])));
   assert.ok([...place.files.platters.values()].every(({ seen }) => !seen.includes('secret')));
   assert.deepEqual(await disk.get(kept), large('kept'));
   await disk.close();

@@ -355,7 +355,7 @@ export class Host implements RaftHost, GroupHost<Group> {
       if (this.#stopped) throw new StorageError('STORAGE_CLOSED', 'the node has stopped');
     });
     // The storage reports its own failures.
-    if (wasErasing) void this.#storage.disk.scrub?.(id, IndexRanges.from([[1, Infinity]])).catch(() => undefined);
+    if (wasErasing) void this.#storage.disk.erase?.(id, IndexRanges.from([[1, Infinity]])).catch(() => undefined);
   }
 
   receive(from: NodeId, frame: RaftFrame): void {

@@ -69,8 +69,8 @@ export class EncryptedDisk implements KeyValueDisk {
     await this.#inner.whenIndexed?.();
   }
 
-  async scrub(group: GroupId, entries: IndexRanges): Promise<void> {
-    await this.#inner.scrub?.(group, entries);
+  async erase(group: GroupId, entries: IndexRanges): Promise<void> {
+    await this.#inner.erase?.(group, entries);
   }
 
   usage(): DiskUsage {

@@ -116,8 +116,8 @@ export class LogUpkeep {
     await index.settle(end);
   }
 
-  /** See `KeyValueDisk.scrub`. */
-  scrub(group: GroupId, entries: IndexRanges): Promise<void> {
+  /** See `KeyValueDisk.erase`. */
+  erase(group: GroupId, entries: IndexRanges): Promise<void> {
     this.#nextErasure ??= this.#planErasure();
     const { erased, done } = this.#nextErasure;
     erased.set(group, IndexRanges.from([...(erased.get(group)?.ranges() ?? []), ...entries.ranges()]));

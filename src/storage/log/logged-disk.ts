@@ -205,8 +205,8 @@ export class LoggedDisk implements KeyValueDisk {
     return this.#caughtUp(() => new Promise((resolve) => this.#passiveWaiters.push(resolve)));
   }
 
-  scrub(group: GroupId, entries: IndexRanges): Promise<void> {
-    return this.#upkeep.scrub(group, entries);
+  erase(group: GroupId, entries: IndexRanges): Promise<void> {
+    return this.#upkeep.erase(group, entries);
   }
 
   usage(): DiskUsage {

@@ -145,7 +145,7 @@ export const CLUSTER_BUGS = {
   },
   noErasure: {
     what: 'an erased message stays in the log',
-    changes: [faulty(LoggedDisk, { scrub: () => Promise.resolve() })],
+    changes: [faulty(LoggedDisk, { erase: () => Promise.resolve() })],
     symptom: /is erased from/,
     kind: 'clients',
     plan: { workloads: ['streams'], drills: [], faults: [], durationMs: 4000 },

@@ -84,7 +84,7 @@ export class Eraser {
       ? await this.#compactor.removeGarbage(entries)
       : 'interrupted';
     if (cleanup === 'interrupted') return;
-    await storage.scrub(entries);
+    await storage.erase(entries);
     // The damaged record still has the erased message. Once a peer has repaired it, another round removes that.
     if (cleanup === 'damaged' && group.hasPeers) {
       this.#awaitRepair(at);

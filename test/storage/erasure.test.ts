@@ -66,7 +66,7 @@ class Store {
 
 for (const restarts of [0, 1, 2]) {
   test(`no file has an erased value, and all other values stay (restarts in between: ${restarts})`, async () => {
-    const store = new Store(await mkdtemp(join(fastTemporaryFolder(), 'millrace-scrub-')));
+    const store = new Store(await mkdtemp(join(fastTemporaryFolder(), 'millrace-erase-')));
     const restart = async (): Promise<void> => {
       await store.storage.close();
       await store.open();
@@ -78,7 +78,7 @@ for (const restarts of [0, 1, 2]) {
       await store.write({ 2: undefined, 3: undefined, 5: KEPT });
       if (restarts > 0) await restart();
       assert.notDeepEqual(await store.filesWith('secret'), []);
-      await store.storage.disk.scrub!(GROUP, IndexRanges.from([[2, 3]]));
+      await store.storage.disk.erase!(GROUP, IndexRanges.from([[2, 3]]));
       assert.deepEqual(await store.filesWith('secret'), []);
       await restart();
       const values = [1, 4, 5].map((index) => store.storage.disk.get(entryKey(GROUP, index as LogIndex)));
@@ -92,7 +92,7 @@ for (const restarts of [0, 1, 2]) {
 }
 
 test('a damaged batch loses its erased value as well, and its other values stay', async () => {
-  const store = new Store(await mkdtemp(join(fastTemporaryFolder(), 'millrace-scrub-')));
+  const store = new Store(await mkdtemp(join(fastTemporaryFolder(), 'millrace-erase-')));
   try {
     await store.open();
     await store.write({ 1: KEPT, 3: LARGE });
@@ -100,7 +100,7 @@ test('a damaged batch loses its erased value as well, and its other values stay'
     await store.storage.close();
     await store.damageBatchWith('secret');
     await store.open();
-    await store.storage.disk.scrub!(GROUP, IndexRanges.from([[3, 3]]));
+    await store.storage.disk.erase!(GROUP, IndexRanges.from([[3, 3]]));
     assert.deepEqual(await store.filesWith('secret'), []);
     const values = [1, 5].map((index) => store.storage.disk.get(entryKey(GROUP, index as LogIndex)));
     assert.deepEqual(await Promise.all(values), [KEPT, KEPT]);
@@ -111,7 +111,7 @@ test('a damaged batch loses its erased value as well, and its other values stay'
 });
 
 test('a segment that was cut off in a value that is still in use loses its erased value as well', async () => {
-  const store = new Store(await mkdtemp(join(fastTemporaryFolder(), 'millrace-scrub-')));
+  const store = new Store(await mkdtemp(join(fastTemporaryFolder(), 'millrace-erase-')));
   try {
     await store.open();
     await store.write({ 3: LARGE });
@@ -120,7 +120,7 @@ test('a segment that was cut off in a value that is still in use loses its erase
     await store.open();
     const path = join(store.directory, (await store.filesWith('secret'))[0]!);
     await truncate(path, (await readFile(path)).indexOf(KEPT) + 100);
-    await store.storage.disk.scrub!(GROUP, IndexRanges.from([[3, 3]]));
+    await store.storage.disk.erase!(GROUP, IndexRanges.from([[3, 3]]));
     assert.deepEqual(await store.filesWith('secret'), []);
     assert.notDeepEqual(await store.storage.disk.get(entryKey(GROUP, 5 as LogIndex)), KEPT);
   } finally {
