@@ -9,7 +9,7 @@ export const BEYOND_BORDER = [
   // The real machine.
   'base/platform/**',
   'base/runtime.ts',
-  'storage/{system-devices,denied-access,log/level-disk,log/crash-loop}.ts',
+  'storage/{system-devices,denied-access,log/level-disk}.ts',
   'cluster/transport/{grpc-endpoint,peer-credentials}.ts',
   'node/assembly/machine.ts',
   'server/{client-listener,client-urls,shared-reads}.ts',

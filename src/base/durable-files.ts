@@ -12,10 +12,21 @@ export async function exists(files: FileSystem, path: string): Promise<boolean> 
   }
 }
 
+/** True if a read has failed because the file is gone, or because the disk has lost a sector of it. */
+export function isMissing(error: unknown): boolean {
+  const { code } = error as NodeJS.ErrnoException;
+  return code === 'ENOENT' || code === 'EIO';
+}
+
 /** Resolves when the content is on disk. The file's name is only durable after `syncDirectory`. */
-export async function writeDurably(files: FileSystem, path: string, content: Buffer | string): Promise<void> {
-  const bytes = Buffer.from(content);
-  const file = await files.open(path, 'replace');
+export async function writeDurably(
+  files: FileSystem,
+  path: string,
+  content: Buffer | string,
+  mode: 'replace' | 'write' = 'replace',
+): Promise<void> {
+  const bytes = typeof content === 'string' ? Buffer.from(content) : content;
+  const file = await files.open(path, mode);
   try {
     // After a short write, the next one reports the reason.
     for (let at = 0; at < bytes.length;) at += await file.write([bytes.subarray(at)], at);

@@ -41,6 +41,8 @@ export interface FileSystem {
   /** Waits while the process has too many open files. */
   open(path: string, mode: OpenMode): Promise<OpenFile>;
   readFile(path: string): Promise<Buffer>;
+  /** Reads from the disk itself, past the system's cache if possible. The result is shorter at the end of the file. */
+  readUncached(path: string, offset: number, bytes: number): Promise<Buffer>;
   /** Creates an empty file synchronously, for a process that is about to exit. */
   touchNow(path: string): void;
   /** The names in a directory. */

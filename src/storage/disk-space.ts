@@ -81,6 +81,11 @@ export class DiskSpace {
     return this.#seen;
   }
 
+  /** Bytes that can be written before space counts as low; negative if it is. */
+  get roomBytes(): number {
+    return this.#freeBytes - this.#marks.lowWaterBytes;
+  }
+
   get segmentBytes(): number {
     return this.#marks.segmentBytes;
   }

@@ -18,6 +18,7 @@ const FILE = 'identity.json';
 const COPY = 'identity.copy.json';
 const CLOSED_FILE = 'closed';
 export const DATABASE_DIRECTORY = 'db';
+export const INDEX_COPY_DIRECTORY = 'db.copy';
 export const LOG_DIRECTORY = 'log';
 /** Entries are in the batch log, with LevelDB as its index. Records may be packed, and streams have blocks. */
 export const FORMAT = 4;
@@ -122,6 +123,7 @@ export async function beginDirectory(files: FileSystem, directory: string): Prom
   await files.remove(join(directory, COPY));
   await files.syncDirectory(directory);
   await files.remove(join(directory, DATABASE_DIRECTORY));
+  await files.remove(join(directory, INDEX_COPY_DIRECTORY));
   await files.remove(join(directory, LOG_DIRECTORY));
 }
 

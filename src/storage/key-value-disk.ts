@@ -37,6 +37,13 @@ export interface DiskUsage {
   readonly garbageBytes: number;
 }
 
+/** The result of reading one file for damage. */
+export interface FileCheck {
+  readonly bytes: number;
+  /** The path of the file, if it was damaged and is whole again. */
+  readonly mended?: string;
+}
+
 export interface KeyValueDisk {
   /**
    * If this is set, calls of `write` may overlap; they take effect and resolve in their order. A second synced write is
@@ -46,6 +53,8 @@ export interface KeyValueDisk {
   get(key: Buffer): Promise<Buffer | undefined>;
   /** Like `get`, synchronously. Only for values that are no records or packs. */
   getNow(key: Buffer): Buffer | undefined;
+  /** Like `get`, for a search for damage: it reads past the system's cache, and doesn't count as load. */
+  getUncached?(key: Buffer): Promise<Buffer | undefined>;
   /** Entries in ascending order, as of this call. */
   entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]>;
   /** Only the keys, which is much faster if values are large. */
@@ -62,6 +71,8 @@ export interface KeyValueDisk {
    * disk keeps no such values.
    */
   erase?(group: GroupId, entries: IndexRanges): Promise<void>;
+  /** Reads the files of the index one by one, and mends them. @throws {StorageError} INDEX_DAMAGED if it can't */
+  verifyIndex?(): AsyncIterable<FileCheck>;
   usage?(): DiskUsage;
   batch(): DiskBatch;
   /**

@@ -16,6 +16,7 @@ import {
   DATABASE_DIRECTORY,
   finishDirectory,
   forgetClosedAt,
+  INDEX_COPY_DIRECTORY,
   keepIdentity,
   LOG_DIRECTORY,
   newIdentity,
@@ -27,8 +28,8 @@ import {
   type StoreIdentity,
 } from './identity.ts';
 import { holdsRecords } from './keys.ts';
-import type { KeyValueDisk } from './key-value-disk.ts';
 import { createLogDirectory, DirectoryFiles } from './log/segment-files.ts';
+import { IndexCopy } from './log/index-copy.ts';
 import { LoggedDisk } from './log/logged-disk.ts';
 import { NodeStorage, type SyncInterval } from './node-storage.ts';
 import { rebuildIndex, type RebuildOutcome } from './log/rebuild-index.ts';
@@ -170,6 +171,7 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
   let storage: NodeStorage | undefined;
   const disk = await openDisk(options, {
     create: index === 'new',
+    mayHaveGaps: index !== 'unproven',
     databaseId,
     space,
     recoding,
@@ -198,6 +200,8 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
         if (closedAt !== undefined) await storeClosedAt(files, directory, closedAt);
       },
     });
+    // The writer learns of a failure.
+    disk.startUpkeep().catch(() => undefined);
     return storage;
   } catch (error) {
     await disk.close();
@@ -206,25 +210,29 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
 }
 
 async function openDisk(
-  { files, indexes, directory, runtime }: Options,
+  { files, indexes, directory, runtime, logger }: Options,
   options: {
     readonly create: boolean;
+    readonly mayHaveGaps: boolean;
     readonly databaseId: string;
     readonly space: DiskSpace;
     readonly recoding: Recoding | undefined;
     readonly onDamaged: (error: StorageError) => void;
   },
-): Promise<KeyValueDisk> {
+): Promise<LoggedDisk> {
   const logDirectory = join(directory, LOG_DIRECTORY);
   if (options.create) await createLogDirectory(logDirectory, files);
   // LevelDB's lock prevents that a second process uses the directory, so it comes first.
   const database = await indexes.open(join(directory, DATABASE_DIRECTORY), options);
+  const roomBytes = (): number => options.space.roomBytes;
   try {
     return await LoggedDisk.open({
       files: new DirectoryFiles(logDirectory, files, options.space),
       runtime,
       segmentBytes: options.space.segmentBytes,
       database,
+      copy: new IndexCopy({ files, database, directory: join(directory, INDEX_COPY_DIRECTORY), roomBytes, logger }),
+      mayHaveGaps: options.mayHaveGaps,
       databaseMark: crc32c(Buffer.from(options.databaseId)),
       mayBeLarge: holdsRecords,
       recoding: options.recoding,

@@ -16,8 +16,10 @@ export interface IndexDatabases {
     directory: string,
     options: { readonly create: boolean; readonly onDamaged?: (error: StorageError) => void },
   ): Promise<IndexDatabase>;
-  /** Creates a database from the readable tables in `directory`, and drops the others. */
+  /** Creates a database from the readable tables in `directory`, and drops the others. @throws {StorageError} */
   repair(directory: string): Promise<void>;
+  /** Creates a database from the result of `IndexDatabase.copyTo`. Returns false if that is missing or damaged. */
+  restore(copy: string, directory: string): Promise<boolean>;
 }
 
 export interface StoreDevices {

@@ -26,7 +26,5 @@ export const UPKEEP_REVIEW_MS = 1000;
 export const MAX_ERASE_PAUSE_MS = 15_000;
 /** Interval of the log lines about the progress of encrypting a store. */
 export const ENCRYPTION_PROGRESS_MS = 10_000;
-/** Starts within this time count towards a crash loop. Kubernetes waits up to five minutes between two. */
-export const CRASH_LOOP_MS = 15 * 60_000;
 
 assertAscending({ SPACE_FRESH_MS, SPACE_RETRY_MS, SPACE_POLL_MS });

@@ -186,9 +186,9 @@ test('an erasure in a damaged pack is finished only when the pack was repaired a
   const pack = recordsOn(node).packs.find((key) => stored.get(key.toString('hex'))!.includes('message 50 '))!;
   cluster.crash(node);
   node.disk.damage(pack, flipped);
-  const scrubs: boolean[] = [];
+  const erasures: boolean[] = [];
   const erase = (): Promise<void> => {
-    scrubs.push([...node.disk.visible().values()].some((value) => value.includes('message 50 ')));
+    erasures.push([...node.disk.visible().values()].some((value) => value.includes('message 50 ')));
     return Promise.resolve();
   };
   const mount = node.disk.mount.bind(node.disk);
@@ -197,7 +197,7 @@ test('an erasure in a damaged pack is finished only when the pack was repaired a
   await cluster.rest();
   await cluster.remove({ op: 'deleteMessage', seq: 50, erase: true }, (seq) => seq === 50);
   await cluster.rest();
-  assert.equal(scrubs.at(-1), false, 'the disk removes old copies after the last live one has gone');
+  assert.equal(erasures.at(-1), false, 'the disk removes old copies after the last live one has gone');
   await assertWhole(cluster, node);
 });
 

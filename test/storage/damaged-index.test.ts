@@ -5,10 +5,16 @@ import assert from 'node:assert/strict';
 import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'node:test';
+import type { NodeId } from '../../src/base/brand.ts';
+import { silentLogger } from '../../src/base/logger.ts';
+import { SystemRuntime } from '../../src/base/runtime.ts';
+import { openNodeStorage } from '../../src/storage/index.ts';
+import { LevelDisk } from '../../src/storage/log/level-disk.ts';
 import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { judge, makeDirectory } from './flips.ts';
 
 const ONLY_SMALL = 0;
+const NAMES = { node: 'n1' as NodeId, clusterName: 'c', bootstrap: false };
 
 async function withStore(
   largeBytes: number | undefined,
@@ -38,6 +44,14 @@ async function flip(path: string, at: number): Promise<void> {
   const bytes = await readFile(path);
   bytes[at]! ^= 1;
   await writeFile(path, bytes);
+}
+
+/** Changes the number of the group in the first of its keys in each table. No checksum of a value covers that. */
+async function flipKeys(db: string): Promise<void> {
+  for (const table of await files(db, /\.ldb$/)) {
+    const at = (await readFile(table)).indexOf(Buffer.of(1, 0, 0, 0, 7));
+    if (at >= 0) await flip(table, at + 4);
+  }
 }
 
 type Damage = (directory: string) => Promise<void>;
@@ -85,14 +99,27 @@ test('if the start of the log is missing, the index is rebuilt from its remainin
     }
   }));
 
-test('an index that neither the log nor its tables can replace is refused, and its files are kept', () =>
+test('with its copy, an index is rebuilt completely although the start of the log is missing', () =>
   withStore(ONLY_SMALL, async ({ copy, expected }) => {
+    for (const [name, damage] of Object.entries({ ...INDEX_DAMAGE, 'a bit in each key': flipKeys })) {
+      const directory = await copy();
+      const index = await LevelDisk.open(join(directory, 'db'), { create: false });
+      await index.copyTo(join(directory, 'db.copy'), Infinity);
+      await index.close();
+      await rm((await files(join(directory, 'log'), /\.log$/))[0]!);
+      await damage(join(directory, 'db'));
+      assert.equal(await judge(directory, expected), 'harmless', name);
+    }
+  }));
+
+test('a store opens without an index, a copy and the start of its log, and reports the loss', () =>
+  withStore(ONLY_SMALL, async ({ copy }) => {
     const directory = await copy();
     await rm((await files(join(directory, 'log'), /\.log$/))[0]!);
     await rm(join(directory, 'db'), { recursive: true });
-    const before = await readdir(directory);
-    assert.equal(await judge(directory, expected), 'refused');
-    assert.deepEqual(await readdir(directory), before);
+    const storage = await openNodeStorage({ directory, ...NAMES, runtime: new SystemRuntime(), logger: silentLogger });
+    await storage.close();
+    assert.ok(storage.isSalvaged && storage.gaps.length > 0);
   }));
 
 test('a damaged or missing identity file is restored from its copy', () =>

@@ -2,6 +2,7 @@
  * Simulates files and a database that lose power. Of unsynced data, any pages of a file and any batches of the database
  * may survive, even later ones without earlier ones.
  */
+import { Readable } from 'node:stream';
 import { MemoryDisk } from '../../src/storage/memory/memory-disk.ts';
 import type { DiskBatch, KeyRange } from '../../src/storage/index.ts';
 import type { SegmentFile, SegmentFiles } from '../../src/storage/log/segment-files.ts';
@@ -179,6 +180,8 @@ export class FaultyDatabase {
         return memory.get(key);
       },
       getNow: (key) => memory.getNow(key),
+      copyTo: () => Promise.resolve(),
+      verify: () => Readable.from([]),
       size: () => Promise.resolve(0),
       getMany: async (keys) => {
         await alive();

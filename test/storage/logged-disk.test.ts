@@ -27,10 +27,10 @@ class Place {
   readonly files = new FaultyFiles();
   readonly database = new FaultyDatabase();
 
-  open(whenSpaceIsFree?: () => Promise<void>, runtime: Runtime = new SystemRuntime()): Promise<LoggedDisk> {
+  async open(whenSpaceIsFree?: () => Promise<void>, runtime: Runtime = new SystemRuntime()): Promise<LoggedDisk> {
     const database = this.database.mount();
     const files = Object.assign(this.files.mount(), whenSpaceIsFree && { whenSpaceIsFree });
-    return LoggedDisk.open({
+    const disk = await LoggedDisk.open({
       files,
       database,
       runtime,
@@ -38,6 +38,8 @@ class Place {
       mayBeLarge: holdsRecords,
       segmentBytes: SEGMENT_BYTES,
     });
+    await disk.startUpkeep();
+    return disk;
   }
 
   crash(chance: () => number): void {
@@ -197,6 +199,7 @@ test('a node that has been idle for some seconds replays nothing at its next sta
   batch.put(key(1), Buffer.alloc(SEGMENT_BYTES / 4));
   await disk.write(batch, true);
   const before = await contentOf(disk);
+  await new Promise((resolve) => setImmediate(resolve));
   const settles = context.mock.method(ValueIndex.prototype, 'settle');
   await time.run(10_000);
   await waitFor('the index being settled', () => settles.mock.callCount() > 0);

@@ -4,6 +4,7 @@ import { link, mkdir, readdir, readFile, rename, rm, stat, type FileHandle } fro
 import type { FileSystem, OpenFile, OpenMode } from '../file-system.ts';
 import { spaceOf } from './free-space.ts';
 import { openWithRetries } from './open-files.ts';
+import { readUncached } from './uncached-reads.ts';
 
 const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_DSYNC } = constants;
 const FLAGS: { readonly [mode in OpenMode]: string | number } = {
@@ -23,6 +24,7 @@ export const systemFiles: FileSystem = {
     return new SystemFile(await openWithRetries(path, FLAGS[mode], mode === 'create' ? OWNER_ONLY : undefined));
   },
   readFile: (path) => readFile(path),
+  readUncached,
   touchNow(path) {
     writeFileSync(path, '');
   },

@@ -9,6 +9,7 @@ import {
   listRange,
   type DiskBatch,
   type DiskUsage,
+  type FileCheck,
   type RangeListing,
   type KeyRange,
   type KeyValueDisk,
@@ -55,6 +56,11 @@ export class EncryptedDisk implements KeyValueDisk {
     return sealed && this.#open(key, sealed);
   }
 
+  async getUncached(key: Buffer): Promise<Buffer | undefined> {
+    const sealed = await (this.#inner.getUncached?.(key) ?? this.#inner.get(key));
+    return sealed && this.#open(key, sealed);
+  }
+
   getNow(key: Buffer): Buffer | undefined {
     const sealed = this.#inner.getNow(key);
     return sealed && this.#open(key, sealed);
@@ -71,6 +77,10 @@ export class EncryptedDisk implements KeyValueDisk {
 
   async erase(group: GroupId, entries: IndexRanges): Promise<void> {
     await this.#inner.erase?.(group, entries);
+  }
+
+  async *verifyIndex(): AsyncIterable<FileCheck> {
+    yield* this.#inner.verifyIndex?.() ?? [];
   }
 
   usage(): DiskUsage {

@@ -43,6 +43,7 @@ export async function recodeValues(parts: RecodingParts, { through, recode }: Re
   }
   await recodeIndexed(parts, { through, recode });
   await settle();
+  await index.updateCopy();
   for (const segment of former()) {
     await log.remove(segment);
     await index.forget(segment);

@@ -7,9 +7,10 @@ import { exists } from '../../base/durable-files.ts';
 import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import { invariant, StorageError, type StorageErrorCode } from '../../base/errors.ts';
-import type { DiskBatch, KeyRange } from '../key-value-disk.ts';
-import { noteStart, noteStop } from './crash-loop.ts';
-import { findDamagedTable, markDamagedBlocks } from './table-checksums.ts';
+import type { DiskBatch, FileCheck, KeyRange } from '../key-value-disk.ts';
+import type { IndexDatabases } from '../store-devices.ts';
+import { findDamagedTables, hideTables, markDamagedBlocks, removeHiddenTables } from './table-checksums.ts';
+import { restoreTables, type Table, TableCopy } from './table-copy.ts';
 import type { IndexDatabase } from './value-index.ts';
 
 /**
@@ -22,6 +23,9 @@ const BLOCK_CACHE_BYTES = cacheBytes(8);
 const ITERATOR_BUFFER_BYTES = 256 * 1024;
 const ITERATOR_BUFFER_ITEMS = 1000;
 
+/** A line of LevelDB's list of tables begins with a table's number and size. */
+const LISTED_TABLE = /^ (\d+):(\d+)\[/gm;
+
 const BEFORE_ALL_KEYS = Buffer.from([0]);
 const BEHIND_ALL_KEYS = Buffer.from([0xff, 0xff]);
 
@@ -29,6 +33,8 @@ const BEHIND_ALL_KEYS = Buffer.from([0xff, 0xff]);
 const NativeLevel = Level as unknown as typeof ClassicLevel;
 
 type Database = ClassicLevel<Buffer, Buffer>;
+
+type OpenOptions = Parameters<IndexDatabases['open']>[1];
 
 class LevelBatch implements DiskBatch {
   readonly chained: ReturnType<Database['batch']>;
@@ -54,6 +60,7 @@ interface GatheredReads {
 export class LevelDisk implements IndexDatabase {
   readonly #database: Database;
   readonly #onDamaged: (error: StorageError) => void;
+  readonly #copy: TableCopy;
   /** Reads that have not begun yet. */
   #reads: GatheredReads | undefined;
   /** One promise for each open iterator, which resolves when it is closed. */
@@ -62,18 +69,22 @@ export class LevelDisk implements IndexDatabase {
   private constructor(database: Database, onDamaged: (error: StorageError) => void) {
     this.#database = database;
     this.#onDamaged = onDamaged;
+    this.#copy = new TableCopy(systemFiles, { directory: database.location, tables: () => tablesOf(database) });
   }
 
   /** See `IndexDatabases.open`. */
-  static async open(
-    directory: string,
-    options: { readonly create: boolean; readonly onDamaged?: (error: StorageError) => void },
-  ): Promise<LevelDisk> {
+  static async open(directory: string, options: OpenOptions): Promise<LevelDisk> {
     // Otherwise LevelDB would create an empty database.
     if (!options.create && !(await exists(systemFiles, join(directory, 'CURRENT')))) {
       throw new StorageError('INDEX_DAMAGED', `database ${directory}: CURRENT is missing`);
     }
-    if (!options.create && (await noteStart(directory))) await checkTables(directory);
+    if (!options.create) await hideDamagedTables(directory);
+    const disk = await LevelDisk.#openUnchecked(directory, options);
+    await removeHiddenTables(systemFiles, directory);
+    return disk;
+  }
+
+  static async #openUnchecked(directory: string, options: OpenOptions): Promise<LevelDisk> {
     const database: Database = new NativeLevel(directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
     try {
       await database.open({
@@ -95,7 +106,23 @@ export class LevelDisk implements IndexDatabase {
   /** See `IndexDatabases.repair`. */
   static async repair(directory: string): Promise<void> {
     await markDamagedBlocks(systemFiles, directory);
-    await NativeLevel.repair(directory);
+    await NativeLevel.repair(directory).catch((cause: unknown) => {
+      throw new StorageError('INDEX_DAMAGED', `database ${directory} can't be repaired`, { cause });
+    });
+    // A repair forgets the levels, so a read would take the value in the newest table for the newest one. A merge doesn't.
+    const repaired = await LevelDisk.#openUnchecked(directory, { create: false });
+    try {
+      await repaired.compact();
+    } finally {
+      await repaired.close();
+    }
+  }
+
+  /** See `IndexDatabases.restore`. */
+  static async restore(copy: string, directory: string): Promise<boolean> {
+    if (!(await restoreTables(systemFiles, copy, directory))) return false;
+    await LevelDisk.repair(directory);
+    return true;
   }
 
   /** Keys that are asked for in one turn are read by one call of the thread pool. A start asks for thousands. */
@@ -207,27 +234,56 @@ export class LevelDisk implements IndexDatabase {
     }
   }
 
-  async close(): Promise<void> {
-    await this.#database.close();
-    await noteStop(this.#database.location);
+  async copyTo(directory: string, roomBytes: number): Promise<void> {
+    try {
+      await this.#copy.update(directory, roomBytes);
+    } catch (error) {
+      throw this.#noted(error);
+    }
+  }
+
+  async *verify(copy: string): AsyncIterable<FileCheck> {
+    try {
+      yield* this.#copy.verify(copy);
+    } catch (error) {
+      throw this.#noted(error);
+    }
+  }
+
+  close(): Promise<void> {
+    return this.#database.close();
+  }
+
+  #noted<E>(error: E): E {
+    if (error instanceof StorageError && error.code === 'INDEX_DAMAGED') this.#onDamaged(error);
+    return error;
   }
 
   /** Damage also makes writes fail: LevelDB accepts none after it failed to merge its tables. */
   #failure(code: StorageErrorCode, message: string, cause: unknown): StorageError {
     if (!isDamage(cause)) return new StorageError(code, message, { cause });
-    const error = new StorageError('INDEX_DAMAGED', `the database is damaged: ${openFailure(cause)}`, { cause });
-    this.#onDamaged(error);
-    return error;
+    return this.#noted(new StorageError('INDEX_DAMAGED', `the database is damaged: ${openFailure(cause)}`, { cause }));
   }
 }
 
-/** @throws {StorageError} INDEX_DAMAGED, unless another process has the database open */
-async function checkTables(directory: string): Promise<void> {
+/**
+ * A table with a wrong checksum is damaged, or a crash has interrupted its writing. Only LevelDB knows which: it misses
+ * the first kind when it opens the database, and not the second.
+ */
+async function hideDamagedTables(directory: string): Promise<void> {
+  const damaged = await findDamagedTables(systemFiles, directory);
+  if (damaged.length === 0) return;
   // LevelDB takes its lock before it refuses an existing database, and then has read no table.
   const probe = new NativeLevel(directory, { createIfMissing: false, errorIfExists: true });
-  if (await probe.open().then(() => false, isLocked)) return;
-  const table = await findDamagedTable(systemFiles, directory);
-  if (table !== undefined) throw new StorageError('INDEX_DAMAGED', `table ${table} has a wrong checksum`);
+  const isInUse = await probe.open().then(() => false, isLocked);
+  if (!isInUse) await hideTables(systemFiles, damaged);
+}
+
+function tablesOf(database: Database): Table[] {
+  return Array.from(database.getProperty('leveldb.sstables').matchAll(LISTED_TABLE), ([, number, bytes]) => ({
+    name: `${number!.padStart(6, '0')}.ldb`,
+    bytes: Number(bytes),
+  }));
 }
 
 /** Values that are read only once must not displace others from the cache. */

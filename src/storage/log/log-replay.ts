@@ -5,6 +5,9 @@
 import type { BatchLog, LoggedBatch, LogPosition } from './batch-log.ts';
 import type { ValueIndex } from './value-index.ts';
 
+/** Batches added to the index at a time during a start. */
+export const REPLAY_SLICE = 256;
+
 export interface Replay {
   readonly batches: readonly LoggedBatch[];
   /** Number of the last known batch. */
@@ -31,9 +34,11 @@ export async function findReplay(log: BatchLog, index: ValueIndex): Promise<Repl
   // The index is never ahead of the log. If it seems to be, the end of the log is damaged, and replaying the rest would
   // restore old values.
   if (lastNumber < index.latest) return { batches: [], lastNumber: index.latest, end, finishedEnd };
-  // A batch that is still missing is damaged. Unless the index has it, the node's journal now has a gap, which will be
-  // detected.
-  const afterGap = found.findLastIndex(({ number }, at) => found[at - 1]?.number !== number - 1);
+  // A batch that is still missing is damaged. If the index has it, no earlier one is replayed. Otherwise the node's
+  // journal now has a gap, which will be detected.
+  const followsIndexedGap = ({ number }: LoggedBatch, at: number): boolean =>
+    at === 0 || (found[at - 1]!.number !== number - 1 && found[at - 1]!.number < index.latest);
+  const afterGap = found.findLastIndex(followsIndexedGap);
   return { batches: found.slice(afterGap), lastNumber, end, finishedEnd };
 }
 
@@ -57,7 +62,55 @@ function countFinished(batches: readonly LoggedBatch[], knownDurable: number): n
   return batches.length;
 }
 
+/** Which batches a log lacks: none, some within a segment, or some between two segments. */
+export type Coverage = 'whole' | 'hasHoles' | 'lacksSegments';
+
+/**
+ * Adds the log to an index that may be far behind it, as far as the batches were certainly finished. `findReplay` judges
+ * the rest. Values are not read, because their own checksums reveal damage, which then costs no more than one value.
+ */
+export async function indexFinishedBatches(log: BatchLog, index: ValueIndex): Promise<Coverage> {
+  const segments = log.sealedSegments().filter((segment) => segment >= index.replayStart.segment);
+  let coverage: Coverage = 'whole';
+  let [number, start] = [index.latest, index.replayStart];
+  let slice: LoggedBatch[] = [];
+  for (const [at, segment] of segments.entries()) {
+    const finished = await lastFinished(log, segment, segments.slice(at + 1));
+    let isFirst = true;
+    for await (const batch of log.batches(segment, 0, true)) {
+      if (batch.number > number + 1 && isFirst) coverage = 'lacksSegments';
+      isFirst = false;
+      if (batch.number <= number || batch.number > finished) continue;
+      if (batch.number > number + 1 && coverage === 'whole') coverage = 'hasHoles';
+      number = batch.number;
+      start = { number, segment, offset: batch.end };
+      if (slice.push(coverage === 'whole' ? batch : withoutMoves(batch)) < REPLAY_SLICE) continue;
+      await index.apply(slice);
+      slice = [];
+    }
+  }
+  if (slice.length > 0) await index.apply(slice);
+  await index.settle(start);
+  return number === 0 && segments.length === 0 ? 'lacksSegments' : coverage;
+}
+
+/** A start uses the numbers of unfinished batches again. At the end of the log, later batches say what was durable. */
+async function lastFinished(log: BatchLog, segment: number, later: readonly number[]): Promise<number> {
+  for (const next of later) for await (const { number } of log.batches(next, 0, true)) return number - 1;
+  let finished = 0;
+  for await (const { durableNumber } of log.batches(segment, 0, true)) finished = Math.max(finished, durableNumber);
+  return finished;
+}
+
+/** An index ignores the move of a value that it doesn't know, and a missing batch may have been the one that wrote it. */
+function withoutMoves(batch: LoggedBatch): LoggedBatch {
+  return {
+    ...batch,
+    changes: batch.changes.map((change) => (change.kind === 'move' ? { ...change, kind: 'bulk' } : change)),
+  };
+}
+
 /** Position after `segments`, where the next batch is written. */
-export function endOf(segments: readonly number[]): LogPosition {
+function endOf(segments: readonly number[]): LogPosition {
   return { segment: (segments.at(-1) ?? 0) + 1, offset: 0 };
 }

@@ -30,6 +30,8 @@ const IDLE_REPLAY = 1 / 16;
 const MIN_SLACK_BYTES = 1024 * 1024;
 /** The index is compacted when it was changed by this share of its size. */
 const INDEX_CHURN = 1 / 4;
+/** With more segments of earlier starts than this, a start checks at once whether some can be removed. */
+const MAX_SEGMENTS_LEFT = 4;
 /** After an erasure the next one waits for this many times as long as it took, up to the limit. */
 const ERASE_PAUSES = 3;
 
@@ -63,13 +65,13 @@ export class LogUpkeep {
   /** The erasure that has not begun yet, to which others can be added. */
   #nextErasure: { readonly erased: Erased; readonly done: Promise<void> } | undefined;
   #erasableAtMs = 0;
+  #hasBegun = false;
   #isOver = false;
 
   constructor(disk: DiskForUpkeep) {
     this.#disk = disk;
     this.#contents = new SegmentContents(disk.log, disk.index);
     this.cleaner = new SegmentCleaner(disk.log, disk.index, (changes) => disk.writeThrough(changes));
-    this.#reviewLater();
   }
 
   /** A batch was appended. `isLoad`: by a user of the disk. */
@@ -87,11 +89,21 @@ export class LogUpkeep {
   /** Batches were added to the index. */
   indexed(): void {
     const { segmentBytes, index } = this.#disk;
-    if (Math.max(this.#bytesSinceSettled, index.freedBytes) >= segmentBytes) this.cleanSoon();
+    if (Math.max(this.#bytesSinceSettled, index.freedBytes) >= segmentBytes) this.#cleanSoon();
+  }
+
+  /** See `LoggedDisk.startUpkeep`. */
+  start(): void {
+    this.#hasBegun = true;
+    if (this.#isOver) return;
+    this.#reviewLater();
+    // Each start leaves a segment behind, even if little was written to it.
+    if (this.#disk.log.sealedSegments().length > MAX_SEGMENTS_LEFT) this.#cleanSoon();
+    else this.#startUnlessBusy(() => this.settle());
   }
 
   /** Cleans the segments that are half empty, unless other work is in progress. */
-  cleanSoon(): void {
+  #cleanSoon(): void {
     this.#startUnlessBusy(() => this.#cleanWhile(() => this.cleaner.halfEmpty(this.#disk.index.replayStart)));
   }
 
@@ -133,7 +145,7 @@ export class LogUpkeep {
 
   #startUnlessBusy(task: () => Promise<void>): void {
     // The writer learns of a failure.
-    if (this.#tasks === 0 && !this.#isOver) this.exclusively(task).catch(() => undefined);
+    if (this.#hasBegun && this.#tasks === 0 && !this.#isOver) this.exclusively(task).catch(() => undefined);
   }
 
   /** Cleans the segments that `choose` names, again and again, until it names none or other work waits. */

@@ -12,9 +12,18 @@ import { INDEX_GATHERING_MS } from '../time-limits.ts';
 import { BatchLog, type LogPosition } from './batch-log.ts';
 import { type Change, type Location } from './batch-record.ts';
 import type { IndexRanges } from '../index-ranges.ts';
-import type { DiskBatch, DiskUsage, RangeListing, KeyRange, KeyValueDisk, PutFacts } from '../key-value-disk.ts';
+import type {
+  DiskBatch,
+  DiskUsage,
+  FileCheck,
+  RangeListing,
+  KeyRange,
+  KeyValueDisk,
+  PutFacts,
+} from '../key-value-disk.ts';
 import type { SegmentFiles } from './segment-files.ts';
-import { findReplay } from './log-replay.ts';
+import type { IndexCopy } from './index-copy.ts';
+import { findReplay, REPLAY_SLICE } from './log-replay.ts';
 import { LogUpkeep } from './log-upkeep.ts';
 import { recodeValues, type Recoding } from '../encryption/recode-values.ts';
 import { UnindexedBatches } from './unindexed-batches.ts';
@@ -31,10 +40,6 @@ const MAX_BEHIND_BYTES = Math.max(8 * 1024 * 1024, cacheBytes(16));
 const OVERLAP_BYTES = 128 * 1024;
 /** Size of a segment, which is cleaned and removed as a whole. */
 export const SEGMENT_BYTES = 64 * 1024 * 1024;
-/** With more segments of earlier starts than this, a start checks at once whether some can be removed. */
-const MAX_SEGMENTS_LEFT = 4;
-/** Batches added to the index at a time during a start. */
-const REPLAY_SLICE = 256;
 /** An update of this many changes takes the event loop a few milliseconds. */
 const GATHERED_CHANGES = 1024;
 const GATHERED_BYTES = 4 * 1024 * 1024;
@@ -44,6 +49,8 @@ const LOST = Buffer.alloc(1);
 export interface LoggedDiskOptions {
   readonly files: SegmentFiles;
   readonly database: IndexDatabase;
+  /** Undefined: the index has no copy. */
+  readonly copy?: IndexCopy;
   /** Default: the system's. */
   readonly runtime?: Runtime;
   /** Distinguishes this node's log from others. An unsigned 32-bit number. */
@@ -51,9 +58,14 @@ export interface LoggedDiskOptions {
   readonly mayBeLarge: (key: Buffer) => boolean;
   /** Size of a log segment. A start may have to replay about this much of the log. */
   readonly segmentBytes?: number;
+  /** False: if the log doesn't continue where the index ends, opening fails with INDEX_INCOMPLETE. Default: true. */
+  readonly mayHaveGaps?: boolean;
   /** A conversion of all values before the disk is used. */
   readonly recoding?: Recoding | undefined;
 }
+
+/** Undefined if the value is not there. */
+type ReadValue = (location: Location) => Promise<Buffer | undefined>;
 
 class LogBatch implements DiskBatch {
   readonly changes: Change[] = [];
@@ -118,9 +130,13 @@ export class LoggedDisk implements KeyValueDisk {
   /** Opens the log and the index, and adds missing batches to the index. */
   static async open(options: LoggedDiskOptions): Promise<LoggedDisk> {
     const log = await BatchLog.open(options.files, options.databaseMark, options.segmentBytes ?? SEGMENT_BYTES);
-    const index = await ValueIndex.open(options.database, options.mayBeLarge);
+    const index = await ValueIndex.open(options.database, options.mayBeLarge, options.copy);
     log.startAfter(index.replayStart.segment);
     const replay = await findReplay(log, index);
+    if (options.mayHaveGaps === false && (replay.batches[0]?.number ?? 0) > index.latest + 1) {
+      await log.close();
+      throw new StorageError('INDEX_INCOMPLETE', 'the index is older than the log');
+    }
     // Unfinished batches must go, because their numbers are used again. The others may still be in the page cache of a
     // killed process, and must be durable before the index has them.
     if (replay.finishedEnd !== undefined) await log.truncate(replay.finishedEnd);
@@ -130,9 +146,16 @@ export class LoggedDisk implements KeyValueDisk {
     const disk = new LoggedDisk(options, log, index, replay.end, replay.lastNumber);
     if (replay.lastNumber !== index.replayStart.number) await index.settle(disk.#indexed);
     if (options.recoding !== undefined) await disk.#recode(options.recoding);
-    // Each start leaves a segment behind, even if little was written to it.
-    if (log.sealedSegments().length > MAX_SEGMENTS_LEFT) disk.#upkeep.cleanSoon();
     return disk;
+  }
+
+  /**
+   * Call it when the index was accepted, because an outdated one would let the cleaner delete live data. The writes so
+   * far go into a table first. If older tables are ever put back beside LevelDB's present log, the journal lacks them.
+   */
+  async startUpkeep(): Promise<void> {
+    await this.#caughtUp();
+    this.#upkeep.start();
   }
 
   async #recode(recoding: Recoding): Promise<void> {
@@ -154,11 +177,29 @@ export class LoggedDisk implements KeyValueDisk {
   }
 
   get(key: Buffer): Promise<Buffer | undefined> {
+    return this.#get(key, this.#read);
+  }
+
+  getUncached(key: Buffer): Promise<Buffer | undefined> {
+    return this.#get(key, this.#readUncached);
+  }
+
+  #get(key: Buffer, read: ReadValue): Promise<Buffer | undefined> {
     return this.#reading(async () => {
       const found = await this.#find(key);
-      return found === undefined || Buffer.isBuffer(found) ? found : this.#valueOf(key, found);
+      return found === undefined || Buffer.isBuffer(found) ? found : this.#valueOf(key, found, read);
     });
   }
+
+  readonly #read: ReadValue = (location) => {
+    this.#upkeep.read(location.bytes);
+    return this.#log.read(location);
+  };
+
+  readonly #readUncached: ReadValue = async (location) => {
+    const value = await (this.#options.files.readUncached?.(location) ?? this.#log.read(location));
+    return value?.length === location.bytes ? value : undefined;
+  };
 
   getNow(key: Buffer): Buffer | undefined {
     const recent = this.#unindexed.find(key);
@@ -171,10 +212,9 @@ export class LoggedDisk implements KeyValueDisk {
     return recent === undefined ? this.#index.get(key) : recent.found;
   }
 
-  async #valueOf(key: Buffer, location: Location): Promise<Buffer | undefined> {
-    this.#upkeep.read(location.bytes);
+  async #valueOf(key: Buffer, location: Location, read = this.#read): Promise<Buffer | undefined> {
     for (;;) {
-      const value = await this.#log.read(location);
+      const value = await read(location);
       if (value !== undefined) return value;
       const found = await this.#find(key);
       if (found === undefined || Buffer.isBuffer(found)) return found;
@@ -209,9 +249,15 @@ export class LoggedDisk implements KeyValueDisk {
     return this.#upkeep.erase(group, entries);
   }
 
+  async *verifyIndex(): AsyncIterable<FileCheck> {
+    await this.#upkeep.exclusively(() => this.#index.updateCopy());
+    yield* this.#options.copy?.verify() ?? [];
+  }
+
   usage(): DiskUsage {
     const { bytes, liveBytes } = this.#upkeep.cleaner.totals();
-    return { fileBytes: bytes + this.#index.bytes, garbageBytes: Math.max(0, bytes - liveBytes) };
+    const indexBytes = this.#index.bytes * (this.#options.copy === undefined ? 1 : 2);
+    return { fileBytes: bytes + indexBytes, garbageBytes: Math.max(0, bytes - liveBytes) };
   }
 
   batch(): DiskBatch {

@@ -85,6 +85,7 @@ export class SegmentCleaner {
 
   /** Deletes the segments that `clean` and `recode` emptied. The index must have been settled since. */
   async removeCleaned(): Promise<void> {
+    if (this.#cleaned.length > 0) await this.#index.updateCopy();
     for (const segment of this.#cleaned) {
       await this.#log.remove(segment);
       await this.#index.forget(segment);

@@ -3,9 +3,11 @@
  * full.
  */
 import { dirname, join } from 'node:path';
+import { isMissing } from '../../base/durable-files.ts';
 import type { FileSystem, OpenFile } from '../../base/file-system.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import type { DiskSpace } from '../disk-space.ts';
+import type { Location } from './batch-record.ts';
 
 /** One segment of the log. */
 export interface SegmentFile {
@@ -30,6 +32,8 @@ export interface SegmentFiles {
   create(segment: number): Promise<SegmentFile>;
   /** Opens a segment for reading; undefined if it doesn't exist. */
   open(segment: number): Promise<SegmentFile | undefined>;
+  /** See `FileSystem.readUncached`. Undefined if the segment is missing, or the disk can't read that part. */
+  readUncached?(location: Location): Promise<Buffer | undefined>;
   /** Sets the length of a segment. All of it is durable when the promise resolves. */
   truncate(segment: number, bytes: number): Promise<void>;
   /** The removal is durable when the promise resolves, so that erased data can't come back. */
@@ -115,6 +119,15 @@ export class DirectoryFiles implements SegmentFiles {
       return new Segment(await this.#files.open(this.#path(segment), 'read'), [], this.#shared);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+      throw error;
+    }
+  }
+
+  async readUncached({ segment, offset, bytes }: Location): Promise<Buffer | undefined> {
+    try {
+      return await this.#files.readUncached(this.#path(segment), offset, bytes);
+    } catch (error) {
+      if (isMissing(error)) return undefined;
       throw error;
     }
   }

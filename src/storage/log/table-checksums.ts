@@ -3,14 +3,17 @@
  * checked, and a damaged key makes it abort the whole process.
  *
  * A table consists of blocks, each followed by its type and its checksum. The footer says where the index block is,
- * which lists the data blocks.
+ * which lists the data blocks, and where the meta index is, which lists the filter.
  */
 import { join } from 'node:path';
 import { ByteReader } from '../../base/bytes/byte-cursors.ts';
 import { maskedCrc32c } from '../../base/bytes/checksum.ts';
-import { writeDurably } from '../../base/durable-files.ts';
+import { isMissing, writeDurably } from '../../base/durable-files.ts';
 import type { FileSystem } from '../../base/file-system.ts';
 
+const TABLE = '.ldb';
+/** Ends the name of a table that LevelDB must not read. */
+const HIDDEN = '.hidden';
 const FOOTER_BYTES = 48;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
 const TRAILER_BYTES = 5;
@@ -27,18 +30,33 @@ interface Block {
 interface DamagedTable {
   readonly path: string;
   readonly content: Buffer;
-  /** Undefined if the index block is damaged, so that no other can be found. */
+  /** Undefined if the footer or the index block is damaged, so that no other can be found. */
   readonly blocks: readonly Block[] | undefined;
 }
 
-/** Reads the tables in `directory` until one is damaged, and returns its path. No process may have them open. */
-export async function findDamagedTable(files: FileSystem, directory: string): Promise<string | undefined> {
-  for await (const { path } of damagedTables(files, directory)) return path;
-  return undefined;
+export function isWholeTable(content: Buffer): boolean {
+  return damagedBlocks(content)?.length === 0;
+}
+
+/** Returns the paths of the tables that are damaged, or that a crash has left unfinished. */
+export async function findDamagedTables(files: FileSystem, directory: string): Promise<string[]> {
+  const paths: string[] = [];
+  for await (const { path } of damagedTables(files, directory)) paths.push(path);
+  return paths;
+}
+
+/** LevelDB refuses to open a database that needs a hidden table. */
+export async function hideTables(files: FileSystem, paths: readonly string[]): Promise<void> {
+  for (const path of paths) await files.rename(path, path + HIDDEN);
+}
+
+export async function removeHiddenTables(files: FileSystem, directory: string): Promise<void> {
+  for (const path of await hiddenTables(files, directory)) await files.remove(path);
 }
 
 /** Marks the damaged blocks, so that a repair leaves them out. Tables are replaced, because they may be hard links. */
 export async function markDamagedBlocks(files: FileSystem, directory: string): Promise<void> {
+  for (const path of await hiddenTables(files, directory)) await files.rename(path, path.slice(0, -HIDDEN.length));
   for await (const { path, content, blocks } of damagedTables(files, directory)) {
     await files.remove(path);
     if (blocks === undefined) continue;
@@ -47,25 +65,33 @@ export async function markDamagedBlocks(files: FileSystem, directory: string): P
   }
 }
 
+async function hiddenTables(files: FileSystem, directory: string): Promise<string[]> {
+  return (await files.list(directory)).filter((name) => name.endsWith(HIDDEN)).map((name) => join(directory, name));
+}
+
 async function* damagedTables(files: FileSystem, directory: string): AsyncIterable<DamagedTable> {
   for (const name of await files.list(directory)) {
-    if (!name.endsWith('.ldb')) continue;
+    if (!name.endsWith(TABLE)) continue;
     const path = join(directory, name);
-    const content = await files.readFile(path);
+    const content = await files.readFile(path).catch((error: unknown) => {
+      if (!isMissing(error)) throw error;
+      return Buffer.alloc(0);
+    });
     const blocks = damagedBlocks(content);
     if (blocks?.length !== 0) yield { path, content, blocks };
   }
 }
 
 function damagedBlocks(table: Buffer): Block[] | undefined {
-  // A crash leaves an unfinished table behind. If LevelDB needs one without a footer, it reports that by itself.
-  if (table.length < FOOTER_BYTES || !table.subarray(-MAGIC.length).equals(MAGIC)) return [];
+  if (table.length < FOOTER_BYTES || !table.subarray(-MAGIC.length).equals(MAGIC)) return undefined;
   const footer = new ByteReader(table, table.length - FOOTER_BYTES);
-  const [, index] = [readBlock(footer), readBlock(footer)];
-  if (!isIntact(table, index)) return undefined;
-  // Only a repair compresses, and its tables are soon merged into new ones.
-  if (table[index.end] !== UNCOMPRESSED) return [];
-  return listedBlocks(table.subarray(index.start, index.end)).filter((block) => !isIntact(table, block));
+  const [metaIndex, index] = [readBlock(footer), readBlock(footer)];
+  if (!isIntact(table, index) || !isInside(table, metaIndex)) return undefined;
+  // Only a repair compresses, and its tables are merged into new ones at once.
+  const listedIn = ({ start, end }: Block): Block[] =>
+    table[end] === UNCOMPRESSED ? listedBlocks(table.subarray(start, end)) : [];
+  const others = isIntact(table, metaIndex) ? listedIn(metaIndex) : [metaIndex];
+  return [...listedIn(index), ...others].filter((block) => !isIntact(table, block));
 }
 
 /** An index block has an entry for each data block, then offsets of entries, and finally the number of those. */
@@ -86,7 +112,11 @@ function readBlock(handle: ByteReader): Block {
   return { start, end: start + handle.varint() };
 }
 
-function isIntact(table: Buffer, { start, end }: Block): boolean {
-  if (end + TRAILER_BYTES > table.length) return false;
-  return maskedCrc32c(table.subarray(start, end + 1)) === table.readUInt32LE(end + 1);
+function isInside(table: Buffer, { end }: Block): boolean {
+  return end + TRAILER_BYTES <= table.length - FOOTER_BYTES;
+}
+
+function isIntact(table: Buffer, block: Block): boolean {
+  const { start, end } = block;
+  return isInside(table, block) && maskedCrc32c(table.subarray(start, end + 1)) === table.readUInt32LE(end + 1);
 }

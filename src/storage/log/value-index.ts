@@ -20,6 +20,7 @@ import { locationOf, type LoggedChange, type Location } from './batch-record.ts'
 import {
   firstEntries,
   type DiskBatch,
+  type FileCheck,
   type RangeListing,
   type KeyRange,
   type KeyValueDisk,
@@ -51,6 +52,21 @@ export interface IndexDatabase extends KeyValueDisk {
   compact(range?: KeyRange): Promise<void>;
   /** Size of the tables. */
   size(): Promise<number>;
+  /**
+   * Makes `directory` a durable copy of everything that was flushed, in place of an earlier copy.
+   * @throws {StorageError} STORAGE_FULL if that takes more than `roomBytes`; INDEX_DAMAGED
+   */
+  copyTo(directory: string, roomBytes: number): Promise<void>;
+  /**
+   * Reads each file of the database and its counterpart in `copy`, and mends one from the other.
+   * @throws {StorageError} INDEX_DAMAGED if a damaged file has no whole copy
+   */
+  verify(copy: string): AsyncIterable<FileCheck>;
+}
+
+/** See index-copy.ts. */
+interface IndexCopy {
+  update(): Promise<void>;
 }
 
 /** Everything up to and including this batch is permanently in the index. */
@@ -62,6 +78,7 @@ export class ValueIndex {
   readonly #database: IndexDatabase;
   /** Returns whether the value of a key may be in the log. Other values are never interpreted as positions. */
   readonly #mayBeLarge: (key: Buffer) => boolean;
+  readonly #copy: IndexCopy | undefined;
   readonly #liveBytes = new Map<number, number>();
   #freedBytes = 0;
   #churnBytes = 0;
@@ -69,13 +86,18 @@ export class ValueIndex {
   #latest = 0;
   #start: ReplayStart = { number: 0, segment: 0, offset: 0 };
 
-  private constructor(database: IndexDatabase, mayBeLarge: (key: Buffer) => boolean) {
+  private constructor(database: IndexDatabase, mayBeLarge: (key: Buffer) => boolean, copy: IndexCopy | undefined) {
+    this.#copy = copy;
     this.#database = database;
     this.#mayBeLarge = mayBeLarge;
   }
 
-  static async open(database: IndexDatabase, mayBeLarge: (key: Buffer) => boolean): Promise<ValueIndex> {
-    const index = new ValueIndex(database, mayBeLarge);
+  static async open(
+    database: IndexDatabase,
+    mayBeLarge: (key: Buffer) => boolean,
+    copy?: IndexCopy,
+  ): Promise<ValueIndex> {
+    const index = new ValueIndex(database, mayBeLarge, copy);
     const latest = await index.#own(LATEST_KEY);
     if (latest !== undefined) index.#latest = readSafeInteger(latest, 0);
     const start = await index.#own(START_KEY);
@@ -288,11 +310,17 @@ export class ValueIndex {
     this.#bytes = await this.#database.size();
   }
 
-  /** Resolves when replaced and deleted values in `range` are no longer in the database's files. Default: all. */
+  /** Resolves when replaced and deleted values in `range` are in no file of the database or its copy. Default: all. */
   async compact(range?: KeyRange): Promise<void> {
     if (range === undefined) this.#churnBytes = 0;
     await this.#database.compact(range);
     this.#bytes = await this.#database.size();
+    await this.updateCopy();
+  }
+
+  /** Call it between `settle` and the removal of a segment. */
+  async updateCopy(): Promise<void> {
+    await this.#copy?.update();
   }
 
   /** Removes a deleted segment from the index. */

@@ -47,7 +47,7 @@ export function flushIndex({ root }: Volume): void {
 }
 
 function indexIn(root: Directory): IndexContent {
-  return directories(root).find(({ index }) => index !== undefined)!.index!;
+  return directories(root).flatMap(({ names }) => (names.get('db') as Directory | undefined)?.index ?? [])[0]!;
 }
 
 function directories(directory: Directory): Directory[] {

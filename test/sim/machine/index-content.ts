@@ -67,6 +67,17 @@ export class IndexContent {
     return copy;
   }
 
+  /** A copy of what is durable, with the replaced values that its files would still have. */
+  flushed(): IndexContent {
+    const copy = new IndexContent();
+    for (const [key, value] of this.#durable) {
+      copy.#change(key, value);
+      copy.#durable.set(key, value);
+    }
+    copy.#replaced = [...this.#replaced];
+    return copy;
+  }
+
   losePower(random: Random, keptShare: number): void {
     this.#keep(this.#unsynced.filter(() => random.chance(keptShare)));
     this.#unsynced = [];

@@ -64,6 +64,12 @@ export class SimulatedFiles implements FileSystem {
     return this.#file(path).content();
   }
 
+  async readUncached(path: string, offset: number, bytes: number): Promise<Buffer> {
+    await this.call();
+    const content = Buffer.allocUnsafe(bytes);
+    return content.subarray(0, this.#file(path).read(content, offset));
+  }
+
   touchNow(path: string): void {
     if (this.#process.isAlive) this.directory(dirname(path)).names.set(basename(path), new File());
   }

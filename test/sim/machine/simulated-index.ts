@@ -1,7 +1,8 @@
 /** Stands in for LevelDB in one simulated process. */
+import { dirname } from 'node:path/posix';
 import { exists } from '../../../src/base/durable-files.ts';
 import { invariant, StorageError } from '../../../src/base/errors.ts';
-import type { DiskBatch, IndexDatabases, KeyRange } from '../../../src/storage/index.ts';
+import type { DiskBatch, FileCheck, IndexDatabases, KeyRange } from '../../../src/storage/index.ts';
 import type { IndexDatabase } from '../../../src/storage/log/value-index.ts';
 import { type IndexChange, IndexContent } from './index-content.ts';
 import type { SimulatedFiles } from './simulated-files.ts';
@@ -18,7 +19,13 @@ export function simulatedIndexes(files: SimulatedFiles): IndexDatabases {
       await files.sync(content.beginSync());
       return new SimulatedIndex(content, files);
     },
-    repair: () => Promise.reject(new Error('the simulated index has no tables that could be salvaged')),
+    repair: () => Promise.reject(new StorageError('INDEX_DAMAGED', 'the simulated index has no tables to salvage')),
+    async restore(copy, path) {
+      const found = (await exists(files, copy)) ? files.directory(copy).index : undefined;
+      await files.makeDirectory(path);
+      files.directory(path).index = found?.flushed();
+      return found !== undefined;
+    },
   };
 }
 
@@ -90,6 +97,22 @@ class SimulatedIndex implements IndexDatabase {
 
   size(): Promise<number> {
     return Promise.resolve(this.#content.bytes);
+  }
+
+  async copyTo(directory: string, roomBytes: number): Promise<void> {
+    const flushed = this.#content.flushed();
+    await this.#files.makeDirectory(directory);
+    const target = this.#files.directory(directory);
+    const addedBytes = flushed.bytes - (target.index?.bytes ?? 0);
+    if (addedBytes > Math.max(0, roomBytes)) throw new StorageError('STORAGE_FULL', 'the disk is nearly full');
+    await this.#files.sync(() => (target.index = flushed));
+    await this.#files.syncDirectory(dirname(directory));
+  }
+
+  /** The twin has no files with checksums. */
+  async *verify(): AsyncIterable<FileCheck> {
+    await this.#files.call();
+    yield { bytes: this.#content.bytes };
   }
 
   close(): Promise<void> {

@@ -62,6 +62,8 @@ onBoth('files are written, cut and read across pages', async ({ files, directory
     (await files.readFile(path)).toString(),
     `${'\0'.repeat(100)}${'a'.repeat(3000)}${'b'.repeat(1900)}\0\0`,
   );
+  assert.equal((await files.readUncached(path, 3099, 2)).toString(), 'ab');
+  assert.equal((await files.readUncached(path, 4999, 9000)).toString(), 'b\0\0');
   await assert.rejects(files.open(path, 'create'), { code: 'EEXIST' });
   const reader = await files.open(path, 'read');
   await assert.rejects(reader.write([read], 0), { code: 'EBADF' });
@@ -84,6 +86,25 @@ onBoth('names are made, replaced, linked and removed', async ({ files, directory
   assert.equal(await exists(files, inner), false);
   await assert.rejects(files.open(join(inner, 'one'), 'read'), { code: 'ENOENT' });
   assert.equal(await files.spaceOf(inner), undefined);
+});
+
+onBoth('the copy of an index has what was flushed before it was made', async ({ indexes, directory }) => {
+  const [copy, restored] = [join(directory, 'copy'), join(directory, 'restored')];
+  const index = await indexes.open(join(directory, 'db'), { create: true });
+  assert.equal(await indexes.restore(copy, restored), false);
+  for (const value of ['first', 'second', 'third']) {
+    const batch = index.batch();
+    batch.put(Buffer.of(1), Buffer.from(value));
+    await index.write(batch, false);
+    await index.flush();
+    if (value === 'first') await assert.rejects(index.copyTo(copy, 0), { code: 'STORAGE_FULL' });
+    if (value !== 'third') await index.copyTo(copy, Infinity);
+  }
+  await index.close();
+  assert.equal(await indexes.restore(copy, restored), true);
+  const again = await indexes.open(restored, { create: false });
+  assert.equal(String(await again.get(Buffer.of(1))), 'second');
+  await again.close();
 });
 
 onBoth('an index keeps its keys in order, and a listing does not see later writes', async ({ indexes, directory }) => {

@@ -1,0 +1,142 @@
+/**
+ * Copies LevelDB's tables to another directory, and back. A table never changes, so each is copied once. The copy is
+ * named after the table's number and checksum, because an older database that is put back uses its numbers again. A
+ * list names the tables that belong together, and replacing it switches from one state of the database to the next.
+ */
+import { dirname, join } from 'node:path';
+import { crc32c } from '../../base/bytes/checksum.ts';
+import { isMissing, replaceDurably, writeDurably } from '../../base/durable-files.ts';
+import { StorageError } from '../../base/errors.ts';
+import type { FileSystem } from '../../base/file-system.ts';
+import { Semaphore } from '../../base/semaphore.ts';
+import type { FileCheck } from '../key-value-disk.ts';
+import { openJson, sealJson } from '../sealed-value.ts';
+import { isWholeTable } from './table-checksums.ts';
+
+const LIST = 'TABLES';
+const LIST_KEY = Buffer.from(LIST);
+
+export interface Table {
+  /** Such as `000012.ldb`. */
+  readonly name: string;
+  readonly bytes: number;
+}
+
+export interface OpenDatabase {
+  readonly directory: string;
+  /** The tables that make up the database now. LevelDB may merge and delete them at any time. */
+  tables(): readonly Table[];
+}
+
+export class TableCopy {
+  readonly #files: FileSystem;
+  readonly #database: OpenDatabase;
+  readonly #steps = new Semaphore(1);
+  /** The names of the copies, by the names of the tables that this process has compared with them. */
+  readonly #copies = new Map<string, string>();
+
+  constructor(files: FileSystem, database: OpenDatabase) {
+    this.#files = files;
+    this.#database = database;
+  }
+
+  /** See `IndexDatabase.copyTo`. */
+  update(copy: string, roomBytes: number): Promise<void> {
+    return this.#steps.run(async () => {
+      const files = this.#files;
+      const listed = (await readList(files, copy)) ?? [];
+      for (const [table, name] of this.#copies) if (!listed.includes(name)) this.#copies.delete(table);
+      await files.makeDirectory(copy);
+      let names: string[] | undefined;
+      while (names === undefined) names = await this.#copyTables(copy, listed, roomBytes);
+      if (names.join() !== listed.join()) {
+        await files.syncDirectory(copy);
+        await replaceDurably(files, join(copy, LIST), sealJson(LIST_KEY, names));
+      }
+      if (listed.length === 0) await files.syncDirectory(dirname(copy));
+      const kept = new Set([LIST, ...names]);
+      const stale = (await files.list(copy)).filter((name) => !kept.has(name));
+      for (const name of stale) await files.remove(join(copy, name));
+      if (stale.length > 0) await files.syncDirectory(copy);
+    });
+  }
+
+  /** Resolves with the names of all copies. Undefined: LevelDB has deleted a table before it was copied. */
+  async #copyTables(copy: string, listed: readonly string[], roomBytes: number): Promise<string[] | undefined> {
+    const tables = this.#database.tables();
+    const lacking = tables.filter(({ name }) => !listed.some((each) => each.startsWith(name)));
+    const neededBytes = lacking.reduce((sum, { bytes }) => sum + bytes, 0);
+    if (neededBytes > Math.max(0, roomBytes)) throw new StorageError('STORAGE_FULL', 'the disk is nearly full');
+    for (const table of tables) {
+      if (this.#copies.has(table.name)) continue;
+      const content = await this.#read(join(this.#database.directory, table.name), table);
+      if (!this.#isInUse(table)) return undefined;
+      if (!isWholeTable(content)) throw damaged(table);
+      const name = copyName(table.name, content);
+      if (!listed.includes(name)) await writeDurably(this.#files, join(copy, name), content);
+      this.#copies.set(table.name, name);
+    }
+    return tables.map(({ name }) => this.#copies.get(name)!);
+  }
+
+  /** See `IndexDatabase.verify`. */
+  async *verify(copy: string): AsyncIterable<FileCheck> {
+    for (const table of this.#database.tables()) yield await this.#steps.run(() => this.#verify(table, copy));
+  }
+
+  async #verify(table: Table, copy: string): Promise<FileCheck> {
+    const [path, name] = [join(this.#database.directory, table.name), this.#copies.get(table.name)];
+    const content = await this.#read(path, table);
+    const copied = name === undefined ? undefined : await this.#read(join(copy, name), table);
+    const bytes = content.length + (copied?.length ?? 0);
+    if (!this.#isInUse(table)) return { bytes };
+    const isCopyWhole = copied !== undefined && copyName(table.name, copied) === name;
+    if (isWholeTable(content)) {
+      if (name === undefined || isCopyWhole) return { bytes };
+      await writeDurably(this.#files, join(copy, name), content);
+      return { bytes, mended: join(copy, name) };
+    }
+    if (!isCopyWhole) throw damaged(table);
+    // LevelDB has the file open, so only a write in place reaches it.
+    await writeDurably(this.#files, path, copied, 'write');
+    return { bytes, mended: path };
+  }
+
+  #read(path: string, { bytes }: Table): Promise<Buffer> {
+    return this.#files.readUncached(path, 0, bytes).catch(nothingIfMissing);
+  }
+
+  #isInUse(table: Table): boolean {
+    return this.#database.tables().some(({ name }) => name === table.name);
+  }
+}
+
+/** Puts the copied tables into `directory`. Returns false if there are none, or one is missing or damaged. */
+export async function restoreTables(files: FileSystem, copy: string, directory: string): Promise<boolean> {
+  const names = (await readList(files, copy)) ?? [];
+  await files.makeDirectory(directory);
+  for (const name of names) {
+    const table = name.slice(0, name.lastIndexOf('.'));
+    const content = await files.readFile(join(copy, name)).catch(nothingIfMissing);
+    if (copyName(table, content) !== name) return false;
+    await writeDurably(files, join(directory, table), content);
+  }
+  return names.length > 0;
+}
+
+async function readList(files: FileSystem, copy: string): Promise<string[] | undefined> {
+  return openJson(LIST_KEY, await files.readFile(join(copy, LIST)).catch(nothingIfMissing)) as string[] | undefined;
+}
+
+function copyName(table: string, content: Buffer): string {
+  return `${table}.${crc32c(content).toString(16)}`;
+}
+
+function nothingIfMissing(error: unknown): Buffer {
+  if (!isMissing(error)) throw error;
+  return Buffer.alloc(0);
+}
+
+function damaged({ name }: Table): StorageError {
+  return new StorageError('INDEX_DAMAGED', `the database is damaged: table ${name} has a wrong checksum`);
+}
