@@ -370,5 +370,29 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: n1 }
             exp_annotations:
-              summary: 'n1 found damaged records on its disk and fetched them from other servers'
+              summary: 'n1 found damage on its disk, and has mended it'
+              runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk
+  - name: MillraceDamageNotMended
+    interval: 1m
+    input_series:
+      - { series: 'millrace_storage_damaged_records{instance="n1"}', values: '0x2 3x10' }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: MillraceDamageNotMended
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: n1 }
+            exp_annotations:
+              summary: 'n1 has 3 damaged records that no other server has sent it'
+              runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk
+  - name: MillraceScrubOverdue
+    interval: 1m
+    input_series:
+      - { series: 'millrace_storage_scrub_overdue_seconds{instance="n1"}', values: '0+60x20' }
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MillraceScrubOverdue
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: n1 }
+            exp_annotations:
+              summary: 'n1 no longer finishes its search for damaged data'
               runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk

@@ -253,7 +253,23 @@ groups:
         expr: millrace_storage_repaired_records_total > 0 unless millrace_storage_repaired_records_total == millrace_storage_repaired_records_total offset 1h
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} found damaged records on its disk and fetched them from other servers'
+          summary: '{{ $labels.instance }} found damage on its disk, and has mended it'
+          runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk
+
+      - alert: MillraceDamageNotMended
+        expr: millrace_storage_damaged_records > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has {{ $value }} damaged records that no other server has sent it'
+          runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk
+
+      - alert: MillraceScrubOverdue
+        expr: millrace_storage_scrub_overdue_seconds > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} no longer finishes its search for damaged data'
           runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk
 
       - alert: MillraceReplicaDiffered

@@ -256,7 +256,23 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.instance }} found damaged records on its disk and fetched them from other servers"
+            summary: "{{ $labels.instance }} found damage on its disk, and has mended it"
+            runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk
+        - alert: MillraceDamageNotMended
+          expr: millrace_storage_damaged_records > 0
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $labels.instance }} has {{ $value }} damaged records that no other server has sent it"
+            runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk
+        - alert: MillraceScrubOverdue
+          expr: millrace_storage_scrub_overdue_seconds > 0
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.instance }} no longer finishes its search for damaged data"
             runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk
         - alert: MillraceReplicaDiffered
           expr: millrace_raft_digest_mismatches_total > 0 unless millrace_raft_digest_mismatches_total == millrace_raft_digest_mismatches_total offset 1h

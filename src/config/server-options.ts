@@ -152,6 +152,13 @@ export const JETSTREAM = {
   uniqueTag: optional('unique_tag', text, { fixedAs: 'JetStreamUniqueTag' }),
   /** Whether this server gives and takes leaderships of streams, to even out the load. */
   balanceLeaders: option('balance_leaders', flag, true),
+  /** Time in which the server reads all that it stores once, in search of damage. 0: never. */
+  scrubIntervalMs: option(
+    'scrub_interval',
+    duration({ max: Number.MAX_SAFE_INTEGER, seconds: 'allowed' }),
+    24 * 3_600_000,
+    { show: goDurationText },
+  ),
 };
 
 /** 0: no limit. A reload treats this table and the next as a whole: see reload.ts. */

@@ -5,7 +5,7 @@
  */
 import type { Termination } from '../console/shapes.ts';
 import type { ConsumerInspection, ConsumerProgress } from '../consumer/index.ts';
-import type { StoreUsage } from '../raft/index.ts';
+import type { ScrubStatus, StoreUsage } from '../raft/index.ts';
 import type { LoginRefusal, PublishRefusal } from '../server/index.ts';
 import type { StreamSummary } from '../jetstream/index.ts';
 import type { ConnectionFacts } from './connection-facts.ts';
@@ -62,6 +62,7 @@ export interface StorageLoad {
   readonly disk: { readonly freeBytes: number; readonly totalBytes: number } | undefined;
   /** Walks over all streams and their blocks. */
   usage(): StoreUsage;
+  readonly scrub: ScrubStatus;
   readonly limitBytes: Readonly<Record<'file' | 'memory', number>>;
   /** Whether publishes to streams with this storage are refused, unless another replica has room. */
   readonly isFull: Readonly<Record<'file' | 'memory', boolean>>;

@@ -19,6 +19,8 @@ export class ServerMetrics implements HostMetrics {
     writtenBytes: 0,
     snapshotSentBytes: 0,
     snapshotReceivedBytes: 0,
+    scrubbedBytes: 0,
+    foundDamage: 0,
     repairedRecords: 0,
     digestMismatches: 0,
   };
@@ -52,6 +54,14 @@ export class ServerMetrics implements HostMetrics {
 
   snapshotReceived(bytes: number): void {
     this.counts.snapshotReceivedBytes += bytes;
+  }
+
+  scrubbed(bytes: number): void {
+    this.counts.scrubbedBytes += bytes;
+  }
+
+  damageFound(count: number): void {
+    this.counts.foundDamage += count;
   }
 
   recordRepaired(): void {

@@ -60,6 +60,7 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       return {
         disk: storage.space,
         usage: () => cluster.host.usage(),
+        scrub: cluster.host.scrubStatus(),
         limitBytes: { file: budget.maxFileBytes, memory: budget.maxMemoryBytes },
         isFull: { file: service.holder.limits.isFull('file'), memory: service.holder.limits.isFull('memory') },
       };

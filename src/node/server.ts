@@ -364,6 +364,7 @@ export class Server {
       metrics: this.#metrics,
       serverId: this.#serverId,
       hasOperator: () => hasOperator(this.#state.options),
+      scrubIntervalMs: () => this.#state.options.jetStream?.scrubIntervalMs ?? 0,
       fatal: this.#parts.fatal,
     });
     const { cluster } = open;

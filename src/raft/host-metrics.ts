@@ -9,6 +9,10 @@ export interface HostMetrics {
   leaderChanged(): void;
   snapshotSent(bytes: number): void;
   snapshotReceived(bytes: number): void;
+  /** The scrubber has read this many bytes. */
+  scrubbed(bytes: number): void;
+  /** This many records, checkpoints or files were found damaged. */
+  damageFound(count: number): void;
   recordRepaired(): void;
   digestMismatch(): void;
 }
@@ -22,6 +26,8 @@ export const NO_METRICS: HostMetrics = {
   leaderChanged: nothing,
   snapshotSent: nothing,
   snapshotReceived: nothing,
+  scrubbed: nothing,
+  damageFound: nothing,
   recordRepaired: nothing,
   digestMismatch: nothing,
 };

@@ -15,6 +15,8 @@ export interface KeptRecords {
   readonly erasures: readonly Erasure[];
   /** The entries from `from` on that the last durable checkpoint needs, as far as one small read tells. */
   needed(from: LogIndex): NeededEntries;
+  /** Says what users would lose with these entries, as fields of a log line. Undefined: nothing. */
+  contentOf?(entries: readonly LogIndex[]): Record<string, unknown> | undefined;
   /** Returns the entries of which durable checkpoints need notably less than at the last call. */
   takeReleased(): IndexRanges;
 }

@@ -47,6 +47,14 @@ export const REPAIR_PAUSE_MS = NODE_ANSWER_MS;
 export const APPLY_BUDGET_MS = 4;
 /** Pause between two steps of the survey of stored records. */
 export const SURVEY_GAP_MS = 50;
+/** Interval in which damaged entries that no replica has sent are asked for again. */
+export const REPAIR_REVIEW_MS = 5_000;
+/** The scrubber sleeps this long at a time while it is ahead of its pace. */
+export const SCRUB_NAP_MS = 50;
+/** Interval in which the scrubber stores its position. */
+export const SCRUB_NOTE_MS = 10_000;
+/** For this long after a start, a pass waits for stored groups to open. */
+export const SCRUB_OPENING_MS = MINUTE_MS;
 /** A round waits this long for further erasures. */
 export const ERASE_GATHERING_MS = 100;
 /** A round that met a damaged record is repeated after a pause, which doubles each time. */

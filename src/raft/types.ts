@@ -287,7 +287,10 @@ export interface RecordCheck {
   readonly next: LogIndex | undefined;
   readonly records: number;
   readonly bytes: number;
-  /** Entries that are unreadable or damaged. In a replicated group, they are being fetched from other members. */
+  /**
+   * Needed entries that are missing or damaged. In a replicated group, they are being fetched from other members. A
+   * damaged checkpoint counts as its last entry.
+   */
   readonly damaged: readonly LogIndex[];
 }
 
@@ -411,6 +414,16 @@ export interface StoreUsage {
   readonly memoryBytes: number;
 }
 
+/** How the search for damage stands on a node. */
+export interface ScrubStatus {
+  /** When the last whole pass ended. Undefined: none has. */
+  readonly passedUs: number | undefined;
+  /** Time since then, or since the first one began, beyond two intervals. */
+  readonly overdueMs: number;
+  /** Needed records that are known to be damaged, and that no replica has sent so far. */
+  readonly damagedRecords: number;
+}
+
 /** Reads groups straight from the disk, whether they are open or not. */
 export interface StoredGroups {
   /** Undefined if the group is not stored, or its description is damaged. */
@@ -468,6 +481,7 @@ export interface RaftHost {
   /** True if any data of the group is stored on this node, whether the group is open or not. */
   isStored(id: GroupId): boolean;
   usage(): StoreUsage;
+  scrubStatus(): ScrubStatus;
   /** Groups stored on this node that are not open. They are kept and reported, and only deleted on request. */
   storedGroups(): Promise<readonly GroupId[]>;
   /** Stops the group on this node, and keeps its data. Resolves when its last writes have ended. */

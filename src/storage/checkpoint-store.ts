@@ -196,6 +196,14 @@ export class CheckpointStore {
     return [bytes, this.#contentOf(key, await this.#disk.get(key))];
   }
 
+  /** Returns the size of a page, or 0 if a later checkpoint has replaced it. Undefined: it is missing or damaged. */
+  verifyPage({ page, version }: PageVersion): number | undefined {
+    if (this.#live.get(page)?.version !== version) return 0;
+    const key = pageKey(this.#group, Buffer.from(page, 'latin1'), version);
+    const value = this.#disk.getNow(key);
+    return value && openValue(key, value)?.length;
+  }
+
   /** See `GroupHandle.pageReader`. It throws STORAGE_CORRUPT. `isCurrent` says whether the state is still in use. */
   reader(): { readonly read: PageReader; readonly isCurrent: () => boolean } {
     const live = this.#live;

@@ -6,7 +6,7 @@
 import { openRecord, RECORD_HEADER_BYTES } from './format/record.ts';
 import type { Entry, GroupId, LogIndex } from './format/entry.ts';
 import type { IndexRanges } from './index-ranges.ts';
-import { listRange, type DiskBatch, type KeyValueDisk } from './key-value-disk.ts';
+import { getUncached, listRange, type DiskBatch, type KeyValueDisk } from './key-value-disk.ts';
 import { entryKey, entryRange, indexOfEntryKey, type Pack } from './keys.ts';
 import type { PackCache } from './packs/pack-store.ts';
 import { PackStore, type NewPack } from './packs/pack-store.ts';
@@ -42,6 +42,13 @@ export interface CellContent {
   readonly entries: readonly Entry[];
   /** True if a record or the pack is damaged, or if the pack was replaced since the listing. */
   readonly isDamaged: boolean;
+}
+
+export interface VerifiedCell {
+  readonly last: number;
+  /** The entries that can be read. */
+  readonly intact: readonly LogIndex[];
+  readonly bytes: number;
 }
 
 export interface Replacement {
@@ -133,20 +140,53 @@ export class ColdRecords {
   /** Reads the stored ones of `entries`, in order, while others may replace them. A bare index stands for damage. */
   async *scan(entries: IndexRanges): AsyncIterable<Entry | LogIndex> {
     await this.listable();
-    for (const [from, through] of entries.ranges()) yield* this.#scanRange(from, through);
+    const read = async (cell: Cell): Promise<readonly [CellContent, boolean]> => {
+      const content = await this.readCell(cell);
+      return [content, content.isDamaged || content.entries.length === 0];
+    };
+    for (const [from, through] of entries.ranges()) {
+      for await (const { first, last, content } of this.#walk(from, through, read)) {
+        if (content.isDamaged) yield first as LogIndex;
+        for (const entry of content.entries) if (entry.index >= first && entry.index <= last) yield entry;
+      }
+    }
   }
 
-  async *#scanRange(from: number, through: number): AsyncIterable<Entry | LogIndex> {
+  /** Like `scan`, but reads from the disk itself, and only tells which entries are intact. */
+  async *verify(from: number, through: number): AsyncIterable<VerifiedCell> {
+    await this.listable();
+    const read = async ({ pack, loose }: Cell): Promise<readonly [Omit<VerifiedCell, 'last'>, boolean]> => {
+      let bytes = 0;
+      const get = async (key: Buffer): Promise<Buffer | undefined> => {
+        const value = await getUncached(this.#disk, key);
+        bytes += value?.length ?? 0;
+        return value;
+      };
+      const open = pack && (await this.packs.read(pack, get));
+      const intact = [...(open?.indexes ?? [])];
+      for (const { index, record } of loose) {
+        if (this.#open(index, record ?? (await get(entryKey(this.#group, index)))) !== undefined) intact.push(index);
+        bytes += record?.length ?? 0;
+      }
+      return [{ intact, bytes }, pack === undefined ? intact.length === 0 : open === undefined || loose.length > 0];
+    };
+    for await (const { last, content } of this.#walk(from, through, read)) yield { ...content, last };
+  }
+
+  /** Reads each cell once. `read` also says if it may have missed records, perhaps because they were replaced. */
+  async *#walk<T>(
+    from: number,
+    through: number,
+    read: (cell: Cell) => Promise<readonly [content: T, isMissed: boolean]>,
+  ): AsyncIterable<{ readonly first: number; readonly last: number; readonly content: T }> {
     listings: for (let next = from; next <= through;) {
       const version = this.#version;
       const listing = await this.list(next, through);
       for (const cell of listing.cells) {
-        const { entries, isDamaged } = await this.readCell(cell);
-        const isMissed = isDamaged || entries.length === 0;
+        const [content, isMissed] = await read(cell);
         if (isMissed && (await this.#hasChangedSince(version))) continue listings;
-        if (isDamaged) yield Math.max(next, cell.first) as LogIndex;
         const last = Math.min(cell.last, listing.through);
-        for (const entry of entries) if (entry.index >= next && entry.index <= last) yield entry;
+        yield { first: Math.max(next, cell.first), last, content };
         next = last + 1;
       }
       next = listing.through + 1;

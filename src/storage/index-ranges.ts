@@ -15,6 +15,11 @@ export class IndexRanges {
     return this.#bounds.length === 0;
   }
 
+  /** Number of indexes. */
+  get size(): number {
+    return this.ranges().reduce((sum, [first, last]) => sum + last - first + 1, 0);
+  }
+
   /** The lowest range; undefined if the set is empty. */
   get first(): [number, number] | undefined {
     return this.isEmpty ? undefined : [this.#bounds[0]!, this.#bounds[1]!];
@@ -85,6 +90,13 @@ export class IndexRanges {
     const ranges: [number, number][] = [];
     for (let at = 0; at < this.#bounds.length; at += 2) ranges.push([this.#bounds[at]!, this.#bounds[at + 1]!]);
     return ranges;
+  }
+
+  /** Such as `1-5,9`. */
+  toString(): string {
+    return this.ranges()
+      .map(([first, last]) => (first === last ? first : `${first}-${last}`))
+      .join();
   }
 
   /** Position in `#bounds` of the first range that ends at or after `index`. */

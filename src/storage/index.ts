@@ -37,6 +37,7 @@ export { openNodeStorage } from './open-node-storage.ts';
 export { encodePack, type PackedEntry } from './packs/pack-format.ts';
 export type { NewPack } from './packs/pack-store.ts';
 export { emptyState, type RecoveredGroup, recoverGroup, stateToReload } from './recovery.ts';
+export type { ScrubProgress } from './scrub-note.ts';
 export { SetAsideStore } from './set-aside-store.ts';
 export type { IndexDatabases, StoreDevices } from './store-devices.ts';
 export { systemDevices } from './system-devices.ts';

@@ -83,6 +83,10 @@ export interface KeyValueDisk {
   close(): Promise<void>;
 }
 
+export function getUncached(disk: KeyValueDisk, key: Buffer): Promise<Buffer | undefined> {
+  return disk.getUncached?.(key) ?? disk.get(key);
+}
+
 export async function listRange(disk: KeyValueDisk, range: KeyRange, limit: number): Promise<RangeListing> {
   return disk.list?.(range, limit) ?? firstEntries(disk, range, limit);
 }

@@ -24,6 +24,7 @@ import {
 } from './keys.ts';
 import type { KeyRange, KeyValueDisk } from './key-value-disk.ts';
 import { LostGroups } from './lost-groups.ts';
+import type { ScrubNote } from './scrub-note.ts';
 import { openValue, sealNumber, sealValue } from './sealed-value.ts';
 import { LAGGING_SYNC_MS, PEER_COUNTERS_MS } from './time-limits.ts';
 import { readCounters, UnconfirmedStarts } from './unconfirmed-starts.ts';
@@ -54,6 +55,10 @@ export interface NodeStorageOptions {
   readonly bootstrap: boolean;
   /** True if the database was reconstructed from a damaged one, so that data may be missing. Default: false. */
   readonly isSalvaged?: boolean;
+  /** True if this start has replaced a damaged index, with or without a loss. Default: false. */
+  readonly wasRebuilt?: boolean;
+  /** Undefined for a storage without files. */
+  readonly scrubNote?: ScrubNote;
   /** False: if the journal has gaps, opening fails with INDEX_INCOMPLETE and changes nothing. Default: true. */
   readonly mayHaveGaps?: boolean;
   readonly syncInterval: SyncInterval;
@@ -156,6 +161,14 @@ export class NodeStorage {
     // Written even without content: a disk that can't write this batch must not be used for promises.
     await storage.commit(batch, 'forced');
     return storage;
+  }
+
+  get wasRebuilt(): boolean {
+    return this.#options.wasRebuilt ?? false;
+  }
+
+  get scrubNote(): ScrubNote | undefined {
+    return this.#options.scrubNote;
   }
 
   /** True if the previous process did not close the storage, so that writes without a sync may be lost. */

@@ -36,6 +36,7 @@ import { rebuildIndex, type RebuildOutcome } from './log/rebuild-index.ts';
 import type { Recoding } from './encryption/recode-values.ts';
 import { lockStoreKey, newStoreKey, openLock, type EncryptionOptions } from './encryption/store-lock.ts';
 import { ValueCipher } from './encryption/value-cipher.ts';
+import { ScrubNote } from './scrub-note.ts';
 import type { StoreDevices } from './store-devices.ts';
 import { systemDevices } from './system-devices.ts';
 
@@ -188,6 +189,8 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
       databaseId,
       bootstrap: index === 'new',
       isSalvaged: index === 'salvaged',
+      wasRebuilt: index === 'salvaged' || index === 'exact',
+      scrubNote: new ScrubNote(files, directory),
       mayHaveGaps: index !== 'unproven',
       syncInterval: options.syncInterval ?? 'always',
       runtime,

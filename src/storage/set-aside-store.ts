@@ -8,6 +8,7 @@ import { Semaphore } from '../base/semaphore.ts';
 import { spaceMarks } from './disk-space.ts';
 import type { GroupId, LogIndex, Term } from './format/entry.ts';
 import { allocateRecord, openRecord, RECORD_HEADER_BYTES, sealRecord } from './format/record.ts';
+import { getUncached } from './key-value-disk.ts';
 import { entryKey, FIRST_SET_ASIDE, groupInfoKey } from './keys.ts';
 import type { NodeStorage } from './node-storage.ts';
 import { openJson, sealJson } from './sealed-value.ts';
@@ -74,6 +75,20 @@ export class SetAsideStore {
     const entry = record && openRecord(record, address);
     if (typeof entry === 'object') return entry.body;
     throw new StorageError('STORAGE_CORRUPT', `chunk ${chunk} of the data that was set aside is missing or damaged`);
+  }
+
+  /** Reads all chunks of all archives from the disk itself, and yields after each. */
+  async *verify(): AsyncIterable<{ readonly id: number; readonly bytes: number; readonly isDamaged: boolean }> {
+    for (const { id, chunks, about } of this.list()) {
+      const group = groupOf(id);
+      if (about === undefined) yield { id, bytes: 0, isDamaged: true };
+      for (let index = 1 as LogIndex; index <= chunks; index++) {
+        const record = await getUncached(this.#storage.disk, entryKey(group, index));
+        if (this.#describe(group) === undefined) break;
+        const isWhole = record !== undefined && typeof openRecord(record, { group, index }) === 'object';
+        yield { id, bytes: record?.length ?? 0, isDamaged: !isWhole };
+      }
+    }
   }
 
   /** The description goes first, so a crash leaves only chunks for `deleteUnfinished`. */

@@ -26,6 +26,8 @@ const ONLY_SIMULATED = [
   'MillraceMemoryCritical',
   'MillraceMemoryHigh',
   'MillraceDeadLetters',
+  'MillraceDamageNotMended',
+  'MillraceScrubOverdue',
   'MillraceReplicaDiffered',
   'MillraceMessagesSetAside',
   'MillraceCertificateExpiring',

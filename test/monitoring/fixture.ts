@@ -267,6 +267,7 @@ export function loads({ streams: given, ...more }: Partial<LoadSources> = {}): L
     refusedPublishes: () => publishes,
     storage: () => ({
       disk: { freeBytes: 4000, totalBytes: 10_000 },
+      scrub: { passedUs: 1_700_000_000_000_000, overdueMs: 0, damagedRecords: 0 },
       usage: () => ({ fileBytes: 900, garbageBytes: 300, indexBytes: 70, memoryBytes: 60 }),
       limitBytes: { file: 1000, memory: 100 },
       isFull: { file: false, memory: false },

@@ -10,7 +10,8 @@ import type { Client } from '../sim/clients/client.ts';
 import { Device } from '../sim/clients/device.ts';
 import { api, type Delivery, fetch, settledMembers, streamInfo } from '../sim/clients/jetstream.ts';
 import { DutyOperator } from '../sim/disasters/duty-operator.ts';
-import { Directory, type File } from '../sim/machine/volume.ts';
+import { flipText } from '../sim/machine/damage.ts';
+import { SimulatedFiles } from '../sim/machine/simulated-files.ts';
 import { createStream, restartLeader } from '../sim/scenario.ts';
 import type { ServerNode } from '../sim/server-node.ts';
 import type { Stage } from '../sim/stage.ts';
@@ -102,10 +103,6 @@ export class Scene {
     for (let count = 0; count < 5; count++) wall.publish('lamp', 'toggle', 1, () => undefined);
     return lamp;
   }
-}
-
-function filesIn({ names }: Directory): File[] {
-  return [...names.values()].flatMap((each) => (each instanceof Directory ? filesIn(each) : [each]));
 }
 
 const OF_WORKERS: readonly Incident[] = [
@@ -383,13 +380,26 @@ const OF_NODES: readonly Incident[] = [
       const [leader] = await scene.members('T');
       leader!.beginStop('stop');
       await scene.stage.eventually('the node has stopped', () => !leader!.isRunning);
-      const file = filesIn(leader!.volume.root).find((each) => each.includes(mark))!;
-      file.write([Buffer.from('A')], file.content().indexOf(mark), 1);
+      flipText(leader!.volume, mark);
       leader!.start();
       await scene.stage.healthy();
-      await scene.call('STREAM.LEADER.STEPDOWN.T', { placement: { preferred: leader!.name } });
-      await scene.call('STREAM.MSG.GET.T', { seq: 1 });
-      await scene.minutes(61);
+      await scene.minutes(62);
+    },
+  },
+  {
+    title: 'the disk of a single server damages a message, and later refuses to be read',
+    fires: ['DamageNotMended', 'ScrubOverdue'],
+    world: { jetstream: 'scrub_interval: 2m' },
+    async play(scene) {
+      await scene.stream('S');
+      await scene.publish('S', 1, `damaged ${'x'.repeat(65_536)}`);
+      await scene.publish('S', 1, 'x'.repeat(65_536));
+      flipText(scene.first.volume, 'damaged ');
+      await scene.minutes(9);
+      await scene.call('STREAM.MSG.DELETE.S', { seq: 1, no_erase: true });
+      const refuse = faulty(SimulatedFiles, { readUncached: () => Promise.reject(new Error('EACCES')) });
+      await withFaulty(refuse, () => scene.minutes(21));
+      await scene.minutes(3);
     },
   },
 ];

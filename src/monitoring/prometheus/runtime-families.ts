@@ -46,8 +46,16 @@ export const RUNTIME_FAMILIES: readonly Family[] = [
       'Bytes of checkpoints and blocks received from replicas.',
       ({ metrics }) => metrics.counts.snapshotReceivedBytes,
     ],
+    millrace_storage_scrubbed_bytes_total: [
+      'Bytes read in search of damage.',
+      ({ metrics }) => metrics.counts.scrubbedBytes,
+    ],
+    millrace_storage_damage_found_total: [
+      'Records, checkpoints and files of the index that were found damaged.',
+      ({ metrics }) => metrics.counts.foundDamage,
+    ],
     millrace_storage_repaired_records_total: [
-      'Damaged records restored from another node.',
+      'Damaged records, checkpoints and files of the index that were restored.',
       ({ metrics }) => metrics.counts.repairedRecords,
     ],
     millrace_raft_digest_mismatches_total: [

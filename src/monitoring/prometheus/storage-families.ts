@@ -29,6 +29,18 @@ export const STORAGE_FAMILIES: readonly Family[] = [
       'storage',
       ({ sources }) => sources.storage()?.isFull,
     ],
+    millrace_storage_damaged_records: [
+      'Damaged records that no other replica has sent so far.',
+      ({ sources }) => sources.storage()?.scrub.damagedRecords,
+    ],
+    millrace_storage_scrub_passed_timestamp_seconds: [
+      'When the last whole pass over the store ended; 0 if none has.',
+      ({ sources }) => sources.storage() && Math.floor((sources.storage()!.scrub.passedUs ?? 0) / 1e6),
+    ],
+    millrace_storage_scrub_overdue_seconds: [
+      'Time since the last whole pass beyond twice the scrub_interval.',
+      ({ sources }) => sources.storage() && Math.floor(sources.storage()!.scrub.overdueMs / 1000),
+    ],
     millrace_disk_free_bytes: [
       'Free bytes on the volume with the store directory.',
       ({ sources }) => sources.storage()?.disk?.freeBytes,

@@ -52,6 +52,8 @@ export interface NodeParts {
   readonly serverId: string;
   /** See `PeerOptions.hasOperator`. */
   readonly hasOperator?: (() => boolean) | undefined;
+  /** A reload may change it. */
+  readonly scrubIntervalMs: () => number;
   /** Called when the node must stop, because its state can't be trusted any more. */
   readonly fatal: (error: Error) => void;
 }
@@ -65,7 +67,7 @@ interface Named {
 
 /** Opens the storage and the links of the node. Start its `cluster` once everything that listens to it is ready. */
 export async function openNode(options: ServerOptions, parts: NodeParts): Promise<OpenNode> {
-  const { machine, metrics, memoryBudget, hasOperator, fatal } = parts;
+  const { machine, metrics, memoryBudget, hasOperator, scrubIntervalMs, fatal } = parts;
   const late: { cluster?: ClusterNode } = {};
   const logger = namingStreams(parts.logger, (group) => late.cluster?.catalogue.streamOfGroup(group as GroupId));
   const { runtime } = machine;
@@ -81,7 +83,16 @@ export async function openNode(options: ServerOptions, parts: NodeParts): Promis
   // Removed messages keep their space until the next checkpoint, which a small volume can't afford for long.
   const { segmentBytes } = spaceMarks(storage.space?.totalBytes ?? Infinity);
   const checkpoints = { afterBytes: Math.min(DEFAULT_CHECKPOINT_POLICY.afterBytes, segmentBytes) };
-  const host = createHost({ ...named, transport, storage, metrics, memoryBudget, checkpoints, onFatal: fatal });
+  const host = createHost({
+    ...named,
+    transport,
+    storage,
+    metrics,
+    memoryBudget,
+    checkpoints,
+    scrubIntervalMs,
+    onFatal: fatal,
+  });
   const { serverId } = parts;
   late.cluster = await joinCluster(options, { named, serverId, machine, host, links, hasOperator, fatal });
   return { cluster: late.cluster, storage, links };

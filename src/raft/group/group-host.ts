@@ -22,6 +22,8 @@ export interface GroupHost<G> extends NodeView {
   mayVote(voterSets: readonly (readonly NodeId[])[]): boolean;
   /** Fetches entries from a peer that has intact copies. */
   repairRecords(group: G, indexes: readonly LogIndex[]): void;
+  /** Reports damage that was not known before, in this many records or files. */
+  damageFound(count: number): void;
   /** Reports a read that failed for another reason than damaged data. */
   readFailed(error: unknown): void;
   /** Stops the group on this node. Other groups continue. */

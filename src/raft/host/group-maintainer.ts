@@ -9,8 +9,8 @@ import { VOTE_LEAP } from '../core/member-state.ts';
 import { isJoint } from '../core/membership.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
+import { DataCheck } from '../group/upkeep/data-check.ts';
 import { makeMembership } from '../../storage/format/index.ts';
-import { IndexRanges } from '../../storage/index.ts';
 import type {
   Appointment,
   Entry,
@@ -22,9 +22,6 @@ import type {
   StateDigest,
   Term,
 } from '../types.ts';
-
-/** Bytes verified between two turns of the event loop: about a millisecond of checksums. */
-const SLICE_BYTES = 1024 * 1024;
 
 export class GroupMaintainer implements GroupCare {
   readonly #host: GroupHost<Group>;
@@ -82,26 +79,21 @@ export class GroupMaintainer implements GroupCare {
   }
 
   async checkRecords(from: LogIndex, maxBytes: number): Promise<RecordCheck> {
-    const { storage, core } = this.#group;
-    const damaged: LogIndex[] = [];
-    let [records, bytes, sinceBreak] = [0, 0, 0];
-    // Uncommitted entries may be replaced while they are read.
-    for await (const found of storage.cold.scan(IndexRanges.from([[from, core.commitIndex]]))) {
-      if (!this.#group.isInUse) break;
-      const [index, size] = typeof found === 'number' ? [found, 0] : [found.index, found.record.length];
-      if (bytes >= maxBytes) return { next: index, records, bytes, damaged };
-      records += 1;
-      bytes += size;
-      sinceBreak += size;
-      if (typeof found === 'number') {
-        damaged.push(index);
-        if (!this.#group.members.isAlone) this.#group.perform({ kind: 'fetchRecord', index });
+    const { storage, upkeep } = this.#group;
+    const check = { records: 0, bytes: 0, damaged: [] as LogIndex[] };
+    for await (const { next, records, bytes, damaged, isCheckpointDamaged } of new DataCheck(upkeep).steps(from)) {
+      check.records += records;
+      check.bytes += bytes;
+      check.damaged.push(...damaged);
+      if (isCheckpointDamaged === true) {
+        check.damaged.push(storage.checkpoints.root!.index);
+        // The scrubber's next pass mends it.
+        this.#host.damageFound(0);
       }
-      if (sinceBreak < SLICE_BYTES) continue;
-      sinceBreak = 0;
+      if (check.bytes >= maxBytes && next > from) return { ...check, next };
       await nextSlice(this.#host.runtime);
     }
-    return { next: undefined, records, bytes, damaged };
+    return { ...check, next: undefined };
   }
 
   fence(): Promise<void> {

@@ -40,6 +40,7 @@ import {
   SetAsideStore,
   type WriteBatch,
 } from '../../storage/index.ts';
+import { Scrubber } from './scrubber.ts';
 import { DiskGroups } from './stored-groups.ts';
 import { TickTimer } from './tick-timer.ts';
 import { DEFAULT_TIMING, TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
@@ -51,6 +52,7 @@ import type {
   LogIndex,
   RaftHost,
   RaftTransport,
+  ScrubStatus,
   StoreUsage,
 } from '../types.ts';
 import { UnopenedGroups } from './unopened-groups.ts';
@@ -85,6 +87,8 @@ export interface RaftHostOptions {
   readonly memoryBudget?: MemoryBudget;
   readonly timing?: Partial<Timing>;
   readonly checkpoints?: Partial<CheckpointPolicy>;
+  /** Time in which the node reads all that it stores once. Default, or 0: never. */
+  readonly scrubIntervalMs?: () => number;
   /** The disk failed: all groups have stopped, and the process should exit. */
   readonly onFatal?: (error: StorageError) => void;
 }
@@ -117,6 +121,7 @@ export class Host implements RaftHost, GroupHost<Group> {
   readonly #outbox: MessageOutbox;
   readonly #peers: Peers;
   readonly #repair: RecordRepair;
+  readonly #scrubber: Scrubber;
   readonly #writer: BatchWriter;
   readonly #amnesia: Amnesia;
   readonly #intake: FrameIntake;
@@ -175,6 +180,14 @@ export class Host implements RaftHost, GroupHost<Group> {
       this.#writer.exclusively(() => options.storage.commit(batch, 'forced'));
     this.stored = new DiskGroups(options.storage, this.#memory, options.runtime, write);
     this.setAside = new SetAsideStore(options.storage, write);
+    this.#scrubber = new Scrubber({
+      host: this,
+      storage: options.storage,
+      setAside: this.setAside,
+      group: (id) => this.#groups.get(id),
+      intervalMs: options.scrubIntervalMs ?? (() => 0),
+    });
+    if (options.storage.wasRebuilt) this.#countMended();
     this.#amnesia = new Amnesia({
       peers: this.#peers,
       storage: options.storage,
@@ -239,7 +252,7 @@ export class Host implements RaftHost, GroupHost<Group> {
       logger: this.logger,
     });
     // The leader sends such a replica all that it lacks, so it counts once, however many records that are.
-    if (recovered?.isDamaged === true) this.metrics.recordRepaired();
+    if (recovered?.isDamaged === true) this.#countMended();
     const group = new Group(this, options, storage, this.#amnesia.stateOf(options, recovered, membership));
     if (recovered === undefined) group.history.mayHaveLostEnd = this.#amnesia.mayHaveHeld(options.id);
     group.put((batch) => {
@@ -261,6 +274,11 @@ export class Host implements RaftHost, GroupHost<Group> {
     this.#intake.opened(group);
     this.#timer.start();
     return group.handle;
+  }
+
+  #countMended(): void {
+    this.damageFound(1);
+    this.metrics.recordRepaired();
   }
 
   group(id: GroupId): GroupHandle | undefined {
@@ -329,6 +347,10 @@ export class Host implements RaftHost, GroupHost<Group> {
     return usage;
   }
 
+  scrubStatus(): ScrubStatus {
+    return { ...this.#scrubber.status, damagedRecords: this.#repair.damagedCount };
+  }
+
   storedGroups(): Promise<readonly GroupId[]> {
     return Promise.resolve(this.#storage.groups().filter((id) => !this.#groups.has(id)));
   }
@@ -379,6 +401,7 @@ export class Host implements RaftHost, GroupHost<Group> {
 
   async shutdown(options: { readonly transferLeaderships: boolean }): Promise<void> {
     const groups = [...this.#groups.values()];
+    const scrubbing = this.#scrubber.stop();
     // A transfer needs ticks, so it would never end on a host that has stopped.
     if (options.transferLeaderships && !this.#stopped) {
       await Promise.all(
@@ -392,7 +415,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     for (const group of this.#groups.values()) group.close();
     this.#groups.clear();
     // Each deletion writes at least its first batch, by which the next process knows that it has begun.
-    await Promise.allSettled(this.#deletions);
+    await Promise.allSettled([...this.#deletions, scrubbing]);
     await this.#writer.whenWritten();
     await this.#storage.close();
   }
@@ -464,6 +487,11 @@ export class Host implements RaftHost, GroupHost<Group> {
 
   repairRecords(group: Group, indexes: readonly LogIndex[]): void {
     this.#repair.wanted(group, indexes);
+  }
+
+  damageFound(count: number): void {
+    this.metrics.damageFound(count);
+    this.#scrubber.damageFound();
   }
 
   readFailed(error: unknown): void {
@@ -571,6 +599,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     if (this.#stopped) return;
     this.#stopped = true;
     this.#timer.stop();
+    void this.#scrubber.stop();
     for (const group of this.#groups.values()) group.close();
     this.#options.onFatal?.(error);
   }
@@ -625,6 +654,8 @@ export class Host implements RaftHost, GroupHost<Group> {
     const upkeeps = [...this.#groups.values()].map(({ upkeep }) => upkeep);
     for (const upkeep of upkeeps) upkeep.review();
     for (const [upkeep, how] of worthReleasing(upkeeps)) upkeep.release(how);
+    this.#repair.review();
+    this.#scrubber.review();
     this.flows.review();
     this.#memory.records.age();
     this.#memory.arena.compact(SLABS_PER_REVIEW);

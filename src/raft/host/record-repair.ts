@@ -1,46 +1,107 @@
-/** Repairs single entries that are missing or damaged on this node by fetching them from peers. */
+/**
+ * Repairs single entries that are missing or damaged on this node by fetching them from peers. It remembers them, and
+ * asks again until they have arrived or are no longer needed.
+ */
 import type { NodeId } from '../../base/brand.ts';
 import { Cache } from '../../base/cache.ts';
+import { UnavailableError } from '../../base/errors.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
+import { DataCheck } from '../group/upkeep/data-check.ts';
 import { isCompacted, openRecord } from '../../storage/format/index.ts';
-import { REPAIR_AGAIN_MS } from '../time-limits.ts';
+import { IndexRanges } from '../../storage/index.ts';
+import { REPAIR_AGAIN_MS, REPAIR_REVIEW_MS } from '../time-limits.ts';
 import type { LogIndex } from '../types.ts';
 
-/** Maximum number of entries requested at the same time. Others are requested when they are read again. */
+/** Maximum number of entries requested at the same time. */
 const MAX_OPEN = 16_384;
+
+interface Damage {
+  readonly entries: IndexRanges;
+  /** The next review begins at this entry, so that those which no replica has don't hold up the others. */
+  next: number;
+}
 
 export class RecordRepair {
   readonly #host: GroupHost<Group>;
   /** When each entry was last requested, by `group:index`. */
   readonly #open = new Cache<string, number>(MAX_OPEN);
+  readonly #damage = new Map<Group, Damage>();
+  #reviewedMs = -Infinity;
 
   constructor(host: GroupHost<Group>) {
     this.#host = host;
+  }
+
+  /** Number of entries that wait for their repair. */
+  get damagedCount(): number {
+    return [...this.#damage.values()].reduce((sum, { entries }) => sum + entries.size, 0);
   }
 
   /** Requests entries from all other members; those that have them answer. */
   wanted(group: Group, indexes: readonly LogIndex[]): void {
     // A group forgets its packs when it closes, so a read in progress then misses all their records.
     if (!group.isInUse) return;
-    const requested = indexes.filter((index) => this.#request(group, index));
-    if (requested.length === 0) return;
-    const fields = { group: group.id, name: group.name, index: requested[0], entries: requested.length };
-    this.#host.logger.error(fields, 'record.damaged');
+    const committed = indexes.filter((index) => index <= group.core.commitIndex);
+    const known = this.#damage.get(group)?.entries;
+    const found = committed.filter((index) => known?.overlaps(index, index) !== true);
+    if (found.length > 0) this.#found(group, found);
+    for (const index of committed) this.#request(group, index);
   }
 
-  /** Returns false if the entry was just requested, or is not committed. */
-  #request(group: Group, index: LogIndex): boolean {
+  #found(group: Group, indexes: readonly LogIndex[]): void {
+    const damage = this.#damage.get(group) ?? { entries: new IndexRanges(), next: 0 };
+    this.#damage.set(group, damage);
+    for (const index of indexes) damage.entries.addRange(index, index);
+    const content = group.machine.records?.contentOf?.(indexes);
+    const fields = { group: group.id, name: group.name, index: indexes[0], entries: indexes.length, ...content };
+    this.#host.logger.error(fields, 'record.damaged');
+    if (content !== undefined && group.members.isAlone)
+      this.#host.logger.error({ group: group.id, ...content }, 'messages.lost');
+    this.#host.damageFound(indexes.length);
+  }
+
+  /** Call it about once a second. */
+  review(): void {
+    const nowMs = this.#host.runtime.monotonicMs();
+    if (nowMs - this.#reviewedMs < REPAIR_REVIEW_MS) return;
+    this.#reviewedMs = nowMs;
+    for (const [group, damage] of this.#damage) {
+      if (!group.isInUse || damage.entries.isEmpty) this.#damage.delete(group);
+      else {
+        this.#askAgain(group, damage).catch((error: unknown) => {
+          if (!(error instanceof UnavailableError)) this.#host.readFailed(error);
+        });
+      }
+    }
+  }
+
+  async #askAgain(group: Group, damage: Damage): Promise<void> {
+    const { entries } = damage;
+    // A start would end the log at the damage, and peers may only have a compacted form. After a checkpoint, neither matters.
+    if (entries.overlaps(group.core.snapshotIndex + 1, Infinity)) group.upkeep.release('fully');
+    if (!entries.overlaps(damage.next, Infinity)) damage.next = 0;
+    const asked = entries.and(IndexRanges.from([[damage.next, Infinity]]));
+    const { needed, through } = await new DataCheck(group.upkeep).neededOf(asked);
+    const stillDamaged = needed.filter((index) => entries.overlaps(index, index));
+    for (const [first, last] of asked.ranges()) entries.remove(first, Math.min(last, through));
+    for (const index of stillDamaged) entries.addRange(index, index);
+    damage.next = through + 1;
+    // Their messages were removed meanwhile, so the next checkpoint does without them.
+    if (stillDamaged.length > 0 && group.machine.records?.contentOf?.(stillDamaged) === undefined)
+      group.upkeep.release('gently');
+    this.wanted(group, stillDamaged);
+  }
+
+  #request(group: Group, index: LogIndex): void {
     const key = `${group.id}:${index}`;
     const now = this.#host.runtime.monotonicMs();
-    const asked = this.#open.get(key);
-    if ((asked !== undefined && now - asked < REPAIR_AGAIN_MS) || index > group.core.commitIndex) return false;
+    if (now - (this.#open.get(key) ?? -Infinity) < REPAIR_AGAIN_MS) return;
     this.#open.set(key, now);
     for (const node of group.members.all) {
       if (node === this.#host.node) continue;
       this.#host.sendFrame(node, { kind: 'recordWanted', group: group.id, index }, 'bulk');
     }
-    return true;
   }
 
   /** Answers a peer that lacks an entry. Only committed entries are the same on both nodes. */
@@ -66,6 +127,7 @@ export class RecordRepair {
         group.storage.putEntry(batch, entry);
       },
       () => {
+        this.#damage.get(group)?.entries.remove(index, index);
         this.#host.metrics.recordRepaired();
         this.#host.logger.info({ group: group.id, index }, 'record.repaired');
         group.upkeep.recheck(index);

@@ -6,6 +6,7 @@ import { invariant } from '../../base/errors.ts';
 import type { GroupId } from '../format/entry.ts';
 import type { IndexRanges } from '../index-ranges.ts';
 import {
+  getUncached,
   listRange,
   type DiskBatch,
   type DiskUsage,
@@ -57,7 +58,7 @@ export class EncryptedDisk implements KeyValueDisk {
   }
 
   async getUncached(key: Buffer): Promise<Buffer | undefined> {
-    const sealed = await (this.#inner.getUncached?.(key) ?? this.#inner.get(key));
+    const sealed = await getUncached(this.#inner, key);
     return sealed && this.#open(key, sealed);
   }
 

@@ -128,6 +128,11 @@ export class LogUpkeep {
     await index.settle(end);
   }
 
+  /** Brings the copy of the index up to date, after all other work. */
+  async updateCopy(): Promise<void> {
+    if (!this.#isOver) await this.exclusively(() => this.#disk.index.updateCopy());
+  }
+
   /** See `KeyValueDisk.erase`. */
   erase(group: GroupId, entries: IndexRanges): Promise<void> {
     this.#nextErasure ??= this.#planErasure();

@@ -250,7 +250,7 @@ export class LoggedDisk implements KeyValueDisk {
   }
 
   async *verifyIndex(): AsyncIterable<FileCheck> {
-    await this.#upkeep.exclusively(() => this.#index.updateCopy());
+    await this.#upkeep.updateCopy();
     yield* this.#options.copy?.verify() ?? [];
   }
 

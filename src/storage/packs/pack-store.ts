@@ -97,9 +97,9 @@ export class PackStore {
   }
 
   /** Undefined if the pack is damaged, or was replaced. */
-  async read(pack: Pack): Promise<OpenPack | undefined> {
+  async read(pack: Pack, get = (key: Buffer) => this.#disk.get(key)): Promise<OpenPack | undefined> {
     const key = packKey(this.#group, pack);
-    const value = await this.#disk.get(key);
+    const value = await get(key);
     const content = value && openValue(key, value);
     return content && decodePack(this.#group, content, pack.bytes);
   }

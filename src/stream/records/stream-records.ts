@@ -64,6 +64,19 @@ export class StreamRecords implements KeptRecords {
     return new NeededRecords(block, from);
   }
 
+  contentOf(entries: readonly LogIndex[]): { messages: number; sequences: string } | undefined {
+    const { blocks } = this.#state.store.table;
+    const seqs = new IndexRanges();
+    for (const index of entries) {
+      const block = blocks[lowerBound(blocks.length, (at) => blocks[at]!.id <= index) - 1];
+      if (block === undefined) continue;
+      for (let slot = block.slotAfterEntry(index - 1), end = block.slotAfterEntry(index); slot < end; slot++) {
+        if (block.isLive(slot)) seqs.addRange(block.seqAt(slot), block.seqAt(slot));
+      }
+    }
+    return seqs.isEmpty ? undefined : { messages: seqs.size, sequences: seqs.toString() };
+  }
+
   takeReleased(): IndexRanges {
     const released = this.#released;
     this.#released = new IndexRanges();

@@ -41,12 +41,31 @@ export const DAMAGES = {
   },
 } satisfies Record<string, (volume: Volume, random: Random) => void>;
 
+/** Flips a bit in every copy of `text` in the log and the index, also while the machine runs. */
+export function flipText(volume: Volume, text: string): void {
+  volume.isDamaged = true;
+  for (const file of directories(volume.root).flatMap(({ names }) => [...names.values()])) {
+    if (!(file instanceof File) || !file.includes(text)) continue;
+    const content = file.content();
+    for (let at = content.indexOf(text); at >= 0; at = content.indexOf(text, at + 1)) {
+      file.write([Buffer.of(content[at]! ^ 1)], at, 1);
+    }
+    file.beginSync()();
+  }
+  const index = indexIn(volume.root);
+  for (const [key, value] of index.entries(GROUPS)) {
+    const at = value.indexOf(text);
+    if (at >= 0) index.write([[key, Buffer.from(value.with(at, value[at]! ^ 1))]]);
+  }
+  flushIndex(volume);
+}
+
 /** Makes the index durable, as LevelDB may at any time. A node can't rebuild an empty index from a log with a hole. */
 export function flushIndex({ root }: Volume): void {
   indexIn(root).beginSync()();
 }
 
-function indexIn(root: Directory): IndexContent {
+export function indexIn(root: Directory): IndexContent {
   return directories(root).flatMap(({ names }) => (names.get('db') as Directory | undefined)?.index ?? [])[0]!;
 }
 

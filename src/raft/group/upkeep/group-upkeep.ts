@@ -13,6 +13,7 @@ import type { GroupCheckpoints } from '../checkpoints/group-checkpoints.ts';
 import type { BatchChange } from '../group-disk.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
+import type { CheckedGroup } from './data-check.ts';
 import { Eraser, type ErasingGroup } from './eraser.ts';
 import { SMALL_LOG_BYTES, type HeldLog, type Release } from './log-budget.ts';
 import { RecordCompactor } from './record-compactor.ts';
@@ -35,7 +36,7 @@ export interface GroupForUpkeep extends GroupView {
   checkpoint(): Promise<void>;
 }
 
-export class GroupUpkeep implements ErasingGroup, HeldLog {
+export class GroupUpkeep implements CheckedGroup, ErasingGroup, HeldLog {
   readonly #node: NodeView;
   readonly #group: GroupForUpkeep;
   readonly #applier: Applier;
@@ -47,6 +48,7 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
   #reviewedIndex = 0 as LogIndex;
   #quietReviews = 0;
   #isReleasing = false;
+  #stateNumber = 0;
 
   constructor(
     node: NodeView,
@@ -111,6 +113,7 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
 
   /** The group's state is being replaced. */
   reset(): void {
+    this.#stateNumber++;
     this.#compactor.reset();
     this.#eraser.reset();
   }
@@ -133,7 +136,7 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
     return this.#quietReviews >= QUIET_REVIEWS;
   }
 
-  // --- For the compactor and the eraser ---
+  // --- For the compactor, the eraser and checks ---
 
   get storage(): GroupStorage {
     return this.#group.storage;
@@ -159,10 +162,21 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
     return this.#group.core.snapshotIndex;
   }
 
+  get storedThrough(): LogIndex {
+    const { commitIndex, durableIndex } = this.#group.core;
+    return Math.min(commitIndex, durableIndex) as LogIndex;
+  }
+
+  get stateNumber(): number | undefined {
+    const { takesInputs, isReplacing } = this.#group;
+    const isChanging =
+      isReplacing || this.#checkpoints.receiver.isReceiving || this.storage.checkpoints.hasRetiredPages;
+    return takesInputs && !isChanging ? this.#stateNumber : undefined;
+  }
+
   get mayCompact(): boolean {
-    const { root, hasRetiredPages } = this.storage.checkpoints;
-    if (root === undefined || hasRetiredPages || this.checkpointer.pinsOlderRoot) return false;
-    return this.#group.takesInputs && !this.#group.isReplacing && !this.#checkpoints.receiver.isReceiving;
+    const hasRoot = this.storage.checkpoints.root !== undefined;
+    return hasRoot && !this.checkpointer.pinsOlderRoot && this.stateNumber !== undefined;
   }
 
   async truncatePast({ at, last }: Pick<Erasure, 'at' | 'last'>): Promise<boolean> {
