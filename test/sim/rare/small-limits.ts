@@ -65,7 +65,6 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'raft/group/upkeep/record-compactor.ts': { DELETES_PER_BATCH: 4 },
   'raft/host/batch-writer.ts': { MAX_BATCH_BYTES: 1 },
   'raft/host/first-elections.ts': { ELECTIONS_AT_ONCE: 1 },
-  'raft/host/group-maintainer.ts': { SLICE_BYTES: 256 },
   'raft/host/host.ts': { MAX_PASSES: 1, COMPACTIONS_AT_ONCE: 1, LOG_MEMORY_SHARE: 1e-5 },
   'raft/group/upkeep/data-check.ts': { STEP_BYTES: 256, STEP_ENTRIES: 3 },
   'raft/host/message-outbox.ts': { MAX_FRAME_BYTES: 256 },
