@@ -16,6 +16,8 @@ const TIMEOUT_MS = 700;
 const MAX_TRIES = 8;
 /** Error code: the leader was deposed before it proposed the message, which is certainly not stored. */
 const UNAVAILABLE = 10008;
+/** Error code: the leader is short of memory, and has not proposed the message. */
+const NO_ROOM = 10023;
 /** Size of large messages. Removing one makes the stream rewrite its record. */
 const LARGE_BYTES = 5000;
 
@@ -82,7 +84,7 @@ export class Publisher {
       const reply = outcome.kind === 'applied' ? outcome.exceptions.at(-1)?.reply : undefined;
       if (reply === undefined) return;
       const { error, seq } = JSON.parse(reply) as { error?: { err_code: number }; seq: number };
-      if (error?.err_code === UNAVAILABLE) return;
+      if (error?.err_code === UNAVAILABLE || error?.err_code === NO_ROOM) return;
       this.#acknowledged(batch, (at) =>
         error === undefined
           ? { kind: 'stored', seq: seq - count + 1 + at }
@@ -168,7 +170,7 @@ export class Publisher {
       isSettled = true;
       timeout.cancel();
       history.note(this.#stream.name, `${batch[0]!.id}+${batch.length} ${outcome.kind}`);
-      if (outcome.kind === 'applied') this.#applied(batch, outcome);
+      if (outcome.kind === 'applied') this.#applied(batch, outcome, tries);
       else this.#later(batch, tries, outcome.kind);
     };
     const timeout = world.time.schedule(TIMEOUT_MS, () => {
@@ -179,21 +181,31 @@ export class Publisher {
     });
   }
 
-  #applied(batch: readonly SentMessage[], outcome: Extract<SubmissionOutcome, { kind: 'applied' }>): void {
+  #applied(
+    batch: readonly SentMessage[],
+    outcome: Extract<SubmissionOutcome, { kind: 'applied' }>,
+    tries: number,
+  ): void {
     this.open--;
     let seq: number = outcome.firstSeq;
-    this.#acknowledged(batch, (at) => {
-      const exception = outcome.exceptions.find(({ ordinal }) => ordinal === at);
-      if (exception === undefined) return { kind: 'stored', seq: seq++ };
-      if (exception.stored) seq++;
-      return outcomeOf(exception);
-    });
+    this.#acknowledged(
+      batch,
+      (at) => {
+        const exception = outcome.exceptions.find(({ ordinal }) => ordinal === at);
+        if (exception === undefined) return { kind: 'stored', seq: seq++ };
+        if (exception.stored) seq++;
+        return outcomeOf(exception);
+      },
+      tries,
+    );
   }
 
-  #acknowledged(batch: readonly SentMessage[], outcomeAt: (at: number) => PublishOutcome): void {
+  #acknowledged(batch: readonly SentMessage[], outcomeAt: (at: number) => PublishOutcome, tries = 1): void {
     const { publishes, reads } = this.#stream;
     for (const [at, { id }] of batch.entries()) {
-      publishes.acknowledged(id, outcomeAt(at));
+      const outcome = outcomeAt(at);
+      if (outcome.kind !== 'error' || outcome.errCode !== NO_ROOM) publishes.acknowledged(id, outcome);
+      else if (tries === 1) publishes.refused(id);
       this.#stage.history.count('modelled publishes');
     }
     reads.knows(publishes.acknowledgedSeq);
