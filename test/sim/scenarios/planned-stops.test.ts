@@ -14,8 +14,7 @@ scenario('a watcher without acks misses no update when its node stops', { nodes:
     seen.push(deliveryOf(message).seq);
   });
   // At any moment, some updates wait for their record and others are on the link.
-  world.network.delayMs = 15;
-  for (const { volume } of world.nodes) volume.syncMs = 15;
+  world.network.delayMs = 25;
   const writer = stage.client('writer', { node: leader, stays: true });
   await writer.connected();
   const UPDATES = 200;
