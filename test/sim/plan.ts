@@ -7,6 +7,7 @@ import { SMALL_CHECKPOINTS, widened } from './one-world.ts';
 import { OPERATIONS } from './operations.ts';
 import { Random } from './random.ts';
 import type { RareEvent } from './rare/rare-events.ts';
+import { archives } from './workloads/archives.ts';
 import { batches } from './workloads/batches.ts';
 import { branch } from './workloads/branch.ts';
 import { bucket } from './workloads/bucket.ts';
@@ -23,6 +24,7 @@ import { drawTakers } from './workloads/modelled/taker-plan.ts';
 import { newStream, passingStreams } from './workloads/new-streams.ts';
 import { observer } from './workloads/observer.ts';
 import { quotas } from './workloads/quotas.ts';
+import { redrives } from './workloads/redrives.ts';
 import { replicaReads } from './workloads/replica-reads.ts';
 import { retained } from './workloads/retained.ts';
 import { sleepers } from './workloads/sleepers.ts';
@@ -35,7 +37,7 @@ const MIXED_WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, pa
 export const WORKLOADS = {
   ...MIXED_WORKLOADS,
   ...{ newStream, observer, devices, workers, deadLetters, replicaReads },
-  ...{ batches, branch, counters, library, quotas, retained, dispatch, sleepers, tinkering },
+  ...{ batches, branch, counters, library, quotas, retained, dispatch, sleepers, tinkering, archives, redrives },
 };
 export const FAULTS = { ...MACHINE_FAULTS, ...OPERATIONS };
 
