@@ -98,7 +98,7 @@ export function widened(
 
 /** A seed has none, a few or many of each. */
 export function drawRarities(random: Random): Pick<Plan, 'rareEvents' | 'smallLimits'> {
-  const [eventShare, limitShare] = [random.pick([0, 0.2, 0.4]), random.pick([0, 0.15, 0.6])];
+  const [eventShare, limitShare] = [random.pick([0.1, 0.25, 0.4]), random.pick([0, 0.15, 0.6])];
   const limits = Object.entries(SMALL_LIMITS).flatMap(([path, ofFile = {}]) =>
     Object.keys(ofFile).map((name) => `${path} ${name}`),
   );

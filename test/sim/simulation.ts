@@ -80,7 +80,6 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   const { world, history } = stage;
   stage.inspector.attach(plan.checkpoints);
   if (!plan.isPlain) checkCauses(world, { seed: plan.seed, keepsCommits: true });
-  rare.attach();
   if (plan.olderLevel !== undefined) holdLevelBack(stage, plan.olderLevel, CALM_MS + plan.durationMs / 2);
   for (const node of world.nodes) {
     node.onLog = (event, { error, msg, term }) => {
@@ -92,8 +91,9 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
       const hasLostGroup = event === 'group.failed' || (event === 'stream.notOpened' && !isDiskFailure(String(error)));
       history.check(!hasLostGroup, () => `${node.name} logged ${event}: ${String(error)}`);
     };
-    node.start();
   }
+  rare.attach();
+  for (const node of world.nodes) node.start();
   await stage.healthy();
   const drills = plan.drills && (await Drills.setUp(stage));
   const workloads = plan.workloads.map((name) => WORKLOADS[name]);

@@ -6,10 +6,12 @@
 import type { NodeId } from '../../../src/base/brand.ts';
 import type { Group } from '../../../src/raft/group/group.ts';
 import type { Host } from '../../../src/raft/host/host.ts';
+import type { Peers } from '../../../src/raft/host/peers.ts';
 import type { AppendEntriesReply, LogIndex, PeerMessage, RequestVote, Term } from '../../../src/raft/index.ts';
 import { type Membership, openRecord } from '../../../src/storage/format/index.ts';
 import type { Process } from '../machine/process.ts';
 import type { History } from '../history.ts';
+import { fieldsOf } from '../probed.ts';
 import type { DiskLedger } from './disk-ledger.ts';
 
 /** A process, with the ledgers of the node's disks. */
@@ -39,6 +41,8 @@ class GroupFacts {
   /** The candidate to which a node has sent its vote. */
   readonly votes = new Map<string, NodeId>();
   readonly acknowledged = new Map<string, number>();
+  /** How many replies each node has sent. */
+  readonly replies = new Map<NodeId, number>();
   /** The last entry that a leader has committed. */
   committed = { index: 0 as LogIndex, term: 0 as Term };
   /** For each node, how far it had acknowledged committed entries. */
@@ -51,6 +55,8 @@ export class RaftSteps {
   readonly #keepsCommits: boolean;
   readonly #members = new Map<NodeId, Member>();
   readonly #facts = new Map<string, GroupFacts>();
+  /** For what a leader knows of a member: how many replies the member had sent when it began. */
+  readonly #repliesBefore = new WeakMap<object, number>();
   readonly #seen = new WeakMap<Group, Seen>();
 
   constructor(history: History, { keepsCommits }: { readonly keepsCommits: boolean }) {
@@ -79,7 +85,7 @@ export class RaftSteps {
       checkCounter(message.journal);
       // By this number a peer later shows the node that its disk has lost the promise.
       const isPromise = message.kind === 'requestVoteReply' ? message.voteGranted && !message.preVote : message.success;
-      const least = isPromise && ledger.syncsAlways ? ledger.counterOfTerm(group.id, message.term) : 0;
+      const least = isPromise && ledger.syncsAlways && isKnownTo(host, group, message.to) ? ledger.counterOfTerm(group.id, message.term) : 0;
       this.#check(
         group,
         message.journal >= least,
@@ -113,6 +119,7 @@ export class RaftSteps {
     const { kind, from, to, term } = message;
     const key = `${term}/${from}`;
     let vote: NodeId | undefined;
+    if (kind.endsWith('Reply')) facts.replies.set(from, (facts.replies.get(from) ?? 0) + 1);
     if (kind === 'installSnapshotReply' || ('preVote' in message && message.preVote)) return;
     if (kind === 'requestVote') {
       facts.requests.set(key, message);
@@ -152,7 +159,9 @@ export class RaftSteps {
     const { votedFor } = core.hardState;
     this.#seen.set(group, { core, commitIndex, membership, term, votedFor, isLeader, isRepairing });
     if (seen === undefined) this.#opened(group, member);
+    else if (seen.core !== core) this.#reloaded(group, seen.core);
     if (seen?.core !== core) return;
+    if (isLeader) this.#checkProgress(group);
     if (votedFor !== undefined && (term !== seen.term || votedFor !== seen.votedFor)) this.#voted(group, votedFor);
     if (isLeader && (!seen.isLeader || term !== seen.term)) this.#elected(group, seen);
     if (seen.isRepairing && !isRepairing) this.#repaired(group);
@@ -177,6 +186,28 @@ export class RaftSteps {
       facts.promised.clear();
     }
     if (this.#isLasting(group)) this.#watchReads(group, facts);
+    const propose = group.handle.propose.bind(group.handle);
+    group.handle.propose = (record) => {
+      // Whatever it has decided, it has decided on a state that lacks acknowledged entries.
+      this.#check(group, !group.isLeader || group.status.ready, () => 'proposes before it has applied all earlier entries');
+      return propose(record);
+    };
+  }
+
+  /** A replica may drop entries that a leader has sent only if it tells that leader, by repairing. */
+  #reloaded(group: Group, former: Group['core']): void {
+    const isTold = group.core.repairing || former.leader === undefined || former.lastIndex <= group.core.lastIndex;
+    this.#check(group, isTold, () => `drops the entries of ${former.leader}, and still counts`);
+  }
+
+  /** A reply from before a member joined describes a replica that may have been deleted since. */
+  #checkProgress(group: Group): void {
+    for (const [node, progress] of group.core.peers) {
+      const replies = this.#factsOf(group).replies.get(node) ?? 0;
+      if (!this.#repliesBefore.has(progress)) this.#repliesBefore.set(progress, replies);
+      const isFounded = progress.matchIndex === 0 || replies > this.#repliesBefore.get(progress)!;
+      this.#check(group, isFounded, () => `counts on entry ${progress.matchIndex} at ${node}, from an earlier membership`);
+    }
   }
 
   #voted(group: Group, candidate: NodeId): void {
@@ -251,6 +282,12 @@ export class RaftSteps {
       return hasLease;
     };
   }
+}
+
+/** A node names no batch to a peer that has yet to say what it remembers of the node's disk. */
+function isKnownTo(host: Host, { storage }: Group, peer: NodeId): boolean {
+  const peers = fieldsOf(host)['#peers'] as Pick<Peers, 'hasAnswered'>;
+  return peers.hasAnswered(peer) && storage.node.unconfirmedStarts.counterFor(peer) === undefined;
 }
 
 /** Whether a power cut would leave the entry, or a checkpoint that covers it. `term` undefined: any. */

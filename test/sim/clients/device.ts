@@ -24,6 +24,8 @@ export interface DeviceOptions {
   readonly version: 4 | 5;
   readonly filters?: readonly { readonly topic: string; readonly qos: 0 | 1 | 2 }[];
   readonly will?: ConnectSettings['will'];
+  /** Default: `PACKET_IDS`. */
+  readonly packetIds?: number;
   /** True: it acknowledges no message. */
   readonly isSilent?: boolean;
   readonly receive?: (packet: IPublishPacket) => void;
@@ -57,7 +59,7 @@ export class Device {
   }
 
   get hasRoom(): boolean {
-    return this.#open.size < MAX_OPEN;
+    return this.#open.size < Math.min(MAX_OPEN, this.#options.packetIds ?? PACKET_IDS);
   }
 
   publish(
@@ -67,7 +69,7 @@ export class Device {
     acknowledged: () => void,
     more: Partial<IPublishPacket> = {},
   ): void {
-    do this.#lastId = (this.#lastId % PACKET_IDS) + 1;
+    do this.#lastId = (this.#lastId % (this.#options.packetIds ?? PACKET_IDS)) + 1;
     while (this.#open.has(this.#lastId));
     const packet = { cmd: 'publish', topic, payload, qos, messageId: this.#lastId, dup: false, retain: false } as const;
     const open: Open = { packet: { ...packet, ...more }, acknowledged, step: 'new' };

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { UnavailableError, type UnavailableReason } from '../../../src/base/errors.ts';
 import { Calls } from '../../../src/cluster/calls.ts';
 import { Host } from '../../../src/raft/host/host.ts';
-import type { GroupHandle } from '../../../src/raft/index.ts';
+import type { GroupHandle, RaftTransport } from '../../../src/raft/index.ts';
 import type { StreamInstance } from '../../../src/stream/index.ts';
 import type { StoreGate } from '../../../src/stream/publish/store-gate.ts';
 import { faulty, type Faulty, sound } from '../faulty.ts';
@@ -41,7 +41,16 @@ const CHANCES = {
   stallInWrite: 0.004,
   /** The process is killed between a proposal and its answer, and starts again at once. */
   deathInWrite: 0.003,
+  /** The same while it opens or deletes a replica. */
+  deathInMove: 0.4,
+  /** Right after a node has logged something new, so in the middle of a change, it stalls or its disk does. */
+  stallAtNews: 0.15,
+  slowDiskAtNews: 0.3,
+  /** A frame of replies is so late that the group has changed meanwhile. */
+  lateFrame: 0.03,
 } as const;
+/** An event that has just happened happens again at the next occasion with this chance. A second attempt must cope too. */
+const AGAIN = 0.4;
 
 export type RareEvent = keyof typeof CHANCES;
 export const RARE_EVENTS = Object.keys(CHANCES) as RareEvent[];
@@ -52,6 +61,8 @@ const GIVEN_UP: readonly UnavailableReason[] = ['notLeader', 'leadershipLost', '
 /** Shorter than a lease, about as long as an election, and longer than most time limits. */
 const DELAYS_MS = [10, 80, 400, 900, 1500];
 const SLOW_CALL_MS = 30;
+/** An event in the log is news if the node has not logged it for this long. */
+const NEWS_MS = 2000;
 
 export class RareEvents {
   isOn = false;
@@ -60,6 +71,8 @@ export class RareEvents {
   readonly #world: World;
   readonly #random: Random;
   readonly #events: ReadonlySet<RareEvent>;
+  /** The events that have happened at their last occasion. */
+  readonly #latest = new Set<RareEvent>();
 
   constructor(world: World, random: Random, events: readonly RareEvent[]) {
     this.#world = world;
@@ -67,7 +80,7 @@ export class RareEvents {
     this.#events = new Set(events);
   }
 
-  /** Call it before the nodes start, and run them with `changes`. */
+  /** Call it before the nodes start and after their `onLog` is set, and run them with `changes`. */
   attach(): void {
     if (this.#events.size > 0) for (const node of this.#world.nodes) this.#attach(node);
   }
@@ -90,7 +103,9 @@ export class RareEvents {
   }
 
   #happens(event: RareEvent): boolean {
-    if (!this.isOn || !this.#events.has(event) || !this.#random.chance(CHANCES[event])) return false;
+    if (!this.isOn || !this.#events.has(event)) return false;
+    if (!this.#random.chance(Math.max(CHANCES[event], this.#latest.delete(event) ? AGAIN : 0))) return false;
+    this.#latest.add(event);
     this.#world.history.count(`rare ${event}`);
     if (event !== 'noLease' && event !== 'slowCall') this.#world.history.note('RARE', event);
     return true;
@@ -105,20 +120,42 @@ export class RareEvents {
   }
 
   #attach(node: ServerNode): void {
+    const { onLog } = node;
+    const loggedMs = new Map<string, number>();
+    let newsDelayMs = 0;
+    node.onLog = (event, fields) => {
+      onLog?.(event, fields);
+      const isNews = event.includes('.') && this.#world.nowMs - (loggedMs.get(event) ?? -Infinity) > NEWS_MS;
+      loggedMs.set(event, this.#world.nowMs);
+      if (!isNews || /^(server|listener|route)/.test(event)) return;
+      if (this.#happens('stallAtNews')) node.freeze(this.#delayMs());
+      if (this.#happens('slowDiskAtNews')) newsDelayMs = 2 * this.#delayMs();
+    };
     node.wrapFactories((inner, process) => ({
       ...inner,
       createRaftHost: (options) => {
         node.volume.extraMs = (after) => {
-          if (after === 'sync') return this.#happens('lateSync') ? this.#delayMs() / 4 : 0;
-          return this.#happens('slowCall') ? SLOW_CALL_MS * this.#random.next() : 0;
+          if (after === 'call') return this.#happens('slowCall') ? SLOW_CALL_MS * this.#random.next() : 0;
+          const extraMs = newsDelayMs + (this.#happens('lateSync') ? this.#delayMs() / 4 : 0);
+          newsDelayMs = 0;
+          return extraMs;
         };
-        const host = inner.createRaftHost(options);
+        const host = inner.createRaftHost({ ...options, transport: this.#late(options.transport, process) });
         assert(host instanceof Host);
         const [send, openGroup] = [host.send.bind(host), host.openGroup.bind(host)];
         host.send = (group, message, mayWait) => {
           if (message.kind !== 'timeoutNow' || !this.#happens('failedHandover')) send(group, message, mayWait);
         };
+        const destroyGroup = host.destroyGroup.bind(host);
+        const mayDie = (): void => {
+          if (this.#happens('deathInMove')) process.after(SLOW_CALL_MS * this.#random.next() ** 2, this.restart.bind(this, node));
+        };
+        host.destroyGroup = (id) => {
+          mayDie();
+          return destroyGroup(id);
+        };
         host.openGroup = async (group) => {
+          if (!host.isStored(group.id)) mayDie();
           const handle = await openGroup(group);
           this.#disturbGroup(handle, node, process);
           return handle;
@@ -156,6 +193,18 @@ export class RareEvents {
     handle.changeMembership = async (members) => {
       await changeMembership(members);
       if (this.#happens('failedRequest')) throw this.#error(GIVEN_UP);
+    };
+  }
+
+  #late(transport: RaftTransport, process: Process): RaftTransport {
+    return {
+      ...transport,
+      send: (to, frame, link) => {
+        const isReplies = !('kind' in frame) && frame.every(({ message }) => message.kind.endsWith('Reply'));
+        if (!isReplies || !this.#happens('lateFrame')) transport.send(to, frame, link);
+        // The host reuses its list of messages.
+        else process.after(this.#delayMs(), transport.send.bind(transport, to, [...frame], link));
+      },
     };
   }
 

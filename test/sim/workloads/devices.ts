@@ -51,7 +51,7 @@ export const devices: Workload = async (stage) => {
   const receivers = [...subscribers.map(({ device }) => device), ...members, silent];
   await stage.eventually('the devices have subscribed', () => receivers.every(({ isSubscribed }) => isSubscribed));
   const series = ([4, 5] as const).flatMap((version): Series[] => {
-    const device = new Device(world, `sensor${version}`, { version });
+    const device = new Device(world, `sensor${version}`, { version, ...(version === 5 && { packetIds: 2 }) });
     return ([1, 2] as const).map((qos) => ({ topic: `data/${device.name}/${qos}`, qos, device, published: 0 }));
   });
   const visitors = new Visitors(stage);

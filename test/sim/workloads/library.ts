@@ -17,6 +17,7 @@ const DISJOINT_FILTERS = [
   ...FILTERS.map((filter) => [filter]),
   [],
 ];
+const BRIEF_MS = 100;
 const NO_MESSAGE = 10_037;
 
 interface Book {
@@ -82,7 +83,8 @@ class Reader {
 
   ask(): Promise<unknown> {
     this.#client = this.#stage.random.pick(this.#clients);
-    const dice = this.#stage.random.below(5);
+    const dice = this.#stage.random.below(6);
+    if (dice === 5) return this.#renew();
     if (dice < 2) return this.#get();
     if (dice === 2) return this.#getMany();
     return dice === 3 ? this.#list() : this.consume();
@@ -129,6 +131,17 @@ class Reader {
     if (random.chance(0.2)) await api(this.#client, `CONSUMER.${random.pick(['LIST', 'NAMES'])}.LIB`, {});
     if (random.chance(0.6)) await api(this.#client, `CONSUMER.DELETE.${consumer}`);
     return got.length === Math.min(batch, expected.length);
+  }
+
+  /** Creates a consumer again at about the time at which it ends for lack of use. Either order is fine. */
+  async #renew(): Promise<void> {
+    const { world, random } = this.#stage;
+    const config = { name: `brief${++this.#consumers}`, ack_policy: 'none', inactive_threshold: BRIEF_MS * NS_PER_MS };
+    for (let round = 0; round < 3; round++) {
+      const outcome = await tryApi(this.#client, `CONSUMER.CREATE.LIB.${config.name}`, { stream_name: 'LIB', config });
+      if (outcome.kind === 'refused') this.#expect(config, outcome.error?.code ?? 503, 503);
+      await world.sleep(BRIEF_MS - 20 * random.next());
+    }
   }
 
   async #get(): Promise<void> {

@@ -31,7 +31,7 @@ export const retained: Workload = async (stage) => {
       const noted = () => acknowledged.set(topic, Math.max(number, acknowledged.get(topic) ?? 0));
       // Only messages of one QoS keep their order.
       if (device.hasRoom) device.publish(topic, String(number), topic === TOPICS[0] ? 2 : 1, noted, more);
-      if (random.chance(0.2)) desk.publish('news.flash', 'news');
+      if (random.chance(0.2)) desk.publish('bulletin.flash', 'news');
       return Promise.resolve();
     }),
     stage.repeat('looking in', 500, () => new Visit(stage, acknowledged).play()),
@@ -95,7 +95,7 @@ class Visit {
     const isNew = wire.version === 5;
     const filters = random.pick(FILTERS);
     const options = isNew && { nl: random.chance(0.3), rap: random.chance(0.5), rh: random.pick([0, 1]) };
-    const subscriptions = [...filters, 'answers', 'news/#'].map((topic) => ({
+    const subscriptions = [...filters, 'answers', 'bulletin/#'].map((topic) => ({
       topic,
       qos: random.pick([0, 1, 2] as const),
       ...options,
@@ -148,7 +148,7 @@ class Visit {
     const topic = this.#aliases.get(topicAlias) ?? '';
     if (topic === 'answers')
       history.check(correlationData?.toString() === 'mine', () => 'an answer has lost its correlation data');
-    if (topic === 'answers' || topic === 'news/flash') return;
+    if (topic === 'answers' || topic === 'bulletin/flash') return;
     const [value, least] = [Number(payload.toString()), this.#least.get(topic) ?? 0];
     history.check(TOPICS.includes(topic), () => `a visitor got a message of "${topic}"`);
     history.check(
