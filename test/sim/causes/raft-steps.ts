@@ -85,7 +85,10 @@ export class RaftSteps {
       checkCounter(message.journal);
       // By this number a peer later shows the node that its disk has lost the promise.
       const isPromise = message.kind === 'requestVoteReply' ? message.voteGranted && !message.preVote : message.success;
-      const least = isPromise && ledger.syncsAlways && isKnownTo(host, group, message.to) ? ledger.counterOfTerm(group.id, message.term) : 0;
+      const least =
+        isPromise && ledger.syncsAlways && isKnownTo(host, group, message.to)
+          ? ledger.counterOfTerm(group.id, message.term)
+          : 0;
       this.#check(
         group,
         message.journal >= least,
@@ -189,7 +192,11 @@ export class RaftSteps {
     const propose = group.handle.propose.bind(group.handle);
     group.handle.propose = (record) => {
       // Whatever it has decided, it has decided on a state that lacks acknowledged entries.
-      this.#check(group, !group.isLeader || group.status.ready, () => 'proposes before it has applied all earlier entries');
+      this.#check(
+        group,
+        !group.isLeader || group.status.ready,
+        () => 'proposes before it has applied all earlier entries',
+      );
       return propose(record);
     };
   }
@@ -206,7 +213,11 @@ export class RaftSteps {
       const replies = this.#factsOf(group).replies.get(node) ?? 0;
       if (!this.#repliesBefore.has(progress)) this.#repliesBefore.set(progress, replies);
       const isFounded = progress.matchIndex === 0 || replies > this.#repliesBefore.get(progress)!;
-      this.#check(group, isFounded, () => `counts on entry ${progress.matchIndex} at ${node}, from an earlier membership`);
+      this.#check(
+        group,
+        isFounded,
+        () => `counts on entry ${progress.matchIndex} at ${node}, from an earlier membership`,
+      );
     }
   }
 

@@ -6,7 +6,7 @@
  *
  * A survey of the first seeds, without any mutant, finds out in which of them each would change a value. Only those that
  * some seed reaches count, and only those seeds are run. `--draw` chooses other mutants, `--in` limits them to files
- * whose path begins so, and `--only` repeats some of a draw.
+ * whose path begins so, and `--only` repeats some of a draw. A survivor leads to a better check, or into harmless.txt.
  */
 import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -22,6 +22,7 @@ import type { SeedResult } from './trial.ts';
 const MODULES = ['raft/', 'storage/', 'cluster/', 'stream/', 'consumer/', 'sourcing/', 'jetstream/'];
 /** Candidates for each wanted mutant. Some lie in code that no seed reaches. */
 const SPARE = 2;
+const FIRST_ROUND = 2;
 /** A seed that takes longer, even on a busy machine, is in an endless loop. */
 const HANG_MS = 120_000;
 
@@ -46,18 +47,40 @@ for (const { seed, violation } of surveyed)
 
 const reached = [...candidates.keys()].filter((id) => seedsFor(id).length > 0).slice(0, Number(values.mutants));
 const tried = reached.filter((id) => values.only?.includes(String(id)) ?? true);
-let found = 0;
-for (const id of tried) {
-  const { path, line, what } = candidates[id]!;
-  const results = await runSeeds(seedsFor(id), id);
-  const { seed, violation } = results.at(-1)!;
-  const outcome = violation ? `found in run ${results.length}, seed ${seed}` : `SURVIVES ${results.length} seeds`;
-  console.log(
-    `${id} src/${path}:${line} ${what}: ${outcome}${violation ? `\n    ${violation.split('\n')[0]!.slice(0, 160)}` : ''}`,
-  );
-  if (violation !== undefined) found++;
+let open = tried;
+// Most mutants fall at once. So all get a few seeds before any gets many, and survivors can be judged meanwhile.
+for (let from = 0; from < Number(values.seeds); from = 3 * from + FIRST_ROUND) {
+  const to = Math.min(3 * from + FIRST_ROUND, Number(values.seeds));
+  for (const id of open)
+    if (!isHarmless(id) && (await isFound(id, from, to))) open = open.filter((other) => other !== id);
 }
-console.log(`${found} of ${tried.length} mutants were found`);
+const harmless = open.filter(isHarmless).length;
+console.log(
+  `${tried.length} mutants: ${tried.length - open.length} found, ${harmless} harmless, ${open.length - harmless} to judge`,
+);
+
+function nameOf(id: number): string {
+  return `${candidates[id]!.path}: ${candidates[id]!.what}`;
+}
+
+function isHarmless(id: number): boolean {
+  return readFileSync(join(import.meta.dirname, 'harmless.txt'), 'utf8')
+    .split('\n')
+    .includes(nameOf(id));
+}
+
+/** Runs the mutant's seeds [from, to), and prints the outcome. */
+async function isFound(id: number, from: number, to: number): Promise<boolean> {
+  const results = await runSeeds(seedsFor(id).slice(from, to), id);
+  if (results.length === 0) return false;
+  const { seed, violation } = results.at(-1)!;
+  const runs = from + results.length;
+  const outcome = violation
+    ? `found in run ${runs}, seed ${seed}: ${violation.split('\n')[0]!.slice(0, 140)}`
+    : `survives ${runs} of ${seedsFor(id).length} seeds`;
+  console.log(`${id}, line ${candidates[id]!.line} of ${nameOf(id)}\n    ${outcome}`);
+  return violation !== undefined;
+}
 
 function draw(count: number): Mutation[] {
   const paths = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' }).sort();
@@ -85,6 +108,7 @@ function seedsFor(id: number): number[] {
 
 /** Each mutant gets a process of its own, because it may leave anything behind. A crash or a hang counts as a failure. */
 async function runSeeds(seeds: readonly number[], mutant?: number): Promise<SeedResult[]> {
+  if (seeds.length === 0) return [];
   const env = { ...process.env, ...(mutant !== undefined && { MUTANT: String(mutant) }) };
   const child = spawn(process.execPath, [...program, ...seeds.map(String)], {
     env,

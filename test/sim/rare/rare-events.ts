@@ -148,7 +148,8 @@ export class RareEvents {
         };
         const destroyGroup = host.destroyGroup.bind(host);
         const mayDie = (): void => {
-          if (this.#happens('deathInMove')) process.after(SLOW_CALL_MS * this.#random.next() ** 2, this.restart.bind(this, node));
+          if (this.#happens('deathInMove'))
+            process.after(SLOW_CALL_MS * this.#random.next() ** 2, this.restart.bind(this, node));
         };
         host.destroyGroup = (id) => {
           mayDie();

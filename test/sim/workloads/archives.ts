@@ -75,7 +75,12 @@ async function backUp({ world, random, faultsAreOver }: Stage, client: Client): 
 }
 
 /** Resolves with true if the server has confirmed the whole restore. */
-async function restore(stage: Stage, client: Client, name: string, { config, state, chunks }: Archive): Promise<boolean> {
+async function restore(
+  stage: Stage,
+  client: Client,
+  name: string,
+  { config, state, chunks }: Archive,
+): Promise<boolean> {
   const request = { config: { ...config, name, subjects: [name] }, state };
   const begun = await api<{ deliver_subject: string }>(client, `STREAM.RESTORE.${name}`, request);
   if (begun === undefined) return false;

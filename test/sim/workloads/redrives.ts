@@ -12,7 +12,11 @@ export const redrives: Workload = async (stage) => {
   const { world, random, history } = stage;
   await stage.addStream('RETRY', { subjects: ['retry.*'], retention: 'workqueue' });
   await stage.addStream('PARKED', { subjects: ['parked.>'], metadata: { 'millrace.accept_dead_letters': 'true' } });
-  await stage.addConsumer(CONSUMER, { ack_wait: 500 * NS_PER_MS, max_deliver: 1000, metadata: { 'millrace.dead_letter': 'parked' } });
+  await stage.addConsumer(CONSUMER, {
+    ack_wait: 500 * NS_PER_MS,
+    max_deliver: 1000,
+    metadata: { 'millrace.dead_letter': 'parked' },
+  });
   const [publishes, worker] = [new PublishHistory(stage, 'RETRY'), stage.client('mender')];
   const firstSeqs = new Map<string, number>();
   /** For each job that has come back, its new sequence. */
@@ -37,7 +41,9 @@ export const redrives: Workload = async (stage) => {
     stage.repeat('failing', 200, () => publishes.publish(worker, `retry.${random.below(2)}`)),
     stage.repeat('mending', 50, work),
     ...operators.map(({ name }) =>
-      stage.repeat(name, 800, () => sendBack(random.pick([{}, { count: 2 }, { subject: 'retry.1' }, { dry_run: true }, { reason: 'term' }]))),
+      stage.repeat(name, 800, () =>
+        sendBack(random.pick([{}, { count: 2 }, { subject: 'retry.1' }, { dry_run: true }, { reason: 'term' }])),
+      ),
     ),
   ];
   return async () => {
