@@ -34,6 +34,17 @@ export function isCorruption(error: unknown): boolean {
   return error instanceof StorageError && error.code === 'STORAGE_CORRUPT';
 }
 
+/** Resolves with the description of the damage if `work` fails because of that, and with undefined if it succeeds. */
+export async function damageFrom(work: Promise<unknown>): Promise<string | undefined> {
+  try {
+    await work;
+    return undefined;
+  } catch (error) {
+    if (!isCorruption(error)) throw error;
+    return (error as StorageError).message;
+  }
+}
+
 /** True if `error` only says that the node has stopped. */
 export function isClosedStorage(error: unknown): boolean {
   return error instanceof StorageError && error.code === 'STORAGE_CLOSED';

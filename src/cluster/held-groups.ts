@@ -9,10 +9,10 @@
  * to another stream, is set aside first.
  */
 import type { NodeId } from '../base/brand.ts';
-import { isClosedStorage } from '../base/errors.ts';
-import type { Logger } from '../base/logger.ts';
+import { damageFrom, isClosedStorage } from '../base/errors.ts';
+import { type Logger, logSentence } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
-import type { GroupHandle, GroupId, GroupOptions, RaftHost, StateMachine } from '../raft/index.ts';
+import type { GroupHandle, GroupId, GroupOptions, RaftHost, SalvagingMachine, StateMachine } from '../raft/index.ts';
 import { holdersOf } from './catalogue/catalogue-state.ts';
 import { labelOf, storedReplica } from './catalogue/stream-label.ts';
 import type { GivingUp, MessageMark, Weight } from './rescue/step-messages.ts';
@@ -29,6 +29,8 @@ const STEPS_AT_ONCE = 32;
  * of the event loop, so the turns must be short.
  */
 const STEPS_BESIDE_ELECTION = 2;
+
+const SALVAGE_ADVICE = 'run "millrace server rescue" to continue it with what is left';
 
 export interface HeldGroupsOptions {
   readonly node: NodeId;
@@ -66,6 +68,8 @@ export class HeldGroups {
   readonly #requested = new Map<GroupId, () => Promise<void>>();
   /** Groups that a rescue has deleted, and that the catalogue on this node may still list. They are not opened again. */
   readonly #orphans = new Set<GroupId>();
+  /** Groups that stay closed until an operator has them salvaged, each with its damage. */
+  readonly #damaged = new Map<GroupId, string>();
   #catalogueIsCurrent = false;
   #isStartingSteps = false;
 
@@ -89,8 +93,48 @@ export class HeldGroups {
       await (isOrphan ? this.#destroy(group) : this.#open(this.#assignmentOf(group)!));
       return weight;
     };
+    return this.#request(group, step);
+  }
+
+  /** The streams whose only replica is on this node, and can't be proven whole. */
+  damaged(): { readonly assignment: StreamAssignment; readonly damage: string }[] {
+    return [...this.#damaged].flatMap(([group, damage]) => {
+      const assignment = this.#assignmentOf(group);
+      return assignment === undefined ? [] : [{ assignment, damage }];
+    });
+  }
+
+  /** Why a group that this node should hold is not open. */
+  whyClosed(group: GroupId): string {
+    const damage = this.#damaged.get(group);
+    return damage === undefined ? 'still recovering' : `its only replica is damaged (${damage}); ${SALVAGE_ADVICE}`;
+  }
+
+  /** Continues a damaged stream with what is left. Resolves with the machine's report, or undefined if it is not damaged. */
+  salvage<R>(
+    group: GroupId,
+    machine: (assignment: StreamAssignment, handle: GroupHandle) => SalvagingMachine<R>,
+  ): Promise<R | undefined> {
+    return this.#request(group, async () => {
+      const assignment = this.#assignmentOf(group);
+      if (assignment === undefined || !this.#damaged.has(group)) return undefined;
+      const { host, logger } = this.#options;
+      const names = { id: group, name: assignment.groupName, label: labelOf(assignment) };
+      const report = await host.salvageGroup({ ...names, machine: (handle) => machine(assignment, handle) });
+      logger.error({ account: assignment.account, stream: assignment.name, ...report }, 'stream.salvaged');
+      this.#damaged.delete(group);
+      await this.#open(assignment);
+      return report;
+    });
+  }
+
+  #request<T>(group: GroupId, step: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#requested.set(group, () => step().then(resolve, reject));
+      const earlier = this.#requested.get(group);
+      this.#requested.set(group, async () => {
+        await earlier?.();
+        await step().then(resolve, reject);
+      });
       this.review(group);
     });
   }
@@ -241,6 +285,7 @@ export class HeldGroups {
   async #open(assignment: StreamAssignment): Promise<void> {
     const { host, machine, opened } = this.#options;
     const { group, groupName, storage } = assignment;
+    if (this.#damaged.has(group)) return;
     // An outdated catalogue must not open a group without a name, which is new or partly deleted. Nor must a group
     // continue alone, because it may have other members.
     const others = this.#othersOf(assignment);
@@ -252,7 +297,7 @@ export class HeldGroups {
       this.review(group);
     };
     if (others.nodes.length > 0 && !this.#options.mayOpen(group, retry)) return;
-    await host.openGroup({
+    const opening = host.openGroup({
       id: group,
       name: groupName,
       label: labelOf(assignment),
@@ -261,10 +306,22 @@ export class HeldGroups {
       others,
       machine: (handle) => machine(assignment, handle),
     });
+    const damage = await damageFrom(opening);
+    if (damage !== undefined) {
+      this.#keepClosed(assignment, damage);
+      return;
+    }
     opened(assignment);
     if (this.#preferred.has(group)) host.prefer(group);
     // The assignment may have changed meanwhile.
     this.#due.add(group);
+  }
+
+  #keepClosed({ group, account, name: stream }: StreamAssignment, damage: string): void {
+    this.#damaged.set(group, damage);
+    this.#options.leaving(group);
+    const text = `Stream '${account} > ${stream}' has stopped: ${this.whyClosed(group)}`;
+    this.#options.logger.error(logSentence(text, { account, stream, damage }), 'stream.damaged');
   }
 
   /**
@@ -297,6 +354,7 @@ export class HeldGroups {
 
   async #destroy(group: GroupId): Promise<void> {
     await this.#options.host.destroyGroup(group);
+    this.#damaged.delete(group);
     this.#options.logger.info({ group }, 'stream.left');
   }
 }

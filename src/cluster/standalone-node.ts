@@ -63,7 +63,7 @@ export class StandaloneNode implements ClusterNode {
     const ready = new Promise<void>((resolve) => {
       this.#ready = resolve;
     });
-    await this.meta.open({ voters: [this.node], learners: [] });
+    await this.meta.openAlone(this.#options.logger);
     const { voters, learners } = this.meta.status!;
     if (voters.length + learners.length > 1 || voters[0] !== this.node) {
       // The stored meta group has other members, for which a standalone server would wait forever.

@@ -26,6 +26,7 @@ import { archiveConsumer, restoreOperation, withoutMissing } from './state/archi
 import { changesDurable, hasAcks } from './state/promises.ts';
 import { decodeOperation, encodeOperation, type ConsumerAction, type ConsumerOperation } from './state/operations.ts';
 import { ReplicatedClock } from './state/replicated-clock.ts';
+import { salvagedConsumers } from './state/salvaged-consumers.ts';
 import { NamedLocks } from '../base/named-locks.ts';
 import type {
   ArchivedConsumer,
@@ -378,6 +379,18 @@ class StreamConsumers implements ConsumerSet {
   restore(pages: readonly (readonly [Buffer, Buffer])[]): void {
     this.#endTerm();
     this.registry.restore(pages);
+  }
+
+  salvage(pages: readonly (readonly [Buffer, Buffer])[]): number {
+    const now = this.#now();
+    const context = { timestampUs: now.nowUs, level: LEVEL_OF.jobSteps, ownProposal: false };
+    let deliveredSeq = 0;
+    for (const consumer of salvagedConsumers(pages, now.nowUs)) {
+      const present = withoutMissing(consumer, (seq) => this.#host.isLive(seq as Seq));
+      this.registry.applyOperation(encodeOperation(restoreOperation(present, now, true)), context);
+      deliveredSeq = Math.max(deliveredSeq, consumer.state.deliveredStreamSeq);
+    }
+    return deliveredSeq;
   }
 
   close(): void {

@@ -27,6 +27,7 @@ import type { LocalStreams } from './local-streams.ts';
 import { Republisher } from './publish/republisher.ts';
 import type { Advisories } from './upkeep/advisories.ts';
 import { ConfigKeeper } from './upkeep/config-keeper.ts';
+import { DamagedStreams } from './upkeep/damaged-streams.ts';
 import { SetAside } from './upkeep/set-aside.ts';
 import type { UpstreamNetwork } from './upkeep/upstream-network.ts';
 
@@ -65,6 +66,7 @@ interface Options {
 export class StreamOpener {
   readonly groups: HeldGroups;
   readonly setAside: SetAside;
+  readonly damaged: DamagedStreams;
   readonly configs: ConfigKeeper;
   readonly #options: Options;
   readonly #streams: LocalStreams;
@@ -100,6 +102,7 @@ export class StreamOpener {
         cluster.groupClosed(group);
       },
     });
+    this.damaged = new DamagedStreams(this.groups, { runtime, logger, outlet });
     this.#batches = new BatchBudget(options.batchLimits, options.memoryBudget.shares.batches);
   }
 

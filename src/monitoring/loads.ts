@@ -102,6 +102,8 @@ export interface StreamLoad {
   readonly isHere: boolean;
   /** State of this server's replica. Undefined: there is none, or it is not open yet. */
   readonly replica: ReplicaLoad | undefined;
+  /** Without a `replica`: why a member has none open. */
+  readonly whyClosed?: string | undefined;
 }
 
 export interface ReplicaLoad extends StreamSummary {

@@ -156,6 +156,7 @@ function streamLoad(node: RunningJetStream, { account, name, storage, members, g
     leader: hasLeader ? leader : undefined,
     isHere: members.includes(cluster.node),
     replica: local && replicaLoad(node, local),
+    whyClosed: local === undefined ? service.holder.opener.groups.whyClosed(group) : undefined,
   };
 }
 

@@ -373,6 +373,8 @@ function assetReadiness(
   outages: StreamOutages,
 ): AssetReadiness[] {
   const assets: AssetReadiness[] = [];
+  const { groups } = service.holder.opener;
+  const damaged = new Set(groups.damaged().map(({ assignment }) => assignment));
   const isDownEverywhere = outages.review(cluster, (node) => routeWatch?.mayBeUpForOthers(node) === true);
   for (const account of cluster.catalogue.accounts()) {
     for (const assignment of cluster.catalogue.streams(account)) {
@@ -382,12 +384,13 @@ function assetReadiness(
       const isMember = assignment.members.includes(cluster.node);
       if (!isMember && (advice === undefined || local === undefined)) continue;
       const status = local?.instance.status;
-      const problem = status === undefined ? 'still recovering' : replicaProblem(cluster, status);
+      const problem = status === undefined ? groups.whyClosed(assignment.group) : replicaProblem(cluster, status);
       assets.push({
         account,
         stream: assignment.name,
         problem: problem && withAdvice(problem, advice),
-        isDownEverywhere: !isMember || (status !== undefined && isDownEverywhere(assignment, status)),
+        isDownEverywhere:
+          !isMember || (status === undefined ? damaged.has(assignment) : isDownEverywhere(assignment, status)),
         consumers: local?.consumers.registry.names().map((name) => ({ name, problem: undefined })) ?? [],
       });
     }

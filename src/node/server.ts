@@ -438,8 +438,8 @@ export class Server {
         const node = this.#node;
         const holder = node?.service.holder;
         if (node === undefined || holder === undefined) return undefined;
-        const { setAside, configs } = holder.opener;
-        return { cluster: node.cluster, balancer: holder.balancer, setAside, configs };
+        const { setAside, damaged, configs } = holder.opener;
+        return { cluster: node.cluster, balancer: holder.balancer, setAside, damaged, configs };
       },
       drain: () => {
         if (!this.#state.lameDuck) void this.lameDuck().then(this.#parts.drained);

@@ -188,6 +188,27 @@ export interface StateMachine {
   close(): void;
 }
 
+/** All that is intact of a damaged group without other replicas. */
+export interface Remains {
+  /**
+   * The intact pages of the checkpoint, and its last entry if that is known. Undefined: the checkpoint and the log up to
+   * its first defect are sound, and were restored and applied as usual.
+   */
+  readonly checkpoint: { readonly index: LogIndex | undefined; readonly pages: Pages } | undefined;
+  /** The `normal` entries that are not applied yet, in order and with gaps. Those of a checkpoint may be compacted. */
+  readonly entries: AsyncIterable<Entry>;
+}
+
+export interface SalvagingMachine<R> extends StateMachine {
+  /** Makes the best possible state, and reports on it. With `remains.checkpoint`, all its pages must count as changed. */
+  salvage(remains: Remains): Promise<R>;
+}
+
+export interface SalvageOptions<R> extends Pick<GroupOptions, 'id' | 'name' | 'label'> {
+  /** The machine never leads, and is closed in the end. */
+  readonly machine: (group: GroupHandle) => SalvagingMachine<R>;
+}
+
 /** One group on this node, as its state machine and the server use it. */
 export interface GroupHandle {
   readonly id: GroupId;
@@ -453,8 +474,11 @@ export interface RaftHost {
   /**
    * Creates the group, or recovers it if this node has stored it before. Resolves when the group takes part in
    * replication. @throws if the data that is stored under its number has another name
+   * @throws {StorageError} STORAGE_CORRUPT if it is damaged, and has no other replica
    */
   openGroup(options: GroupOptions): Promise<GroupHandle>;
+  /** Rewrites such a group from what is intact, so that it can be opened. Resolves with the state machine's report. */
+  salvageGroup<R>(options: SalvageOptions<R>): Promise<R>;
   group(id: GroupId): GroupHandle | undefined;
   /** Undefined if the group is not open on this node. */
   care(id: GroupId): GroupCare | undefined;

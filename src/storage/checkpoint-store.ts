@@ -131,7 +131,11 @@ export class CheckpointStore {
     }
     const root = this.#root;
     if (root !== undefined && (totals.pages !== root.pages || totals.checksum !== root.pagesChecksum)) {
-      throw this.#corrupt(`the checkpoint has ${totals.pages} of ${root.pages} pages, or an old one`);
+      throw this.#corrupt(
+        totals.pages === root.pages
+          ? 'the checkpoint has an old page'
+          : `the checkpoint has ${totals.pages} of ${root.pages} pages`,
+      );
     }
   }
 
@@ -156,6 +160,21 @@ export class CheckpointStore {
       candidate = { page, version, key, value };
     }
     if (candidate !== undefined) yield candidate;
+  }
+
+  /** The latest intact version of each page, without any proof that these belong together. Also without a valid root. */
+  async *intactPages(): Pages {
+    const { baseSequence = 0, sequence = Infinity } = this.#root ?? {};
+    let latest: { readonly page: Buffer; readonly content: Buffer } | undefined;
+    for await (const [key, value] of this.#disk.entries(pagesRange(this.#group))) {
+      const [parts, content] = [partsOfPageKey(key), openValue(key, value)];
+      if (parts === undefined || content === undefined) continue;
+      if (parts.version < baseSequence || parts.version > sequence) continue;
+      if (latest?.content[0] === PAGE && !latest.page.equals(parts.page))
+        yield [latest.page, latest.content.subarray(1)];
+      latest = { page: parts.page, content };
+    }
+    if (latest?.content[0] === PAGE) yield [latest.page, latest.content.subarray(1)];
   }
 
   /** Call it instead of `load` if there is no valid root. Pages that are left then count for no later checkpoint. */

@@ -6,7 +6,7 @@ import type { HardState } from './format/stored-state.ts';
 import { readSafeInteger, writeSafeInteger } from '../base/bytes/safe-integer.ts';
 import type { GroupId, Term } from './format/entry.ts';
 import { hardStateKey } from './keys.ts';
-import type { DiskBatch } from './key-value-disk.ts';
+import type { DiskBatch, KeyValueDisk } from './key-value-disk.ts';
 import { openValue, sealValue } from './sealed-value.ts';
 
 const VOTE_FLOOR_AT = 8;
@@ -31,6 +31,10 @@ export function putHardState(batch: DiskBatch, group: GroupId, state: StoredHard
   vote.copy(content, VOTE_AT);
   const key = hardStateKey(group);
   batch.put(key, sealValue(key, content));
+}
+
+export async function readHardState(disk: KeyValueDisk, group: GroupId): Promise<StoredHardState | undefined> {
+  return openHardState(group, await disk.get(hardStateKey(group)));
 }
 
 /** Undefined if the value is missing or damaged: it is then unknown how this node voted. */

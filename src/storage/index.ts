@@ -25,7 +25,7 @@ export { keepableBytes, spaceMarks } from './disk-space.ts';
 export type { EncryptionOptions } from './encryption/store-lock.ts';
 export type { CipherName } from './encryption/value-cipher.ts';
 export { type GroupInfo, GroupStorage, readGroupInfo } from './group-storage.ts';
-export { INITIAL_HARD_STATE } from './hard-state.ts';
+export { INITIAL_HARD_STATE, readHardState } from './hard-state.ts';
 export { IndexRanges } from './index-ranges.ts';
 export type { DiskBatch, FileCheck, KeyRange, KeyValueDisk } from './key-value-disk.ts';
 export { packsRange } from './keys.ts';

@@ -9,7 +9,7 @@ import type { VolumeSpace } from '../base/file-system.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { GroupId } from './format/entry.ts';
-import { openHardState, putHardState } from './hard-state.ts';
+import { putHardState, readHardState } from './hard-state.ts';
 import { Journal, type JournalGap } from './journal.ts';
 import {
   DATABASE_KEY,
@@ -18,7 +18,6 @@ import {
   groupRange,
   latestRootKey,
   GROUPS_RANGE,
-  hardStateKey,
   PEER_COUNTER_RANGE,
   peerCounterKey,
 } from './keys.ts';
@@ -347,7 +346,7 @@ export class NodeStorage {
 
   async #markRepairing(batch: WriteBatch, groups: Iterable<GroupId>, areForked = false): Promise<void> {
     for (const group of groups) {
-      const stored = openHardState(group, await this.disk.get(hardStateKey(group)));
+      const stored = await readHardState(this.disk, group);
       if (stored === undefined) continue;
       putHardState(batch, group, { ...stored, repairing: true, isForked: areForked || stored.isForked === true });
     }

@@ -10,8 +10,7 @@ import { decodeMembership, type Membership } from './format/membership.ts';
 import { chainChecksum, chains, isCompacted, openRecord } from './format/record.ts';
 import type { LogIndex, Term } from './format/entry.ts';
 import { type GroupInfo, type GroupStorage, readGroupInfo } from './group-storage.ts';
-import { INITIAL_HARD_STATE, openHardState } from './hard-state.ts';
-import { hardStateKey } from './keys.ts';
+import { INITIAL_HARD_STATE, readHardState } from './hard-state.ts';
 import { NO_POINT, type PersistentPoint } from './persistent-store.ts';
 
 export interface RecoveredGroup {
@@ -48,7 +47,7 @@ export async function recoverGroup(
   const defects: string[] = [];
   const info = readGroupInfo(storage.node.disk, storage.group);
   if (info === undefined) defects.push('its description is missing or damaged');
-  const stored = openHardState(storage.group, await storage.node.disk.get(hardStateKey(storage.group)));
+  const stored = await readHardState(storage.node.disk, storage.group);
   if (stored === undefined) defects.push('its term and vote are missing or damaged');
   const first = info?.membership ?? options.bootstrap;
   const hasOthers = (options.others?.nodes.length ?? 0) > 0;
@@ -104,7 +103,10 @@ export async function stateToReload(
   { membership, hardState }: { readonly membership: Membership; readonly hardState: HardState },
   { persistent, logger }: { readonly persistent: PersistentPoint | undefined; readonly logger: Logger },
 ): Promise<RecoveredState> {
-  if (storage.storage === 'file') return (await recoverGroup(storage, { bootstrap: membership, logger }))!.state;
+  // The group has other members, even if the valid part of its log ends before they were added.
+  const others = { nodes: [storage.node.node], areMembers: false };
+  if (storage.storage === 'file')
+    return (await recoverGroup(storage, { bootstrap: membership, others, logger }))!.state;
   // The persistent pages may come from a member that has seen later terms.
   const atLeast = atLeastTermOfLog(hardState, persistent?.term ?? hardState.term);
   return { ...emptyState(membership, persistent), hardState: atLeast };

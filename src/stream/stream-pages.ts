@@ -25,7 +25,7 @@ export const CONFIG_PAGE = 0x21;
 export const CONSUMER_PAGES = 0x40;
 
 /** Small values that change with every entry. */
-interface StreamHead {
+export interface StreamHead {
   readonly configRevision: number;
   readonly messages: number;
   readonly bytes: number;

@@ -2,12 +2,12 @@
  * This node's copy of a stream, to which log entries are applied in order. A restore from a checkpoint creates a new
  * instance.
  */
-import type { Seq } from '../base/brand.ts';
+import type { Seq, TimestampUs } from '../base/brand.ts';
 import { invariant, InvariantError } from '../base/errors.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { nextSlice } from '../base/slices.ts';
 import type { Entry, GroupHandle, LogIndex } from '../raft/index.ts';
-import { BatchApplier } from './entries/batch-applier.ts';
+import { BatchApplier, type PlaceOf } from './entries/batch-applier.ts';
 import { StreamPages } from './stream-pages.ts';
 import {
   ENTRY_ATOMIC_BATCH,
@@ -102,11 +102,7 @@ export class StreamReplica {
     if (kind === undefined) {
       throw new InvariantError(`stream ${state.config.name}: entry ${entry.index} is of a kind unknown here`);
     }
-    invariant(entry.index > state.appliedIndex, 'an entry must be applied only once');
-    state.entryLevel = entryLevel(body);
-    if (state.entryLevel > state.highestLevel) state.highestLevel = state.entryLevel;
-    const timestampUs = state.advanceClock(entryTimestamp(body), entryRules(body));
-    state.appliedIndex = entry.index;
+    const timestampUs = this.#begin(entry);
     this.#batches.watcher = isOwn && state.config.republish !== undefined ? this.#watcher : undefined;
     if (kind === ENTRY_BATCH || kind === ENTRY_ATOMIC_BATCH || kind === ENTRY_PREFIX_BATCH) {
       const exceptions: SubmissionException[] | undefined = isOwn ? [] : undefined;
@@ -141,6 +137,12 @@ export class StreamReplica {
     return result;
   }
 
+  /** See `BatchApplier.adopt`. */
+  adopt(entry: Entry, placeOf: PlaceOf): void {
+    this.#batches.adopt(entry, this.#begin(entry), placeOf);
+    this.#finish(false);
+  }
+
   /**
    * Fills the copy from a checkpoint, before any entry is applied to it. Resolves with the consumer machine's pages,
    * for the caller to restore once this copy is in use. @throws {StorageError} STORAGE_CORRUPT
@@ -170,6 +172,16 @@ export class StreamReplica {
   /** The copy is no longer changed, but can still be read. */
   close(): void {
     this.state.store.table.leaveCache();
+  }
+
+  /** Returns the time that applies to the entry. */
+  #begin({ index, body }: Entry): TimestampUs {
+    const { state } = this;
+    invariant(index > state.appliedIndex, 'an entry must be applied only once');
+    state.entryLevel = entryLevel(body);
+    if (state.entryLevel > state.highestLevel) state.highestLevel = state.entryLevel;
+    state.appliedIndex = index;
+    return state.advanceClock(entryTimestamp(body), entryRules(body));
   }
 
   #finish(isOwn: boolean): void {

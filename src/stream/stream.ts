@@ -11,7 +11,7 @@
  */
 import type { NodeId, Seq, TimestampUs } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
-import type { Logger } from '../base/logger.ts';
+import { type Logger, logSentence } from '../base/logger.ts';
 import { randomToken } from '../base/random-token.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type {
@@ -22,6 +22,8 @@ import type {
   PersistentPages,
   LogIndex,
   PageSink,
+  Remains,
+  SalvagingMachine,
   StateMachine,
 } from '../raft/index.ts';
 import { AppliedWaiters } from './applied-waiters.ts';
@@ -47,6 +49,7 @@ import { PublishReplies } from './publish/publish-replies.ts';
 import type { StoreGate } from './publish/store-gate.ts';
 import { ReadBudget } from './records/read-budget.ts';
 import { RecordLoader } from './records/record-loader.ts';
+import { StreamSalvage } from './salvage/stream-salvage.ts';
 import type { SourcePosition } from './source-positions.ts';
 import { RETIRED_PAGES } from './store/former-row.ts';
 import { LiveRuns } from './store/live-runs.ts';
@@ -60,6 +63,7 @@ import type {
   LiveSequences,
   OperationResult,
   Room,
+  SalvageReport,
   StoredWatcher,
   StreamConfig,
   StreamInstance,
@@ -108,11 +112,11 @@ export interface StreamEvents {
   batchAbandoned?(batch: string, reason: AbandonReason): void;
 }
 
-export function createStream(options: StreamOptions): StateMachine & StreamInstance {
+export function createStream(options: StreamOptions): SalvagingMachine<SalvageReport> & StreamInstance {
   return new Stream(options);
 }
 
-export class Stream extends StreamReads implements StateMachine, StreamInstance, ConsumerHost {
+export class Stream extends StreamReads implements SalvagingMachine<SalvageReport>, StreamInstance, ConsumerHost {
   readonly retiredPages = RETIRED_PAGES;
   readonly clock: StreamClock;
   protected replica: StreamReplica;
@@ -127,6 +131,8 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
   #leader: StreamLeader | undefined;
   /** True while the state is restored. This node may be elected meanwhile, but can't do a leader's work. */
   #isRestoring = false;
+  /** True from the proposal of a fork until the leader is ready. */
+  #isForking = false;
   #isClosed = false;
 
   constructor(options: StreamOptions) {
@@ -320,12 +326,23 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
     this.#noteHeld();
     this.consumers.statusChanged(status);
     newLeader?.start();
+    if (status.ready && this.#isForking) this.#reportFork(status);
     this.#events.statusChanged?.(status);
+  }
+
+  /** With other replicas, the rescue reports the fork. */
+  #reportFork({ voters }: GroupStatus): void {
+    this.#isForking = false;
+    if (voters.length > 1) return;
+    const { lastSeq } = this.lastFork ?? this.store;
+    const text = `If ${this.config.name} had messages after sequence ${lastSeq}, they are lost`;
+    this.#options.logger.warn(logSentence(text, { lastSeq }), 'stream.endUncertain');
   }
 
   /** The new life is random: the log may also have lost the entry that chose an earlier one, and the term with it. */
   forkRecord(): Buffer {
     const { createdUs, runtime } = this.#options;
+    this.#isForking = true;
     // A member that is down can't say which rules it knows, but every node that may join knows those of forks.
     const rulesAreKnown = (level: number): boolean => level <= LEVEL_OF.forks || this.rulesAreKnown(level);
     const fork: ForkOperation = { op: 'fork', createdUs, life: randomToken(runtime, LIFE_CHARS) };
@@ -425,6 +442,12 @@ export class Stream extends StreamReads implements StateMachine, StreamInstance,
     this.#noteHeld();
     this.#events.configChanged?.(config, configRevision);
     this.#waiters.applied(appliedIndex);
+  }
+
+  salvage(remains: Remains): Promise<SalvageReport> {
+    const { createdUs, runtime } = this.#options;
+    const life = randomToken(runtime, LIFE_CHARS);
+    return new StreamSalvage({ replica: this.replica, consumers: this.consumers, createdUs, life }).run(remains);
   }
 
   close(): void {

@@ -368,7 +368,20 @@ export interface ConsumerMachine {
   configChanged(config: StreamConfig, level: number): void;
   /** Restores the state from the pages that this consumer machine wrote, without the stream's key prefix. */
   restore(pages: readonly (readonly [Buffer, Buffer])[]): void;
+  /** Adds the consumers whose pages are among these, as new ones. Returns the highest sequence that one has delivered. */
+  salvage(pages: readonly (readonly [Buffer, Buffer])[]): number;
   close(): void;
+}
+
+/** What became of a stream whose only replica was damaged. */
+export interface SalvageReport {
+  readonly messages: number;
+  readonly consumers: number;
+  /** Sequences that are known to be lost, such as `1-5,9`. */
+  readonly lost: string;
+  /** Later messages may be lost unnoticed, or have other sequences now. */
+  readonly exactThrough: number;
+  readonly renumbered: number;
 }
 
 /** The state of a stream's consumers that every replica has. */

@@ -99,6 +99,7 @@ export const baseConfig: StreamConfig = plainStreamConfig({ duplicateWindowMs: 1
  * Records the events that it receives from the stream. It needs the messages for whose subject `interest` returns true.
  */
 export class RecordingConsumers implements ConsumerMachine {
+  readonly salvage = (): number => 0;
   readonly events: string[] = [];
   readonly onlyReads = (): boolean => false;
   interest: (subject: string) => boolean = () => true;

@@ -11,7 +11,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { crc32c } from '../../base/bytes/checksum.ts';
 import { StorageError } from '../../base/errors.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../../storage/format/index.ts';
-import type { Entry, GroupId, GroupStatus, LogIndex, PageSink, StateMachine } from '../../raft/index.ts';
+import type { Entry, GroupId, GroupStatus, LogIndex, PageSink, Remains, StateMachine } from '../../raft/index.ts';
 import { type CatalogueRecord, CatalogueState, type RecordResult } from './catalogue-state.ts';
 import type { StreamAssignment } from '../types.ts';
 
@@ -38,6 +38,14 @@ export interface MetaListener {
   canProposeAgain(): void;
   closed(): void;
 }
+
+const ignore = (): void => undefined;
+export const NO_LISTENER: MetaListener = {
+  applied: ignore,
+  statusChanged: ignore,
+  canProposeAgain: ignore,
+  closed: ignore,
+};
 
 /**
  * Encodes many changes as one entry: under load it contains everything collected while the previous entry was in
@@ -216,6 +224,27 @@ export class CatalogueMachine implements StateMachine {
     if (head !== undefined) this.#state.replace({ ...head, assignments });
     this.#showIfAhead();
     this.#changed.clear();
+  }
+
+  /** See catalogue-salvage.ts. Resolves with those of `labelled` that it has added. */
+  async takeRemains(
+    { checkpoint, entries }: Remains,
+    labelled: readonly StreamAssignment[],
+  ): Promise<StreamAssignment[]> {
+    const state = this.#state;
+    let covered: number = checkpoint?.index ?? 0;
+    for await (const [key, page] of checkpoint?.pages ?? []) {
+      if (key[0] === STREAM_PAGE) {
+        state.apply({ op: 'create', assignment: JSON.parse(page.toString()) as StreamAssignment });
+      } else {
+        const { nextGroup, lastEntry } = JSON.parse(page.toString()) as Head;
+        state.apply({ op: 'reserve', nextGroup });
+        covered = lastEntry;
+      }
+    }
+    for await (const entry of entries) if (entry.index > covered) this.apply([entry]);
+    const unlisted = labelled.filter(({ group }) => state.streamOfGroup(group) === undefined);
+    return unlisted.filter((assignment) => state.apply({ op: 'create', assignment }).kind === 'applied');
   }
 
   close(): void {

@@ -4,11 +4,10 @@
  */
 import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import type { StoredReplica, StreamAssignment, StreamLabel } from '../types.ts';
-import { CatalogueMachine, type MetaListener } from './catalogue-machine.ts';
+import { CatalogueMachine, NO_LISTENER } from './catalogue-machine.ts';
 import { CatalogueState } from './catalogue-state.ts';
 
 const ignore = (): void => undefined;
-const NO_LISTENER: MetaListener = { applied: ignore, statusChanged: ignore, canProposeAgain: ignore, closed: ignore };
 
 export function labelOf({ account, name, createdUs, config, firstConfig = config }: StreamAssignment): StreamLabel {
   return { account, name, createdUs, config: firstConfig };

@@ -257,10 +257,10 @@ export class MetaEntry {
 
   /** Opens the stored group. It may come from a time as single server, and then has no identity yet. */
   async #reopen(): Promise<void> {
-    const { meta, host, runtime, catalogueIsCurrent } = this.#options;
+    const { meta, host, runtime, logger, catalogueIsCurrent } = this.#options;
     const keeper = this.#keeper!;
     this.#entered = true;
-    await meta.open(keeper.state.formed ?? { voters: [host.node], learners: [] });
+    await (keeper.state.formed === undefined ? meta.openAlone(logger) : meta.reopen(keeper.state.formed));
     if (keeper.state.formed === undefined && !(await this.#found())) return;
     if (host.node !== UNNAMED_NODE && isAlone(keeper.state.formed!, UNNAMED_NODE)) {
       this.renaming = new Renaming({ host, meta, runtime, catalogueIsCurrent });

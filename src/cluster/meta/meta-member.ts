@@ -3,15 +3,22 @@
  * group and the catalogue, and reports their changes.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { UnavailableError } from '../../base/errors.ts';
+import { damageFrom, UnavailableError } from '../../base/errors.ts';
+import type { Logger } from '../../base/logger.ts';
 import { META_GROUP } from '../../raft/index.ts';
-import type { GroupCare, GroupHandle, GroupId, GroupStatus, RaftHost } from '../../raft/index.ts';
+import type { GroupCare, GroupHandle, GroupId, GroupOptions, GroupStatus, RaftHost } from '../../raft/index.ts';
 import { CatalogueMachine } from '../catalogue/catalogue-machine.ts';
+import { salvageCatalogue } from '../catalogue/catalogue-salvage.ts';
 import { CatalogueState } from '../catalogue/catalogue-state.ts';
 import { CatalogueWriter, type CatalogueWriterOptions } from '../catalogue/catalogue-writer.ts';
 import { labelOldStreams } from '../catalogue/stream-label.ts';
 
 export const META_GROUP_NAME = '_meta_';
+
+interface Members {
+  readonly voters: readonly NodeId[];
+  readonly learners: readonly NodeId[];
+}
 
 export class MetaMember {
   readonly catalogue = new CatalogueState();
@@ -81,17 +88,39 @@ export class MetaMember {
     this.catalogue.replace(new CatalogueState().content());
   }
 
+  /** Opens the group of a server that has never had peers. No replica can repair it, so damage is salvaged. */
+  async openAlone(logger: Logger): Promise<void> {
+    const host = this.#host;
+    const open = (): Promise<void> => this.open({ voters: [host.node], learners: [] });
+    const isLost = !host.isStored(META_GROUP) && (await host.storedGroups()).length > 0;
+    const damage = isLost ? 'it is missing' : await damageFrom(open());
+    if (damage === undefined) return;
+    const added = await salvageCatalogue(host, META_GROUP_NAME);
+    logger.error({ damage, streamsFromLabels: added.map(({ name }) => name) }, 'catalogue.salvaged');
+    await open();
+  }
+
+  /**
+   * Opens the group of a member of a cluster. If it was founded alone, a damaged log may not show the later members. It
+   * then waits for a leader or a rescue, like any damaged replica.
+   */
+  async reopen(founders: Members): Promise<void> {
+    if ((await damageFrom(this.open(founders))) === undefined) return;
+    await this.open(founders, { nodes: [this.node], areMembers: false });
+  }
+
   /**
    * Creates the group with this membership, or recovers it with the stored one. The first voter becomes the first
    * leader.
    */
-  async open(membership: { readonly voters: readonly NodeId[]; readonly learners: readonly NodeId[] }): Promise<void> {
+  async open(membership: Members, others?: GroupOptions['others']): Promise<void> {
     const firstLeader = membership.learners.length === 0 ? membership.voters[0] : undefined;
     for (const group of await labelOldStreams(this.#host)) this.inherited.add(group).add(META_GROUP);
     const handle = await this.#host.openGroup({
       id: META_GROUP,
       name: META_GROUP_NAME,
       storage: 'file',
+      ...(others && { others }),
       bootstrap: { ...membership, ...(firstLeader === undefined ? {} : { firstLeader }) },
       machine: (group) => {
         this.writer.attach(group);

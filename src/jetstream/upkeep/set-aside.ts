@@ -12,20 +12,14 @@ import {
 } from '../../api/index.ts';
 import { lowerBound } from '../../base/lower-bound.ts';
 import type { Seq, TimestampUs } from '../../base/brand.ts';
-import { type Logger, logSentence } from '../../base/logger.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { logSentence } from '../../base/logger.ts';
 import { Semaphore } from '../../base/semaphore.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import type { MessageMark, RescueListener, StoredReplica, Weight } from '../../cluster/index.ts';
-import { type ConsumerSet, createConsumers, type Outlet } from '../../consumer/index.ts';
-import type { GroupHandle, RaftHost } from '../../raft/index.ts';
-import {
-  createStream,
-  LoggedMessages,
-  type StreamConfig,
-  type StreamInstance,
-  type StreamState,
-} from '../../stream/index.ts';
+import type { ConsumerSet } from '../../consumer/index.ts';
+import type { GroupHandle, RaftHost, StateMachine } from '../../raft/index.ts';
+import { LoggedMessages, type StreamConfig, type StreamInstance, type StreamState } from '../../stream/index.ts';
+import { closedStream, type ClosedStreamParts } from './closed-stream.ts';
 
 /** The archive is written in batches of about this size. */
 const BATCH_BYTES = 1024 * 1024;
@@ -68,12 +62,8 @@ interface Content {
   read(): AsyncIterable<WrittenMessage> | Iterable<WrittenMessage>;
 }
 
-export interface SetAsideOptions {
+export interface SetAsideOptions extends ClosedStreamParts {
   readonly host: RaftHost;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-  /** The consumers need one, although they never deliver. */
-  readonly outlet: (account: string) => Outlet;
 }
 
 /** Stands for the description of an archive if that is damaged. */
@@ -167,22 +157,17 @@ export class SetAside {
     asked: Asked,
     use: (content: Content) => Promise<T>,
   ): Promise<T> {
-    const { host, runtime, outlet } = this.#options;
+    const { host } = this.#options;
     const { account = '', createdUs = NO_TIME } = label ?? {};
     const config = label === undefined ? configWithoutLimits(groupName) : assignedConfig(label);
-    const logger = this.#options.logger.child({ account, stream: config.name });
-    let consumers: ConsumerSet | undefined;
-    const create = (handle: GroupHandle): ReturnType<typeof createStream> =>
-      createStream({
-        ...{ account, createdUs, group: handle, runtime, logger, config, revision: 1 },
-        createConsumerMachine: (stream) =>
-          (consumers = createConsumers(stream, { runtime, logger, outlet: outlet(account) })),
-      });
+    let made: ReturnType<typeof closedStream> | undefined;
+    const create = (handle: GroupHandle): StateMachine & StreamInstance =>
+      (made = closedStream(this.#options, { account, createdUs, config }, handle)).stream;
     return this.#readings.run(async () => {
       const logged = new LoggedMessages();
       if (label === undefined) await host.stored.read(group, () => logged, ignore);
       if (label === undefined && !logged.hasCheckpoint) return use(contentOfLog(logged, config));
-      return host.stored.read(group, create, (stream) => use(contentOfStream(stream, consumers!, asked)));
+      return host.stored.read(group, create, (stream) => use(contentOfStream(stream, made!.consumers, asked)));
     });
   }
 }

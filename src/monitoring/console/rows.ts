@@ -20,11 +20,11 @@ export async function serverRow(sources: MonitoringSources): Promise<Row> {
   const own = healthOfNode(sources.readiness());
   const reasons = own === undefined ? [] : [own];
   const counts = { streams: 0, led: 0, leaderless: 0, consumers: 0, fileBytes: 0, memoryBytes: 0 };
-  for (const { account, name, storage, isHere, leader, replica } of sources.streams()) {
+  for (const { account, name, storage, isHere, leader, replica, whyClosed } of sources.streams()) {
     if (slice.isOver()) await slice.next();
     if (leader === undefined) counts.leaderless++;
     if (!isHere) continue;
-    const problem = replica === undefined ? 'still recovering' : replica.problem;
+    const problem = replica === undefined ? whyClosed : replica.problem;
     if (problem !== undefined && reasons.length < MAX_REASONS) reasons.push(`${account} > ${name}: ${problem}`);
     if (replica === undefined) continue;
     counts.streams++;

@@ -1,11 +1,17 @@
 /**
  * Serves the operators' requests that the reference server does not have: stopping a server gently, moving leaders away
- * from it, comparing and checking replicas, following their moves, and continuing without lost nodes. They are sent to
- * `$SYS.REQ.SERVER.<id>.MILLRACE.<request>` in the system account.
+ * from it, comparing and checking replicas, following their moves, and continuing without lost nodes or data. They are
+ * sent to `$SYS.REQ.SERVER.<id>.MILLRACE.<request>` in the system account.
  */
 import type { ClusterNode } from '../../cluster/index.ts';
 import { META_GROUP, type GroupHandle, type LogIndex } from '../../raft/index.ts';
-import { type ConfigKeeper, type LeaderBalancer, type SetAside, unsettledStreams } from '../../jetstream/index.ts';
+import {
+  type ConfigKeeper,
+  type DamagedStreams,
+  type LeaderBalancer,
+  type SetAside,
+  unsettledStreams,
+} from '../../jetstream/index.ts';
 import { BadRequest, list, text } from './request.ts';
 
 /** The most groups in one answer. */
@@ -22,6 +28,7 @@ interface RunningNode {
   readonly cluster: ClusterNode;
   readonly balancer: LeaderBalancer;
   readonly setAside: SetAside;
+  readonly damaged: DamagedStreams;
   readonly configs: ConfigKeeper;
 }
 
@@ -83,6 +90,12 @@ export function serveOperations(options: OperationsOptions): void {
   answerOperator(`${prefix}.SETASIDE.DELETE`, async (body) => {
     if (!(await needed().setAside.delete(count(body, 'id')))) throw new BadRequest(NOT_SET_ASIDE);
     return { deleted: true };
+  });
+  answerOperator(`${prefix}.DAMAGED`, () => ({ streams: running()?.damaged.list() ?? [] }));
+  answerOperator(`${prefix}.SALVAGE`, async (body) => {
+    const report = await needed().damaged.salvage(count(body, 'group'));
+    if (report === undefined) throw new BadRequest('no stream of this number is damaged');
+    return report;
   });
   answerOperator(`${prefix}.RESCUE`, answerRescue);
 }

@@ -5,7 +5,7 @@
  */
 import { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
-import { StorageError } from '../../base/errors.ts';
+import { isCorruption, StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import { Semaphore } from '../../base/semaphore.ts';
@@ -40,6 +40,7 @@ import {
   SetAsideStore,
   type WriteBatch,
 } from '../../storage/index.ts';
+import { Salvage } from './salvage.ts';
 import { Scrubber } from './scrubber.ts';
 import { DiskGroups } from './stored-groups.ts';
 import { TickTimer } from './tick-timer.ts';
@@ -52,6 +53,7 @@ import type {
   LogIndex,
   RaftHost,
   RaftTransport,
+  SalvageOptions,
   ScrubStatus,
   StoreUsage,
 } from '../types.ts';
@@ -176,10 +178,8 @@ export class Host implements RaftHost, GroupHost<Group> {
         this.#turn();
       },
     });
-    const write = (batch: WriteBatch): Promise<void> =>
-      this.#writer.exclusively(() => options.storage.commit(batch, 'forced'));
-    this.stored = new DiskGroups(options.storage, this.#memory, options.runtime, write);
-    this.setAside = new SetAsideStore(options.storage, write);
+    this.stored = new DiskGroups(options.storage, this.#memory, options.runtime, this.#writeNow);
+    this.setAside = new SetAsideStore(options.storage, this.#writeNow);
     this.#scrubber = new Scrubber({
       host: this,
       storage: options.storage,
@@ -208,6 +208,9 @@ export class Host implements RaftHost, GroupHost<Group> {
     };
   }
 
+  readonly #writeNow = (batch: WriteBatch): Promise<void> =>
+    this.#writer.exclusively(() => this.#storage.commit(batch, 'forced'));
+
   #makeIntake(): FrameIntake {
     return new FrameIntake({
       storage: this.#storage,
@@ -235,6 +238,9 @@ export class Host implements RaftHost, GroupHost<Group> {
     this.#opening.add(id);
     try {
       return await this.#open(options);
+    } catch (error) {
+      if (isCorruption(error)) this.damageFound(1);
+      throw error;
     } finally {
       this.#opening.delete(id);
     }
@@ -265,7 +271,10 @@ export class Host implements RaftHost, GroupHost<Group> {
       if (recovered === undefined) storage.putHardState(batch, INITIAL_HARD_STATE);
       if (group.core.repairing) storage.setRepairing(batch, true);
     });
-    await group.start(recovered, this.#unopened.silentSinceMs(options.id));
+    await group.start(recovered, this.#unopened.silentSinceMs(options.id)).catch((error: unknown) => {
+      group.close();
+      throw error;
+    });
     this.#groups.set(options.id, group);
     if (recovered !== undefined) this.#firstElections.add(group);
     this.#meet(group.members.relatives);
@@ -274,6 +283,15 @@ export class Host implements RaftHost, GroupHost<Group> {
     this.#intake.opened(group);
     this.#timer.start();
     return group.handle;
+  }
+
+  async salvageGroup<R>(options: SalvageOptions<R>): Promise<R> {
+    const storage = new GroupStorage(this.#storage, options.id, 'file', this.#memory);
+    try {
+      return await new Salvage({ storage, runtime: this.runtime, write: this.#writeNow }, options).run();
+    } finally {
+      storage.close();
+    }
   }
 
   #countMended(): void {

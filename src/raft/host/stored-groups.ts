@@ -155,7 +155,7 @@ const WITHOUT_LEADER: GroupStatus = {
   peers: [],
 };
 
-function readingHandle(storage: GroupStorage): GroupHandle {
+export function readingHandle(storage: GroupStorage): GroupHandle {
   const refuse = (): Promise<never> =>
     Promise.reject(new UnavailableError('notLeader', 'the group is only being read'));
   return {

@@ -28,6 +28,15 @@ const NO_BUFFER = Buffer.alloc(0);
 const REDRIVE_ID = Buffer.from(REDRIVE_ID_PREFIX);
 const MAX_TRIMMED_BESIDE_SWEEP = 64;
 
+/** The sequence and time of a message. */
+export interface Place {
+  readonly seq: number;
+  readonly timeUs: number;
+}
+
+/** Returns where the message at a position of its record belongs. Undefined: nowhere. */
+export type PlaceOf = (position: number, isDuplicate: boolean) => Place | undefined;
+
 export class BatchApplier {
   readonly #state: ReplicatedState;
   readonly #checks: PublishChecks;
@@ -189,6 +198,32 @@ export class BatchApplier {
       if (this.#produce(producedReason(body, layout, ordinal), timestampUs)) continue;
       store.reject();
       digest.mix(ordinal);
+    }
+    this.#end(first);
+  }
+
+  /** Stores messages of any kind of batch, which may be compacted, without the checks of a publish. For a salvage. */
+  adopt(entry: Entry, timestampUs: TimestampUs, placeOf: PlaceOf): void {
+    const { store, dedupe, config } = this.#state;
+    const { body } = entry;
+    const [view, { headers }, first] = [this.#view, this.#checks, store.lastSeq + 1];
+    dedupe.expire(timestampUs - config.duplicateWindowMs * 1000);
+    this.#headTrimmed = false;
+    store.beginBatch(entry.index, timestampUs, batchCount(body));
+    let at = BATCH_HEADER_BYTES;
+    for (let position = 0; position < batchCount(body) && readMessage(body, at, body.length, view); position++) {
+      at = view.end;
+      this.#checks.trust(view);
+      const isDuplicate =
+        headers.has(MSG_ID) && dedupe.find(headers.buffer, headers.start(MSG_ID), headers.end(MSG_ID)) > 0;
+      const place = isStub(view) ? undefined : placeOf(position, isDuplicate);
+      if (place === undefined) {
+        store.reject();
+        continue;
+      }
+      store.skipTo(place.seq);
+      store.setNextTimestamp(place.timeUs as TimestampUs);
+      this.#keep(this.#size(), timestampUs);
     }
     this.#end(first);
   }

@@ -94,6 +94,13 @@ export function entryKind(body: Buffer): StreamEntryKind | undefined {
   }
 }
 
+/** True for the kinds of entries that begin with a count and messages. */
+export function isBatch(body: Buffer): boolean {
+  const kind = entryKind(body);
+  const isOfConsumers = kind === ENTRY_CONSUMER_OPERATION || kind === ENTRY_CONSUMER_PROGRESS;
+  return kind !== undefined && kind !== ENTRY_OPERATION && !isOfConsumers;
+}
+
 /** Level of the rules by which the entry is applied (apply-level.ts). */
 export function entryLevel(body: Buffer): number {
   return entryRules(body) & ~IDS_OUTLAST_PAUSE;

@@ -5,23 +5,9 @@
  */
 import type { Entry, StateMachine } from '../../raft/index.ts';
 import { emptyMessageView, type MessageView, readMessage } from '../messages/message-format.ts';
-import {
-  BATCH_HEADER_BYTES,
-  batchCount,
-  ENTRY_CONSUMER_OPERATION,
-  ENTRY_CONSUMER_PROGRESS,
-  ENTRY_OPERATION,
-  entryKind,
-  entryTimestamp,
-} from './entry-format.ts';
+import { BATCH_HEADER_BYTES, batchCount, entryTimestamp, isBatch } from './entry-format.ts';
 import { isStub } from './sequenced-batch.ts';
 
-const WITHOUT_MESSAGES: readonly unknown[] = [
-  undefined,
-  ENTRY_OPERATION,
-  ENTRY_CONSUMER_OPERATION,
-  ENTRY_CONSUMER_PROGRESS,
-];
 const ignore = (): void => undefined;
 
 export class LoggedMessages implements StateMachine {
@@ -43,8 +29,7 @@ export class LoggedMessages implements StateMachine {
 
   apply(entries: readonly Entry[]): void {
     if (this.hasCheckpoint) return;
-    for (const { body } of entries)
-      if (!WITHOUT_MESSAGES.includes(entryKind(body))) this.#batches.push(Buffer.from(body));
+    for (const { body } of entries) if (isBatch(body)) this.#batches.push(Buffer.from(body));
   }
 
   /** Yields one object, which changes at each step. */

@@ -149,6 +149,19 @@ export async function connectedServer(context: Context): Promise<AnsweringServer
   return { id, name, host, ver };
 }
 
+/** All servers that answer, or only the connected one if there is no system account. Says who is left out, unless `isQuiet`. */
+export async function serversToAsk(context: Context, { isQuiet = false } = {}): Promise<AnsweringServer[]> {
+  try {
+    return (await (isQuiet ? serverStatistics : statisticsToShow)(context)).map(({ server }) => server);
+  } catch (error) {
+    if (!(error instanceof ToolError) || error.message !== NO_SERVER_ANSWERS) throw error;
+  }
+  const server = await connectedServer(context);
+  if (!isQuiet)
+    context.note(`Only ${server.name} is asked, because no system account answers. Connect to each server in turn.`);
+  return [server];
+}
+
 /** Calls the leader of the cluster. Servers ignore a user without permission, so a missing answer gets a hint. */
 export async function askLeader(context: Context, call: string, body: object | undefined): Promise<object> {
   context.preferSystemLogin();

@@ -9,6 +9,7 @@ import type { Column } from '../../output/index.ts';
 import { duration, flag, withDefault } from '../../parameters/index.ts';
 import { formatCount, formatCountOf } from '../../units.ts';
 import { documentOf, connectedServer } from '../all-servers.ts';
+import { continueDamagedStreams, findDamagedStreams } from './damaged-streams.ts';
 import { formatMicroseconds } from './set-aside.ts';
 
 interface Affected {
@@ -71,9 +72,9 @@ const LOSS_COLUMNS: readonly Column<Loss>[] = [
 ];
 
 export const RESCUE = command({
-  summary: 'Continue after most disks were lost or rolled back',
+  summary: 'Continue after disks were lost, rolled back or damaged',
   details:
-    'For a cluster, or streams, that cannot elect a leader. Each continues from the most complete copy on the servers that answer. Servers that do not answer are removed, so first make sure that their disks are gone: messages that only they had are lost, and should they start again, they are refused and stop. Messages of another history are set aside on their server. If no server has data, it founds a new cluster without the missing ones. The command can be repeated, and takes a user of the system account, unless the server has no logins at all.',
+    'For a cluster, or streams, that cannot elect a leader. Each continues from the most complete copy on the servers that answer. Servers that do not answer are removed, so first make sure that their disks are gone: messages that only they had are lost, and should they start again, they are refused and stop. Messages of another history are set aside on their server. If no server has data, it founds a new cluster without the missing ones. A stream whose only replica is damaged continues with what is intact. The command can be repeated, and takes a user of the system account, unless the server has no logins at all.',
   parameters: {
     dryRun: flag('Only print what would be lost'),
     wait: withDefault(duration('How long to wait for the result'), 10 * 60_000, '10m'),
@@ -84,6 +85,11 @@ export const RESCUE = command({
     'server rescue --force --user admin --password secret',
   ],
   run: async ({ dryRun, wait, force }, context) => {
+    const damaged = await findDamagedStreams(context);
+    if (damaged.length > 0) {
+      await continueDamagedStreams(damaged, { dryRun, wait, force }, context);
+      return;
+    }
     const server = await connectedServer(context);
     const plan = await documentOf<Report>(context, server, 'MILLRACE.RESCUE', {}, wait);
     const { output } = context;

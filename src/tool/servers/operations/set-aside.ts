@@ -10,13 +10,7 @@ import { type BackupPart, DATA_FILE, holdsBackup, writeWhole } from '../../strea
 import { writeWholly } from '../../streams/backup-transfer.ts';
 import { DELETE_SET_ASIDE_MS } from '../../time-limits.ts';
 import { formatBytes, formatCount, formatCountOf, formatTime } from '../../units.ts';
-import {
-  type AnsweringServer,
-  connectedServer,
-  documentOf,
-  NO_SERVER_ANSWERS,
-  statisticsToShow,
-} from '../all-servers.ts';
+import { type AnsweringServer, documentOf, serversToAsk } from '../all-servers.ts';
 
 interface Listed {
   readonly id: number;
@@ -119,18 +113,6 @@ function describe({ messages, stream, account }: Item): string {
 /** Empty for a stream that never had a message. */
 export function formatMicroseconds(timestampUs = 0): string {
   return timestampUs === 0 ? '' : formatTime(new Date(timestampUs / 1000));
-}
-
-/** Without a system account, the other servers can't be found. */
-async function serversToAsk(context: Context): Promise<AnsweringServer[]> {
-  try {
-    return (await statisticsToShow(context)).map(({ server }) => server);
-  } catch (error) {
-    if (!(error instanceof ToolError) || error.message !== NO_SERVER_ANSWERS) throw error;
-  }
-  const server = await connectedServer(context);
-  context.note(`Only ${server.name} is asked, because no system account answers. Connect to each server in turn.`);
-  return [server];
 }
 
 /** Without `id`, those of all servers. @throws {ToolError} if nothing has the `id` */

@@ -1,0 +1,39 @@
+/** Lists the streams whose only replica is damaged, and continues them when an operator asks for it. */
+import { assignedConfig } from '../../api/index.ts';
+import type { HeldGroups } from '../../cluster/index.ts';
+import type { GroupId } from '../../raft/index.ts';
+import type { SalvageReport } from '../../stream/index.ts';
+import { closedStream, type ClosedStreamParts } from './closed-stream.ts';
+
+export interface DamagedStream {
+  readonly group: GroupId;
+  readonly account: string;
+  readonly stream: string;
+  readonly damage: string;
+}
+
+export class DamagedStreams {
+  readonly #groups: HeldGroups;
+  readonly #parts: ClosedStreamParts;
+
+  constructor(groups: HeldGroups, parts: ClosedStreamParts) {
+    this.#groups = groups;
+    this.#parts = parts;
+  }
+
+  list(): DamagedStream[] {
+    return this.#groups
+      .damaged()
+      .map(({ assignment: { group, account, name }, damage }) => ({ group, account, stream: name, damage }));
+  }
+
+  /** Resolves with undefined if no such group is damaged. */
+  async salvage(id: number): Promise<SalvageReport | undefined> {
+    const found = this.list().find(({ group }) => group === id);
+    if (found === undefined) return undefined;
+    return this.#groups.salvage(found.group, ({ account, createdUs, firstConfig, config }, handle) => {
+      const origin = { account, createdUs, config: assignedConfig({ config: firstConfig ?? config }) };
+      return closedStream(this.#parts, origin, handle).stream;
+    });
+  }
+}
