@@ -15,7 +15,7 @@ export const BRANCH_USER = `{ user: branch, password: secret, permissions: { pub
 export const branch: Workload = async (stage) => {
   const { world, random, history, operator } = stage;
   await stage.addStream('BRANCH', { subjects: ['branch.*'] });
-  await stage.addConsumer('BRANCH.worker', { ack_wait: 1e9, deliver_subject: 'jobs.branch' });
+  await stage.addConsumer('BRANCH.worker', { ack_wait: 1e9, deliver_subject: 'toBranch' });
   const urls = random.shuffled(world.nodes).map(({ host }) => `"nats://branch:secret@${host}:${LEAF_PORT}"`);
   const remote = `{ urls: [${urls.join()}], no_randomize: true, compression: off }`;
   const pings = 'ping_interval: 1s';
@@ -28,7 +28,7 @@ export const branch: Workload = async (stage) => {
   const [far, near] = [stage.client('clerk', { node, stays: true }), stage.client('clerk', { user: 'branch' })];
   const publishes = new PublishHistory(stage, 'BRANCH');
   const done = new Set<string>();
-  far.subscribe('jobs.branch', (message) => {
+  far.subscribe('toBranch', (message) => {
     done.add(publishes.seen(deliveryOf(message)).id);
     far.publish(message.reply);
     history.count('jobs done at the branch');
