@@ -2303,6 +2303,7 @@ export namespace millrace {
             bytes: number;
             roomBytes: number;
             overdrawnBytes: number;
+            promisedUs?: (number|null);
             static encode(message: millrace.WeightSoFar.Weight.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
             static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.WeightSoFar.Weight & millrace.WeightSoFar.Weight.$Shape;
         }
@@ -2317,6 +2318,7 @@ export namespace millrace {
                 bytes?: (number|null);
                 roomBytes?: (number|null);
                 overdrawnBytes?: (number|null);
+                promisedUs?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = millrace.WeightSoFar.Weight.$Properties;

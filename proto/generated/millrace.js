@@ -11037,11 +11037,17 @@ export const millrace = $root.millrace = (() => {
             Weight.prototype.bytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Weight.prototype.roomBytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Weight.prototype.overdrawnBytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            Weight.prototype.promisedUs = null;
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(Weight.prototype, "_newest", {
                 get: $util.oneOfGetter($oneOfFields = ["newest"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Weight.prototype, "_promisedUs", {
+                get: $util.oneOfGetter($oneOfFields = ["promisedUs"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             Weight.encode = function (message, writer, _depth) {
@@ -11069,6 +11075,8 @@ export const millrace = $root.millrace = (() => {
                     writer.uint32(/* id 8, wireType 0 =*/64).uint64(message.roomBytes);
                 if (message.overdrawnBytes != null && $Object.hasOwnProperty.call(message, "overdrawnBytes") && (typeof message.overdrawnBytes === "object" ? message.overdrawnBytes.low || message.overdrawnBytes.high : message.overdrawnBytes !== 0))
                     writer.uint32(/* id 9, wireType 0 =*/72).uint64(message.overdrawnBytes);
+                if (message.promisedUs != null && $Object.hasOwnProperty.call(message, "promisedUs"))
+                    writer.uint32(/* id 10, wireType 0 =*/80).int64(message.promisedUs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -11178,6 +11186,13 @@ export const millrace = $root.millrace = (() => {
                                 message.overdrawnBytes = value;
                             else
                                 delete message.overdrawnBytes;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            message.promisedUs = reader.int64();
+                            message._promisedUs = "promisedUs";
                             continue;
                         }
                     }

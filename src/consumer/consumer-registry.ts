@@ -128,6 +128,14 @@ export class ConsumerRegistry {
     return this.#registrations.get(name);
   }
 
+  lastPromiseUs(): number {
+    let lastUs = 0;
+    for (const { replicated } of this.#registrations.values()) {
+      lastUs = Math.max(lastUs, replicated.lastAckUs, replicated.config.durableName === '' ? 0 : replicated.createdUs);
+    }
+    return lastUs;
+  }
+
   /** Sorted by their bytes. */
   names(): readonly string[] {
     this.#sortedNames ??= Array.from(this.#registrations.keys(), byteString).sort().map(fromByteString);

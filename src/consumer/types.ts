@@ -337,6 +337,8 @@ export interface ConsumerSet extends ConsumerMachine {
     countByReplicas(): ReadonlyMap<number, number>;
     /** Names of all consumers except direct ones, sorted bytewise. */
     names(): readonly string[];
+    /** The time of the last ack, or of the newest durable consumer; 0 if there is neither. */
+    lastPromiseUs(): number;
   };
   readonly term: ConsumerTerm | undefined;
   /** Call it after `StreamInstance.timeSkipped`. */

@@ -20,6 +20,11 @@ export interface Diagnosis {
   readonly copies: readonly NodeId[];
   /** The replica with the best log. */
   readonly best: NodeId | undefined;
+  /**
+   * The best replica of the other history, if that of `best` has forked in an earlier process. Its log then doesn't tell
+   * whether clients have used it, so both must be weighed.
+   */
+  readonly challenger: NodeId | undefined;
   /** Replicas whose log the best one does not continue. They can't follow it before they have given up their own. */
   readonly rivals: readonly NodeId[];
   /** The rivals whose own history may have messages. They set those aside first. */
@@ -43,7 +48,10 @@ export function diagnose(group: GroupId, holders: readonly NodeId[], surveys: Su
     return standing === undefined ? [] : [{ ...standing, node }];
   });
   const voting = replicas.filter(({ node }) => holders.includes(node) && group in surveys.get(node)!.open);
-  const { best, forked } = choose(replicas);
+  const { best: latest, forked } = choose(replicas);
+  const isUnweighed = forked.some(({ fork }) => fork!.from.index === 0) && forked.includes(latest!);
+  const challenger = isUnweighed ? longest(replicas.filter(({ fork }) => fork === undefined)) : undefined;
+  const best = challenger && surveys.get(challenger.node)!.outweighsIn?.has(group) === true ? challenger : latest;
   const rivals = replicas.filter((replica) => replica !== best && isRival(replica, best!, group, surveys));
   const writers = rivals.filter(({ fork }) => fork?.hasWrites !== false);
   const isOtherSide = (replica: Replica): boolean => forked.includes(replica) !== forked.includes(best!);
@@ -54,6 +62,7 @@ export function diagnose(group: GroupId, holders: readonly NodeId[], surveys: Su
     canElect: voting.some((replica) => canLead(replica, voting, surveys)),
     copies: [...surveys].flatMap(([node, survey]) => (hasCopy(group, survey) ? [node] : [])),
     best: best?.node,
+    challenger: challenger?.node,
     rivals: rivals.map(({ node }) => node),
     writers: writers.map(({ node }) => node),
     losers: losers.map(({ node }) => node),

@@ -9,6 +9,7 @@ import type { RescueLoss } from '../types.ts';
 import type { DiagnosedStream, Situation } from './situation.ts';
 import type { MessageMark, Weight } from './step-messages.ts';
 import type { Answer, Question, Step } from './steps.ts';
+import type { Surveys } from './survey.ts';
 
 /** In each round of `lossOfRival`, both nodes read their whole replica. */
 const SEARCH_ROUNDS = 2;
@@ -39,6 +40,18 @@ interface Rivalry {
 /** Something that only a person can remove is in the way of the rescue. */
 export class RescueObstacle extends Error {
   override readonly name = 'RescueObstacle';
+}
+
+/** Returns the surveys with the streams in which old disks have promised nothing since the newer one was last in use. */
+export async function weighChallengers({ stopped }: Situation, surveys: Surveys, ask: AskPatiently): Promise<Surveys> {
+  const won = new Map<NodeId, Set<GroupId>>();
+  for (const { group, storage, best, challenger } of stopped) {
+    if (challenger === undefined || storage !== 'file') continue;
+    const { promisedUs: newerUs = 0 } = await ask(challenger, 'weigh', { group });
+    const { promisedUs: olderUs = Infinity } = await ask(best!, 'weigh', { group });
+    if (newerUs > olderUs) won.set(challenger, (won.get(challenger) ?? new Set<GroupId>()).add(group));
+  }
+  return new Map(Array.from(surveys, ([node, survey]) => [node, { ...survey, outweighsIn: won.get(node) }]));
 }
 
 export async function lossesOfOrphans({ orphans }: Situation, ask: AskPatiently): Promise<Loss[]> {

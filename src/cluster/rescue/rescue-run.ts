@@ -30,6 +30,11 @@ import type { Surveys } from './survey.ts';
 
 const STREAMS_AT_ONCE = 32;
 
+export interface Look extends Question<'survey'> {
+  /** True if the best replica of each stream must be final. For that, some may have to be read whole. */
+  readonly weighs?: boolean;
+}
+
 export interface RunOptions {
   readonly id: string;
   /** The nodes that answer, sorted by name. */
@@ -39,7 +44,7 @@ export interface RunOptions {
   readonly steps: Pick<RescueSteps, 'ask'>;
   readonly runtime: Runtime;
   /** Surveys the nodes, in the name of this rescue. With `readsClosed`, closed replicas are compared as well. */
-  readonly look: (readsClosed?: boolean) => Promise<Situation>;
+  readonly look: (how?: Look) => Promise<Situation>;
   readonly askPatiently: AskPatiently;
 }
 
@@ -159,8 +164,9 @@ export class RescueRun {
   /** The best log is chosen from the returned situation, in which none can grow any more. */
   async #fence(groups: readonly GroupId[]): Promise<Situation> {
     await Promise.all(this.#options.nodes.map((node) => this.#ask(node, 'fence', { groups })));
+    const isMeta = groups.includes(META_GROUP);
     // Until the meta group continues, many streams may be closed.
-    return this.#options.look(groups.includes(META_GROUP));
+    return this.#options.look({ readsClosed: isMeta, weighs: !isMeta });
   }
 
   async #appoint(

@@ -14,9 +14,17 @@ import type { Rescue, RescueListener, RescueReport } from '../types.ts';
 import { compareLogs } from './comparison.ts';
 import { ForkedReplicas } from './forked-replicas.ts';
 import { InheritedReplicas } from './inherited-replicas.ts';
-import { type AskPatiently, checkRoom, type Loss, lossesOfOrphans, lossesOfRivals, RescueObstacle } from './losses.ts';
+import {
+  type AskPatiently,
+  checkRoom,
+  type Loss,
+  lossesOfOrphans,
+  lossesOfRivals,
+  RescueObstacle,
+  weighChallengers,
+} from './losses.ts';
 import { type Course, planOf, resultOf } from './report.ts';
-import { RescueRun } from './rescue-run.ts';
+import { type Look, RescueRun } from './rescue-run.ts';
 import { RescueWatch } from './rescue-watch.ts';
 import { assess, catalogueSource, hasWork, mayRescueItself, type Situation } from './situation.ts';
 import { CLAIMED, type Question, RescueSteps, type StepsOptions } from './steps.ts';
@@ -102,7 +110,7 @@ export class ClusterRescue implements Rescue {
   async plan(): Promise<RescueReport> {
     const missing = this.#options.entry.awaitedFounders();
     if (missing !== undefined) return this.#foundingReport(missing);
-    const situation = await this.#look(this.#answering(), { readsClosed: true });
+    const situation = await this.#look(this.#answering(), { readsClosed: true, weighs: true });
     checkNeeded(situation);
     return planOf(situation, await this.#foresee(situation));
   }
@@ -131,11 +139,11 @@ export class ClusterRescue implements Rescue {
     const { runtime, logger } = this.#options;
     const isAutomatic = confirmed === undefined;
     const [id, nodes] = [randomToken(runtime, ID_CHARS), this.#answering()];
-    const look = (readsClosed = false): Promise<Situation> => this.#look(nodes, { id, readsClosed });
+    const look = (how?: Look): Promise<Situation> => this.#look(nodes, { ...how, id });
     const askPatiently = this.#askingPatiently(nodes, id);
     const run = new RescueRun({ id, nodes, isAutomatic, steps: this.#steps, runtime, look, askPatiently });
     const course = await run.claiming(async (): Promise<Course & { readonly hasRun: boolean }> => {
-      const before = await look(true);
+      const before = await look({ readsClosed: true, weighs: true });
       if (!isAutomatic) checkNeeded(before);
       if (!isAutomatic && before.silent.length > 0) checkConfirmed(before.silent, confirmed);
       const hasRun = isAutomatic ? mayRescueItself(before) : hasWork(before);
@@ -158,7 +166,7 @@ export class ClusterRescue implements Rescue {
   }
 
   /** `id`: the rescue that holds the claims, if there is one. */
-  async #look(nodes: readonly NodeId[], { id, readsClosed = false }: Question<'survey'> = {}): Promise<Situation> {
+  async #look(nodes: readonly NodeId[], { id, readsClosed = false, weighs = false }: Look = {}): Promise<Situation> {
     const steps = this.#steps;
     const ask = async (node: NodeId) => [node, await steps.ask(node, 'survey', { id, readsClosed })] as const;
     const surveys = await compareLogs(new Map(await Promise.all(nodes.map(ask))), async (node, ends) =>
@@ -166,7 +174,11 @@ export class ClusterRescue implements Rescue {
     );
     const source = catalogueSource(surveys);
     if (source === undefined) throw new Error('no node that answers has the catalogue');
-    const situation = assess(surveys, await steps.ask(source, 'catalogue', { id }));
+    const catalogue = await steps.ask(source, 'catalogue', { id });
+    const situation = assess(surveys, catalogue);
+    if (weighs && situation.stopped.some(({ challenger }) => challenger !== undefined)) {
+      return assess(await weighChallengers(situation, surveys, this.#askingPatiently(nodes, id)), catalogue);
+    }
     if (readsClosed || id !== undefined) return situation;
     // Another history may be in a stream that is still closed, even after an interrupted rescue has united the catalogues.
     const mayBeDivided = situation.meta.losers.length > 0 || mayRescueItself(situation);

@@ -75,6 +75,8 @@ export interface Weight {
   readonly stream: string;
   readonly messages: number;
   readonly lastTimestampUs: number;
+  /** The time of its last message, ack or new durable consumer. Nodes of version 0.4 report none. */
+  readonly promisedUs?: number | undefined;
   /** See `Weighing.untilUs`. */
   readonly newest?: MessageMark | undefined;
   /** The number of messages after the shared one, and about their size. */

@@ -11,6 +11,8 @@ import type { CatalogueSurvey, GroupEnd, LogMatch, NodeSurvey } from './step-mes
 export interface Survey extends NodeSurvey {
   /** For each group, whether this node's log has the last entry of another node's. Missing: that is not known. */
   readonly hasEndOf?: ReadonlyMap<GroupId, ReadonlyMap<NodeId, boolean>>;
+  /** The groups in which this node is a `Diagnosis.challenger` with later promises than the other history's. */
+  readonly outweighsIn?: ReadonlySet<GroupId> | undefined;
 }
 
 export type Surveys = ReadonlyMap<NodeId, Survey>;

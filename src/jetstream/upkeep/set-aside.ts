@@ -54,7 +54,8 @@ interface Content {
   readonly config: StreamConfig;
   readonly appliedIndex: number;
   readonly messages: number;
-  /** See `Weight.newest`. */
+  /** These two are as in `Weight`. */
+  readonly promisedUs?: number;
   readonly newest?: MessageMark | undefined;
   /** Describes the messages that `read` yields. */
   readonly unshared: StreamState;
@@ -143,10 +144,10 @@ export class SetAside {
     this.#options.logger.error({ ...logSentence(text), id, account, stream, messages }, 'stream.setAside');
   }
 
-  #weightOf({ label }: StoredReplica, { config, messages, unshared, newest }: Content): Weight {
+  #weightOf({ label }: StoredReplica, { config, messages, unshared, newest, promisedUs }: Content): Weight {
     const { roomBytes } = this.#options.host.setAside;
     return {
-      ...{ account: label?.account ?? '', stream: config.name, messages, newest },
+      ...{ account: label?.account ?? '', stream: config.name, messages, newest, promisedUs },
       ...{ lastTimestampUs: unshared.lastTimestampUs, unshared: unshared.messages, bytes: unshared.bytes },
       ...{ roomBytes: Math.max(0, roomBytes), overdrawnBytes: Math.max(0, -roomBytes) },
     };
@@ -187,6 +188,7 @@ function contentOfStream(stream: StreamInstance, consumers: ConsumerSet, { share
     config: stream.config,
     appliedIndex: stream.appliedIndex,
     messages: state.messages,
+    promisedUs: Math.max(state.lastTimestampUs, consumers.registry.lastPromiseUs()),
     newest: untilUs === undefined ? undefined : newestUntil(stream, untilUs),
     unshared: { ...state, ...first, messages, bytes },
     consumers: () => consumers.registry.names().map((name) => [name, archivedConsumerJson(consumers.archived(name)!)]),

@@ -121,7 +121,14 @@ const standing = {
   fork: { from: { index: -1, term: -1, checksum: 0 }, hasWrites: true },
 } as const;
 const shared = { seq: 2 ** 40, timestampUs };
-const sizes = { messages: 5, unshared: 4, bytes: 2 ** 40, roomBytes: Number.MAX_SAFE_INTEGER, overdrawnBytes: 7 };
+const sizes = {
+  messages: 5,
+  unshared: 4,
+  bytes: 2 ** 40,
+  roomBytes: Number.MAX_SAFE_INTEGER,
+  overdrawnBytes: 7,
+  promisedUs: 9,
+};
 const weight = { account: 'A', stream: 'S', lastTimestampUs: timestampUs, newest: shared, ...sizes };
 
 /** A call carries one of these steps. */

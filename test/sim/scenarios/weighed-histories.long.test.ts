@@ -7,7 +7,12 @@ import { createStream } from '../scenario.ts';
 const RELAXED = { jetstream: 'sync_interval: "2m"' };
 
 /** Plays `newer` on all nodes, and `older` on the earlier disks of n1 and n2. Then n3 returns, and the rescue runs. */
-async function rescueAfter(day: Day, newer: () => Promise<unknown>, older: () => Promise<unknown>): Promise<void> {
+async function rescueAfter(
+  day: Day,
+  newer: () => Promise<unknown>,
+  older: () => Promise<unknown>,
+  isByCommand = false,
+): Promise<void> {
   const [a, b, c] = day.nodes;
   await day.stage.world.sleep(1000);
   const disks = [a.volume.copy(), b.volume.copy()];
@@ -18,6 +23,7 @@ async function rescueAfter(day: Day, newer: () => Promise<unknown>, older: () =>
   day.start([a, b]);
   await older();
   c.start();
+  if (isByCommand) await day.healthSays(a, /another history/).then(() => day.rescue(a));
   await day.stage.eventually('the rescue', () => day.hasLogged('cluster.rescued'));
   await day.healthy();
 }
@@ -80,6 +86,36 @@ for (const taken of ['OTHER', 'later']) {
       assert.deepEqual([config['description'], config['max_msgs'], config['subjects']], ['edited', -1, subjects]);
       assert.equal(await day.count('S'), 30);
       assert.equal((await client.request('later', 'stored'))?.status, 0);
+    },
+  );
+}
+
+for (const use of ['read', 'acknowledged', 'stored']) {
+  day(
+    `old disks that were restarted continue only if clients have done more than read: they have ${use}`,
+    RELAXED,
+    async (day) => {
+      const { stage, client } = day;
+      const old = day.nodes.slice(0, 2);
+      await day.create('S', 10);
+      await addConsumer(client, 'S.worker', {});
+      await rescueAfter(
+        day,
+        () => day.fill('S', 20),
+        async () => {
+          const take = async () =>
+            (await fetch(stage.world, client, { consumer: 'S.worker', batch: 1, expiresMs: 1000 }))[0];
+          const job = await stage.eventually('a job', take);
+          if (use === 'acknowledged') assert.ok(await ackConfirmed(client, job));
+          if (use === 'stored') await day.fill('S', 1);
+          for (const node of old) node.beginStop('stop');
+          await stage.eventually('both have stopped', () => old.every((node) => !node.isRunning));
+          day.start(old);
+          await stage.eventually('S serves', async () => (await streamInfo(client, 'S'))?.cluster?.leader);
+        },
+        true,
+      );
+      assert.equal(await day.count('S'), { read: 30, acknowledged: 10, stored: 11 }[use]);
     },
   );
 }
