@@ -172,6 +172,7 @@ export class GroupStorage {
   /** Stores `entries`, and deletes all entries after the last of them. They are readable at once. */
   append(batch: DiskBatch, entries: readonly Entry[]): void {
     const last = entries[entries.length - 1]!.index;
+    AUDIT: invariant(last - entries[0]!.index === entries.length - 1, 'appended entries must be consecutive');
     const data = this.dataBatch(batch);
     for (const entry of entries) {
       data.put(entryKey(this.group, entry.index), entry.record, entry.index > this.#top ? NEW_RECORD : RECORD);

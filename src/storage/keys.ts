@@ -8,6 +8,7 @@
  *     00 05 <u32 group>                   which checkpoint root is the group's latest
  *     00 06                               below which id groups may have been lost from this node
  *     00 07 <node>                        the journal counter of the first start that a peer has not confirmed
+ *     01 <u32 group> 00                   the group's deletion has begun
  *     01 <u32 group> 01                   the group's description: name, label, kind of storage, first membership
  *     01 <u32 group> 02                   hard state: term, vote, marks
  *     01 <u32 group> 03                   checkpoint root
@@ -38,6 +39,7 @@ const JOURNAL = 3;
 const PEER_COUNTER = 4;
 const LATEST_ROOT = 5;
 const UNCONFIRMED_START = 7;
+const DELETION = 0;
 const GROUP_INFO = 1;
 const HARD_STATE = 2;
 const ROOT = 3;
@@ -129,6 +131,7 @@ function groupKey(group: GroupId, tag: number, extraBytes = 0): Buffer {
   return key;
 }
 
+export const deletionKey = (group: GroupId): Buffer => groupKey(group, DELETION);
 export const groupInfoKey = (group: GroupId): Buffer => groupKey(group, GROUP_INFO);
 export const hardStateKey = (group: GroupId): Buffer => groupKey(group, HARD_STATE);
 export const rootKey = (group: GroupId): Buffer => groupKey(group, ROOT);

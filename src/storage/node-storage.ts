@@ -13,6 +13,7 @@ import { putHardState, readHardState } from './hard-state.ts';
 import { Journal, type JournalGap } from './journal.ts';
 import {
   DATABASE_KEY,
+  deletionKey,
   FIRST_SET_ASIDE,
   groupOfKey,
   groupRange,
@@ -316,18 +317,27 @@ export class NodeStorage {
     if (this.#failure === undefined) this.#fail(error);
   }
 
-  /** Deletes all data of `group`. The first batch takes its description. */
+  /** True if a crash or a stop has interrupted `destroy`. What is left of the group is no damaged replica. */
+  isPartlyDeleted(group: GroupId): boolean {
+    return this.hasGroup(group) && this.disk.getNow(deletionKey(group)) !== undefined;
+  }
+
+  /** Deletes all data of `group`. The first batch takes its description, and leaves a mark that the last one takes. */
   async destroy(group: GroupId, write: (batch: WriteBatch) => Promise<void>): Promise<void> {
     let batch = this.begin();
+    const mark = deletionKey(group);
     batch.delete(latestRootKey(group));
+    batch.put(mark, sealValue(mark, Buffer.alloc(0)));
     let count = 0;
     for await (const key of this.disk.keys(groupRange(group))) {
+      if (key.equals(mark)) continue;
       batch.delete(key);
       if (++count % DESTROY_SLICE !== 0) continue;
       await write(batch);
       batch = this.begin();
     }
-    if (!batch.isEmpty) await write(batch);
+    batch.delete(mark);
+    await write(batch);
     this.#groups.delete(group);
   }
 

@@ -247,6 +247,7 @@ export class Host implements RaftHost, GroupHost<Group> {
   }
 
   async #open(options: GroupOptions): Promise<GroupHandle> {
+    if (this.#storage.isPartlyDeleted(options.id)) await this.destroyGroup(options.id);
     const name = this.nameOf(options.id) ?? options.name;
     if (name !== options.name) throw new Error(`group ${options.id} has the data of ${name}, not of ${options.name}`);
     const storage = new GroupStorage(this.#storage, options.id, options.storage, this.#memory);

@@ -274,6 +274,7 @@ export class LoggedDisk implements KeyValueDisk {
     try {
       const whenReady = this.#unindexed.bytes > MAX_BEHIND_BYTES ? () => this.#whenLessBehind() : undefined;
       const logged = await this.#log.append(changes, sync, whenReady);
+      AUDIT: invariant(logged.number === this.#lastNumber + 1, 'reads must see batches in the order of the log');
       this.#lastNumber = logged.number;
       this.#unindexed.push(logged);
       this.#upkeep.written(logged, isLoad);

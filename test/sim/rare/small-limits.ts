@@ -89,7 +89,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'storage/memory/memory-disk.ts': { LARGE_VALUE_BYTES: 64 },
   'storage/memory/record-cache.ts': { PERIODS_KEPT: 1, COMPACT_AFTER: 4 },
   'storage/memory/sorted-keys.ts': { MAX_LIST_LENGTH: 16 },
-  'storage/node-storage.ts': { KEYS_WORTH_A_JUMP: 2 },
+  'storage/node-storage.ts': { DESTROY_SLICE: 4, KEYS_WORTH_A_JUMP: 2 },
   'storage/set-aside-store.ts': { CHUNK_BYTES: 256 },
   'stream/counters/counter-sink.ts': { MAX_ROUND_MESSAGES: 2 },
   'stream/counters/last-counters.ts': { MAX_REMEMBERED: 1 },
