@@ -535,15 +535,25 @@ scenario('a client that leaves while its session is being read does not take the
   assert.deepEqual(await device.messages(), ['t=still here q1']);
 });
 
-scenario('a resent message of QoS 2 is not taken for a late one with its packet id', THREE, async (stage) => {
-  const { world } = stage;
-  const { device, mend } = await afterStalledWrite(stage);
-  await device.publish('t', 'late', { qos: 2, messageId: 7, dup: true });
-  mend();
-  await world.sleep(2_000);
-  assert.equal((await streamInfo(stage.operator.admin, '$MQTT_qos2in'))?.state.messages, 1);
+for (const repeatsRelease of [false, true])
+  scenario(
+    `a late write of QoS 2 is not taken for ${repeatsRelease ? 'the message of a repeated PUBREL' : 'a resent one'}`,
+    THREE,
+    async (stage) => {
+      const { world } = stage;
+      const { device, mend } = await afterStalledWrite(stage);
+      await device.publish('t', 'late', { qos: 2, messageId: 7, dup: true });
+      mend();
+      await world.sleep(2_000);
+      const held = await streamInfo(stage.operator.admin, '$MQTT_qos2in');
+      assert.equal(held?.state.messages, 2, 'the late message and the fence');
+      if (repeatsRelease) {
+        device.wire.send({ cmd: 'pubrel', messageId: 7 });
+        await device.next('pubcomp');
+      }
 
-  await device.publish('t', 'resent', { qos: 2, messageId: 7, dup: true });
-  const expected = ['t=first q2', 't=late q2', 't=resent q2'];
-  assert.deepEqual(await (await connect(stage, 'subscriber', KEPT)).messages(), expected);
-});
+      await device.publish('t', 'resent', { qos: 2, messageId: 7, dup: true });
+      const expected = ['t=first q2', 't=late q2', 't=resent q2'];
+      assert.deepEqual(await (await connect(stage, 'subscriber', KEPT)).messages(), expected);
+    },
+  );

@@ -70,6 +70,8 @@ export interface IntakeSession {
   readonly from: string | undefined;
   /** Unique for this connection. */
   readonly claimId: string;
+  /** See `Holder.turn`. */
+  readonly turn: number;
   /** Rejects if another connection has taken the session. */
   readonly confirmClaim: () => Promise<unknown>;
   /** Undefined: it has never held a message. */
@@ -278,7 +280,8 @@ export class Intake {
     const { publishes } = this.#context.memoryBudget.shares;
     publishes.charge(message.payload.length);
     try {
-      await this.#account.held.hold(message, { ...holding, heldAs: await this.#session.prepareToHold() });
+      const heldAs = await this.#session.prepareToHold();
+      await this.#account.held.hold(message, { ...holding, heldAs, turn: this.#session.turn });
     } catch (error) {
       ack.outcome = { failure: asStoreError(error) };
       this.#heldIds?.delete(ack.id);
@@ -307,10 +310,11 @@ export class Intake {
 
   /** PUBREC has promised the message to the client, so a release waits as long as the store is full. */
   async #releaseAll(): Promise<void> {
-    const { heldAs } = this.#session;
+    const { heldAs, claimId: claim, turn } = this.#session;
+    const holder = heldAs === undefined ? undefined : { heldAs, claim, turn };
     for (let atOnce = RELEASES_AT_ONCE; this.#releases.length > 0;) {
       const ids = this.#releases.slice(0, atOnce);
-      const outcomes = await this.#account.releases.release(heldAs, ids, this.#device.author);
+      const outcomes = await this.#account.releases.release(holder, ids, this.#device.author);
       const postponed = ids.filter((id, at) => !this.#completes(id, outcomes[at]));
       this.#releases.splice(0, ids.length, ...postponed);
       this.hasUnfinishedRelease ||= postponed.length > 0;

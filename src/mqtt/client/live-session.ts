@@ -97,6 +97,10 @@ export class LiveSession implements IntakeSession {
 
   readonly confirmClaim = (): Promise<unknown> => this.claim.confirm();
 
+  get turn(): number {
+    return this.claim.seq;
+  }
+
   get heldAs(): string | undefined {
     return this.claim.record.heldAs;
   }

@@ -1,7 +1,7 @@
 /** Handles PUBREL: reads the held messages of QoS 2, publishes them in order, and removes them. */
 import { REASON } from '../core/index.ts';
 import type { BrokerContext } from '../context.ts';
-import type { HeldMessage, HeldMessages } from '../store/held-messages.ts';
+import type { HeldMessage, HeldMessages, Holder } from '../store/held-messages.ts';
 import { PacedReads, payloadBytes } from '../store/paced-reads.ts';
 import { asStoreError, StoreError } from '../store/store-error.ts';
 import type { Author } from './author.ts';
@@ -32,12 +32,12 @@ export class Releases {
 
   /**
    * Returns an outcome for each packet id, up to the first message that can't be read. A message is published as soon as
-   * it and those before it are read, because only then is it charged to the memory budget. `heldAs` is undefined if the
+   * it and those before it are read, because only then is it charged to the memory budget. `holder` is undefined if the
    * session has never held one.
    */
-  async release(heldAs: string | undefined, ids: readonly number[], author: Author): Promise<ReleaseOutcome[]> {
-    if (heldAs === undefined) return ids.map(() => REASON.idNotFound);
-    const reads = ids.map((id) => this.#read(heldAs, id).catch(asStoreError));
+  async release(holder: Holder | undefined, ids: readonly number[], author: Author): Promise<ReleaseOutcome[]> {
+    if (holder === undefined) return ids.map(() => REASON.idNotFound);
+    const reads = ids.map((id) => this.#read(holder, id).catch(asStoreError));
     const outcomes: Promise<ReleaseOutcome>[] = [];
     for (let read = reads.shift(); read !== undefined; read = reads.shift()) {
       const found = await read;
@@ -47,9 +47,9 @@ export class Releases {
     return Promise.all(outcomes);
   }
 
-  #read(heldAs: string, id: number): Promise<HeldMessage | undefined> {
+  #read(holder: Holder, id: number): Promise<HeldMessage | undefined> {
     return this.#reads.run(
-      () => this.#held.find(heldAs, id),
+      () => this.#held.find(holder, id),
       (message) => payloadBytes([message]),
     );
   }

@@ -1,6 +1,10 @@
 /**
  * Holds messages of QoS 2 in `$MQTT_qos2in` between their PUBLISH and their PUBREL. Each has an id that no other
  * message ever has, by which the streams recognise a release that is repeated after a failure.
+ *
+ * A connection that its client has given up may still have a write on its way. If the next connection stores the resent
+ * message itself, that write could arrive after the release, and a repeated PUBREL would publish it again. So the next
+ * connection also stores a fence for the packet id, which makes the messages of earlier connections void.
  */
 import { headerValue } from '../../base/headers/header-block.ts';
 import { HeaderCursor } from '../../base/headers/header-cursor.ts';
@@ -15,6 +19,7 @@ import { HELD, HELD_PREFIX, type StreamMessage, type Streams } from './streams.t
 const SUBJECT = 'Nmqtt-Subject';
 const MAPPED = 'Nmqtt-Mapped';
 const ANSWER = 'Nmqtt-Answer';
+const TURN = 'Nmqtt-Turn';
 const MESSAGE_ID = 'Nats-Msg-Id';
 
 export interface HeldMessage extends TopicMessage {
@@ -23,14 +28,20 @@ export interface HeldMessage extends TopicMessage {
   readonly isAnswer: boolean;
 }
 
-export interface Holding {
+/** A connection of a session. */
+export interface Holder {
   /** `SessionRecord.heldAs`. */
   readonly heldAs: string;
+  /** Names the connection. */
+  readonly claim: string;
+  /** The sequence of the session's record, which is higher for each later connection. */
+  readonly turn: number;
+}
+
+export interface Holding extends Holder {
   readonly packetId: number;
   /** Begins with `claim`. */
   readonly messageId: string;
-  /** Names the connection. */
-  readonly claim: string;
   /** Rejects if another connection has taken the session. */
   readonly confirmClaim: () => Promise<unknown>;
   readonly dup: boolean;
@@ -47,28 +58,52 @@ export class HeldMessages {
   }
 
   /** Stores the message, unless one with its packet id is held. `payload` must stay valid. @throws {StoreError} */
-  async hold({ subject, envelope, payload }: TopicMessage, holding: Holding): Promise<void> {
-    const { heldAs, packetId, messageId, publisher } = holding;
-    const lines = [`${SUBJECT}:${subject}`, `${MESSAGE_ID}:${messageId}`, 'Nats-Expected-Last-Subject-Sequence:0'];
+  async hold(message: TopicMessage, holding: Holding): Promise<void> {
+    if (!(await this.#store(message, holding)) || !holding.dup) return;
+    const { heldAs, packetId, turn } = holding;
+    const subject = subjectOf(heldAs, `fence${packetId}`);
+    const former = await this.#streams.get(HELD, { last_by_subj: subject });
+    if (former !== undefined && turnOf(former) >= turn) return;
+    // No late write can take the place of the message meanwhile.
+    if (former !== undefined) await this.remove(former);
+    await this.#streams.link.store({
+      subject,
+      headers: encodeHeaders(message.envelope, 'stored', [`${TURN}:${turn}`]),
+      payload: NO_BYTES,
+    });
+  }
+
+  /** Resolves with false if an earlier connection has stored the message. */
+  async #store({ subject, envelope, payload }: TopicMessage, holding: Holding): Promise<boolean> {
+    const { heldAs, packetId, messageId, turn, publisher } = holding;
+    const lines = [`${SUBJECT}:${subject}`, `${MESSAGE_ID}:${messageId}`, `${TURN}:${turn}`];
+    lines.push('Nats-Expected-Last-Subject-Sequence:0');
     const headers = encodeHeaders(envelope, 'stored', holding.isAnswer ? [...lines, `${ANSWER}:1`] : lines);
     const request = { subject: subjectOf(heldAs, packetId), headers, payload, publisher };
-    if ((await tolerating(this.#streams.link.store(request), API_CODE.wrongLastSequence)) !== undefined) return;
-    const held = await this.find(heldAs, packetId);
+    if ((await tolerating(this.#streams.link.store(request), API_CODE.wrongLastSequence)) !== undefined) return true;
+    const held = await this.find(holding, packetId);
+    if (held?.messageId.startsWith(holding.claim) === true) return true;
     // DUP alone proves nothing: the first attempt may never have been stored.
-    const isRepeated = holding.dup && held?.subject === subject && held.payload.equals(payload);
-    if (isRepeated || held?.messageId.startsWith(holding.claim) === true) return;
+    if (holding.dup && held?.subject === subject && held.payload.equals(payload)) return false;
     // If this write is the late one, the held message is a later connection's, which may have sent its PUBREC.
     await holding.confirmClaim();
     // The client has finished with that id. An earlier connection's write has arrived late, or the client lost its state.
     if (held !== undefined) await this.remove(held);
     await this.#streams.link.store(request);
+    return true;
   }
 
-  /** @throws {StoreError} */
-  async find(heldAs: string, packetId: number): Promise<HeldMessage | undefined> {
+  /** Removes a message that a fence has made void, and doesn't return it. @throws {StoreError} */
+  async find({ heldAs, claim }: Holder, packetId: number): Promise<HeldMessage | undefined> {
     const stored = await this.#streams.get(HELD, { last_by_subj: subjectOf(heldAs, packetId) });
-    const held = stored && heldOf(stored);
-    return isLiteralSubject(held?.subject ?? '') ? held : undefined;
+    if (stored === undefined) return undefined;
+    const held = heldOf(stored);
+    if (!isLiteralSubject(held.subject)) return undefined;
+    if (held.messageId.startsWith(claim)) return held;
+    const fence = await this.#streams.get(HELD, { last_by_subj: subjectOf(heldAs, `fence${packetId}`) });
+    if (fence === undefined || turnOf(stored) >= turnOf(fence)) return held;
+    await this.remove(stored);
+    return undefined;
   }
 
   /** @throws {StoreError} */
@@ -112,8 +147,13 @@ export class HeldMessages {
   }
 }
 
-function subjectOf(heldAs: string, packetId: number | '*'): string {
-  return `${HELD_PREFIX}${heldAs}.${packetId}`;
+function subjectOf(heldAs: string, token: number | string): string {
+  return `${HELD_PREFIX}${heldAs}.${token}`;
+}
+
+/** Versions before 0.5 name no turn, and their messages pass every fence. */
+function turnOf({ headers }: StreamMessage): number {
+  return Number(headerValue(headers, TURN) ?? Infinity);
 }
 
 /** Unlike `headerValue`, it keeps control characters at either end, which are part of the subject. */
