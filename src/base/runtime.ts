@@ -40,8 +40,8 @@ export function realTime(runtime: Runtime): Runtime {
 }
 
 /** Runs `task` after a delay, but not before the input that has arrived by then is read. A timer alone comes first. */
-export function afterReads(runtime: Runtime, delayMs: number, task: () => void): void {
-  runtime.after(delayMs, () => {
+export function afterReads(runtime: Runtime, delayMs: number, task: () => void): Timer {
+  return runtime.after(delayMs, () => {
     runtime.defer(task);
   });
 }

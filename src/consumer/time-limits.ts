@@ -93,8 +93,6 @@ export const DELETION_RETRY_MS = 30_000;
 export const CONFIRMATION_RETRY_MS = 20;
 /** A confirmation that took longer than this may be outdated on arrival. */
 export const STALE_CONFIRMATION_MS = HEARTBEAT_MS;
-/** A stall that is measured as this long may have let another leader be elected. */
-export const DEPOSING_STALL_MS = ELECTION_TIMEOUT_MS - STALE_CONFIRMATION_MS;
 /** Longest wait, before leadership is handed over, for the last acks to be replicated. */
 export const HANDOVER_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
 /** Interval in which a leader that hands over looks whether its last deliveries have left. */

@@ -20,6 +20,3 @@ export const DEFAULT_TIMING: Timing = {
 };
 
 export const TICKS_PER_HEARTBEAT = 2;
-
-/** If a timer fires later than this many intervals, the event loop was blocked, and the delay counts as one tick. */
-export const STALL_INTERVALS = 1.5;

@@ -244,6 +244,11 @@ export interface GroupHandle {
    * applied.
    */
   hasLease(): boolean;
+  /**
+   * When this process last woke from a stall so long that another leader may have been elected, on the monotonic clock.
+   * An answer to a question from before that may be outdated.
+   */
+  readonly stallEndedMs: number;
 
   /**
    * Reads the record of an entry that is still needed (see `KeptRecords`), from memory or disk, and verifies it.

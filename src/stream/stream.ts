@@ -284,6 +284,10 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
     return this.group.hasLease();
   }
 
+  get stallEndedMs(): number {
+    return this.group.stallEndedMs;
+  }
+
   async proposeOperation(body: Buffer): Promise<unknown> {
     const result = await this.#requireLeader().proposer.execute(ENTRY_CONSUMER_OPERATION, body);
     // A consumer of a memory stream must exist again after a loss of all memory, so the client waits for the disk.

@@ -309,6 +309,8 @@ export interface ConsumerHost extends StreamReader {
   readonly status: GroupStatus;
   /** True if no other node can lead the stream right now. `status` alone may be outdated. */
   hasLeaderLease(): boolean;
+  /** See `GroupHandle.stallEndedMs`. */
+  readonly stallEndedMs: number;
   /** True if all members know the rules of an apply level. */
   rulesAreKnown(level: number): boolean;
   /** See `StreamInstance.identity`. */

@@ -6,7 +6,7 @@ import { DeliveryScheduler, type DeliveryBudget } from '../../src/consumer/leade
 
 /** Returns how many messages each of `count` consumers with a backlog delivers in the first turn. */
 async function firstTurn(count: number): Promise<number[]> {
-  const leadership = { hasLeaderLease: () => true, readBarrier: () => Promise.resolve() };
+  const leadership = { hasLeaderLease: () => true, readBarrier: () => Promise.resolve(), stallEndedMs: -Infinity };
   const scheduler = new DeliveryScheduler(new SystemRuntime(), leadership);
   const delivered: number[] = [];
   const deliver = (budget: DeliveryBudget): boolean => {

@@ -192,9 +192,9 @@ test('a leader that was paused does not trust a confirmation requested before th
   assert.deepEqual(attempts(leader.outlet.take()), []);
 });
 
-for (const [what, stallMs, questions] of [
-  ['a slow network costs a leader without a lease two confirmations', 0, 2],
-  ['a leader that stalls during each confirmation asks eight times before it delivers', 500, 8],
+for (const [what, stalls, questions] of [
+  ['a slow network costs a leader without a lease two confirmations', false, 2],
+  ['a leader that stalls during each confirmation asks eight times before it delivers', true, 8],
 ] as const) {
   test(what, async () => {
     const group = await groupWith({}, 1, { replicas: 3 });
@@ -204,8 +204,9 @@ for (const [what, stallMs, questions] of [
     group.pull({ batch: 1 });
     for (let asked = 0; asked < questions; asked++) {
       assert.deepEqual(attempts(await group.run(1)), []);
-      leader.runtime.stall(stallMs);
       await group.run(600);
+      const value = stalls ? leader.runtime.monotonicMs() : -Infinity;
+      Object.defineProperty(leader.host, 'stallEndedMs', { value, configurable: true });
       const previous = answer;
       answer = question();
       leader.doubts = answer.promise;

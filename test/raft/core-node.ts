@@ -128,6 +128,7 @@ export class CoreNode {
   appliedIndex = 0;
   /** Received checkpoints that the core has not accepted or rejected yet, by index. */
   readonly #received = new Map<number, Checkpoint>();
+  #lastBeatAt = 0;
   #restartElectionTimer = false;
 
   constructor(
@@ -166,8 +167,17 @@ export class CoreNode {
   }
 
   step(input: RaftInput, now: number): void {
-    this.core.step(input, now, this.effects);
+    this.core.step(this.#withoutStall(input, now), now, this.effects);
     this.#events.stepped?.(this);
+  }
+
+  /** As the host's clock does, it doesn't count a stall of this node as silence of its peers. */
+  #withoutStall(input: RaftInput, now: number): RaftInput {
+    if (!this.core.isLeader || this.core.hibernating) this.#lastBeatAt = now;
+    if (input.kind !== 'heartbeatTimeout') return input;
+    const hasStalled = now - this.#lastBeatAt >= ELECTION_TIMEOUT_MIN_MS;
+    this.#lastBeatAt = now;
+    return hasStalled ? { ...input, nodeContact: () => now } : input;
   }
 
   takeElectionTimerRestart(): boolean {

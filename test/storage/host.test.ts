@@ -657,6 +657,21 @@ test('a destroyed group leaves no data on the disk', async () => {
   assert.deepEqual(await node.host!.storedGroups(), []);
 });
 
+test('a group that is opened after a stop in the middle of its deletion begins anew, and is not damaged', async () => {
+  const cluster = new HostCluster({ nodes: 1, scriptedDisks: true });
+  const [node] = cluster.nodes as [TestNode];
+  await cluster.start(node);
+  for (let count = 0; count < 600; count++) await cluster.publish('m');
+  const deletion = assert.rejects(node.host!.destroyGroup(GROUP), { code: 'STORAGE_CLOSED' });
+  await cluster.settle('it has stopped', node.host!.shutdown({ transferLeaderships: false }));
+  await deletion;
+  const keysLeft = (): number => node.disk.storedKeys().filter((key) => key[0] === 1).length;
+  assert.ok(keysLeft() > 50, 'a part is left');
+  await cluster.start(node);
+  await cluster.publish('m');
+  assert.ok(keysLeft() < 10);
+});
+
 test('a deletion that has just begun reaches the disk before the host stops', async () => {
   const cluster = new HostCluster({ nodes: 1, scriptedDisks: true });
   const [node] = cluster.nodes as [TestNode];

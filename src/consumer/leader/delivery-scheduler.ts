@@ -7,9 +7,8 @@
  */
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { StallWatch } from '../../base/time/stall-watch.ts';
 import type { ConsumerHost } from '../../stream/index.ts';
-import { CONFIRMATION_RETRY_MS, DEPOSING_STALL_MS, STALE_CONFIRMATION_MS } from '../time-limits.ts';
+import { CONFIRMATION_RETRY_MS, STALE_CONFIRMATION_MS } from '../time-limits.ts';
 
 /** Smallest slice. If few consumers wait, they share the whole turn: each turn costs a write to the socket. */
 const SLICE_MESSAGES = 256;
@@ -36,7 +35,7 @@ export interface Delivering {
 }
 
 /** Confirms that this node still leads: by its lease, or by asking the quorum. */
-export type LeaseHolder = Pick<ConsumerHost, 'hasLeaderLease' | 'readBarrier'>;
+export type LeaseHolder = Pick<ConsumerHost, 'hasLeaderLease' | 'readBarrier' | 'stallEndedMs'>;
 
 export class DeliveryScheduler {
   /** Messages delivered in all turns so far. */
@@ -50,7 +49,6 @@ export class DeliveryScheduler {
   /** Callers of `afterTurn`. */
   #waiters: (() => void)[] = [];
   /** Watches the wait for the latest confirmation. */
-  #stalls: StallWatch | undefined;
   #scheduled = false;
   #closed = false;
 
@@ -81,7 +79,6 @@ export class DeliveryScheduler {
   close(): void {
     this.#closed = true;
     this.#ring = [];
-    this.#stalls?.end();
     this.#releaseWaiters();
   }
 
@@ -102,18 +99,16 @@ export class DeliveryScheduler {
   /** Without a valid lease, asks the quorum once for all waiting consumers. */
   #ask(attempt: number): void {
     const askedMs = this.#runtime.monotonicMs();
-    const stalls = (this.#stalls = new StallWatch(this.#runtime, STALE_CONFIRMATION_MS));
     this.#leadership.readBarrier().then(
       () => {
         if (this.#closed) return;
         // A late answer may be outdated. On a slow network all are late, so from the second on only a stall counts.
-        const hasStalled = stalls.end() >= DEPOSING_STALL_MS;
+        const hasStalled = this.#leadership.stallEndedMs > askedMs;
         const isStale = attempt === 1 ? this.#runtime.monotonicMs() - askedMs > STALE_CONFIRMATION_MS : hasStalled;
         if (isStale && attempt < MAX_CONFIRMATIONS && !this.#leadership.hasLeaderLease()) this.#ask(attempt + 1);
         else this.#turn();
       },
       (error: unknown) => {
-        stalls.end();
         if (!(error instanceof UnavailableError)) throw error;
         // Either this node was deposed, and `close` will follow, or too many confirmations are outstanding.
         this.#runtime.after(CONFIRMATION_RETRY_MS, () => {

@@ -45,7 +45,6 @@ export class Leader {
   /** Reads that arrived before the first entry was committed. */
   #earlyReads: number[] = [];
   #transfer: Transfer | undefined;
-  #lastHeartbeat: number;
 
   constructor(member: MemberState, mandate: Mandate) {
     this.#member = member;
@@ -54,7 +53,6 @@ export class Leader {
     this.#replicator = new Replicator(member, this.#peers, this.#rounds);
     this.#membership = new MembershipDriver(member, this.#peers);
     this.#firstIndex = (member.log.lastIndex + 1) as LogIndex;
-    this.#lastHeartbeat = member.now;
     this.#syncPeers();
   }
 
@@ -132,11 +130,8 @@ export class Leader {
     this.#member.handOut(effects);
     if (this.#replicator.hibernating) return true;
     const { now, electionTimeoutMinMs } = this.#member;
-    // If this process was suspended, answers may still be waiting in its sockets: allow one more interval.
-    const stoodStill = now - this.#lastHeartbeat >= electionTimeoutMinMs;
-    this.#lastHeartbeat = now;
-    const needsQuorum = !stoodStill && !this.awaitsMajority;
-    if (needsQuorum && now - this.#lastQuorumContact(nodeContact) >= electionTimeoutMinMs) return false;
+    // A stall of this process is no silence of its peers: `nodeContact` leaves it out.
+    if (!this.awaitsMajority && now - this.#lastQuorumContact(nodeContact) >= electionTimeoutMinMs) return false;
     if (this.#transfer !== undefined && this.#isOverdue(this.#transfer, nodeContact)) {
       this.#rounds.restoreLease();
       this.#transfer = undefined;
@@ -455,7 +450,6 @@ export class Leader {
     this.#replicator.hibernating = false;
     effects.statusChanged = true;
     const { now } = this.#member;
-    this.#lastHeartbeat = now;
     // Members had no reason to send anything, so their silence means nothing yet.
     for (const progress of this.#peers.values()) progress.lastContact = now;
     this.#rounds.begin(now);

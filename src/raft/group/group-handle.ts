@@ -173,6 +173,10 @@ export class Handle implements GroupHandle {
     return this.#group.core.hasLease(this.#node.runtime.monotonicMs());
   }
 
+  get stallEndedMs(): number {
+    return this.#node.stallEndedMs;
+  }
+
   #checkLeading(): void {
     if (!this.#group.isLeader) throw new UnavailableError('notLeader', `group ${this.id}: not the leader`);
   }

@@ -26,6 +26,8 @@ export interface NodeView {
   readonly groupCount: number;
   /** One group's part of the memory for applied entries. */
   readonly logMemoryBytes: number;
+  /** See `GroupHandle.stallEndedMs`. */
+  readonly stallEndedMs: number;
 
   isAlive(node: NodeId): boolean;
   lastContactMs(node: NodeId): number | undefined;

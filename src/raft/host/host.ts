@@ -11,6 +11,7 @@ import { pause, type Runtime } from '../../base/runtime.ts';
 import { Semaphore } from '../../base/semaphore.ts';
 import { APPLY_BUDGET_MS, SURVEY_GAP_MS } from '../time-limits.ts';
 import { Amnesia } from './amnesia.ts';
+import { AwakeClock } from './awake-clock.ts';
 import { GroupMaintainer } from './group-maintainer.ts';
 import { BatchWriter } from './batch-writer.ts';
 import { PeerFlows } from '../group/catch-up/peer-flows.ts';
@@ -43,7 +44,6 @@ import {
 import { Salvage } from './salvage.ts';
 import { Scrubber } from './scrubber.ts';
 import { DiskGroups } from './stored-groups.ts';
-import { TickTimer } from './tick-timer.ts';
 import { DEFAULT_TIMING, TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
 import type {
   GroupCare,
@@ -127,7 +127,7 @@ export class Host implements RaftHost, GroupHost<Group> {
   readonly #writer: BatchWriter;
   readonly #amnesia: Amnesia;
   readonly #intake: FrameIntake;
-  readonly #timer: TickTimer;
+  readonly #clock: AwakeClock;
   readonly #firstElections = new FirstElections();
   readonly #unopened: UnopenedGroups;
   readonly #dirty = new GroupQueue('turn');
@@ -166,7 +166,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     this.#peers = new Peers(options.storage, {
       runtime: options.runtime,
       timing: this.timing,
-      listening: () => this.#timer,
+      listening: () => this.#clock,
     });
     this.#repair = new RecordRepair(this);
     this.#writer = new BatchWriter(options.storage, {
@@ -200,7 +200,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     });
     this.#unopened = new UnopenedGroups(options.storage.groups(), options.runtime.monotonicMs());
     this.#intake = this.#makeIntake();
-    this.#timer = new TickTimer(options.runtime, this.timing.heartbeatMs / TICKS_PER_HEARTBEAT, (tick) => {
+    this.#clock = new AwakeClock(options.runtime, this.timing, (tick) => {
       this.#ticked(tick);
     });
     this.#storage.onFatal = (error) => {
@@ -282,7 +282,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     this.markDirty(group);
     for (const peer of group.members.relatives) if (!this.#peers.hasAnswered(peer)) this.#beat(peer);
     this.#intake.opened(group);
-    this.#timer.start();
+    this.#clock.start();
     return group.handle;
   }
 
@@ -429,7 +429,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     }
     if (!this.#stopped) await Promise.all(groups.map((group) => group.checkpoint()));
     this.#stopped = true;
-    this.#timer.stop();
+    this.#clock.stop();
     // More groups may have opened in the meantime.
     for (const group of this.#groups.values()) group.close();
     this.#groups.clear();
@@ -489,6 +489,10 @@ export class Host implements RaftHost, GroupHost<Group> {
     return node === this.node || !this.#peers.isSilent(node);
   }
 
+  get stallEndedMs(): number {
+    return this.#clock.stallEndedMs;
+  }
+
   lastContactMs(node: NodeId): number | undefined {
     return this.#peers.lastContactMs(node);
   }
@@ -501,7 +505,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     // Without a leader, only the voters' answers need time.
     const silenceMs = this.#peers.failureTimeoutMs(leader) / (leader === undefined ? VOTES_PER_TIMEOUT : 1);
     const delayMs = Math.max(this.timing.electionTimeoutMinMs, silenceMs) * (1 + this.runtime.random());
-    return this.#timer.tickIn(delayMs);
+    return this.#clock.tickIn(delayMs);
   }
 
   repairRecords(group: Group, indexes: readonly LogIndex[]): void {
@@ -617,7 +621,7 @@ export class Host implements RaftHost, GroupHost<Group> {
   #fail(error: StorageError): void {
     if (this.#stopped) return;
     this.#stopped = true;
-    this.#timer.stop();
+    this.#clock.stop();
     void this.#scrubber.stop();
     for (const group of this.#groups.values()) group.close();
     this.#options.onFatal?.(error);

@@ -171,6 +171,7 @@ export function readingHandle(storage: GroupStorage): GroupHandle {
     readBarrier: refuse,
     hasReadLease: () => false,
     hasLease: () => false,
+    stallEndedMs: -Infinity,
     startedAfterMemoryLoss: false,
     persistentWritten: () => Promise.resolve(),
     transferLeadership: () => Promise.resolve(false),

@@ -1,9 +1,10 @@
 /**
- * The single timer of a Raft host. It produces the ticks of all groups, and compensates for times when the event loop
- * was blocked.
+ * The one answer to "did this process stand still?". A blocked or suspended process hears nothing, so its silence and
+ * that of its peers prove nothing. This clock ticks only after the sockets were read, and counts a stall of any length
+ * as one tick. It drives all groups, measures the silence of peers, and remembers the last long stall.
  */
-import type { Runtime, Timer } from '../../base/runtime.ts';
-import { STALL_INTERVALS } from '../timing.ts';
+import { afterReads, type Runtime, type Timer } from '../../base/runtime.ts';
+import { TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
 
 /** Weight of each tick in the average tick duration. */
 const PACE_GAIN = 1 / 4;
@@ -11,20 +12,24 @@ const PACE_GAIN = 1 / 4;
 const USUAL_INTERVALS = 1.5;
 const SLOWEST = 4;
 
-export class TickTimer {
+export class AwakeClock {
   readonly tickMs: number;
   readonly #runtime: Runtime;
+  readonly #longStallMs: number;
   readonly #ticked: (tick: number) => void;
   #timer: Timer | undefined;
   #tick = 0;
   #lastTickMs = 0;
   /** Average duration of recent ticks, in intervals. */
   #pace = 1;
+  #stallEndedMs = -Infinity;
   #stopped = false;
 
-  constructor(runtime: Runtime, tickMs: number, ticked: (tick: number) => void) {
+  constructor(runtime: Runtime, timing: Timing, ticked: (tick: number) => void) {
     this.#runtime = runtime;
-    this.tickMs = tickMs;
+    this.tickMs = timing.heartbeatMs / TICKS_PER_HEARTBEAT;
+    // The last heartbeat may have left one interval before the stall began.
+    this.#longStallMs = timing.electionTimeoutMinMs - timing.heartbeatMs;
     this.#ticked = ticked;
   }
 
@@ -32,8 +37,8 @@ export class TickTimer {
   start(): void {
     if (this.#timer !== undefined || this.#stopped) return;
     this.#lastTickMs = this.#runtime.monotonicMs();
-    this.#timer = this.#runtime.after(this.tickMs, () => {
-      this.#due();
+    this.#timer = afterReads(this.#runtime, this.tickMs, () => {
+      this.#count();
     });
   }
 
@@ -61,19 +66,15 @@ export class TickTimer {
     return this.#tick + (sinceTickMs + delayMs) / this.tickMs;
   }
 
-  #due(): void {
-    const late = this.#runtime.monotonicMs() - this.#lastTickMs > this.tickMs * STALL_INTERVALS;
-    // After a blocked event loop, messages wait in the sockets: they are read first, and the whole delay counts as one
-    // tick.
-    if (late)
-      this.#runtime.defer(() => {
-        this.#count();
-      });
-    else this.#count();
+  /** When the last stall ended that was long enough for other leaders to be elected. Now, if no tick has followed it. */
+  get stallEndedMs(): number {
+    const nowMs = this.#runtime.monotonicMs();
+    return nowMs - this.#lastTickMs > this.tickMs + this.#longStallMs ? nowMs : this.#stallEndedMs;
   }
 
   #count(): void {
     if (this.#stopped) return;
+    this.#stallEndedMs = this.stallEndedMs;
     this.#pace += ((this.#runtime.monotonicMs() - this.#lastTickMs) / this.tickMs - this.#pace) * PACE_GAIN;
     this.#ticked(++this.#tick);
     this.#timer = undefined;
