@@ -2,7 +2,9 @@
  * `npm run rig -- NAME [options]`: runs one row of runs.ts on real processes, prints its report, and fails if a promise was
  * broken. Without a name it lists the rows with their options. Linux only.
  */
-import { enterNamespaces } from './clusters/namespaces.ts';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { enterNamespaces, isInsideNamespaces } from './clusters/namespaces.ts';
 import { among, UsageError } from './options.ts';
 import { reportLines } from './report.ts';
 import { RUNS } from './runs.ts';
@@ -15,10 +17,18 @@ function list(): void {
   }
 }
 
+/** Two runs would cause each other's time-outs. The kernel frees the socket's name however this process ends. */
+async function claimMachine(): Promise<void> {
+  await once(createServer().listen('\0millrace-rig').unref(), 'listening').catch(() => {
+    throw new UsageError('another run has this machine: wait for its end');
+  });
+}
+
 /** Returns the exit code. */
 async function run(name: string, args: readonly string[]): Promise<number> {
   among(Object.keys(RUNS), [name], 'the run');
   const trials = await RUNS[name]!.trials(args);
+  if (!isInsideNamespaces()) await claimMachine();
   const needed = trials.find(({ needs }) => needs !== undefined)?.needs;
   const obstacle = needed && enterNamespaces(needed);
   const reports: Report[] = [];

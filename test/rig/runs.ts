@@ -9,16 +9,17 @@ import { noExceptions } from './checkers/logs.ts';
 import { budgetReleased, servesAgain } from './checkers/memory.ts';
 import { messagesKept } from './checkers/messages.ts';
 import { noStaleReads } from './checkers/revisions.ts';
-import { localNodes } from './clusters/local-nodes.ts';
+import { localNodes, type Need } from './clusters/local-nodes.ts';
 import { meteredNodes } from './clusters/metered-nodes.ts';
 import { StatefulSet } from './clusters/stateful-set.ts';
 import { ENGINE_OPTIONS, engines, isDoneWithoutSteps } from './containers/engines.ts';
 import { crowdRounds, CROWD_SETTINGS } from './faults/crowd-rounds.ts';
 import { CROWDS } from './faults/crowds.ts';
 import { disasterRounds } from './faults/disaster-rounds.ts';
-import { type DisasterName, DISASTERS, OPERATOR_CONFIG } from './faults/disasters.ts';
+import { type Disaster, type DisasterName, DISASTERS } from './faults/disasters.ts';
 import { killsDuringJobs } from './faults/job-kills.ts';
 import { leaderOutages } from './faults/leader-outages.ts';
+import { OPERATOR_CONFIG } from './faults/node-recovery.ts';
 import { OUTAGES, type OutageName } from './faults/outages.ts';
 import { partitionsAndPauses } from './faults/partitions.ts';
 import { periodicKills } from './faults/periodic-kills.ts';
@@ -78,13 +79,13 @@ export const RUNS: Readonly<Record<string, Run>> = {
     'kills, freezes, partitions, power cuts and flipped bits, each kind on a new cluster',
     {
       ...SERVER_OPTIONS,
-      mqtt: someOf([...MQTT_VERSIONS, 'none'], 'versions of the devices (both, but none with --server)'),
+      mqtt: someOf([...MQTT_VERSIONS, 'none'], 'versions of the devices (both)'),
       faults: someOf(OUTAGE_NAMES, 'kinds of fault (all)'),
       rounds: count(5, 'faults of each kind'),
       seed: count(1, 'chooses the flipped bits'),
     },
     ({ server = MILLRACE, jetstream = '', mqtt, faults, rounds, seed }, words) => {
-      const versions = (mqtt ?? (server === MILLRACE ? MQTT_VERSIONS : [])).filter((version) => version !== 'none');
+      const versions = (mqtt ?? MQTT_VERSIONS).filter((version) => version !== 'none');
       const settings = {
         binary: resolve(server),
         jetstream,
@@ -113,9 +114,9 @@ export const RUNS: Readonly<Record<string, Run>> = {
     },
     ({ server = MILLRACE, jetstream = '', ...size }, words) =>
       among(DISASTER_NAMES, words, 'the scenarios').map((name) => {
-        const disaster = DISASTERS[name];
-        // The final read of another server may have to isolate its nodes.
-        const needs = server === MILLRACE ? disaster.needs : [...disaster.needs, 'network' as const];
+        const disaster: Disaster = DISASTERS[name];
+        // The final read cuts the network in every scenario.
+        const needs: Need[] = disaster.needsVolumes ? ['network', 'volumes'] : ['network'];
         const rate = size.messages / (size.faults + 1) / SECONDS_PER_FAULT;
         return trial({
           name,

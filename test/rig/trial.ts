@@ -34,7 +34,7 @@ export type Load = object & {
 };
 
 export interface Parts<C extends Cluster, L extends Load, F extends Findings> {
-  readonly cluster: (rig: Rig) => Promise<C>;
+  readonly cluster: ((rig: Rig) => Promise<C>) & Pick<Trial, 'settings'>;
   readonly load: (cluster: C, rig: Rig) => Promise<L>;
   /** Resolves after the last fault, with what the faults themselves have found. */
   readonly faults: (scene: { readonly cluster: C; readonly load: L }, rig: Rig) => Promise<F>;
@@ -49,6 +49,8 @@ export interface Trial {
   readonly name: string;
   /** The namespaces that the run must enter for this trial. */
   readonly needs?: 'mounts' | 'pods' | undefined;
+  /** Those of its cluster, if that is local. */
+  readonly settings?: object | undefined;
   /** Never rejects: an error counts as a broken promise. */
   run(print?: (line: string) => void): Promise<Report>;
 }
@@ -56,7 +58,8 @@ export interface Trial {
 export function trial<C extends Cluster, L extends Load, F extends Findings>(
   parts: Pick<Trial, 'name' | 'needs'> & Parts<C, L, F>,
 ): Trial {
-  return { name: parts.name, needs: parts.needs, run: (print = console.log) => run(parts.name, parts, print) };
+  const { name, needs, cluster } = parts;
+  return { name, needs, settings: cluster.settings, run: (print = console.log) => run(name, parts, print) };
 }
 
 async function run<C extends Cluster, L extends Load, F extends Findings>(

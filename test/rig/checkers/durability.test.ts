@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Findings } from '../trial.ts';
-import { countersKept, readInOrder, repetitionsRecognised, replicasKept } from './durability.ts';
+import { clientsServed, countersKept, readInOrder, repetitionsRecognised, replicasKept } from './durability.ts';
 
 const IDS = [1, 2, 3, 4, 5, 6, 7, 8];
 /** One publisher has the odd messages, and another the even ones. Each message's sequence is its id. */
@@ -14,18 +14,20 @@ const broken = ({ promises = {} }: Findings): string[] =>
 const kept = (copies: Record<string, ReturnType<typeof copy>>): Findings =>
   replicasKept(ACKS, ['n1', 'n2'], new Map(Object.entries(copies)));
 
-test('losses count at the start, in the middle or at the end of their own publisher, and for each node', () => {
-  const findings = kept({ n1: copy([1, 4, 5, 6]), n2: copy([1, 4, 5, 6, 8]) });
+test('losses count at the start, in the middle or at the end of their own publisher, and for the worst copy', () => {
+  const copies = { n1: copy([1, 4, 5, 6]), n2: copy([1, 4, 5, 6, 8]) };
+  const findings = clientsServed(ACKS, ['n1', 'n2'], new Map(Object.entries(copies)));
   assert.deepEqual(findings.figures, {
     'acknowledged messages': 8,
     'lost at the start': 1,
     'lost in the middle': 1,
     'lost at the end': 1,
-    'missing on n1': 4,
-    'missing on n2': 3,
+    'the worst client misses': 4,
   });
-  assert.deepEqual(broken(findings), ['no acknowledged message is lost', 'the replicas are equal']);
-  assert.equal(kept({}).figures!['lost at the start'], 8);
+  assert.deepEqual(broken(findings), ['no acknowledged message is lost', 'all clients get the same']);
+  assert.equal(clientsServed(ACKS, [], new Map()).figures!['lost at the start'], 8);
+  assert.deepEqual(kept(copies).figures, { 'the worst replica lacks': 4 });
+  assert.deepEqual(broken(kept(copies)), ['the replicas are equal']);
 });
 
 test('replicas may have a message without an answer, but none twice or at another sequence, and all must answer', () => {
@@ -33,7 +35,7 @@ test('replicas may have a message without an answer, but none twice or at anothe
   assert.deepEqual(broken(both([...IDS, 9])), []);
   assert.deepEqual(broken(both([...IDS, 9, 9], [...IDS, 9, 10])), ['no message is stored twice']);
   assert.deepEqual(broken(both(IDS.toReversed(), IDS)), ['messages have their acknowledged sequence']);
-  assert.deepEqual(broken(kept({ n1: copy(IDS) })), ['every replica can be read']);
+  assert.deepEqual(broken(kept({ n1: copy(IDS) })), ['every replica can be read alone']);
 });
 
 test('a reader must not skip, repeat or miss a message, and a repetition must get the first sequence', () => {

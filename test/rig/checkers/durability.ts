@@ -1,4 +1,4 @@
-/** Checks what the replicas of a stream hold after the durability run, and what its further clients saw. */
+/** Checks what clients get, and what each replica holds, after the durability run, and what its further clients saw. */
 import { type Ack, type Copy, repetitionsIn } from '../ledger.ts';
 import type { Update } from '../loads/counters.ts';
 import type { Flood } from '../loads/flood.ts';
@@ -7,10 +7,11 @@ import type { Cluster, Findings } from '../trial.ts';
 type Acks = ReadonlyMap<number, Pick<Ack, 'seq' | 'publisher'>>;
 
 export function floodKept({ cluster, load }: { readonly cluster: Cluster; readonly load: Flood }): Findings {
-  const { stream, replicas, readers, repetitions, counters } = load;
+  const { stream, clients, replicas, readers, repetitions, counters } = load;
   const { acks } = stream.ledger;
   const nodes = cluster.nodes.map(({ name }) => name);
   const all = [
+    clientsServed(acks, nodes, clients),
     replicasKept(acks, nodes, replicas),
     repetitions.length > 0 ? repetitionsRecognised(acks, repetitions) : {},
     readers.size > 0 ? readInOrder(acks, readers) : {},
@@ -23,12 +24,11 @@ export function floodKept({ cluster, load }: { readonly cluster: Cluster; readon
 }
 
 /**
- * Counts losses as Jepsen does. A message is lost if it was acknowledged, and no replica has it. It is lost at the start
+ * Counts losses as Jepsen does. A message is lost if it was acknowledged, and no client got it. It is lost at the start
  * if its publisher has no earlier message that survived, at the end if it has no later one, and otherwise in the middle.
  */
-export function replicasKept(acks: Acks, nodes: readonly string[], replicas: ReadonlyMap<string, Copy>): Findings {
-  const held = new Map([...replicas].map(([node, { ids }]) => [node, new Set(ids)]));
-  const sets = [...held.values()];
+export function clientsServed(acks: Acks, nodes: readonly string[], clients: ReadonlyMap<string, Copy>): Findings {
+  const sets = [...clients.values()].map(({ ids }) => new Set(ids));
   const lost: number[] = [];
   /** The first and the last surviving message of each publisher. */
   const spans = new Map<number, { first: number; last: number }>();
@@ -40,26 +40,46 @@ export function replicasKept(acks: Acks, nodes: readonly string[], replicas: Rea
   const spanOf = (id: number) => spans.get(acks.get(id)!.publisher) ?? { first: Infinity, last: Infinity };
   const atStart = lost.filter((id) => id < spanOf(id).first).length;
   const atEnd = lost.filter((id) => id > spanOf(id).last).length;
-  const missingOn = (node: string): number => [...acks.keys()].filter((id) => held.get(node)?.has(id) !== true).length;
-  const copies = [...replicas];
   return {
     figures: {
       'acknowledged messages': acks.size,
       'lost at the start': atStart,
       'lost in the middle': lost.length - atStart - atEnd,
       'lost at the end': atEnd,
-      ...Object.fromEntries(nodes.map((node) => [`missing on ${node}`, missingOn(node)])),
+      'the worst client misses': mostMissing(acks, clients),
     },
     promises: {
       'no acknowledged message is lost': lost.map((id) => `message ${id}, acknowledged as ${acks.get(id)!.seq}`),
-      'every replica can be read': nodes.filter((node) => !replicas.has(node)),
+      'a client at each node can read': nodes.filter((node) => !clients.has(node)),
+      'all clients get the same': differences(clients),
+    },
+  };
+}
+
+/** `replicas` were read while no node could reach another. */
+export function replicasKept(acks: Acks, nodes: readonly string[], replicas: ReadonlyMap<string, Copy>): Findings {
+  const copies = [...replicas];
+  return {
+    figures: { 'the worst replica lacks': mostMissing(acks, replicas) },
+    promises: {
+      'every replica can be read alone': nodes.filter((node) => !replicas.has(node)),
       'no message is stored twice': copies.flatMap(([node, { ids }]) =>
         repetitionsIn(ids).map((id) => `${id} on ${node}`),
       ),
       'messages have their acknowledged sequence': copies.flatMap(([node, copy]) => misplaced(acks, node, copy)),
-      'the replicas are equal': copies.slice(1).flatMap((other) => difference(copies[0]!, other)),
+      'the replicas are equal': differences(replicas),
     },
   };
+}
+
+function mostMissing(acks: Acks, copies: ReadonlyMap<string, Copy>): number {
+  const missing = [...copies.values()].map(({ ids }) => acks.size - new Set(ids.filter((id) => acks.has(id))).size);
+  return Math.max(0, ...missing);
+}
+
+function differences(copies: ReadonlyMap<string, Copy>): string[] {
+  const [first, ...others] = copies;
+  return others.flatMap((other) => difference(first!, other));
 }
 
 function misplaced(acks: Acks, node: string, { ids, seqs }: Copy): string[] {

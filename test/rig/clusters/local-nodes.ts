@@ -32,8 +32,9 @@ export interface LocalCluster {
   readonly storeOf: (node: string) => string;
 }
 
-export function localNodes({ needs = [], cgroupBytes, syncMs = 0, ...options }: LocalOptions) {
-  return async ({ atEnd }: Rig): Promise<LocalCluster> => {
+export function localNodes(settings: LocalOptions) {
+  const { needs = [], cgroupBytes, syncMs = 0, ...options } = settings;
+  const start = async ({ atEnd }: Rig): Promise<LocalCluster> => {
     const names = Array.from({ length: options.nodes }, (_, at) => `n${at + 1}`);
     const network = needs.includes('network') ? new Network() : undefined;
     atEnd(() => network?.close());
@@ -55,6 +56,7 @@ export function localNodes({ needs = [], cgroupBytes, syncMs = 0, ...options }: 
     const storeOf = (node: string): string => join(volumes?.root ?? servers.directory, node);
     return { servers, nodes: servers.nodes, network, volumes, storeOf };
   };
+  return Object.assign(start, { settings });
 }
 
 /** Returns the text of a node's metrics. */

@@ -20,6 +20,10 @@ const KINDS = {
   },
 };
 
+export function isInsideNamespaces(): boolean {
+  return INSIDE in process.env;
+}
+
 /**
  * Runs this program again inside new namespaces, and exits with its code. In there, the call returns undefined. If the
  * machine doesn't allow the namespaces, it returns the reason.

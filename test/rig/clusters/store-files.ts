@@ -6,14 +6,17 @@ import type { Random } from '../../sim/random.ts';
 const PAGE_BYTES = 4096;
 const EMPTY_PAGE = Buffer.alloc(PAGE_BYTES);
 
-/** Paths within a store. Millrace keeps its checkpoints in the index, and `nats-server` calls them snapshots. */
+/** Paths within a store. Millrace keeps its checkpoints in the index and its copy, and `nats-server` calls them snapshots. */
 const PATHS = {
   all: /./,
   log: /\/log\/|\.blk$/,
-  checkpoint: /\/db\/|\/snapshots\/|\/index\.db$/,
+  checkpoint: /\/db(\.copy)?\/|\/snapshots\/|\/index\.db$/,
 };
 
 export type FileKind = keyof typeof PATHS;
+
+/** A number of places, or one for so many bytes, so that a small file is rarely hit. */
+export type Dose = { readonly count: number } | { readonly everyBytes: number };
 
 interface StoredFile {
   readonly path: string;
@@ -33,25 +36,20 @@ export class StoreFiles {
     return this.#paths().map((path) => ({ path, content: readFileSync(path) }));
   }
 
-  /** Flips up to `count` bits in pages that hold more than zeros. Like the other faults, returns the files it changed. */
-  flipBits(count: number, random: Random): number {
-    const pages = this.read().flatMap((file) => usedPages(file.content).map((page) => ({ file, page })));
-    const chosen = random.shuffled(pages).slice(0, count);
-    for (const { file, page } of chosen) {
-      page[random.below(page.length)]! ^= 1 << random.below(8);
-      writeFileSync(file.path, file.content, { flag: 'r+', flush: true });
-    }
-    return new Set(chosen.map(({ file }) => file)).size;
+  /** Like the other faults, returns the number of files that it has changed. */
+  flipBits(dose: Dose, random: Random): number {
+    const places = this.#places(dose, random);
+    for (const { file, offset } of places) file.content[offset]! ^= 1 << random.below(8);
+    const files = new Set(places.map(({ file }) => file));
+    for (const { path, content } of files) writeFileSync(path, content, { flag: 'r+', flush: true });
+    return files.size;
   }
 
-  /** Cuts one file, so that it loses more than the zeros at its end. Larger files are chosen more often. */
-  cut(random: Random): number {
-    const pages = this.read().flatMap((file) => usedPages(file.content).map((page) => ({ file, page })));
-    if (pages.length === 0) return 0;
-    const { file, page } = random.pick(pages);
-    const usedBytes = page.findLastIndex((byte) => byte !== 0) + 1;
-    truncateSync(file.path, page.byteOffset - file.content.byteOffset + random.below(usedBytes));
-    return 1;
+  /** A file that is hit loses more than the zeros at its end. */
+  cut(dose: Dose, random: Random): number {
+    const places = this.#places(dose, random).sort((a, b) => b.offset - a.offset);
+    for (const { file, offset } of places) truncateSync(file.path, offset);
+    return new Set(places.map(({ file }) => file)).size;
   }
 
   /** Replaces the files with those that `read` returned earlier. */
@@ -65,6 +63,18 @@ export class StoreFiles {
     return new Set([...present, ...copies.map(({ path }) => path)]).size;
   }
 
+  /** Every byte in use is equally likely. */
+  #places(dose: Dose, random: Random): { readonly file: StoredFile; readonly offset: number }[] {
+    const spans = this.read().flatMap((file) => usedSpans(file.content).map((span) => ({ file, ...span })));
+    const usedBytes = spans.reduce((sum, { bytes }) => sum + bytes, 0);
+    const count = 'count' in dose ? dose.count : Math.floor(usedBytes / dose.everyBytes + random.next());
+    return Array.from({ length: Math.min(count, usedBytes) }, () => {
+      let left = random.below(usedBytes);
+      const { file, offset, bytes } = spans.find((span) => (left -= span.bytes) < 0)!;
+      return { file, offset: offset + bytes + left };
+    });
+  }
+
   #paths(): string[] {
     return readdirSync(this.#store, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
@@ -73,12 +83,13 @@ export class StoreFiles {
   }
 }
 
-/** Views of the pages that are not empty. */
-function usedPages(content: Buffer): Buffer[] {
-  const pages: Buffer[] = [];
-  for (let at = 0; at < content.length; at += PAGE_BYTES) {
-    const page = content.subarray(at, at + PAGE_BYTES);
-    if (!page.equals(EMPTY_PAGE.subarray(0, page.length))) pages.push(page);
+/** The pages that are not empty, each without the zeros at its end. */
+function usedSpans(content: Buffer): { readonly offset: number; readonly bytes: number }[] {
+  const spans = [];
+  for (let offset = 0; offset < content.length; offset += PAGE_BYTES) {
+    const page = content.subarray(offset, offset + PAGE_BYTES);
+    if (!page.equals(EMPTY_PAGE.subarray(0, page.length)))
+      spans.push({ offset, bytes: page.findLastIndex(Boolean) + 1 });
   }
-  return pages;
+  return spans;
 }

@@ -1,15 +1,14 @@
-/** Repeats one disaster of the durability run, and checks after each time that the cluster recovers by itself. */
+/** Repeats one disaster of the durability run, and checks after each time that the cluster recovers. */
+import { execFileSync } from 'node:child_process';
 import { waitFor } from '../../harness/wait-for.ts';
 import { Random } from '../../sim/random.ts';
 import type { LocalCluster } from '../clusters/local-nodes.ts';
-import type { Flood } from '../loads/flood.ts';
+import { type Flood, PAYLOAD_BYTES } from '../loads/flood.ts';
 import type { Findings, Rig } from '../trial.ts';
-import { type Disaster, serverNameOf } from './disasters.ts';
-import { becomesHealthy } from './outages.ts';
+import type { Disaster } from './disasters.ts';
+import { HEALTH_MS, NodeRecovery, serverNameOf } from './node-recovery.ts';
 
 const RECOVERY_MS = 70_000;
-/** An empty node must copy up to a million messages, on cores that it shares with the others. */
-const HEALTH_MS = 180_000;
 /** The stream has made progress when an acknowledgement came later than this after the wait began. */
 const STEADY_MS = 2000;
 /**
@@ -41,6 +40,11 @@ export function disasterRounds(disaster: Disaster, { messages, faults, seed }: S
     const problems: string[] = [];
     let [round, damagedFiles] = [0, 0];
     const damaged = (files: number): void => void (damagedFiles += files);
+    const recovery = new NodeRecovery(cluster, say);
+    const runBytes = messages * PAYLOAD_BYTES;
+    // A stream in production is older than any interval of syncs.
+    await progress();
+    execFileSync('sync', ['--file-system', ...cluster.nodes.map(({ name }) => cluster.storeOf(name))]);
     while (problems.length === 0) {
       if (!(await reaches(share * (round + 1)))) {
         problems.push(`no service for ${RECOVERY_MS / 1000} s after fault ${round}`);
@@ -50,19 +54,20 @@ export function disasterRounds(disaster: Disaster, { messages, faults, seed }: S
       const leaderName = await load.leader();
       const leader = cluster.nodes.find((node) => serverNameOf(node) === leaderName)!;
       say(`fault ${++round}, after ${acks.size} messages, while ${leader.name} leads`);
-      await disaster.strike({ cluster, leader, random, round, progress, damaged });
+      await disaster.strike({ cluster, leader, random, round, runBytes, progress, damaged });
       load.quota = share * (round + 1);
-      const areHealthy = await Promise.all(cluster.nodes.map((node) => becomesHealthy(node, say, HEALTH_MS)));
-      for (const { name } of cluster.nodes.filter((_, at) => !areHealthy[at])) {
-        problems.push(`${name} is not healthy after fault ${round}`);
-      }
-      if (areHealthy.every(Boolean) && !(await load.isOnAllNodes())) {
-        problems.push(`the stream lacks a replica after fault ${round}`);
-      }
+      const late = await recovery.run();
+      for (const { name } of late)
+        problems.push(`${name} is not healthy for ${HEALTH_MS / 1000} s after fault ${round}`);
+      if (late.length === 0 && !(await load.isOnAllNodes())) problems.push(`a replica is behind after fault ${round}`);
     }
     return {
-      figures: { faults: round, ...(damagedFiles > 0 && { 'damaged files': damagedFiles }) },
-      promises: { 'the cluster recovers without a command': problems },
+      figures: {
+        faults: round,
+        ...(damagedFiles > 0 && { 'damaged files': damagedFiles }),
+        'nodes replaced': recovery.replacements,
+      },
+      promises: { 'no wait times out': problems },
     };
   };
 }

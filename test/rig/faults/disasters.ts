@@ -2,24 +2,21 @@
  * The faults of the durability run, for five nodes. They follow Jepsen's analysis of NATS 2.12.1
  * (https://jepsen.io/analyses/nats-2.12.1). Each one strikes, and ends with all nodes running again.
  */
-import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { connect } from '@nats-io/transport-node';
 import type { ServerProcess } from '../../harness/server-process.ts';
-import { waitFor } from '../../harness/wait-for.ts';
 import type { Random } from '../../sim/random.ts';
-import type { LocalCluster, Need } from '../clusters/local-nodes.ts';
+import type { LocalCluster } from '../clusters/local-nodes.ts';
 import { type FileKind, StoreFiles } from '../clusters/store-files.ts';
-import { cutPower, FLIPPED_BITS, OUTAGES, signal } from './outages.ts';
+import { replace } from './node-recovery.ts';
+import { cutPower, OUTAGES, signal } from './outages.ts';
 
-const OPERATOR = { user: 'ops', pass: 'ops' };
-/** Only the system account may remove a node. */
-export const OPERATOR_CONFIG = `accounts { $SYS { users: [{ user: ${OPERATOR.user}, password: ${OPERATOR.pass} }] } }`;
 /** From shorter than an election of Millrace to longer than one of `nats-server`. */
 const DOWN_MS = [200, 2000, 10_000];
 /** Time in which a majority that has lost its leader may elect another one, and continue. */
 const TAKEOVER_MS = 12_000;
 const MINORITY = 2;
+/** The places that a fault damages in as many bytes as all payloads of the run have. */
+const PLACES = { flip: 10, cut: 3 };
 
 export interface Scene {
   readonly cluster: LocalCluster;
@@ -27,13 +24,16 @@ export interface Scene {
   readonly random: Random;
   /** Counts from 1. */
   readonly round: number;
+  /** The bytes of all payloads that the run is to publish. */
+  readonly runBytes: number;
   /** Resolves when the stream has acknowledged more messages, or after `limitMs`. */
   readonly progress: (limitMs?: number) => Promise<unknown>;
   readonly damaged: (files: number) => void;
 }
 
 export interface Disaster {
-  readonly needs: readonly Need[];
+  /** Whether disks lose power. */
+  readonly needsVolumes?: true;
   strike(scene: Scene): Promise<void>;
 }
 
@@ -59,7 +59,7 @@ const partitioned: Absence = (nodes, { network }) => {
 };
 
 const blackout: Disaster = {
-  needs: ['volumes'],
+  needsVolumes: true,
   async strike({ cluster }) {
     (await cutPower(cluster.nodes, cluster))();
   },
@@ -69,9 +69,9 @@ const blackout: Disaster = {
  * Two followers fall behind, and a third loses power. Then these three are the majority, so the latest messages survive
  * only if that one disk had synced them.
  */
-function forgetfulMajority(absence: Absence, needs: readonly Need[]): Disaster {
+function forgetfulMajority(absence: Absence): Disaster {
   return {
-    needs: ['volumes', ...needs],
+    needsVolumes: true,
     async strike({ cluster, leader, random, progress }) {
       const [forgetful, witness, ...behind] = random.shuffled(cluster.nodes.filter((node) => node !== leader));
       const bringBack = await absence(behind, cluster);
@@ -91,8 +91,7 @@ function forgetfulMajority(absence: Absence, needs: readonly Need[]): Disaster {
 /** Damages the first two nodes only, so that a majority of the disks stays intact. */
 function damage(kind: FileKind, how: 'flip' | 'cut' | 'old'): Disaster {
   return {
-    needs: [],
-    async strike({ cluster, random, round, progress, damaged }) {
+    async strike({ cluster, random, round, runBytes, progress, damaged }) {
       const victims = cluster.nodes.slice(0, MINORITY);
       const stores = victims.map(({ name }) => new StoreFiles(cluster.storeOf(name), kind));
       // Both servers write checkpoints when they stop cleanly.
@@ -111,7 +110,8 @@ function damage(kind: FileKind, how: 'flip' | 'cut' | 'old'): Disaster {
       }
       const counts = await whileDown((store, at) => {
         if (how === 'old') return store.putBack(copies[at]!);
-        return how === 'cut' ? store.cut(random) : store.flipBits(FLIPPED_BITS, random);
+        const dose = { everyBytes: runBytes / PLACES[how] };
+        return how === 'cut' ? store.cut(dose, random) : store.flipBits(dose, random);
       });
       for (const count of counts) damaged(count);
       // The others are killed while the victims start, which gives a damaged node the chance to lead.
@@ -121,9 +121,8 @@ function damage(kind: FileKind, how: 'flip' | 'cut' | 'old'): Disaster {
 }
 
 /** Any nodes are absent for a while, from one to all. */
-function anyNodes(absences: readonly Absence[], needs: readonly Need[]): Disaster {
+function anyNodes(absences: readonly Absence[]): Disaster {
   return {
-    needs,
     async strike({ cluster, leader, random, round }) {
       const absence = absences[round % absences.length]!;
       const others = random.shuffled(cluster.nodes.filter((node) => node !== leader));
@@ -139,53 +138,30 @@ function anyNodes(absences: readonly Absence[], needs: readonly Need[]): Disaste
 
 /** A node leaves, and an empty one joins under a new name. Another node is killed or cut off during both. */
 const replacement: Disaster = {
-  needs: ['network'],
   async strike({ cluster, leader, random, round, progress }) {
     const leaving = round % 3 === 1 ? leader : random.pick(cluster.nodes);
     const [absent, ...staying] = random.shuffled(cluster.nodes.filter((node) => node !== leaving));
     const end = await (round % 2 === 1 ? killed : partitioned)([absent!], cluster);
-    await leaving.kill('SIGKILL');
-    await removeFromCluster(leaving, staying[0]!);
-    rmSync(cluster.storeOf(leaving.name), { recursive: true });
-    leaving.flags = ['--server_name', `${leaving.name}-${round}`];
-    leaving.start();
+    await replace(leaving, staying[0]!, cluster);
     await progress(TAKEOVER_MS);
     end();
   },
 };
 
-/** The name that the node has in its cluster: a replacement has a new one. */
-export function serverNameOf({ name, flags }: ServerProcess): string {
-  return flags.at(-1) ?? name;
-}
-
-async function removeFromCluster(node: ServerProcess, through: ServerProcess): Promise<void> {
-  const connection = await connect({ servers: through.url, ...OPERATOR });
-  const request = JSON.stringify({ peer: serverNameOf(node) });
-  const isRemoved = async (): Promise<boolean> => {
-    const answer = await connection.request('$JS.API.SERVER.REMOVE', request, { timeout: 5000 });
-    const { error } = answer.json<{ error?: { err_code: number; description: string } }>();
-    // "Not a member": the answer to an earlier attempt was lost.
-    if (error !== undefined && error.err_code !== 10044) throw new Error(error.description);
-    return true;
-  };
-  await waitFor(`the removal of ${serverNameOf(node)}`, isRemoved).finally(() => connection.close());
-}
-
-const mixed = anyNodes([killed, partitioned, paused], ['network']);
+const mixed = anyNodes([killed, partitioned, paused]);
 
 /** The last three have the same faults, and each adds clients of its own to the load. */
 export const DISASTERS = {
   blackout,
-  'crash-pause': forgetfulMajority(paused, []),
-  'crash-split': forgetfulMajority(partitioned, ['network']),
+  'crash-pause': forgetfulMajority(paused),
+  'crash-split': forgetfulMajority(partitioned),
   'flip-log': damage('log', 'flip'),
   'cut-log': damage('log', 'cut'),
   'old-log': damage('log', 'old'),
   'flip-checkpoint': damage('checkpoint', 'flip'),
   'cut-checkpoint': damage('checkpoint', 'cut'),
   'old-checkpoint': damage('checkpoint', 'old'),
-  kill: anyNodes([killed], []),
+  kill: anyNodes([killed]),
   members: replacement,
   duplicates: mixed,
   order: mixed,

@@ -6,7 +6,7 @@ import type { LocalCluster, Need } from '../clusters/local-nodes.ts';
 import { StoreFiles } from '../clusters/store-files.ts';
 import type { Rig } from '../trial.ts';
 
-export const FLIPPED_BITS = 5;
+const FLIPPED_BITS = 5;
 /** A node that ends by itself is started again, as a supervisor would. */
 const STARTS = 3;
 
@@ -73,7 +73,7 @@ export const OUTAGES: Readonly<Record<OutageName, Outage>> = {
     // The victim is always the first node, so that a majority of the disks stays intact.
     async begin(_, { nodes: [node], storeOf, random }) {
       const end = await signal(node!, 'SIGKILL');
-      new StoreFiles(storeOf!(node!.name)).flipBits(FLIPPED_BITS, random!);
+      new StoreFiles(storeOf!(node!.name)).flipBits({ count: FLIPPED_BITS }, random!);
       await delay(1000);
       return end;
     },

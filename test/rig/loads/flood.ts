@@ -1,7 +1,8 @@
 /**
  * The load of the durability run: a publisher at each node, on a stream with a replica on each, and a final read of every
- * replica. Three scenarios add clients of their own.
+ * replica alone, and of the cluster. Three scenarios add clients of their own.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import { jetstream, type ConsumerMessages } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { waitFor } from '../../harness/wait-for.ts';
@@ -11,8 +12,10 @@ import type { Copy } from '../ledger.ts';
 import { SteadyClient } from '../steady-client.ts';
 import type { Rig } from '../trial.ts';
 import { Counters } from './counters.ts';
+import { readAsClient, ReplicaRead } from './final-reads.ts';
 import { StreamLoad } from './stream-load.ts';
 
+export const PAYLOAD_BYTES = 100;
 const STREAM = 'FLOOD';
 const TICK_MS = 100;
 /** This process also carries the relays between the nodes, so its retries during an outage must stay few. */
@@ -20,6 +23,8 @@ const OPEN_BURSTS = 5;
 const TIMEOUT_MS = 3000;
 /** Time for replicas and readers to get the last messages. */
 const CATCH_UP_MS = 60_000;
+/** A replica that has caught up may begin to answer direct gets only after a while. */
+const REJOIN_MS = 10_000;
 
 export interface FloodPlan {
   /** Messages per second of all publishers together, as far as the cluster keeps up. */
@@ -32,6 +37,8 @@ export class Flood {
   readonly stream: StreamLoad;
   /** Set by `finish`, by the name of the node. A replica that could not be read is absent. */
   readonly replicas = new Map<string, Copy>();
+  /** Set by `finish`: what a client at each node has got from the whole cluster. Absent if its read failed. */
+  readonly clients = new Map<string, Copy>();
   /** The messages that each node's ordered consumer has got. */
   readonly readers = new Map<string, Copy>();
   /** Acknowledged messages that were published again, with the sequence in the second answer. */
@@ -66,7 +73,7 @@ export class Flood {
       publishers: [...connections.values()],
       workers: [],
       pauseMs: TICK_MS,
-      payloadBytes: 100,
+      payloadBytes: PAYLOAD_BYTES,
       timeoutMs: TIMEOUT_MS,
     });
     const flood = new Flood(cluster, { stream, client, connections });
@@ -110,31 +117,46 @@ export class Flood {
     const haveCaughtUp = async (): Promise<boolean> =>
       new Set((await counts()).map(({ messages }) => messages)).size === 1;
     await waitFor('equal numbers of messages', haveCaughtUp, CATCH_UP_MS).catch(() => false);
-    await this.counters?.readAll();
     let lastSeq = 0;
     for (const { seq } of this.stream.ledger.acks.values()) lastSeq = Math.max(lastSeq, seq);
     const haveAll = (): boolean => [...this.readers.values()].every(({ seqs }) => (seqs.at(-1) ?? 0) >= lastSeq);
     await waitFor('the ordered consumers', haveAll, CATCH_UP_MS).catch(() => false);
-    await this.#isolateNodes();
-    const reader = new SteadyClient({ retryMs: TIMEOUT_MS / 3, patienceMs: CATCH_UP_MS / 4 });
-    for (const [node, connection] of this.#connections) {
-      const read = () => this.stream.readReplica(connection);
-      const copy = await reader.persist(`read the replica of ${node}`, read).catch(() => undefined);
-      if (copy !== undefined) this.replicas.set(node, copy);
+    // This comes first, because a connected node may mend what it is asked for.
+    await this.#readReplicasAlone();
+    await this.counters?.readAll();
+    const reader = new SteadyClient({ retryMs: TIMEOUT_MS / 3, patienceMs: CATCH_UP_MS });
+    for (const { name, url, isRunning } of this.#cluster.nodes) {
+      const read = () => readAsClient(url, this.stream);
+      const copy = isRunning ? await reader.persist(`read at ${name}`, read).catch(() => undefined) : undefined;
+      if (copy !== undefined) this.clients.set(name, copy);
     }
   }
 
   /**
-   * Millrace answers a direct get from the replica at the client's node. `nats-server` asks any replica that it can
-   * reach, so each of its nodes must be alone.
+   * A server may refuse reads after some time alone. Then the nodes meet again, and the reading continues after another
+   * cut. They may mend the rest meanwhile, so only a replica that lacks nothing has an exact count.
    */
-  async #isolateNodes(): Promise<void> {
+  async #readReplicasAlone(): Promise<void> {
     const { network, nodes } = this.#cluster;
-    if (![...this.#connections.values()].some(({ info }) => info?.go.startsWith('go') === true)) return;
-    network!.dissolve();
-    const isAlone = async (node: (typeof nodes)[number]): Promise<boolean> =>
-      !node.isRunning || (await node.document<{ num_routes: number }>('/routez')).num_routes === 0;
-    for (const node of nodes) await waitFor(`${node.name} being alone`, () => isAlone(node));
+    const reads = new Map(nodes.map((node) => [node, new ReplicaRead(this.stream)]));
+    const progress = (): number => [...reads.values()].reduce((sum, { ids }) => sum + ids.length, 0);
+    const unread = () => [...reads].filter(([node, read]) => node.isRunning && !read.isComplete);
+    for (let idleCuts = 0; idleCuts < 2 && unread().length > 0;) {
+      const before = progress();
+      network!.dissolve();
+      await Promise.allSettled(
+        unread().map(async ([node, read]) => {
+          const isAlone = async () => (await node.document<{ num_routes: number }>('/routez')).num_routes === 0;
+          await waitFor(`${node.name} being alone`, isAlone);
+          await read.continueAt(node.url);
+        }),
+      );
+      network!.heal();
+      await this.isOnAllNodes();
+      idleCuts = progress() > before ? 0 : idleCuts + 1;
+      if (unread().length > 0) await delay(REJOIN_MS);
+    }
+    for (const [{ name }, read] of reads) if (read.isComplete) this.replicas.set(name, read);
   }
 
   async #placement() {

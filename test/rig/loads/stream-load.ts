@@ -6,16 +6,14 @@ import { AckPolicy, jetstream, jetstreamManager } from '@nats-io/jetstream';
 import type { ConsumerMessages, JetStreamClient, JsMsg, PubAck, StreamConfig } from '@nats-io/jetstream';
 import { nanos, type NatsConnection } from '@nats-io/transport-node';
 import { waitFor } from '../../harness/wait-for.ts';
-import { type Copy, Ledger, type Pulse } from '../ledger.ts';
-import { RawClient, type Reply } from '../raw-client.ts';
+import { Ledger, type Pulse } from '../ledger.ts';
 import type { SteadyClient } from '../steady-client.ts';
 import { BurstPublisher } from './burst-publisher.ts';
+import { ReplicaRead } from './final-reads.ts';
 
 export const CONSUMER = 'worker';
 /** Longer than any run, so that a repeated publish must never be stored twice. */
 const DUPLICATE_WINDOW_MS = 24 * 3600 * 1000;
-const MESSAGES_PER_GET = 10_000;
-const GET_PATIENCE_MS = 30_000;
 /** The id of a payload that no publisher has sent. */
 const DAMAGED = -1;
 
@@ -191,7 +189,7 @@ export class StreamLoad {
     const { publishers, config } = this.#plan;
     const readers =
       config?.allow_direct === true
-        ? publishers.map((connection) => async () => intact((await this.readReplica(connection)).ids))
+        ? publishers.map((connection) => () => this.#readReplica(connection))
         : [() => this.#readThroughConsumer()];
     const settle = async (read: () => Promise<number[]>): Promise<number[][]> => {
       let copies: number[][] = [];
@@ -264,33 +262,12 @@ export class StreamLoad {
     return intact(payloads.map((payload) => this.idOf(payload)));
   }
 
-  /** Reads with direct gets, which the replica at the connection's node answers. The official client would take minutes. */
-  async readReplica(connection: NatsConnection): Promise<Copy> {
-    const copy = { seqs: [] as number[], ids: [] as number[] };
-    const client = await RawClient.connect(`nats://${connection.getServer()}`);
-    const isComplete = (answers: readonly Reply[]): boolean => statusOf(answers.at(-1)) !== undefined;
-    try {
-      for (;;) {
-        const request = { seq: (copy.seqs.at(-1) ?? 0) + 1, next_by_subj: this.stream, batch: MESSAGES_PER_GET };
-        const settings = { isComplete, timeoutMs: GET_PATIENCE_MS };
-        const answers = await client.request(`$JS.API.DIRECT.GET.${this.stream}`, JSON.stringify(request), settings);
-        const status = statusOf(answers.at(-1));
-        if (status === undefined || status === '503') throw new Error('no replica answers');
-        if (answers.length === 1) return copy;
-        for (const { headers, payload } of answers.slice(0, -1)) {
-          copy.seqs.push(Number(/^Nats-Sequence: (\d+)/m.exec(headers)![1]));
-          copy.ids.push(this.idOf(payload));
-        }
-      }
-    } finally {
-      client.close();
-    }
+  async #readReplica(connection: NatsConnection): Promise<number[]> {
+    const read = new ReplicaRead(this);
+    await read.continueAt(`nats://${connection.getServer()}`);
+    if (!read.isComplete) throw new Error('no replica answers');
+    return intact(read.ids);
   }
-}
-
-/** A batch of direct gets ends with a status. */
-function statusOf(answer: Reply | undefined): string | undefined {
-  return /^NATS\/1\.0 (\d+)/.exec(answer?.headers ?? '')?.[1];
 }
 
 function intact(ids: readonly number[]): number[] {

@@ -1,0 +1,92 @@
+/** Reads a large stream in two ways: what one replica holds, and what a client of the cluster gets. */
+import type { Copy } from '../ledger.ts';
+import { RawClient, type Reply } from '../raw-client.ts';
+
+const BATCH = 10_000;
+const PATIENCE_MS = 30_000;
+const NS_PER_MS = 1e6;
+
+/** A stream that has its name as its subject. */
+export interface ReadStream {
+  readonly stream: string;
+  idOf(payload: string): number;
+}
+
+/** Reads with direct gets, and can continue after the node has refused them for a while. */
+export class ReplicaRead implements Copy {
+  readonly seqs: number[] = [];
+  readonly ids: number[] = [];
+  isComplete = false;
+  readonly #source: ReadStream;
+  #nextSeq = 1;
+
+  constructor(source: ReadStream) {
+    this.#source = source;
+  }
+
+  /** Reads until the end, or until no replica answers. A message that the node fails to send counts as missing. */
+  async continueAt(url: string): Promise<void> {
+    const { stream } = this.#source;
+    const client = await RawClient.connect(url);
+    try {
+      while (!this.isComplete && !client.closed) {
+        const request = { seq: this.#nextSeq, next_by_subj: stream, batch: BATCH };
+        const { messages, status } = await batchOf(client, `DIRECT.GET.${stream}`, request);
+        for (const { headers, payload } of messages) {
+          this.seqs.push(Number(/^Nats-Sequence: (\d+)/m.exec(headers)![1]));
+          this.ids.push(this.#source.idOf(payload));
+        }
+        if (messages.length > 0) this.#nextSeq = this.seqs.at(-1)! + 1;
+        else if (status === '503') return;
+        else if (status === '404') this.isComplete = true;
+        else this.#nextSeq++;
+      }
+    } finally {
+      client.close();
+    }
+  }
+}
+
+/** Reads with a consumer, which the cluster may place on any node. @throws if the cluster doesn't serve it to the end */
+export async function readAsClient(url: string, source: ReadStream): Promise<Copy> {
+  const { stream } = source;
+  const copy = { seqs: [] as number[], ids: [] as number[] };
+  const client = await RawClient.connect(url);
+  try {
+    const config = { ack_policy: 'none', inactive_threshold: PATIENCE_MS * NS_PER_MS };
+    const [answer] = await client.request(
+      `$JS.API.CONSUMER.CREATE.${stream}`,
+      JSON.stringify({ stream_name: stream, config }),
+    );
+    const { name } = JSON.parse(answer!.payload) as { name: string };
+    for (;;) {
+      const { messages, status } = await batchOf(client, `CONSUMER.MSG.NEXT.${stream}.${name}`, {
+        batch: BATCH,
+        no_wait: true,
+      });
+      for (const { replyTo, payload } of messages) {
+        copy.seqs.push(Number(replyTo.split('.').at(-4)));
+        copy.ids.push(source.idOf(payload));
+      }
+      if (messages.length === 0 && status === '404') return copy;
+      if (messages.length === 0) throw new Error(`the consumer answers with ${status ?? 'nothing'}`);
+    }
+  } finally {
+    client.close();
+  }
+}
+
+async function batchOf(client: RawClient, call: string, request: object) {
+  const isComplete = (answers: readonly Reply[]): boolean =>
+    answers.length === BATCH || statusOf(answers.at(-1)) !== undefined;
+  const answers = await client.request(`$JS.API.${call}`, JSON.stringify(request), {
+    isComplete,
+    timeoutMs: PATIENCE_MS,
+  });
+  const status = statusOf(answers.at(-1));
+  return { messages: status === undefined ? answers : answers.slice(0, -1), status };
+}
+
+function statusOf(answer: Reply | undefined): string | undefined {
+  return /^NATS\/1\.0 (\d+)/.exec(answer?.headers ?? '')?.[1];
+}
