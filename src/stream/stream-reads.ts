@@ -142,8 +142,8 @@ export abstract class StreamReads implements StreamReader, CursorSource {
     return runInSlices(subjectCounts(this.store.subjects, filter, page), this.runtime);
   }
 
-  prepareFilter(filter: SubjectFilter | undefined): Promise<void> | undefined {
-    const work = filter && this.store.subjects.learn(filter);
+  prepareFilter(filter: SubjectFilter | undefined): Promise<unknown> | undefined {
+    const work = filter && this.store.subjects.prepare(filter);
     return work === undefined || work.next().done === true ? undefined : runInSlices(work, this.runtime);
   }
 

@@ -170,7 +170,7 @@ export interface StreamReader {
    * Await this before queries with a new filter, which could otherwise hold the event loop while they compare millions
    * of subjects. Undefined: there is nothing to wait for.
    */
-  prepareFilter(filter: SubjectFilter | undefined): Promise<void> | undefined;
+  prepareFilter(filter: SubjectFilter | undefined): Promise<unknown> | undefined;
   /** Subject of the live message at `seq`, without reading the message; undefined if there is none. */
   subjectOf(seq: Seq): Buffer | undefined;
 }

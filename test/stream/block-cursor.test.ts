@@ -117,7 +117,7 @@ test('a cursor with a filter reads only records that contain a matching message'
   assert.deepEqual(drain(open(fixture, 3, ['b.1', 'b.2'])), [['4 b.2 '], 'end']);
 });
 
-test('a long search for a rare subject pauses so that other tasks can run', async () => {
+test('a search for a few subjects skips other messages, and a long one for many pauses so that other tasks can run', async () => {
   const fixture = await openFixture();
   const batch = Array.from({ length: 10_000 }, (_, i) => ({ subject: `a.${i % 2}` }));
   for (let i = 0; i < 6; i++) {
@@ -125,12 +125,15 @@ test('a long search for a rare subject pauses so that other tasks can run', asyn
     await fixture.group.run();
   }
   await fixture.publish('z.1', {}, 'found');
+  assert.deepEqual(drain(open(fixture, 1, ['z.*', 'y.*'])), [['60001 z.1 found'], 'end']);
+  fixture.submit(Array.from({ length: 2000 }, (_, i) => ({ subject: `y.${i}` })));
+  await fixture.group.run();
   let ready = 0;
   const cursor = open(fixture, 1, ['z.*', 'y.*'], () => ready++);
   assert.equal(cursor.advance(), 'wait');
   fixture.runtime.advance(0);
   assert.equal(ready, 1);
-  assert.deepEqual(drain(cursor), [['60001 z.1 found'], 'end']);
+  assert.deepEqual([cursor.advance(), cursor.view.seq], ['message', 60_001]);
 });
 
 test('a rejected message in a batch does not shift the sequences of the messages after it', async () => {

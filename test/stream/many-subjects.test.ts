@@ -46,10 +46,6 @@ test('a visit sees each subject as it was at the start, whatever changes between
   const random = new Random(1);
   const filter = new SubjectMatcher(['k.*.a']);
   const expected = [...keys.lasts].filter(([subject]) => subject.endsWith('a'));
-  assert.equal(
-    keys.index.lowestLast(filter, (id) => keys.index.exactLast(id)),
-    2,
-  );
   const seen: [string, number][] = [];
   let pauses = 0;
   const visit = keys.index.visit(filter, (id) => seen.push([keys.index.toString(id), keys.index.exactLast(id)]));
@@ -94,20 +90,56 @@ test('pages of subjects are sorted, and leave out none that stays while others c
   );
 });
 
-test('a learned filter is compared only with the subjects near new ones, and stays right', () => {
-  const keys = new Keys();
-  const matcher = new SubjectMatcher(['*.*.b']);
-  let compared = 0;
-  const filter: SubjectFilter = {
+/** A filter that counts the subjects that it is compared with. */
+function countingFilter(subject: string): SubjectFilter & { compared: number } {
+  const matcher = new SubjectMatcher([subject]);
+  return {
     subjects: matcher.subjects,
-    matches: (subject, start, end) => ++compared > 0 && matcher.matches(subject, start, end),
+    compared: 0,
+    matches(buffer, start, end) {
+      this.compared++;
+      return matcher.matches(buffer, start, end);
+    },
   };
-  runAtOnce(keys.index.learn(filter));
-  compared = 0;
-  assert.deepEqual([keys.index.countMatching(filter), keys.index.select(filter).size, compared], [10_000, 10_000, 0]);
+}
+
+test('a wide filter is compared with each subject once, and later only with new ones', () => {
+  const keys = new Keys();
+  const filter = countingFilter('*.*.b');
+  runAtOnce(keys.index.prepare(filter));
+  filter.compared = 0;
   keys.remove(subjectOf(5001));
   keys.put('k.takes-that-id.b');
-  assert.deepEqual([keys.index.countMatching(filter), compared], [10_001, 256]);
+  assert.deepEqual([keys.index.matching(filter).length, filter.compared], [10_001, 1]);
+});
+
+test('after the first filter of a shape, others are compared only with their matches, wherever the wildcards are', () => {
+  const keys = new Keys();
+  for (const shape of ['k.#.>', '*.#.>', '*.#.*', 'k.#.*']) {
+    keys.index.select(countingFilter(shape.replace('#', '1')));
+    keys.put(`k.2.${keys.lasts.size}`);
+    const filter = countingFilter(shape.replace('#', '2'));
+    const matches = keys.lasts.size - SUBJECTS + 1;
+    assert.deepEqual([keys.index.matching(filter).length, filter.compared], [matches, matches], shape);
+  }
+});
+
+test('lookups take at most half the memory of the subjects, and go when no filter uses them', () => {
+  const keys = new Keys();
+  for (let number = 0; number < 25_000; number++) keys.put(`k.more${number}.a`);
+  const plain = keys.index.memoryBytes;
+  keys.index.select(new SubjectMatcher(['k.>']));
+  keys.index.select(new SubjectMatcher(['k.1.a', 'k.2.a']));
+  assert.equal(keys.index.memoryBytes, plain);
+  for (const subject of ['*.*.x', 'x.*.*', '*.1.*', 'x.*.>', '*.1.>', 'x.>', '*.*.x.>']) {
+    keys.index.select(new SubjectMatcher([subject]));
+  }
+  assert.ok(keys.index.memoryBytes > plain * 1.3 && keys.index.memoryBytes < plain * 1.5);
+  for (let round = 0; round < 33_000; round++) {
+    keys.put('k.brief.a');
+    keys.remove('k.brief.a');
+  }
+  assert.ok(keys.index.memoryBytes < plain * 1.02);
 });
 
 test('the index gives its memory back when subjects go, wherever the remaining ones are', () => {

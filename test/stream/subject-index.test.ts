@@ -17,6 +17,10 @@ const FILTERS = [
   ['orders.7.eu'],
   ['none.>'],
   ['users.*', 'orders.>'],
+  ['orders.7.*'],
+  ['*.7'],
+  ['*.*.*.c'],
+  ['*..*'],
 ];
 
 class IndexRun {
@@ -56,15 +60,12 @@ class IndexRun {
       const ids = index.matching(filter);
       assert.deepEqual(ids.map((id) => index.toString(id)).sort(), wanted, subjects.join());
       const set = index.select(filter);
-      assert.equal(set.size, wanted.length);
       assert.ok(ids.every((id) => set.has(id)));
+      assert.ok(index.maxMatching(filter) >= wanted.length);
       assert.equal(index.matching(filter, 3).length, Math.min(3, wanted.length));
       const count = wanted.reduce((sum, subject) => sum + held.get(subject)!.length, 0);
-      assert.equal(index.countMatching(filter), count, subjects.join());
-      if (index.allMatch(filter)) assert.equal(wanted.length, held.size, subjects.join());
-      const last = Math.max(0, ...wanted.map((subject) => held.get(subject)!.at(-1)!));
-      const lastOf = (id: number): number => held.get(index.toString(id))!.at(-1)!;
-      assert.equal(index.highestLast(filter, lastOf), last, subjects.join());
+      assert.equal(index.messagesOf(set), count, subjects.join());
+      if (index.isAll(set)) assert.equal(wanted.length, held.size, subjects.join());
     }
     for (const [subject, seqs] of held) {
       const id = this.idOf(subject);
@@ -115,10 +116,10 @@ test('ids of removed subjects are reused', () => {
 test('the index knows whether a filter matches all subjects, and notices the first one that it does not match', () => {
   const run = new IndexRun();
   for (let i = 0; i < 1_000; i++) run.add(`orders.${i}`);
-  assert.ok(run.index.allMatch(new SubjectMatcher(['orders.*'])));
-  assert.ok(run.index.allMatch(new SubjectMatcher(['>'])));
-  assert.ok(!run.index.allMatch(new SubjectMatcher(['orders.*.eu'])));
+  const matchesAll = (subject: string): boolean => run.index.isAll(run.index.select(new SubjectMatcher([subject])));
+  assert.deepEqual(['orders.*', 'orders.>', '>', 'orders.*.eu'].map(matchesAll), [true, true, true, false]);
   run.add('orders.1.eu');
-  assert.ok(!run.index.allMatch(new SubjectMatcher(['orders.*'])));
-  assert.ok(run.index.allMatch(new SubjectMatcher(['orders.>'])));
+  assert.deepEqual(['orders.*', 'orders.>'].map(matchesAll), [false, true]);
+  run.add('orders.');
+  assert.equal(matchesAll('orders.>'), false);
 });

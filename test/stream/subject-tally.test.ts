@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SUBJECT_PAGES } from '../../src/stream/store/message-store.ts';
-import { SubjectIndex } from '../../src/stream/store/subject-index.ts';
-import { IDS_PER_GROUP } from '../../src/stream/store/subject-summary.ts';
+import { IDS_PER_PAGE, SubjectIndex } from '../../src/stream/store/subject-index.ts';
 import { SubjectTally } from '../../src/stream/store/subject-tally.ts';
 import { Random } from '../sim/random.ts';
 
@@ -12,8 +11,8 @@ function indexWith(subjects: number): SubjectIndex {
   const index = new SubjectIndex(SUBJECT_PAGES);
   for (let id = 0; id < subjects; id++) {
     const subject = Buffer.from(`s.${id}`);
-    const row = Buffer.concat([Buffer.of(0, id % IDS_PER_GROUP, 0, subject.length), subject]);
-    assert.ok(index.restorePage(Math.floor(id / IDS_PER_GROUP), row));
+    const row = Buffer.concat([Buffer.of(0, id % IDS_PER_PAGE, 0, subject.length), subject]);
+    assert.ok(index.restorePage(Math.floor(id / IDS_PER_PAGE), row));
   }
   return index;
 }
@@ -23,7 +22,6 @@ function figuresOf(index: SubjectIndex): object {
   return {
     size: index.size,
     subjects: ids.map((id) => [id, index.countOf(id), index.firstBound(id), index.exactLast(id)]),
-    groups: index.groups.map((group) => [group?.messages, group?.first, group?.last]),
   };
 }
 

@@ -7,7 +7,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { asInteger } from '../store/block-columns.ts';
 import type { MessageStore } from '../store/message-store.ts';
-import { MatchScan } from './match-scan.ts';
+import { MatchScan } from '../store/match-scan.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { RecordLoader } from './record-loader.ts';
 import { RecordWalker } from './record-walker.ts';

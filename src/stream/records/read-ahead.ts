@@ -8,7 +8,7 @@ import type { LogIndex } from '../../raft/index.ts';
 import { asInteger } from '../store/block-columns.ts';
 import type { MessageStore } from '../store/message-store.ts';
 import type { SubjectFilter } from '../types.ts';
-import { MatchScan, MAX_SCAN } from './match-scan.ts';
+import { MatchScan, MAX_SCAN } from '../store/match-scan.ts';
 import type { AheadReader } from './read-budget.ts';
 import type { RecordLoader } from './record-loader.ts';
 

@@ -6,6 +6,8 @@
  */
 import { purgeFailed, STREAM_SEALED } from '../../base/api-errors.ts';
 import type { Seq } from '../../base/brand.ts';
+import { FewSubjects } from '../store/few-subjects.ts';
+import { MatchScan } from '../store/match-scan.ts';
 import type { MessageStore } from '../store/message-store.ts';
 import type { OpenPurge } from './open-purges.ts';
 import type { PurgeStep } from './purge-step.ts';
@@ -25,6 +27,12 @@ import type {
 const MESSAGES_PER_STEP = 8_192;
 /** A step covers more messages if its filter has no wildcards, because the search then compares only subjects' ids. */
 const MESSAGES_PER_LITERAL_STEP = 16 * MESSAGES_PER_STEP;
+/**
+ * A step covers still more if its filter matches only `FEW_MESSAGES`, because the search skips the others. A replica of
+ * version 0.4 reads them all, which takes about a tenth of a second.
+ */
+const MESSAGES_PER_SPARSE_STEP = 128 * MESSAGES_PER_STEP;
+const FEW_MESSAGES = 256;
 /** With this many subjects, removing a message takes `SUBJECT_COST` times as long, because its subject may go too. */
 const MANY_SUBJECTS = 250_000;
 const SUBJECT_COST = 4;
@@ -144,13 +152,22 @@ function nextStep(
   const { store } = context;
   // Removing all messages of a stream takes a single step, whatever their number.
   if (filter === undefined && end > store.lastSeq) return { from: start, below: end };
-  const id = filter === undefined ? undefined : literalId(store, requestedFilter([filter]));
-  if (id !== undefined && (id < 0 || store.subjects.lastBound(id) < start)) return { from: end, below: end };
-  const from = id === undefined ? start : Math.min(end, Math.max(start, store.subjects.firstBound(id)));
-  const usual = context.messagesPerStep ?? (id === undefined ? MESSAGES_PER_STEP : MESSAGES_PER_LITERAL_STEP);
-  const messages = Math.ceil(usual / (store.subjects.size > MANY_SUBJECTS ? SUBJECT_COST : 1));
+  const matching = filter === undefined ? undefined : requestedFilter([filter]);
+  const few = matching && FewSubjects.of(store, matching);
+  const from = few?.knows(start) === true ? Math.min(end, few.skip(start)) : start;
+  if (few !== undefined && from > store.lastSeq) return { from: end, below: end };
+  const isLiteral = matching !== undefined && literalId(store, matching) !== undefined;
+  const usual = context.messagesPerStep ?? (isLiteral ? MESSAGES_PER_LITERAL_STEP : MESSAGES_PER_STEP);
+  const messages =
+    context.messagesPerStep === undefined && hasFewMessages(store, few)
+      ? MESSAGES_PER_SPARSE_STEP
+      : Math.ceil(usual / (store.subjects.size > MANY_SUBJECTS ? SUBJECT_COST : 1));
   const covered = stepEnd(store, { from, end, messages });
   return { from, below: filter === undefined ? covered : shortened({ filter, from, below: covered }, context) };
+}
+
+function hasFewMessages(store: MessageStore, few: FewSubjects | undefined): boolean {
+  return few !== undefined && store.subjects.messagesOf(few.ids) <= FEW_MESSAGES;
 }
 
 /**
@@ -179,6 +196,7 @@ function stepEnd(
   store: MessageStore,
   { from, end, messages }: { readonly from: number; readonly end: number; readonly messages: number },
 ): number {
+  if (end - from <= messages) return end;
   const next = store.liveAt(from, messages);
   return next > store.lastSeq ? end : Math.min(next, end);
 }
@@ -186,10 +204,11 @@ function stepEnd(
 /** Sequence of the `keep`-th matching message from the end; 1 if there are fewer. Searches backwards, with pauses. */
 async function matchingKeptFrom(filter: SubjectFilter, keep: number, context: PurgeContext): Promise<number> {
   const { store } = context;
+  if (hasFewMessages(store, FewSubjects.of(store, filter))) return (await allMatching(filter, context)).at(-keep) ?? 1;
   let upTo = store.lastSeq;
   let matching = 0;
   for (;;) {
-    const matcher = store.subjects.allMatch(filter) ? undefined : new SubjectIdMatcher(store.subjects, filter);
+    const matcher = new SubjectIdMatcher(store.subjects, filter);
     let block = store.table.upTo(upTo);
     for (
       let left = context.messagesPerStep ?? MESSAGES_PER_STEP;
@@ -199,7 +218,7 @@ async function matchingKeptFrom(filter: SubjectFilter, keep: number, context: Pu
       const { subjects } = block.columns;
       left -= block.slots;
       for (let slot = block.slotFrom(upTo + 1) - 1; slot >= 0; slot--) {
-        if (!block.isLive(slot) || matcher?.matches(subjects[slot]!) === false) continue;
+        if (!block.isLive(slot) || !matcher.matches(subjects[slot]!)) continue;
         if (++matching === keep) return block.seqAt(slot);
       }
       upTo = block.firstSeq - 1;
@@ -207,4 +226,16 @@ async function matchingKeptFrom(filter: SubjectFilter, keep: number, context: Pu
     if (block === undefined) return 1;
     await context.pause();
   }
+}
+
+/** The sequences of the messages that match now, except those that are removed during a pause. */
+async function allMatching(filter: SubjectFilter, { store, pause }: PurgeContext): Promise<number[]> {
+  const seqs: number[] = [];
+  const end = store.lastSeq + 1;
+  const scan = new MatchScan(store, filter, 0);
+  for (let step = scan.find(end); step !== 'end'; step = scan.find(end)) {
+    if (step === 'match') seqs.push(scan.position++);
+    else await pause();
+  }
+  return seqs;
 }

@@ -91,6 +91,14 @@ export class BlockTable {
     return this.#nearest(this.#positionOf(block.id) - 1, -1, subject);
   }
 
+  /** The first block that overlaps the sequences [from, below) and passes the test. */
+  firstBetween(from: number, below: number, passes: (block: Block) => boolean): Block | undefined {
+    const blocks = this.#blocks;
+    let at = lowerBound(blocks.length, (position) => blocks[position]!.lastSeq < from);
+    for (; at < blocks.length && blocks[at]!.firstSeq < below; at++) if (passes(blocks[at]!)) return blocks[at];
+    return undefined;
+  }
+
   withId(id: number): Block | undefined {
     const block = this.#blocks[this.#positionOf(id)];
     return block?.id === id ? block : undefined;

@@ -64,6 +64,16 @@ export class InternedStrings {
     return this.#chunks.reduce((bytes, chunk) => bytes + (chunk?.memoryBytes ?? 0), this.#table.memoryBytes);
   }
 
+  /** The lowest id in use at or above `from`; -1 if there is none. Empty strings are passed over. */
+  nextId(from: number): number {
+    for (let number = from >>> CHUNK_BITS, row = from & ROW_MASK; number < this.#chunks.length; number++, row = 0) {
+      const chunk = this.#chunks[number];
+      if (chunk === undefined) continue;
+      for (; row < chunk.rowLimit; row++) if (chunk.word(LENGTH, row) > 0) return (number << CHUNK_BITS) | row;
+    }
+    return -1;
+  }
+
   /** Id of the string buffer[start, end); -1 if it is not stored. */
   find(buffer: Buffer, start: number, end: number): number {
     return this.#probe(hashBytes(buffer, start, end), buffer, start, end - start);
@@ -124,6 +134,13 @@ export class InternedStrings {
     return this.#word(id, LENGTH);
   }
 
+  /** `id` must be in use. */
+  matches(id: number, filter: { matches(buffer: Buffer, start: number, end: number): boolean }): boolean {
+    const chunk = this.#chunks[id >>> CHUNK_BITS]!;
+    const start = chunk.word(START, id & ROW_MASK);
+    return filter.matches(chunk.bytes, start, start + chunk.word(LENGTH, id & ROW_MASK));
+  }
+
   toString(id: number): string {
     const start = this.startOf(id);
     return this.segment(id).toString('utf8', start, start + this.lengthOf(id));
@@ -147,20 +164,6 @@ export class InternedStrings {
   setFloat(id: number, column: number, value: number): void {
     const chunk = this.#chunks[id >>> CHUNK_BITS]!;
     chunk.floats[(column << chunk.rowBits) + (id & ROW_MASK)] = value;
-  }
-
-  /**
-   * A view of one of the owner's columns for the ids [start, end) of one chunk, without trailing ids that were never
-   * used.
-   */
-  words(start: number, end: number, column: number): Uint32Array {
-    const chunk = this.#chunks[start >>> CHUNK_BITS]!;
-    return chunk.rows(chunk.words, OWN_WORDS + column, start & ROW_MASK, end - start);
-  }
-
-  floats(start: number, end: number, column: number): Float64Array {
-    const chunk = this.#chunks[start >>> CHUNK_BITS]!;
-    return chunk.rows(chunk.floats, column, start & ROW_MASK, end - start);
   }
 
   /** 0 for an id that has no row. */

@@ -6,18 +6,21 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { Sliced } from '../../base/slices.ts';
 import { hasWildcards } from '../../base/subjects.ts';
 import type { Block } from './block.ts';
-import type { IdSet } from './id-set.ts';
+import { mayHoldAny } from './few-subjects.ts';
+import { IdSet, type Ids } from './id-set.ts';
+import { MatchScan } from './match-scan.ts';
 import type { MessageStore } from './message-store.ts';
 import { SeqList } from './seq-list.ts';
 import { sortDistinct } from './sorted-distinct.ts';
-import { SubjectIdMatcher } from './subject-id-matcher.ts';
 import type { SubjectFilter } from '../types.ts';
 
-/** Sequences checked between two pauses: a few milliseconds of work. */
-const SEQS_PER_SLICE = 100_000;
-/** If a filter may match more subjects than this, collecting them would take longer than finding a message. */
-const MAX_SELECTED = 250_000;
-const FEW_SUBJECTS = 4096;
+/**
+ * If a filter may match more subjects than this, a query first tries as many messages at the stream's end or start,
+ * where it probably finds the answer sooner.
+ */
+const MANY_SUBJECTS = 4096;
+/** For up to this many subjects, asking a block's summary about each is cheaper than reading its messages. */
+const SUMMARY_QUESTIONS = 64;
 
 /** Lets other work run. Afterwards the store may have been replaced. */
 export type Pause = () => Promise<void>;
@@ -25,7 +28,27 @@ export type Pause = () => Promise<void>;
 /** Highest live sequence with a matching subject; 0 if there is none. */
 export function lastSeqOf(store: MessageStore, filter: SubjectFilter | undefined): number {
   if (filter === undefined) return store.lastLive();
-  return store.subjects.highestLast(filter, (id) => store.positions.last(id));
+  const { subjects, positions } = store;
+  const cheap = subjects.selectIfCheap(filter);
+  const recent = (cheap?.size ?? Infinity) > MANY_SUBJECTS ? recentMatch(store, filter) : 0;
+  if (recent !== 0) return recent;
+  const ids = cheap ?? subjects.select(filter);
+  let highest = 0;
+  for (let id = ids.next(0); id >= 0; id = ids.next(id + 1)) {
+    if (subjects.isLive(id) && subjects.lastBound(id) > highest) highest = Math.max(highest, positions.last(id));
+  }
+  return highest;
+}
+
+/** `lastSeqOf`, if that is among the newest messages; otherwise 0. */
+function recentMatch({ table, subjects }: MessageStore, filter: SubjectFilter): number {
+  for (let block = table.blocks.at(-1), left = MANY_SUBJECTS; block && left > 0; block = table.before(block)) {
+    const ids = block.columns.subjects;
+    for (let slot = block.slots - 1; slot >= 0 && left > 0; slot--, left--) {
+      if (block.isLive(slot) && subjects.matches(ids[slot]!, filter)) return block.seqAt(slot);
+    }
+  }
+  return 0;
 }
 
 /** Last sequence of each matching subject, ascending; at most `limit + 1` of them. */
@@ -39,8 +62,26 @@ export function lastSeqPerSubject(
 
 /** The last sequence that each matching subject has now, however many there are. */
 export function allLastSeqs(store: MessageStore, filter: SubjectFilter | undefined, runtime: Runtime): SeqList {
-  const lowest = (): number => store.subjects.lowestLast(filter, (id) => store.positions.last(id));
-  return SeqList.computed(collectLastSeqs(store, filter), lowest, runtime);
+  return SeqList.computed(collectLastSeqs(store, filter), () => lowestLastSeq(store, filter), runtime);
+}
+
+/** The lowest of `allLastSeqs`; 0 if there is none. */
+function lowestLastSeq(store: MessageStore, filter: SubjectFilter | undefined): number {
+  const { table, subjects, positions } = store;
+  for (let block = table.blocks[0], left = MANY_SUBJECTS; block && left > 0; block = table.after(block)) {
+    const ids = block.columns.subjects;
+    for (let slot = 0; slot < block.slots && left > 0; slot++, left--) {
+      const id = ids[slot]!;
+      if (!block.isLive(slot) || (filter !== undefined && !subjects.matches(id, filter))) continue;
+      if (positions.last(id) === block.seqAt(slot)) return block.seqAt(slot);
+    }
+  }
+  const ids = subjects.select(filter);
+  let lowest = Infinity;
+  for (let id = ids.next(0); id >= 0; id = ids.next(id + 1)) {
+    if (subjects.isLive(id)) lowest = Math.min(lowest, positions.last(id));
+  }
+  return lowest === Infinity ? 0 : lowest;
 }
 
 function* collectLastSeqs(store: MessageStore, filter: SubjectFilter | undefined): Sliced<Float64Array> {
@@ -60,71 +101,62 @@ export async function nextSeqOf(
   pause: Pause,
 ): Promise<number> {
   for (let position = from; ;) {
-    const store = current();
-    if (store.subjects.allMatch(filter)) {
-      const next = store.nextLive(position);
-      return next > store.lastSeq ? 0 : next;
-    }
-    const found = findNext(store, filter, position);
-    if (!found.unfinished) return found.seq;
-    position = found.seq;
+    const scan = new MatchScan(current(), filter, position);
+    const step = scan.find();
+    if (step !== 'paused') return step === 'match' ? scan.position : 0;
+    position = scan.position;
     await pause();
   }
-}
-
-/**
- * `unfinished`: no match below `seq`, where the search must continue. Otherwise `seq` is the result, 0 if there is
- * none.
- */
-function findNext(store: MessageStore, filter: SubjectFilter, from: number): { seq: number; unfinished: boolean } {
-  if (store.subjects.maxMatching(filter) > MAX_SELECTED) return scanForNext(store, wantedIds(store, filter), from);
-  const wanted = store.subjects.select(filter);
-  if (wanted.isFew) {
-    let least = Infinity;
-    for (const id of wanted.few) {
-      const next = store.positions.next(id, from);
-      if (next !== 0 && next < least) least = next;
-    }
-    return { seq: least === Infinity ? 0 : least, unfinished: false };
-  }
-  return scanForNext(store, wanted, from);
-}
-
-function scanForNext(store: MessageStore, wanted: Pick<IdSet, 'has'>, from: number): ReturnType<typeof findNext> {
-  let looked = 0;
-  for (let block = store.table.from(from); block !== undefined; block = store.table.after(block)) {
-    if (looked > SEQS_PER_SLICE) return { seq: block.firstSeq, unfinished: true };
-    const { subjects } = block.columns;
-    for (let slot = block.slotFrom(from); slot < block.slots; slot++) {
-      if (block.isLive(slot) && wanted.has(subjects[slot]!)) return { seq: block.seqAt(slot), unfinished: false };
-    }
-    looked += block.slots;
-  }
-  return { seq: 0, unfinished: false };
 }
 
 /** Number of matching live messages at or after `from`. */
 export function countFrom(store: MessageStore, filter: SubjectFilter | undefined, from: number): number {
   if (store.messages === 0 || from > store.lastSeq) return 0;
-  const wide = filter === undefined || store.subjects.allMatch(filter);
-  if (from <= store.firstSeq) return wide ? store.messages : store.subjects.countMatching(filter);
-  const { table } = store;
+  const { table, subjects } = store;
+  const ids = subjects.select(filter);
+  if (from <= store.firstSeq) return subjects.isAll(ids) ? store.messages : subjects.messagesOf(ids);
   const first = table.from(from);
   if (first === undefined) return 0;
-  if (wide) return liveFrom(table, first, from);
-  const { behind, across, acrossMessages } = store.subjects.around(filter, from);
+  if (subjects.isAll(ids)) return liveFrom(table, first, from);
+  const { behind, across, acrossMessages } = divideAt(store, ids, from);
   if (across.size === 0) return behind;
-  // The filter matches every message after all, as one that names a stream's only subject does.
+  // The filter matches every message after all, although there are dormant subjects that it doesn't.
   if (behind + acrossMessages === store.messages) return liveFrom(table, first, from);
+  const few: number[] = [];
+  for (let id = across.next(0); id >= 0 && across.size <= SUMMARY_QUESTIONS; id = across.next(id + 1)) few.push(id);
+  const countIn = (block: Block, start: number): number =>
+    few.length > 0 && !mayHoldAny(block, few) ? 0 : countInBlock(block, start, across);
   // Counts the shorter side of `from`. The other side follows from the total.
-  let count = countInBlock(first, from, across);
+  let count = countIn(first, from);
   if (store.lastSeq - from <= from - store.firstSeq) {
-    for (let block = table.after(first); block; block = table.after(block)) count += countInBlock(block, 0, across);
+    for (let block = table.after(first); block; block = table.after(block)) count += countIn(block, 0);
     return behind + count;
   }
-  for (let block: Block | undefined = first; block; block = table.before(block))
-    count -= countInBlock(block, 0, across);
+  for (let block: Block | undefined = first; block; block = table.before(block)) count -= countIn(block, 0);
   return behind + acrossMessages + count;
+}
+
+/**
+ * Divides subjects by the position of their messages. `behind`: number of messages of subjects that only have messages
+ * at or after `from`. `across`: subjects that may have messages on both sides, with a total of `acrossMessages`.
+ */
+function divideAt(
+  { subjects }: MessageStore,
+  ids: Ids,
+  from: number,
+): { readonly behind: number; readonly across: Ids; readonly acrossMessages: number } {
+  const division = { behind: 0, across: new IdSet(), acrossMessages: 0 };
+  for (let id = ids.next(0); id >= 0; id = ids.next(id + 1)) {
+    const count = subjects.countOf(id);
+    if (count === 0 || subjects.lastBound(id) < from) continue;
+    if (subjects.lowestSeq(id) >= from) {
+      division.behind += count;
+    } else {
+      division.across.add(id);
+      division.acrossMessages += count;
+    }
+  }
+  return division;
 }
 
 /** For a filter of one subject without wildcards: its id, or -1 if it has no messages. Otherwise undefined. */
@@ -150,24 +182,13 @@ export function collectMatching(
   const literal = filter && literalId(store, filter);
   if (literal !== undefined) return literal < 0 ? [] : collectOfSubject(store, literal, range);
   const seqs: number[] = [];
-  const wide = filter === undefined || store.subjects.allMatch(filter);
-  const wanted = wide ? undefined : wantedIds(store, filter);
-  let block = store.table.from(range.from);
-  for (; block !== undefined && block.firstSeq < range.below; block = store.table.after(block)) {
-    const { subjects } = block.columns;
-    for (let slot = block.slotFrom(range.from), end = block.slotFrom(range.below); slot < end; slot++) {
-      if (!block.isLive(slot) || wanted?.has(subjects[slot]!) === false) continue;
-      if (seqs.push(block.seqAt(slot)) === range.limit) return seqs;
-    }
+  const scan = new MatchScan(store, filter, range.from);
+  while (seqs.length < range.limit) {
+    const step = scan.find(range.below);
+    if (step === 'end') break;
+    if (step === 'match') seqs.push(scan.position++);
   }
   return seqs;
-}
-
-/** In a stream with few subjects, comparing each once is faster than comparing those of the messages. */
-function wantedIds({ subjects }: MessageStore, filter: SubjectFilter): Pick<IdSet, 'has'> {
-  if (subjects.idLimit <= FEW_SUBJECTS) return subjects.select(filter);
-  const matcher = new SubjectIdMatcher(subjects, filter);
-  return { has: (id) => matcher.matches(id) };
 }
 
 function collectOfSubject({ table, subjects }: MessageStore, id: number, range: CollectedRange): number[] {
@@ -189,10 +210,9 @@ function liveFrom(table: MessageStore['table'], first: Block, from: number): num
   return countInBlock(first, from, undefined) + table.liveAfter(first);
 }
 
-function countInBlock(block: Block, from: number, wanted: IdSet | undefined): number {
+function countInBlock(block: Block, from: number, wanted: Ids | undefined): number {
   const start = block.slotFrom(from);
   if (wanted === undefined && !block.hasRemovals) return block.slots - start;
-  if (wanted?.isFew === true && !wanted.few.some((id) => block.mayHold(id))) return 0;
   const subjects = wanted && block.columns.subjects;
   let matching = 0;
   for (let slot = start; slot < block.slots; slot++) {

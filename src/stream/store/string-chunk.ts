@@ -58,12 +58,6 @@ export class StringChunk {
     this.words[(column << this.rowBits) + row] = value;
   }
 
-  /** A view of up to `count` rows of one column of `words` or `floats`. */
-  rows<T extends Uint32Array | Float64Array>(values: T, column: number, row: number, count: number): T {
-    const base = column << this.rowBits;
-    return values.subarray(base + row, base + Math.min(row + count, this.rowLimit)) as T;
-  }
-
   /** Stores buffer[start, end) and returns its row. The chunk must not be full. */
   add(hash: number, buffer: Buffer, start: number, end: number): number {
     const row = this.#firstFree === NO_ROW ? this.#newRow() : this.#firstFree;

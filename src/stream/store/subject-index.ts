@@ -10,16 +10,12 @@
  * it keeps its id, so that its next message costs little. Dormant subjects give way when new ones need their ids.
  */
 import { copyBytes } from '../../base/bytes/byte-writing.ts';
-import { Cache } from '../../base/cache.ts';
 import { invariant } from '../../base/errors.ts';
 import type { Sliced } from '../../base/slices.ts';
-import { hasWildcards } from '../../base/subjects.ts';
-import { IdSet } from './id-set.ts';
+import { IdSet, type Ids } from './id-set.ts';
 import { InternedStrings } from './interned-strings.ts';
-import { KnownMatches, MatchingRanges, type Subjects } from './matching-ranges.ts';
 import { PageTracker } from './page-tracker.ts';
-import { SubjectPattern } from './subject-pattern.ts';
-import { GROUP_BITS, IDS_PER_GROUP, SubjectSummary, type SubjectGroup } from './subject-summary.ts';
+import { SubjectSearch } from './subject-search.ts';
 import type { SubjectFilter } from '../types.ts';
 
 /** Only subjects with ids below this number stay without messages. */
@@ -27,10 +23,8 @@ const DORMANT_IDS = 1024;
 /** Ids checked for dormant subjects when a new subject gets a higher id. */
 const IDS_PER_BIRTH = 8;
 const SUBJECTS_PER_SLICE = 16_384;
-/** A walk through this many summaries takes a millisecond or two. */
-const GROUPS_PER_SLICE = 4096;
-/** Filters whose matches are remembered, if the stream has more subjects than one slice covers. */
-const MAX_KNOWN_FILTERS = 8;
+const PAGE_BITS = 8;
+export const IDS_PER_PAGE = 1 << PAGE_BITS;
 
 /** Number of live messages. */
 const COUNT = 0;
@@ -55,24 +49,12 @@ interface Visit {
   readonly changed: IdSet;
 }
 
-/** Result of `SubjectIndex.around`. */
-export interface SubjectsAround {
-  behind: number;
-  readonly across: IdSet;
-  acrossMessages: number;
-}
-
-export class SubjectIndex implements Subjects {
+export class SubjectIndex {
   readonly pages: PageTracker;
+  /** Number of calls of `clear`. */
+  clears = 0;
   #strings = new InternedStrings(COLUMNS);
-  readonly #summary = new SubjectSummary({
-    forEachOf: (group, each) => {
-      this.#forEachHeld(group, each);
-    },
-  });
-  /** By the subjects of the filter. */
-  #known: Cache<string, KnownMatches> | undefined;
-  #lastFilter: { readonly key: string; readonly patterns: readonly SubjectPattern[] } | undefined;
+  #search = new SubjectSearch(this.#strings);
   #visits: Visit[] = [];
   #nextGeneration = 1;
   #live = 0;
@@ -92,12 +74,8 @@ export class SubjectIndex implements Subjects {
     return this.#strings.idLimit;
   }
 
-  get groups(): readonly (SubjectGroup | undefined)[] {
-    return this.#summary.groups;
-  }
-
   get memoryBytes(): number {
-    return this.#strings.memoryBytes;
+    return this.#strings.memoryBytes + this.#search.memoryBytes;
   }
 
   /** Id of a subject with live messages; -1 if there is none. */
@@ -118,7 +96,7 @@ export class SubjectIndex implements Subjects {
 
   added(id: number, seq: number): void {
     if (this.#visits.length > 0) this.#beforeChange(id);
-    if (this.countOf(id) === 0) this.pages.touch(id >>> GROUP_BITS);
+    if (this.countOf(id) === 0) this.pages.touch(id >>> PAGE_BITS);
     this.#count(id, 1, seq, seq);
   }
 
@@ -128,11 +106,10 @@ export class SubjectIndex implements Subjects {
     const left = this.countOf(id) - 1;
     invariant(left >= 0, 'a subject must not lose more messages than it has');
     if (left === 0) {
-      this.pages.touch(id >>> GROUP_BITS);
+      this.pages.touch(id >>> PAGE_BITS);
       this.#live--;
     }
     this.#strings.setWord(id, COUNT, left);
-    this.#summary.removed(id);
     if (left === 0 && id >= DORMANT_IDS) this.#release(id);
   }
 
@@ -142,6 +119,11 @@ export class SubjectIndex implements Subjects {
 
   firstBound(id: number): number {
     return this.#strings.float(id, FIRST);
+  }
+
+  /** Like `firstBound`, and often closer. */
+  lowestSeq(id: number): number {
+    return (this.countOf(id) === 1 && this.exactLast(id)) || this.firstBound(id);
   }
 
   setFirst(id: number, seq: number): void {
@@ -200,57 +182,32 @@ export class SubjectIndex implements Subjects {
   }
 
   matches(id: number, filter: SubjectFilter): boolean {
-    const start = this.#strings.startOf(id);
-    return filter.matches(this.#strings.segment(id), start, start + this.#strings.lengthOf(id));
+    return this.#strings.matches(id, filter);
   }
 
-  /** Returns the same array while equal filters follow each other, so that groups can remember their answer. */
-  patternsOf({ subjects }: SubjectFilter): readonly SubjectPattern[] {
-    const key = subjects.join(' ');
-    if (this.#lastFilter?.key !== key) {
-      this.#lastFilter = { key, patterns: subjects.map((subject) => new SubjectPattern(subject)) };
-    }
-    return this.#lastFilter.patterns;
+  /** The matching subjects, which may include dormant ones. The first filter of its kind passes over all subjects. */
+  select(filter: SubjectFilter | undefined): Ids {
+    return filter === undefined ? this.#search.all : this.#search.findAtOnce(filter);
   }
 
-  /**
-   * True if every subject with live messages matches. May return false although they do, because it doesn't check each
-   * one.
-   */
-  allMatch(filter: SubjectFilter): boolean {
-    const patterns = this.patternsOf(filter);
-    return this.groups.every((group) => group === undefined || group.messages === 0 || group.match(patterns) === 'all');
+  /** Like `select`, but undefined if that would take more than a slice. */
+  selectIfCheap(filter: SubjectFilter | undefined): Ids | undefined {
+    return filter === undefined ? this.#search.all : this.#search.findIfCheap(filter);
   }
 
-  /**
-   * Compares a filter with all subjects and remembers the result, so that the following queries with this filter take
-   * about a tenth of the time. Does nothing unless the stream has many subjects.
-   */
-  *learn(filter: SubjectFilter): Sliced<void> {
-    if (this.#live <= SUBJECTS_PER_SLICE || !filter.subjects.some(hasWildcards)) return;
-    // The caller has walked the summaries already, and will do so again: each walk gets a slice of its own.
-    const isLongWalk = this.groups.length > GROUPS_PER_SLICE;
-    if (isLongWalk) yield;
-    const isCheap = this.#isCheap(filter);
-    if (isLongWalk) yield;
-    if (isCheap) return;
-    const known = (this.#known ??= new Cache<string, KnownMatches>(MAX_KNOWN_FILTERS));
-    const key = filter.subjects.join(' ');
-    const before = known.get(key);
-    const fits = before !== undefined && before.newest.length >= this.groups.length;
-    // The extra room is for subjects that are added later.
-    known.set(key, fits ? before : new KnownMatches(Math.ceil(this.groups.length * 1.25)));
-    let learned = 0;
-    for (const ranges = this.#ranges(filter); ranges.next();) {
-      if (ranges.learn() && ++learned % (SUBJECTS_PER_SLICE / IDS_PER_GROUP) === 0) yield;
-    }
+  /** Like `select`, in slices. Afterwards `select` is cheap. */
+  *prepare(filter: SubjectFilter | undefined): Sliced<Ids> {
+    return filter === undefined ? this.#search.all : yield* this.#search.find(filter);
+  }
+
+  /** True if these are all subjects. May be false although those with live messages are among them. */
+  isAll(ids: Ids): boolean {
+    return ids.size === this.#strings.size;
   }
 
   /** No more subjects than this match. */
   maxMatching(filter: SubjectFilter | undefined): number {
-    let subjects = 0;
-    for (const ranges = this.#ranges(filter); ranges.next();) subjects += ranges.subjects;
-    return subjects;
+    return Math.min(this.#live, this.selectIfCheap(filter)?.size ?? Infinity);
   }
 
   /**
@@ -259,105 +216,37 @@ export class SubjectIndex implements Subjects {
    * must run all slices.
    */
   *visit(filter: SubjectFilter | undefined, each: (id: number) => void): Sliced<void> {
-    const visit: Visit = { filter, each, next: 0, end: this.idLimit, changed: new IdSet(this.idLimit) };
+    const visit: Visit = { filter, each, next: 0, end: this.idLimit, changed: new IdSet() };
     this.#visits.push(visit);
-    let looked = 0;
-    for (const ranges = this.#ranges(filter); visit.next < visit.end && ranges.next();) {
-      this.#visitRange(visit, ranges);
-      looked += ranges.end - ranges.start;
-      if (looked < SUBJECTS_PER_SLICE) continue;
-      looked = 0;
-      yield;
-    }
+    const ids = yield* this.prepare(filter);
+    while (this.#visitSome(visit, ids)) yield;
     this.#visits = this.#visits.filter((other) => other !== visit);
   }
 
-  /** Ids of matching subjects in no particular order; at most `limit` of them. */
+  /** Ids of the matching subjects that have live messages; at most `limit` of them. */
   matching(filter: SubjectFilter | undefined, limit = Infinity): number[] {
-    const ids: number[] = [];
-    for (const ranges = this.#ranges(filter); ids.length < limit && ranges.next();) {
-      for (let id = ranges.start; id < ranges.end && ids.length < limit; id++) {
-        if (this.countOf(id) !== 0 && ranges.matches(id)) ids.push(id);
-      }
+    const ids = this.select(filter);
+    const live: number[] = [];
+    for (let id = ids.next(0); id >= 0 && live.length < limit; id = ids.next(id + 1)) {
+      if (this.isLive(id)) live.push(id);
     }
-    return ids;
+    return live;
   }
 
-  /** Ids of matching subjects as a set. */
-  select(filter: SubjectFilter): IdSet {
-    const set = new IdSet(this.idLimit);
-    for (const ranges = this.#ranges(filter); ranges.next();) {
-      for (let id = ranges.start; id < ranges.end; id++) if (this.countOf(id) !== 0 && ranges.matches(id)) set.add(id);
-    }
-    return set;
-  }
-
-  /**
-   * Divides matching subjects by the position of their messages. `behind`: number of messages of subjects that only
-   * have messages at or after `from`. `across`: subjects that may have messages on both sides, with a total of
-   * `acrossMessages`.
-   */
-  around(filter: SubjectFilter, from: number): SubjectsAround {
-    const around = { behind: 0, across: new IdSet(this.idLimit), acrossMessages: 0 };
-    for (const ranges = this.#ranges(filter); ranges.next();) {
-      if (ranges.first >= from) around.behind += this.#countIn(ranges);
-      else if (ranges.last >= from) this.#divide(ranges, from, around);
-    }
-    return around;
-  }
-
-  /** Number of live messages of all matching subjects. */
-  countMatching(filter: SubjectFilter): number {
+  /** Number of live messages of these subjects. */
+  messagesOf(ids: Ids): number {
     let messages = 0;
-    for (const ranges = this.#ranges(filter); ranges.next();) {
-      messages += this.#countIn(ranges);
-    }
+    for (let id = ids.next(0); id >= 0; id = ids.next(id + 1)) messages += this.countOf(id);
     return messages;
-  }
-
-  /**
-   * Highest result of `lastOf` for matching subjects; 0 if there are none. `lastOf` is only called for subjects that
-   * may have the highest one.
-   */
-  highestLast(filter: SubjectFilter, lastOf: (id: number) => number): number {
-    const candidates: { readonly start: number; readonly end: number; readonly last: number }[] = [];
-    for (const ranges = this.#ranges(filter); ranges.next();) {
-      const { start, end, last } = ranges;
-      candidates.push({ start, end, last });
-    }
-    let highest = 0;
-    for (const { start, end, last } of candidates.sort((a, b) => b.last - a.last)) {
-      if (last <= highest) break;
-      for (let id = start; id < end; id++) {
-        if (this.countOf(id) === 0 || this.lastBound(id) <= highest || !this.matches(id, filter)) continue;
-        highest = Math.max(highest, lastOf(id));
-      }
-    }
-    return highest;
-  }
-
-  /** Like `highestLast`, for the lowest result. */
-  lowestLast(filter: SubjectFilter | undefined, lastOf: (id: number) => number): number {
-    let lowest = Infinity;
-    for (const ranges = this.#ranges(filter); ranges.next();) {
-      if (ranges.first >= lowest) continue;
-      const lasts = this.#strings.floats(ranges.start, ranges.end, LAST);
-      for (let i = 0, id = ranges.start; i < lasts.length; i++, id++) {
-        // A last sequence that is only a limit is negative, and so is never skipped.
-        if (lasts[i]! >= lowest || this.countOf(id) === 0 || !ranges.matches(id)) continue;
-        lowest = Math.min(lowest, lastOf(id));
-      }
-    }
-    return lowest === Infinity ? 0 : lowest;
   }
 
   /** Removes all subjects. */
   clear(): void {
-    for (let id = 0; id < this.idLimit; id += IDS_PER_GROUP) this.pages.touch(id >>> GROUP_BITS);
+    for (let id = 0; id < this.idLimit; id += IDS_PER_PAGE) this.pages.touch(id >>> PAGE_BITS);
     for (const visit of this.#visits) visit.end = 0;
     this.#strings = new InternedStrings(COLUMNS);
-    this.#summary.clear();
-    this.#known = undefined;
+    this.#search = new SubjectSearch(this.#strings);
+    this.clears++;
     this.#live = 0;
   }
 
@@ -369,7 +258,7 @@ export class SubjectIndex implements Subjects {
       const start = at + 4;
       const end = start + value.readUInt16BE(at + 2);
       if (end > value.length) return false;
-      const id = page * IDS_PER_GROUP + value.readUInt16BE(at);
+      const id = page * IDS_PER_PAGE + value.readUInt16BE(at);
       if (!this.#strings.restore(id, value, start, end)) return false;
       this.#bear(id, value, start, end);
       at = end;
@@ -395,55 +284,17 @@ export class SubjectIndex implements Subjects {
     }
     this.#strings.setWord(id, COUNT, before + count);
     this.#strings.setFloat(id, LAST, last);
-    this.#summary.added(id, count, first, last);
   }
 
-  #ranges(filter: SubjectFilter | undefined): MatchingRanges {
-    return new MatchingRanges(this, filter, filter && this.#known?.get(filter.subjects.join(' ')));
-  }
-
-  /** True if the summaries decide for all subjects but those of one slice. */
-  #isCheap(filter: SubjectFilter): boolean {
-    let undecided = 0;
-    for (const ranges = this.#ranges(filter); undecided <= SUBJECTS_PER_SLICE && ranges.next();) {
-      if (!ranges.isWhole) undecided += ranges.subjects;
+  /** Returns true if subjects are left. */
+  #visitSome(visit: Visit, ids: Ids): boolean {
+    for (let left = SUBJECTS_PER_SLICE; left > 0; left--) {
+      const id = ids.next(visit.next);
+      if (id < 0 || id >= visit.end) return false;
+      if (this.isLive(id) && !visit.changed.has(id)) visit.each(id);
+      visit.next = id + 1;
     }
-    return undecided <= SUBJECTS_PER_SLICE;
-  }
-
-  #countIn(range: MatchingRanges): number {
-    if (range.isWhole) return range.messages;
-    const { start, end } = range;
-    const counts = this.#strings.words(start, end, COUNT);
-    let messages = 0;
-    for (let i = 0; i < counts.length; i++) if (range.matches(start + i)) messages += counts[i]!;
-    return messages;
-  }
-
-  /** Adds the subjects of one range to the result of `around`. */
-  #divide(range: MatchingRanges, from: number, around: SubjectsAround): void {
-    const { start, end } = range;
-    const counts = this.#strings.words(start, end, COUNT);
-    const firsts = this.#strings.floats(start, end, FIRST);
-    const lasts = this.#strings.floats(start, end, LAST);
-    for (let i = 0; i < counts.length; i++) {
-      const count = counts[i]!;
-      if (count === 0 || Math.abs(lasts[i]!) < from || !range.matches(start + i)) continue;
-      if (firsts[i]! >= from) {
-        around.behind += count;
-      } else {
-        around.across.add(start + i);
-        around.acrossMessages += count;
-      }
-    }
-  }
-
-  #visitRange(visit: Visit, range: MatchingRanges): void {
-    const end = Math.min(range.end, visit.end);
-    for (let id = range.start; id < end; id++) {
-      if (this.countOf(id) !== 0 && !visit.changed.has(id) && range.matches(id)) visit.each(id);
-    }
-    visit.next = range.end;
+    return true;
   }
 
   #beforeChange(id: number): void {
@@ -454,22 +305,9 @@ export class SubjectIndex implements Subjects {
     }
   }
 
-  #forEachHeld(group: number, each: (buffer: Buffer, start: number, end: number) => void): void {
-    const end = this.#endOf(group);
-    for (let id = group << GROUP_BITS; id < end; id++) {
-      if (this.generationOf(id) === 0) continue;
-      const start = this.#strings.startOf(id);
-      each(this.#strings.segment(id), start, start + this.#strings.lengthOf(id));
-    }
-  }
-
-  #endOf(group: number): number {
-    return Math.min((group + 1) << GROUP_BITS, this.#strings.idLimit);
-  }
-
   #bear(id: number, subject: Buffer, start: number, end: number): void {
     this.#strings.setWord(id, GENERATION, this.#nextGeneration);
-    this.#summary.born(id, this.#nextGeneration, subject, start, end);
+    this.#search.born(id, subject, start, end);
     this.#nextGeneration = Math.max(1, (this.#nextGeneration + 1) >>> 0);
   }
 
@@ -487,14 +325,13 @@ export class SubjectIndex implements Subjects {
   #release(id: number): void {
     this.#strings.setWord(id, GENERATION, 0);
     this.#strings.release(id);
-    this.#summary.released(id);
-    if (this.#live <= SUBJECTS_PER_SLICE) this.#known = undefined;
+    this.#search.released(id);
   }
 
   /** Encodes `u16 id within the page | u16 length | bytes` for each subject with messages. */
   #encodePage(page: number): Buffer | undefined {
-    const first = page * IDS_PER_GROUP;
-    const end = Math.min(first + IDS_PER_GROUP, this.#strings.idLimit);
+    const first = page * IDS_PER_PAGE;
+    const end = Math.min(first + IDS_PER_PAGE, this.#strings.idLimit);
     let bytes = 0;
     for (let id = first; id < end; id++) if (this.countOf(id) !== 0) bytes += 4 + this.#strings.lengthOf(id);
     if (bytes === 0) return undefined;

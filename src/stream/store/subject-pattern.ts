@@ -1,51 +1,53 @@
 /**
- * Splits a filter subject into the tokens and the prefix that a match must have, for comparison with whole groups of
- * subjects (subject-summary.ts).
+ * The shape of a filter subject: which of its tokens are literal, and how many tokens a match has. `user.42.>` and
+ * `order.7.>` have one shape, and `*.42.>` has another. A subject can only match if its tokens in the literal places
+ * are those of the filter, so the hash of these tokens is a key under which the filter finds it.
  */
+import { isSubjectSubset } from '../../base/subjects.ts';
 
-// These functions hash one token together with its position in the subject, in the same way for filters and subjects.
-export function beginToken(position: number): number {
-  return 0x811c9dc5 ^ position;
-}
+const DOT = 0x2e;
+const LITERAL = 'x';
+export const NO_KEY = -1;
 
-export function mixToken(hash: number, byte: number): number {
-  return Math.imul(hash ^ byte, 0x01000193);
-}
-
-export function endToken(hash: number): number {
-  return Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d) >>> 0;
-}
-
-/** The parts of one filter subject. */
 export class SubjectPattern {
-  /** Common prefix of all matches. */
-  readonly prefix: Buffer;
-  /** True if every subject with this prefix and a valid number of tokens matches. */
-  readonly onlyPrefix: boolean;
-  /** Smallest number of tokens in a match. */
-  readonly tokens: number;
-  /** True if a match may have more than `tokens` tokens. */
-  readonly open: boolean;
-  /** Hashes of the literal tokens. */
-  readonly literals: readonly number[];
+  /** The filter subject with the same text for each literal token. */
+  readonly shape: string;
+  readonly bytes: Buffer;
+  /** For each token before a `>`, whether it is literal. */
+  readonly #isLiteral: readonly boolean[];
+  readonly #isOpen: boolean;
 
   constructor(subject: string) {
     const tokens = subject.split('.');
-    this.open = tokens.at(-1) === '>';
-    this.tokens = tokens.length;
-    const wild = tokens.map((token, at) => token === '*' || (token === '>' && at === tokens.length - 1));
-    const firstWild = wild.indexOf(true);
-    const fixed = firstWild < 0 ? tokens : tokens.slice(0, firstWild);
-    this.prefix = Buffer.from(fixed.map((token) => `${token}.`).join(''));
-    if (firstWild < 0) this.prefix = this.prefix.subarray(0, -1);
-    this.onlyPrefix = firstWild >= 0 && wild.slice(firstWild).every((each) => each);
-    const literals: number[] = [];
-    for (const [position, token] of tokens.entries()) {
-      if (wild[position] === true) continue;
-      let hash = beginToken(position);
-      for (const byte of Buffer.from(token)) hash = mixToken(hash, byte);
-      literals.push(endToken(hash));
+    const rest = tokens.indexOf('>');
+    this.bytes = Buffer.from(subject);
+    this.#isOpen = rest >= 0;
+    this.#isLiteral = (this.#isOpen ? tokens.slice(0, rest) : tokens).map((token) => token !== '*');
+    const places = this.#isLiteral.map((isLiteral) => (isLiteral ? LITERAL : '*'));
+    this.shape = (this.#isOpen ? [...places, '>'] : places).join('.');
+  }
+
+  /** True if all matches of `other` have one key in this shape, which is that of `other.bytes`. */
+  covers(other: SubjectPattern): boolean {
+    return this.shape === other.shape || isSubjectSubset(other.shape, this.shape);
+  }
+
+  /** The key of the subject in buffer[start, end), of 30 bits. `NO_KEY`: it has too few or too many tokens. */
+  keyOf(buffer: Buffer, start: number, end: number): number {
+    const isLiteral = this.#isLiteral;
+    let hash = 0x811c9dc5 | 0;
+    let at = start;
+    for (let token = 0; token < isLiteral.length; token++, at++) {
+      if (at > end) return NO_KEY;
+      if (isLiteral[token] === true) {
+        for (; at < end && buffer[at] !== DOT; at++) hash = Math.imul(hash ^ buffer[at]!, 0x01000193);
+        hash = Math.imul(hash ^ DOT, 0x01000193);
+      } else {
+        while (at < end && buffer[at] !== DOT) at++;
+      }
     }
-    this.literals = literals;
+    if (this.#isOpen !== at <= end) return NO_KEY;
+    hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);
+    return (hash ^ (hash >>> 13)) >>> 2;
   }
 }

@@ -49,7 +49,7 @@ rule(Block, {
   },
 });
 rule(SubjectIndex, {
-  without: '#strings #summary #known #lastFilter #visits #nextGeneration #sweepAt',
+  without: 'clears #strings #search #visits #nextGeneration #sweepAt',
   content(subjects) {
     const ids = Array.from({ length: subjects.idLimit }, (_, id) => id).filter((id) => subjects.isLive(id));
     return ids.map((id) => `${id} ${subjects.toString(id)} ${subjects.countOf(id)}`).join();

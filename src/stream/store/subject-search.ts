@@ -1,0 +1,260 @@
+/**
+ * Finds the subjects that a filter matches, in a time that follows their number and not that of all subjects.
+ *
+ * Applications use many filters of few shapes, such as `user.<id>.>` for each user. So the first filter of a shape has
+ * all subjects entered into a hash table by the tokens that are literal in it, and each later one finds its matches
+ * there. A filter that matches a good part of the subjects gets a set of its matches instead, which needs no comparing
+ * and only a bit for each subject. So does any filter while the subjects are few.
+ *
+ * None of this is stored, and a stream that nobody reads by wildcard has none of it. Replicas may have different
+ * lookups, which change the cost of a search and never its result.
+ */
+import { runAtOnce, type Sliced } from '../../base/slices.ts';
+import { hasWildcards } from '../../base/subjects.ts';
+import type { SubjectFilter } from '../types.ts';
+import { IdSet, type Ids } from './id-set.ts';
+import type { InternedStrings } from './interned-strings.ts';
+import { FilterLookup, Lookup, ShapeLookup } from './subject-lookups.ts';
+import { SubjectPattern } from './subject-pattern.ts';
+
+/** Comparing a filter with this many subjects takes about as long as the rest of a request. */
+const FEW_SUBJECTS = 256;
+/** A lookup of another shape will do if it leaves no more subjects than this to compare. */
+const FEW_CANDIDATES = 64;
+/** A search that leaves more to compare is not cheap. */
+const MANY_CANDIDATES = 4096;
+/** Together they take less than half the memory of the subjects. */
+const MAX_SHAPES = 4;
+const MAX_FILTERS = 8;
+/** A shape gives way only after this many searches without it, so that shapes can't evict each other in turn. */
+const IDLE_SEARCHES = 32;
+/** A filter is wide if it matches `WIDE_SAMPLES` of this many subjects. */
+const SAMPLES = 64;
+const WIDE_SAMPLES = 3;
+/** Its multiples spread evenly, whatever the period with which kinds of subjects alternate. */
+const GOLDEN_RATIO = 0.618_033_988_75;
+const MAX_PREFIX_BYTES = 64;
+
+export class SubjectSearch {
+  /** Every subject. */
+  readonly all: Ids;
+  readonly #strings: InternedStrings;
+  #lookups: Lookup[] = [];
+  #searches = 0;
+  /** Every subject so far begins with the first `#prefixBytes` of these bytes, and is longer. */
+  #prefix: Uint8Array | undefined;
+  #prefixBytes = 0;
+  /** The last result, until a subject comes or goes. One request asks several questions about its filter. */
+  #last: { readonly key: string; readonly ids: Ids } | undefined;
+
+  constructor(strings: InternedStrings) {
+    this.#strings = strings;
+    this.all = new AllIds(strings);
+  }
+
+  get memoryBytes(): number {
+    return this.#lookups.reduce((sum, lookup) => sum + lookup.memoryBytes, 0);
+  }
+
+  /** The subject in buffer[start, end) was given the id `id`. */
+  born(id: number, buffer: Buffer, start: number, end: number): void {
+    this.#shortenPrefix(buffer, start, end - 1);
+    this.#last = undefined;
+    if (this.#lookups.length === 0) return;
+    for (const lookup of this.#lookups) lookup.born(id);
+    this.#dropUnused();
+  }
+
+  released(id: number): void {
+    this.#last = undefined;
+    if (this.#lookups.length === 0) return;
+    for (const lookup of this.#lookups) lookup.released(id);
+    this.#dropUnused();
+  }
+
+  /**
+   * The matching subjects. The result may or may not follow later changes, but stays right for each subject that exists
+   * now, as long as it does.
+   */
+  *find(filter: SubjectFilter): Sliced<Ids> {
+    for (;;) {
+      const found = this.#search(filter, true)!;
+      if (!(found instanceof Lookup)) return found;
+      found.waiting++;
+      while (!found.buildSlice()) yield;
+      found.waiting--;
+    }
+  }
+
+  findAtOnce(filter: SubjectFilter): Ids {
+    const found = this.#search(filter, true)!;
+    return found instanceof Lookup ? runAtOnce(this.find(filter)) : found;
+  }
+
+  /**
+   * Like `find`, for callers that can do without. Undefined if the filter matches many, or if its lookup is not ready after
+   * one more slice of building.
+   */
+  findIfCheap(filter: SubjectFilter): Ids | undefined {
+    let found = this.#search(filter, false);
+    if (found instanceof Lookup) {
+      found.buildSlice();
+      found = this.#search(filter, false);
+    }
+    return found instanceof Lookup ? undefined : found;
+  }
+
+  /** The result, or a lookup that must be built first. Undefined only without `mayCompareAll`. */
+  #search(filter: SubjectFilter, mayCompareAll: boolean): Ids | Lookup | undefined {
+    const { subjects } = filter;
+    if (!subjects.some(hasWildcards)) return this.#literals(subjects);
+    if (subjects.length === 1 && this.#isCommonPrefix(subjects[0]!)) return this.all;
+    const key = subjects.join(' ');
+    if (this.#last?.key === key) return this.#last.ids;
+    this.#searches++;
+    const isSmall = this.#strings.size <= FEW_SUBJECTS;
+    let own = this.#lookups.find((each): each is FilterLookup => each instanceof FilterLookup && each.key === key);
+    const found =
+      own !== undefined || isSmall ? undefined : this.#byShapes(filter, mayCompareAll ? Infinity : MANY_CANDIDATES);
+    if (found instanceof IdSet) this.#last = { key, ids: found };
+    if (found !== undefined) return found;
+    if (own === undefined && (mayCompareAll || isSmall)) own = this.#addFilter(filter, key);
+    return own && (this.#use(own).isBuilt ? own.ids : own);
+  }
+
+  #literals(subjects: readonly string[]): IdSet {
+    const ids = new IdSet();
+    for (const subject of subjects) {
+      const bytes = Buffer.from(subject);
+      const id = this.#strings.find(bytes, 0, bytes.length);
+      if (id >= 0) ids.add(id);
+    }
+    return ids;
+  }
+
+  /** Undefined if the filter is wide, has more than `limit` candidates, or has a shape for which there is no room. */
+  #byShapes(filter: SubjectFilter, limit: number): IdSet | ShapeLookup | undefined {
+    const ids = this.#literals(filter.subjects.filter((subject) => !hasWildcards(subject)));
+    let isWide: boolean | undefined;
+    for (const subject of filter.subjects.filter(hasWildcards)) {
+      const pattern = new SubjectPattern(subject);
+      let candidates = this.#candidates(pattern, FEW_CANDIDATES);
+      if (candidates === undefined) {
+        if ((isWide ??= this.#isWide(filter))) return undefined;
+        const own = this.#lookupOfShape(pattern);
+        if (own?.isBuilt === false) return own;
+        candidates = own === undefined ? this.#candidates(pattern, limit) : own.candidates(pattern, limit);
+        if (candidates === undefined) return undefined;
+      }
+      for (const id of candidates) if (this.#strings.matches(id, filter)) ids.add(id);
+      if (ids.size > limit) return undefined;
+    }
+    return ids;
+  }
+
+  /** Asks the lookups that exist. Undefined if none narrows the subjects down to `limit`. */
+  #candidates(pattern: SubjectPattern, limit: number): number[] | undefined {
+    for (const lookup of this.#lookups) {
+      if (!(lookup instanceof ShapeLookup) || !lookup.isBuilt || !lookup.pattern.covers(pattern)) continue;
+      const candidates = lookup.candidates(pattern, limit);
+      if (candidates === undefined) continue;
+      this.#use(lookup);
+      return candidates;
+    }
+    return undefined;
+  }
+
+  #isWide(filter: SubjectFilter): boolean {
+    const strings = this.#strings;
+    let matching = 0;
+    for (let sample = 0; sample < SAMPLES && matching < WIDE_SAMPLES; sample++) {
+      const id = Math.floor(((sample * GOLDEN_RATIO) % 1) * strings.idLimit);
+      if (strings.lengthOf(id) > 0 && strings.matches(id, filter)) matching++;
+    }
+    return matching === WIDE_SAMPLES;
+  }
+
+  /** Undefined if it doesn't exist, and there is no room for it. */
+  #lookupOfShape(pattern: SubjectPattern): ShapeLookup | undefined {
+    const shapes = this.#lookups.filter((each) => each instanceof ShapeLookup);
+    const existing = shapes.find((each) => each.pattern.shape === pattern.shape);
+    if (existing !== undefined) return this.#use(existing);
+    if (shapes.length >= MAX_SHAPES && !this.#evict(shapes, IDLE_SEARCHES)) return undefined;
+    return this.#add(new ShapeLookup(this.#strings, pattern));
+  }
+
+  #addFilter(filter: SubjectFilter, key: string): FilterLookup {
+    for (;;) {
+      const filters = this.#lookups.filter((each) => each instanceof FilterLookup);
+      if (filters.length < MAX_FILTERS || !this.#evict(filters, 0)) break;
+    }
+    return this.#add(new FilterLookup(this.#strings, filter, key));
+  }
+
+  #add<T extends Lookup>(lookup: T): T {
+    this.#lookups.push(lookup);
+    return this.#use(lookup);
+  }
+
+  #use<T extends Lookup>(lookup: T): T {
+    lookup.usedAt = this.#searches;
+    lookup.changesSinceUse = 0;
+    return lookup;
+  }
+
+  /** Drops the lookup that was used least recently, unless all were used within `idleSearches` or are awaited. */
+  #evict(lookups: readonly Lookup[], idleSearches: number): boolean {
+    const [oldest] = lookups.filter(({ waiting }) => waiting === 0).sort((a, b) => a.usedAt - b.usedAt);
+    if (oldest === undefined || this.#searches - oldest.usedAt < idleSearches) return false;
+    this.#lookups.splice(this.#lookups.indexOf(oldest), 1);
+    return true;
+  }
+
+  /** Counts a change, and drops each lookup whose upkeep since its last use has cost more than building it would. */
+  #dropUnused(): void {
+    const maxChanges = Math.max(FEW_SUBJECTS, this.#strings.size);
+    for (let at = this.#lookups.length - 1; at >= 0; at--) {
+      const lookup = this.#lookups[at]!;
+      if (++lookup.changesSinceUse > maxChanges && lookup.waiting === 0) this.#lookups.splice(at, 1);
+    }
+  }
+
+  /** True for a filter such as `orders.>` if all subjects begin with `orders.`, as those of most streams do. */
+  #isCommonPrefix(subject: string): boolean {
+    if (!subject.endsWith('.>')) return false;
+    const prefix = Buffer.from(subject.slice(0, -1));
+    return prefix.length <= this.#prefixBytes && prefix.every((byte, at) => byte === this.#prefix![at]);
+  }
+
+  #shortenPrefix(buffer: Buffer, start: number, end: number): void {
+    if (this.#prefix === undefined) {
+      this.#prefixBytes = Math.min(end - start, MAX_PREFIX_BYTES);
+      // A `Buffer` of this size would keep a whole pool of 8 KiB alive.
+      this.#prefix = new Uint8Array(buffer.subarray(start, start + this.#prefixBytes));
+    }
+    const maxBytes = Math.min(this.#prefixBytes, end - start);
+    let common = 0;
+    while (common < maxBytes && this.#prefix[common] === buffer[start + common]) common++;
+    this.#prefixBytes = common;
+  }
+}
+
+class AllIds implements Ids {
+  readonly #strings: InternedStrings;
+
+  constructor(strings: InternedStrings) {
+    this.#strings = strings;
+  }
+
+  get size(): number {
+    return this.#strings.size;
+  }
+
+  has(): boolean {
+    return true;
+  }
+
+  next(from: number): number {
+    return this.#strings.nextId(from);
+  }
+}
