@@ -9,7 +9,6 @@ import type { SubjectFilter } from '../types.ts';
 
 /** About the most messages checked in one step, so that other work is not held up. */
 export const MAX_SCAN = 50_000;
-/** This many messages are checked one by one before the scan looks at the filter's subjects, to skip others. */
 const NEAR_MESSAGES = 32;
 /** Finding the filter's subjects takes about as long as checking this many messages. */
 const WORTH_SEARCHING = 512;
@@ -28,7 +27,8 @@ export class MatchScan {
   #few: FewSubjects | undefined;
   /** A search that has found too many subjects is not repeated before this sequence. */
   #searchFrom = 0;
-  #hasSkippedFar = false;
+  /** False once a try to skip messages has gained little. The scan then first checks those that are near. */
+  #expectsGap = true;
 
   constructor(store: MessageStore, filter: SubjectFilter | undefined, position: number) {
     this.position = position;
@@ -45,9 +45,8 @@ export class MatchScan {
    */
   find(below = Infinity): 'match' | 'end' | 'paused' {
     if (this.#literal !== undefined && !this.#jumpToLiteral(this.#literal)) return 'end';
-    let reach = this.#filter === undefined ? MAX_SCAN : NEAR_MESSAGES + (this.#few?.ids.size ?? 0);
-    // After one wide gap between matches, the messages right here are unlikely to match.
-    if (this.#hasSkippedFar) this.#skip();
+    if (this.#expectsGap) this.#skip();
+    let reach = this.#filter === undefined ? MAX_SCAN : this.#nearMessages();
     for (let budget = MAX_SCAN; budget > 0;) {
       const block = this.position < below ? this.#enterBlock() : undefined;
       if (block === undefined) return this.#end();
@@ -60,7 +59,6 @@ export class MatchScan {
       }
       this.position = end === block.slots ? block.lastSeq + 1 : block.seqAt(end);
       budget -= end - from;
-      if (this.#filter === undefined) continue;
       this.#skip();
       reach = MAX_SCAN;
     }
@@ -85,20 +83,27 @@ export class MatchScan {
   /** Thousands of readers may wait at the end of a stream, and keep nothing there. */
   #end(): 'end' {
     this.#few = undefined;
-    this.#hasSkippedFar = false;
+    this.#expectsGap = true;
     return 'end';
   }
 
   /** Moves `position` past messages that can't match, if the filter has few subjects. */
   #skip(): void {
     const from = this.position;
+    this.#expectsGap = false;
+    if (this.#filter === undefined || this.#literal !== undefined) return;
     if (this.#few?.knows(from) !== true) {
       const isWorth = from >= this.#searchFrom && this.#store.lastSeq - from >= WORTH_SEARCHING;
-      this.#few = isWorth ? FewSubjects.of(this.#store, this.#filter!) : undefined;
+      this.#few = isWorth ? FewSubjects.of(this.#store, this.#filter) : undefined;
       if (isWorth && this.#few === undefined) this.#searchFrom = from + MAX_SCAN;
     }
     if (this.#few !== undefined) this.position = this.#few.skip(from);
-    this.#hasSkippedFar = this.position - from > WORTH_SEARCHING;
+    this.#expectsGap = this.position - from > this.#nearMessages();
+  }
+
+  /** Checking this many messages takes about as long as one `#skip`. */
+  #nearMessages(): number {
+    return NEAR_MESSAGES + (this.#few?.ids.size ?? 0);
   }
 
   #jumpToLiteral(subject: Buffer): boolean {

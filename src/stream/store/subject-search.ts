@@ -9,6 +9,7 @@
  * None of this is stored, and a stream that nobody reads by wildcard has none of it. Replicas may have different
  * lookups, which change the cost of a search and never its result.
  */
+import { Cache } from '../../base/cache.ts';
 import { runAtOnce, type Sliced } from '../../base/slices.ts';
 import { hasWildcards } from '../../base/subjects.ts';
 import type { SubjectFilter } from '../types.ts';
@@ -33,6 +34,8 @@ const SAMPLES = 64;
 const WIDE_SAMPLES = 3;
 /** Its multiples spread evenly, whatever the period with which kinds of subjects alternate. */
 const GOLDEN_RATIO = 0.618_033_988_75;
+const RECENT_BYTES = 16 * 1024;
+const RESULT_OVERHEAD_BYTES = 300;
 const MAX_PREFIX_BYTES = 64;
 
 export class SubjectSearch {
@@ -44,8 +47,8 @@ export class SubjectSearch {
   /** Every subject so far begins with the first `#prefixBytes` of these bytes, and is longer. */
   #prefix: Uint8Array | undefined;
   #prefixBytes = 0;
-  /** The last result, until a subject comes or goes. One request asks several questions about its filter. */
-  #last: { readonly key: string; readonly ids: Ids } | undefined;
+  /** The latest results, until a subject comes or goes. A request asks several questions about its filter. */
+  #recent: Cache<string, { readonly ids: Ids; readonly bytes: number }> | undefined;
 
   constructor(strings: InternedStrings) {
     this.#strings = strings;
@@ -59,14 +62,14 @@ export class SubjectSearch {
   /** The subject in buffer[start, end) was given the id `id`. */
   born(id: number, buffer: Buffer, start: number, end: number): void {
     this.#shortenPrefix(buffer, start, end - 1);
-    this.#last = undefined;
+    this.#recent = undefined;
     if (this.#lookups.length === 0) return;
     for (const lookup of this.#lookups) lookup.born(id);
     this.#dropUnused();
   }
 
   released(id: number): void {
-    this.#last = undefined;
+    this.#recent = undefined;
     if (this.#lookups.length === 0) return;
     for (const lookup of this.#lookups) lookup.released(id);
     this.#dropUnused();
@@ -110,16 +113,22 @@ export class SubjectSearch {
     if (!subjects.some(hasWildcards)) return this.#literals(subjects);
     if (subjects.length === 1 && this.#isCommonPrefix(subjects[0]!)) return this.all;
     const key = subjects.join(' ');
-    if (this.#last?.key === key) return this.#last.ids;
+    const recent = this.#recent?.get(key);
+    if (recent !== undefined) return recent.ids;
     this.#searches++;
     const isSmall = this.#strings.size <= FEW_SUBJECTS;
     let own = this.#lookups.find((each): each is FilterLookup => each instanceof FilterLookup && each.key === key);
     const found =
       own !== undefined || isSmall ? undefined : this.#byShapes(filter, mayCompareAll ? Infinity : MANY_CANDIDATES);
-    if (found instanceof IdSet) this.#last = { key, ids: found };
+    if (found instanceof IdSet) this.#remember(key, found);
     if (found !== undefined) return found;
     if (own === undefined && (mayCompareAll || isSmall)) own = this.#addFilter(filter, key);
     return own && (this.#use(own).isBuilt ? own.ids : own);
+  }
+
+  #remember(key: string, ids: IdSet): void {
+    this.#recent ??= new Cache(RECENT_BYTES, { sizeOf: ({ bytes }) => bytes });
+    this.#recent.set(key, { ids, bytes: RESULT_OVERHEAD_BYTES + key.length + ids.memoryBytes });
   }
 
   #literals(subjects: readonly string[]): IdSet {
