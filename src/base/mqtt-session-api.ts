@@ -8,6 +8,12 @@ export const MQTT_STREAM_PREFIX = '$MQTT_';
 /** A restore keeps this stream sealed until the broker's others are complete. The broker pauses meanwhile. */
 export const MQTT_GATE_STREAM = '$MQTT_out';
 
+/**
+ * With this header, STREAM.MSG.GET takes `multi_last`, and answers with all those `messages` if they are few and small.
+ * Otherwise the answer has none. The reference server, and ours before 0.5, refuse such a request as bad.
+ */
+export const FEW_MESSAGES_HEADER = 'Millrace-Few-Messages';
+
 /** `LIST`, `INFO` or `DELETE` follows. */
 export const MQTT_SESSION_API = '$MQTT.API.SESSION.';
 

@@ -29,7 +29,7 @@ export { isKey, streamOfBucket, subjectOfKey } from './bucket.ts';
 export { directGet, type DirectGetRequest, maxBatchBytes } from './direct-get.ts';
 export { statusReply } from './direct-reply.ts';
 export { KeyListing } from './key-listing.ts';
-export { lookUpMessage, type MessageSelector } from './message-lookup.ts';
+export { lookUpFew, lookUpMessage, type MessageSelector } from './message-lookup.ts';
 export {
   ReadConfirmations,
   type ReadConfirmationsOptions,

@@ -1,9 +1,17 @@
-/** Finds and reads a single message of a stream, for STREAM.MSG.GET and direct gets. */
+/** Finds and reads a single message of a stream, or a few, for STREAM.MSG.GET and direct gets. */
 import type { Seq, TimestampUs } from '../base/brand.ts';
-import { emptyStoredMessage, requestedFilter, type StoredMessage, type StreamReader } from '../stream/index.ts';
+import {
+  emptyStoredMessage,
+  requestedFilter,
+  type StoredMessage,
+  type StreamReader,
+  type SubjectFilter,
+} from '../stream/index.ts';
 
 /** A message may be removed between finding and reading it. The search is then repeated, up to this many times. */
 const MAX_ATTEMPTS = 8;
+/** The limits of `lookUpFew`. */
+const FEW = { messages: 64, bytes: 32 * 1024 };
 const NO_SEQ = 0 as Seq;
 
 /** Describes the wanted message. Fields that are 0, empty or undefined are ignored. */
@@ -35,6 +43,26 @@ export async function lookUpMessage(stream: StreamReader, selector: MessageSelec
     if (step === 'lost') return { kind: 'lost' };
   }
   return NOT_FOUND;
+}
+
+/**
+ * Reads the last message of each matching subject, oldest first, and leaves out those that are removed meanwhile.
+ * Undefined if they are many or large, or if one is unreadable.
+ */
+export async function lookUpFew(stream: StreamReader, filter: SubjectFilter): Promise<StoredMessage[] | undefined> {
+  await stream.prepareFilter(filter);
+  const seqs = stream.lastSeqPerSubject(filter, FEW.messages);
+  if (seqs.length > FEW.messages) return undefined;
+  const messages: StoredMessage[] = [];
+  let bytes = 0;
+  for (const seq of seqs) {
+    const message = emptyStoredMessage();
+    const step = await readMessage(stream, seq as Seq, message);
+    if (step === 'gone') continue;
+    if (step === 'lost' || (bytes += message.end - message.subjectStart) > FEW.bytes) return undefined;
+    messages.push(message);
+  }
+  return messages;
 }
 
 async function findSeq(stream: StreamReader, selector: MessageSelector): Promise<Seq> {

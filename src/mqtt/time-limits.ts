@@ -63,3 +63,6 @@ export const PAGE_HEARTBEAT_MS = 1000;
 assertAscending({ MAX_REPEAT_MS, DUPLICATE_WINDOW_MS });
 assertAscending({ SHARE_TICK_MS, SHARE_STALL_MS });
 assertAscending({ JANITOR_ROUND_MS, CUT_OFF_MS, NEAR_DEADLINE_MS });
+
+/** A server that has refused a newer kind of request is asked again after this time, when it may have been upgraded. */
+export const REFUSAL_KEPT_MS = 60_000;

@@ -1,9 +1,12 @@
 /** Handles STREAM.MSG.GET. It reads on the leader, and so sees every message that was acknowledged before. */
+import { strings } from '../../base/api-decoder.ts';
 import { BAD_REQUEST, MESSAGE_NOT_FOUND, streamFailed } from '../../base/api-errors.ts';
 import { withReadableSource } from '../../base/headers/added-headers.ts';
+import { headerValue } from '../../base/headers/header-block.ts';
+import { FEW_MESSAGES_HEADER } from '../../base/mqtt-session-api.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
-import { lookUpMessage } from '../../kv/index.ts';
-import type { StoredMessage } from '../../stream/index.ts';
+import { lookUpFew, lookUpMessage } from '../../kv/index.ts';
+import { requestedFilter, type StoredMessage } from '../../stream/index.ts';
 import { decodeBody, failure, flawOf, isEmptyBody, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 import { GET_FIELDS, selectorOf } from './get-request.ts';
@@ -23,6 +26,12 @@ export const MESSAGE_GET: Endpoint = {
     if (isEmptyBody(call.request.body)) return failure(BAD_REQUEST);
     const body = decodeBody(call, REQUEST);
     if (!body.ok) return failure(body.error);
+    const subjects = strings(body.value.multi_last);
+    if (subjects.length > 0 && headerValue(call.request.headers, FEW_MESSAGES_HEADER) !== undefined) {
+      await call.stream.readBarrier();
+      const messages = await lookUpFew(call.stream, requestedFilter(subjects));
+      return success({ messages: messages?.map((message) => messageJson(message, false)) });
+    }
     const { batch = 0, max_bytes: maxBytes = 0, no_hdr: noHeaders = false } = body.value;
     const selector = selectorOf(body.value);
     const last = selector.lastBySubject !== '';

@@ -29,7 +29,7 @@ const ORIGIN = 'Nmqtt-ROrigin';
 const SITE = 'Nmqtt-RSite';
 const SOURCE = 'Nmqtt-RSource';
 const GETS_AT_ONCE = 256;
-/** For more topics, a consumer costs less than a get for each. */
+/** Up to this many topics get a request each, which any server answers, however large the message is. */
 const FEW_SUBJECTS = 4;
 
 export interface RetainedMessage extends TopicMessage {
@@ -175,6 +175,11 @@ export class RetainedMessages {
     if (stored.length <= FEW_SUBJECTS && !stored.some(hasWildcards)) {
       const found = await Promise.all(stored.map((subject) => this.#get([{ last_by_subj: subject }])));
       return { messages: found.flat().filter(isInRange), nextSeq: undefined };
+    }
+    if (fromSeq === 1) {
+      const read = (): Promise<StreamMessage[] | undefined> => this.#streams.getFew(RETAINED, stored);
+      const few = await this.#gets.run(read, (messages) => payloadBytes(messages ?? []));
+      if (few !== undefined) return { messages: few.filter(isInRange).flatMap(retainedOf), nextSeq: undefined };
     }
     const { messages, nextSeq = Infinity } = await this.#streams.page(RETAINED, stored, { fromSeq });
     return {

@@ -130,9 +130,9 @@ export class StreamLink implements InPlaceReceiver, Flushable {
   }
 
   /** Calls the API. `name` is the subject after its prefix. @throws {StoreError} */
-  call<T>(name: string, body?: object): Promise<T> {
+  call<T>(name: string, body?: object, headers: Buffer = NO_BYTES): Promise<T> {
     const payload = body === undefined ? NO_BYTES : Buffer.from(JSON.stringify(body));
-    return this.askQueued({ subject: this.#apiPrefix + name, headers: NO_BYTES, payload, isCall: true });
+    return this.askQueued({ subject: this.#apiPrefix + name, headers, payload, isCall: true });
   }
 
   /** Like `ask`, for requests that thousands of sessions may make at once. The buffers must stay valid. */

@@ -1,6 +1,11 @@
 /** Names and creates the MQTT broker's five streams in one account, and reads single messages from them. */
 import { fromByteString } from '../../base/byte-string.ts';
-import { MQTT_GATE_STREAM, MQTT_MESSAGES_STREAM, MQTT_SESSIONS_STREAM } from '../../base/mqtt-session-api.ts';
+import {
+  FEW_MESSAGES_HEADER,
+  MQTT_GATE_STREAM,
+  MQTT_MESSAGES_STREAM,
+  MQTT_SESSIONS_STREAM,
+} from '../../base/mqtt-session-api.ts';
 import { randomToken } from '../../base/random-token.ts';
 import { pause } from '../../base/runtime.ts';
 import { NS_PER_MS } from '../../base/time/units.ts';
@@ -8,7 +13,13 @@ import { parseDelivery } from '../core/index.ts';
 import type { MessageInPlace } from '../../router/index.ts';
 import type { BrokerContext } from '../context.ts';
 import { MESSAGE_PREFIX } from '../message-layout.ts';
-import { DUPLICATE_WINDOW_MS, NEW_STREAM_MS, PAGE_HEARTBEAT_MS, READ_POLL_MS } from '../time-limits.ts';
+import {
+  DUPLICATE_WINDOW_MS,
+  NEW_STREAM_MS,
+  PAGE_HEARTBEAT_MS,
+  REFUSAL_KEPT_MS,
+  READ_POLL_MS,
+} from '../time-limits.ts';
 import { type PacedReads, payloadBytes, readsForOutput } from './paced-reads.ts';
 import { SharedRun } from './shared-run.ts';
 import { API_CODE, asStoreError, StoreError, tolerating } from './store-error.ts';
@@ -25,6 +36,7 @@ export const RELEASE_PREFIX = '$MQTT.out.pubrel.';
 export const RETAINED_PREFIX = '$MQTT.rmsgs.';
 export const DELIVER_PREFIX = '$MQTT.sub.';
 
+const FEW_MESSAGES = Buffer.from(`NATS/1.0\r\n${FEW_MESSAGES_HEADER}: true\r\n\r\n`);
 const PAGES_AT_ONCE = 16;
 const PAGE_ATTEMPTS = 3;
 const PAGE_MESSAGES = 4096;
@@ -90,6 +102,8 @@ export class Streams {
   readonly #environment: StreamEnvironment;
   readonly #infos = new Map<string, SharedRun<StreamInfo>>();
   readonly #pages: PacedReads;
+  /** Until then, the server of the streams is taken to refuse `getFew`. */
+  #refusesFewUntilMs = 0;
   #ensured: Promise<void> | undefined;
 
   constructor(context: BrokerContext, link: StreamLink, environment: StreamEnvironment) {
@@ -129,15 +143,31 @@ export class Streams {
 
   /** @throws {StoreError} */
   async get(stream: string, selector: MessageSelector): Promise<StreamMessage | undefined> {
-    type Answer = { message: { seq: number; time: string; subject: string; hdrs?: string; data?: string } };
-    const answer = await tolerating(
-      this.link.call<Answer>(`STREAM.MSG.GET.${stream}`, selector),
-      API_CODE.messageNotFound,
-    );
-    if (answer === undefined) return undefined;
-    const { seq, time, subject, hdrs = '', data = '' } = answer.message;
-    const [headers, payload] = [Buffer.from(hdrs, 'base64'), Buffer.from(data, 'base64')];
-    return { seq, storedMs: Date.parse(time), subject, headers, payload };
+    const asking = this.link.call<{ message: MessageJson }>(`STREAM.MSG.GET.${stream}`, selector);
+    const answer = await tolerating(asking, API_CODE.messageNotFound);
+    return answer && messageFromJson(answer.message);
+  }
+
+  /**
+   * Reads the last message of each matching subject in one request, oldest first. Undefined: they are many or large, or
+   * the stream's server doesn't know the request. @throws {StoreError}
+   */
+  async getFew(stream: string, subjects: readonly string[]): Promise<StreamMessage[] | undefined> {
+    const { runtime } = this.#context;
+    if (runtime.monotonicMs() < this.#refusesFewUntilMs) return undefined;
+    try {
+      const request = { multi_last: subjects };
+      const answer = await this.link.call<{ messages?: MessageJson[] }>(
+        `STREAM.MSG.GET.${stream}`,
+        request,
+        FEW_MESSAGES,
+      );
+      return answer.messages?.map(messageFromJson);
+    } catch (error) {
+      if (asStoreError(error).isPassing) throw error;
+      this.#refusesFewUntilMs = runtime.monotonicMs() + REFUSAL_KEPT_MS;
+      return undefined;
+    }
   }
 
   /** Removes a message, unless it is gone already. @throws {StoreError} */
@@ -292,6 +322,19 @@ export class Streams {
     if (replicas !== undefined) return create(replicas);
     return (await tolerating(create(3), API_CODE.noReplicas, API_CODE.noPlacement)) ?? create(1);
   }
+}
+
+interface MessageJson {
+  readonly seq: number;
+  readonly time: string;
+  readonly subject: string;
+  readonly hdrs?: string;
+  readonly data?: string;
+}
+
+function messageFromJson({ seq, time, subject, hdrs = '', data = '' }: MessageJson): StreamMessage {
+  const [headers, payload] = [Buffer.from(hdrs, 'base64'), Buffer.from(data, 'base64')];
+  return { seq, storedMs: Date.parse(time), subject, headers, payload };
 }
 
 interface Progress {
