@@ -1198,12 +1198,14 @@ export namespace millrace {
         constructor(properties?: millrace.UsageQuestion.$Properties);
         $unknowns?: Uint8Array[];
         account: string;
+        totalsOnly: boolean;
         static encode(message: millrace.UsageQuestion.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.UsageQuestion & millrace.UsageQuestion.$Shape;
     }
     namespace UsageQuestion {
         interface $Properties {
             account?: (string|null);
+            totalsOnly?: (boolean|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.UsageQuestion.$Properties;

@@ -5588,6 +5588,7 @@ export const millrace = $root.millrace = (() => {
                         this[keys[i]] = properties[keys[i]];
         };
         UsageQuestion.prototype.account = "";
+        UsageQuestion.prototype.totalsOnly = false;
         UsageQuestion.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
@@ -5597,6 +5598,8 @@ export const millrace = $root.millrace = (() => {
                 throw $Error("max depth exceeded");
             if (message.account != null && $Object.hasOwnProperty.call(message, "account") && message.account !== "")
                 writer.uint32(/* id 1, wireType 2 =*/10).string(message.account);
+            if (message.totalsOnly != null && $Object.hasOwnProperty.call(message, "totalsOnly") && message.totalsOnly !== false)
+                writer.uint32(/* id 2, wireType 0 =*/16).bool(message.totalsOnly);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -5636,6 +5639,15 @@ export const millrace = $root.millrace = (() => {
                             message.account = value;
                         else
                             delete message.account;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.totalsOnly = value;
+                        else
+                            delete message.totalsOnly;
                         continue;
                     }
                 }

@@ -3,12 +3,11 @@
  * has made.
  */
 import { API_LEVEL } from '../base/api-level.ts';
-import type { StreamConfig } from '../stream/index.ts';
+import type { StreamKind } from '../cluster/index.ts';
 import { success } from './call.ts';
 import type { Endpoint } from './call.ts';
 import { NO_USAGE, tierName } from './account-tiers.ts';
 import type { AccountLimits, TierUsage } from './backend.ts';
-import { assignedConfig } from './streams/stream-info-json.ts';
 
 export const ACCOUNT_INFO: Endpoint = {
   subject: 'INFO',
@@ -19,16 +18,16 @@ export const ACCOUNT_INFO: Endpoint = {
   async handle(call) {
     const { backend, account, totals } = call;
     const usage = await backend.usage.total(account);
-    const configs = backend.catalogue.streams(account).map(assignedConfig);
+    const kinds = backend.catalogue.kinds(account);
     const limits = backend.accounts.get(account)!;
     // A tier that the account has lost is shown without limits, as long as it has streams.
-    const used = Object.fromEntries(configs.map(({ numReplicas }) => [tierName(numReplicas), limits]));
+    const used = Object.fromEntries(kinds.map(({ replicas }) => [tierName(replicas), limits]));
     const tiers = Object.entries({ ...used, ...limits.tiers }).map(([name, own]) => {
-      const inTier = configs.filter(({ numReplicas }) => tierName(numReplicas) === name);
+      const inTier = kinds.filter(({ replicas }) => tierName(replicas) === name);
       return [name, usageJson(usage.tiers?.[name] ?? NO_USAGE, inTier, own)] as const;
     });
     return success({
-      ...usageJson(usage, configs, limits),
+      ...usageJson(usage, kinds, limits),
       domain: backend.domain || undefined,
       // This call itself is not counted as in flight.
       api: {
@@ -42,15 +41,15 @@ export const ACCOUNT_INFO: Endpoint = {
   },
 };
 
-function usageJson(usage: TierUsage, configs: readonly StreamConfig[], limits: AccountLimits): object {
+function usageJson(usage: TierUsage, kinds: readonly StreamKind[], limits: AccountLimits): object {
   const reserved = (storage: string): number =>
-    configs.reduce((sum, config) => (config.storage === storage ? sum + Math.max(config.maxBytes, 0) : sum), 0);
+    kinds.reduce((sum, kind) => (kind.storage === storage ? sum + kind.reservedBytes : sum), 0);
   return {
     memory: usage.memoryBytes,
     storage: usage.storageBytes,
     reserved_memory: reserved('memory'),
     reserved_storage: reserved('file'),
-    streams: configs.length,
+    streams: kinds.reduce((sum, { streams }) => sum + streams, 0),
     consumers: usage.consumers,
     limits: limitsJson(limits),
   };

@@ -22,7 +22,7 @@ export interface CallTable {
   accountClients(question: { isComplete: boolean; accounts: readonly AccountClients[] }): void;
   leafLinked(question: { route: string; remote: string; attempt: number }): void;
   leafAccounts(question: Nothing): { linked: readonly string[] };
-  usage(question: { account: string }): Usage;
+  usage(question: { account: string; totalsOnly: boolean }): Usage;
   /** No answer: the node accepts no leaderships now. */
   leaderLoad(question: Nothing): { messagesPerSecond: number } | undefined;
   witness(question: InGroup<{ witness: string; term: number; consumerIds: readonly number[] }>): {

@@ -42,6 +42,18 @@ export interface CatalogueConfig {
   readonly subjects?: readonly string[];
   readonly maxBytes?: number;
   readonly numReplicas?: number;
+  readonly mirror?: { readonly name: string } | undefined;
+  readonly restoring?: boolean | undefined;
+}
+
+/** The totals of an account's streams that have the same storage and number of replicas. */
+export interface StreamKind {
+  readonly storage: 'file' | 'memory';
+  readonly replicas: number;
+  readonly isRestoring: boolean;
+  readonly streams: number;
+  /** Sum of their limits, for one replica each. Streams without a limit reserve nothing. */
+  readonly reservedBytes: number;
 }
 
 /** A change of members in progress. It is complete when the group has committed exactly the new members. */
@@ -99,6 +111,9 @@ export interface Catalogue {
   streamOfGroup(group: GroupId): StreamAssignment | undefined;
   /** The account's streams, sorted by name. */
   streams(account: string): readonly StreamAssignment[];
+  kinds(account: string): readonly StreamKind[];
+  /** The account's mirrors of a stream with this name, sorted by their own. */
+  mirrorsOf(account: string, origin: string): readonly StreamAssignment[];
   /** Sum of the limits of the streams that the node holds. Streams without a limit reserve nothing. */
   reservedBytes(node: NodeId, storage: 'file' | 'memory'): number;
   accounts(): readonly string[];

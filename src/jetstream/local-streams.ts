@@ -25,10 +25,16 @@ export class LocalStreams {
   /** Replicas that joined, restarted or lost data, and are not up to date yet. They must not answer for the stream. */
   readonly #unreadable = new Set<GroupId>();
   readonly #leaders = new Map<GroupId, NodeId | undefined>();
+  #listed: ((group: GroupId) => void) | undefined;
 
   constructor(catalogue: Catalogue, runtime: Runtime) {
     this.#catalogue = catalogue;
     this.#runtime = runtime;
+  }
+
+  /** Sets the one listener that is called after a replica was added or removed. */
+  onListed(listener: (group: GroupId) => void): void {
+    this.#listed = listener;
   }
 
   get(group: GroupId): LocalStream | undefined {
@@ -85,16 +91,18 @@ export class LocalStreams {
   add(local: LocalStream): void {
     this.#unreadable.add(local.assignment.group);
     this.#open.set(local.assignment.group, local);
+    this.#listed?.(local.assignment.group);
   }
 
   /** The stream was deleted. Its group may still report statuses until it is closed. */
   unlist(group: GroupId): void {
     this.#open.delete(group);
+    this.#listed?.(group);
   }
 
   /** The group was closed on this node. */
   forget(group: GroupId): void {
-    this.#open.delete(group);
+    this.unlist(group);
     this.#unreadable.delete(group);
     this.#leaders.delete(group);
   }

@@ -101,7 +101,12 @@ export class StreamHolder {
           return status?.role === 'leader' && status.ready;
         };
         const name = (): string | undefined => cluster.catalogue.streamOfGroup(group)?.name;
-        return this.limits.gate({ account, name, group, storage, replicas, hasMaxBytes, isLedHere, seekRoom });
+        const gate = this.limits.gate({ account, name, group, storage, replicas, hasMaxBytes, isLedHere, seekRoom });
+        const holds = (bytes: number): void => {
+          gate.holds(bytes);
+          this.usage.local.changed(group);
+        };
+        return { ...gate, holds };
       },
       statusChanged: (group, status) => {
         cluster.groupStatusChanged(group, status);

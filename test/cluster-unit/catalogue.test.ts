@@ -472,3 +472,14 @@ test("a change of a stream's replicas is complete when its group has exactly the
   assert.deepEqual([settled.members, settled.reconfiguration, settled.revision], [[other], undefined, 3]);
   assert.equal((await meta.writer.change(settle(2))).kind, 'conflict');
 });
+
+test("the totals of an account's streams follow all changes, also after a limit that no sum of numbers holds", async () => {
+  const { meta } = await openMeta();
+  const totals = (): number[][] => meta.catalogue.kinds('A').map((kind) => [kind.streams, kind.reservedBytes]);
+  const mirrors = (): string[] => meta.catalogue.mirrorsOf('A', 'SMALL').map(({ name }) => name);
+  await applied(meta.writer.change(create('SMALL', { config: { subjects: ['a'], maxBytes: 7 } })));
+  await applied(meta.writer.change(create('HUGE', { config: { mirror: { name: 'SMALL' }, maxBytes: 2 ** 62 } })));
+  assert.deepEqual([totals(), mirrors()], [[[2, 2 ** 62]], ['HUGE']]);
+  await applied(meta.writer.change({ kind: 'deleteStream', account: 'A', name: 'HUGE' }));
+  assert.deepEqual([totals(), mirrors()], [[[1, 7]], []]);
+});

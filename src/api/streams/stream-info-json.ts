@@ -171,7 +171,7 @@ export async function askForStreamInfo(
 export function alternatesJson(backend: ApiBackend, assignment: StreamAssignment): readonly object[] | undefined {
   if (!backend.clustered) return undefined;
   const { account, name } = assignment;
-  const mirrors = backend.catalogue.streams(account).filter((other) => assignedConfig(other).mirror?.name === name);
+  const mirrors = backend.catalogue.mirrorsOf(account, name);
   if (mirrors.length === 0) return undefined;
   const domain = backend.domain || undefined;
   return [name, ...mirrors.map((mirror) => mirror.name)].map((each) => ({

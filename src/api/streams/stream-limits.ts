@@ -105,15 +105,24 @@ function checkAccount(
   if (limits === undefined) return NO_LIMITS_FOR_TIER;
   const limit = config.storage === 'file' ? limits.maxStorageBytes : limits.maxMemoryBytes;
   if (limit < 0 && limits.maxStreams < 0) return undefined;
-  const sharesLimits = (other: StreamConfig): boolean => limitsFor(general, other.numReplicas) === limits;
-  const copies = ({ numReplicas }: Reservation): number => (general.tiers === undefined ? numReplicas : 1);
-  const all = backend.catalogue.streams(account).map(assignedConfig);
-  const others = all.filter((other) => other.name !== config.name && sharesLimits(other));
-  const isCounted = before !== undefined && sharesLimits(before);
-  if (!isCounted && limits.maxStreams >= 0 && others.length >= limits.maxStreams) return MAX_STREAMS_REACHED;
-  const wanted = claim(config) * copies(config);
-  if (limit < 0 || (isCounted && wanted <= claim(before) * copies(before))) return undefined;
-  const reserved = others.reduce((sum, other) => sum + reservedPerReplica(other, config.storage) * copies(other), 0);
+  const sharesLimits = (replicas: number): boolean => limitsFor(general, replicas) === limits;
+  const copies = (replicas: number): number => (general.tiers === undefined ? replicas : 1);
+  let streams = 0;
+  let reserved = 0;
+  for (const kind of backend.catalogue.kinds(account).filter(({ replicas }) => sharesLimits(replicas))) {
+    streams += kind.streams;
+    if (kind.storage === config.storage) reserved += kind.reservedBytes * copies(kind.replicas);
+  }
+  const listed = backend.catalogue.stream(account, config.name);
+  const own = listed && assignedConfig(listed);
+  if (own !== undefined && sharesLimits(own.numReplicas)) {
+    streams--;
+    reserved -= reservedPerReplica(own, config.storage) * copies(own.numReplicas);
+  }
+  const isCounted = before !== undefined && sharesLimits(before.numReplicas);
+  if (!isCounted && limits.maxStreams >= 0 && streams >= limits.maxStreams) return MAX_STREAMS_REACHED;
+  const wanted = claim(config) * copies(config.numReplicas);
+  if (limit < 0 || (isCounted && wanted <= claim(before) * copies(before.numReplicas))) return undefined;
   return reserved + wanted > limit ? insufficient(config) : undefined;
 }
 

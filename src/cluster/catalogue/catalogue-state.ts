@@ -6,8 +6,16 @@ import type { NodeId, TimestampUs } from '../../base/brand.ts';
 import { lowerBound } from '../../base/lower-bound.ts';
 import type { GroupId } from '../../raft/index.ts';
 import { META_GROUP } from '../../raft/index.ts';
+import { AccountStreams } from './account-streams.ts';
 import { StreamSubjects } from './stream-subjects.ts';
-import type { Catalogue, CatalogueConfig, CatalogueListener, CatalogueResult, StreamAssignment } from '../types.ts';
+import type {
+  Catalogue,
+  CatalogueConfig,
+  CatalogueListener,
+  CatalogueResult,
+  StreamAssignment,
+  StreamKind,
+} from '../types.ts';
 
 /** One decided change, as stored in a log entry. The leader has made all choices in it. */
 export type CatalogueRecord =
@@ -85,7 +93,7 @@ export class Load {
 
 export class CatalogueState implements Catalogue {
   readonly load = new Load();
-  readonly #accounts = new Map<string, Map<string, StreamAssignment>>();
+  readonly #accounts = new Map<string, AccountStreams>();
   readonly #byGroup = new Map<GroupId, StreamAssignment>();
   readonly #nodes = new Set<NodeId>();
   /** Nodes that were removed and not admitted again. */
@@ -109,7 +117,7 @@ export class CatalogueState implements Catalogue {
   }
 
   stream(account: string, name: string): StreamAssignment | undefined {
-    return this.#accounts.get(account)?.get(name);
+    return this.#accounts.get(account)?.byName.get(name);
   }
 
   streamOfGroup(group: GroupId): StreamAssignment | undefined {
@@ -119,10 +127,18 @@ export class CatalogueState implements Catalogue {
   streams(account: string): readonly StreamAssignment[] {
     let sorted = this.#sorted.get(account);
     if (sorted === undefined) {
-      sorted = [...(this.#accounts.get(account)?.values() ?? [])].sort((a, b) => (a.name < b.name ? -1 : 1));
+      sorted = [...(this.#accounts.get(account)?.byName.values() ?? [])].sort((a, b) => (a.name < b.name ? -1 : 1));
       this.#sorted.set(account, sorted);
     }
     return sorted;
+  }
+
+  kinds(account: string): readonly StreamKind[] {
+    return this.#accounts.get(account)?.kinds() ?? [];
+  }
+
+  mirrorsOf(account: string, origin: string): readonly StreamAssignment[] {
+    return this.#accounts.get(account)?.mirrorsOf(origin) ?? [];
   }
 
   /**
@@ -260,21 +276,20 @@ export class CatalogueState implements Catalogue {
     const { account, name, group } = (current ?? previous)!;
     let streams = this.#accounts.get(account);
     if (streams === undefined) {
-      streams = new Map<string, StreamAssignment>();
+      streams = new AccountStreams();
       this.#accounts.set(account, streams);
     }
     const sorted = this.#sorted.get(account);
     if (sorted !== undefined) this.#sorted.set(account, withChange(sorted, name, current));
     this.#subjects?.change(previous, current);
+    streams.change(previous, current);
     if (previous !== undefined) this.load.count(previous, -1);
     if (current === undefined) {
       this.#byGroup.delete(group);
-      streams.delete(name);
-      if (streams.size === 0) this.#accounts.delete(account);
+      if (streams.byName.size === 0) this.#accounts.delete(account);
     } else {
       this.load.count(current, 1);
       this.#byGroup.set(group, current);
-      streams.set(name, current);
     }
     for (const listener of this.#listeners) listener({ previous, current });
   }

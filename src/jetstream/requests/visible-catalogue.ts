@@ -1,6 +1,6 @@
 /** The catalogue of streams as clients see it: without the streams that are being restored. */
 import type { NodeId } from '../../base/brand.ts';
-import type { Catalogue, StreamAssignment } from '../../cluster/index.ts';
+import type { Catalogue, StreamAssignment, StreamKind } from '../../cluster/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import { isRestoring } from './archives/archive-service.ts';
 
@@ -22,6 +22,14 @@ export class VisibleCatalogue implements Catalogue {
   streams(account: string): readonly StreamAssignment[] {
     const all = this.#whole.streams(account);
     return all.some(({ config }) => isRestoring(config)) ? all.filter(({ config }) => !isRestoring(config)) : all;
+  }
+
+  kinds(account: string): readonly StreamKind[] {
+    return this.#whole.kinds(account).filter((kind) => !kind.isRestoring);
+  }
+
+  mirrorsOf(account: string, origin: string): readonly StreamAssignment[] {
+    return this.#whole.mirrorsOf(account, origin).filter(({ config }) => !isRestoring(config));
   }
 
   /** Streams that are being restored count as well: they need the space. */

@@ -1,12 +1,13 @@
 /** Adds up an account's stored bytes, consumers and API calls over all nodes. */
 import { SLOW_NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
-import { assignedConfig, NO_USAGE, sumOfUsage, tierName, type AccountUsage } from '../../api/index.ts';
+import { assignedConfig, sumOfUsage, type AccountUsage } from '../../api/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
-import { summaryOf } from '../stream-summary.ts';
+import { LocalUsage } from './local-usage.ts';
 import { ALL_STREAMS, type Storage } from './store-totals.ts';
 
 export class ClusterUsage {
+  readonly local: LocalUsage;
   readonly #cluster: ClusterNode;
   readonly #streams: LocalStreams;
   /** By account: the latest `unlimited` of the other nodes. Missing until they were asked. */
@@ -17,27 +18,24 @@ export class ClusterUsage {
   constructor(cluster: ClusterNode, streams: LocalStreams) {
     this.#cluster = cluster;
     this.#streams = streams;
-    cluster.calls.serve('usage', ({ account }) => {
-      const unlimited = [...streams.all()]
+    this.local = new LocalUsage(streams);
+    cluster.calls.serve('usage', ({ account, totalsOnly }) => {
+      const unlimited = (totalsOnly ? [] : [...streams.all()])
         .filter(({ instance }) => instance.account === account && instance.config.maxBytes <= 0)
         .map(({ assignment, instance }) => [assignment.group, instance.state().bytes] as const);
-      const { tiers = {}, ...usage } = this.#here(account);
+      const { tiers = {}, ...usage } = this.local.of(account);
       return { ...usage, tiers, callsElsewhere: this.callsHere?.(account), unlimited: Object.fromEntries(unlimited) };
     });
   }
 
   async total(account: string): Promise<AccountUsage> {
-    return sumOfUsage([this.#here(account), await this.elsewhere(account)]);
+    const others = await this.#ask({ account, totalsOnly: true });
+    return sumOfUsage([this.local.of(account), ...others]);
   }
 
-  /** The sum over all other nodes that answer. */
+  /** The sum over all other nodes that answer. It also renews what `whenFull` knows of their streams. */
   async elsewhere(account: string): Promise<AccountUsage> {
-    const others = this.#cluster
-      .nodes()
-      .filter(({ node }) => node !== this.#cluster.node && this.#cluster.isResponsive(node));
-    const answers = others.map(({ node }) => this.#cluster.calls.call(node, 'usage', { account }, SLOW_NODE_ANSWER_MS));
-    const answered = (await Promise.allSettled(answers)).filter((answer) => answer.status === 'fulfilled');
-    const usages = answered.map(({ value }) => value);
+    const usages = await this.#ask({ account, totalsOnly: false });
     this.#unlimited.set(account, Object.fromEntries(usages.flatMap(({ unlimited }) => Object.entries(unlimited))));
     return sumOfUsage(usages);
   }
@@ -57,22 +55,12 @@ export class ClusterUsage {
     return sum;
   }
 
-  #here(account: string): AccountUsage {
-    const parts: AccountUsage[] = [];
-    for (const local of this.#streams.all()) {
-      if (local.instance.account !== account) continue;
-      const { storage, bytes, leads } = summaryOf(local);
-      const usage = {
-        memoryBytes: storage === 'memory' ? bytes : 0,
-        storageBytes: storage === 'file' ? bytes : 0,
-        consumers: 0,
-      };
-      parts.push({ ...usage, tiers: { [tierName(local.instance.config.numReplicas)]: usage } });
-      for (const [replicas, consumers] of leads ? local.consumers.registry.countByReplicas() : []) {
-        const counted = { ...NO_USAGE, consumers };
-        parts.push({ ...counted, tiers: { [tierName(replicas)]: counted } });
-      }
-    }
-    return sumOfUsage(parts);
+  async #ask(question: { readonly account: string; readonly totalsOnly: boolean }) {
+    const others = this.#cluster
+      .nodes()
+      .filter(({ node }) => node !== this.#cluster.node && this.#cluster.isResponsive(node));
+    const answers = others.map(({ node }) => this.#cluster.calls.call(node, 'usage', question, SLOW_NODE_ANSWER_MS));
+    const answered = (await Promise.allSettled(answers)).filter((answer) => answer.status === 'fulfilled');
+    return answered.map(({ value }) => value);
   }
 }

@@ -85,7 +85,10 @@ test('a refusal and a failure arrive with their reason', () => {
 });
 
 test("half of a surrogate pair in a client's text does not make its request malformed", () => {
-  assert.deepEqual(asked('usage', { account: 'a\ud800😀' }), { account: 'a\ufffd😀' });
+  assert.deepEqual(asked('usage', { account: 'a\ud800😀', totalsOnly: false }), {
+    account: 'a\ufffd😀',
+    totalsOnly: false,
+  });
 });
 
 test('a call of a later version is recognised as unknown', () => {

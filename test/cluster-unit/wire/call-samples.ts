@@ -47,7 +47,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
   leafLinked: [{ route: 'edge', remote: 'NABC 1', attempt: -1 }, undefined],
   leafAccounts: [{}, { linked: ['A', 'B'] }],
   usage: [
-    { account: 'A' },
+    { account: 'A', totalsOnly: true },
     { ...tier, tiers: { R3: tier }, callsElsewhere: { total: 5, errors: 1 }, unlimited: { 7: 2 ** 35, 8: 0 } },
   ],
   leaderLoad: [{}, { messagesPerSecond: 0.5 }],
