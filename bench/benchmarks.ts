@@ -17,6 +17,11 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   },
   compare: { file: 'compare.ts', usage: 'COMMIT [CASE…]', summary: 'those cases, here and as they were at a commit' },
   survey: { file: 'survey.ts', usage: '[WORK…]', summary: 'processor time for 29 kinds of ordinary work' },
+  growth: {
+    file: 'growth.ts',
+    usage: '[subjects|streams]',
+    summary: 'processor time for one call among few and many subjects, or streams',
+  },
   workload: {
     file: 'workload.ts',
     summary: "an application's steady load: latencies, cores, memory, writes and syncs",

@@ -4,10 +4,11 @@
 //       Publishers send 128 bytes to topics of their own, and every subscriber gets all of them. With QoS 1, each
 //       publisher has at most IN_FLIGHT messages without PUBACK. Prints {"rate","count","missing"}: deliveries per
 //       second after the warm-up, all published messages, and deliveries that never came.
-//   mqtt-load devices PORTS COUNT CLEAN LIMIT_SECONDS
+//   mqtt-load devices PORTS COUNT CLEAN LIMIT_SECONDS RETAINED
 //       Devices connect, a few at a time, and subscribe to two filters of their own with QoS 1. After each line on
 //       standard input, all disconnect and then do the same again at once. Each round prints
-//       {"ready","refused","seconds"}. A refused device tries again after a second.
+//       {"ready","refused","seconds"}. A refused device tries again after a second. Each device first stores RETAINED
+//       retained messages that one of its filters matches, and is ready only when it has them all.
 //
 // PORTS is a list such as 1883,1884, over which the clients are spread.
 #define _GNU_SOURCE
@@ -42,9 +43,9 @@ typedef enum { PUBLISHER, SUBSCRIBER, DEVICE } role;
 typedef struct {
   role role;
   int fd;  // 0 while not connected
-  bool ready, wants_write;
+  bool ready, subscribed, wants_write;
   double retry_at;
-  int in_flight, last_packet_id;
+  int in_flight, last_packet_id, retained;
   unsigned char partial[MAX_PACKET_BYTES];
   size_t partial_len;
   unsigned char *out;
@@ -52,8 +53,8 @@ typedef struct {
 } client;
 
 static client *clients;
-static int ports[MAX_PORTS], port_count, poller, qos = 1;
-static bool clean = true;
+static int ports[MAX_PORTS], port_count, poller, qos = 1, retained_each;
+static bool clean = true, is_first_round = true;
 static long ready, joining, refused, deliveries;
 
 static double now(void) {
@@ -118,13 +119,21 @@ static void put_subscribe(client *c) {
   }
 }
 
-static void put_publish(client *c, const char *topic) {
+static void put_publish(client *c, const char *topic, bool retain) {
   static const char payload[PAYLOAD_BYTES];
-  put_header(c, PUBLISH, qos << 1, 2 + strlen(topic) + 2 * qos + PAYLOAD_BYTES);
+  put_header(c, PUBLISH, qos << 1 | retain, 2 + strlen(topic) + 2 * qos + PAYLOAD_BYTES);
   put_text(c, topic);
   if (qos > 0) put_short(c, c->last_packet_id = c->last_packet_id % 65535 + 1);
   put(c, payload, PAYLOAD_BYTES);
   c->in_flight += qos;
+}
+
+static void put_retained(client *c) {
+  for (int i = 0; i < retained_each; i++) {
+    char topic[60];
+    sprintf(topic, "devices/%ld/commands/%d", c - clients, i);
+    put_publish(c, topic, true);
+  }
 }
 
 static void watch(client *c, int operation, bool wants_write) {
@@ -178,14 +187,17 @@ static bool handle(client *c, int first_byte, const unsigned char *body, size_t 
     case CONNACK:
       if (body[1] != 0) return false;
       if (c->role == PUBLISHER) become_ready(c);
+      else if (is_first_round && retained_each > 0) put_retained(c);
       else put_subscribe(c);
       return true;
     case SUBACK:
       for (size_t i = 2; i < length; i++)
         if (body[i] != qos) return false;
-      become_ready(c);
+      c->subscribed = true;
+      if (c->retained >= retained_each) become_ready(c);
       return true;
     case PUBLISH:
+      if ((first_byte & 9) == 1 && ++c->retained == retained_each && c->subscribed) become_ready(c);
       if (!(first_byte & 8)) deliveries++;
       if (first_byte & 6) {
         put_header(c, PUBACK, 0, 2);
@@ -193,7 +205,7 @@ static bool handle(client *c, int first_byte, const unsigned char *body, size_t 
       }
       return true;
     case PUBACK:
-      c->in_flight--;
+      if (--c->in_flight == 0 && c->role == DEVICE) put_subscribe(c);
       return true;
     default:
       return false;
@@ -258,7 +270,7 @@ static void run_flow(int publishers, int subscribers, int in_flight, double warm
       if (c->in_flight >= in_flight || c->wants_write) continue;
       char topic[40];
       sprintf(topic, "flow/%ld", c - clients);
-      for (; c->in_flight < in_flight && c->out_len < OUT_HIGH_WATER; published++) put_publish(c, topic);
+      for (; c->in_flight < in_flight && c->out_len < OUT_HIGH_WATER; published++) put_publish(c, topic, false);
       flush(c);
     }
     turn(published > before ? 0 : 10);
@@ -282,6 +294,7 @@ static void run_devices(int count, double limit) {
     printf("{\"ready\":%ld,\"refused\":%ld,\"seconds\":%.2f}\n", ready, refused, seconds);
     fflush(stdout);
     if (getchar() == EOF) return;
+    is_first_round = false;
     for (int i = 0; i < count; i++) leave(&clients[i]);
     // The shortest time that clients usually wait.
     sleep(1);
@@ -290,7 +303,7 @@ static void run_devices(int count, double limit) {
 
 int main(int argc, char **argv) {
   bool is_flow = argc == 9 && !strcmp(argv[1], "flow");
-  if (!is_flow && !(argc == 6 && !strcmp(argv[1], "devices"))) {
+  if (!is_flow && !(argc == 7 && !strcmp(argv[1], "devices"))) {
     fprintf(stderr, "mqtt-load: see the top of mqtt-load.c for the arguments\n");
     return 2;
   }
@@ -306,6 +319,7 @@ int main(int argc, char **argv) {
     run_flow(atoi(argv[4]), atoi(argv[5]), atoi(argv[6]), atof(argv[7]), atof(argv[8]));
   } else {
     clean = atoi(argv[4]);
+    retained_each = atoi(argv[6]);
     run_devices(atoi(argv[3]), atof(argv[5]));
   }
   return 0;

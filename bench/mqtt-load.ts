@@ -33,6 +33,8 @@ export async function runFlow(ports: readonly number[], flow: Flow): Promise<{ r
 export interface Devices {
   readonly count: number;
   readonly clean: boolean;
+  /** Retained messages that each device gets when it subscribes. */
+  readonly retained?: number;
   /** Time for all devices to connect and subscribe, in each round. */
   readonly limitSeconds: number;
 }
@@ -46,10 +48,10 @@ export interface Round {
 /** Calls `use` once all devices have subscribed. It and `reconnect` reject if they have not within the time limit. */
 export async function withDevices<T>(
   ports: readonly number[],
-  { count, clean, limitSeconds }: Devices,
+  { count, clean, limitSeconds, retained = 0 }: Devices,
   use: (reconnect: () => Promise<Round>) => Promise<T>,
 ): Promise<T> {
-  const args = ['devices', ports.join(), count, Number(clean), limitSeconds].map(String);
+  const args = ['devices', ports.join(), count, Number(clean), limitSeconds, retained].map(String);
   const child = spawn(EXECUTABLE, args, { stdio: ['pipe', 'pipe', 'inherit'] });
   const ended = once(child, 'exit');
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();

@@ -2,7 +2,7 @@
  * `npm run bench -- mqtt [options]`: MQTT with Millrace, beside the brokers that PEER=/path/to/nats-server and
  * MOSQUITTO=/usr/sbin/mosquitto name. Each run has fresh servers. The brokers alternate, and the table shows medians.
  *
- *     --cases A,B      one, hundred, qos1, reconnect, crowd; default: these. Also: reconnect-clean
+ *     --cases A,B      one, hundred, qos1, reconnect, crowd; default: these. Also: reconnect-clean, retained, retained-one
  *     --runs 3         a broker that fails a case is not run again in it
  *     --devices 10000  a tenth of them publish in the case qos1
  *     --seconds 2      of each measured flow of messages
@@ -56,14 +56,17 @@ function flowCase(title: string, nodes: number, flow: Omit<Flow, 'seconds'>): Ca
   };
 }
 
-function reconnectCase(clean: boolean): Case {
+function reconnectCase({ clean = false, retained = 0, nodes = 3 }): Case {
+  const sessions = `${devices} ${clean ? 'clean' : 'persistent'} sessions reconnect, ${nodes} node(s): s`;
   return {
-    rows: [`${devices} ${clean ? 'clean' : 'persistent'} sessions reconnect, three nodes: s`, '  refused attempts'],
+    rows: [sessions, `  processor s, with ${retained} retained messages each`, '  refused attempts'],
     measure: (start) =>
-      withBroker(start(3), ({ ports }) =>
-        withDevices(ports, { count: devices, clean, limitSeconds }, async (reconnect) => {
+      withBroker(start(nodes), ({ servers, ports }) =>
+        withDevices(ports, { count: devices, clean, retained, limitSeconds }, async (reconnect) => {
+          const cpuSeconds = (): Promise<number> => sumOf(servers, (node) => node.cpuSeconds());
+          const before = await cpuSeconds();
           const round = await reconnect();
-          return [round.seconds, round.refused];
+          return [round.seconds, (await cpuSeconds()) - before, round.refused];
         }),
       ),
   };
@@ -112,8 +115,10 @@ const CASES: Readonly<Record<string, Case>> = {
     inFlight: 1,
     warmSeconds: 4,
   }),
-  reconnect: reconnectCase(false),
-  'reconnect-clean': reconnectCase(true),
+  reconnect: reconnectCase({}),
+  'reconnect-clean': reconnectCase({ clean: true }),
+  retained: reconnectCase({ retained: 10 }),
+  'retained-one': reconnectCase({ retained: 10, nodes: 1 }),
   crowd: crowdCase,
 };
 
