@@ -1,6 +1,10 @@
 /** The checks at the end of a run, when the workloads have ended: what the servers have taken, they give back. */
-import { META_GROUP } from '../../src/raft/index.ts';
+import assert from 'node:assert/strict';
+import { Group } from '../../src/raft/group/group.ts';
+import { Host } from '../../src/raft/host/host.ts';
+import { type GroupHandle, META_GROUP } from '../../src/raft/index.ts';
 import { MatchCache } from '../../src/router/match/match-cache.ts';
+import { BatchBudget } from '../../src/stream/batches/batch-limits.ts';
 import { Stream } from '../../src/stream/stream.ts';
 import { groupRange } from '../../src/storage/keys.ts';
 import { STREAM_NOT_FOUND, tryApi } from './clients/jetstream.ts';
@@ -12,7 +16,7 @@ import type { Stage } from './stage.ts';
 /** Time for what no client waits for: the last entries on followers, and requests whose clients have given up. */
 const SETTLING_MS = 10_000;
 
-export async function checkAtRest({ world, operator }: Stage): Promise<void> {
+export async function checkAtRest({ world, operator, inspector }: Stage): Promise<void> {
   await world.within(
     SETTLING_MS,
     () => `the replicas agree (${operator.problem})`,
@@ -22,6 +26,26 @@ export async function checkAtRest({ world, operator }: Stage): Promise<void> {
     const what = (): string => `${node.name} has released its memory (${node.bytesInTransit().join(', ')})`;
     await world.within(SETTLING_MS, what, () => node.bytesInTransit().length === 0);
   }
+  for (const { node, host } of inspector.processes) {
+    assert(host instanceof Host);
+    const { afterEntries, trailingEntries } = host.checkpointPolicy;
+    for (const handle of host.groups()) {
+      const group = groupOf(handle);
+      const until = (what: string, holds: () => boolean) =>
+        world.within(SETTLING_MS, `${node} has ${what} group ${handle.id}`, () => !group.isInUse || holds());
+      await until('stored the end of the repair of', () => !group.storage.repairing);
+      await until(
+        'truncated the log of',
+        () => group.core.lastIndex - group.core.snapshotIndex <= 2 * (afterEntries + trailingEntries),
+      );
+    }
+  }
+}
+
+function groupOf(handle: GroupHandle): Group {
+  const group = fieldsOf(handle)['#group'];
+  assert(group instanceof Group);
+  return group;
 }
 
 /** Deletes the lasting streams. Neither a disk nor a server's objects may keep any of them, and the catalogue must rest. */
@@ -45,10 +69,14 @@ export async function checkDeletion({ world, operator, inspector, streams, histo
       for await (const key of disk.keys(groupRange(id)))
         history.violation(`${node} keeps the key ${key.toString('hex')}`);
     }
-    const catalogue = fieldsOf(host.group(META_GROUP)!)['#group'] as { isResting: boolean };
+    const catalogue = groupOf(host.group(META_GROUP)!);
     await world.within(SETTLING_MS, `the catalogue hibernates on ${node}`, () => catalogue.isResting);
   }
-  const isDeleted = (object: object): boolean => object instanceof Stream && names.includes(object.config.name);
+  const isDeleted = (object: object): boolean => {
+    if (object instanceof BatchBudget)
+      return names.includes('BATCH') && ['#open', '#openFast'].some((name) => fieldsOf(object)[name] !== 0);
+    return object instanceof Stream && names.includes(object.config.name);
+  };
   for (const node of world.nodes) {
     let path: string | undefined;
     const hasForgotten = (): boolean => (path = pathTo(node.server!, isDeleted)) === undefined;

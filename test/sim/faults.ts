@@ -15,6 +15,8 @@ const STOP_MS = 60_000;
 const HOUR_MS = 3_600_000;
 /** A node writes within this time, unless it is idle. */
 const NEXT_SYNC_MS = 500;
+/** A node looks at its free space every second, unless it stalls. */
+const NOTICING_MS = 5000;
 /** Longer than an election and the first writes under the new leader. */
 const DEPOSING_MS = 1000;
 /** How long processor time stays scarce, and how long a process runs between two pauses meanwhile. */
@@ -311,11 +313,18 @@ export const MACHINE_FAULTS = {
       const { world, history, random } = storm.stage;
       const { volume } = node;
       const leftBytes = random.pick([20 * MIB, 0, 0]);
+      const before = { server: leftBytes === 0 ? node.server : undefined, sinceMs: world.nowMs };
       history.note('DISK', `of ${node.name} is full`, { leftBytes });
       for (let round = random.integer(1, 3); round > 0; round--) {
         volume.foreignBytes += Math.max(0, volume.freeBytes - leftBytes);
         await world.sleep(storm.durationMs());
       }
+      const { server } = node;
+      const isWatched = server === before.server && world.nowMs - before.sinceMs > NOTICING_MS;
+      history.check(
+        server === undefined || !isWatched || node.logged.has('disk.space'),
+        () => `${node.name} has not noticed its full disk`,
+      );
       history.note('DISK', `of ${node.name} has room`);
       volume.foreignBytes = 0;
       if (!node.isRunning) node.start();

@@ -79,6 +79,14 @@ function onlyCopiesHaveLeft({ world, operator }: Stage, node: ServerNode): Promi
   });
 }
 
+/** Waits until the streams have replaced their replicas on a removed node, as far as other nodes are left. */
+async function replicasHaveLeft(stage: Stage, { name }: ServerNode): Promise<void> {
+  for (const stream of stage.streams) {
+    const replicas = (await streamInfo(stage.operator.admin, stream))?.config.num_replicas;
+    if (replicas === 3) await settled(stage, stream, (members) => !members.includes(name));
+  }
+}
+
 async function scale(stage: Stage, stream: string, replicas: number): Promise<void> {
   const { world, operator, history } = stage;
   history.note('OPERATOR', `scales ${stream} to ${replicas}`);
@@ -263,8 +271,9 @@ export const OPERATIONS = {
         stage.lostNodes.add(node.name);
         if (random.chance(0.7)) node.cutPower();
         stage.history.note('OPERATOR', `removes ${node.name}`);
-        await api(operator.system, 'SERVER.REMOVE', { peer: node.name });
+        const isRemoved = await api(operator.system, 'SERVER.REMOVE', { peer: node.name });
         await storm.lasts();
+        if (isRemoved && !node.isRunning && random.chance(0.5)) await replicasHaveLeft(stage, node);
         const losesDisk = random.chance(0.5);
         if (losesDisk) await onlyCopiesHaveLeft(stage, node);
         if (node.isRunning) node.kill();

@@ -9,6 +9,7 @@ import type { ServerNode } from '../server-node.ts';
 import type { World } from '../world.ts';
 import { CheckpointTwins } from './checkpoint-twins.ts';
 import { DiskLedger } from './disk-ledger.ts';
+import { watchLedgers } from './leader-ledgers.ts';
 import { RaftSteps } from './raft-steps.ts';
 
 /** The chance of a rehearsed power cut after a write to a file, and after a file's removal, where mistakes cost most. */
@@ -22,6 +23,11 @@ export function checkCauses(world: World, options: { readonly seed: number; read
     let ledgers: readonly DiskLedger[] = [];
     node.wrapFactories((inner, process) => ({
       ...inner,
+      createConsumers(host, consumerOptions) {
+        const consumers = inner.createConsumers(host, consumerOptions);
+        watchLedgers(consumers, world.history);
+        return consumers;
+      },
       createRaftHost(hostOptions) {
         const { volume } = node;
         const ledger = new DiskLedger(world, { storage: hostOptions.storage, volume, process });

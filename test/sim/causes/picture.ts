@@ -73,10 +73,16 @@ rule(AckPending, {
   without: `#seqs #firstDeliveries #lastDeliveries #witnesses #deliveredMs #messageUs #attempts #head #tail #peak #hint`,
   content(pending) {
     const positions = Array.from({ length: pending.tail - pending.head }, (_, at) => pending.head + at);
-    const columns = ['seq', 'attempts', 'firstDelivery', 'deliveredMs', 'messageUs', 'witnesses'] as const;
+    const columns = ['seq', 'attempts', 'firstDelivery'] as const;
     // The number of the last delivery only serves to question its witnesses.
     const asked = (at: number) => (pending.witnessesAt(at) === '' ? '' : pending.lastDeliveryAt(at));
-    const row = (at: number): string => [...columns.map((column) => pending[`${column}At`](at)), asked(at)].join();
+    const row = (at: number) => ({
+      row: columns.map((column) => pending[`${column}At`](at)).join(),
+      lastDelivery: asked(at),
+      witnesses: pending.witnessesAt(at),
+      deliveredMs: pending.deliveredMsAt(at),
+      messageUs: pending.messageUsAt(at),
+    });
     return positions.filter((at) => pending.attemptsAt(at) > 0).map(row);
   },
 });
@@ -109,15 +115,17 @@ function pictureOfParts(parts: readonly (readonly [string, unknown])[]): unknown
   return picture;
 }
 
+export type MayDiffer = (field: string, live: unknown, restored: unknown) => boolean;
+
 /** Names the first field in which two pictures differ. Undefined if they are equal. */
-export function difference(live: unknown, restored: unknown): string | undefined {
+export function difference(live: unknown, restored: unknown, mayDiffer?: MayDiffer): string | undefined {
   if (Object.is(live, restored)) return undefined;
   if (typeof (live ?? {}) !== 'object' || typeof (restored ?? {}) !== 'object') {
     return ` is ${JSON.stringify(restored)} instead of ${JSON.stringify(live)}`;
   }
   const [a, b] = [(live ?? {}) as Fields, (restored ?? {}) as Fields];
   for (const name of new Set([...Object.keys(a), ...Object.keys(b)])) {
-    const found = difference(a[name], b[name]);
+    const found = mayDiffer?.(name, a[name], b[name]) === true ? undefined : difference(a[name], b[name], mayDiffer);
     if (found !== undefined) return `.${name}${found}`;
   }
   return undefined;

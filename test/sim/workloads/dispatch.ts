@@ -20,6 +20,8 @@ const JOB_SETTINGS = [
 ];
 const OTHER_ANSWERS = ['-NAK', `-NAK {"delay": ${80 * NS_PER_MS}}`, '-NAK 50ms', '+WPI'];
 const PULL_MS = 400;
+/** Every second ack is sampled, so one of this many is. */
+const SAMPLED_AMONG = 30;
 
 export const dispatch: Workload = async (stage) => {
   const { world, random, operator } = stage;
@@ -29,13 +31,20 @@ export const dispatch: Workload = async (stage) => {
   await stage.addConsumer(CONSUMER, settings);
   const publishes = new PublishHistory(stage, 'DISPATCH');
   const [foreman, crew] = [stage.client('foreman'), new Crew(stage, publishes)];
+  const [echoed, events] = [new Set<string>(), new Set<string>()];
   foreman.subscribe('echo.*', ({ headers, payload }) => {
-    publishes.seen({ seq: Number(/Nats-Sequence: (\d+)/.exec(headers)?.[1]), payload });
+    echoed.add(publishes.seen({ seq: Number(/Nats-Sequence: (\d+)/.exec(headers)?.[1]), payload }).id);
   });
-  foreman.subscribe('$JS.EVENT.>', () => undefined);
+  foreman.subscribe('$JS.EVENT.*.CONSUMER.*.DISPATCH.crew', ({ subject }) => events.add(subject.split('.')[4]!));
   const workers = [stage.client('hand'), stage.client('hand')];
+  let wasCalm = false;
+  await foreman.connected();
+  await world.sleep(50);
   const loads = [
-    stage.repeat('dispatching', 150, () => publishes.publish(foreman, `dispatch.${random.pick(['a', 'b', 'c'])}`)),
+    stage.repeat('dispatching', 150, () => {
+      wasCalm ||= world.isCalm;
+      return publishes.publish(foreman, `dispatch.${random.pick(['a', 'b', 'c'])}`);
+    }),
     stage.repeat('changing the crew', 700, async () => {
       const pause_until = new Date(world.time.wallUs / 1000 + 300).toJSON();
       if (random.chance(0.2)) await api(foreman, `CONSUMER.PAUSE.${CONSUMER}`, { pause_until });
@@ -59,12 +68,19 @@ export const dispatch: Workload = async (stage) => {
     });
     const undone = publishes.acknowledged().find(({ id }) => !crew.ackedMs.has(id));
     stage.history.check(undone === undefined, () => `${undone?.id} has left its queue without an ack`);
+    if (!wasCalm) return;
+    // Both are sent at most once, so only a calm run must have them all.
+    const silent = publishes.acknowledged().find(({ id }) => !echoed.has(id));
+    stage.history.check(silent === undefined, () => `${silent?.id} was not republished`);
+    for (const event of crew.expectedEvents) stage.history.check(events.has(event), () => `no advisory says ${event}`);
   };
 };
 
 class Crew {
   /** When an ack of each job was confirmed; Infinity if one was only sent. */
   readonly ackedMs = new Map<string, number>();
+  /** The advisories and metrics that its answers must have caused. */
+  readonly expectedEvents = new Set<string>();
   readonly #stage: Stage;
   readonly #publishes: PublishHistory;
 
@@ -108,12 +124,15 @@ class Crew {
       () => `${id} is delivered after its ack was confirmed`,
     );
     if (!faultsAreOver && random.chance(0.3)) {
-      worker.publish(message.reply, random.pick(OTHER_ANSWERS));
+      const answer = random.pick(OTHER_ANSWERS);
+      if (answer === '-NAK') this.expectedEvents.add('MSG_NAKED');
+      worker.publish(message.reply, answer);
       return;
     }
     if (!this.ackedMs.has(id)) this.ackedMs.set(id, Infinity);
     if (random.chance(0.3)) worker.publish(message.reply, random.pick(['+ACK', '+TERM done', '']));
     else if (await ackConfirmed(worker, message)) this.ackedMs.set(id, Math.min(world.nowMs, this.ackedMs.get(id)!));
+    if (this.ackedMs.size > SAMPLED_AMONG) this.expectedEvents.add('ACK');
     history.count('jobs dispatched');
   }
 }

@@ -114,9 +114,11 @@ class Reader {
       ...{ ack_policy: random.pick(['none', 'all', 'explicit']), headers_only: random.chance(0.2) },
       ...(random.chance(0.3) && { mem_storage: true, num_replicas: 1 }),
     };
-    const info = await api<ConsumerInfo>(this.#client, `CONSUMER.CREATE.${consumer}`, { stream_name: 'LIB', config });
-    if (info === undefined) return false;
-    this.#expect(config, info.num_pending, expected.length);
+    const request = { stream_name: 'LIB', config };
+    const created = await tryApi<ConsumerInfo>(this.#client, `CONSUMER.CREATE.${consumer}`, request);
+    if (created.kind === 'refused') this.#expect(config, created.error?.code ?? 503, 503);
+    if (created.kind !== 'done') return false;
+    this.#expect(config, created.value.num_pending, expected.length);
     const batch = random.pick([3, MESSAGES]);
     const got = await fetch(world, this.#client, { consumer, batch, expiresMs: 200 });
     // A delivery may be lost on its way, so each one is judged by its number.

@@ -1,0 +1,58 @@
+/**
+ * A consumer's leader works on a copy of the state, ahead of the log. Whenever it has nothing left to record, the two
+ * must be equal. Otherwise the next leader would go on from another state than the clients have seen.
+ */
+import { NOT_RECEIVED } from '../../../src/consumer/acks/ack-pending.ts';
+import type { ConsumerSet } from '../../../src/consumer/index.ts';
+import type { Ledger } from '../../../src/consumer/state/ledger.ts';
+import type { History } from '../history.ts';
+import { fieldsOf } from '../probed.ts';
+import { difference, type MayDiffer, pictureOf } from './picture.ts';
+
+/** Comparing after each entry would cost more than the rest of a run. */
+const ENTRIES_PER_COMPARISON = 4;
+/** What only the log keeps, or only the leader. */
+const APART = [
+  'waiting',
+  'lastDeliveryUs',
+  'lastAckUs',
+  'initial',
+  'sentTimes',
+  'messageUs',
+  'lastDelivery',
+  'skippedBelow',
+  'custody',
+];
+/**
+ * The ack wait of an attempt that is recorded first begins only when it is sent. And the log may have a removal before
+ * an ack that the leader has had first, and then raises the floor later.
+ */
+const MAY_LEAD = ['deliveredMs', 'floorStreamSeq', 'floorConsumerSeq'];
+
+const mayDiffer: MayDiffer = (field, ahead, logged) =>
+  APART.includes(field) ||
+  (field === 'witnesses' && ahead === NOT_RECEIVED) ||
+  (MAY_LEAD.includes(field) && Number(ahead ?? 0) >= Number(logged ?? 0));
+
+export function watchLedgers(consumers: ConsumerSet, history: History): void {
+  const applyProgress = consumers.applyProgress.bind(consumers);
+  let entries = 0;
+  consumers.applyProgress = (body, context) => {
+    applyProgress(body, context);
+    const { term } = consumers;
+    if (term === undefined || ++entries % ENTRIES_PER_COMPARISON !== 0) return;
+    const recorder = fieldsOf(term.recorder);
+    const isRecording = (consumer: object): boolean =>
+      ['#dirty', '#inFlight'].some((name) => (recorder[name] as Set<object>).has(consumer));
+    for (const consumer of (fieldsOf(term)['#consumers'] as Map<unknown, object>).values()) {
+      const { ledger } = fieldsOf(consumer)['#core'] as { ledger: Ledger };
+      if (isRecording(consumer) || ledger.unconfirmed || ledger.state.config.direct) continue;
+      const found = difference(pictureOf(ledger.state), pictureOf(ledger.replicated), mayDiffer);
+      history.check(
+        found === undefined,
+        () => `the leader of ${ledger.state.name} has recorded all, and in the log${found}`,
+      );
+      history.count('ledgers compared');
+    }
+  };
+}
