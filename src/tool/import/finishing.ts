@@ -6,7 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ConsumerInfo, StreamInfo } from '@nats-io/jetstream';
 import type { Context } from '../context.ts';
-import { apiCode, describe, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
+import { apiCode, describe, NAME_IN_USE, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
 import { archivedMessages, encodeArchive, withoutOrigin, type BackupConsumer } from '../streams/archives.ts';
 import { unacknowledged } from '../streams/close.ts';
 import {
@@ -27,7 +27,7 @@ import { formatCountOf } from '../units.ts';
 import { compareAll, compareSome, difference } from './comparison.ts';
 import { takesFromOthers } from './configurations.ts';
 import type { MirrorCopy } from './copying.ts';
-import type { Move, Sides } from './moves.ts';
+import { hasCome, type Move, type Sides } from './moves.ts';
 import { positionsOf, setPositions } from './positions.ts';
 import { removeGone } from './removals.ts';
 import { mapConcurrently } from '../map-concurrently.ts';
@@ -234,7 +234,12 @@ export class Finish {
         }
       })(),
     };
-    const { state } = await sendArchive(to, name, { config, state: snapshot.state }, encodeArchive(content));
+    const sending = sendArchive(to, name, { config, state: snapshot.state }, encodeArchive(content));
+    const { state } = await sending.catch(async (error: unknown) => {
+      // The run before this one may have been killed while it waited for the last answer.
+      if (apiCode(error) !== NAME_IN_USE || !(await hasCome(to, name, snapshot.state))) throw error;
+      return streamInfo(to, name);
+    });
     progress.end();
     this.#opened.add(name);
     const lacking = snapshot.state.messages - state.messages;

@@ -5,7 +5,7 @@
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
-import { ToolError } from '../failure.ts';
+import { apiCode, NAME_IN_USE, ToolError } from '../failure.ts';
 import { chainsIn, hasChain, leftOut, runAt } from '../streams/backup-chains.ts';
 import { keptMessages } from '../streams/backup-content.ts';
 import { holdsBackup, type Backup } from '../streams/backup-files.ts';
@@ -101,7 +101,10 @@ export async function restoreSaved(
         work: 'import',
       })
     : config;
-  await sendBackup(wanted, { directory, backup }, context);
+  await sendBackup(wanted, { directory, backup }, context).catch(async (error: unknown) => {
+    // The run before this one may have been killed while it waited for the last answer.
+    if (apiCode(error) !== NAME_IN_USE || !(await isCopyOf(api, await streamInfo(api, name), backup))) throw error;
+  });
   const compared = comparesAll
     ? await compareMessages(keptMessages(directory, backup), await messagesOf(api, name), name)
     : 0;

@@ -7,7 +7,7 @@ import type { ConsumerConfig, StreamInfo, StreamState } from '@nats-io/jetstream
 import { MQTT_SESSIONS_STREAM } from '../../base/mqtt-session-api.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import type { ApiClient } from '../connection/index.ts';
-import { ApiRefusal, ToolError } from '../failure.ts';
+import { apiCode, ApiRefusal, NAME_IN_USE, ToolError } from '../failure.ts';
 import { NEWCOMER_DRAIN_MS } from '../time-limits.ts';
 import {
   archivedMessages,
@@ -144,6 +144,10 @@ export async function hold(
     await sendArchive(api, holding.name, { config, state }, archive);
     return holding;
   } catch (error) {
+    // The run before this one was killed while it waited for the last answer.
+    const earlier = apiCode(error) === NAME_IN_USE ? await holdingsOf(api, restore.stream) : [];
+    const same = earlier.find(({ name }) => name === holding.name);
+    if (same !== undefined) return same;
     // An account at its limits must not keep a restore from replacing an empty stream.
     if (state.messages > 0 || !(error instanceof ApiRefusal)) throw error;
     return { ...holding, unsaved: consumers };

@@ -130,6 +130,9 @@ killedAtEachRequest('an import that switches, while clients use both sides', asy
   const crew = new Crew(stage, 150);
   const sides = [stage.client('old', { user: 'other' }), stage.client('new')] as const;
   await furnish(stage, crew, sides[0]);
+  // It can't be a mirror, and so comes in one piece.
+  await createStream(stage, 'WHOLE', { allow_msg_schedules: true }, sides[0]);
+  await crew.fill(sides[0], 'WHOLE', 1);
   for (const name of Object.keys(CONFIGS)) crew.keepPublishing(sides, name);
   for (const side of sides) crew.keepWorking(side, 'JOBS.worker');
   await trial.killAndRepeat(
@@ -137,6 +140,7 @@ killedAtEachRequest('an import that switches, while clients use both sides', asy
     () => assertTold(trial),
   );
   await assertWhole(trial, crew);
+  crew.assertHasAll('WHOLE', await payloadsOf(stage, 'WHOLE'));
   assert.equal(await crew.publish(sides[0], 'LOG'), false);
 });
 
