@@ -110,9 +110,10 @@ export const RUNS: Readonly<Record<string, Run>> = {
       ...SERVER_OPTIONS,
       messages: count(1_000_000, 'acknowledged messages in each scenario, at least'),
       faults: count(20, 'faults in each scenario'),
+      quiet: amount(60, 'seconds without clients before the final reads'),
       seed: count(1, 'chooses the victims and the damage'),
     },
-    ({ server = MILLRACE, jetstream = '', ...size }, words) =>
+    ({ server = MILLRACE, jetstream = '', quiet, ...size }, words) =>
       among(DISASTER_NAMES, words, 'the scenarios').map((name) => {
         const disaster: Disaster = DISASTERS[name];
         // The final read cuts the network in every scenario.
@@ -122,7 +123,7 @@ export const RUNS: Readonly<Record<string, Run>> = {
           name,
           needs: needs.includes('volumes') ? 'mounts' : undefined,
           cluster: localNodes({ nodes: 5, binary: resolve(server), jetstream, config: OPERATOR_CONFIG, needs }),
-          load: (cluster, rig) => Flood.start({ rate, scenario: name }, cluster, rig),
+          load: (cluster, rig) => Flood.start({ rate, scenario: name, quietMs: quiet * 1000 }, cluster, rig),
           faults: disasterRounds(disaster, size),
           checkers: [floodKept, noExceptions],
         });

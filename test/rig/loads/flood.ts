@@ -31,6 +31,8 @@ export interface FloodPlan {
   readonly rate: number;
   /** `duplicates` publishes messages again, `order` reads with ordered consumers, and `cas` counts in a bucket. */
   readonly scenario: string;
+  /** Time without clients before the final reads, in which the nodes may find and mend damage by themselves. */
+  readonly quietMs: number;
 }
 
 export class Flood {
@@ -47,6 +49,7 @@ export class Flood {
   /** The publishers rest while this many messages have been acknowledged. */
   quota = Infinity;
   readonly #cluster: LocalCluster;
+  readonly #quietMs: number;
   readonly #client: SteadyClient;
   readonly #connections: ReadonlyMap<string, NatsConnection>;
   readonly #random = new Random(1);
@@ -55,15 +58,21 @@ export class Flood {
 
   private constructor(
     cluster: LocalCluster,
-    parts: { stream: StreamLoad; client: SteadyClient; connections: ReadonlyMap<string, NatsConnection> },
+    parts: {
+      stream: StreamLoad;
+      client: SteadyClient;
+      connections: ReadonlyMap<string, NatsConnection>;
+      quietMs: number;
+    },
   ) {
     this.#cluster = cluster;
+    this.#quietMs = parts.quietMs;
     this.stream = parts.stream;
     this.#client = parts.client;
     this.#connections = parts.connections;
   }
 
-  static async start({ rate, scenario }: FloodPlan, cluster: LocalCluster, rig: Rig): Promise<Flood> {
+  static async start({ rate, scenario, quietMs }: FloodPlan, cluster: LocalCluster, rig: Rig): Promise<Flood> {
     const connections = await connectToEach(cluster, rig);
     const client = new SteadyClient({ retryMs: TIMEOUT_MS / 3, patienceMs: Infinity });
     rig.atEnd(() => client.stop());
@@ -76,7 +85,7 @@ export class Flood {
       payloadBytes: PAYLOAD_BYTES,
       timeoutMs: TIMEOUT_MS,
     });
-    const flood = new Flood(cluster, { stream, client, connections });
+    const flood = new Flood(cluster, { stream, client, connections, quietMs });
     rig.atEnd(() => Promise.all(flood.#reading.map((messages) => messages.close())));
     if (scenario === 'order') await flood.#readInOrder();
     if (scenario === 'duplicates') flood.#repeatMessages();
@@ -121,6 +130,7 @@ export class Flood {
     for (const { seq } of this.stream.ledger.acks.values()) lastSeq = Math.max(lastSeq, seq);
     const haveAll = (): boolean => [...this.readers.values()].every(({ seqs }) => (seqs.at(-1) ?? 0) >= lastSeq);
     await waitFor('the ordered consumers', haveAll, CATCH_UP_MS).catch(() => false);
+    await delay(this.#quietMs);
     // This comes first, because a connected node may mend what it is asked for.
     await this.#readReplicasAlone();
     await this.counters?.readAll();
