@@ -63,6 +63,8 @@ export interface TimeQuestion {
   readonly peers: readonly string[];
   /** False if the launcher has asked just before, for the same time. */
   readonly isFirst: boolean;
+  /** How long to wait for the next answer to the deliveries that are out. */
+  readonly workerTimeoutMs: number;
 }
 
 export interface TimeReport {
@@ -72,6 +74,8 @@ export interface TimeReport {
   readonly awaited: string | undefined;
   /** True if no consumer has delivered anything since the last report. */
   readonly isQuiet: boolean;
+  /** True if workers have let `workerTimeoutMs` pass. */
+  readonly hasWaitedInVain?: boolean;
 }
 
 /** The question and the answer of each call. */
@@ -102,8 +106,9 @@ export interface Reply {
   readonly answer: Answer<CallName>;
 }
 
-/** The server has read its configuration, at its start or for a reload. */
 export interface Notice {
-  /** The other machines that it is about to dial. */
-  readonly dials: readonly string[];
+  /** When the server has read its configuration, at its start or for a reload: the other machines that it will dial. */
+  readonly dials?: readonly string[];
+  /** When it has changed: the number of NATS clients that are logged in. */
+  readonly clients?: number;
 }

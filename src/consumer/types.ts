@@ -442,6 +442,8 @@ export interface ConsumerTerm extends LedConsumers {
    * count, nor do the ack waits of first deliveries from the last `freshMs`, which their workers are about to answer.
    */
   dueInMs(freshMs: number): number;
+  /** The number of deliveries with an age in this span that are still with their workers. */
+  unanswered(minAgeMs: number, maxAgeMs: number): number;
   /** True if a message that expires would become a dead letter at once. */
   readonly actsOnExpiry: boolean;
   /** Other witnesses can be reached than before. `lost`: the link to this one has broken, and messages with it. */

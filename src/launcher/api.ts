@@ -101,16 +101,26 @@ export interface ServerNode {
   ended: () => Promise<string>;
 }
 
+export interface AdvanceOptions {
+  /**
+   * How long the clock waits, in real time, for the next answer to a delivery. Use 0 for a worker that never answers.
+   * Default: a second, until that has passed four times in one call.
+   */
+  readonly workerTimeoutMs?: number | undefined;
+}
+
 /** A single server and a whole cluster both offer these members. */
 export interface Launched extends AsyncDisposable {
   /**
    * Moves the time of streams and consumers ahead, by milliseconds or by a text such as `'90s'` or `'1d12h'`. Resolves
    * when all that was due has happened, in order. Connections, pull requests, logins and elections keep real time.
    */
-  advanceTime: (duration: string | number) => Promise<void>;
+  advanceTime: (duration: string | number, options?: AdvanceOptions) => Promise<void>;
+  /** The time of streams and consumers: that of this process, and all that was skipped. */
+  now: () => Date;
   /**
    * Deletes all streams and buckets, and returns to real time. Clients stay connected, unless the nodes must start
-   * afresh: because one is down, frozen or cut off, or because MQTT was used.
+   * afresh: because one is down, frozen or cut off, or because MQTT was used. Then it waits until they are back.
    */
   reset: () => Promise<void>;
 }

@@ -8,15 +8,17 @@ import { dirname, join } from 'node:path';
 import type { TimeQuestion, TimeReport } from '../base/launch-protocol.ts';
 import { parseDurationMs } from '../base/time/go-duration.ts';
 import { DAY_MS } from '../base/time/units.ts';
-import type { ServerNode } from './api.ts';
-import { expect } from './options.ts';
-import { WORKER_PAUSE_MS } from './time-limits.ts';
+import type { AdvanceOptions, ServerNode } from './api.ts';
+import { expect, workerTimeoutOf } from './options.ts';
+import { CLIENT_PAUSE_MS, WORKER_TIMEOUT_MS } from './time-limits.ts';
 import { poll, sleep } from './waiting.ts';
 
 /** One round lets a node act, and a second one shows what that has caused on the others. */
 const QUIET_ROUNDS = 2;
 /** Steady traffic is never quiet. */
 const MAX_ROUNDS = 6;
+/** Without the option, a test of a worker that never answers must not take a second for each of hundreds of attempts. */
+const MAX_WAITS_IN_VAIN = 4;
 /** Timestamps in microseconds are exact until the year 2255. */
 const MAX_SKIPPED_MS = 100 * 365 * DAY_MS;
 
@@ -24,6 +26,12 @@ const MAX_SKIPPED_MS = 100 * 365 * DAY_MS;
 interface TimedNode extends Pick<ServerNode, 'name' | 'state'> {
   reaches(other: TimedNode): boolean;
   call(name: 'setTime', question: TimeQuestion): Promise<TimeReport | undefined>;
+}
+
+/** How long workers are waited for during one call, and how often that may still be in vain. */
+interface Patience {
+  readonly timeoutMs: number;
+  waitsLeft: number;
 }
 
 export class Clock {
@@ -39,7 +47,7 @@ export class Clock {
     if (this.#file !== undefined && existsSync(this.#file)) this.skippedMs = Number(readFileSync(this.#file)) || 0;
   }
 
-  async advance(nodes: readonly TimedNode[], duration: string | number): Promise<void> {
+  async advance(nodes: readonly TimedNode[], duration: string | number, options: AdvanceOptions = {}): Promise<void> {
     const byMs = typeof duration === 'string' ? millisecondsOf(duration) : duration;
     const isValid = typeof byMs === 'number' && byMs >= 0 && this.skippedMs + byMs <= MAX_SKIPPED_MS;
     expect(
@@ -48,21 +56,30 @@ export class Clock {
       "milliseconds or a text such as '90s' or '1d12h', up to 100 years",
       duration,
     );
+    const givenMs = workerTimeoutOf(options, this.#timeoutMs);
+    const patience = {
+      timeoutMs: givenMs ?? Math.min(WORKER_TIMEOUT_MS, this.#timeoutMs / 2),
+      waitsLeft: givenMs === undefined ? MAX_WAITS_IN_VAIN : Infinity,
+    };
     const untilMs = this.skippedMs + Math.ceil(byMs!);
     // The nodes first read the latest messages of their clients, which belong to the time before the jump.
-    await sleep(WORKER_PAUSE_MS);
-    let dueInMs = await this.#settle(nodes);
+    await sleep(CLIENT_PAUSE_MS);
+    let dueInMs = await this.#settle(nodes, patience);
     while (this.skippedMs < untilMs) {
       this.#set(Math.min(untilMs, this.skippedMs + Math.ceil(dueInMs)));
-      dueInMs = await this.#settle(nodes);
+      dueInMs = await this.#settle(nodes, patience);
     }
+  }
+
+  now(): Date {
+    return new Date(Date.now() + this.skippedMs);
   }
 
   /** Returns to the system's time. Call it only when the nodes have no streams, whose time never goes back. */
   async reset(nodes: readonly TimedNode[]): Promise<void> {
     if (this.skippedMs === 0) return;
     this.#set(0);
-    await this.#round(nodes, true);
+    await this.#round(nodes, { isFirst: true, workerTimeoutMs: 0 });
   }
 
   #set(skippedMs: number): void {
@@ -74,24 +91,29 @@ export class Clock {
   }
 
   /** Brings the nodes to the present time, and lets workers answer what they get. Returns the time to the next deadline. */
-  async #settle(nodes: readonly TimedNode[]): Promise<number> {
+  async #settle(nodes: readonly TimedNode[], patience: Patience): Promise<number> {
     for (let round = 1, quiet = 0; ; round++) {
-      const reports = await this.#round(nodes, round === 1);
+      const workerTimeoutMs = patience.waitsLeft > 0 ? patience.timeoutMs : 0;
+      const reports = await this.#round(nodes, { isFirst: round === 1, workerTimeoutMs });
+      if (reports.some(({ hasWaitedInVain }) => hasWaitedInVain)) patience.waitsLeft--;
       quiet = reports.every(({ isQuiet }) => isQuiet) ? quiet + 1 : 0;
       if (quiet === QUIET_ROUNDS || round === MAX_ROUNDS) {
         return Math.min(...reports.map(({ dueInMs = Infinity }) => dueInMs));
       }
-      if (quiet === 0) await sleep(WORKER_PAUSE_MS);
+      if (quiet === 0) await sleep(CLIENT_PAUSE_MS);
     }
   }
 
   /** Asks all nodes, until none awaits anything. */
-  async #round(nodes: readonly TimedNode[], isFirst: boolean): Promise<TimeReport[]> {
+  async #round(
+    nodes: readonly TimedNode[],
+    step: Pick<TimeQuestion, 'isFirst' | 'workerTimeoutMs'>,
+  ): Promise<TimeReport[]> {
     let awaited: string | undefined;
     const reports = await poll(this.#timeoutMs, async () => {
       const questions = nodes.map((node) => {
         const peers = nodes.filter((other) => other.state === 'running' && node.reaches(other) && other !== node);
-        return node.call('setTime', { skippedMs: this.skippedMs, peers: peers.map(({ name }) => name), isFirst });
+        return node.call('setTime', { skippedMs: this.skippedMs, peers: peers.map(({ name }) => name), ...step });
       });
       const answers = (await Promise.all(questions)).flatMap((answer) => answer ?? []);
       awaited = answers.find((answer) => answer.awaited !== undefined)?.awaited;

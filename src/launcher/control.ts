@@ -8,6 +8,8 @@ import { after, keepingAlive } from './waiting.ts';
 export class Control {
   /** True once the server has shown that it knows the protocol, which older builds don't. */
   isUnderstood = false;
+  /** The number of NATS clients, as the server last reported it. */
+  clients = 0;
   readonly #write: (line: string) => void;
   readonly #noticed: (notice: Notice) => void;
   readonly #open = new Map<number, (answer: unknown) => void>();
@@ -48,11 +50,12 @@ export class Control {
 
   /** Takes a line of the server's standard output. A wrapper or a preloaded module may print others in between. */
   received(line: string): void {
-    if (!/^\{"(id":\d+,"answer|dials)":/.test(line)) return;
+    if (!/^\{"(id":\d+,"answer|dials|clients)":/.test(line)) return;
     const message = JSON.parse(line) as Notice | Reply;
     this.isUnderstood = true;
-    if ('dials' in message) this.#noticed(message);
-    else this.#open.get(message.id)?.(message.answer);
+    if ('id' in message) this.#open.get(message.id)?.(message.answer);
+    else if (message.clients === undefined) this.#noticed(message);
+    else this.clients = message.clients;
   }
 
   /** The process has ended. */

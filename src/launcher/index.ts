@@ -7,7 +7,16 @@ import { LocalCluster } from './local-cluster.ts';
 import { LocalServer } from './local-server.ts';
 import { clusterOptions, serverOptions } from './options.ts';
 
-export type { Cluster, ClusterOptions, Listener, NodeOptions, Server, ServerNode, ServerOptions } from './api.ts';
+export type {
+  AdvanceOptions,
+  Cluster,
+  ClusterOptions,
+  Listener,
+  NodeOptions,
+  Server,
+  ServerNode,
+  ServerOptions,
+} from './api.ts';
 
 export const startServer: typeof api.startServer = async (options = {}) =>
   withBoundMethods(await LocalServer.launch(serverOptions(options)));

@@ -1,7 +1,7 @@
 /** A launched cluster. It starts, stops and partitions its nodes, and finds the leader of a stream. */
 import type { LaunchSettings } from '../base/launch-protocol.ts';
 import { majorityOf } from '../base/majority.ts';
-import type { Cluster, ServerNode } from './api.ts';
+import type { AdvanceOptions, Cluster, ServerNode } from './api.ts';
 import { type ChangedFiles, LocalNode } from './local-node.ts';
 import { expect, type Options } from './options.ts';
 import { reset } from './reset.ts';
@@ -75,8 +75,12 @@ export class LocalCluster implements Cluster {
     await Promise.all(this.nodes.map((node) => node.recovered()));
   }
 
-  advanceTime(duration: string | number): Promise<void> {
-    return this.#site.inTurn(() => this.#site.clock.advance(this.nodes, duration));
+  advanceTime(duration: string | number, options?: AdvanceOptions): Promise<void> {
+    return this.#site.inTurn(() => this.#site.clock.advance(this.nodes, duration, options));
+  }
+
+  now(): Date {
+    return this.#site.clock.now();
   }
 
   reset(): Promise<void> {

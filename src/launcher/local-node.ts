@@ -65,6 +65,11 @@ export class LocalNode implements ServerNode {
     return this.#process?.state ?? 'down';
   }
 
+  /** The number of its NATS clients. While it is down: those that it had. */
+  get clients(): number {
+    return this.#process?.control?.clients ?? 0;
+  }
+
   /** False for an `executable` that takes no calls. */
   get isControlled(): boolean {
     return this.#site.options.executable === undefined || this.#process?.control?.isUnderstood === true;

@@ -1,6 +1,6 @@
 /** A single launched server: a node whose `stop` also releases its temporary folder and ports (site.ts). */
 import type { LaunchSettings } from '../base/launch-protocol.ts';
-import type { Server } from './api.ts';
+import type { AdvanceOptions, Server } from './api.ts';
 import { LocalNode } from './local-node.ts';
 import type { Options } from './options.ts';
 import { reset } from './reset.ts';
@@ -23,8 +23,12 @@ export class LocalServer extends LocalNode implements Server {
     this.#site = site;
   }
 
-  advanceTime(duration: string | number): Promise<void> {
-    return this.#site.inTurn(() => this.#site.clock.advance([this], duration));
+  advanceTime(duration: string | number, options?: AdvanceOptions): Promise<void> {
+    return this.#site.inTurn(() => this.#site.clock.advance([this], duration, options));
+  }
+
+  now(): Date {
+    return this.#site.clock.now();
   }
 
   reset(): Promise<void> {

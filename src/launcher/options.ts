@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { inspect } from 'node:util';
-import type { ClusterOptions, NodeOptions, ServerOptions } from './api.ts';
+import type { AdvanceOptions, ClusterOptions, NodeOptions, ServerOptions } from './api.ts';
 import { DEFAULT_TIMEOUT_MS } from './time-limits.ts';
 
 const DEFAULT_NODES = 3;
@@ -68,6 +68,15 @@ export function clusterOptions(given: ClusterOptions): Options {
     return { name: `n${index + 1}`, own: configurationIn(own) };
   });
   return { ...common({ ...given, monitoring: monitoring || true }, count), nodes, isCluster: true };
+}
+
+/** Undefined: the option is not given. It must end before `timeoutMs`, the limit for any answer of a server. */
+export function workerTimeoutOf(given: AdvanceOptions, timeoutMs: number): number | undefined {
+  warnOfUnknown('advanceTime', given, ['workerTimeoutMs']);
+  const { workerTimeoutMs: ms } = given;
+  const isValid = ms === undefined || (typeof ms === 'number' && ms >= 0 && ms < timeoutMs);
+  expect(isValid, 'workerTimeoutMs', `a number of milliseconds below timeoutMs (${timeoutMs})`, ms);
+  return ms;
 }
 
 export function warn(text: string): void {

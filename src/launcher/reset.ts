@@ -1,7 +1,8 @@
 /** Empties the nodes of a launch. Deleting their streams is much faster than a restart, and keeps clients connected. */
 import type { LocalNode } from './local-node.ts';
 import type { Site } from './site.ts';
-import { poll } from './waiting.ts';
+import { CLIENT_PAUSE_MS, RECONNECT_MS } from './time-limits.ts';
+import { poll, sleep } from './waiting.ts';
 
 export function reset(site: Site, nodes: readonly LocalNode[]): Promise<void> {
   return site.inTurn(async () => {
@@ -11,10 +12,20 @@ export function reset(site: Site, nodes: readonly LocalNode[]): Promise<void> {
       await site.clock.reset(nodes);
       return;
     }
+    // The clients of a node that is down have moved to another, if there is one.
+    const up = nodes.filter(({ state }) => state !== 'down');
+    const clients = clientsOf(up.length > 0 ? up : nodes);
     await Promise.all(nodes.map((node) => node.wipe()));
     await Promise.all([site.clock.reset(nodes), ...nodes.map((node) => node.cutOffFrom([]))]);
     await Promise.all(nodes.map((node) => node.start()));
+    // A client drops what it is given while it reconnects.
+    await poll(RECONNECT_MS, () => Promise.resolve(clientsOf(nodes) >= clients || undefined));
+    await sleep(CLIENT_PAUSE_MS);
   });
+}
+
+function clientsOf(nodes: readonly LocalNode[]): number {
+  return nodes.reduce((sum, { clients }) => sum + clients, 0);
 }
 
 /** Resolves with false if only a restart can empty the nodes. */

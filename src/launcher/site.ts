@@ -128,7 +128,7 @@ export class Site {
     this.#ports.release();
   }
 
-  readonly #warnOfDials = ({ dials }: Notice): void => {
+  readonly #warnOfDials = ({ dials = [] }: Notice): void => {
     const hosts = dials.filter((host) => !this.#dialled.has(host));
     if (hosts.length === 0) return;
     for (const host of hosts) this.#dialled.add(host);

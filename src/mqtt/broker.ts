@@ -87,6 +87,12 @@ export class Broker {
     });
   }
 
+  /** See `Janitor.catchUp`. Time stands still for the sessions of a minority. */
+  async catchUp(): Promise<number> {
+    if (this.#isInMinority()) return Infinity;
+    return Math.min(...(await Promise.all(Array.from(this.#accounts.values(), ({ janitor }) => janitor.catchUp()))));
+  }
+
   /** Call it after the connections are closed, while the streams still answer. */
   async stop(): Promise<void> {
     this.#isStopped = true;

@@ -237,8 +237,12 @@ export class Server {
   }
 
   /** The parts on which the process that launched this server may act (launched/). */
-  get controlled(): { readonly frontEnd: FrontEnd; readonly node: RunningNode | undefined } {
-    return { frontEnd: this.#frontEnd, node: this.#node };
+  get controlled(): {
+    readonly frontEnd: FrontEnd;
+    readonly node: RunningNode | undefined;
+    readonly mqtt: RunningMqtt | undefined;
+  } {
+    return { frontEnd: this.#frontEnd, node: this.#node, mqtt: this.#mqtt };
   }
 
   get inLameDuck(): boolean {

@@ -114,7 +114,7 @@ export class FrontEnd {
   readonly #connections = new Map<number, ClientConnection | ForeignClient>();
   readonly #leafLinks = new Map<number, RightsHolder>();
   readonly traffic = new AccountTraffic(() => this.#connections.values());
-  #watcher: ConnectionWatcher | undefined;
+  readonly #watchers: ConnectionWatcher[] = [];
   #lastConnectionId = 0;
   #tickTimer: Timer | undefined;
   /** Number of open transports. Those of closed connections stay open until their output is written. */
@@ -211,7 +211,7 @@ export class FrontEnd {
 
   /** From now on, notifies `watcher` of clients that connect and disconnect. */
   watchConnections(watcher: ConnectionWatcher): void {
-    this.#watcher = watcher;
+    this.#watchers.push(watcher);
   }
 
   get port(): number {
@@ -392,12 +392,11 @@ export class FrontEnd {
     });
   }
 
-  /** Notifies the watcher later: a connection may close during a delivery, and the watcher may publish. */
+  /** Notifies the watchers later: a connection may close during a delivery, and a watcher may publish. */
   #tell(task: (watcher: ConnectionWatcher) => void): void {
-    const watcher = this.#watcher;
-    if (watcher === undefined) return;
+    if (this.#watchers.length === 0) return;
     this.#options.runtime.defer(() => {
-      task(watcher);
+      for (const watcher of this.#watchers) task(watcher);
     });
   }
 

@@ -6,9 +6,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
-import { jetstreamManager } from '@nats-io/jetstream';
+import { setTimeout as delay } from 'node:timers/promises';
+import { jetstreamManager, type JsMsg } from '@nats-io/jetstream';
 import { Kvm } from '@nats-io/kv';
 import { connect, nanos } from '@nats-io/transport-node';
+import mqtt from 'mqtt';
 import { LAUNCHER_VARIABLE } from '../../src/base/launch-protocol.ts';
 import { EXECUTABLE } from '../../src/launcher/executable.ts';
 import { startServer } from '../../src/launcher/index.ts';
@@ -16,6 +18,8 @@ import { freePorts } from '../harness/free-ports.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { headersOf, HOUR_MS, messagesIn, MINUTE_MS, runFailingJob } from './timed-work.ts';
+
+const IMPATIENT = { workerTimeoutMs: 0 };
 
 /** Whole hours by which the server's time is ahead. */
 async function hoursAhead(url: string): Promise<number> {
@@ -36,6 +40,24 @@ test('all that is due has happened when advanceTime resolves', async (t) => {
 
   await t.test('back-offs lead to a dead letter', () => runFailingJob({ manager, replicas: 1 }, server.advanceTime));
 
+  await t.test('the clock waits for a slow worker, also after it has ignored an attempt', async () => {
+    await manager.streams.add({ name: 'S', subjects: ['s'] });
+    await manager.consumers.add('S', { name: 'c', ack_policy: 'explicit', ack_wait: nanos(MINUTE_MS) });
+    const attempts: number[] = [];
+    const work = async (job: JsMsg): Promise<void> => {
+      await delay(50);
+      attempts.push(job.info.deliveryCount);
+      if (attempts.length === 1) job.nak(MINUTE_MS);
+      if (attempts.length === 3) job.ack();
+    };
+    const messages = await (await stream.consumers.get('S', 'c')).consume({ callback: (job) => void work(job) });
+    await stream.publish('s');
+    await server.advanceTime('1h');
+    assert.deepEqual([attempts, (await manager.consumers.info('S', 'c')).num_ack_pending], [[1, 2, 3], 0]);
+    assert.equal(Math.round((server.now().getTime() - Date.now()) / MINUTE_MS), 60);
+    messages.stop();
+  });
+
   await t.test('a schedule fires each time, at its time, and its messages expire', async () => {
     await manager.streams.add({ name: 'S', subjects: ['s.*'], allow_msg_schedules: true, allow_msg_ttl: true });
     const schedule = { 'Nats-Schedule': '@every 10m', 'Nats-Schedule-Target': 's.tick', 'Nats-Schedule-TTL': '25m' };
@@ -54,9 +76,9 @@ test('all that is due has happened when advanceTime resolves', async (t) => {
       await stream.consumers.get('S', 'c')
     ).consume({ callback: ({ seq }) => void delivered.push(seq) });
     await stream.publish('s', '', { msgID: 'a' });
-    await server.advanceTime('1m');
+    await server.advanceTime('1m', IMPATIENT);
     assert.equal((await stream.publish('s', '', { msgID: 'a' })).duplicate, true);
-    await server.advanceTime('1h');
+    await server.advanceTime('1h', IMPATIENT);
     assert.deepEqual([delivered, await messagesIn(manager, 'S')], [[1, 1, 1], 0]);
     messages.stop();
     assert.equal((await stream.publish('s', '', { msgID: 'a' })).duplicate, false);
@@ -89,6 +111,27 @@ test('all that is due has happened when advanceTime resolves', async (t) => {
 
   await assert.rejects(server.advanceTime('soon'), /must be milliseconds or a text such as/);
   await assert.rejects(server.advanceTime(-1), /but got -1/);
+  await assert.rejects(server.advanceTime('1s', { workerTimeoutMs: HOUR_MS }), /workerTimeoutMs must be/);
+});
+
+test('a delayed will is published at its time, and a shared client works after the restart of a reset', async (t) => {
+  await using server = await startServer({ mqtt: true });
+  const connection = await connect({ servers: server.url, reconnectTimeWait: 700, maxReconnectAttempts: -1 });
+  t.after(() => connection.close());
+  const manager = await jetstreamManager(connection, PATIENT);
+  await manager.streams.add({ name: 'WILLS', subjects: ['gone'] });
+  const will = { topic: 'gone', payload: Buffer.from('bye'), properties: { willDelayInterval: 600 } };
+  const session = { clientId: 'lamp', clean: false, properties: { sessionExpiryInterval: 86_400 } };
+  const device = await mqtt.connectAsync(server.mqttUrl!, { protocolVersion: 5, reconnectPeriod: 0, will, ...session });
+  device.stream.destroy();
+  await server.advanceTime('9m');
+  assert.equal(await messagesIn(manager, 'WILLS'), 0);
+  await server.advanceTime('1h');
+  const { state, created } = await manager.streams.info('WILLS');
+  assert.equal(Math.round((Date.parse(state.last_ts) - Date.parse(created)) / MINUTE_MS), 10);
+
+  await server.reset();
+  assert.deepEqual(await manager.streams.names().next(), []);
 });
 
 test('a restart and a later launch keep the new time, and a reset of a server that is down forgets it', async () => {
@@ -122,12 +165,12 @@ test('a deadline that was set before a restart is met after it', async () => {
     await connection.close();
     return counts;
   };
-  assert.deepEqual(await deliveryCounts(() => server.advanceTime('2h')), [1]);
+  assert.deepEqual(await deliveryCounts(() => server.advanceTime('2h', IMPATIENT)), [1]);
   // A kill could come before the delivery is recorded, which takes a moment of real time.
   await server.stop({ restartable: true });
   await server.start();
-  assert.deepEqual(await deliveryCounts(() => server.advanceTime('59m')), []);
-  assert.deepEqual(await deliveryCounts(() => server.advanceTime('1m')), [2]);
+  assert.deepEqual(await deliveryCounts(() => server.advanceTime('59m', IMPATIENT)), []);
+  assert.deepEqual(await deliveryCounts(() => server.advanceTime('1m', IMPATIENT)), [2]);
 });
 
 test("a server that was started another way ignores the launcher's variable, its file and its calls", async (t) => {

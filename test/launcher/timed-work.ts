@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { JetStreamManager } from '@nats-io/jetstream';
 import { headers, nanos } from '@nats-io/transport-node';
+import type { Launched } from '../../src/launcher/api.ts';
 
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
@@ -13,8 +14,9 @@ export async function messagesIn(manager: JetStreamManager, stream: string): Pro
 /** A job whose worker always fails is retried after a minute, an hour and a day, and then becomes a dead letter. */
 export async function runFailingJob(
   { manager, replicas }: { readonly manager: JetStreamManager; readonly replicas: number },
-  advanceTime: (duration: string) => Promise<void>,
+  advance: Launched['advanceTime'],
 ): Promise<void> {
+  const advanceTime = (duration: string): Promise<void> => advance(duration, { workerTimeoutMs: 0 });
   await manager.streams.add({ name: 'JOBS', subjects: ['jobs'], num_replicas: replicas });
   await manager.streams.add({
     name: 'DEAD',

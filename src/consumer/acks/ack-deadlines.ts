@@ -63,6 +63,20 @@ export function nextAckMs(ledger: Ledger, { nowMs, freshMs }: Record<'nowMs' | '
   return Math.max(next, ackDueMs);
 }
 
+/** The number of messages that were delivered in a span of time, and whose workers have not answered. */
+export function countUnanswered({ state, redelivery }: Ledger, afterMs: number, throughMs: number): number {
+  const { pending, config } = state;
+  // Such a consumer's acks follow its heartbeats.
+  if (config.ackPolicy === 'flow_control') return 0;
+  let count = 0;
+  for (let at = pending.head; at < pending.tail; at++) {
+    const [seq, deliveredMs] = [pending.seqAt(at), pending.deliveredMsAt(at)];
+    if (pending.attemptsAt(at) === 0 || deliveredMs <= afterMs || deliveredMs > throughMs) continue;
+    if (!state.isGivenBack(seq) && !redelivery.has(seq)) count++;
+  }
+  return count;
+}
+
 /** Time at which the last pending message expires; -Infinity if none does. */
 export function lastAckMs(ledger: Ledger): number {
   const { pending } = ledger.state;

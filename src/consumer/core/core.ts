@@ -13,7 +13,7 @@
  */
 import type { Testimony } from '../../base/delivery-stamp.ts';
 import { LEVEL_OF, subjectFilter } from '../../stream/index.ts';
-import { expireAcks, lastAckMs, nextAckMs } from '../acks/ack-deadlines.ts';
+import { countUnanswered, expireAcks, lastAckMs, nextAckMs } from '../acks/ack-deadlines.ts';
 import { AckSampling } from '../acks/ack-sampling.ts';
 import type { AckTokens } from '../acks/ack-subject.ts';
 import { Acks } from '../acks/acks.ts';
@@ -569,6 +569,12 @@ export class ConsumerCore {
   /** The clock has jumped ahead, but not that of the clients: their pull requests wait as long as they asked for. */
   timeSkipped(movedMs: number): void {
     this.#pulls.postpone(movedMs);
+  }
+
+  /** See `ConsumerTerm.unanswered`. */
+  unanswered(minAgeMs: number, maxAgeMs: number): number {
+    const nowMs = this.#environment.nowMs();
+    return countUnanswered(this.ledger, nowMs - maxAgeMs, nowMs - minAgeMs);
   }
 
   /** See `ConsumerTerm.dueInMs`. */

@@ -19,6 +19,10 @@ export class RedeliveryQueue {
     return this.#queued.size;
   }
 
+  has(seq: number): boolean {
+    return this.#queued.has(seq);
+  }
+
   [Symbol.iterator](): Iterator<number> {
     return this.#queued.keys();
   }
@@ -115,6 +119,10 @@ export class Redeliveries {
     const seqs = [...this.denied].flatMap(({ queue }) => [...queue]);
     this.#denials = undefined;
     for (const seq of seqs.sort((a, b) => a - b)) this.push(seq);
+  }
+
+  has(seq: number): boolean {
+    return this.ordinary.has(seq) || this.alone.has(seq) || this.#denials?.bySeq.has(seq) === true;
   }
 
   push(seq: number): void {

@@ -306,6 +306,11 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     this.#core.timeSkipped(movedMs);
   }
 
+  /** See `ConsumerTerm.unanswered`. */
+  unanswered(minAgeMs: number, maxAgeMs: number): number {
+    return this.#core.unanswered(minAgeMs, maxAgeMs);
+  }
+
   /** See `ConsumerTerm.dueInMs`. */
   dueInMs(freshMs: number): number {
     return this.storesLetters && this.#core.ledger.state.numDead > 0 ? 0 : this.#core.dueInMs(freshMs);

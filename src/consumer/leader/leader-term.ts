@@ -232,6 +232,12 @@ export class LeaderTerm {
     return dueInMs;
   }
 
+  unanswered(minAgeMs: number, maxAgeMs: number): number {
+    let count = 0;
+    for (const consumer of this.#consumers.values()) count += consumer.unanswered(minAgeMs, maxAgeMs);
+    return count;
+  }
+
   get actsOnExpiry(): boolean {
     return [...this.replicated()].some(
       (each) => each.config.jobs?.deadLetter?.onExpired === true && each.storesLetters,

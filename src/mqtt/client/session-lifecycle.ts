@@ -57,6 +57,10 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
     this.#arrival = { clientId, version, user, login, expiryS, will: this.#willOf(connect) };
   }
 
+  get isConnected(): boolean {
+    return !this.#isClosed;
+  }
+
   get rights(): Identity {
     return this.#device.rights;
   }

@@ -15,6 +15,8 @@ const MAX_HOLDER_WAITS = 12;
 export interface SessionHolder {
   /** Undefined until it has taken the record. */
   readonly claim?: Claim | undefined;
+  /** False or undefined: it will leave by itself. */
+  readonly isConnected?: boolean;
   /** Asks it to finish. `reason` is for its client. */
   evict?(reason: number): void;
 }

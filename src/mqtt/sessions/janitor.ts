@@ -67,6 +67,23 @@ export class Janitor {
     for (const timer of this.#nearTimers.values()) timer.cancel();
   }
 
+  /** After a jump of the time of day: does what is due at once, and resolves with the time until the next will. */
+  async catchUp(): Promise<number> {
+    const { directory } = this.#stores;
+    if (!this.#environment.hasRecords()) return Infinity;
+    const leaving = this.#sessions.holdings.all().filter(({ holder }) => holder.isConnected !== true);
+    await Promise.all(leaving.map((holding) => holding.left()));
+    await directory.sync().catch(this.#failed.bind(this));
+    const nowMs = wallMs(this.#context);
+    await this.#reviewDue(nowMs);
+    let nextMs = Infinity;
+    for (const entry of directory.entries.values()) {
+      const dueMs = entry.owner === undefined ? willDueAtMs(entry, maxExpiryMs(this.#context)) : Infinity;
+      if (dueMs > nowMs) nextMs = Math.min(nextMs, dueMs);
+    }
+    return nextMs - nowMs;
+  }
+
   #roundAfter(delayMs: number): void {
     if (this.#isStopped) return;
     this.#timer = this.#context.runtime.after(delayMs, () => {
@@ -83,8 +100,7 @@ export class Janitor {
   }
 
   async #round(): Promise<void> {
-    const { directory, dispatch } = this.#stores;
-    dispatch.responses.expire();
+    this.#stores.dispatch.responses.expire();
     if (!this.#environment.hasRecords()) return;
     this.#sessions.owners.representSite();
     const isSweep = this.#rounds % ROUNDS_PER_SWEEP === 0;
@@ -92,9 +108,13 @@ export class Janitor {
     if (isSweep) void this.#sweep((this.#rounds / ROUNDS_PER_SWEEP) % SWEEPS_PER_SEARCH === 1);
     this.#rounds++;
     this.#noteMissedOwners();
-    const dueByMs = wallMs(this.#context) - JANITOR_ROUND_MS / 2;
+    await this.#reviewDue(wallMs(this.#context) - JANITOR_ROUND_MS / 2);
+  }
+
+  async #reviewDue(dueByMs: number): Promise<void> {
     const due: string[] = [];
-    for (const [hash, entry] of directory.entries) if (this.#needsWork(hash, entry, dueByMs)) due.push(hash);
+    for (const [hash, entry] of this.#stores.directory.entries)
+      if (this.#needsWork(hash, entry, dueByMs)) due.push(hash);
     while (due.length > 0 && !this.#isStopped) {
       const at = Math.floor(this.#context.runtime.random() * Math.ceil(due.length / SESSIONS_AT_ONCE));
       await Promise.all(due.splice(at * SESSIONS_AT_ONCE, SESSIONS_AT_ONCE).map((hash) => this.#review(hash)));

@@ -9,6 +9,7 @@ import { MQTT_SESSIONS_STREAM } from '../../base/mqtt-session-api.ts';
 import { SkippingRuntime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { ConfigError, emptyOverrides, type LoadedOptions, loadOptions, otherMachines } from '../../config/index.ts';
+import type { ConnectionReport, FrontEnd } from '../../server/index.ts';
 import { systemMachine } from '../assembly/machine.ts';
 import { programName } from '../cli/version.ts';
 import { run } from '../run.ts';
@@ -43,8 +44,9 @@ async function start(launch: Launch): Promise<Handlers> {
     { kind: 'run', program, options, warnings: [...warnings, ...advice], reload: load },
     { ...systemMachine(), runtime, peers },
   );
-  const { frontEnd, node } = server.controlled;
-  const skipper = new TimeSkipper(runtime, node);
+  const { frontEnd, node, mqtt } = server.controlled;
+  const skipper = new TimeSkipper(runtime, node, mqtt?.broker);
+  reportClients(frontEnd);
   return {
     setTime: (question) => skipper.setTime(question),
     cutOff: (ports) => {
@@ -64,6 +66,21 @@ async function start(launch: Launch): Promise<Handlers> {
     },
     empty: () => (node === undefined || options.jetStream === undefined ? 'empty' : empty(node.cluster)),
   };
+}
+
+function reportClients(frontEnd: FrontEnd): void {
+  const clients = new Set<number>();
+  const connected = ({ clientType, connectionId }: ConnectionReport): void => {
+    if (clientType !== 'mqtt') send({ clients: clients.add(connectionId).size });
+  };
+  for (const client of frontEnd.connections()) if (client.identity !== undefined) connected(client.report());
+  frontEnd.watchConnections({
+    connected,
+    disconnected: ({ connectionId, reason }) => {
+      // Those that the server's end sends away will want to come back.
+      if (reason !== 'Server Shutdown' && clients.delete(connectionId)) send({ clients: clients.size });
+    },
+  });
 }
 
 function loadOrExit(load: () => LoadedOptions, program: string): LoadedOptions {

@@ -9,25 +9,33 @@ import { pause, type SkippingRuntime } from '../../base/runtime.ts';
 import { nextSlice } from '../../base/slices.ts';
 import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
+import type { ConsumerTerm } from '../../consumer/index.ts';
+import type { Broker } from '../../mqtt/index.ts';
 import type { RunningNode } from '../assembly/planned-stop.ts';
 import { DUE_WORK_POLL_MS, EXPIRY_LEAD_MS } from '../time-limits.ts';
+import { WorkerWait } from './worker-wait.ts';
 
 export class TimeSkipper {
   readonly #runtime: SkippingRuntime;
   readonly #node: RunningNode | undefined;
+  readonly #broker: Broker | undefined;
+  readonly #workers: WorkerWait;
   /** Deliveries until the last report. */
   #deliveries = 0;
   /** When the first report for the present time was made, on the monotonic clock. */
   #firstReportMs = 0;
 
-  constructor(runtime: SkippingRuntime, node: RunningNode | undefined) {
+  constructor(runtime: SkippingRuntime, node: RunningNode | undefined, broker: Broker | undefined) {
     this.#runtime = runtime;
     this.#node = node;
+    this.#broker = broker;
+    this.#workers = new WorkerWait(runtime, () => (node === undefined ? [] : termsOf(node)));
   }
 
-  async setTime({ skippedMs, peers, isFirst }: TimeQuestion): Promise<TimeReport> {
+  async setTime({ skippedMs, peers, isFirst, workerTimeoutMs }: TimeQuestion): Promise<TimeReport> {
     const [runtime, node] = [this.#runtime, this.#node];
     const isAhead = skippedMs > runtime.skippedMs;
+    if (skippedMs < runtime.skippedMs) this.#workers.forget();
     runtime.skippedMs = skippedMs;
     if (node === undefined) return { dueInMs: undefined, awaited: undefined, isQuiet: true };
     for (const { instance, consumers } of isAhead ? [...node.service.streams.all()] : []) {
@@ -35,11 +43,19 @@ export class TimeSkipper {
       consumers.timeSkipped();
     }
     if (!node.cluster.clustered) await node.cluster.catalogueIsCurrent();
+    const willInMs = (await this.#broker?.catchUp()) ?? Infinity;
     const report = await this.#finishDueWork(node, { peers: peers as readonly NodeId[], isFirst });
+    const answers = await this.#workers.run(workerTimeoutMs);
     // An echo follows this node's deliveries and forwarded acks on their link, so they have arrived when it returns.
     const echoes = peers.map((peer) => node.cluster.calls.call(peer as NodeId, 'echo', {}, NODE_ANSWER_MS));
     await Promise.allSettled(echoes);
-    return report;
+    const dueInMs = Math.min(report.dueInMs ?? Infinity, willInMs);
+    return {
+      awaited: report.awaited,
+      dueInMs: dueInMs === Infinity ? undefined : dueInMs,
+      isQuiet: report.isQuiet && answers === 'none',
+      hasWaitedInVain: answers === 'missing',
+    };
   }
 
   async #finishDueWork(node: RunningNode, step: { peers: readonly NodeId[]; isFirst: boolean }): Promise<TimeReport> {
@@ -48,12 +64,12 @@ export class TimeSkipper {
     // Lets the node read what its clients sent before the launcher asked.
     await nextSlice(runtime);
     for (;;) {
-      const settings = [...node.service.streams.all()].flatMap(({ consumers }) => consumers.term ?? []);
-      await Promise.all(settings.flatMap((term) => term.settled('deliveries') ?? []));
-      await Promise.all(settings.flatMap((term) => term.settled('removals') ?? []));
+      const terms = termsOf(node);
+      await Promise.all(terms.flatMap((term) => term.settled('deliveries') ?? []));
+      await Promise.all(terms.flatMap((term) => term.settled('removals') ?? []));
       const nowMs = runtime.monotonicMs();
       if (step.isFirst) this.#firstReportMs = nowMs;
-      const deliveries = settings.reduce((sum, term) => sum + term.deliveries, 0);
+      const deliveries = terms.reduce((sum, term) => sum + term.deliveries, 0);
       const isQuiet = deliveries === this.#deliveries;
       // Under steady traffic some deliveries always await their ack. Stopping for them would make a jump endless.
       const { inMs, name } = nextDue(node, step.peers, isQuiet ? 0 : nowMs - this.#firstReportMs);
@@ -64,6 +80,10 @@ export class TimeSkipper {
       await pause(runtime, DUE_WORK_POLL_MS);
     }
   }
+}
+
+function termsOf({ service }: RunningNode): ConsumerTerm[] {
+  return [...service.streams.all()].flatMap(({ consumers }) => consumers.term ?? []);
 }
 
 /** The earliest deadline among this node's streams. Those that can't have a leader on this side of a cut stand still. */
