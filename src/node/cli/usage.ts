@@ -65,7 +65,6 @@ Common Options:
     -v, --version                    Show the version
 
 Accepted without effect: --connect_retries, --profile.
-Not supported by this version: -s, -r.
 `;
 }
 

@@ -7,7 +7,7 @@ import { DEFAULT_ORDER_WINDOW } from '../../base/setting-keys.ts';
 import type { Fact } from '../output/index.ts';
 import { list, text, type Input } from '../parameters/index.ts';
 import { OFF, settingInForce, type SettingChanges } from '../streams/settings.ts';
-import { formatCount } from '../units.ts';
+import { formatCount, formatGoDuration, parseDuration } from '../units.ts';
 
 export const JOB_OPTIONS = {
   maxPerWorker: text('Most unacknowledged messages that one connection holds, whatever it pulls; or none', {
@@ -44,10 +44,15 @@ export function jobSettings(input: Input<typeof JOB_OPTIONS>): SettingChanges {
     rate: input.rate,
     dead_letter: input.deadLetter,
     dead_letter_on: input.deadLetter === OFF ? OFF : input.deadLetterOn?.join(','),
-    nak_delay: input.nakDelay?.join(','),
+    nak_delay: input.nakDelay?.map(forServer).join(','),
     max_delayed: input.maxDelayed,
-    release_after_disconnect: input.releaseAfterDisconnect,
+    release_after_disconnect: input.releaseAfterDisconnect && forServer(input.releaseAfterDisconnect),
   };
+}
+
+/** The server's largest unit is the hour. */
+function forServer(duration: string): string {
+  return /\d[dwy]/.test(duration) ? formatGoDuration(parseDuration(duration)) : duration;
 }
 
 export function jobFacts({ metadata }: ConsumerInfo['config']): readonly Fact[] {
