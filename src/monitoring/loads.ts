@@ -122,6 +122,8 @@ export interface ReplicaLoad extends StreamSummary {
   readonly origins: readonly OriginLoad[];
   /** Consumers in any order. Only the leader knows them; empty on other servers. */
   consumers(): Iterable<ConsumerLoad>;
+  /** Like `consumers`, but as the leader last recorded them, which every replica knows. */
+  recordedConsumers(): Iterable<ConsumerLoad>;
   /** Like `consumers`, but only the few figures for charts, of all consumers or of the one named. */
   progress(consumer?: string): Iterable<ConsumerProgress>;
   /** Returns a consumer with lists of at most `limit` elements. Undefined: this server leads no such consumer. */

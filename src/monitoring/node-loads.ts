@@ -175,7 +175,8 @@ function replicaLoad(node: RunningJetStream, local: LocalStream): ReplicaLoad {
     refusesWhenFull: config.discard === 'new',
     followers: leads && status.peers.length > 0 ? followerLoads(cluster, status) : NO_FOLLOWERS,
     origins: leads ? originLoads(local) : NO_ORIGINS,
-    consumers: () => consumerLoads(node, local),
+    consumers: () => consumerLoads(node, local, consumers.led()),
+    recordedConsumers: () => consumerLoads(node, local, recordedInfos(local)),
     progress: (consumer?: string) => consumers.progress(consumer),
     inspect: (consumer: string, limit: number) => inspected(node, local, consumer, limit),
     info: () => streamDocument(node, local),
@@ -183,18 +184,27 @@ function replicaLoad(node: RunningJetStream, local: LocalStream): ReplicaLoad {
   });
 }
 
-function* consumerLoads({ service }: RunningJetStream, { assignment, consumers }: LocalStream): Iterable<ConsumerLoad> {
+function* consumerLoads(
+  { service }: RunningJetStream,
+  { assignment }: LocalStream,
+  infos: Iterable<ConsumerInfo>,
+): Iterable<ConsumerLoad> {
   const isOfBroker = assignment.name.startsWith(MQTT_STREAM_PREFIX);
   const { runtime } = service.requests.backend;
-  for (const info of consumers.led()) yield consumerLoad(info, isOfBroker, runtime.wallUs());
+  for (const info of infos) yield consumerLoad(info, isOfBroker, runtime.wallUs());
+}
+
+function* recordedInfos({ consumers }: LocalStream): Iterable<ConsumerInfo> {
+  for (const name of consumers.registry.names()) {
+    const info = consumers.info(name);
+    if (info !== undefined) yield info;
+  }
 }
 
 function* consumerDocuments(node: RunningJetStream, local: LocalStream): ReturnType<ReplicaLoad['consumerDocuments']> {
-  for (const name of local.consumers.registry.names()) {
-    const info = local.consumers.info(name);
-    if (info === undefined) continue;
+  for (const info of recordedInfos(local)) {
     yield {
-      name,
+      name: info.name,
       groupName: consumerGroupName(local.assignment, info),
       info: () => consumerDocument(node, local, info),
     };

@@ -1,5 +1,5 @@
 /** The web console over HTTP: its page and data without a browser, and the actions of logged-in users. */
-import type { StreamRow, View } from '../../src/console/shapes.ts';
+import type { ConsumerRow, StreamRow, View } from '../../src/console/shapes.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Logger, silentLogger } from '../../src/base/logger.ts';
@@ -244,6 +244,18 @@ test('each server reports the streams that it leads, and the asked one fills in 
     assert.deepEqual(
       part.rows.map(({ name }) => name),
       ['ONE'],
+    );
+  });
+});
+
+test('the consumers of a stream without a leader stay in the list', async () => {
+  const replica = replicaLoad({ role: 'follower', recordedConsumers: () => [consumerLoad('stuck')] });
+  const from = sources(loads({ streams: () => [streamLoad('JOBS', { leader: undefined, replica })] }));
+  await withConsole({ from }, async ({ get }) => {
+    const { rows } = (await (await get('/console/data/consumers')).json()) as View<ConsumerRow>;
+    assert.deepEqual(
+      rows.map(({ name, condition }) => [name, condition?.label]),
+      [['stuck', 'no leader']],
     );
   });
 });

@@ -198,6 +198,7 @@ export function replicaLoad(more: Partial<ReplicaLoad> = {}): ReplicaLoad {
     followers: [],
     origins: [],
     consumers: () => [],
+    recordedConsumers: () => [],
     progress: () => [],
     inspect: () => undefined,
     info: () => ({

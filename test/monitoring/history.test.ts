@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
-import { linesOfCluster } from '../../src/console/parts/history-lines.ts';
+import { lacksServer, linesOfCluster } from '../../src/console/parts/history-lines.ts';
 import { History } from '../../src/monitoring/history/index.ts';
 import { SAMPLE_INTERVAL_MS } from '../../src/monitoring/time-limits.ts';
 import type { ReplicaLoad } from '../../src/monitoring/loads.ts';
@@ -113,14 +113,16 @@ test('with 10,000 streams and 100,000 consumers the work of an interval is bound
   assert.deepEqual(latest('S5000', '', 2)[1], [null, 7]);
 });
 
-test("the cluster's chart has a gap where the past of a server is lost", () => {
+test("the cluster's chart keeps the survivors' past, and knows that a server's is lost", () => {
   const row = (line: (number | null)[], serversUp: (number | null)[]) => ({ intervalMs: 1, lines: [line], serversUp });
   const survivor = row([100, 100, 650, 650, 650, 650, 400], [3, 3, 2, 2, 2, 2, 2]);
-  assert.deepEqual(linesOfCluster([survivor, survivor]), [[null, null, null, 1300, 1300, 1300, 800]]);
+  assert.deepEqual(linesOfCluster([survivor, survivor]), [[200, 200, 1300, 1300, 1300, 1300, 800]]);
+  const whole = row([1, 2, 3, 4], [3, 3, 3, 3]);
+  assert.deepEqual([lacksServer([whole, whole]), lacksServer([whole, whole, whole])], [true, false]);
 
   const witness = row([100, 100, 650, 650, 650, 400, 400], [3, 3, 2, 2, 2, 3, 3]);
   const restarted = row([null, null, null, null, null, 500, 500], [null, null, null, null, null, 3, 3]);
-  assert.deepEqual(linesOfCluster([restarted, witness, witness]), [[null, null, null, 1300, null, 1300, 1300]]);
+  assert.deepEqual(linesOfCluster([restarted, witness, witness]), [[200, 200, 1300, 1300, 1300, 1300, 1300]]);
 
   const switchedOff = { intervalMs: 1, lines: [] };
   assert.deepEqual(linesOfCluster([switchedOff, row([7, 8], [2, 2])]), [[7, 8]]);

@@ -27,9 +27,10 @@ export class ConsumerTable {
     return this.#table.element;
   }
 
-  show({ rows, total }: View<ConsumerRow>): void {
+  show({ rows, total, silent }: View<ConsumerRow>): void {
+    const doubt = silent.length === 0 ? '' : `. Some may be missing: no answer from ${silent.join(', ')}`;
     this.#rates.begin();
-    this.#table.show(rows, total === 0 ? 'No consumers' : `${rows.length} of ${exact(total)}, trouble first`);
+    this.#table.show(rows, (total === 0 ? 'No consumers' : `${rows.length} of ${exact(total)}, trouble first`) + doubt);
   }
 }
 

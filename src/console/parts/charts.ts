@@ -2,7 +2,7 @@
 import uPlot from 'uplot';
 import { element, update } from './elements.ts';
 import { count } from './format.ts';
-import { type Line, linesOfAsset, linesOfCluster } from './history-lines.ts';
+import { lacksServer, type Line, linesOfAsset, linesOfCluster } from './history-lines.ts';
 import { view, type QueryParameters } from './server.ts';
 
 const HEIGHT = 150;
@@ -21,17 +21,20 @@ export class Charts {
   readonly element: HTMLElement;
   readonly #charts: readonly Chart[];
   readonly #charted: QueryParameters;
+  readonly #note = element('p', { class: 'faint' });
 
   /** `charted` names a stream or consumer, and is empty for the cluster. */
   constructor(charted: QueryParameters, charts: readonly ChartSettings[]) {
     this.#charted = charted;
     this.#charts = charts.map((settings) => new Chart(settings));
-    this.element = element('div', { class: 'charts' }, ...this.#charts.map((chart) => chart.element));
+    const area = element('div', { class: 'charts' }, ...this.#charts.map((chart) => chart.element));
+    this.element = element('div', {}, area, this.#note);
   }
 
   async refresh(): Promise<void> {
     const { rows } = await view('history', this.#charted);
     const lines = 'stream' in this.#charted ? linesOfAsset(rows) : linesOfCluster(rows);
+    update(this.#note, lacksServer(rows) && 'These sums lack the past of a server that has stopped or restarted.');
     const length = lines[0]?.length ?? 0;
     const firstKnown = lines.at(-1)?.findIndex((value) => value !== null) ?? -1;
     const start = Math.max(0, Math.min(firstKnown < 0 ? length : firstKnown, length - MIN_SAMPLES));

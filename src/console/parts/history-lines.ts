@@ -11,19 +11,25 @@ export function linesOfAsset(rows: readonly HistoryRow[]): Line[] {
   return combined(rows, (values) => Math.max(...values));
 }
 
-/**
- * Adds the servers up. A server that has died or restarted has lost its past. Without its share the sum would be too low,
- * so there is a gap wherever fewer servers have a value than were up.
- */
 export function linesOfCluster(rows: readonly HistoryRow[]): Line[] {
-  const recording = rows.filter(({ lines }) => lines.length > 0);
+  return combined(rows.filter(isRecording), (values) => values.reduce((sum, value) => sum + value));
+}
+
+/** Whether the sums are too low somewhere, because a server that was up then has died or restarted, and lost its past. */
+export function lacksServer(rows: readonly HistoryRow[]): boolean {
+  const recording = rows.filter(isRecording);
   const switchedOff = rows.length - recording.length;
-  return combined(recording, (values, fromEnd) => {
-    // Servers don't sample at the same moment, so the neighbouring samples count too.
+  const lacking = combined(recording, (values, fromEnd) => {
+    // Servers don't sample at the same moment, so the neighbouring samples must agree.
     const near = [fromEnd - 1, fromEnd, Math.min(-1, fromEnd + 1)];
-    const serversUp = Math.max(...recording.flatMap((row) => near.map((at) => row.serversUp?.at(at) ?? 0)));
-    return values.length + switchedOff < serversUp ? null : values.reduce((sum, value) => sum + value);
+    const serversUp = Math.max(...recording.map((row) => Math.min(...near.map((at) => row.serversUp?.at(at) ?? 0))));
+    return serversUp - values.length - switchedOff;
   });
+  return lacking.at(-1)?.some((count) => count !== null && count > 0) === true;
+}
+
+function isRecording({ lines }: HistoryRow): boolean {
+  return lines.length > 0;
 }
 
 /** `combine` gets at least one value, and the negative index of the sample. */

@@ -70,6 +70,7 @@ const NO_LEADER = {
   advice:
     'The stream has stopped: it stores and delivers nothing until a majority of its replicas is back. If their disks are lost, run "millrace server rescue" as /healthz describes.',
 };
+export const CONSUMER_STOPPED: Condition = { severity: 'bad', ...NO_LEADER };
 const BUFFERED = {
   label: 'timing out in buffers',
   advice:

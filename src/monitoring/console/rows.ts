@@ -6,7 +6,7 @@ import type { ConnectionFacts } from '../connection-facts.ts';
 import { healthOfNode } from '../documents/healthz.ts';
 import type { ConsumerLoad, ReplicaLoad, StreamLoad } from '../loads.ts';
 import type { MonitoringSources } from '../sources.ts';
-import { consumerCondition, RANKS, secondsWithoutProgress, streamConditions } from './conditions.ts';
+import { CONSUMER_STOPPED, consumerCondition, RANKS, secondsWithoutProgress, streamConditions } from './conditions.ts';
 import type { ConnectionRow, ConsumerRow, ReplicaRow, ServerRow, StreamRow } from '../../console/shapes.ts';
 import type { Row } from './view-request.ts';
 
@@ -96,12 +96,12 @@ function replicaState(name: string, leader: string | undefined, replica: Replica
 }
 
 export function consumerRow(
-  { account, name: stream }: StreamLoad,
+  { account, name: stream, leader }: StreamLoad,
   load: ConsumerLoad,
   { rate, nowUs }: { readonly rate: number; readonly nowUs: number },
 ): Row {
   const stuckSeconds = secondsWithoutProgress(load, nowUs);
-  const condition = consumerCondition(load, stuckSeconds);
+  const condition = leader === undefined ? CONSUMER_STOPPED : consumerCondition(load, stuckSeconds);
   const rank = RANKS[condition.severity] + rate;
   return { account, stream, ...load, stuckSeconds, condition, atMs: Date.now(), rank } satisfies ConsumerRow;
 }

@@ -6,6 +6,7 @@ import { SliceClock } from '../../base/slices.ts';
 import { isSubjectSubset } from '../../base/subjects.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
 import type { History } from '../history/index.ts';
+import type { StreamLoad } from '../loads.ts';
 import { SAMPLE_INTERVAL_MS } from '../time-limits.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { Watch } from '../watch.ts';
@@ -49,7 +50,7 @@ export class Views {
       case 'streams':
         return this.#streams(request, covered);
       case 'consumers':
-        return this.#consumers(request);
+        return this.#consumers(request, covered);
       case 'connections':
         return this.#connections(request);
       case 'stream':
@@ -74,10 +75,10 @@ export class Views {
     watch.begin(performance.now());
     for (const stream of this.#sources.streams()) {
       if (slice.isOver()) await slice.next();
-      const { account, name, replica, leader } = stream;
+      const { account, name, replica } = stream;
       const isLedHere = replica?.role === 'leader';
       const rate = isLedHere ? watch.stream(stream.id, replica.lastSeq).rate : 0;
-      const isOurs = isLedHere || (covered !== undefined && (leader === undefined || !covered.has(leader)));
+      const isOurs = isLedHere || isUnreported(stream, covered);
       const isAsked = request.stream === '' ? name.startsWith(request.prefix) : name === request.stream;
       if (isOurs && isAsked && matches(request, account, [name])) rows.push(streamRow(stream, rate));
     }
@@ -85,7 +86,7 @@ export class Views {
     return rows;
   }
 
-  async #consumers(request: ViewRequest): Promise<Row[]> {
+  async #consumers(request: ViewRequest, covered: Covered | undefined): Promise<Row[]> {
     const rows: Row[] = [];
     const slice = new SliceClock(this.#sources.runtime);
     const nowUs = this.#sources.nowUs();
@@ -96,7 +97,8 @@ export class Views {
       if (slice.isOver()) await slice.next();
       if (request.stream !== '' && request.stream !== stream.name) continue;
       const track = watch?.stream(stream.id, 0);
-      for (const load of stream.replica?.consumers() ?? []) {
+      const loads = isUnreported(stream, covered) ? stream.replica?.recordedConsumers() : stream.replica?.consumers();
+      for (const load of loads ?? []) {
         if (slice.isOver()) await slice.next();
         const rate = (track && watch?.consumer(track, load).rate) ?? 0;
         const isAsked = request.consumer === '' || request.consumer === load.name;
@@ -180,6 +182,11 @@ export class Views {
     if (lines.length === 0) return [];
     return [{ intervalMs, lines, ...(stream === '' && { serversUp: history.serversUp() }) } satisfies HistoryRow];
   }
+}
+
+/** Whether no leader answers for the stream, so that the server which gathers the view fills in. */
+function isUnreported({ leader, replica }: StreamLoad, covered: Covered | undefined): boolean {
+  return covered !== undefined && replica?.role !== 'leader' && (leader === undefined || !covered.has(leader));
 }
 
 function matches({ search, account }: ViewRequest, own: string, texts: readonly string[]): boolean {
