@@ -97,7 +97,11 @@ describe('a cluster', { skip: process.env['TARGET'] !== undefined && 'needs its 
     const backup = join(directory, 'account');
     assert.match(await millrace.output(['account', 'backup', backup]), /^ORDERS +20$/m);
     const present = await millrace.run(['account', 'restore', backup]);
-    assert.deepEqual([present.code, present.stderr], [1, 'millrace: 1 of 1 streams failed\n']);
+    assert.equal(present.code, 1);
+    assert.match(
+      present.stderr,
+      /^ORDERS: .* To have both: .* --name ORDERS_OLD .*\nmillrace: 1 of 1 streams failed\n$/,
+    );
     await stream('rm', 'ORDERS', '--force');
     assert.match(await millrace.output(['account', 'restore', backup]), /^ORDERS +20$/m);
     await settled(3);
