@@ -65,7 +65,10 @@ export async function readAsClient(url: string, source: ReadStream): Promise<Cop
         no_wait: true,
       });
       for (const { replyTo, payload } of messages) {
-        copy.seqs.push(Number(replyTo.split('.').at(-4)));
+        const [seq, delivery] = replyTo.split('.').slice(-4).map(Number);
+        // An ordered consumer would begin again too. The stream is not to blame.
+        if (delivery !== copy.seqs.length + 1) throw new Error('the consumer was interrupted');
+        copy.seqs.push(seq!);
         copy.ids.push(source.idOf(payload));
       }
       if (messages.length === 0 && status === '404') return copy;
