@@ -12,6 +12,7 @@ import {
   hasSameSettings,
   isFailure,
   isStored,
+  type Outbox,
   type Outgoing,
   parseFilter,
   type Qos,
@@ -71,6 +72,8 @@ export class LiveSession implements IntakeSession {
   /** The SUBSCRIBE packets that will share the next change. */
   #gathered: SubscribeRequest[] = [];
   #isSaveDue = false;
+  /** True while a write waits for its turn. It will have all changes until then. */
+  #isWriteQueued = false;
   #holding: Promise<string> | undefined;
   #retainedFeed: RetainedFeed | undefined;
   /** Differs from the record's filters while a SUBSCRIBE is being stored. */
@@ -407,7 +410,7 @@ export class LiveSession implements IntakeSession {
   }
 
   readonly #saveSoon = (): void => {
-    if (!this.#device.closed) this.#saves.run().catch(this.#failed);
+    if (!this.#device.closed && !this.#isWriteQueued) this.#saves.run().catch(this.#failed);
   };
 
   /** No later connection needs these filters. Only operators read them. */
@@ -421,10 +424,18 @@ export class LiveSession implements IntakeSession {
   }
 
   async #write(): Promise<void> {
-    await Promise.resolve(); // All changes of this turn share the write.
-    const outbox = this.deliveries?.outbox;
-    if (outbox !== undefined) this.claim.record.outbox = outbox.beginSave();
-    await this.claim.save();
+    let outbox: Outbox | undefined;
+    this.#isWriteQueued = true;
+    try {
+      await Promise.resolve(); // All changes of this turn share the write.
+      await this.claim.save(() => {
+        this.#isWriteQueued = false;
+        outbox = this.deliveries?.outbox;
+        if (outbox !== undefined) this.claim.record.outbox = outbox.beginSave();
+      });
+    } finally {
+      this.#isWriteQueued = false;
+    }
     if (!this.#device.closed) outbox?.saved(this.#context.runtime.monotonicMs());
   }
 }

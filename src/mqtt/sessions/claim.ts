@@ -70,16 +70,23 @@ export class Claim {
     this.isStoredAsEnding = false;
   }
 
-  /** Writes the record as it is at the call. Calls must not overlap. @throws {StoreError} or `Superseded` */
-  async save(): Promise<void> {
+  /**
+   * Writes the record as it is when the write leaves its queue, after a call of `update`. Calls must not overlap.
+   * @throws {StoreError} or `Superseded`
+   */
+  async save(update?: () => void): Promise<void> {
     const { streams, directory } = this.#records;
-    const record = { ...this.record };
-    const [subject, payload] = [streams.sessionPrefix + this.hash, encodeRecord(record)];
+    let written: { readonly record: SessionRecord; readonly payload: Buffer } | undefined;
     for (;;) {
-      const headers = Buffer.from(`NATS/1.0\r\nNats-Expected-Last-Subject-Sequence:${this.seq}\r\n\r\n`);
-      const writing = streams.link.askQueued<Stored>({ subject, headers, payload });
+      const writing = streams.link.askQueued<Stored>(streams.sessionPrefix + this.hash, () => {
+        if (written === undefined) update?.();
+        written ??= { record: { ...this.record }, payload: encodeRecord(this.record) };
+        const headers = Buffer.from(`NATS/1.0\r\nNats-Expected-Last-Subject-Sequence:${this.seq}\r\n\r\n`);
+        return { headers, payload: written.payload };
+      });
       const stored = await tolerating(writing, API_CODE.wrongLastSequence);
       if (stored !== undefined) {
+        const { record } = written!;
         this.seq = stored.seq;
         this.isStoredAsEnding = record.expiryS === 0;
         directory.noteWritten(this.hash, stored.seq, record);

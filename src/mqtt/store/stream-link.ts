@@ -132,20 +132,23 @@ export class StreamLink implements InPlaceReceiver, Flushable {
   /** Calls the API. `name` is the subject after its prefix. @throws {StoreError} */
   call<T>(name: string, body?: object, headers: Buffer = NO_BYTES): Promise<T> {
     const payload = body === undefined ? NO_BYTES : Buffer.from(JSON.stringify(body));
-    return this.askQueued({ subject: this.#apiPrefix + name, headers, payload, isCall: true });
+    return this.askQueued(this.#apiPrefix + name, () => ({ headers, payload, isCall: true }));
   }
 
-  /** Like `ask`, for requests that thousands of sessions may make at once. The buffers must stay valid. */
-  askQueued<T>(request: Request): Promise<T> {
+  /**
+   * Like `ask`, for requests that thousands of sessions may make at once. `content` is
+   * called when the request's turn has come.
+   */
+  askQueued<T>(subject: string, content: () => Omit<Request, 'subject'>): Promise<T> {
     const { runtime } = this.#context;
     const askedMs = runtime.monotonicMs();
     const calls = this.#calls;
     return calls.run(async () => {
       const { apiTimeoutMs } = this.#context.options();
       const startedMs = runtime.monotonicMs();
-      if (startedMs - Math.max(askedMs, this.#lastAnswerMs) >= apiTimeoutMs) throw noAnswer(request.subject);
+      if (startedMs - Math.max(askedMs, this.#lastAnswerMs) >= apiTimeoutMs) throw noAnswer(subject);
       try {
-        return await this.ask<T>(request);
+        return await this.ask<T>({ subject, ...content() });
       } finally {
         const step = runtime.monotonicMs() - startedMs > apiTimeoutMs * SLOW_SHARE ? -1 : 1;
         calls.atOnce = Math.max(CALLS_AT_ONCE.min, Math.min(CALLS_AT_ONCE.max, calls.atOnce + step));
