@@ -1,11 +1,11 @@
 /**
  * `npm run bench -- survey [WORK…]`: the servers' processor time for fixed amounts of ordinary work by the official
- * JavaScript client. On a shared machine that varies far less than a rate. Each kind of work gets new servers, and first
- * runs at a fifth of its size to warm them up. Words choose the kinds whose names contain them. Linux only.
+ * JavaScript client. On a shared machine that varies far less than a rate. Each kind of work gets new servers, and is
+ * first repeated until their code is compiled. Words choose the kinds whose names contain them. Linux only.
  *
  * PEER: executable of the reference server, which then takes turns with Millrace. NODES (1 or 3, default 1). SYNC (default
  * 2m): `sync_interval` of both servers, so that they make the same promise. RUNS (default 3): the median counts. SCALE
- * (default 1) multiplies the work: a cost that shrinks with it comes from compiling.
+ * (default 1) multiplies the work. WARM (default 4): how many times that much work comes first; 0.2 shows the cold cost.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Authority } from '../test/harness/certificates.ts';
@@ -13,6 +13,7 @@ import { MILLRACE, startServers, type Servers } from '../test/harness/server-pro
 import { alternate, sumOf } from './contest.ts';
 import { Application, type Work } from './survey/application.ts';
 import { CORE_WORK } from './survey/core-work.ts';
+import { LARGE_WORK } from './survey/large-work.ts';
 import { READING_WORK } from './survey/reading-work.ts';
 import { STORING_WORK } from './survey/storing-work.ts';
 
@@ -21,11 +22,11 @@ const NODES = Number(process.env['NODES'] ?? 1);
 const SYNC = process.env['SYNC'] ?? '2m';
 const RUNS = Number(process.env['RUNS'] ?? 3);
 const SCALE = Number(process.env['SCALE'] ?? 1);
-const WARM_UP_SHARE = 1 / 5;
+const WARM = Number(process.env['WARM'] ?? 4);
 /** Time for the servers to finish their background work: that of the preparation, and that of the work itself. */
 const QUIET_MS = { before: 500, after: 200 };
 
-const ALL_WORK = Object.entries({ ...CORE_WORK, ...STORING_WORK, ...READING_WORK });
+const ALL_WORK = Object.entries({ ...CORE_WORK, ...STORING_WORK, ...READING_WORK, ...LARGE_WORK });
 
 /** Prepares the work, and returns the milliseconds of processor time that doing it costs all nodes. */
 async function costOf(work: Work, servers: Servers, settings: { caFile: string; scale: number }): Promise<number> {
@@ -54,7 +55,7 @@ async function measure(work: Work, binary: string, authority: Authority): Promis
     config: `allow_non_tls: true\ntls { cert_file: "${certFile}", key_file: "${keyFile}", timeout: 20 }`,
   });
   try {
-    await costOf(work, servers, { caFile, scale: SCALE * WARM_UP_SHARE });
+    for (let left = WARM; left > 0; left--) await costOf(work, servers, { caFile, scale: SCALE * Math.min(1, left) });
     return await costOf(work, servers, { caFile, scale: SCALE });
   } finally {
     await servers.stop('SIGKILL');

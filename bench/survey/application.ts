@@ -107,7 +107,9 @@ export class Application {
 
   /** Deletes all streams, and closes all connections. */
   async close(): Promise<void> {
-    for (const name of await this.manager.streams.names().next()) await this.manager.streams.delete(name);
+    const names: string[] = [];
+    for await (const name of this.manager.streams.names()) names.push(name);
+    await times(names.length, 10, (at) => this.manager.streams.delete(names[at]!));
     await Promise.all(this.#connections.map((connection) => connection.close()));
   }
 }
