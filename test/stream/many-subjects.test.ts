@@ -124,6 +124,15 @@ test('after the first filter of a shape, others are compared only with their mat
   }
 });
 
+test('one lookup serves the many shapes that begin with the same literal tokens', () => {
+  const keys = new Keys();
+  const filters = ['*', '*.*', '*.x', 'x.*', '*.*.x', '*.x.>', '>'].map((rest) => countingFilter(`k.7.${rest}`));
+  keys.index.select(filters[0]);
+  const bytes = keys.index.memoryBytes;
+  for (const filter of filters.slice(1)) keys.index.select(filter);
+  assert.deepEqual([keys.index.memoryBytes, Math.max(...filters.slice(1).map(({ compared }) => compared))], [bytes, 1]);
+});
+
 test('lookups take at most half the memory of the subjects, and go when no filter uses them', () => {
   const keys = new Keys();
   for (let number = 0; number < 25_000; number++) keys.put(`k.more${number}.a`);
@@ -131,13 +140,13 @@ test('lookups take at most half the memory of the subjects, and go when no filte
   keys.index.select(new SubjectMatcher(['k.>']));
   keys.index.select(new SubjectMatcher(['k.1.a', 'k.2.a']));
   assert.equal(keys.index.memoryBytes, plain);
-  for (const subject of ['*.*.x', 'x.*.*', '*.1.*', 'x.*.>', '*.1.>', 'x.>', '*.*.x.>']) {
+  for (const subject of ['*.*.x', 'x.>', '*.1.>', '*.*.x.>', '*.*.*.x', '*.*.*.*']) {
     keys.index.select(new SubjectMatcher([subject]));
   }
   assert.ok(keys.index.memoryBytes > plain * 1.3 && keys.index.memoryBytes < plain * 1.5);
   for (let round = 0; round < 33_000; round++) {
-    keys.put('k.brief.a');
-    keys.remove('k.brief.a');
+    keys.put(`k.brief${round}.a`);
+    keys.remove(`k.brief${round}.a`);
   }
   assert.ok(keys.index.memoryBytes < plain * 1.02);
 });

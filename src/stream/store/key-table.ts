@@ -30,6 +30,8 @@ export class KeyTable {
   readonly idLimit: number;
   readonly #rowsPerRange: number;
   readonly #ranges: (Range | undefined)[] = [];
+  /** The last range that became empty. One short-lived subject after another would otherwise allocate one each. */
+  #spare: Range | undefined;
 
   /** `ids`: the number of ids so far. A table for few is smaller, and must be replaced when they outgrow it. */
   constructor(ids: number) {
@@ -40,7 +42,8 @@ export class KeyTable {
   }
 
   get memoryBytes(): number {
-    return this.#ranges.reduce((sum, range) => sum + (range ? range.buckets.byteLength + range.rows.byteLength : 0), 0);
+    const ranges = [...this.#ranges, this.#spare].filter((range) => range !== undefined);
+    return ranges.reduce((sum, { buckets, rows }) => sum + buckets.byteLength + rows.byteLength, 0);
   }
 
   /** Adds an id that is not in the table. `key` has 30 bits. */
@@ -71,7 +74,9 @@ export class KeyTable {
     else rows[previous * PER_ROW + NEXT] = next;
     if (next !== NONE) rows[next * PER_ROW + PREVIOUS] = previous;
     rows[at + PREVIOUS] = NONE;
-    if (--range.size === 0) this.#ranges[id >>> RANGE_BITS] = undefined;
+    if (--range.size > 0) return;
+    this.#ranges[id >>> RANGE_BITS] = undefined;
+    this.#spare = range;
   }
 
   /** The ids with this key, and rarely one with another. Undefined if there are more than `limit`. */
@@ -91,7 +96,9 @@ export class KeyTable {
 
   #claimRange(number: number): Range {
     while (this.#ranges.length < number) this.#ranges.push(undefined);
-    return (this.#ranges[number] = {
+    const spare = this.#spare;
+    this.#spare = undefined;
+    return (this.#ranges[number] = spare ?? {
       buckets: new Uint16Array(this.#rowsPerRange / 2).fill(NONE),
       rows: new Uint16Array(this.#rowsPerRange * PER_ROW).fill(NONE),
       size: 0,

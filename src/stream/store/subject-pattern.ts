@@ -12,6 +12,7 @@ export const NO_KEY = -1;
 export class SubjectPattern {
   /** The filter subject with the same text for each literal token. */
   readonly shape: string;
+  readonly subject: string;
   readonly bytes: Buffer;
   /** For each token before a `>`, whether it is literal. */
   readonly #isLiteral: readonly boolean[];
@@ -20,11 +21,19 @@ export class SubjectPattern {
   constructor(subject: string) {
     const tokens = subject.split('.');
     const rest = tokens.indexOf('>');
+    this.subject = subject;
     this.bytes = Buffer.from(subject);
     this.#isOpen = rest >= 0;
     this.#isLiteral = (this.#isOpen ? tokens.slice(0, rest) : tokens).map((token) => token !== '*');
     const places = this.#isLiteral.map((isLiteral) => (isLiteral ? LITERAL : '*'));
     this.shape = (this.#isOpen ? [...places, '>'] : places).join('.');
+  }
+
+  /** The filter subject up to the first wildcard after a literal token, and then `>`: `a.b.>` for `a.b.*.c`. */
+  widened(): string {
+    const isLiteral = this.#isLiteral;
+    const end = isLiteral.findIndex((each, at) => !each && isLiteral[at - 1] === true);
+    return end < 0 ? this.subject : [...this.subject.split('.', end), '>'].join('.');
   }
 
   /** True if all matches of `other` have one key in this shape, which is that of `other.bytes`. */

@@ -11,7 +11,7 @@
  */
 import { Cache } from '../../base/cache.ts';
 import { runAtOnce, type Sliced } from '../../base/slices.ts';
-import { hasWildcards } from '../../base/subjects.ts';
+import { hasWildcards, SubjectMatcher } from '../../base/subjects.ts';
 import type { SubjectFilter } from '../types.ts';
 import { IdSet, type Ids } from './id-set.ts';
 import type { InternedStrings } from './interned-strings.ts';
@@ -150,7 +150,7 @@ export class SubjectSearch {
       let candidates = this.#candidates(pattern, FEW_CANDIDATES);
       if (candidates === undefined) {
         if ((isWide ??= this.#isWide(filter))) return undefined;
-        const own = this.#lookupOfShape(pattern);
+        const own = this.#lookupFor(pattern);
         if (own?.isBuilt === false) return own;
         candidates = own === undefined ? this.#candidates(pattern, limit) : own.candidates(pattern, limit);
         if (candidates === undefined) return undefined;
@@ -183,13 +183,20 @@ export class SubjectSearch {
     return matching === WIDE_SAMPLES;
   }
 
-  /** Undefined if it doesn't exist, and there is no room for it. */
-  #lookupOfShape(pattern: SubjectPattern): ShapeLookup | undefined {
+  /**
+   * The lookup of the pattern's shape, or one that must be built before deciding whether that is needed. Undefined if
+   * there is no room.
+   */
+  #lookupFor(pattern: SubjectPattern): ShapeLookup | undefined {
     const shapes = this.#lookups.filter((each) => each instanceof ShapeLookup);
-    const existing = shapes.find((each) => each.pattern.shape === pattern.shape);
+    const covering = shapes.filter((each) => each.pattern.covers(pattern));
+    const existing = covering.find((each) => each.pattern.shape === pattern.shape || !each.isBuilt);
     if (existing !== undefined) return this.#use(existing);
     if (shapes.length >= MAX_SHAPES && !this.#evict(shapes, IDLE_SEARCHES)) return undefined;
-    return this.#add(new ShapeLookup(this.#strings, pattern));
+    // One lookup for `home.<id>.>` probably serves `home.<id>.*` and `home.<id>.*.state` too.
+    const widened = pattern.widened();
+    const triesWidened = covering.length === 0 && !this.#isWide(new SubjectMatcher([widened]));
+    return this.#add(new ShapeLookup(this.#strings, triesWidened ? new SubjectPattern(widened) : pattern));
   }
 
   #addFilter(filter: SubjectFilter, key: string): FilterLookup {
