@@ -1,7 +1,8 @@
 /**
  * Small values for the constants that size the server's batches, slices, caches and queues, by their file in src/. With
  * one of them, a run of seconds reaches the code that otherwise waits for a flood. Every value here must be legal: the
- * server may get slower, or refuse more, but keeps its promises.
+ * server may get slower, or refuse more, but keeps its promises. A constant from which others are derived can't be
+ * listed, because those keep their values.
  */
 const KIB = 1024;
 
@@ -109,7 +110,6 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'stream/schedules/schedule-keeper.ts': { MAX_FIRING: 1, MAX_FRESH: 1 },
   'stream/store/block-cache.ts': { BLOCK_SLOTS: 8 },
   'stream/store/id-set.ts': { MAX_LISTED: 2 },
-  'stream/store/key-table.ts': { RANGE_BITS: 2 },
   'stream/store/live-runs.ts': { SLOTS_PER_CALL: 4 },
   'stream/store/match-scan.ts': { MAX_SCAN: 3, NEAR_MESSAGES: 1, WORTH_SEARCHING: 1 },
   'stream/store/sliced-sort.ts': { SORTED_PER_SLICE: 2, COMPARED_PER_SLICE: 2 },

@@ -168,7 +168,9 @@ class Tinkerer {
       this.#client.publish(reply, random.pick(['', '-NAK', '+TERM', '+WPI']));
     }
     if (random.chance(0.1)) await api(this.#client, `CONSUMER.UNPIN.${consumer}`, { group: 'g' });
-    if (random.chance(0.1)) await api(this.#client, `CONSUMER.RESET.${consumer}`, { seq: random.below(4) });
+    // A consumer that doesn't exist gives no answer to this.
+    if (random.chance(0.1) && this.#promised.has(`CONSUMER.INFO.${consumer}`))
+      await api(this.#client, `CONSUMER.RESET.${consumer}`, { seq: random.below(4) });
   }
 
   /** Returns the configuration that the API has accepted. */
