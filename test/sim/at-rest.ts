@@ -16,7 +16,7 @@ import type { Stage } from './stage.ts';
 /** Time for what no client waits for: the last entries on followers, and requests whose clients have given up. */
 const SETTLING_MS = 10_000;
 
-export async function checkAtRest({ world, operator, inspector }: Stage): Promise<void> {
+export async function checkAtRest({ world, operator, inspector }: Stage, wasCalm: boolean): Promise<void> {
   await world.within(
     SETTLING_MS,
     () => `the replicas agree (${operator.problem})`,
@@ -34,6 +34,8 @@ export async function checkAtRest({ world, operator, inspector }: Stage): Promis
       const until = (what: string, holds: () => boolean) =>
         world.within(SETTLING_MS, `${node} has ${what} group ${handle.id}`, () => !group.isInUse || holds());
       await until('stored the end of the repair of', () => !group.storage.repairing);
+      // A log that was kept for a slow follower stays until the next checkpoint.
+      if (!wasCalm) continue;
       await until(
         'truncated the log of',
         () => group.core.lastIndex - group.core.snapshotIndex <= 2 * (afterEntries + trailingEntries),

@@ -108,7 +108,7 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   const endedMs = world.nowMs;
   await Promise.all([drills?.finish(), stage.healthy(), ...checks.map((check) => check())]);
   if (plan.streams.length === 0) history.measure('recovery', world.nowMs - endedMs);
-  await checkAtRest(stage);
+  await checkAtRest(stage, plan.isCalm === true);
   if (plan.endsWithDeletion) await checkDeletion(stage);
   history.measure('run', world.nowMs);
 }
