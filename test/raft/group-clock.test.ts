@@ -40,3 +40,18 @@ test('a follower that is still slow keeps waiting, and one that has become slowe
   assert.equal(campaignsAfterMs(1400, LAST_INDEX - 1), 1400);
   assert.equal(campaignsAfterMs(2000, LAST_INDEX - 1), 2000);
 });
+
+test('a follower that has recovered from a pause stops waiting for a leader that has silently stepped down', () => {
+  let [timeoutMs, tick] = [14_000, 0];
+  const node = {
+    timing: DEFAULT_TIMING,
+    failureTimeoutMs: () => timeoutMs,
+    drawElectionTick: () => tick + timeoutMs / TICK_MS,
+  };
+  const group = { isLeader: false, core: { leader: 'n1' } } as GroupView;
+  const clock = new GroupClock(node as unknown as NodeView);
+  clock.restartElectionTimer(group.core.leader);
+  timeoutMs = 350;
+  while (!clock.tick(tick, true, group).some(({ kind }) => kind === 'later')) tick++;
+  assert.equal(tick * TICK_MS, 350);
+});

@@ -81,9 +81,20 @@ export class GroupClock {
     else if (isDue) actions.push(this.#campaignAfter(this.#electionTick - tick, group));
     if (isBeat) {
       const failureTimeoutMs = this.#node.failureTimeoutMs(group.core.leader);
+      if (!isDue && failureTimeoutMs < this.#drawnTimeoutMs / 2) this.#drawAgain(group.core.leader);
       actions.push({ kind: 'step', input: { kind: 'heartbeatTimeout', failureTimeoutMs } });
     }
     return actions;
+  }
+
+  /**
+   * The time was drawn just after a stall, when a silence meant little. A leader that has stepped down since sends nothing
+   * that would replace it.
+   */
+  #drawAgain(leader: NodeId | undefined): void {
+    if (leader === undefined) return;
+    this.#electionTick = Math.min(this.#electionTick, this.#node.drawElectionTick(leader));
+    this.#drawnTimeoutMs = this.#node.failureTimeoutMs(leader);
   }
 
   /**
