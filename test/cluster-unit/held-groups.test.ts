@@ -25,6 +25,7 @@ function nodeWith(count: number) {
       prefer: (id: GroupId) => open.has(id) && preferred.add(id),
       reviseOthers: (id: GroupId) => revised.add(id),
     },
+    mayOpen: () => true,
     opened: () => undefined,
   } as unknown as HeldGroupsOptions);
   return { groups, open, revised, preferred };

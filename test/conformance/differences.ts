@@ -574,6 +574,16 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'It needs no more room. The reference server counts the new message before it removes the old one.',
   },
   {
+    topic: 'Consumers',
+    what: 'A paused consumer is not deleted as inactive. Its threshold counts from the end of the pause.',
+    why: 'Its clients have no reason to ask during a pause.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: "A stream sends no PubAck for a message from a stream import, except to an inbox that the exporter imports in turn. A mirror or source answers only its origin's flow control.",
+    why: 'The reference server publishes in the importing account, on any subject that the exporter names.',
+  },
+  {
     topic: 'Accounts and logins',
     what: 'An import of a subject without wildcards is refused if its `to` has some.',
     why: 'The reference server then delivers messages whose subject contains a wildcard.',

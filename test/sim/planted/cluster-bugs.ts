@@ -105,7 +105,7 @@ export const CLUSTER_BUGS = {
     symptom: /shows \d+, and had to know of/,
     kind: 'models',
     plan: { faults: ['blackout'] },
-    seed: 23,
+    seed: 6,
   },
   hastyConsumer: {
     what: 'a consumer of a memory stream is confirmed before it is on disk',
@@ -186,7 +186,7 @@ export const CLUSTER_BUGS = {
     ],
     symptom: /all nodes are healthy .*latest writes lost/,
     kind: 'disasters',
-    seed: 2,
+    seed: 5,
   },
   onlySilenceCounts: {
     what: 'a rescue sees nothing to do while all nodes answer',
@@ -213,14 +213,14 @@ export const CLUSTER_BUGS = {
     ],
     symptom: /another cluster|which a present disk held/,
     kind: 'disasters',
-    seed: 47,
+    seed: 806,
   },
   unnoticedRollback: {
     what: 'a node never notices a rollback',
     changes: [faulty(Amnesia, { found: () => Promise.resolve() })],
     symptom: /which a present disk held|again under one identity/,
     kind: 'disasters',
-    seed: 4,
+    seed: 5,
   },
   checkpointedCatalogue: {
     what: "a rescue knows only the streams in the survivor's checkpoint",
@@ -236,7 +236,7 @@ export const CLUSTER_BUGS = {
     ],
     symptom: /all nodes are healthy .*JetStream stream/,
     kind: 'disasters',
-    seed: 2,
+    seed: 3,
   },
   unwrittenBytes: {
     what: 'a connection sends bytes of its buffer that it has not written',

@@ -205,7 +205,7 @@ export const CONSUMER_BUGS = {
     symptom: /neither done nor a dead letter/,
     kind: 'deadLetters',
     plan: LETTERS_IN_FLIGHT,
-    seed: 2,
+    seed: 7,
   },
   repeatedLetter: {
     what: 'a repeated dead letter relies on the duplicate window alone',

@@ -137,7 +137,7 @@ export const STREAM_BUGS = {
     symptom: /read revision/,
     kind: 'clients',
     plan: { workloads: ['bucket'], drills: [], faults: ['partition', 'delay'], durationMs: 12_000 },
-    seed: 5,
+    seed: 6,
   },
   unappliedIndex: {
     what: "a replica answers before it has applied the leader's index",
