@@ -16,8 +16,10 @@ import { DataCheck } from '../group/upkeep/data-check.ts';
 import { SCRUB_NAP_MS, SCRUB_NOTE_MS, SCRUB_OPENING_MS } from '../time-limits.ts';
 import type { GroupId, LogIndex, ScrubStatus } from '../types.ts';
 
-/** However long the interval is, a pass reads 4 MiB a second. */
-const MIN_BYTES_PER_MS = (4 * 1024 * 1024) / 1000;
+/** However long the interval is, a pass reads 1 MiB a second. */
+const MIN_BYTES_PER_MS = (1024 * 1024) / 1000;
+/** It reads this much faster after its beginning and after each finding, so that a small store is through in seconds. */
+const HURRY = { bytes: 32 * 1024 * 1024, factor: 4 };
 /** A step counts as this many bytes at least, so that thousands of tiny groups are paced too. */
 const MIN_STEP_BYTES = 8 * 1024;
 const STEPS_PER_GROUP = 2;
@@ -51,6 +53,7 @@ export class Scrubber {
   #isWanted = true;
   /** The time at which the bytes read so far are within the pace. */
   #paidMs = 0;
+  #hurriedBytes = 0;
   #notedMs: number;
   #working: Promise<void> | undefined;
   #isStopped = false;
@@ -74,6 +77,7 @@ export class Scrubber {
   /** Call it whenever damage is found that was not known. */
   damageFound(): void {
     this.#isWanted = true;
+    this.#hurriedBytes = HURRY.bytes;
   }
 
   /** Call it about once a second. */
@@ -129,6 +133,7 @@ export class Scrubber {
     const groups = new Map(ids.map((id) => [id, id === next?.group ? next.index : FIRST_ENTRY]));
     // The part before `next` was read by an earlier process, and may have been damaged since.
     this.#isWanted = next !== undefined;
+    this.#hurriedBytes = HURRY.bytes;
     this.#lastBegunMs = host.runtime.monotonicMs();
     const bytes = (storage.disk.usage?.().fileBytes ?? 0) + groups.size * STEPS_PER_GROUP * MIN_STEP_BYTES;
     return { begunMs: this.#lastBegunMs, groups, isIndexRead: false, bytes };
@@ -213,10 +218,13 @@ export class Scrubber {
     const { host, intervalMs } = this.#options;
     const { runtime } = host;
     host.metrics.scrubbed(bytes);
-    const bytesPerMs = Math.max(MIN_BYTES_PER_MS, (2 * pass.bytes) / intervalMs());
+    const countedBytes = Math.max(bytes, MIN_STEP_BYTES);
+    const minBytesPerMs = MIN_BYTES_PER_MS * (this.#hurriedBytes > 0 ? HURRY.factor : 1);
+    const bytesPerMs = Math.max(minBytesPerMs, (2 * pass.bytes) / intervalMs());
+    this.#hurriedBytes -= countedBytes;
     // The time of the step itself counts, but a longer delay is not made up for in a burst.
     this.#paidMs = Math.max(this.#paidMs, runtime.monotonicMs() - SCRUB_NAP_MS);
-    this.#paidMs += Math.max(bytes, MIN_STEP_BYTES) / bytesPerMs;
+    this.#paidMs += countedBytes / bytesPerMs;
     if (runtime.monotonicMs() - this.#notedMs >= SCRUB_NOTE_MS) await this.#note();
     await nextSlice(runtime);
     // Short naps, so that a stop need not wait.
