@@ -22,7 +22,7 @@ export class ProgressBar {
   readonly #begin = performance.now();
   readonly #visible: boolean;
   #done = 0;
-  #drawnAt = 0;
+  #drawnAt = -Infinity;
   #shown = false;
   #ended = false;
 
