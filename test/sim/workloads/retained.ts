@@ -146,7 +146,8 @@ class Visit {
     const { topicAlias = 0, correlationData, contentType, subscriptionIdentifier } = properties;
     if (named !== '') this.#aliases.set(topicAlias, named);
     const topic = this.#aliases.get(topicAlias) ?? '';
-    if (topic === 'answers')
+    // Every visitor gets the answers to all, but version 3.1.1 has no properties.
+    if (topic === 'answers' && this.#wire.version === 5)
       history.check(correlationData?.toString() === 'mine', () => 'an answer has lost its correlation data');
     if (topic === 'answers' || topic === 'bulletin/flash') return;
     const [value, least] = [Number(payload.toString()), this.#least.get(topic) ?? 0];
