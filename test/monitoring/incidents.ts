@@ -389,7 +389,7 @@ const OF_NODES: readonly Incident[] = [
   {
     title: 'the disk of a single server damages a message, and later refuses to be read',
     fires: ['DamageNotMended', 'ScrubOverdue'],
-    world: { jetstream: 'scrub_interval: 2m' },
+    world: { jetstream: 'scrub_interval: "2m"' },
     async play(scene) {
       await scene.stream('S');
       await scene.publish('S', 1, `damaged ${'x'.repeat(65_536)}`);
