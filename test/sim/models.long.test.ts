@@ -3,5 +3,9 @@ import { seedsFrom, testRuns } from './runs.ts';
 
 const DAMAGES = ['damage flipInIndex', 'damage flipInLog', 'damage holeInLog', 'damage lostEnd'];
 
-testRuns({ models: seedsFrom(2, 12) }, [...DAMAGES, 'fault failedSync', 'disks replaced while idle']);
+testRuns({ models: [...seedsFrom(2, 8), 159, 165, 235, 331] }, [
+  ...DAMAGES,
+  'fault failedSync',
+  'disks replaced while idle',
+]);
 testRuns({ drifting: [1, 2, 3], timing: seedsFrom(1, 4), starved: [1], jobs: [2], replays: [1] });
