@@ -34,6 +34,15 @@ function rule<T>(owner: { readonly prototype: T }, given: Rule<T>): void {
   RULES.set(owner.prototype, { ...given, left: new Set(given.without.split(/\s+/)) });
 }
 
+/** A value that is determined, but still being computed. It is read when the picture is compared. */
+class Later {
+  readonly read: () => unknown;
+
+  constructor(read: () => unknown) {
+    this.read = read;
+  }
+}
+
 rule(ReplicatedState, {
   without: 'expiries appliedIndex entryLevel lastFork lastMsgId #hashed',
   content: ({ lastMsgId, lastMsgIdBytes }) => lastMsgId.toString('latin1', 0, lastMsgIdBytes),
@@ -88,7 +97,10 @@ rule(AckPending, {
 });
 rule(ExhaustedMessages, { without: '#highest #disorder #lowest' });
 rule(AscendingSet, { without: '#values #head #tail', content: (set) => set.toArray() });
-rule(SeqList, { without: '#state #ready', content: ({ isReady }, fields) => isReady && fields['#state'] });
+rule(SeqList, {
+  without: '#state #ready',
+  content: (list) => (list.isReady ? list.seqs : new Later(() => list.isReady && list.seqs)),
+});
 rule(CatalogueMachine, {
   without: 'reservedBelow #shown #shownThrough #listener #changed #frozen #frozenHead #written #showsRival',
 });
@@ -96,6 +108,7 @@ rule(CatalogueState, { without: '#sorted #subjects #listeners' });
 
 /** Whatever is empty, such as an empty list or an object of such lists, is the same as nothing. */
 export function pictureOf(value: unknown): unknown {
+  if (value instanceof Later) return value;
   if (typeof value === 'function' || value instanceof PageTracker) return undefined;
   if (typeof value !== 'object' || value === null) return value === 0 || value === '' ? undefined : value;
   if (ArrayBuffer.isView(value)) return (value as Uint8Array).join() || undefined;
@@ -119,6 +132,8 @@ export type MayDiffer = (field: string, live: unknown, restored: unknown) => boo
 
 /** Names the first field in which two pictures differ. Undefined if they are equal. */
 export function difference(live: unknown, restored: unknown, mayDiffer?: MayDiffer): string | undefined {
+  if (live instanceof Later) return difference(pictureOf(live.read()), restored, mayDiffer);
+  if (restored instanceof Later) return difference(live, pictureOf(restored.read()), mayDiffer);
   if (Object.is(live, restored)) return undefined;
   if (typeof (live ?? {}) !== 'object' || typeof (restored ?? {}) !== 'object') {
     return ` is ${JSON.stringify(restored)} instead of ${JSON.stringify(live)}`;
