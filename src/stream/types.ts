@@ -375,7 +375,7 @@ export interface ConsumerMachine {
   close(): void;
 }
 
-/** What became of a stream whose only replica was damaged. */
+/** Tells an operator which messages a salvage has kept, lost and renumbered. */
 export interface SalvageReport {
   readonly messages: number;
   readonly consumers: number;

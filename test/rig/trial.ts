@@ -49,7 +49,7 @@ export interface Trial {
   readonly name: string;
   /** The namespaces that the run must enter for this trial. */
   readonly needs?: 'mounts' | 'pods' | undefined;
-  /** Those of its cluster, if that is local. */
+  /** The settings with which the trial starts local nodes. */
   readonly settings?: object | undefined;
   /** Never rejects: an error counts as a broken promise. */
   run(print?: (line: string) => void): Promise<Report>;

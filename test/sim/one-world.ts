@@ -44,7 +44,7 @@ function fitsBeside(workloads: readonly WorkloadName[], name: WorkloadName): boo
   return !workloads.some((other) => rivals.includes(other));
 }
 
-/** What the workloads need in the nodes' configuration. */
+/** Returns the settings that the workloads need in the nodes' configuration. */
 export function settingsFor(workloads: readonly WorkloadName[]): Partial<WorldOptions> {
   return {
     ...(workloads.some((name) => WITH_BROKER.includes(name)) && {

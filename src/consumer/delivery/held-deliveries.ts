@@ -22,7 +22,7 @@ export interface HeldDelivery {
   readonly left: number;
   /** The pull request that gets the message; undefined for push consumers. */
   readonly request: WaitingPull | undefined;
-  /** What the request was charged for it. */
+  /** The bytes that the dispatcher has charged the request for this delivery. */
   readonly bytes: number;
   /** The message, if the consumer has no acks: recording its delivery may remove it from the stream. */
   readonly kept: StoredMessage | undefined;

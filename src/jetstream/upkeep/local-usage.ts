@@ -12,7 +12,7 @@ const NOTHING = sumOfUsage([]);
 export class LocalUsage {
   readonly #streams: LocalStreams;
   readonly #accounts = new Map<string, AccountUsage>();
-  /** What each stream has added to its account. */
+  /** The usage that each stream has added to its account. */
   readonly #counted = new Map<GroupId, { readonly account: string; readonly usage: AccountUsage }>();
   readonly #changed = new Set<GroupId>();
 

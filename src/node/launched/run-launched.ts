@@ -77,7 +77,7 @@ function reportClients(frontEnd: FrontEnd): void {
   frontEnd.watchConnections({
     connected,
     disconnected: ({ connectionId, reason }) => {
-      // Those that the server's end sends away will want to come back.
+      // A stopping server closes its clients, but they still count, because they will reconnect.
       if (reason !== 'Server Shutdown' && clients.delete(connectionId)) send({ clients: clients.size });
     },
   });

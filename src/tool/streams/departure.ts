@@ -20,7 +20,7 @@ import type { StreamDocument } from './stream-config.ts';
 const METADATA_SINCE = 10;
 const ARCHIVE_SINCE = 15;
 
-/** What happens instead of each `millrace.` feature. */
+/** Describes how `nats-server` behaves without each `millrace.` feature. */
 const WITHOUT: Readonly<Record<string, string>> = {
   order_by: 'jobs with one key run at the same time, unless you set max_ack_pending to 1',
   dead_letter: 'a job that fails for the last time, is terminated or expires leaves no dead letter',
@@ -72,7 +72,7 @@ interface ConsumerJson {
 export class Departure {
   /** The stream's configuration on the other server. */
   readonly config: StreamDocument;
-  /** What changes, a line each. */
+  /** Each line tells the user of one change. */
   readonly notes: string[] = [];
   readonly #api: ApiClient;
   readonly #consumers: readonly BackupConsumer[];

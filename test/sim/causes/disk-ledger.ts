@@ -43,7 +43,7 @@ export class DiskLedger {
   readonly #world: World;
   readonly #options: OpenNodeStorageOptions;
   readonly #complain: Complain;
-  /** What the durable batches leave. Undefined until the first twin has read it, and if damage has prevented that. */
+  /** The content that the durable batches leave. Undefined until a twin has read it, or if damage prevents that. */
   #durable: Content | undefined;
   #durableCounter: number;
   /** The batches after the durable ones, oldest first. */

@@ -11,7 +11,7 @@ import { difference, type MayDiffer, pictureOf } from './picture.ts';
 
 /** Comparing after each entry would cost more than the rest of a run. */
 const ENTRIES_PER_COMPARISON = 4;
-/** What only the log keeps, or only the leader. */
+/** The fields that only the log keeps, or only the leader. */
 const APART = [
   'waiting',
   'lastDeliveryUs',

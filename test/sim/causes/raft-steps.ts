@@ -34,7 +34,7 @@ interface Seen {
   readonly isRepairing: boolean;
 }
 
-/** What is known of a group across its replicas. Keys that name a term and a node have the form `term/node`. */
+/** Collects the facts of all replicas of a group. Keys that name a term and a node have the form `term/node`. */
 class GroupFacts {
   readonly replicas = new Map<NodeId, { readonly group: Group; readonly member: Member }>();
   readonly requests = new Map<string, RequestVote>();

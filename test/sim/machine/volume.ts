@@ -218,7 +218,7 @@ export class Volume {
     return Object.assign(new Volume(this.root.copy()), { id, isDamaged, syncMs });
   }
 
-  /** What a power cut would leave now. This volume stays as it is. */
+  /** Returns the volume that a power cut would leave now. This volume stays as it is. */
   afterPowerCut(random: Random, keptShare: number): Volume {
     const left = new Volume(this.root.clone());
     left.root.losePower(random, keptShare);

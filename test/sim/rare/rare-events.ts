@@ -41,7 +41,7 @@ const CHANCES = {
   stallInWrite: 0.004,
   /** The process is killed between a proposal and its answer, and starts again at once. */
   deathInWrite: 0.003,
-  /** The same while it opens or deletes a replica. */
+  /** A node dies while it opens or deletes a replica. */
   deathInMove: 0.4,
   /** Right after a node has logged something new, so in the middle of a change, it stalls or its disk does. */
   stallAtNews: 0.15,

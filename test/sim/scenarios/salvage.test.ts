@@ -26,7 +26,7 @@ interface Damaged {
   readonly node: ServerNode;
   /** The disk before any damage. */
   readonly sound: Volume;
-  /** Of all starts since the latest damage. */
+  /** The events that the server has logged since the latest damage. */
   readonly events: Set<string>;
 }
 
