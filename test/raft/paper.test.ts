@@ -368,6 +368,24 @@ describe('checkpoints', () => {
     assert.deepEqual(cluster.applied('n3'), ['a', 'b', 'c', 'd']);
   });
 
+  test('until a checkpoint is on disk, a follower does not acknowledge the stale entries that it replaces', () => {
+    const cluster = ledByFirst();
+    const { commitIndex } = cluster.core('n1');
+    cluster.isolate('n1');
+    cluster.propose('n1', 'x', 'y', 'z');
+    cluster.run();
+    cluster.elect('n2');
+    cluster.propose('n2', 'a');
+    cluster.run();
+    cluster.node('n2').checkpoint(cluster.now);
+    cluster.slowDisks.add('n1');
+    cluster.installCheckpoint('n2', 'n1');
+    assert.equal(cluster.core('n1').durableIndex, commitIndex);
+    cluster.slowDisks.clear();
+    cluster.run();
+    assert.equal(cluster.core('n1').durableIndex, cluster.core('n2').commitIndex);
+  });
+
   test('receiving a checkpoint does not remove later entries from the log (§7)', () => {
     const cluster = ledByFirst();
     cluster.propose('n1', 'a');

@@ -77,30 +77,35 @@ export type CoreView = Omit<RaftCore, 'start' | 'step'>;
 
 export class RaftCore {
   readonly #member: MemberState;
-  readonly #options: CoreOptions;
+  readonly #firstRecord: CoreOptions['firstRecord'];
+  /** What `start` needs of the first state. Its entries must not stay in memory for as long as the core does. */
+  readonly #origin: { readonly isRecovered: boolean; readonly firstLeader: NodeId | undefined };
   #role: RoleState = { kind: 'follower', leader: undefined, hibernating: false };
 
   constructor(options: CoreOptions) {
-    this.#options = options;
+    const { state } = options;
+    const isRecovered = state.kind === 'recovered';
+    this.#origin = { isRecovered, firstLeader: isRecovered ? undefined : state.firstLeader };
+    this.#firstRecord = options.firstRecord;
     this.#member = new MemberState(options);
   }
 
   /** Call it once, before the first step. */
   start(now: number, effects: Effects): void {
-    const { state } = this.#options;
+    const { isRecovered, firstLeader } = this.#origin;
     this.#member.now = now;
     effects.restartElectionTimer = true;
     effects.statusChanged = true;
-    if (state.kind === 'recovered') {
+    if (isRecovered) {
       // Before the restart, this member may have acknowledged a round and so granted a lease.
       this.#member.lastLeaderContact = now;
       this.#member.restartedAt = now;
       this.#member.handOut(effects);
       return;
     }
-    if (state.firstLeader === undefined) return;
-    this.#member.enterTerm(1 as Term, state.firstLeader, effects);
-    if (state.firstLeader === this.#member.node && this.#member.mayCampaign) this.#becomeLeader(effects);
+    if (firstLeader === undefined) return;
+    this.#member.enterTerm(1 as Term, firstLeader, effects);
+    if (firstLeader === this.#member.node && this.#member.mayCampaign) this.#becomeLeader(effects);
   }
 
   /** Handles one input at time `now` (milliseconds). All branching on the kind of input happens here. */
@@ -374,7 +379,7 @@ export class RaftCore {
     const leader = new Leader(this.#member, mandate);
     this.#role = leader;
     effects.statusChanged = true;
-    leader.start(this.#options.firstRecord?.(), effects);
+    leader.start(this.#firstRecord?.(), effects);
   }
 
   #leaveIfRemoved(effects: Effects): void {

@@ -3,7 +3,7 @@
  * the most recent entries themselves. Older entries are on disk, and are loaded when a follower needs them.
  */
 import { invariant, InvariantError } from '../../base/errors.ts';
-import { chainChecksum, type RecoveredState } from '../../storage/format/index.ts';
+import { chainChecksum, type RecoveredState, type SnapshotPoint } from '../../storage/format/index.ts';
 import type { Entry, LogIndex, Term } from '../types.ts';
 
 const INITIAL_CHECKSUMS = 64;
@@ -35,7 +35,7 @@ export class LogWindow {
     this.#maxBytes = maxBytes;
     if (recovered === undefined) return;
     const { snapshot, log } = recovered;
-    this.reset(snapshot.index, snapshot.term, snapshot.checksum);
+    this.reset(snapshot, snapshot.index);
     for (const entry of log) {
       if (entry.index !== this.#lastIndex + 1)
         throw new InvariantError(`recovered log has a gap before ${entry.index}`);
@@ -218,8 +218,11 @@ export class LogWindow {
     this.#checkBounds();
   }
 
-  /** Empties the log after a snapshot from another member, which is durable once `persisted` says so. */
-  reset(index: LogIndex, term: Term, checksum: number): void {
+  /**
+   * Empties the log after a snapshot from another member, which is durable once `persisted` says so. Until then the disk
+   * has the former log, which is only known to agree with the snapshot up to `commitIndex`.
+   */
+  reset({ index, term, checksum }: SnapshotPoint, commitIndex: LogIndex): void {
     this.#entries = [];
     this.#head = 0;
     this.#bytes = 0;
@@ -227,7 +230,7 @@ export class LogWindow {
     this.#checksums = new Uint32Array(INITIAL_CHECKSUMS);
     this.#checksumsFrom = index + 1;
     this.#snapshotIndex = this.#lastIndex = index;
-    this.#durableIndex = Math.min(this.#durableIndex, index) as LogIndex;
+    this.#durableIndex = Math.min(this.#durableIndex, commitIndex) as LogIndex;
     this.#snapshotTerm = term;
     this.#snapshotChecksum = checksum;
   }

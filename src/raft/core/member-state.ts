@@ -314,7 +314,7 @@ export class MemberState {
       this.log.compactTo(snapshot.index);
       this.memberships.compactTo(snapshot.index);
     } else {
-      this.log.reset(snapshot.index, snapshot.term, snapshot.checksum);
+      this.log.reset(snapshot, this.#commitIndex);
       this.memberships.reset(snapshot.index, snapshot.membership);
     }
     this.#commitIndex = snapshot.index;

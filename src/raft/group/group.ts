@@ -417,8 +417,9 @@ export class Group implements HandledGroup, GroupForUpkeep {
     effects.brokenChain = undefined;
     if (this.takesInputs && this.#contact.review(core, this.#applier.lastApplied)) effects.statusChanged = true;
     if (effects.statusChanged) this.#statusChanged();
-    // Without anything to write, messages need not wait for the disk.
-    if (effects.sendOncePersisted.length > 0 && !this.#disk.isWriting && !this.needsDisk) {
+    // Without anything to write, messages need not wait for the disk. A listener of the status may have closed the
+    // group, which then neither writes nor promises.
+    if (effects.sendOncePersisted.length > 0 && !this.#disk.isWriting && !this.#disk.hasWork) {
       this.#sendPromises(effects.sendOncePersisted);
       clearArray(effects.sendOncePersisted);
     }
