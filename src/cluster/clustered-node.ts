@@ -216,6 +216,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.catalogue.onChange(({ previous, current }) => {
       const { group } = (current ?? previous)!;
       if (previous === undefined) this.leaders.listed(group);
+      if (current === undefined) this.leaders.unlisted(group);
       this.#reconfigurator.review(group);
       if (current !== undefined && current.reconfiguration === undefined) this.leaders.announceAgain(group);
     });

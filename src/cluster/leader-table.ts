@@ -5,7 +5,7 @@
  */
 import type { NodeId } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { type GroupId, type GroupStatus, identityOfGroup, isOtherGroup, type Term } from '../raft/index.ts';
+import { type GroupId, type GroupStatus, identityOfGroup, isOtherGroup, META_GROUP, type Term } from '../raft/index.ts';
 import { FRAME, type Links } from './links.ts';
 import type { Leaders } from './types.ts';
 import { decodeLeaderships, encodeLeaderships, type Leadership } from './wire/link-frames.ts';
@@ -133,6 +133,17 @@ export class LeaderTable implements Leaders {
     this.#announce(group, before);
   }
 
+  /** The catalogue has dropped the stream. A replica on this node is forgotten when it has closed. */
+  unlisted(group: GroupId): void {
+    if (!this.#members.has(group)) this.forget(group);
+  }
+
+  /** A leader has ended. Its term is kept against late reports of earlier ones, but not for a deleted stream. */
+  #ended(table: Map<GroupId, Known>, group: GroupId, known: Known): void {
+    if (group === META_GROUP || this.#nameOf(group) !== undefined) table.set(group, { ...known, leader: undefined });
+    else table.delete(group);
+  }
+
   #isForeign(group: GroupId, identity: number | undefined): boolean {
     const name = this.#nameOf(group);
     return name !== undefined && isOtherGroup(identity, identityOfGroup(name));
@@ -171,7 +182,9 @@ export class LeaderTable implements Leaders {
       // A node that steps down only ends its own leadership, not that of its successor in the same turn.
       if (!leading && known?.leader !== from) continue;
       const before = this.#leading(group);
-      table.set(group, { leader: leading ? from : undefined, term, identity, from });
+      const report = { leader: from, term, identity, from };
+      if (leading) table.set(group, report);
+      else this.#ended(table, group, report);
       this.#announce(group, before);
     }
     return true;
@@ -183,7 +196,7 @@ export class LeaderTable implements Leaders {
     for (const [group, known] of this.#reported) {
       if (known.leader !== node || groups.has(group)) continue;
       const before = this.#leading(group);
-      this.#reported.set(group, { ...known, leader: undefined });
+      this.#ended(this.#reported, group, known);
       this.#announce(group, before);
     }
   }

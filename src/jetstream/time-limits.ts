@@ -77,8 +77,8 @@ export const PRESSURE_FRESH_MS = 20;
 export const SPACE_POLL_MS = 2_000;
 export const REHOMING_POLL_MS = 2_000;
 export const ADOPTION_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
-/** Pause after a stream has offered its configuration to the catalogue, before it compares the two again. */
-export const ADOPTION_RETRY_MS = 500;
+/** Pause before a stream's configuration is compared with the catalogue's again, after an offer or a refusal. */
+export const CONFIG_RETRY_MS = 500;
 /** When disk space runs low, publishes to a limited stream wait this long for its garbage to be removed. */
 export const CLEANING_WAIT_MS = 2_000;
 /** How long publishes wait while a full leader hands its stream to a member with room. */

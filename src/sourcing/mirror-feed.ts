@@ -39,6 +39,8 @@ export class MirrorFeed implements UpstreamSink {
   #gatheredBytes = 0;
   /** Identity of the new origin if the next batch must start the mirror again. */
   #pendingRestartIdentity: string | undefined;
+  /** That of the origin, as its consumer has last named it. */
+  #identity = '';
   /** A gap in the sequences, which is stored as a batch of its own. */
   #skipped: MirroredMessages | undefined;
 
@@ -107,7 +109,8 @@ export class MirrorFeed implements UpstreamSink {
   begin(identity: string, behind: number): void {
     this.#pipeline.clear();
     if (this.#pendingRestartIdentity !== undefined) this.#pendingRestartIdentity = identity;
-    else if (identity !== '' && identity !== this.#stream.originIdentity) this.#remember(identity);
+    this.#identity = identity;
+    this.#rememberIdentity();
     const lastSeq = this.#pendingRestartIdentity === undefined ? this.#stream.state().lastSeq : 0;
     // Messages that the origin has removed, or that this mirror skips at the start, form a gap, which is stored even
     // without a message after it.
@@ -146,9 +149,11 @@ export class MirrorFeed implements UpstreamSink {
     return { batch: this.#writer.take(), lastSeq };
   }
 
-  /** Stores the origin's identity. If that fails, the next leader tries again. */
-  #remember(identity: string): void {
-    this.#stream.execute({ op: 'identify', origin: identity }).catch(ignoreLostLeadership);
+  /** Stores the origin's identity, unless a restart will. A refusal is made up for after the next batch. */
+  #rememberIdentity(): void {
+    const origin = this.#identity;
+    if (this.#pendingRestartIdentity !== undefined || origin === '' || origin === this.#stream.originIdentity) return;
+    this.#stream.execute({ op: 'identify', origin }).catch(ignoreLostLeadership);
   }
 
   async #restartSequences(origin: string): Promise<void> {
@@ -161,6 +166,7 @@ export class MirrorFeed implements UpstreamSink {
     try {
       if (this.#pendingRestartIdentity !== undefined) await this.#restartSequences(this.#pendingRestartIdentity);
       const last = await this.#stream.storeSequenced(batch);
+      this.#rememberIdentity();
       // The stream stores nothing more if it is no longer a mirror. The origin must not be told that the messages were
       // stored.
       return this.#stream.config.mirror === undefined || last < lastSeq ? 'retry' : 'stored';

@@ -136,3 +136,18 @@ test('the leader of another stream with the same number counts only once the cat
   two.statusChanged(G1, 'S-R3F-other', status('n2', 6));
   assert.equal(two.leaderOf(G1), 'n1');
 });
+
+test('a node without a replica keeps nothing of a deleted stream, whether the catalogue or the leader says so first', async () => {
+  const tables = new Tables();
+  let name: string | undefined = NAME;
+  const [a, b] = [tables.add('a'), tables.add('b', () => name)];
+  for (const group of [G1, G2]) a.statusChanged(group, NAME, status('a', 3));
+  await nextTurn();
+  a.forget(G1);
+  await nextTurn();
+  name = undefined;
+  b.unlisted(G1);
+  a.forget(G2);
+  await nextTurn();
+  assert.deepEqual([b.termOf(G1), b.termOf(G2)], [0, 0]);
+});

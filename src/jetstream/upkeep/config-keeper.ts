@@ -10,7 +10,7 @@ import type { ClusterNode, Question, StreamAssignment } from '../../cluster/inde
 import { type GroupId, META_GROUP } from '../../raft/index.ts';
 import { overlapWith, type StreamConfig, streamConfigsEqual, type StreamInstance } from '../../stream/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
-import { ADOPTION_RETRY_MS, ADOPTION_TIMEOUT_MS } from '../time-limits.ts';
+import { CONFIG_RETRY_MS, ADOPTION_TIMEOUT_MS } from '../time-limits.ts';
 
 /** So many changes fit into one entry of the catalogue, and no client's edit can come between them. */
 const REVISIONS_AT_ONCE = 256;
@@ -50,7 +50,7 @@ export class ConfigKeeper {
 
   /** Call it when the stream's status or its assignment has changed. It only acts on the stream's leader. */
   review(group: GroupId): void {
-    const { streams, logger } = this.#options;
+    const { streams, runtime, logger } = this.#options;
     const local = streams.get(group);
     if (local?.instance.status.ready !== true) return;
     const { assignment, instance } = local;
@@ -61,8 +61,9 @@ export class ConfigKeeper {
           streams.wake(group);
         },
         (error: unknown) => {
-          // The next leader will notice that the stream's configuration is out of date, and change it then.
+          // An overloaded leader refuses too, and then no other will come and notice.
           logger.debug({ group, error: String(error) }, 'stream configuration deferred');
+          runtime.after(CONFIG_RETRY_MS, this.review.bind(this, group));
         },
       );
     } else if (this.#confirmed.get(assignment) !== instance.config && !this.#offering.has(group)) {
@@ -82,7 +83,7 @@ export class ConfigKeeper {
       // The meta group has no leader, or one of version 0.4.
       logger.debug({ group, error: String(error) }, 'stream.configNotAdopted');
     });
-    await pause(runtime, ADOPTION_RETRY_MS);
+    await pause(runtime, CONFIG_RETRY_MS);
     this.#offering.delete(group);
     this.review(group);
   }
