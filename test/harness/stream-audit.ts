@@ -109,6 +109,7 @@ function auditMessageStates(state: ReplicatedConsumer): number {
   for (const [seq] of exhausted) {
     invariant(!pending.has(seq) && jobs?.has(seq) !== true, 'a message out of attempts must have no other state');
   }
+  invariant((state.custody?.size ?? 0) <= pending.size, 'only a pending message can be in custody');
   if (jobs === undefined) return exhausted.size;
   for (const { seq } of jobs.dead) invariant(!pending.has(seq), 'a dead message must not be pending');
   for (const seq of jobs.deferred.toArray()) {

@@ -19,6 +19,8 @@ const NEXT_SYNC_MS = 500;
 const NOTICING_MS = 5000;
 /** Longer than an election and the first writes under the new leader. */
 const DEPOSING_MS = 1000;
+/** Nodes that have just started find each other and elect within this time. */
+const STARTING_MS = 1000;
 /** How long processor time stays scarce, and how long a process runs between two pauses meanwhile. */
 const SCARCE_MS = 2000;
 const RUNNING_MS = 2;
@@ -121,7 +123,7 @@ function cutPower(node: ServerNode): undefined {
   node.cutPower();
 }
 
-/** All machines lose power. Often none of them has written any of its cache. */
+/** All machines lose power. Often none of them has written any of its cache, or one disk is slow afterwards. */
 async function blackout(storm: Storm): Promise<void> {
   const { world, random } = storm.stage;
   const keptShare = random.pick([0, 0.5]);
@@ -129,6 +131,19 @@ async function blackout(storm: Storm): Promise<void> {
     node.cutPower(keptShare);
   };
   await Promise.all(world.nodes.map((node) => outage(storm, cut, node)));
+  if (random.chance(0.6)) return;
+  await world.sleep(STARTING_MS * random.next());
+  await slowDown(storm, 1000, 2 * DEPOSING_MS);
+}
+
+async function slowDown(storm: Storm, extraMs: number, forMs: number): Promise<void> {
+  const { history, world } = storm.stage;
+  const [node] = storm.pair();
+  history.note('DISK', `of ${node.name} is slow`, { extraMs });
+  node.volume.syncMs += extraMs;
+  await world.sleep(forMs);
+  // A disk that has replaced this one meanwhile is as slow.
+  node.volume.syncMs -= extraMs;
 }
 
 /** The node stops by itself when a sync fails. */
@@ -294,16 +309,7 @@ export const MACHINE_FAULTS = {
     );
   },
 
-  async slowDisk(storm) {
-    const { history, random } = storm.stage;
-    const [node] = storm.pair();
-    const extraMs = random.pick([30, 200, 1000]);
-    history.note('DISK', `of ${node.name} is slow`, { extraMs });
-    node.volume.syncMs += extraMs;
-    await storm.lasts();
-    // A disk that has replaced this one meanwhile is as slow.
-    node.volume.syncMs -= extraMs;
-  },
+  slowDisk: (storm) => slowDown(storm, storm.stage.random.pick([30, 200, 1000]), storm.durationMs()),
 
   /**
    * Another program fills the disk, up to the low-water mark or completely. It also takes the reserve when that goes.

@@ -8,6 +8,7 @@ import {
   type CheckpointPolicy,
   type Entry,
   type GroupHandle,
+  type GroupId,
   type LogIndex,
   type RaftHost,
   type GroupMessage,
@@ -17,6 +18,7 @@ import {
 import type { NodeId } from '../../src/base/brand.ts';
 import { decodeRaft, encodeRaft } from '../../src/cluster/wire/raft-frames.ts';
 import type { Factories } from '../../src/node/assembly/machine.ts';
+import type { Group } from '../../src/raft/group/group.ts';
 import type { KeyValueDisk } from '../../src/storage/index.ts';
 import { chainChecksum } from '../../src/storage/format/record.ts';
 import { createStream, ReadBudget, type StreamConfig, type StreamInstance } from '../../src/stream/index.ts';
@@ -25,6 +27,7 @@ import { withFrameFaults } from './machine/frame-faults.ts';
 import type { Process } from './machine/process.ts';
 import type { Volume } from './machine/volume.ts';
 import { LogChecker, PromiseChecker } from './models/checkers.ts';
+import { fieldsOf } from './probed.ts';
 import type { ServerNode } from './server-node.ts';
 import type { World } from './world.ts';
 
@@ -69,6 +72,8 @@ export class Inspector {
   readonly #world: World;
   readonly #promises: PromiseChecker;
   readonly #watcherMakers = new Map<string, (config: StreamConfig, log: LogChecker) => StreamWatcher>();
+  readonly #groups = new Map<GroupId, InspectedStream>();
+  /** The latest stream of each name. */
   readonly #streams = new Map<string, InspectedStream>();
   /** The latest process of each node, and the disk on which it started. */
   readonly #latest = new Map<ServerNode, Inside & { readonly volume: Volume }>();
@@ -79,7 +84,7 @@ export class Inspector {
   }
 
   /**
-   * Inspects the processes that start from now on. No stream's name may be used twice, and no rescue may happen.
+   * Inspects the processes that start from now on. No rescue may happen.
    * With `checkpoints`, the nodes follow that policy, and let even the smallest writes overlap.
    */
   attach(checkpoints?: Partial<CheckpointPolicy>): void {
@@ -119,7 +124,7 @@ export class Inspector {
         return host;
       },
       createStream: (options) => {
-        const stream = this.#inspected(options.config);
+        const stream = this.#inspected(options.group.id, options.config);
         if (stream === undefined) return createStream(options);
         let consumers: ConsumerSet | undefined;
         const instance = createStream({
@@ -140,15 +145,17 @@ export class Inspector {
   }
 
   /** Undefined for a stream without a model that may start again empty: one in memory, or one with a single replica. */
-  #inspected(config: StreamConfig): InspectedStream | undefined {
+  #inspected(group: GroupId, config: StreamConfig): InspectedStream | undefined {
     const { name, storage, numReplicas } = config;
     const make = this.#watcherMakers.get(name);
     if (make === undefined && (storage === 'memory' || numReplicas === 1)) return undefined;
-    if (!this.#streams.has(name)) {
+    if (!this.#groups.has(group)) {
       const log = new LogChecker(this.#world.history.complainAbout(name));
-      this.#streams.set(name, { log, watcher: make?.(config, log), replicas: [] });
+      const stream = { log, watcher: make?.(config, log), replicas: [] };
+      this.#groups.set(group, stream);
+      this.#streams.set(name, stream);
     }
-    return this.#streams.get(name);
+    return this.#groups.get(group);
   }
 
   #checked(from: NodeId, process: Process, transport: RaftTransport): RaftTransport {
@@ -163,6 +170,10 @@ export class Inspector {
       },
     };
   }
+}
+
+export function groupOf(handle: GroupHandle): Group {
+  return fieldsOf(handle)['#group'] as Group;
 }
 
 /** Makes the state machine report each of its changes. */

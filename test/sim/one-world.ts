@@ -4,6 +4,7 @@
  */
 import type { CheckpointPolicy } from '../../src/raft/index.ts';
 import { APPLY_LEVEL, LEVEL_OF } from '../../src/stream/apply-level.ts';
+import { CONFORMING_ACCOUNT } from './epilogue/conformance.ts';
 import type { FaultName, Plan, WorkloadName } from './plan.ts';
 import type { Random } from './random.ts';
 import { RARE_EVENTS } from './rare/rare-events.ts';
@@ -32,7 +33,7 @@ const NEEDING_REPLICAS: readonly FaultName[] = ['newDisks', 'rescale', 'replaceR
 
 /** Some kind of run has these by itself. The others are drawn three times as often. */
 const WITH_KIND: readonly WorkloadName[] = [
-  ...(['streams', 'consumers', 'jobQueue', 'bucket', 'coreMessages', 'passingStreams'] as const),
+  ...(['streams', 'consumers', 'jobQueue', 'bucket', 'coreMessages', 'passingStreams', 'briefReaders'] as const),
   ...(['newStream', 'observer', 'devices', 'workers', 'deadLetters', 'replicaReads'] as const),
 ];
 /** Each of these counts what is left in the MQTT broker's streams, or names streams as the other one does. */
@@ -44,13 +45,14 @@ function fitsBeside(workloads: readonly WorkloadName[], name: WorkloadName): boo
   return !workloads.some((other) => rivals.includes(other));
 }
 
-/** Returns the settings that the workloads need in the nodes' configuration. */
-export function settingsFor(workloads: readonly WorkloadName[]): Partial<WorldOptions> {
+/** Returns the settings that the plan needs in the nodes' configuration. */
+export function settingsFor({ workloads, scrubsOften }: Plan): Partial<WorldOptions> {
   return {
     ...(workloads.some((name) => WITH_BROKER.includes(name)) && {
       mqtt: workloads.includes('sleepers') ? SLEEPER_SETTINGS : '',
     }),
-    ...(workloads.includes('quotas') && { accounts: THRIFTY_ACCOUNT }),
+    ...(scrubsOften && { jetstream: 'scrub_interval: 3s' }),
+    accounts: `${CONFORMING_ACCOUNT}\n${workloads.includes('quotas') ? THRIFTY_ACCOUNT : ''}`,
     ...(workloads.includes('branch') && { settings: BRANCH_SETTINGS, appUsers: BRANCH_USER }),
   };
 }
@@ -78,9 +80,12 @@ export function widened(
   };
   const faults = [...plan.faults, ...some(all.faults.filter(isPossible), [0, 1, 2, 3])];
   const needsLevels = plan.streams.length > 0 || workloads.some((name) => WITH_BROKER.includes(name));
+  const { rareEvents, smallLimits } = drawRarities(random);
   const wide: Plan = {
     ...plan,
-    ...drawRarities(random),
+    smallLimits,
+    // Few seeds have devices, and only those can meet this event.
+    rareEvents: workloads.includes('devices') ? [...rareEvents, 'stallInHandshake'] : rareEvents,
     workloads,
     faults: faults.map((name) => (name === 'clockLeap' && more.length > 0 ? 'clockJump' : name)),
     checkpoints: plan.checkpoints ?? random.pick([...SMALL_CHECKPOINTS, undefined]),
@@ -89,15 +94,18 @@ export function widened(
     ),
     cipher: random.chance(0.1) ? random.pick(['aes', 'chacha'] as const) : undefined,
     olderLevel: !needsLevels && random.chance(0.2) ? random.integer(LEVEL_OF.witnesses, APPLY_LEVEL) : undefined,
-    endsWithDeletion: random.chance(0.5),
+    ending: random.pick(['deletion', 'purge'] as const),
+    // It restarts all nodes at once.
+    takesCensus: !usesMemory && random.chance(0.4),
+    scrubsOften: faults.includes('rot') || random.chance(0.2),
   };
   if (!random.chance(CALM_SHARE) || plan.clocksBehindMs > 0) return wide;
-  const smallLimits = wide.smallLimits!.filter((limit) => !limit.includes('BALANCING'));
-  return { ...wide, ...CALM, smallLimits, durationMs: plan.streams.length > 0 ? 3000 : 6000 };
+  const calmLimits = smallLimits.filter((limit) => !limit.includes('BALANCING'));
+  return { ...wide, ...CALM, smallLimits: calmLimits, durationMs: plan.streams.length > 0 ? 3000 : 6000 };
 }
 
 /** A seed has none, a few or many of each. */
-export function drawRarities(random: Random): Pick<Plan, 'rareEvents' | 'smallLimits'> {
+export function drawRarities(random: Random): Required<Pick<Plan, 'rareEvents' | 'smallLimits'>> {
   const [eventShare, limitShare] = [random.pick([0.1, 0.25, 0.4]), random.pick([0, 0.15, 0.6])];
   const limits = Object.entries(SMALL_LIMITS).flatMap(([path, ofFile = {}]) =>
     Object.keys(ofFile).map((name) => `${path} ${name}`),

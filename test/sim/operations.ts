@@ -107,7 +107,7 @@ export const OPERATIONS = {
       await outage(storm, storm.stage.random.pick(SUDDEN_ENDS), storm.pair()[0]);
     }),
 
-  /** After a power cut, a node's disk has a hole or a flipped bit, or lacks its latest synced writes. */
+  /** After a power cut, a node's disk has a hole or a flipped bit, or lacks its index or its latest synced writes. */
   damage: (storm) =>
     storm.alone(async () => {
       const { stage } = storm;
@@ -130,6 +130,20 @@ export const OPERATIONS = {
         await calm();
         node.start();
         await world.sleep(NEWS_MS);
+      });
+    }),
+
+  /** A bit flips on the disk of a running node, where no client may ever read it. */
+  rot: (storm) =>
+    storm.alone(async () => {
+      const { stage } = storm;
+      const { world, random, history } = stage;
+      if (!(await canSpareNode(stage))) return;
+      await storm.withNode(async (node) => {
+        history.note('DISK', `of ${node.name} rots`);
+        node.volume.isDamaged = true;
+        DAMAGES[random.pick(['flipInLog', 'flipInIndex'] as const)](node.volume, random);
+        await world.sleep(storm.durationMs());
       });
     }),
 

@@ -10,6 +10,7 @@ import type { RareEvent } from './rare/rare-events.ts';
 import { archives } from './workloads/archives.ts';
 import { batches } from './workloads/batches.ts';
 import { branch } from './workloads/branch.ts';
+import { briefReaders } from './workloads/brief-readers.ts';
 import { bucket } from './workloads/bucket.ts';
 import { consumers } from './workloads/consumers.ts';
 import { coreMessages } from './workloads/core-messages.ts';
@@ -33,7 +34,7 @@ import { tinkering } from './workloads/tinkering.ts';
 import { workers } from './workloads/workers.ts';
 import type { ServerLimits, WorldOptions } from './world.ts';
 
-const MIXED_WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, passingStreams };
+const MIXED_WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, passingStreams, briefReaders };
 export const WORKLOADS = {
   ...MIXED_WORKLOADS,
   ...{ newStream, observer, devices, workers, deadLetters, replicaReads },
@@ -66,7 +67,10 @@ export interface Plan extends ModelPlan {
   readonly durationMs: number;
   /** True: the run has no faults, and its checkers are strict about time instead. */
   readonly isCalm?: boolean;
-  readonly endsWithDeletion?: boolean;
+  /** What becomes of the streams at the end. Undefined: the run has only the first part of the epilogue. */
+  readonly ending?: 'deletion' | 'purge';
+  readonly takesCensus?: boolean;
+  readonly scrubsOften?: boolean;
   readonly rareEvents?: readonly RareEvent[];
   /** The constants that have their value of `SMALL_LIMITS`, each as its file and name. */
   readonly smallLimits?: readonly string[];
@@ -127,7 +131,7 @@ const clients: Draw = (random, seed) => {
     drills: random.pick<DrillName[]>([[], [], ['stepDown'], [failure], ['stepDown', 'stepDown', failure]]),
     faults: some(IN_SERVICE, 2, 5),
     faultScale: 1,
-    durationMs: random.pick([1, 6000, 12_000]),
+    durationMs: random.pick([1, 5000, 10_000]),
   };
 };
 

@@ -20,27 +20,60 @@ export function assertNoViolation(history: History, replay = ''): void {
 export interface ScenarioOptions extends Omit<WorldOptions, 'seed'> {
   /** Attaches the inspector, with these changes to the policy for checkpoints. */
   readonly inspected?: Partial<CheckpointPolicy>;
+  /** Called before the nodes start. */
+  readonly prepare?: (world: World) => void;
+  /** Time that the cluster may take to form, and a fifth of the time for the whole scenario. */
+  readonly patienceMs?: number;
   /** A reason not to run, as in node:test. A slow scenario takes it from `SECOND_TIER`. */
   readonly skip?: string | false;
+  /** True: random runs don't play it (replayed-scenarios.ts), because it costs too much or renames the cluster. */
+  readonly isTestOnly?: boolean;
 }
 
+export interface Scenario {
+  readonly title: string;
+  readonly options: ScenarioOptions;
+  readonly script: (stage: Stage) => Promise<void>;
+}
+
+/** While this is set, scenarios are collected in it, and are no tests. */
+let collected: Scenario[] | undefined;
+
 /** Declares a test whose `script` runs on a healthy cluster. `SIM_SEED` chooses other timings for it. */
-export function scenario(title: string, options: ScenarioOptions, script: (stage: Stage) => Promise<void>): void {
-  if (typeof options.skip === 'string') {
-    skipTest(title, options.skip);
-    return;
-  }
-  test(title, async () => {
-    const world = new World({ ...options, seed: Number(process.env['SIM_SEED'] ?? 1) });
-    await world.run(async () => {
-      const stage = new Stage(world);
-      if (options.inspected !== undefined) stage.inspector.attach(options.inspected);
-      for (const node of world.nodes) node.start();
-      await stage.healthy();
-      await script(stage);
+export function scenario(title: string, options: ScenarioOptions, script: Scenario['script']): void {
+  if (collected !== undefined) collected.push({ title, options, script });
+  else if (typeof options.skip === 'string') skipTest(title, options.skip);
+  else {
+    test(title, async () => {
+      const world = new World({ ...options, seed: Number(process.env['SIM_SEED'] ?? 1) });
+      await playScenario(world, { title, options, script });
+      assertNoViolation(world.history);
     });
-    assertNoViolation(world.history);
-  });
+  }
+}
+
+/** Returns the scenarios that `load` declares. */
+export async function collectScenarios(load: () => Promise<unknown>): Promise<Scenario[]> {
+  const scenarios = (collected = []);
+  await load();
+  collected = undefined;
+  return scenarios;
+}
+
+/** `beforeStart` may attach further checkers. */
+export function playScenario(world: World, { options, script }: Scenario, beforeStart?: () => void): Promise<void> {
+  const { inspected, prepare, patienceMs } = options;
+  const play = async (): Promise<void> => {
+    const stage = new Stage(world);
+    if (inspected !== undefined) stage.inspector.attach(inspected);
+    prepare?.(world);
+    beforeStart?.();
+    for (const node of world.nodes) node.start();
+    if (patienceMs === undefined) await stage.healthy();
+    else await world.within(patienceMs, 'the cluster forms', () => stage.operator.areHealthy(), 1000);
+    await script(stage);
+  };
+  return world.run(play, patienceMs && 5 * patienceMs);
 }
 
 export async function createStream(

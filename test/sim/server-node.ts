@@ -94,6 +94,11 @@ export class ServerNode {
     return this.#running !== undefined;
   }
 
+  /** The end of the process's latest stall. */
+  get frozenUntilMs(): number {
+    return this.#running?.process.frozenUntilMs ?? 0;
+  }
+
   get fastestClockRate(): number {
     return this.clockRate ?? 1 + MAX_DRIFT;
   }

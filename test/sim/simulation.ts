@@ -2,10 +2,10 @@
  * Runs one random simulation from start to end. The cluster starts, the workloads begin, drills time a change of
  * leader, and storms of faults follow each other. Then everything must work.
  */
-import { checkAtRest, checkDeletion } from './at-rest.ts';
 import { checkCauses } from './causes/causes.ts';
 import { disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
 import { Drills } from './drills.ts';
+import { playEpilogue } from './epilogue/epilogue.ts';
 import { Storm } from './faults.ts';
 import { withAllFaulty } from './faulty.ts';
 import type { History } from './history.ts';
@@ -16,6 +16,7 @@ import { withSmallLimits } from './probed.ts';
 import { Random } from './random.ts';
 import { holdLevelBack } from './rare/older-level.ts';
 import { RareEvents } from './rare/rare-events.ts';
+import { replayScenarios } from './replayed-scenarios.ts';
 import { isDiskFailure, type ServerNode } from './server-node.ts';
 import { Stage } from './stage.ts';
 import { modelledStreams } from './workloads/modelled/modelled-streams.ts';
@@ -27,23 +28,26 @@ const CALM_MS = 400;
 /** Rare events end with the last storm, or this long after the last one could have begun. */
 const RARE_AFTERMATH_MS = 2000;
 
-export type Kind = PlanKind | 'disasters';
-export const KINDS: readonly Kind[] = [...PLAN_KINDS, 'disasters'];
+export type Kind = PlanKind | 'disasters' | 'scenarios';
+export const KINDS: readonly Kind[] = [...PLAN_KINDS, 'disasters', 'scenarios'];
+const SEEDS_PER_SCENARIO_RUN = 8;
 
-/** The default mix: odd seeds have clients of all sorts, and even ones go through the other kinds. */
+/** The default mix: even seeds go through the special kinds. Of the odd ones, three in four have clients of all sorts. */
 export function kindOfSeed(seed: number): Kind {
-  const others = KINDS.filter((kind) => kind !== 'clients');
-  return seed % 2 === 1 ? 'clients' : others[(seed / 2) % others.length]!;
+  const special = KINDS.filter((kind) => kind !== 'clients' && kind !== 'scenarios');
+  if (seed % 2 === 0) return special[(seed / 2) % special.length]!;
+  return seed % SEEDS_PER_SCENARIO_RUN === SEEDS_PER_SCENARIO_RUN - 1 ? 'scenarios' : 'clients';
 }
 
 export interface RunOptions {
-  /** Replace parts of the seed's plan. Disasters have plans of their own, and ignore these. */
+  /** Replace parts of the seed's plan. Disasters and scenarios ignore these. */
   readonly changes?: Partial<Plan> | undefined;
   /** Called before the first event. */
   readonly prepare?: (world: World, plan: object) => void;
 }
 
 export async function simulate(kind: Kind, seed: number, { changes, prepare }: RunOptions = {}): Promise<History> {
+  if (kind === 'scenarios') return replayScenarios({ seed, turn: Math.floor(seed / SEEDS_PER_SCENARIO_RUN) }, prepare);
   if (kind === 'disasters') {
     const plan = disasterPlanOf(seed);
     let history: History;
@@ -57,7 +61,7 @@ export async function simulate(kind: Kind, seed: number, { changes, prepare }: R
     return history!;
   }
   const plan = planOf(kind, seed, changes);
-  const world = new World({ ...plan, ...settingsFor(plan.workloads) });
+  const world = new World({ ...plan, ...settingsFor(plan) });
   world.network.delayMs = plan.delayMs;
   for (const node of world.nodes) {
     node.volume.syncMs = plan.syncMs;
@@ -108,8 +112,7 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   const endedMs = world.nowMs;
   await Promise.all([drills?.finish(), stage.healthy(), ...checks.map((check) => check())]);
   if (plan.streams.length === 0) history.measure('recovery', world.nowMs - endedMs);
-  await checkAtRest(stage, plan.isCalm === true);
-  if (plan.endsWithDeletion) await checkDeletion(stage);
+  await playEpilogue(stage, plan);
   history.measure('run', world.nowMs);
 }
 

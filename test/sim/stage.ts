@@ -20,7 +20,7 @@ export class Stage {
   readonly world: World;
   readonly history: History;
   readonly random: Random;
-  readonly operator: Operator;
+  operator: Operator;
   /** It sees nothing until it is attached. */
   readonly inspector: Inspector;
   /** Streams that last for the whole run. Faults may change their members. */
@@ -48,6 +48,13 @@ export class Stage {
   endFaults(): void {
     this.history.note('FAULTS', 'are over');
     this.#deadlineMs = this.world.nowMs + RECOVERY_MS;
+  }
+
+  /** All clients leave, and a new operator comes. */
+  dismissClients(): void {
+    this.history.note('CLIENTS', 'leave');
+    this.world.replaceClients();
+    this.operator = new Operator(this.world);
   }
 
   client(role: string, options?: ClientOptions): Client {

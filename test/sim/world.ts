@@ -63,7 +63,7 @@ export class World {
   readonly network: Network;
   readonly nodes: readonly ServerNode[];
   /** The process of all clients and scripts. It never fails. */
-  readonly clients: Process;
+  clients: Process;
   /** True while a run has had no fault and no rare event. Then every request is answered, and all work is on time. */
   isCalm = false;
   readonly clusterName: string;
@@ -95,6 +95,13 @@ export class World {
   addOutsider(name: string, host: string, settings: string): ServerNode {
     const config = `server_name: ${name}, listen: "${host}:${CLIENT_PORT}"\n${settings}`;
     return new ServerNode({ name, host, config }, this, this.random.fork());
+  }
+
+  /** Ends the process of the clients, with its connections and timers. The caller goes on in a new one. */
+  replaceClients(): void {
+    this.clients.stop();
+    this.network.processEnded(this.clients);
+    this.clients = new Process(CLIENTS_HOST, this.time, this.random.fork());
   }
 
   node(name: string): ServerNode {

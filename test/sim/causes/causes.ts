@@ -11,14 +11,16 @@ import { CheckpointTwins } from './checkpoint-twins.ts';
 import { DiskLedger } from './disk-ledger.ts';
 import { watchLedgers } from './leader-ledgers.ts';
 import { RaftSteps } from './raft-steps.ts';
+import { watchStalledLeader } from './stalled-leaders.ts';
 
 /** The chance of a rehearsed power cut after a write to a file, and after a file's removal, where mistakes cost most. */
-const REHEARSAL = { afterWrite: 0.003, afterRemoval: 0.3 };
+const REHEARSAL = { afterWrite: 0.003, afterRemoval: 0.3, perRun: 25 };
 
 /** Call it after `Inspector.attach`, and before the nodes start. `keepsCommits`: no majority loses its disks. */
 export function checkCauses(world: World, options: { readonly seed: number; readonly keepsCommits: boolean }): void {
   const random = new Random(options.seed).fork();
   const [steps, twins] = [new RaftSteps(world.history, options), new CheckpointTwins(world)];
+  let rehearsals = 0;
   const watch = (node: ServerNode): void => {
     let ledgers: readonly DiskLedger[] = [];
     node.wrapFactories((inner, process) => ({
@@ -26,6 +28,7 @@ export function checkCauses(world: World, options: { readonly seed: number; read
       createConsumers(host, consumerOptions) {
         const consumers = inner.createConsumers(host, consumerOptions);
         watchLedgers(consumers, world.history);
+        watchStalledLeader(world, { host, consumers, process });
         return consumers;
       },
       createRaftHost(hostOptions) {
@@ -34,7 +37,8 @@ export function checkCauses(world: World, options: { readonly seed: number; read
         const formerLedgers = ledgers.filter((former) => former.volume !== volume || volume.isDamaged);
         ledgers = [...formerLedgers, ledger];
         const rehearseSoon = (chance: number): void => {
-          if (random.chance(chance)) process.soon(() => void ledger.rehearsePowerCut(random));
+          if (random.chance(chance) && ++rehearsals <= REHEARSAL.perRun)
+            process.soon(() => void ledger.rehearsePowerCut(random));
         };
         volume.onWrite = (write) => {
           ledger.reachedFile(write);

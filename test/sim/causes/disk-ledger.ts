@@ -51,6 +51,8 @@ export class DiskLedger {
   /** The batch that has last changed each key. */
   readonly #changedBy = new Map<string, number>();
   readonly #termCounters = new Map<string, number>();
+  /** The writes to the log since the last batch of the journal. Each says whether it is durable. */
+  #cleanersWrites: (() => boolean)[] = [];
   /** The counter of the last batch whose write has ended. */
   #endedCounter = 0;
 
@@ -85,7 +87,7 @@ export class DiskLedger {
     return openHardState(group, this.#value(keys.hardStateKey(group)));
   }
 
-  /** The batch in which this process has first stored the term; 0 if it has not. */
+  /** The batch in which this process has stored a new term; 0 if it has not. */
   counterOfTerm(group: GroupId, term: number): number {
     return this.#termCounters.get(`${group}/${term}`) ?? 0;
   }
@@ -160,7 +162,10 @@ export class DiskLedger {
     if (header?.headBytes !== head.length) return;
     const sealed = decodeChanges(head)?.findLast(({ kind, key }) => kind === 'put' && isJournalKey(key));
     const batch = sealed && this.#pending.find(({ counter }) => counter === keys.counterOfJournalKey(sealed.key));
-    if (batch !== undefined) batch.isDurable = isDurable;
+    // A start drops all that follows an unfinished write, even if that was only the cleaner's.
+    const writes = [...this.#cleanersWrites, isDurable];
+    this.#cleanersWrites = batch === undefined ? writes.filter((isDone) => !isDone()) : [];
+    if (batch !== undefined) batch.isDurable = () => writes.every((isDone) => isDone());
   }
 
   #intercept({ disk }: NodeStorage): void {
@@ -199,8 +204,9 @@ export class DiskLedger {
     this.#changedBy.set(key, counter);
     if (key.length !== HARD_STATE_KEY.length || key.charCodeAt(key.length - 1) !== HARD_STATE_KEY.at(-1)) return;
     const group = keys.groupOfKey(Buffer.from(key, 'latin1'));
-    const term = `${group}/${openHardState(group, value)?.hardState.term}`;
-    if (!this.#termCounters.has(term)) this.#termCounters.set(term, counter);
+    const term = openHardState(group, value)?.hardState.term;
+    const isNew = this.isKnown && term !== this.hardState(group)?.hardState.term;
+    if (isNew && !this.#termCounters.has(`${group}/${term}`)) this.#termCounters.set(`${group}/${term}`, counter);
   }
 
   #latest(key: string): Buffer | undefined {

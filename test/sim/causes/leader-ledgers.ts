@@ -29,8 +29,12 @@ const APART = [
  */
 const MAY_LEAD = ['deliveredMs', 'floorStreamSeq', 'floorConsumerSeq'];
 
+/** Each side derives these from its pending messages when it first needs them. */
+const DERIVED = ['firstDeliveries', 'highestDelivered'];
+
 const mayDiffer: MayDiffer = (field, ahead, logged) =>
   APART.includes(field) ||
+  (DERIVED.includes(field) && logged === undefined) ||
   (field === 'witnesses' && ahead === NOT_RECEIVED) ||
   (MAY_LEAD.includes(field) && Number(ahead ?? 0) >= Number(logged ?? 0));
 

@@ -95,7 +95,7 @@ rule(AckPending, {
     return positions.filter((at) => pending.attemptsAt(at) > 0).map(row);
   },
 });
-rule(ExhaustedMessages, { without: '#highest #disorder #lowest' });
+rule(ExhaustedMessages, { without: '#highest #disorder #lowest', content: ({ size, lowest }) => size && lowest });
 rule(AscendingSet, { without: '#values #head #tail', content: (set) => set.toArray() });
 rule(SeqList, {
   without: '#state #ready',

@@ -210,6 +210,7 @@ export class RaftSteps {
   /** A reply from before a member joined describes a replica that may have been deleted since. */
   #checkProgress(group: Group): void {
     for (const [node, progress] of group.core.peers) {
+      if (!this.#members.has(node)) continue;
       const replies = this.#factsOf(group).replies.get(node) ?? 0;
       if (!this.#repliesBefore.has(progress)) this.#repliesBefore.set(progress, replies);
       const isFounded = progress.matchIndex === 0 || replies > this.#repliesBefore.get(progress)!;
@@ -266,6 +267,8 @@ export class RaftSteps {
       if (voter !== node && (facts.acknowledged.get(`${term}/${voter}`) ?? 0) < index) return false;
       const { ledger, formerLedgers } = this.#members.get(voter)!;
       if (group.storage.storage !== 'file' || !ledger.syncsAlways || mayLag) return true;
+      // The stream may have been deleted since.
+      if (voter !== node && ledger.hardState(group.id) === undefined) return true;
       return [ledger, ...formerLedgers].some((each) => holds(each, group, index, term));
     };
     // A step may commit under one membership, and then append the next.

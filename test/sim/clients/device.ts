@@ -13,6 +13,8 @@ const RECONNECT_MS = 200;
 /** Few ids, so that each is soon used again. */
 const PACKET_IDS = 16;
 const MAX_OPEN = 8;
+const IMPATIENCE_MS = 300;
+const BREAK_CHANCE = 0.5;
 
 interface Open {
   readonly packet: IPublishPacket;
@@ -28,6 +30,8 @@ export interface DeviceOptions {
   readonly packetIds?: number;
   /** True: it acknowledges no message. */
   readonly isSilent?: boolean;
+  /** While this returns true, it gives a connection up when an answer is late, and some break before a packet leaves. */
+  readonly isFlaky?: () => boolean;
   readonly receive?: (packet: IPublishPacket) => void;
 }
 
@@ -90,6 +94,12 @@ export class Device {
     });
   }
 
+  /** Starts again without its open publishes, like a device that keeps them only in memory. */
+  reboot(): void {
+    this.#open.clear();
+    this.reconnect(0);
+  }
+
   /** Drops the connection, and makes no other. */
   stop(): void {
     this.isConnected = false;
@@ -139,9 +149,22 @@ export class Device {
 
   #send(open: Open): void {
     const { packet, step } = open;
+    if (step === 'new') open.step = 'sent';
+    if (this.#options.isFlaky?.() === true && this.#breaks(open, step)) return;
     if (step === 'released') this.#wire!.send({ cmd: 'pubrel', messageId: packet.messageId! });
     else this.#wire!.send({ ...packet, dup: step === 'sent' });
-    if (step === 'new') open.step = 'sent';
+  }
+
+  #breaks(open: Open, step: Open['step']): boolean {
+    const { clients, random } = this.#world;
+    const [wire, sentStep] = [this.#wire, open.step];
+    clients.after(IMPATIENCE_MS, () => {
+      const isOpen = this.#open.get(open.packet.messageId!) === open && open.step === sentStep;
+      if (isOpen && wire === this.#wire && this.isConnected) this.reconnect(0);
+    });
+    if (step !== 'new' || !random.chance(BREAK_CHANCE)) return false;
+    this.reconnect(0);
+    return true;
   }
 
   #take(packet: Packet, wire: MqttWire): void {
@@ -153,7 +176,7 @@ export class Device {
       history.check(packet.sessionPresent || !this.#hasSession, () => `the session of ${this.name} is lost`);
       history.note(this.name, `is connected to ${wire.node.name}`);
       this.isConnected = this.#hasSession = true;
-      for (const each of this.#open.values()) this.#send(each);
+      for (const each of this.#open.values()) if (wire === this.#wire) this.#send(each);
       const { filters = [] } = this.#options;
       if (!this.isSubscribed && filters.length > 0)
         wire.send({ cmd: 'subscribe', messageId: 99, subscriptions: [...filters] });

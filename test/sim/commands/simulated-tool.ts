@@ -3,16 +3,13 @@
  * tool's bundle anew, so it remembers nothing of an earlier one, and it can be killed after any of its requests.
  */
 import { mkdtempSync, symlinkSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { compileFunction } from 'node:vm';
-import { buildSync } from 'esbuild';
 import type { runTool } from '../../../src/tool/index.ts';
 import { extractSources } from '../../harness/releases.ts';
 import { temporaryDirectory } from '../../harness/temporary-directory.ts';
+import { NodeProgram } from '../machine/node-program.ts';
 import { Process } from '../machine/process.ts';
 import { CLIENT_PORT, type World } from '../world.ts';
-import { globalsOf } from './tool-machine.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const HOST = '192.0.2.101';
@@ -21,24 +18,16 @@ const COMMAND = /^(?:H?PUB .* (\d+)|.*)\r\n/;
 const LONGEST_LINE = 4096;
 
 export const scratch = temporaryDirectory('commands');
-const bundle = bundleOf(process.env['TOOL_COMMIT']);
-let program: ((...globals: unknown[]) => void) | undefined;
+const tool = new NodeProgram<{ runTool: typeof runTool }>(entryOf(process.env['TOOL_COMMIT']));
 
 /** `commit`: the tool of an earlier version, to see whether a test would have found its faults. */
-function bundleOf(commit: string | undefined): string {
+function entryOf(commit: string | undefined): string {
   const root = commit === undefined ? ROOT : mkdtempSync(join(scratch, 'sources-'));
   if (commit !== undefined) {
     extractSources(commit, root, ['src', 'package.json']);
     symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'));
   }
-  // Virtual time doesn't wait for the module loader.
-  createRequire(import.meta.url)('snappy');
-  return buildSync({
-    entryPoints: [join(root, 'src', 'tool', 'index.ts')],
-    ...({ bundle: true, write: false, format: 'cjs', platform: 'node', target: 'node20', logLevel: 'error' } as const),
-    external: ['snappy', '@node-rs/crc32', 'bcryptjs'],
-    supported: { 'dynamic-import': false },
-  }).outputFiles[0]!.text;
+  return join(root, 'src', 'tool', 'index.ts');
 }
 
 export interface ToolRun {
@@ -77,12 +66,9 @@ export function runCommand(world: World, line: string, killedAfter = Infinity): 
       }
     };
     const temporary = mkdtempSync(join(scratch, 'tmp-'));
-    const module = { exports: {} as { runTool: typeof runTool } };
-    const globals = { module, ...globalsOf({ world, process: own, temporaryDirectory: temporary, write }) };
-    program ??= compileFunction(bundle, Object.keys(globals), { filename: 'tool.js' }) as NonNullable<typeof program>;
-    program(...Object.values(globals));
+    const program = tool.start({ world, process: own, temporaryDirectory: temporary, write });
     const output = { write: (more: string): boolean => (text += more) !== '' };
     const io = { stdin: {}, stdout: output, stderr: output, env: { NATS_URL: urlOf(world), HOME: temporary } };
-    module.exports.runTool(line.split(' '), io as unknown as Parameters<typeof runTool>[1]).then(end, reject);
+    program.runTool(line.split(' '), io as unknown as Parameters<typeof runTool>[1]).then(end, reject);
   });
 }

@@ -39,6 +39,13 @@ export const DAMAGES = {
     index.write([[key, flipBit(Buffer.from(value), random)]]);
     index.beginSync()();
   },
+
+  /** Sometimes its copy is gone too, and only the log is left. */
+  lostIndex({ root }, random) {
+    const home = directories(root).find(({ names }) => names.has('db'))!;
+    for (const name of random.pick([['db'], ['db', 'db.copy']])) home.names.delete(name);
+    home.sync();
+  },
 } satisfies Record<string, (volume: Volume, random: Random) => void>;
 
 /** Flips a bit in every copy of `text` in the log and the index, also while the machine runs. */

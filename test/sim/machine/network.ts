@@ -180,7 +180,10 @@ export class Socket {
   #tell(content: Buffer | 'end'): void {
     if (!this.#isReading) return;
     if (content === 'end') this.events?.ended();
-    else this.events?.data(content);
+    else {
+      this.events?.data(content);
+      this.process!.onInput?.(this.peer.host, content);
+    }
   }
 }
 

@@ -1,30 +1,69 @@
 /**
- * Gives a bundle of the command-line tool the modules and globals of a simulated process: sockets of the simulated
- * network, and timers of the virtual clock. Its files are real, but each call completes at once, because virtual time
- * waits for nothing else. When the process has ended, none of them has an effect any more.
+ * Runs a program that was written for Node.js, such as the command-line tool, as a simulated process. Its bundle gets
+ * the sockets of the simulated network and the timers of the virtual clock. Its files are real, but each call completes
+ * at once, because virtual time waits for nothing else. When the process has ended, none of them has an effect any more.
  */
 import { EventEmitter } from 'node:events';
 import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
 import * as net from 'node:net';
 import * as os from 'node:os';
+import { compileFunction } from 'node:vm';
+import { buildSync } from 'esbuild';
 import type { Timer } from '../../../src/base/runtime.ts';
-import type { Process } from '../machine/process.ts';
+import type { Process } from './process.ts';
 import type { World } from '../world.ts';
 
 const load = createRequire(import.meta.url);
+const nothing = (): void => undefined;
 const NEVER = new Promise<never>(() => undefined);
 
-export interface ToolMachine {
+export interface ProgramMachine {
   readonly world: World;
   readonly process: Process;
-  readonly temporaryDirectory: string;
-  /** Called with the bytes that the tool writes to a server, and the function that sends them. */
-  readonly write: (bytes: Buffer, send: (bytes: Buffer) => void) => void;
+  readonly temporaryDirectory?: string;
+  /** Called with the bytes that the program writes to a server, and the function that sends them. */
+  readonly write?: (bytes: Buffer, send: (bytes: Buffer) => void) => void;
+}
+
+export class NodeProgram<Exports> {
+  readonly #entry: string;
+  #evaluate: ((...globals: unknown[]) => void) | undefined;
+
+  constructor(entry: string) {
+    this.#entry = entry;
+  }
+
+  /** Evaluates the program anew, so it remembers nothing of an earlier process. */
+  start(machine: ProgramMachine): Exports {
+    const module = { exports: {} as Exports };
+    const globals = { module, ...globalsOf(machine) };
+    this.#evaluate ??= compileFunction(this.#bundle(), Object.keys(globals), { filename: 'program.js' }) as () => void;
+    this.#evaluate(...Object.values(globals));
+    return module.exports;
+  }
+
+  #bundle(): string {
+    // Virtual time doesn't wait for the module loader.
+    load('snappy');
+    return buildSync({
+      entryPoints: [this.#entry],
+      ...({
+        bundle: true,
+        write: false,
+        format: 'cjs',
+        platform: 'node',
+        target: 'node20',
+        logLevel: 'error',
+      } as const),
+      external: ['snappy', '@node-rs/crc32', 'bcryptjs'],
+      supported: { 'dynamic-import': false },
+    }).outputFiles[0]!.text;
+  }
 }
 
 /** The values that take the place of Node's globals, `require` among them. */
-export function globalsOf(machine: ToolMachine): Record<string, unknown> {
+function globalsOf(machine: ProgramMachine): Record<string, unknown> {
   const { process: own } = machine;
   const modules = modulesOf(machine);
   const nowMs = (): number => Math.floor(own.wallUs() / 1000);
@@ -54,11 +93,11 @@ export function globalsOf(machine: ToolMachine): Record<string, unknown> {
       static override now = nowMs;
     },
     // Each run is another process, and gets no signals.
-    process: Object.create(process, { on: { value: () => undefined }, off: { value: () => undefined } }) as object,
+    process: Object.create(process, { pid: { value: 1 }, on: { value: nothing }, off: { value: nothing } }) as object,
   };
 }
 
-function modulesOf(machine: ToolMachine): Record<string, object> {
+function modulesOf(machine: ProgramMachine): Record<string, object> {
   const { process: own, temporaryDirectory } = machine;
   return {
     net: { ...net, createConnection: connector(machine) },
@@ -124,7 +163,7 @@ function promisesOf(own: Process): object {
   };
 }
 
-function connector({ world, process: own, write }: ToolMachine) {
+function connector({ world, process: own, write }: ProgramMachine) {
   return (port: number, host: string, connected: () => void): EventEmitter => {
     const socket = world.network.connect(own, `${host}:${port}`);
     const events = new EventEmitter();
@@ -136,9 +175,9 @@ function connector({ world, process: own, write }: ToolMachine) {
         socket.close();
       },
       write: (bytes: Uint8Array, written: () => void) => {
-        write(Buffer.from(bytes), (part) => {
-          socket.write(part);
-        });
+        const send = socket.write.bind(socket);
+        if (write === undefined) send(Buffer.from(bytes));
+        else write(Buffer.from(bytes), send);
         own.soon(written);
       },
     });

@@ -8,7 +8,10 @@ export class Process extends SimulatedRuntime {
   readonly host: string;
   readonly #time: VirtualTime;
   isAlive = true;
+  /** Called after the process has read from a socket. */
+  onInput: ((fromHost: string, bytes: Buffer) => void) | undefined;
   frozenUntilMs = 0;
+  readonly #stalls: { readonly durationMs: number; readonly endMs: number }[] = [];
 
   /** `clockRate`: speed of the monotonic clock. */
   constructor(host: string, time: VirtualTime, random: Random, clockRate = 1) {
@@ -25,7 +28,18 @@ export class Process extends SimulatedRuntime {
 
   override stall(durationMs: number): void {
     super.stall(durationMs);
+    // A new stall takes the place of one that has not ended.
+    if (this.frozenUntilMs > this.#time.nowMs) this.#stalls.pop();
     this.frozenUntilMs = this.#time.nowMs + durationMs;
+    this.#stalls.push({ durationMs, endMs: this.frozenUntilMs });
+  }
+
+  /** When the last stall ended that took at least this long. */
+  stallEndedMs(leastMs: number): number {
+    const { nowMs } = this.#time;
+    return (
+      this.#stalls.findLast(({ durationMs, endMs }) => durationMs >= leastMs && endMs <= nowMs)?.endMs ?? -Infinity
+    );
   }
 
   /** As in Node.js, a timer takes at least a millisecond. */

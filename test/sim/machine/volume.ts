@@ -198,6 +198,8 @@ export class Volume {
   totalBytes = 96 * 1024 * 1024;
   /** Space that other programs have taken. */
   foreignBytes = 0;
+  /** The number of writes to files so far. */
+  writes = 0;
   /** Mean duration of a sync. */
   syncMs = 1;
   /** Lets the next sync report a failure, after it has made the data durable or without that. */

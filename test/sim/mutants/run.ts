@@ -2,35 +2,34 @@
  * Scores the simulator by bugs that nobody chose. It draws small mutations of the server at random, and runs seeds with
  * each until one fails:
  *
- *     npm run sim:mutants -- [--mutants N] [--draw D] [--survey N] [--seeds N] [--in PATH] [--only NUMBER]
+ *     npm run sim:mutants -- [--mutants N] [--draw D] [--survey N] [--seeds N] [--in PATH] [--only NUMBER] [--jobs N]
  *
  * A survey of the first seeds, without any mutant, finds out in which of them each would change a value. Only those that
  * some seed reaches count, and only those seeds are run. `--draw` chooses other mutants, `--in` limits them to files
  * whose path begins so, and `--only` repeats some of a draw. A survivor leads to a better check, or into harmless.txt.
  */
-import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { SOURCES } from '../../harness/test-bundle.ts';
 import { bundled } from '../bundled.ts';
 import { Random } from '../random.ts';
 import { type Mutation, mutationsOf, withSwitches } from './mutations.ts';
 import type { SeedResult } from './trial.ts';
+import { TrialProcess } from './trial-process.ts';
 
 const MODULES = ['raft/', 'storage/', 'cluster/', 'stream/', 'consumer/', 'sourcing/', 'jetstream/'];
 /** Candidates for each wanted mutant. Some lie in code that no seed reaches. */
 const SPARE = 2;
 const FIRST_ROUND = 2;
-/** A seed that takes longer, even on a busy machine, is in an endless loop. */
-const HANG_MS = 120_000;
 
 const text = (value: string) => ({ type: 'string', default: value }) as const;
 const { values } = parseArgs({
   options: {
     ...{ mutants: text('100'), draw: text('1'), survey: text('100'), seeds: text('30') },
     in: { type: 'string', multiple: true, default: MODULES },
+    jobs: text(String(availableParallelism())),
     only: { type: 'string', multiple: true },
   },
 });
@@ -41,9 +40,16 @@ const program = await bundled('mutants/trial.ts', (source, path) =>
     [...candidates.entries()].filter(([, mutation]) => mutation.path === path),
   ),
 );
-const surveyed = await runSeeds(Array.from({ length: Number(values.survey) }, (_, at) => at + 1));
-for (const { seed, violation } of surveyed)
-  if (violation) console.log(`seed ${seed} fails without a mutant: ${violation}`);
+const processes = Array.from({ length: Number(values.jobs) }, () => new TrialProcess(program));
+const surveyed: SeedResult[] = [];
+await forEach(
+  Array.from({ length: Number(values.survey) }, (_, at) => at + 1),
+  async (seed, trials) => {
+    const result = await trials.run({ seed });
+    if (result.violation === undefined) surveyed.push(result);
+    else console.log(`seed ${seed} fails without a mutant: ${result.violation}`);
+  },
+);
 
 const reached = [...candidates.keys()].filter((id) => seedsFor(id).length > 0).slice(0, Number(values.mutants));
 const tried = reached.filter((id) => values.only?.includes(String(id)) ?? true);
@@ -51,9 +57,11 @@ let open = tried;
 // Most mutants fall at once. So all get a few seeds before any gets many, and survivors can be judged meanwhile.
 for (let from = 0; from < Number(values.seeds); from = 3 * from + FIRST_ROUND) {
   const to = Math.min(3 * from + FIRST_ROUND, Number(values.seeds));
-  for (const id of open)
-    if (!isHarmless(id) && (await isFound(id, from, to))) open = open.filter((other) => other !== id);
+  await forEach(open, async (id, trials) => {
+    if (!isHarmless(id) && (await isFound(trials, id, from, to))) open = open.filter((other) => other !== id);
+  });
 }
+for (const trials of processes) trials.close();
 const harmless = open.filter(isHarmless).length;
 console.log(
   `${tried.length} mutants: ${tried.length - open.length} found, ${harmless} harmless, ${open.length - harmless} to judge`,
@@ -69,17 +77,33 @@ function isHarmless(id: number): boolean {
     .includes(nameOf(id));
 }
 
+/** Shares the items out among the processes. */
+async function forEach<T>(items: readonly T[], work: (item: T, trials: TrialProcess) => Promise<void>): Promise<void> {
+  const left = items.values();
+  await Promise.all(
+    processes.map(async (trials) => {
+      for (const item of left) await work(item, trials);
+    }),
+  );
+}
+
 /** Runs the mutant's seeds [from, to), and prints the outcome. */
-async function isFound(id: number, from: number, to: number): Promise<boolean> {
-  const results = await runSeeds(seedsFor(id).slice(from, to), id);
-  if (results.length === 0) return false;
-  const { seed, violation } = results.at(-1)!;
-  const runs = from + results.length;
-  const outcome = violation
-    ? `found in run ${runs}, seed ${seed}: ${violation.split('\n')[0]!.slice(0, 140)}`
-    : `survives ${runs} of ${seedsFor(id).length} seeds`;
-  console.log(`${id}, line ${candidates[id]!.line} of ${nameOf(id)}\n    ${outcome}`);
-  return violation !== undefined;
+async function isFound(trials: TrialProcess, mutant: number, from: number, to: number): Promise<boolean> {
+  const seeds = seedsFor(mutant);
+  const report = (outcome: string): void => {
+    console.log(`${mutant}, line ${candidates[mutant]!.line} of ${nameOf(mutant)}\n    ${outcome}`);
+  };
+  let isFelt = false;
+  for (const [at, { seed, digest }] of seeds.slice(from, to).entries()) {
+    const result = await trials.run({ seed, mutant });
+    isFelt ||= result.digest !== digest;
+    if (result.violation === undefined) continue;
+    report(`found in run ${from + at + 1}, seed ${seed}: ${result.violation.split('\n')[0]!.slice(0, 140)}`);
+    return true;
+  }
+  const hint = isFelt ? '' : ', and no client sees a difference';
+  if (from < seeds.length) report(`survives ${Math.min(to, seeds.length)} of ${seeds.length} seeds${hint}`);
+  return false;
 }
 
 function draw(count: number): Mutation[] {
@@ -97,31 +121,11 @@ function draw(count: number): Mutation[] {
 }
 
 /** The kinds of runs take turns. Of each, the seeds come first that meet the mutant most often for their cost. */
-function seedsFor(id: number): number[] {
+function seedsFor(id: number): SeedResult[] {
   const worth = ({ differences, costMs }: SeedResult): number => Math.sqrt(new Map(differences).get(id) ?? 0) / costMs;
-  const best = surveyed.filter((each) => !each.violation && worth(each) > 0).sort((a, b) => worth(b) - worth(a));
+  const best = surveyed.filter((each) => worth(each) > 0).sort((a, b) => worth(b) - worth(a));
   const turn = (each: SeedResult): number =>
     best.filter(({ kind }) => kind === each.kind).indexOf(each) / (each.kind === 'clients' ? 4 : 1);
   const ordered = best.toSorted((a, b) => Math.floor(turn(a)) - Math.floor(turn(b)));
-  return ordered.slice(0, Number(values.seeds)).map(({ seed }) => seed);
-}
-
-/** Each mutant gets a process of its own, because it may leave anything behind. A crash or a hang counts as a failure. */
-async function runSeeds(seeds: readonly number[], mutant?: number): Promise<SeedResult[]> {
-  if (seeds.length === 0) return [];
-  const env = { ...process.env, ...(mutant !== undefined && { MUTANT: String(mutant) }) };
-  const child = spawn(process.execPath, [...program, ...seeds.map(String)], {
-    env,
-    stdio: ['ignore', 'pipe', 'ignore'],
-  });
-  const watchdog = setTimeout(() => child.kill('SIGKILL'), HANG_MS);
-  const results: SeedResult[] = [];
-  for await (const line of createInterface(child.stdout)) {
-    results.push(JSON.parse(line) as SeedResult);
-    watchdog.refresh();
-  }
-  clearTimeout(watchdog);
-  const seed = seeds[results.length];
-  if (seed === undefined || (mutant !== undefined && results.at(-1)?.violation !== undefined)) return results;
-  return [...results, { seed, kind: '', violation: 'the process hangs or crashes', costMs: 0, differences: [] }];
+  return ordered.slice(0, Number(values.seeds));
 }

@@ -1,15 +1,15 @@
-/**
- * Defines the function that each switch of mutations.ts calls. `MUTANT` in the environment names the one that is on.
- * It must be loaded before any code of the server.
- */
-const active = Number(process.env['MUTANT'] ?? -1);
+/** Defines the function that each switch of mutations.ts calls. It must be loaded before any code of the server. */
 
-/** For each mutant, how often it would have given another value than the sound code. */
-export const differences = new Map<number, number>();
+export const switches = {
+  /** The mutant that is on. */
+  active: undefined as number | undefined,
+  /** For each mutant, how often it would have given another value than the sound code. */
+  differences: new Map<number, number>(),
+};
 
 Object.assign(globalThis, {
   mutant(id: number, sound: unknown, mutated: unknown): unknown {
-    if (sound !== mutated) differences.set(id, (differences.get(id) ?? 0) + 1);
-    return id === active ? mutated : sound;
+    if (sound !== mutated) switches.differences.set(id, (switches.differences.get(id) ?? 0) + 1);
+    return id === switches.active ? mutated : sound;
   },
 });

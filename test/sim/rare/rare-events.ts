@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { UnavailableError, type UnavailableReason } from '../../../src/base/errors.ts';
 import { Calls } from '../../../src/cluster/calls.ts';
+import { RELEASE_WAIT_MS } from '../../../src/mqtt/time-limits.ts';
 import { Host } from '../../../src/raft/host/host.ts';
 import type { GroupHandle, RaftTransport } from '../../../src/raft/index.ts';
 import type { StreamInstance } from '../../../src/stream/index.ts';
@@ -39,6 +40,10 @@ const CHANCES = {
   /** The process stands still while it waits for a majority to confirm a read or to store an entry. */
   stallInRead: 0.06,
   stallInWrite: 0.004,
+  /** It stands still just after it has read from a client, who may go on at another node. */
+  stallAtInput: 0.01,
+  /** The same between the steps of an MQTT publish of QoS 2, and for longer than another node waits for its session. */
+  stallInHandshake: 0.1,
   /** The process is killed between a proposal and its answer, and starts again at once. */
   deathInWrite: 0.003,
   /** A node dies while it opens or deletes a replica. */
@@ -59,7 +64,9 @@ const REFUSALS: readonly UnavailableReason[] = ['refused', 'overloaded', 'unreac
 const LOST_ANSWERS: readonly UnavailableReason[] = ['linkLost', 'timeout', 'failed'];
 const GIVEN_UP: readonly UnavailableReason[] = ['notLeader', 'leadershipLost', 'replaced', 'closed'];
 /** Shorter than a lease, about as long as an election, and longer than most time limits. */
-const DELAYS_MS = [10, 80, 400, 900, 1500];
+const DELAYS_MS = [10, 80, 160, 400, 900, 1500];
+/** The first bytes of PUBLISH, of the same with DUP, and of PUBREL. */
+const QOS2_PACKETS = [0x34, 0x3c, 0x62];
 const SLOW_CALL_MS = 30;
 /** An event in the log is news if the node has not logged it for this long. */
 const NEWS_MS = 2000;
@@ -77,7 +84,8 @@ export class RareEvents {
   constructor(world: World, random: Random, events: readonly RareEvent[]) {
     this.#world = world;
     this.#random = random;
-    this.#events = new Set(events);
+    // A leader that has its lease waits for no majority.
+    this.#events = new Set(events.includes('stallInRead') ? [...events, 'noLease'] : events);
   }
 
   /** Call it before the nodes start and after their `onLog` is set, and run them with `changes`. */
@@ -134,6 +142,12 @@ export class RareEvents {
     node.wrapFactories((inner, process) => ({
       ...inner,
       createRaftHost: (options) => {
+        process.onInput = (fromHost, bytes) => {
+          if (fromHost !== this.#world.clients.host) return;
+          const isHandshake = QOS2_PACKETS.includes(bytes[0]!);
+          if (isHandshake && this.#happens('stallInHandshake')) node.freeze(RELEASE_WAIT_MS + this.#delayMs());
+          else if (this.#happens('stallAtInput')) node.freeze(this.#delayMs());
+        };
         node.volume.extraMs = (after) => {
           if (after === 'call') return this.#happens('slowCall') ? SLOW_CALL_MS * this.#random.next() : 0;
           const extraMs = newsDelayMs + (this.#happens('lateSync') ? this.#delayMs() / 4 : 0);
@@ -176,8 +190,11 @@ export class RareEvents {
     const [hasLease, changeMembership] = [handle.hasLease.bind(handle), handle.changeMembership.bind(handle)];
     // A little later, so that the frames may have left, or a follower's answer may wait in a socket.
     const shortly = (task: () => void): void => void process.sleep(this.#random.pick([0, 0.5, 3])).then(task);
+    // A machine that gets into trouble stands still again and again, and longer each time.
+    let stallMs = 0;
     const stall = (): void => {
-      node.freeze(this.#delayMs());
+      const isAgain = this.#world.nowMs - node.frozenUntilMs < SLOW_CALL_MS && stallMs < DELAYS_MS.at(-1)! / 3;
+      node.freeze((stallMs = isAgain && stallMs > 0 ? 3 * stallMs : this.#delayMs()));
     };
     handle.hasLease = () => hasLease() && !this.#happens('noLease');
     handle.propose = (record) => {

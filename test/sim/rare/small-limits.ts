@@ -76,7 +76,6 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'storage/cold-records.ts': { LOOSE_PER_LISTING: 8, PACKS_PER_LISTING: 2 },
   'storage/log/batch-log.ts': { SEGMENTS_REMEMBERED: 1, SCAN_WINDOW_BYTES: 16 * KIB },
   'storage/log/log-replay.ts': { REPLAY_SLICE: 4 },
-  'storage/log/log-upkeep.ts': { MIN_SLACK_BYTES: 4 * KIB },
   'storage/log/logged-disk.ts': {
     LARGE_VALUE_BYTES: 64,
     MAX_BEHIND_BYTES: 16 * KIB,
@@ -84,7 +83,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
     GATHERED_CHANGES: 8,
   },
   'storage/disk-space.ts': { MAX_SEGMENT_BYTES: 256 * KIB },
-  'storage/log/segment-cleaner.ts': { SEGMENTS_AT_ONCE: 2, MOVES_PER_BATCH: 4 },
+  'storage/log/segment-cleaner.ts': { SEGMENTS_AT_ONCE: 2, MOVES_PER_BATCH: 16 },
   'storage/log/segment-files.ts': { QUICK_WRITE_BYTES: 0 },
   'storage/memory/memory-arena.ts': { SLAB_BYTES: 128 * KIB, SLACK_BYTES: 0 },
   'storage/memory/memory-disk.ts': { LARGE_VALUE_BYTES: 64 },

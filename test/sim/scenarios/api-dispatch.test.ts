@@ -149,7 +149,7 @@ apiScenario(
   },
 );
 
-apiScenario('lists of names have pages of 1024', { ...ONE, ...SECOND_TIER }, async (cluster) => {
+apiScenario('lists of names have pages of 1024', { ...ONE, ...SECOND_TIER, isTestOnly: true }, async (cluster) => {
   const { writer } = cluster.backend('n1').cluster.meta;
   await cluster.call('n1', 'STREAM.CREATE.S0000', { name: 'S0000' });
   const { config } = cluster.backend('n1').catalogue.stream('APP', 'S0000')!;

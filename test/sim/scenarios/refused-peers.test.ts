@@ -12,19 +12,23 @@ const EDITS: readonly (readonly [reason: string, from: string, to: string])[] = 
   ],
 ];
 
-scenario('a refused node and the one that refuses it log the same reason', { nodes: 2 }, async (stage) => {
-  const [host, guest] = [stage.world.node('n1'), stage.world.node('n2')];
-  const lines = new Set<string>();
-  for (const node of [host, guest])
-    node.onLog = (event, { reason }) => lines.add(`${node.name} ${event} ${String(reason)}`);
-  for (const [reason, from, to] of EDITS) {
-    guest.kill();
-    guest.reload((config) => config.replace(from, to));
-    guest.replaceDisk();
-    guest.start();
-    await stage.eventually(`n2 is told: ${reason}`, () => lines.has(`n2 route.failed ${reason}`));
-    assert.ok(lines.has(`n1 peer.refused ${reason}`), reason);
-    guest.kill();
-    guest.reload((config) => config.replace(to, from));
-  }
-});
+scenario(
+  'a refused node and the one that refuses it log the same reason',
+  { isTestOnly: true, nodes: 2 },
+  async (stage) => {
+    const [host, guest] = [stage.world.node('n1'), stage.world.node('n2')];
+    const lines = new Set<string>();
+    for (const node of [host, guest])
+      node.onLog = (event, { reason }) => lines.add(`${node.name} ${event} ${String(reason)}`);
+    for (const [reason, from, to] of EDITS) {
+      guest.kill();
+      guest.reload((config) => config.replace(from, to));
+      guest.replaceDisk();
+      guest.start();
+      await stage.eventually(`n2 is told: ${reason}`, () => lines.has(`n2 route.failed ${reason}`));
+      assert.ok(lines.has(`n1 peer.refused ${reason}`), reason);
+      guest.kill();
+      guest.reload((config) => config.replace(to, from));
+    }
+  },
+);

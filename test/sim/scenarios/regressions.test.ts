@@ -1,15 +1,16 @@
 /** Tests sequences in which random runs have found defects. Each test also shows that it has reached its branch. */
 import assert from 'node:assert/strict';
 import type { NodeId, Seq } from '../../../src/base/brand.ts';
-import { StorageError } from '../../../src/base/errors.ts';
+import { StorageError, UnavailableError } from '../../../src/base/errors.ts';
 import { META_GROUP } from '../../../src/raft/index.ts';
 import { Handle } from '../../../src/raft/group/group-handle.ts';
 import { MemoryLoss } from '../../../src/raft/group/repair/memory-loss.ts';
 import { ColdRecords, GroupStorage } from '../../../src/storage/index.ts';
 import { encodeMessage, type SubmissionOutcome } from '../../../src/stream/index.ts';
+import { Stream } from '../../../src/stream/stream.ts';
 import { addStream, api, settledMembers } from '../clients/jetstream.ts';
 import { faulty, sound, withAllFaulty, withFaulty } from '../faulty.ts';
-import type { Replica } from '../inspector.ts';
+import { groupOf, type Replica } from '../inspector.ts';
 import { NO_FRAME_FAULTS } from '../machine/frame-faults.ts';
 import { contentOf, createStream, publishAll, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
@@ -325,4 +326,36 @@ scenario('a member that a leader reaches while it begins again is repaired inste
   slow.volume.syncMs = 1;
   await world.sleep(8000);
   await stage.healthy();
+});
+
+scenario('a replica that is closed in the middle of a step promises nothing unwritten', INSPECTED, async (stage) => {
+  const { follower, third } = await castOf(stage);
+  const { host, handle } = replicaOn(stage, follower);
+  const { machine } = groupOf(handle);
+  const [{ term }, statusChanged] = [handle.status, machine.statusChanged.bind(machine)];
+  machine.statusChanged = (status) => {
+    statusChanged(status);
+    if (status.term > term) void host.closeGroup(handle.id);
+  };
+  void api(stage.operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: third.name } });
+  await stage.eventually('the replica is closed', () => !groupOf(handle).isInUse);
+  assert.equal(groupOf(handle).storage.term, term);
+});
+
+scenario('a leader that refuses its new configuration once gets it again', { nodes: 3 }, async (stage) => {
+  const { admin } = stage.operator;
+  await createStream(stage, 'S');
+  const execute = sound(Stream, 'execute');
+  let calls = 0;
+  const overloaded = faulty(Stream, {
+    execute(operation) {
+      if (++calls > 1) return execute.call(this, operation);
+      return Promise.reject(new UnavailableError('overloaded', 'too many operations wait'));
+    },
+  });
+  await withFaulty(overloaded, async () => {
+    await api(admin, 'STREAM.UPDATE.S', { name: 'S', max_msgs: 1 });
+    await stage.eventually('the replicas agree', () => stage.operator.replicasAgree());
+  });
+  assert.equal(calls, 2);
 });

@@ -98,6 +98,8 @@ day(
     const [kept, ...emptied] = await day.create('S', 20);
     day.cutPower(emptied);
     day.empty(emptied);
+    // A leader that has not noticed their absence yet would repair them.
+    await day.stage.world.sleep(2000);
     day.start(emptied);
     await day.stage.world.sleep(LONG_MS);
     await day.healthSays(kept!, /stream 'APP > S' .*empty store on .*run "millrace server rescue"/);

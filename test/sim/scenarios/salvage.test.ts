@@ -182,26 +182,34 @@ scenario('a damaged catalogue is rebuilt without a command', SINGLE, async (stag
   assert.match((await stage.operator.admin.request('added', ''))!.payload, /"seq":112/);
 });
 
-scenario('a single server comes back from the loss of any key', { ...SINGLE, ...SECOND_TIER }, async (stage) => {
-  const damaged = await prepare(stage);
-  for (const key of keysIn(damaged.sound)) {
-    const what = `without ${key.toString('hex')}`;
-    stage.history.note('DISK', what);
-    await startWith(stage, damaged, removing(key));
-    const holdsMessages = key[TAG_AT] === ENTRY || key[TAG_AT] === PACK;
-    assert.ok((await continueStream(stage, damaged, what)) <= (holdsMessages ? MOST_LOST : 0), what);
-  }
-});
+scenario(
+  'a single server comes back from the loss of any key',
+  { ...SINGLE, ...SECOND_TIER, isTestOnly: true },
+  async (stage) => {
+    const damaged = await prepare(stage);
+    for (const key of keysIn(damaged.sound)) {
+      const what = `without ${key.toString('hex')}`;
+      stage.history.note('DISK', what);
+      await startWith(stage, damaged, removing(key));
+      const holdsMessages = key[TAG_AT] === ENTRY || key[TAG_AT] === PACK;
+      assert.ok((await continueStream(stage, damaged, what)) <= (holdsMessages ? MOST_LOST : 0), what);
+    }
+  },
+);
 
-scenario('a single server comes back from random damage', { ...SINGLE, ...SECOND_TIER }, async (stage) => {
-  const damaged = await prepare(stage);
-  for (let round = 0; round < 20; round++) {
-    await startWith(stage, damaged, (volume) => {
-      for (let count = 0; count < 3; count++) DAMAGES.flipInIndex(volume, stage.random);
-    });
-    await continueStream(stage, damaged, `round ${round}`);
-  }
-});
+scenario(
+  'a single server comes back from random damage',
+  { ...SINGLE, ...SECOND_TIER, isTestOnly: true },
+  async (stage) => {
+    const damaged = await prepare(stage);
+    for (let round = 0; round < 20; round++) {
+      await startWith(stage, damaged, (volume) => {
+        for (let count = 0; count < 3; count++) DAMAGES.flipInIndex(volume, stage.random);
+      });
+      await continueStream(stage, damaged, `round ${round}`);
+    }
+  },
+);
 
 scenario('each node of a cluster comes back without half of its keys', { ...SINGLE, nodes: 3 }, async (stage) => {
   const { world, operator, random } = stage;

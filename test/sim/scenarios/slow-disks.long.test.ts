@@ -1,11 +1,10 @@
 /** Tests that no fixed number assumes a fast or a large disk. */
 import assert from 'node:assert/strict';
-import { test } from '../../harness/computing-test.ts';
 import { addStream, api, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import { DutyOperator } from '../disasters/duty-operator.ts';
-import { assertNoViolation, createStream, scenario } from '../scenario.ts';
-import { Stage } from '../stage.ts';
-import { World } from '../world.ts';
+import { createStream, scenario } from '../scenario.ts';
+import type { Stage } from '../stage.ts';
+import type { World } from '../world.ts';
 
 const SYNC_MS = 2000;
 const STEP_MS = 300_000;
@@ -17,20 +16,12 @@ function onSlowDisks(
   syncsMs: readonly number[],
   script: (stage: Stage, step: Step) => Promise<void>,
 ): void {
-  test(title, async () => {
-    const world = new World({ seed: Number(process.env['SIM_SEED'] ?? 1), nodes: 3 });
-    const step: Step = (what, attempt) => world.within(STEP_MS, what, attempt, 1000);
-    await world.run(async () => {
-      const stage = new Stage(world);
-      for (const [at, node] of world.nodes.entries()) {
-        node.volume.syncMs = syncsMs[at]!;
-        node.start();
-      }
-      await step('the cluster forms', () => stage.operator.areHealthy());
-      await script(stage, step);
-    }, 5 * STEP_MS);
-    assertNoViolation(world.history);
-  });
+  const prepare = (world: World): void => {
+    for (const [at, node] of world.nodes.entries()) node.volume.syncMs = syncsMs[at]!;
+  };
+  scenario(title, { nodes: 3, prepare, patienceMs: STEP_MS }, (stage) =>
+    script(stage, (what, attempt) => stage.world.within(STEP_MS, what, attempt, 1000)),
+  );
 }
 
 onSlowDisks('a cluster forms although one disk is far slower, and the log names it', [1, 1, SYNC_MS], ({ world }) => {

@@ -4,7 +4,7 @@
  * their order. A shared subscription gets every message, a will outlives its node, and a clean session leaves nothing.
  *
  * Neither a silent member nor a stream's refusal holds the others up, no device stays connected after its will, and
- * once the faults are over, QoS 0 doesn't overtake an acknowledged message.
+ * a device that forgets its open publishes loses no later one. Once the faults are over, QoS 0 doesn't overtake an acknowledged message.
  */
 import type { IPublishPacket } from 'mqtt-packet';
 import { Device } from '../clients/device.ts';
@@ -51,11 +51,15 @@ export const devices: Workload = async (stage) => {
   const receivers = [...subscribers.map(({ device }) => device), ...members, silent];
   await stage.eventually('the devices have subscribed', () => receivers.every(({ isSubscribed }) => isSubscribed));
   const series = ([4, 5] as const).flatMap((version): Series[] => {
-    const device = new Device(world, `sensor${version}`, { version, ...(version === 5 && { packetIds: 2 }) });
+    const flaky = { packetIds: 2, isFlaky: () => !stage.faultsAreOver };
+    const device = new Device(world, `sensor${version}`, { version, ...(version === 5 && flaky) });
     return ([1, 2] as const).map((qos) => ({ topic: `data/${device.name}/${qos}`, qos, device, published: 0 }));
   });
+  const forgetful = new Device(world, 'forgetful', { version: 4, packetIds: 1, isFlaky: () => !stage.faultsAreOver });
+  const remembered: string[] = [];
+  let thoughts = 0;
   const visitors = new Visitors(stage);
-  const all = [...receivers, ...new Set(series.map(({ device }) => device))];
+  const all = [forgetful, ...receivers, ...new Set(series.map(({ device }) => device))];
 
   const loads = [
     stage.repeat('publishing', 150, () => {
@@ -68,6 +72,12 @@ export const devices: Workload = async (stage) => {
       }
       if (one.device.hasRoom && random.chance(0.05)) one.device.publish('refused', '', 2, () => undefined);
       return Promise.resolve();
+    }),
+    stage.repeat('forgetting', 400, async () => {
+      const thought = String(++thoughts);
+      if (forgetful.hasRoom) forgetful.publish('thought', thought, 2, () => remembered.push(thought));
+      await world.sleep(20 * random.next());
+      if (random.chance(0.4)) forgetful.reboot();
     }),
     stage.repeat('moving', 1500, () => {
       random.pick(all).reconnect(random.pick([0, 200, 3000]));
@@ -90,6 +100,10 @@ export const devices: Workload = async (stage) => {
         await stage.eventually(what, () => (latest.get(topic) ?? 0) === published);
       }
     }
+    for (const thought of remembered)
+      await stage.eventually(`the acknowledged thought ${thought} arrives`, () =>
+        subscribers[0]!.thoughts.has(thought),
+      );
     const total = series.reduce((sum, { published }) => sum + published, 0);
     await stage.eventually(
       'the silent member holds up no more than a few messages',
@@ -127,12 +141,12 @@ async function expectOneOrder(stage: Stage, one: Series, subscribers: ReturnType
 function subscriber({ world, history }: Stage, version: 4 | 5) {
   const name = `subscriber${version}`;
   const latest = new Map<string, number>();
-  const wills = new Set<string>();
+  const [wills, thoughts] = [new Set<string>(), new Set<string>()];
   /** The messages of QoS 0 that name a number, and what had arrived before each. */
   const notes: { readonly after: number; readonly had: (topic: string) => number | undefined }[] = [];
   const receive = ({ topic, payload, qos }: IPublishPacket): void => {
-    if (topic === 'gone') {
-      wills.add(payload.toString());
+    if (topic === 'gone' || topic === 'thought') {
+      (topic === 'gone' ? wills : thoughts).add(payload.toString());
       return;
     }
     if (topic === 'note') {
@@ -148,9 +162,10 @@ function subscriber({ world, history }: Stage, version: 4 | 5) {
   const filters = [
     { topic: 'data/#', qos: 2 },
     { topic: 'gone', qos: 1 },
+    { topic: 'thought', qos: 1 },
     { topic: 'note', qos: 0 },
   ] as const;
-  return { device: new Device(world, name, { version, filters, receive }), latest, wills, notes };
+  return { device: new Device(world, name, { version, filters, receive }), latest, wills, thoughts, notes };
 }
 
 /** Clients with a clean session, a subscription and a will, which never say DISCONNECT. */

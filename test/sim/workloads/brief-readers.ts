@@ -1,0 +1,72 @@
+/**
+ * A workload in which everything is about to expire: consumers are created again just as they become inactive, and pull
+ * requests last a moment. A creation is never answered with "not found", and a node that wakes up passes on the message
+ * that has waited for it before it ends the request.
+ */
+import type { Client } from '../clients/client.ts';
+import { api, fetch, NS_PER_MS, tryApi } from '../clients/jetstream.ts';
+import type { Stage, Workload } from '../stage.ts';
+
+const CONSUMER_NOT_FOUND = 10_014;
+const INACTIVE_MS = 100;
+const EXPIRES_MS = 200;
+/** All that a node does when it wakes up has reached its client within this time. */
+const WAKING_MS = 10;
+
+export const briefReaders: Workload = async (stage) => {
+  const { world, random, history } = stage;
+  await stage.addStream('BRIEF', { max_msgs: 10 });
+  const client = stage.client('flitter');
+  const loads = [
+    stage.repeat('publishing briefly', EXPIRES_MS / 2, () => {
+      client.publish('BRIEF', 'news');
+      return Promise.resolve();
+    }),
+    stage.repeat('renewing', 0, async () => {
+      const config = {
+        name: 'passing',
+        inactive_threshold: INACTIVE_MS * NS_PER_MS,
+        description: `${random.below(9)}`,
+      };
+      const outcome = await tryApi(client, 'CONSUMER.CREATE.BRIEF.passing', { stream_name: 'BRIEF', config });
+      const isNotFound = outcome.kind === 'refused' && outcome.error?.err_code === CONSUMER_NOT_FOUND;
+      history.check(!isNotFound, () => 'the creation of a consumer was answered with "not found"');
+      const use = random.pick(['pull', 'delete', 'none', 'none', 'none']);
+      if (use === 'pull') await fetch(world, client, { consumer: 'BRIEF.passing', batch: 2, expiresMs: 0 });
+      if (use === 'delete') await api(client, 'CONSUMER.DELETE.BRIEF.passing');
+      await world.sleep(INACTIVE_MS + random.pick([-20, -5, 0]) * random.next());
+    }),
+  ];
+  for (const node of world.nodes.slice(0, 2)) {
+    const reader = stage.client('reader', { node, stays: true });
+    await stage.addConsumer(`BRIEF.${reader.name}`, { deliver_policy: 'new' });
+    loads.push(stage.repeat('pulling briefly', 0, () => pullOnce(stage, reader)));
+  }
+  return async () => {
+    for (const isOver of loads) await isOver();
+    await stage.eventually('the passing consumer has expired', async () => {
+      const names = await api<{ consumers: string[] }>(client, 'CONSUMER.NAMES.BRIEF');
+      return names?.consumers.includes('passing') === false;
+    });
+  };
+};
+
+async function pullOnce({ world, history }: Stage, reader: Client): Promise<void> {
+  await reader.connected();
+  const inbox = reader.newInbox();
+  let endedMs = -Infinity;
+  await new Promise<void>((resolve) => {
+    const giveUp = world.clients.after(8000, resolve);
+    const unsubscribe = reader.subscribe(inbox, ({ status, reply }) => {
+      const isOvertaken = world.nowMs - Math.min(endedMs, reader.node.frozenUntilMs) < WAKING_MS;
+      history.check(!isOvertaken, () => `${reader.node.name} woke up, and ended a request whose message had arrived`);
+      if (status === 0) reader.publish(reply, '+ACK');
+      else endedMs = world.nowMs;
+      giveUp.cancel();
+      world.clients.after(WAKING_MS, resolve);
+    });
+    world.clients.after(9000, unsubscribe);
+    const request = JSON.stringify({ batch: 1, expires: EXPIRES_MS * NS_PER_MS });
+    reader.publish(`$JS.API.CONSUMER.MSG.NEXT.BRIEF.${reader.name}`, request, { reply: inbox });
+  });
+}
