@@ -49,7 +49,7 @@ export async function runBatch(options: BatchOptions): Promise<BatchResult> {
   const result: BatchResult = { failures: [], skipped: [], probes: 0 };
   const faults = await fleet.run(async () => {
     try {
-      await Promise.all(all.map((trial) => trial.createFeed()));
+      await Promise.all(all.flatMap((trial) => [trial.overhear(), trial.createFeed()]));
       let trials = all;
       for (const step of topologies[0]!.worlds.keys()) {
         await fleet.enter(step);
@@ -102,7 +102,13 @@ async function disagreeing(trials: readonly Trial[], fleet: Fleet, patienceMs: n
 function describe({ topology, disagreements }: Trial, world: World, sites: readonly Site[]): string {
   const text = (value: unknown): string =>
     JSON.stringify(value, (key, part: { readonly name?: string; readonly level?: number } | undefined) =>
-      part?.level === undefined ? (key === 'differences' ? undefined : part) : part.name,
+      part?.level === undefined
+        ? key === 'differences'
+          ? undefined
+          : part instanceof Set
+            ? [...part]
+            : part
+        : part.name,
     ).replaceAll(new RegExp(`"|[TR]${topology.seed}|,"(isRestricted|swaps|isOptional|isReference)":false`, 'g'), '');
   const byProbe = new Map(disagreements.map((each) => [each.probe, each]));
   return [

@@ -1,6 +1,6 @@
 /**
- * The part of the routing model about subjects that a sender names for the server to publish on. Each row is one such
- * place, used across a border between accounts. Whatever the server publishes must stay on the sender's side.
+ * Lists every place where the server publishes on a subject that a sender has named, and uses each across a border
+ * between accounts. The random topologies hold answers and traces to the same rule (`answeredIn` in model.ts).
  */
 import assert from 'node:assert/strict';
 import type { Client } from '../../sim/clients/client.ts';

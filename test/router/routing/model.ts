@@ -1,6 +1,6 @@
 /**
- * The specification of routing: who must get a message, how often, under which subject, and whether there is a
- * responder. It knows neither nodes nor interest: it follows the message along every link and import, and finds the
+ * The specification of routing: who must get a message, how often, under which subject, whether there is a
+ * responder, and where the server may publish on a subject that the sender has named. It knows neither nodes nor interest: it follows the message along every link and import, and finds the
  * receivers there.
  */
 import { FORBIDDEN, type Mapping, matches, type Place, type Receiver, renamed, type World } from './topology.ts';
@@ -38,6 +38,8 @@ export interface Expectation {
   readonly hasExactInterest: boolean;
   /** Also true for such interest beyond a link that denies the subject, because a wider filter may pass that link. */
   readonly mayHaveExactInterest: boolean;
+  /** The accounts in which a server may publish on the reply subject that the sender has named. */
+  readonly answeredIn: ReadonlySet<Place>;
   readonly differences: ReadonlySet<Difference>;
 }
 
@@ -62,6 +64,8 @@ interface Way {
   readonly isFarInGroup: boolean;
   /** A stream import leaves the reply subject as it is, so answers stay in the importing account. */
   readonly leadsBack: boolean;
+  /** False after a service import, which gives the request a reply subject of its own. */
+  readonly hasSendersReply: boolean;
   /**
    * The subject with `?` for each token that no import has narrowed to a literal. Undefined: the sender does not see the
    * filters here as interest in its own subject.
@@ -81,6 +85,7 @@ export function expectation(world: World, sending: Sending): Expectation {
   const rivals: Arrival[][] = [];
   const differences = new Set<Difference>();
   const handledAtReference: Way[] = [];
+  const askers = [sending.place];
   const found = { exactInterest: [] as Way['fate'][], farHandler: false };
 
   /** The message enters an account: from its sender, over a link, or through a service import. */
@@ -107,7 +112,7 @@ export function expectation(world: World, sending: Sending): Expectation {
     for (const each of imports) {
       if (each.kind === 'service') {
         handle(place, each.from, way);
-        const request = { ...anew(way), cameFrom: undefined };
+        const request = { ...anew(way), cameFrom: undefined, hasSendersReply: false };
         enter(each.target, renamed(each, subject), request, { isRequest: true });
         continue;
       }
@@ -144,6 +149,8 @@ export function expectation(world: World, sending: Sending): Expectation {
       }
       if (isUp && place.site.isReference && matches(deniedDown ?? '', subject)) differences.add('deniedBothWays');
       const further = { ...way, cameFrom: place, isFromHub: !isUp, isFar: true, isFarInGroup: true };
+      // The server at the far end can't tell who has named the subject, and answers over the link as usual.
+      if (way.hasSendersReply) askers.push(place);
       const isDenied = denied !== undefined && matches(denied, subject);
       enter(to, subject, isDenied ? { ...further, fate: 'lost' } : further);
     }
@@ -181,8 +188,18 @@ export function expectation(world: World, sending: Sending): Expectation {
     responder: choices.some(({ isOptional }) => !isOptional) ? 'yes' : unsure,
     hasExactInterest: found.exactInterest.some((fate) => fate !== 'lost'),
     mayHaveExactInterest: found.exactInterest.length > 0,
+    answeredIn: linkedWith(world, askers),
     differences,
   };
+}
+
+/** The places, and those that share their subjects through links. */
+export function linkedWith({ links }: World, places: readonly Place[]): Set<Place> {
+  const linked = new Set(places);
+  for (const place of linked) {
+    for (const { hub, spoke } of links) if (hub === place || spoke === place) linked.add(hub).add(spoke);
+  }
+  return linked;
 }
 
 /** A dead letter follows no mapping, import or link. Only a stream of its own account that has opted in gets it. */
@@ -202,6 +219,7 @@ const START = {
   isFar: false,
   isFarInGroup: false,
   leadsBack: true,
+  hasSendersReply: true,
 } as const;
 
 function mappingOf({ mappings }: World, place: Place, subject: string): Mapping | undefined {

@@ -1,4 +1,5 @@
 /** Artificial routing bugs, which the random topologies must find. They change the router in this process. */
+import { StreamImports } from '../../../src/router/imports/stream-imports.ts';
 import { LeafPeer } from '../../../src/router/leaf-peer.ts';
 import { RoutedFrameReader } from '../../../src/router/nodes/routed-frame.ts';
 import { REACH_FROM } from '../../../src/router/reach.ts';
@@ -37,6 +38,11 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     what: 'a link passes denied subjects to wildcard subscribers',
     shownBy: 1017,
     plant: () => replace(LeafPeer.prototype, 'mayLeave', () => true),
+  },
+  {
+    what: 'a stream sends its PubAck on the subject that an exporter has named',
+    shownBy: 1010,
+    plant: () => replace(StreamImports.prototype, 'has', () => true),
   },
 ];
 

@@ -8,6 +8,8 @@ import { agrees, COPY, feedSubject, type Outcome, type Wanted, wantedOf } from '
 
 /** Several, because queue groups choose at random. */
 const MESSAGES_PER_PROBE = 3;
+/** What subscribers answer. Every other answer comes from a server. */
+const ANSWER = 'answer';
 const STREAM_EXISTS = 10058;
 const STREAM_IS_GONE = 10059;
 const CALL_TIMEOUT_MS = 10_000;
@@ -59,6 +61,22 @@ export class Trial {
   get disagreements(): { readonly probe: Probe; readonly wanted: Wanted; readonly outcome: Outcome }[] {
     const wrong = this.#rounds.flat().filter(({ armed, outcome }) => !agrees(outcome, armed.wanted));
     return wrong.map(({ armed: { probe, wanted }, outcome }) => ({ probe, wanted, outcome }));
+  }
+
+  /** Listens in every account for what a server publishes on the subjects that senders name. */
+  async overhear(): Promise<void> {
+    for (const place of this.topology.places) {
+      const connection = await this.#connect({ place, node: 0, isRestricted: false });
+      connection.subscribe('_INBOX.*.*', undefined, ({ subject, payload, replyTo }) => {
+        const id = replyTo === '' ? subject.split('.')[2]! : payload;
+        // The reference server sends a PubAck into an account that only imports the message.
+        if (payload !== ANSWER && !this.#hasReference) this.#outcomes.get(id)?.answeredIn.push(place);
+      });
+    }
+  }
+
+  get #hasReference(): boolean {
+    return this.topology.places.some(({ site }) => site.isReference);
   }
 
   async createFeed(): Promise<void> {
@@ -119,7 +137,7 @@ export class Trial {
     const connection = await this.#connect(client);
     const subscription = connection.subscribe(filter, queue, (message) => {
       this.#arrived(name, message);
-      if (message.replyTo !== '' && !message.replyTo.startsWith('$JS.')) connection.publish(message.replyTo, 'answer');
+      if (message.replyTo !== '' && !message.replyTo.startsWith('$JS.')) connection.publish(message.replyTo, ANSWER);
     });
     return () => {
       subscription.close();
@@ -144,7 +162,7 @@ export class Trial {
     };
   }
 
-  /** Probes have no headers. A server may add some, but never a block without any. */
+  /** A server may add headers, but never a block without any. */
   #arrived(receiver: string, { subject, headers, payload }: Reply): void {
     const flaw = headers.trim() === 'NATS/1.0' ? ' with an empty header block' : '';
     this.#outcomes.get(payload)?.deliveries.push(`${receiver} ${subject}${flaw}`);
@@ -167,9 +185,11 @@ export class Trial {
     const connection = await this.#connect(client);
     const inbox = probe.kind === 'request' ? this.#openInbox(connection) : undefined;
     return () =>
-      times(MESSAGES_PER_PROBE, () => {
+      times(MESSAGES_PER_PROBE, (number) => {
         const { id, outcome } = this.#newOutcome();
-        connection.publish(subject, id, inbox === undefined ? {} : { reply: `${inbox}.${id}` });
+        const isTraced = probe.kind === 'publish' && number === 0 && !this.#hasReference;
+        const headers = isTraced ? `Nats-Trace-Dest: _INBOX.trace.${id}` : undefined;
+        connection.publish(subject, id, inbox === undefined ? { headers } : { reply: `${inbox}.${id}` });
         return outcome;
       });
   }
@@ -218,7 +238,7 @@ export class Trial {
   }
 
   #newOutcome(): { readonly id: string; readonly outcome: Outcome } {
-    const [id, outcome] = [String(++this.#lastId), { deliveries: [], answers: 0, noResponders: 0 }];
+    const [id, outcome] = [String(++this.#lastId), { deliveries: [], answers: 0, noResponders: 0, answeredIn: [] }];
     this.#outcomes.set(id, outcome);
     return { id, outcome };
   }

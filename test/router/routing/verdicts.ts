@@ -1,6 +1,6 @@
 /** Compares the outcome of a probe message with what the routing model expects. */
-import { areCopies, deadLetterCopies, type Difference, type Expectation, expectation } from './model.ts';
-import { apiOf, type Call, FORBIDDEN, type Probe, type Receiver, type World } from './topology.ts';
+import { areCopies, deadLetterCopies, type Difference, type Expectation, expectation, linkedWith } from './model.ts';
+import { apiOf, type Call, FORBIDDEN, type Place, type Probe, type Receiver, type World } from './topology.ts';
 
 /** The outcome of one message or call. */
 export interface Outcome {
@@ -8,11 +8,19 @@ export interface Outcome {
   readonly deliveries: string[];
   answers: number;
   noResponders: number;
+  /** The accounts in which a server has published on a subject that the sender has named. */
+  readonly answeredIn: Place[];
 }
 
 export type Wanted = Omit<Expectation, 'subject' | 'hasExactInterest' | 'mayHaveExactInterest'>;
 
-const NOTHING: Wanted = { copies: [], answers: { least: 0, most: 0 }, responder: 'unknown', differences: new Set() };
+const NOTHING: Wanted = {
+  copies: [],
+  answers: { least: 0, most: 0 },
+  responder: 'unknown',
+  answeredIn: new Set(),
+  differences: new Set(),
+};
 
 /** Name of the stream that a mirror or source probe creates. */
 export const COPY = 'COPY';
@@ -40,8 +48,10 @@ export function wantedOf(world: World, probe: Probe): Wanted {
   const { client, subject, kind } = probe;
   if (kind === 'deadLetter') return { ...NOTHING, copies: deadLetterCopies(world, client.place, subject) };
   const expected = expectation(world, { place: client.place, subject, byClient: true });
-  if (client.isRestricted && expected.subject === FORBIDDEN) return NOTHING;
-  return kind === 'request' ? expected : { ...NOTHING, copies: expected.copies, differences: expected.differences };
+  // The events of a trace stay with the sender, also if it may not send the message.
+  const traced = { ...NOTHING, answeredIn: linkedWith(world, [client.place]) };
+  if (client.isRestricted && expected.subject === FORBIDDEN) return traced;
+  return kind === 'request' ? expected : { ...traced, copies: expected.copies, differences: expected.differences };
 }
 
 /** A call gets one answer if it reaches the API of the feed. A pull gets a second one, to its ack. */
@@ -54,17 +64,20 @@ function wantedOfCall(world: World, { kind, feed, client, prefix }: Call): Wante
     return expected.responder === 'yes';
   };
   const { owner, name } = feed;
-  if (!reaches(client, `${prefix}.CALL`, owner, `${apiOf(owner.place)}.>`)) return { ...NOTHING, differences };
+  const answeredIn = linkedWith(world, [client.place]);
+  if (!reaches(client, `${prefix}.CALL`, owner, `${apiOf(owner.place)}.>`))
+    return { ...NOTHING, answeredIn, differences };
   if (kind === 'mirror' || kind === 'source') {
     if (client.place.site.isReference && prefix === apiOf(client.place)) differences.add('ownDomain');
     const copy = { takers: [`${COPY} ${feedSubject(kind)}`], isOptional: false };
     return { ...NOTHING, copies: reaches(owner, 'copy.x', client, 'copy.>') ? [copy] : [], differences };
   }
   const answers = kind === 'pull' && reaches(client, `$JS.ACK.${name}.x`, owner, '$JS.ACK.>') ? 2 : 1;
-  return { copies: [], answers: { least: answers, most: answers }, responder: 'yes', differences };
+  return { copies: [], answers: { least: answers, most: answers }, responder: 'yes', answeredIn, differences };
 }
 
-export function agrees({ deliveries, answers, noResponders }: Outcome, wanted: Wanted): boolean {
+export function agrees({ deliveries, answers, noResponders, answeredIn }: Outcome, wanted: Wanted): boolean {
+  if (!answeredIn.every((place) => wanted.answeredIn.has(place))) return false;
   if (wanted.responder !== 'unknown' && noResponders !== (wanted.responder === 'no' ? 1 : 0)) return false;
   return answers >= wanted.answers.least && answers <= wanted.answers.most && areCopies(deliveries, wanted.copies);
 }
