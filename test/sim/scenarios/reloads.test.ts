@@ -1,19 +1,39 @@
 /** Tests that clients at work notice nothing of a reload that changes every option but takes nothing from them. */
 import assert from 'node:assert/strict';
 import type { IPublishPacket } from 'mqtt-packet';
+import { reloadableOptions } from '../../../src/config/reload.ts';
 import { fetch } from '../clients/jetstream.ts';
 import type { Message } from '../clients/message-reader.ts';
 import { MqttWire } from '../clients/mqtt-wire.ts';
 import { createStream, scenario } from '../scenario.ts';
+import type { World } from '../world.ts';
 
-/** Each reload raises the numbers that are written as 7001. */
+/** The reload raises the numbers that are written as 7001, and turns the variable FLAG on. */
 const CHANGING = {
+  prepare({ nodes }: World): void {
+    const cluster = `ping_interval: "20.7001s", ping_max: 7001, no_advertise: $FLAG, routes: [`;
+    for (const node of nodes) {
+      node.reload((config) =>
+        `FLAG: false\n${config}`
+          .replace('routes: [', cluster)
+          .replace('user: node, password: secret', 'user: node, password: secret7001')
+          .replace(/max_file_store: .*/, 'max_file_store: 7001MB, max_memory_store: 7001KB'),
+      );
+    }
+  },
   settings: `max_connections: 7001, max_payload: 700100, max_control_line: 7001, ping_interval: 7001s, ping_max: 7001
     write_deadline: 7001s, server_tags: [tag7001], server_metadata: { key: value7001 }, max_traced_msg_len: 7001
-    client_advertise: "192.0.2.1:7001", authorization { timeout: 7001 }
-    leafnodes { port: 7422, reconnect: 7001, write_deadline: 7001s }`,
-  jetstream: 'limits { max_ack_pending: 7001, max_request_batch: 7001, duplicate_window: 7001s }',
-  mqtt: 'ack_wait: 7001s, max_ack_pending: 7001, max_queued_messages: 7001, max_retained_messages: 7001',
+    client_advertise: "192.0.2.1:7001", authorization { timeout: 7001 }, no_auth_user: spare7001, allow_non_tls: $FLAG
+    debug: $FLAG, trace: $FLAG, trace_verbose: $FLAG, trace_headers: $FLAG, logtime: $FLAG, logtime_utc: $FLAG
+    leafnodes { port: 7422, reconnect: 7001, write_deadline: 7001s, authorization { timeout: 7001 }
+      remotes: [{ url: "nats://192.0.2.9:7001", account: SPARE7001 }]
+    }`,
+  jetstream: `balance_leaders: $FLAG, scrub_interval: 7001s
+    limits { max_ack_pending: 7001, max_request_batch: 7001, duplicate_window: 7001s, default_max_consumers: 7001 }`,
+  mqtt: `ack_wait: 7001s, max_ack_pending: 7001, js_api_timeout: 7001s, stream_replicas: 3
+    consumer_inactive_threshold: 7001s, reject_qos2_publish: $FLAG, downgrade_qos2_subscribe: $FLAG
+    max_queued_messages: 7001, max_queued_bytes: 7001KB, max_filters: 7001, max_message_age: 7001s
+    max_session_expiry: 7001s, max_retained_messages: 7001, max_keep_alive: 7001s, no_auth_user: spare7001`,
   app: `mappings: { old: new7001 }, limits: { max_connections: 7001, max_subscriptions: 7001 }
     imports: [{ service: { account: SHOP, subject: "work.*" } }, { stream: { account: SHOP, subject: news7001 } }]`,
   accounts: `SPARE7001 { users: [{ user: spare7001, password: secret }] }
@@ -24,6 +44,17 @@ const CHANGING = {
       } }]
     }`,
 };
+
+/** All other options must change. So a new one fails this test until it has joined `CHANGING`. */
+const UNCHANGED = [
+  // Simulated servers have neither TLS nor files beside their store. conformance/tls.long.test.ts renews certificates.
+  'tls, cluster tls, websocket tls, MQTT tls, leafnodes tls, resolver_tls',
+  'pid_file, ports_file_dir, log_file, remote_syslog, syslog, log_format, console',
+  // These exclude the accounts of this configuration. test/auth/ reloads them.
+  'resolver, resolver_preload, authorization token, websocket authorization',
+  // A start has used these, or another rule refuses their change.
+  'jetstream prev_key, cluster name, MQTT host, MQTT port',
+].flatMap((line) => line.split(', '));
 
 scenario('a reload of all options leaves the work in progress alone', { nodes: 3, ...CHANGING }, async (stage) => {
   const { world, operator } = stage;
@@ -53,11 +84,24 @@ scenario('a reload of all options leaves the work in progress alone', { nodes: 3
   await world.sleep(3000);
 
   const events = new Set<string>();
-  for (const node of [...world.nodes, leaf]) node.onLog = (event) => events.add(event);
+  const changed = new Set<unknown>();
+  for (const node of [...world.nodes, leaf]) {
+    node.onLog = (event, fields) => {
+      // No server has the address of the new route and the new remote.
+      if (!JSON.stringify(fields).includes('192.0.2.9')) events.add(event);
+      if (event === 'config.changed') changed.add((fields['facts'] as { option: string }).option);
+    };
+  }
   const answers = [asker, farAsker].flatMap((client) => ['work.nats', 'work.mqtt'].map((to) => client.request(to)));
   const pulled = fetch(world, asker, { consumer: 'JOBS.worker', batch: 1, expiresMs: 4000 });
   await stage.eventually('the requests have arrived', () => owed.length === 2 && owedByDevice.length === 2);
-  for (const node of world.nodes) node.reload((config) => config.replaceAll('7001', '7002'));
+  const edit = (config: string): string =>
+    config
+      .replaceAll('7001', '7002')
+      .replace('FLAG: false', 'FLAG: true')
+      .replace('replicas: 3', 'replicas: 2')
+      .replace('routes: [', 'routes: ["nats://192.0.2.9:6222", ');
+  for (const node of world.nodes) node.reload(edit);
   await world.sleep(500);
 
   for (const { reply } of owed) service.publish(reply, 'done');
@@ -86,6 +130,10 @@ scenario('a reload of all options leaves the work in progress alone', { nodes: 3
   );
   assert.ok(device.isOpen);
   assert.deepEqual([...events].sort(), ['config.changed', 'config.reloaded']);
+  assert.deepEqual(
+    reloadableOptions().filter((option) => !changed.has(option) && !UNCHANGED.includes(option)),
+    [],
+  );
 });
 
 scenario(
