@@ -73,6 +73,16 @@ export const FILTERED_READS = {
     });
     assert.equal(info.total, PER_USER);
   },
+  source: async (application, user) => {
+    const name = createInbox().replaceAll('.', '');
+    const sources = [{ name: STREAM, filter_subject: `s.${user}.>` }];
+    await call(application, `STREAM.CREATE.${name}`, { name, sources, storage: 'memory' });
+    await gather(application, PER_USER, (deliver_subject) => {
+      const config = { deliver_subject, ack_policy: 'none' };
+      return call(application, `CONSUMER.CREATE.${name}`, { stream_name: name, config });
+    });
+    await call(application, `STREAM.DELETE.${name}`);
+  },
   'purge, and store again': async (application, user) => {
     const answer = await call<{ purged: number }>(application, `STREAM.PURGE.${STREAM}`, { filter: `s.${user}.>` });
     assert.equal(answer.purged, PER_USER);

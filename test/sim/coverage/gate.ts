@@ -25,7 +25,8 @@ await session.post('Profiler.startPreciseCoverage', { detailed: true, callCount:
 const { kindOfSeed, simulate } = await import('../simulation.ts');
 // Code that is loaded when it is first needed counts too, even if no seed needs it.
 const chunks = join(dirname(process.argv[1]!), '../../shared');
-for (const name of readdirSync(chunks)) if (name.endsWith('.mjs')) await import(join(chunks, name));
+for (const name of readdirSync(chunks))
+  if (name.endsWith('.mjs') && !name.includes('.test-')) await import(join(chunks, name));
 let hasFailed = false;
 for (let seed = 1; seed <= Number(values.seeds); seed++) {
   const [violation] = (await simulate(kindOfSeed(seed), seed)).violations;
