@@ -106,9 +106,8 @@ export interface Reply {
   readonly answer: Answer<CallName>;
 }
 
-export interface Notice {
+export type Notice =
   /** When the server has read its configuration, at its start or for a reload: the other machines that it will dial. */
-  readonly dials?: readonly string[];
+  | { readonly dials: readonly string[] }
   /** When it has changed: the number of NATS clients that are logged in. */
-  readonly clients?: number;
-}
+  | { readonly clients: number };

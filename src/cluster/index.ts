@@ -73,3 +73,5 @@ export async function createCluster(options: ClusterNodeOptions): Promise<Cluste
   const code = await loadClusteredCode();
   return new code.ClusteredNode(options, options.peers);
 }
+export { FIRST_REVISION } from './types.ts';
+export { labelOf } from './catalogue/stream-label.ts';

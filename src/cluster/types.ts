@@ -65,6 +65,9 @@ export interface Reconfiguration {
   readonly holders: readonly NodeId[];
 }
 
+/** Revision of the configuration with which a stream's log starts. */
+export const FIRST_REVISION = 1;
+
 /** Where a stream is stored. The meta group decides, and every node has a copy of the decision. */
 export interface StreamAssignment {
   readonly account: string;

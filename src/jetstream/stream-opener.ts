@@ -6,7 +6,7 @@ import type { MemoryBudget } from '../base/memory-budget.ts';
 import type { Logger } from '../base/logger.ts';
 import { MQTT_MESSAGES_STREAM } from '../base/mqtt-session-api.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { HeldGroups, type ClusterNode, type StreamAssignment } from '../cluster/index.ts';
+import { type ClusterNode, FIRST_REVISION, HeldGroups, labelOf, type StreamAssignment } from '../cluster/index.ts';
 import { createConsumers, type ConsumerSet, type DeadLetterPort } from '../consumer/index.ts';
 import type { GroupId, GroupStatus, StateMachine, Term } from '../raft/index.ts';
 import {
@@ -30,9 +30,6 @@ import { ConfigKeeper } from './upkeep/config-keeper.ts';
 import { DamagedStreams } from './upkeep/damaged-streams.ts';
 import { SetAside } from './upkeep/set-aside.ts';
 import type { UpstreamNetwork } from './upkeep/upstream-network.ts';
-
-/** Revision of the configuration with which a stream's log starts. */
-const FIRST_REVISION = 1;
 
 export interface StreamFactories {
   readonly createStream: typeof createStream;
@@ -148,7 +145,7 @@ export class StreamOpener {
     const instance: StateMachine & StreamInstance = factories.createStream({
       account: assignment.account,
       // Not the current configuration: the log starts with the first one, and contains all later changes.
-      config: assignedConfig({ config: assignment.firstConfig ?? assignment.config }),
+      config: assignedConfig(labelOf(assignment)),
       revision: FIRST_REVISION,
       createdUs: assignment.createdUs,
       domain,

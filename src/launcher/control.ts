@@ -11,13 +11,13 @@ export class Control {
   /** The number of NATS clients, as the server last reported it. */
   clients = 0;
   readonly #write: (line: string) => void;
-  readonly #noticed: (notice: Notice) => void;
+  readonly #dialled: (hosts: readonly string[]) => void;
   readonly #open = new Map<number, (answer: unknown) => void>();
   #lastId = 0;
 
-  constructor(launch: Launch, write: (line: string) => void, noticed: (notice: Notice) => void) {
+  constructor(launch: Launch, write: (line: string) => void, dialled: (hosts: readonly string[]) => void) {
     this.#write = write;
-    this.#noticed = noticed;
+    this.#dialled = dialled;
     write(JSON.stringify(launch));
   }
 
@@ -54,7 +54,7 @@ export class Control {
     const message = JSON.parse(line) as Notice | Reply;
     this.isUnderstood = true;
     if ('id' in message) this.#open.get(message.id)?.(message.answer);
-    else if (message.clients === undefined) this.#noticed(message);
+    else if ('dials' in message) this.#dialled(message.dials);
     else this.clients = message.clients;
   }
 

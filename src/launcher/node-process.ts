@@ -5,7 +5,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { type Launch, LAUNCHER_VARIABLE, type Notice } from '../base/launch-protocol.ts';
+import { type Launch, LAUNCHER_VARIABLE } from '../base/launch-protocol.ts';
 import type { ServerNode } from './api.ts';
 import { Control } from './control.ts';
 import { inheritedEnvironment } from './executable.ts';
@@ -24,7 +24,7 @@ export interface Command {
   /** Receives the server's output: the descriptor of a file, or a function for each line. */
   readonly output: number | ((line: string) => void);
   /** Undefined: the server runs by its flags alone, and takes no calls. */
-  readonly control?: { readonly launch: Launch; readonly noticed: (notice: Notice) => void };
+  readonly control?: { readonly launch: Launch; readonly dialled: (hosts: readonly string[]) => void };
 }
 
 export class NodeProcess {
@@ -63,7 +63,7 @@ export class NodeProcess {
     const input = unreferenced(child.stdin!).on('error', () => undefined);
     const write = (line: string): void => void input.write(`${line}\n`);
     write('');
-    this.control = control && new Control(control.launch, write, control.noticed);
+    this.control = control && new Control(control.launch, write, control.dialled);
     void this.#ended.then(() => this.control?.close());
     if (typeof output === 'number') return;
     createInterface({ input: unreferenced(child.stdout!) }).on('line', (line) => this.control?.received(line));

@@ -5,7 +5,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Launch, LaunchSettings, NodePorts, Notice, OptionalListener } from '../base/launch-protocol.ts';
+import type { Launch, LaunchSettings, NodePorts, OptionalListener } from '../base/launch-protocol.ts';
 import { STORE_FOLDER } from '../base/store-files.ts';
 import { Clock } from './clock.ts';
 import { ownExecutable } from './executable.ts';
@@ -96,7 +96,7 @@ export class Site {
     let { file } = settings;
     if (executable !== undefined) writeFileSync((file += '.older'), configurationForOlderBuild(settings));
     const launch: Launch = { settings, skippedMs: this.clock.skippedMs, cutOff: hasRelays ? cutOff : undefined };
-    const control = { launch, noticed: this.#warnOfDials };
+    const control = { launch, dialled: this.#warnOfDials };
     const flags = ['-c', file, '-sd', storeDir];
     const run = new NodeProcess({ executable: this.#executable, flags, env, output, control }, this.#guard);
     this.#processes.set(name, run);
@@ -128,7 +128,7 @@ export class Site {
     this.#ports.release();
   }
 
-  readonly #warnOfDials = ({ dials = [] }: Notice): void => {
+  readonly #warnOfDials = (dials: readonly string[]): void => {
     const hosts = dials.filter((host) => !this.#dialled.has(host));
     if (hosts.length === 0) return;
     for (const host of hosts) this.#dialled.add(host);

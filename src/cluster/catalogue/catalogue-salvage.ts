@@ -3,7 +3,7 @@
  * they lack from the label of its data. Such a stream then tells the catalogue its current configuration.
  */
 import { type GroupId, META_GROUP, type RaftHost, type Remains } from '../../raft/index.ts';
-import type { StreamAssignment, StreamLabel } from '../types.ts';
+import { FIRST_REVISION, type StreamAssignment, type StreamLabel } from '../types.ts';
 import { CatalogueMachine, NO_LISTENER } from './catalogue-machine.ts';
 import { CatalogueState } from './catalogue-state.ts';
 
@@ -24,5 +24,12 @@ function assignmentOf({ stored, node }: RaftHost, group: GroupId): StreamAssignm
   const found = stored.describe(group);
   if (found?.label === undefined) return undefined;
   const placement = { members: [node], firstLeader: node, generation: 0 };
-  return { ...(found.label as StreamLabel), group, groupName: found.name, storage: 'file', ...placement, revision: 1 };
+  return {
+    ...(found.label as StreamLabel),
+    group,
+    groupName: found.name,
+    storage: 'file',
+    ...placement,
+    revision: FIRST_REVISION,
+  };
 }

@@ -19,7 +19,13 @@ import {
 import { groupName } from './group-name.ts';
 import { place, type Candidate, type Placement, type PlacementRules } from './placement.ts';
 import { StreamSubjects, subjectsOf } from './stream-subjects.ts';
-import type { CatalogueChange, CatalogueResult, PlacementWish, StreamAssignment } from '../types.ts';
+import {
+  type CatalogueChange,
+  type CatalogueResult,
+  FIRST_REVISION,
+  type PlacementWish,
+  type StreamAssignment,
+} from '../types.ts';
 
 /** Maximum number of records per entry, so that applying one doesn't block the leader's event loop. */
 const RECORDS_PER_ENTRY = 256;
@@ -237,7 +243,7 @@ export class CatalogueWriter implements MetaListener {
       generation: 0,
       firstLeader: placement.firstLeader,
       config: change.config,
-      revision: 1,
+      revision: FIRST_REVISION,
       createdUs: this.#options.runtime.wallUs(),
     };
     return { kind: 'propose', record: { op: 'create', assignment }, outcome: assignment };

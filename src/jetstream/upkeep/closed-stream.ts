@@ -1,4 +1,5 @@
 /** Makes a stream that is filled from stored data while its group is closed. It never leads, and nobody can reach it. */
+import { FIRST_REVISION } from '../../cluster/index.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { type ConsumerSet, createConsumers, type Outlet } from '../../consumer/index.ts';
@@ -24,7 +25,7 @@ export function closedStream(
   const logger = parts.logger.child({ account, stream: config.name });
   let consumers: ConsumerSet | undefined;
   const stream = createStream({
-    ...{ account, createdUs, group, runtime, logger, config, revision: 1 },
+    ...{ account, createdUs, group, runtime, logger, config, revision: FIRST_REVISION },
     createConsumerMachine: (host) => (consumers = createConsumers(host, { runtime, logger, outlet: outlet(account) })),
   });
   return { stream, consumers: consumers! };

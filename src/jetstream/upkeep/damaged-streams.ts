@@ -1,6 +1,6 @@
 /** Lists the streams whose only replica is damaged, and continues them when an operator asks for it. */
 import { assignedConfig } from '../../api/index.ts';
-import type { HeldGroups } from '../../cluster/index.ts';
+import { type HeldGroups, labelOf } from '../../cluster/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { SalvageReport } from '../../stream/index.ts';
 import { closedStream, type ClosedStreamParts } from './closed-stream.ts';
@@ -31,8 +31,9 @@ export class DamagedStreams {
   async salvage(id: number): Promise<SalvageReport | undefined> {
     const found = this.list().find(({ group }) => group === id);
     if (found === undefined) return undefined;
-    return this.#groups.salvage(found.group, ({ account, createdUs, firstConfig, config }, handle) => {
-      const origin = { account, createdUs, config: assignedConfig({ config: firstConfig ?? config }) };
+    return this.#groups.salvage(found.group, (assignment, handle) => {
+      const label = labelOf(assignment);
+      const origin = { ...label, config: assignedConfig(label) };
       return closedStream(this.#parts, origin, handle).stream;
     });
   }

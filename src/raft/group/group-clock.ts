@@ -51,8 +51,7 @@ export class GroupClock {
   voteRequested({ lastLogIndex }: RequestVote, group: GroupView): void {
     if (lastLogIndex >= group.core.lastIndex) return;
     this.#precedence = undefined;
-    // The time may have been drawn just after a pause of this node, when it counted as slow.
-    this.#moveElection(Math.min(0, this.#timeoutGrowthMs(group.core.leader)));
+    if (this.#timeoutGrowthMs(group.core.leader) < 0) this.#drawAgain(group.core.leader);
   }
 
   /** Notes activity, which keeps the group from hibernating. */
