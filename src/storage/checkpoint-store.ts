@@ -177,9 +177,12 @@ export class CheckpointStore {
     if (latest?.content[0] === PAGE) yield [latest.page, latest.content.subarray(1)];
   }
 
-  /** Call it instead of `load` if there is no valid root. Pages that are left then count for no later checkpoint. */
+  /** Call it instead of `load` if there is no valid root. Pages that are left then go with the next checkpoint. */
   async skipLeftovers(): Promise<void> {
-    for await (const key of this.#disk.keys(pagesRange(this.#group))) this.#skipVersion(key);
+    for await (const key of this.#disk.keys(pagesRange(this.#group))) {
+      if (this.#root === undefined) this.#orphans.push(key);
+      this.#skipVersion(key);
+    }
   }
 
   /** The version of an unfinished checkpoint is not used again: its pages would be mixed with the new ones. */

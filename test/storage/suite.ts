@@ -9,7 +9,7 @@ import type { GroupId, LogIndex, Term } from '../../src/raft/index.ts';
 import { makeMembership } from '../../src/storage/format/membership.ts';
 import { allocateRecord, chainChecksum, openRecord, sealRecord } from '../../src/storage/format/record.ts';
 import { GroupStorage, readGroupInfo } from '../../src/storage/group-storage.ts';
-import { groupRange } from '../../src/storage/keys.ts';
+import { groupRange, pagesRange, partsOfPageKey } from '../../src/storage/keys.ts';
 import { RecordMemory } from '../../src/storage/memory/record-memory.ts';
 import { recoverGroup, type RecoveredGroup } from '../../src/storage/recovery.ts';
 import type { Entry } from '../../src/raft/types.ts';
@@ -199,6 +199,8 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
       const last = groupOn(storage);
       await last.checkpoints.readRoot();
       assert.deepEqual(await pagesOf(last), { a: '3' });
+      for await (const key of storage.disk.keys(pagesRange(GROUP)))
+        assert.notEqual(partsOfPageKey(key)!.page.toString(), 'b');
       await storage.close();
     });
   }

@@ -157,7 +157,7 @@ export class SimulatedFiles implements FileSystem {
       if (bytes <= 0 && wanted > 0) throw failure('ENOSPC', path);
       if (!this.#process.isAlive) return bytes;
       file.write(buffers, offset, bytes);
-      this.#volume.writes++;
+      if (path.endsWith('.log')) this.#volume.writes++;
       let isSynced = false;
       const isDurable = (): boolean =>
         (isSynced ||= directory.hasDurably(basename(path), file) && file.isDurable(offset, offset + bytes));

@@ -198,7 +198,7 @@ export class Volume {
   totalBytes = 96 * 1024 * 1024;
   /** Space that other programs have taken. */
   foreignBytes = 0;
-  /** The number of writes to files so far. */
+  /** The number of writes to the batch log so far. */
   writes = 0;
   /** Mean duration of a sync. */
   syncMs = 1;

@@ -76,11 +76,13 @@ export class Punctuality {
   }
 
   #expectNothingDue(when: string): void {
-    const { complain, nowMs, reference } = this.#parts;
+    const { model, complain, nowMs, reference } = this.#parts;
     const config = reference()?.config;
     if (config === undefined || config.jobs?.order !== undefined) return;
     const { seq, sinceMs } = this.#next;
-    const isNewDue = seq > 0 && Math.max(sinceMs, this.#stoppedMs, this.#fullMs) + LATE_MS < nowMs();
+    // The log may not know yet that the same pull has just got it.
+    const isNewDue =
+      seq > 0 && !model.wasDelivered(seq) && Math.max(sinceMs, this.#stoppedMs, this.#fullMs) + LATE_MS < nowMs();
     this.review();
     const due = isNewDue && Math.max(this.#stoppedMs, this.#fullMs) < nowMs() ? seq : this.#overdueRedelivery();
     if (due !== undefined) complain(`${when}, although ${due} is overdue`);
