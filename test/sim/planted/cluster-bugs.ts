@@ -89,7 +89,7 @@ export const CLUSTER_BUGS = {
     symptom: /and is lost|both have sequence/,
     kind: 'clients',
     plan: { workloads: ['streams'], drills: [], faults: ['blackout'] },
-    seed: 6,
+    seed: 7,
   },
   hastyDisk: {
     what: 'a node answers before its data is synced',

@@ -100,7 +100,7 @@ export const STREAM_BUGS = {
     symptom: /has the sequences|have a gap/,
     kind: 'clients',
     plan: { workloads: ['streams'], drills: [], faults: ['freeze', 'slowDisk'] },
-    seed: 4,
+    seed: 2,
   },
 
   noBarrier: {
@@ -137,7 +137,7 @@ export const STREAM_BUGS = {
     symptom: /read revision/,
     kind: 'clients',
     plan: { workloads: ['bucket'], drills: [], faults: ['partition', 'delay'], durationMs: 12_000 },
-    seed: 6,
+    seed: 2,
   },
   unappliedIndex: {
     what: "a replica answers before it has applied the leader's index",

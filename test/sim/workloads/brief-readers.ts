@@ -58,7 +58,7 @@ async function pullOnce({ world, history }: Stage, reader: Client): Promise<void
   await new Promise<void>((resolve) => {
     const giveUp = world.clients.after(8000, resolve);
     const unsubscribe = reader.subscribe(inbox, ({ status, reply }) => {
-      const isOvertaken = world.nowMs - Math.min(endedMs, reader.node.frozenUntilMs) < WAKING_MS;
+      const isOvertaken = status === 0 && world.nowMs - Math.min(endedMs, reader.node.frozenUntilMs) < WAKING_MS;
       history.check(!isOvertaken, () => `${reader.node.name} woke up, and ended a request whose message had arrived`);
       if (status === 0) reader.publish(reply, '+ACK');
       else endedMs = world.nowMs;

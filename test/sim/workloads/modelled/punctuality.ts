@@ -58,8 +58,11 @@ export class Punctuality {
     if (isAsked || (config.deliverSubject !== '' && !config.flowControl)) this.#expectNothingDue('a client waits');
   }
 
-  pullEndedEmpty({ takesAny }: Pull): void {
-    if (takesAny) this.#expectNothingDue('a pull ends unfilled');
+  pullEndedEmpty({ takesAny, sentMs }: Pull): void {
+    const { pulls, nowMs } = this.#parts;
+    // A request that doesn't wait is refused at once if those before it want all that there is: "Requests Pending".
+    const isRefused = sentMs === nowMs() && pulls.open.length > 0;
+    if (takesAny && !isRefused) this.#expectNothingDue('a pull ends unfilled');
   }
 
   delivered(attempts: number, pull: Pull | undefined): void {
