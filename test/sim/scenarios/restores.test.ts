@@ -1,8 +1,9 @@
-/** Tests restores that an election of the meta leader interrupts. */
+/** Tests restores that an election of the meta leader interrupts, or whose sequences are very high. */
 import assert from 'node:assert/strict';
 import { loadCompress } from '../../../src/archive/index.ts';
+import { MAX_CHOSEN_SEQ } from '../../../src/stream/index.ts';
 import { api, outcomeOf, streamInfo, tryApi } from '../clients/jetstream.ts';
-import { createStream, scenario } from '../scenario.ts';
+import { contentOf, createStream, scenario } from '../scenario.ts';
 
 // Virtual time doesn't wait for the module loader.
 await loadCompress();
@@ -36,3 +37,21 @@ scenario(
     assert.equal(await streamInfo(sender, 'COPY'), undefined);
   },
 );
+
+scenario('a stream that has grown beyond the highest first sequence can be restored', { nodes: 1 }, async (stage) => {
+  const { admin } = stage.operator;
+  await createStream(stage, 'KEPT', { num_replicas: 1, first_seq: MAX_CHOSEN_SEQ });
+  for (const payload of ['first', 'second']) await admin.request('KEPT', payload);
+  const chunks: string[] = [];
+  admin.subscribe('chunks', ({ payload }) => chunks.push(payload));
+  await api(admin, 'STREAM.SNAPSHOT.KEPT', { deliver_subject: 'chunks' });
+  await stage.eventually('the backup has ended', () => chunks.at(-1) === '');
+
+  const request = { config: { name: 'COPY' }, state: {} };
+  const begun = await api<{ deliver_subject: string }>(admin, 'STREAM.RESTORE.COPY', request);
+  for (const chunk of chunks) await admin.request(begun!.deliver_subject, chunk);
+  assert.deepEqual(await contentOf(stage, 'COPY', 2), [
+    [MAX_CHOSEN_SEQ, 'first'],
+    [MAX_CHOSEN_SEQ + 1, 'second'],
+  ]);
+});

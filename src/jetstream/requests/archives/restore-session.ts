@@ -30,6 +30,8 @@ import type { ArchivePart, RestoreTarget } from './restore-target.ts';
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;
 const MAX_CONSUMERS = 100_000;
 const MAX_CONSUMER_BYTES = 64 * 1024 * 1024;
+/** A stream may have grown beyond the highest chosen sequence, and must have as much room again after its restore. */
+const MAX_RESTORED_SEQ = MAX_CHOSEN_SEQ + MAX_CHOSEN_SEQ / 2;
 const NOTHING = Buffer.alloc(0);
 
 export interface RestoreSessionOptions {
@@ -240,5 +242,5 @@ export class RestoreSession {
 }
 
 function isSequence(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) <= MAX_CHOSEN_SEQ;
+  return Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) <= MAX_RESTORED_SEQ;
 }
