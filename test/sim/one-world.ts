@@ -17,7 +17,10 @@ import type { WorldOptions } from './world.ts';
 export const SMALL_CHECKPOINTS: readonly Partial<CheckpointPolicy>[] = [
   { afterEntries: 10, trailingEntries: 2, packBytes: 2048 },
   { afterEntries: 60, trailingEntries: 10, packBytes: 8192 },
+  { replayMsPerNode: 10, trailingEntries: 5, packBytes: 4096 },
 ];
+
+type Rarities = Required<Pick<Plan, 'rareEvents' | 'smallLimits'>>;
 
 const CALM_SHARE = 0.2;
 const CALM = { isCalm: true, faults: [], rareEvents: [], drills: undefined, clockDrift: 0 } satisfies Partial<Plan>;
@@ -33,12 +36,21 @@ const NEEDING_REPLICAS: readonly FaultName[] = ['newDisks', 'rescale', 'replaceR
 
 /** Some kind of run has these by itself. The others are drawn three times as often. */
 const WITH_KIND: readonly WorkloadName[] = [
-  ...(['streams', 'consumers', 'jobQueue', 'bucket', 'coreMessages', 'passingStreams', 'briefReaders'] as const),
+  ...(['streams', 'consumers', 'jobQueue', 'bucket', 'coreMessages', 'passingStreams'] as const),
   ...(['newStream', 'observer', 'devices', 'workers', 'deadLetters', 'replicaReads'] as const),
 ];
 /** Each of these counts what is left in the MQTT broker's streams, or names streams as the other one does. */
 const WITH_BROKER: readonly WorkloadName[] = ['devices', 'retained', 'sleepers'];
 const WITH_JOBS: readonly WorkloadName[] = ['jobQueue', 'deadLetters'];
+
+/** Few seeds have these workloads, so each of them also gets the rarities that only they can meet. */
+const RARITIES_WITH: Partial<Record<WorkloadName, Partial<Rarities>>> = {
+  devices: { rareEvents: ['stallInHandshake'] },
+  briefReaders: {
+    rareEvents: ['stallAtInput', 'stallInRead'],
+    smallLimits: ['consumer/time-limits.ts INACTIVITY_JITTER_MAX_MS'],
+  },
+};
 
 function fitsBeside(workloads: readonly WorkloadName[], name: WorkloadName): boolean {
   const rivals = [WITH_BROKER, WITH_JOBS].find((names) => names.includes(name)) ?? [name];
@@ -80,12 +92,12 @@ export function widened(
   };
   const faults = [...plan.faults, ...some(all.faults.filter(isPossible), [0, 1, 2, 3])];
   const needsLevels = plan.streams.length > 0 || workloads.some((name) => WITH_BROKER.includes(name));
-  const { rareEvents, smallLimits } = drawRarities(random);
+  const rarities = [drawRarities(random), plan, ...workloads.map((name) => RARITIES_WITH[name])];
+  const smallLimits = [...new Set(rarities.flatMap((each) => each?.smallLimits ?? []))];
   const wide: Plan = {
     ...plan,
     smallLimits,
-    // Few seeds have devices, and only those can meet this event.
-    rareEvents: workloads.includes('devices') ? [...rareEvents, 'stallInHandshake'] : rareEvents,
+    rareEvents: rarities.flatMap((each) => each?.rareEvents ?? []),
     workloads,
     faults: faults.map((name) => (name === 'clockLeap' && more.length > 0 ? 'clockJump' : name)),
     checkpoints: plan.checkpoints ?? random.pick([...SMALL_CHECKPOINTS, undefined]),
@@ -105,7 +117,7 @@ export function widened(
 }
 
 /** A seed has none, a few or many of each. */
-export function drawRarities(random: Random): Required<Pick<Plan, 'rareEvents' | 'smallLimits'>> {
+export function drawRarities(random: Random): Rarities {
   const [eventShare, limitShare] = [random.pick([0.1, 0.25, 0.4]), random.pick([0, 0.15, 0.6])];
   const limits = Object.entries(SMALL_LIMITS).flatMap(([path, ofFile = {}]) =>
     Object.keys(ofFile).map((name) => `${path} ${name}`),

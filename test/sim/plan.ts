@@ -183,7 +183,9 @@ const moving = like(models, onTheMove);
 
 const taking = like(models, (plan, random) => {
   const origins = changed(plan, () => ({ retention: 'limits' }));
-  return { streams: [...origins, ...drawTakers(random, origins, plan.nodes)], durationMs: 3000 };
+  const streams = [...origins, ...drawTakers(random, origins, plan.nodes)];
+  // Mirrors and sources have no client that would repeat a refused write.
+  return { streams, durationMs: 3000, rareEvents: [random.pick(['moving', 'moving', 'overloaded'] as const)] };
 });
 
 const drifting = like(models, () => ({ clockDrift: LEASE_CLOCK_DRIFT, faults: ISOLATING }));

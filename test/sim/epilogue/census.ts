@@ -12,6 +12,8 @@ const BOUNDED = [
   'AckReplyWriter. SubjectMatcher. SubjectSearch. IdSet. Histogram. ConnectionHistory. Sent.frames',
   // until the next checkpoint or segment
   'CatalogueMachine.#changed CheckpointPages. PageTracker. CheckpointStore.#live LogSizes. MembershipHistory. SegmentContents.',
+  // until they expire, which may take longer than the wait below
+  'PullQueue.#requests',
   // arrays that are cut only when they are mostly unused
   'AckPending.#witnesses RedeliveryQueue.#seqs GroupQueue.',
   // by node, by account or by consumer, and built when first needed

@@ -34,6 +34,10 @@ export class Process extends SimulatedRuntime {
     this.#stalls.push({ durationMs, endMs: this.frozenUntilMs });
   }
 
+  get lastStallMs(): number {
+    return this.#stalls.at(-1)?.durationMs ?? Infinity;
+  }
+
   /** When the last stall ended that took at least this long. */
   stallEndedMs(leastMs: number): number {
     const { nowMs } = this.#time;

@@ -4,12 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import { UnavailableError, type UnavailableReason } from '../../../src/base/errors.ts';
+import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../../../src/base/time-limits.ts';
 import { Calls } from '../../../src/cluster/calls.ts';
 import { RELEASE_WAIT_MS } from '../../../src/mqtt/time-limits.ts';
+import { Rounds } from '../../../src/raft/core/rounds.ts';
 import { Host } from '../../../src/raft/host/host.ts';
 import type { GroupHandle, RaftTransport } from '../../../src/raft/index.ts';
 import type { StreamInstance } from '../../../src/stream/index.ts';
 import type { StoreGate } from '../../../src/stream/publish/store-gate.ts';
+import { isolate } from '../faults.ts';
 import { faulty, type Faulty, sound } from '../faulty.ts';
 import type { Process } from '../machine/process.ts';
 import { fieldsOf } from '../probed.ts';
@@ -32,7 +35,7 @@ const CHANCES = {
   /** A leader hands over just after it has proposed an entry. */
   suddenHandover: 0.01,
   /** A leader has no lease, and must ask its followers. */
-  noLease: 0.7,
+  noLease: 0.9,
   /** A sync is done, and the process hears of it much later. */
   lateSync: 0.02,
   /** A read, or another call that needs no sync, takes long. */
@@ -68,6 +71,7 @@ const DELAYS_MS = [10, 80, 160, 400, 900, 1500];
 /** The first bytes of PUBLISH, of the same with DUP, and of PUBREL. */
 const QOS2_PACKETS = [0x34, 0x3c, 0x62];
 const SLOW_CALL_MS = 30;
+const LINKS_AHEAD_MS = 2 * ELECTION_TIMEOUT_MS;
 /** An event in the log is news if the node has not logged it for this long. */
 const NEWS_MS = 2000;
 
@@ -107,12 +111,20 @@ export class RareEvents {
         return answer as never;
       },
     });
-    return this.#events.has('failedCall') ? [failingCalls] : [];
+    const hasLease = sound(Rounds, 'hasLease');
+    const isLost = (): boolean => this.#happens('noLease');
+    const lostLeases = faulty(Rounds, {
+      hasLease(now) {
+        return hasLease.call(this, now) && !isLost();
+      },
+    });
+    return [failingCalls, lostLeases];
   }
 
-  #happens(event: RareEvent): boolean {
+  #happens(event: RareEvent, hasJustHappened = false): boolean {
     if (!this.isOn || !this.#events.has(event)) return false;
-    if (!this.#random.chance(Math.max(CHANCES[event], this.#latest.delete(event) ? AGAIN : 0))) return false;
+    const isAgain = this.#latest.delete(event) || hasJustHappened;
+    if (!this.#random.chance(Math.max(CHANCES[event], isAgain ? AGAIN : 0))) return false;
     this.#latest.add(event);
     this.#world.history.count(`rare ${event}`);
     if (event !== 'noLease' && event !== 'slowCall') this.#world.history.note('RARE', event);
@@ -125,6 +137,24 @@ export class RareEvents {
 
   #delayMs(): number {
     return this.#random.pick(DELAYS_MS) * (0.5 + this.#random.next());
+  }
+
+  /** The links may stand still before the process, which then takes its peers for silent, and wakes up to their bytes. */
+  #stallWithLinksFirst(node: ServerNode): void {
+    const [world, durationMs] = [this.#world, this.#delayMs()];
+    if (this.#random.chance(0.3)) node.freeze(durationMs);
+    else {
+      world.clients.after(SLOW_CALL_MS, () => world.clients.after(LINKS_AHEAD_MS, isolate(world, [node])));
+      world.clients.after(LINKS_AHEAD_MS, node.freeze.bind(node, LINKS_AHEAD_MS + durationMs));
+    }
+  }
+
+  /** The links may stand still for longer than the process, which then wakes up to old answers, and not to the news. */
+  #stallWithLinksLast(node: ServerNode, durationMs: number): void {
+    const world = this.#world;
+    node.freeze(durationMs);
+    if (this.#random.chance(0.5)) return;
+    world.clients.after(SLOW_CALL_MS, () => world.clients.after(durationMs, isolate(world, [node])));
   }
 
   #attach(node: ServerNode): void {
@@ -146,7 +176,7 @@ export class RareEvents {
           if (fromHost !== this.#world.clients.host) return;
           const isHandshake = QOS2_PACKETS.includes(bytes[0]!);
           if (isHandshake && this.#happens('stallInHandshake')) node.freeze(RELEASE_WAIT_MS + this.#delayMs());
-          else if (this.#happens('stallAtInput')) node.freeze(this.#delayMs());
+          else if (this.#happens('stallAtInput')) this.#stallWithLinksFirst(node);
         };
         node.volume.extraMs = (after) => {
           if (after === 'call') return this.#happens('slowCall') ? SLOW_CALL_MS * this.#random.next() : 0;
@@ -185,26 +215,32 @@ export class RareEvents {
     }));
   }
 
+  /** A little later, so that the frames may have left, or a follower's answer may wait in a socket. */
+  #shortly(process: Process, task: () => void): void {
+    void process.sleep(this.#random.pick([0, 0.5, 1, 8]) * this.#world.network.delayMs).then(task);
+  }
+
+  /** A machine that gets into trouble stands still again and again, and longer each time. */
+  #mayStall(event: RareEvent, node: ServerNode, process: Process): void {
+    const { frozenUntilMs, lastStallMs } = process;
+    const isInTrouble = this.#world.nowMs - frozenUntilMs < SLOW_CALL_MS && lastStallMs < DELAYS_MS.at(-1)! / 3;
+    if (!this.#happens(event, isInTrouble)) return;
+    const firstMs = this.#random.chance(0.7) ? HEARTBEAT_MS * (1 + this.#random.next()) : this.#delayMs();
+    this.#shortly(process, this.#stallWithLinksLast.bind(this, node, isInTrouble ? 3 * lastStallMs : firstMs));
+  }
+
   #disturbGroup(handle: GroupHandle, node: ServerNode, process: Process): void {
     const [propose, readBarrier] = [handle.propose.bind(handle), handle.readBarrier.bind(handle)];
-    const [hasLease, changeMembership] = [handle.hasLease.bind(handle), handle.changeMembership.bind(handle)];
-    // A little later, so that the frames may have left, or a follower's answer may wait in a socket.
-    const shortly = (task: () => void): void => void process.sleep(this.#random.pick([0, 0.5, 3])).then(task);
-    // A machine that gets into trouble stands still again and again, and longer each time.
-    let stallMs = 0;
-    const stall = (): void => {
-      const isAgain = this.#world.nowMs - node.frozenUntilMs < SLOW_CALL_MS && stallMs < DELAYS_MS.at(-1)! / 3;
-      node.freeze((stallMs = isAgain && stallMs > 0 ? 3 * stallMs : this.#delayMs()));
-    };
-    handle.hasLease = () => hasLease() && !this.#happens('noLease');
+    const changeMembership = handle.changeMembership.bind(handle);
+    const shortly = this.#shortly.bind(this, process);
     handle.propose = (record) => {
-      if (this.#happens('stallInWrite')) shortly(stall);
+      this.#mayStall('stallInWrite', node, process);
       if (this.#happens('deathInWrite')) shortly(this.restart.bind(this, node));
       if (this.#happens('suddenHandover')) shortly(() => void handle.transferLeadership());
       return propose(record);
     };
     handle.readBarrier = async () => {
-      if (this.#happens('stallInRead')) shortly(stall);
+      this.#mayStall('stallInRead', node, process);
       await readBarrier();
       if (this.#happens('failedRequest')) throw new UnavailableError('notLeader', 'a rare event');
     };

@@ -31,6 +31,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'consumer/state/ascending-set.ts': { MIN_CAPACITY: 2 },
   'consumer/state/consumer-page.ts': { LIST_PAGE_SEQS: 2 },
   'consumer/state/ledger.ts': { MANY_STEPS: 2 },
+  'consumer/time-limits.ts': { INACTIVITY_JITTER_MAX_MS: 101 },
   'jetstream/consume/consumer-address.ts': { RECENT_ADDRESSES: 1 },
   'jetstream/consume/pull-carrier.ts': { INBOXES_PER_SWEEP: 1 },
   'jetstream/dead/letter-pages.ts': { MAX_PAGE_JOBS: 2, STEPS_PER_SLICE: 2 },

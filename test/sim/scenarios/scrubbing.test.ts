@@ -1,7 +1,7 @@
 /** Tests that nodes find and mend damage that no client reads. */
 import assert from 'node:assert/strict';
 import type { Client } from '../clients/client.ts';
-import { settledMembers } from '../clients/jetstream.ts';
+import { api, settledMembers } from '../clients/jetstream.ts';
 import { flipText, indexIn } from '../machine/damage.ts';
 import { createStream, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
@@ -157,5 +157,25 @@ scenario(
     await world.sleep(15_000);
     assert.deepEqual(lost, [String(MESSAGES), '1']);
     assert.ok(passed > 0 && (await metric(node, 'scrub_passed_timestamp_seconds')) > passed);
+  },
+);
+
+scenario(
+  'a message is erased from a damaged pack of a follower, once a peer has repaired that',
+  { nodes: 3, jetstream: 'scrub_interval: 0s', inspected: PACKED },
+  async (stage) => {
+    const [, node] = (await fill(stage)) as [ServerNode, ServerNode];
+    await stop(stage, node);
+    flipText(node.volume, 'payload 12 ');
+    node.start();
+    await stage.healthy();
+    for (const seq of [13, 55]) assert.ok(await api(stage.operator.admin, 'STREAM.MSG.DELETE.S', { seq }));
+    const holds = (seq: number): boolean =>
+      indexIn(node.volume.root)
+        .entries({ from: Buffer.of(1), to: Buffer.of(2) })
+        .some(([, value]) => value.includes(`payload ${seq} `));
+    await stage.eventually('both are erased', () => holds(12) && !holds(13) && !holds(55));
+    assert.ok(node.logged.has('record.repaired'));
+    assert.deepEqual(await unreadableAlone(stage, node), [13, 55]);
   },
 );

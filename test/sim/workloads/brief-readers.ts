@@ -3,13 +3,15 @@
  * requests last a moment. A creation is never answered with "not found", and a node that wakes up passes on the message
  * that has waited for it before it ends the request.
  */
+import { INACTIVITY_JITTER_MIN_MS } from '../../../src/consumer/time-limits.ts';
 import type { Client } from '../clients/client.ts';
 import { api, fetch, NS_PER_MS, tryApi } from '../clients/jetstream.ts';
 import type { Stage, Workload } from '../stage.ts';
 
 const CONSUMER_NOT_FOUND = 10_014;
 const INACTIVE_MS = 100;
-const EXPIRES_MS = 200;
+const EXPIRES_MS = [200, 1000, 1200];
+const PUBLISH_EVERY_MS = 100;
 /** All that a node does when it wakes up has reached its client within this time. */
 const WAKING_MS = 10;
 
@@ -18,7 +20,7 @@ export const briefReaders: Workload = async (stage) => {
   await stage.addStream('BRIEF', { max_msgs: 10 });
   const client = stage.client('flitter');
   const loads = [
-    stage.repeat('publishing briefly', EXPIRES_MS / 2, () => {
+    stage.repeat('publishing briefly', PUBLISH_EVERY_MS, () => {
       client.publish('BRIEF', 'news');
       return Promise.resolve();
     }),
@@ -34,7 +36,7 @@ export const briefReaders: Workload = async (stage) => {
       const use = random.pick(['pull', 'delete', 'none', 'none', 'none']);
       if (use === 'pull') await fetch(world, client, { consumer: 'BRIEF.passing', batch: 2, expiresMs: 0 });
       if (use === 'delete') await api(client, 'CONSUMER.DELETE.BRIEF.passing');
-      await world.sleep(INACTIVE_MS + random.pick([-20, -5, 0]) * random.next());
+      await world.sleep(INACTIVE_MS + INACTIVITY_JITTER_MIN_MS - random.pick([30, 5, 1]) * random.next());
     }),
   ];
   for (const node of world.nodes.slice(0, 2)) {
@@ -51,7 +53,7 @@ export const briefReaders: Workload = async (stage) => {
   };
 };
 
-async function pullOnce({ world, history }: Stage, reader: Client): Promise<void> {
+async function pullOnce({ world, random, history }: Stage, reader: Client): Promise<void> {
   await reader.connected();
   const inbox = reader.newInbox();
   let endedMs = -Infinity;
@@ -66,7 +68,7 @@ async function pullOnce({ world, history }: Stage, reader: Client): Promise<void
       world.clients.after(WAKING_MS, resolve);
     });
     world.clients.after(9000, unsubscribe);
-    const request = JSON.stringify({ batch: 1, expires: EXPIRES_MS * NS_PER_MS });
+    const request = JSON.stringify({ batch: 1, expires: random.pick(EXPIRES_MS) * NS_PER_MS });
     reader.publish(`$JS.API.CONSUMER.MSG.NEXT.BRIEF.${reader.name}`, request, { reply: inbox });
   });
 }
