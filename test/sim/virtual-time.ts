@@ -7,7 +7,7 @@ import type { TimestampUs } from '../../src/base/brand.ts';
 import type { Runtime, Timer } from '../../src/base/runtime.ts';
 import type { Random } from './random.ts';
 
-class Event implements Timer {
+export class Event implements Timer {
   readonly atMs: number;
   readonly order: number;
   /** Undefined once the event is cancelled. */

@@ -5,6 +5,7 @@
 import { NOT_RECEIVED } from '../../../src/consumer/acks/ack-pending.ts';
 import type { ConsumerSet } from '../../../src/consumer/index.ts';
 import type { Ledger } from '../../../src/consumer/state/ledger.ts';
+import type { ReplicatedConsumer } from '../../../src/consumer/state/replicated-state.ts';
 import type { History } from '../history.ts';
 import { fieldsOf } from '../probed.ts';
 import { difference, type MayDiffer, pictureOf } from './picture.ts';
@@ -32,6 +33,8 @@ const MAY_LEAD = ['deliveredMs', 'floorStreamSeq', 'floorConsumerSeq'];
 /** Each side derives these from its pending messages when it first needs them. */
 const DERIVED = ['firstDeliveries', 'highestDelivered'];
 
+const NOT_COPIED = [...DERIVED, 'initial', 'sentTimes'];
+
 const mayDiffer: MayDiffer = (field, ahead, logged) =>
   APART.includes(field) ||
   (DERIVED.includes(field) && logged === undefined) ||
@@ -50,6 +53,7 @@ export function watchLedgers(consumers: ConsumerSet, history: History): void {
       ['#dirty', '#inFlight'].some((name) => (recorder[name] as Set<object>).has(consumer));
     for (const consumer of (fieldsOf(term)['#consumers'] as Map<unknown, object>).values()) {
       const { ledger } = fieldsOf(consumer)['#core'] as { ledger: Ledger };
+      checkCopy(ledger.replicated, history);
       if (isRecording(consumer) || ledger.unconfirmed || ledger.state.config.direct) continue;
       const found = difference(pictureOf(ledger.state), pictureOf(ledger.replicated), mayDiffer);
       history.check(
@@ -59,4 +63,10 @@ export function watchLedgers(consumers: ConsumerSet, history: History): void {
       history.count('ledgers compared');
     }
   };
+}
+
+/** The next leader would begin with this copy. */
+function checkCopy(state: ReplicatedConsumer, history: History): void {
+  const found = difference(pictureOf(state.clone()), pictureOf(state), (field) => NOT_COPIED.includes(field));
+  history.check(found === undefined, () => `a new leader copies the state of ${state.name}, and in the log${found}`);
 }

@@ -8,7 +8,7 @@ import { objectsOf } from './server-objects.ts';
 /** Beginnings of the places that keep what they have had, up to a bound. */
 const BOUNDED = [
   // caches and pools
-  'Cache. RecordCache. RecordLoader.#loaded GroupStorage.#cached ChunkPool. SubmissionPool. BatchLog.#values DecidedPrefixes.',
+  'Cache. RecordCache. OpenPack. RecordLoader.#loaded GroupStorage.#cached ChunkPool. SubmissionPool. BatchLog.#values DecidedPrefixes.',
   'AckReplyWriter. SubjectMatcher. SubjectSearch. IdSet. Histogram. ConnectionHistory. Sent.frames',
   // until the next checkpoint or segment
   'CatalogueMachine.#changed CheckpointPages. PageTracker. CheckpointStore.#live LogSizes. MembershipHistory. SegmentContents.',

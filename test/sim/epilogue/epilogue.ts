@@ -6,6 +6,7 @@ import { checkCensus } from './census.ts';
 import { checkConformance } from './conformance.ts';
 import { checkDeletion, checkPurge } from './deletion.ts';
 import { checkHousekeeping } from './housekeeping.ts';
+import { checkUnfinishedWork } from './unfinished-work.ts';
 
 export async function playEpilogue(stage: Stage, plan: Plan): Promise<void> {
   await checkAtRest(stage, plan.isCalm === true);
@@ -15,5 +16,7 @@ export async function playEpilogue(stage: Stage, plan: Plan): Promise<void> {
   if (plan.nodes === 3 && plan.clockDrift === 0) await checkConformance(stage, plan);
   await (plan.ending === 'deletion' ? checkDeletion(stage) : checkPurge(stage));
   await checkHousekeeping(stage, plan.scrubsOften === true);
-  if (plan.takesCensus) await checkCensus(stage);
+  if (!plan.takesCensus) return;
+  await checkUnfinishedWork(stage);
+  await checkCensus(stage);
 }

@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { readSafeInteger } from '../../../src/base/bytes/safe-integer.ts';
 import { Host } from '../../../src/raft/host/host.ts';
+import { SCRUB_OPENING_MS } from '../../../src/raft/time-limits.ts';
 import type { NodeStorage } from '../../../src/storage/index.ts';
 import { peerCounterKey } from '../../../src/storage/keys.ts';
+import { LostGroups } from '../../../src/storage/lost-groups.ts';
 import { openValue } from '../../../src/storage/sealed-value.ts';
 import type { Inside } from '../inspector.ts';
 import { fieldsOf } from '../probed.ts';
@@ -11,6 +13,8 @@ import type { Stage } from '../stage.ts';
 import { SETTLING_MS } from './at-rest.ts';
 
 const QUIET_MS = 1200;
+/** The part of a segment that the next start of an idle node may have to read. */
+const IDLE_REPLAY = 1 / 16;
 
 export async function checkHousekeeping({ world, inspector, history }: Stage, scrubs: boolean): Promise<void> {
   const sinceUs = world.time.wallUs;
@@ -18,11 +22,19 @@ export async function checkHousekeeping({ world, inspector, history }: Stage, sc
   for (const inside of processes) {
     const { node, host, process } = inside;
     assert(host instanceof Host);
-    const until = (what: string, holds: () => boolean) => world.within(3 * SETTLING_MS, `${node} ${what}`, holds);
+    const until = (what: string, holds: () => boolean | Promise<boolean>) =>
+      world.within(3 * SETTLING_MS, `${node} ${what}`, holds);
     const hasScrubbed = (): boolean => (host.scrubStatus().passedUs ?? 0) - process.wallOffsetUs > sinceUs;
-    if (scrubs) await until('reads all that it stores', hasScrubbed);
+    if (scrubs) await world.within(SCRUB_OPENING_MS + SETTLING_MS, `${node} reads all that it stores`, hasScrubbed);
     for (const id of await host.storedGroups())
       await until(`finishes the deletion of group ${id}`, () => !host.isStored(id) || host.nameOf(id) !== undefined);
+    await until('leaves little of its log for the next start', () => unsettledShare(inside) <= IDLE_REPLAY);
+    // The next process would otherwise take a group for new in which it has made promises.
+    const lostBelow = (groups: LostGroups): unknown => fieldsOf(groups)['#below'];
+    await until(
+      'stores which groups it may have lost',
+      async () => lostBelow(await LostGroups.read(inside.disk)) === lostBelow(storageOf(inside).lostGroups),
+    );
     // By these numbers a peer would learn that its disk was rolled back.
     for (const peer of processes.filter((other) => other !== inside))
       await until(
@@ -49,4 +61,10 @@ function counterOf({ disk }: Inside, peer: Inside): number {
   const key = peerCounterKey(peer.node);
   const content = openValue(key, disk.getNow(key) ?? Buffer.alloc(4));
   return content === undefined ? 0 : readSafeInteger(content, 0);
+}
+
+function unsettledShare({ disk }: Inside): number {
+  const upkeep = fieldsOf(fieldsOf(disk)['#upkeep'] ?? {});
+  const { segmentBytes = 1 } = (upkeep['#disk'] ?? {}) as { segmentBytes?: number };
+  return Number(upkeep['#bytesSinceSettled'] ?? 0) / segmentBytes;
 }

@@ -226,7 +226,11 @@ export class RareEvents {
     const isInTrouble = this.#world.nowMs - frozenUntilMs < SLOW_CALL_MS && lastStallMs < DELAYS_MS.at(-1)! / 3;
     if (!this.#happens(event, isInTrouble)) return;
     const firstMs = this.#random.chance(0.7) ? HEARTBEAT_MS * (1 + this.#random.next()) : this.#delayMs();
-    this.#shortly(process, this.#stallWithLinksLast.bind(this, node, isInTrouble ? 3 * lastStallMs : firstMs));
+    this.#shortly(process, () => {
+      // Many occasions of one moment cause one stall.
+      if (process.frozenUntilMs === frozenUntilMs)
+        this.#stallWithLinksLast(node, isInTrouble ? 3 * lastStallMs : firstMs);
+    });
   }
 
   #disturbGroup(handle: GroupHandle, node: ServerNode, process: Process): void {

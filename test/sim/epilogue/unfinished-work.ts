@@ -1,0 +1,38 @@
+/**
+ * Looks for work that has ended without saying so. On an idle server no flag says that something is under way, and no
+ * timer that has run stands in the way of the next one. Either would stop that work for good, and nobody would notice
+ * until it is needed again.
+ */
+import { FirstContact } from '../../../src/cluster/first-contact.ts';
+import { fieldsOf } from '../probed.ts';
+import type { Stage } from '../stage.ts';
+import { Event } from '../virtual-time.ts';
+import { SETTLING_MS } from './at-rest.ts';
+import { objectsOf } from './server-objects.ts';
+
+const UNDER_WAY =
+  /^#(\w*[sS]cheduled|\w*[bB]usy|running|inTurn|is(InStep|Evicting|FlushPending|Judging|Looking|Releasing|Rescuing|Running|Sending|Sweeping))$/;
+/** Their timers run once in the life of a process. */
+const ONCE_ONLY = [FirstContact];
+
+export async function checkUnfinishedWork({ world }: Stage): Promise<void> {
+  const isSpent = (value: unknown): boolean =>
+    value instanceof Event && (value.task === undefined || value.atMs < world.nowMs);
+  const isStuck = (object: object, name: string, value: unknown): boolean =>
+    value === true ? UNDER_WAY.test(name) : isSpent(value) && asksWhetherSet(object, name);
+  for (const { name: node, server } of world.nodes) {
+    for (const object of objectsOf(server!).keys()) {
+      if (Array.isArray(object) || ONCE_ONLY.some((kind) => object instanceof kind)) continue;
+      for (const [name, value] of Object.entries(fieldsOf(object))) {
+        if (!isStuck(object, name, value)) continue;
+        const what = `${node} clears ${object.constructor.name}.${name}`;
+        await world.within(SETTLING_MS, what, () => !isStuck(object, name, fieldsOf(object)[name]));
+      }
+    }
+  }
+}
+
+/** True if the object's class sets the field only while it is empty. */
+function asksWhetherSet(object: object, name: string): boolean {
+  return new RegExp(`${name} (\\?\\?=|[!=]== void 0)`).test(String(object.constructor));
+}
