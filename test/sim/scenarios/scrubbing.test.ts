@@ -1,7 +1,9 @@
 /** Tests that nodes find and mend damage that no client reads. */
 import assert from 'node:assert/strict';
+import type { LogIndex } from '../../../src/raft/index.ts';
 import type { Client } from '../clients/client.ts';
 import { api, settledMembers } from '../clients/jetstream.ts';
+import { groupOf } from '../inspector.ts';
 import { flipText, indexIn } from '../machine/damage.ts';
 import { createStream, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
@@ -177,5 +179,28 @@ scenario(
     await stage.eventually('both are erased', () => holds(12) && !holds(13) && !holds(55));
     assert.ok(node.logged.has('record.repaired'));
     assert.deepEqual(await unreadableAlone(stage, node), [13, 55]);
+  },
+);
+
+scenario(
+  'a checkpoint that begins at any moment of a check is no damage',
+  { nodes: 1, inspected: {} },
+  async (stage) => {
+    await createStream(stage, 'S', { num_replicas: 1 });
+    const { host } = stage.inspector.processes[0]!;
+    const handle = [...host.groups()].at(-1)!;
+    const after = async <T>(microtasks: number, task: () => Promise<T>): Promise<T> => {
+      for (let left = microtasks; left > 0; left--) await Promise.resolve();
+      return task();
+    };
+    for (let ahead = -8; ahead <= 8; ahead++) {
+      await stage.operator.admin.request('S', 'news');
+      await stage.world.sleep(100);
+      const [{ damaged }] = await Promise.all([
+        after(ahead, () => host.care(handle.id)!.checkRecords(1 as LogIndex, Infinity)),
+        after(-ahead, () => groupOf(handle).checkpoint()),
+      ]);
+      assert.deepEqual(damaged, []);
+    }
   },
 );

@@ -46,7 +46,7 @@ export class DataCheck {
   /** The checkpoint counts as a part of the first entry. */
   async *steps(from: LogIndex): AsyncIterable<CheckStep> {
     if (from === 1 && !(yield* this.#checkPages())) return;
-    await this.#whenReadable();
+    while (this.#mustWait()) await this.#group.checkpointer.rootIsReadable();
     const { storage, storedThrough } = this.#group;
     let [first, bytes, records, intact] = [from as number, 0, 0, new IndexRanges()];
     for await (const cell of storage.cold.verify(from, storedThrough)) {
@@ -62,7 +62,7 @@ export class DataCheck {
 
   /** Returns the ones of `entries` that the group still needs, from the first few thousand. */
   async neededOf(entries: IndexRanges): Promise<{ readonly needed: LogIndex[]; readonly through: number }> {
-    await this.#whenReadable();
+    while (this.#mustWait()) await this.#group.checkpointer.rootIsReadable();
     const { found, through } = this.#needs(entries.first?.[0] ?? 1, entries.ranges().at(-1)?.[1] ?? 0, entries);
     return { needed: found.map(({ index }) => index), through };
   }
@@ -71,7 +71,7 @@ export class DataCheck {
   async *#checkPages(): AsyncGenerator<CheckStep, boolean> {
     const { checkpoints } = this.#group.storage;
     const step = { next: 1 as LogIndex, records: 0, damaged: [] };
-    await this.#whenReadable();
+    while (this.#mustWait()) await this.#group.checkpointer.rootIsReadable();
     let bytes = 0;
     for (const page of checkpoints.livePages()) {
       const size = checkpoints.verifyPage(page);
@@ -81,7 +81,7 @@ export class DataCheck {
       }
       if ((bytes += size) < STEP_BYTES) continue;
       yield { ...step, bytes };
-      await this.#whenReadable();
+      while (this.#mustWait()) await this.#group.checkpointer.rootIsReadable();
       bytes = 0;
     }
     yield { ...step, bytes };
@@ -97,7 +97,7 @@ export class DataCheck {
     const lacking = IndexRanges.from([[first, last]]).without(read.intact);
     let { bytes, records } = read;
     do {
-      await this.#whenReadable();
+      while (this.#mustWait()) await this.#group.checkpointer.rootIsReadable();
       const { found, through } = this.#needs(lacking.first?.[0] ?? Infinity, last, lacking);
       lacking.remove(0, through);
       const damaged = found.map(({ index }) => index);
@@ -132,13 +132,15 @@ export class DataCheck {
     return { found, through };
   }
 
-  /** Resolves when the pages of the last checkpoint can be read. */
-  async #whenReadable(): Promise<void> {
+  /**
+   * True while the pages of the last checkpoint can't be read. Ask again after each `await`, even after the wait for
+   * them: the next checkpoint may have come in between.
+   */
+  #mustWait(): boolean {
     const group = this.#group;
-    while (group.checkpointer.isRootInFlight) await group.checkpointer.rootIsReadable();
-    if (group.stateNumber === undefined || group.stateNumber !== this.#stateNumber) {
-      throw new UnavailableError('replaced', `group ${group.storage.group}: its state is being replaced`);
-    }
+    if (group.checkpointer.isRootInFlight) return true;
+    if (group.stateNumber !== undefined && group.stateNumber === this.#stateNumber) return false;
+    throw new UnavailableError('replaced', `group ${group.storage.group}: its state is being replaced`);
   }
 }
 

@@ -244,7 +244,8 @@ export class RecordCompactor {
       await this.#deleteKeys(packsRange(storage.group), () => true);
       if (generation === this.#generation) storage.cold.packs.hasVoidPacks = false;
     }
-    await this.#group.checkpointer.rootIsReadable();
+    const { checkpointer } = this.#group;
+    while (checkpointer.isRootInFlight) await checkpointer.rootIsReadable();
     const retired = storage.checkpoints.takeRetiredGarbage();
     if (retired !== undefined) await this.#deleteKeys(retired.range, retired.isGarbage);
   }
