@@ -12,8 +12,6 @@ const BOUNDED = [
   'AckReplyWriter. SubjectMatcher. SubjectSearch. IdSet. Histogram. ConnectionHistory. Sent.frames',
   // until the next checkpoint or segment
   'CatalogueMachine.#changed CheckpointPages. PageTracker. CheckpointStore.#live LogSizes. MembershipHistory. SegmentContents.',
-  // until they expire, which may take longer than the wait below
-  'PullQueue.#requests',
   // arrays that are cut only when they are mostly unused
   'AckPending.#witnesses RedeliveryQueue.#seqs GroupQueue.',
   // by node, by account or by consumer, and built when first needed
@@ -23,15 +21,19 @@ const BOUNDED = [
 const FEW_ITEMS = 30;
 /** Time for requests whose clients have left, and for consumers that were theirs alone. */
 const FORGETTING_MS = 7000;
+/** The pull requests of the drills last as long as those of real clients. */
+const LONGEST_PULL_MS = 30_000;
 
-export async function checkCensus(stage: Stage): Promise<void> {
+export async function checkCensus(stage: Stage, hadDrills: boolean): Promise<void> {
   const { world, history } = stage;
-  await world.sleep(FORGETTING_MS);
+  await world.sleep(hadDrills ? LONGEST_PULL_MS : FORGETTING_MS);
   const aged = census(stage);
   for (const node of world.nodes) node.beginStop('stop');
   await world.within(RECOVERY_MS, 'all nodes have stopped', () => !world.nodes.some(({ isRunning }) => isRunning));
   for (const node of world.nodes) node.start();
   await world.within(RECOVERY_MS, 'the nodes are healthy after a restart', () => stage.operator.areHealthy());
+  // The catalogue builds its index of subjects for the first new stream.
+  await stage.addStream('CENSUS', {});
   await world.sleep(500);
   const fresh = census(stage);
   for (const [place, size] of aged) {

@@ -18,5 +18,5 @@ export async function playEpilogue(stage: Stage, plan: Plan): Promise<void> {
   await checkHousekeeping(stage, plan.scrubsOften === true);
   if (!plan.takesCensus) return;
   await checkUnfinishedWork(stage);
-  await checkCensus(stage);
+  await checkCensus(stage, (plan.drills ?? []).length > 0);
 }

@@ -50,6 +50,6 @@ export const CAUSE_BUGS = {
     symptom: /has a checkpoint at .*newField/,
     kind: 'models',
     plan: { ...WITHOUT_FAULTS, checkpoints: { afterEntries: 10 } },
-    seed: 1,
+    seed: 2,
   },
 } satisfies Record<string, PlantedBug>;

@@ -230,7 +230,7 @@ export const STREAM_BUGS = {
     symptom: /and left out/,
     kind: 'taking',
     plan: WITHOUT_FAULTS,
-    seed: 1,
+    seed: 2,
   },
   hastyMirror: {
     what: 'a mirror continues one message too far',
@@ -273,6 +273,6 @@ export const STREAM_BUGS = {
     symptom: /a source that was removed/,
     kind: 'taking',
     plan: { faults: [], durationMs: 4000 },
-    seed: 2,
+    seed: 1,
   },
 } satisfies Record<string, PlantedBug>;

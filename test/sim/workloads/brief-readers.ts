@@ -3,10 +3,10 @@
  * requests last a moment. A creation is never answered with "not found", and a node that wakes up passes on the message
  * that has waited for it before it ends the request.
  */
-import { INACTIVITY_JITTER_MIN_MS } from '../../../src/consumer/time-limits.ts';
+import { DELETION_RETRY_MS, INACTIVITY_JITTER_MIN_MS } from '../../../src/consumer/time-limits.ts';
 import type { Client } from '../clients/client.ts';
 import { api, fetch, NS_PER_MS, tryApi } from '../clients/jetstream.ts';
-import type { Stage, Workload } from '../stage.ts';
+import { RECOVERY_MS, type Stage, type Workload } from '../stage.ts';
 
 const CONSUMER_NOT_FOUND = 10_014;
 const INACTIVE_MS = 100;
@@ -46,7 +46,8 @@ export const briefReaders: Workload = async (stage) => {
   }
   return async () => {
     for (const isOver of loads) await isOver();
-    await stage.eventually('the passing consumer has expired', async () => {
+    // An expiry that meets a creation is put off.
+    await world.within(DELETION_RETRY_MS + RECOVERY_MS, 'the passing consumer has expired', async () => {
       const names = await api<{ consumers: string[] }>(client, 'CONSUMER.NAMES.BRIEF');
       return names?.consumers.includes('passing') === false;
     });
