@@ -25,6 +25,10 @@ export async function checkAtRest({ world, operator, inspector }: Stage, wasCalm
       const until = (what: string, holds: () => boolean) =>
         world.within(SETTLING_MS, `${node} has ${what} group ${handle.id}`, () => !group.isInUse || holds());
       await until('stored the end of the repair of', () => !group.storage.repairing);
+      await until('forgotten the former members of', () => {
+        const { voters, learners, peers } = handle.status;
+        return peers.every((peer) => voters.includes(peer.node) || learners.includes(peer.node));
+      });
       // A log that was kept for a slow follower stays until the next checkpoint.
       if (!wasCalm) continue;
       await until(

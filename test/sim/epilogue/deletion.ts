@@ -3,7 +3,7 @@ import { META_GROUP } from '../../../src/raft/index.ts';
 import * as keys from '../../../src/storage/keys.ts';
 import { BatchBudget } from '../../../src/stream/batches/batch-limits.ts';
 import { Stream } from '../../../src/stream/stream.ts';
-import { api, STREAM_NOT_FOUND, tryApi } from '../clients/jetstream.ts';
+import { api, STREAM_NOT_FOUND, streamInfo, tryApi } from '../clients/jetstream.ts';
 import { groupOf, type Replica } from '../inspector.ts';
 import { fieldsOf, withSmallLimits } from '../probed.ts';
 import type { Stage } from '../stage.ts';
@@ -77,7 +77,10 @@ async function interrupted(stage: Stage, name: string, remove: () => Promise<unk
 /** Once an empty stream has given up its log, no record, pack or former page of it is stored. */
 export async function checkPurge(stage: Stage): Promise<void> {
   const { world, operator, inspector, history } = stage;
-  for (const name of namesOf(stage)) await api(operator.admin, `STREAM.PURGE.${name}`);
+  for (const name of namesOf(stage)) {
+    await checkKeeping(stage, name);
+    await api(operator.admin, `STREAM.PURGE.${name}`);
+  }
   for (const replica of namesOf(stage).flatMap((name) => inspector.replicasOf(name))) {
     let left: string | undefined;
     const isClean = async (): Promise<boolean> => {
@@ -91,6 +94,20 @@ export async function checkPurge(stage: Stage): Promise<void> {
     if (replica.instance.config.storage === 'file') await world.within(SETTLING_MS, what, isClean, 300);
   }
   history.count('purges checked');
+}
+
+/** The models follow the sequence that a leader finds for `keep`. Only a stream at rest shows whether it is right. */
+async function checkKeeping({ operator: { admin }, random, history }: Stage, name: string): Promise<void> {
+  const before = (await streamInfo(admin, name))?.state;
+  if (before === undefined || before.messages < 2) return;
+  const keep = random.integer(1, before.messages);
+  const answer = await api<{ purged: number }>(admin, `STREAM.PURGE.${name}`, { keep });
+  const after = (await streamInfo(admin, name))?.state;
+  const isAtRest = after?.last_seq === before.last_seq && answer?.purged === before.messages - after.messages;
+  history.check(
+    !isAtRest || after.messages === keep,
+    () => `${name} has kept ${after?.messages} messages, not ${keep}`,
+  );
 }
 
 async function garbageOf({ disk, handle }: Replica): Promise<string | undefined> {

@@ -35,12 +35,18 @@ export async function checkHousekeeping({ world, inspector, history }: Stage, sc
       'stores which groups it may have lost',
       async () => lostBelow(await LostGroups.read(inside.disk)) === lostBelow(storageOf(inside).lostGroups),
     );
-    // By these numbers a peer would learn that its disk was rolled back.
-    for (const peer of processes.filter((other) => other !== inside))
+    for (const peer of processes.filter((other) => other !== inside)) {
+      // By these numbers a peer would learn that its disk was rolled back.
       await until(
         `stores how far ${peer.node} has written`,
         () => counterOf(inside, peer) >= storageOf(peer).durableCounter,
       );
+      const flow = host.flows.to(peer.node);
+      await until(
+        `counts nothing as on its way to ${peer.node}`,
+        () => flow.inFlightBytes === 0 && !flow.window.isInUse,
+      );
+    }
   }
   const written = (): string => world.nodes.map(({ volume }) => volume.writes).join();
   let before = '';

@@ -142,7 +142,7 @@ export class ConsumerClient {
     if (source !== this.#lastSource) this.model.leaderChanged();
     this.#lastSource = source;
     this.#last = { consumerSeq, seq };
-    if (message.pin !== undefined) this.#pinned(message.pin, Number(to.split('.')[2]));
+    if (this.config.priorityPolicy === 'pinned_client') this.#pinned(message.pin ?? '', Number(to.split('.')[2]));
     this.punctuality.delivered(attempts, this.#pullModel.delivered(to));
     this.model.delivered({ seq, attempts, reply: message.reply }, nowMs());
     if (this.config.ackPolicy === 'none' || this.config.ackPolicy === 'flow_control') this.model.outstanding.pop();

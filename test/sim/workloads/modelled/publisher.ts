@@ -49,12 +49,13 @@ export class Publisher {
     return mirror === undefined && subjects.length > 0;
   }
 
-  /** Whether all due daily messages were published, even if they became due without a leader. */
+  /** Whether each due schedule has fired, even if it became due without a leader. All but the daily ones are due soon. */
   get haveJobsRun(): boolean {
     const { messages, schedules } = this.#stream.reference.model;
     return [...schedules].every(([seq, firedUs]) => {
       const { payload, timestampUs } = messages.get(seq)!;
-      const dueUs = this.#jobs.get(payload) ?? Infinity;
+      const dueUs = this.#jobs.get(payload);
+      if (dueUs === undefined) return firedUs > 0 || timestampUs > this.#stage.world.time.wallUs;
       // A schedule that was stored after its time of day is first due tomorrow.
       return dueUs < timestampUs || dueUs > this.#stage.world.time.wallUs || firedUs >= dueUs;
     });
