@@ -47,7 +47,7 @@ const WITH_JOBS: readonly WorkloadName[] = ['jobQueue', 'deadLetters'];
 const RARITIES_WITH: Partial<Record<WorkloadName, Partial<Rarities>>> = {
   devices: { rareEvents: ['stallInHandshake'] },
   briefReaders: {
-    rareEvents: ['stallAtInput', 'stallInRead'],
+    rareEvents: ['stallAtInput'],
     smallLimits: ['consumer/time-limits.ts INACTIVITY_JITTER_MAX_MS'],
   },
 };

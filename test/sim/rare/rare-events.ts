@@ -84,6 +84,8 @@ export class RareEvents {
   readonly #events: ReadonlySet<RareEvent>;
   /** The events that have happened at their last occasion. */
   readonly #latest = new Set<RareEvent>();
+  /** One node at a time stalls at an input. With several, nothing would happen that it could miss. */
+  #stalledUntilMs = 0;
 
   constructor(world: World, random: Random, events: readonly RareEvent[]) {
     this.#world = world;
@@ -142,6 +144,7 @@ export class RareEvents {
   /** The links may stand still before the process, which then takes its peers for silent, and wakes up to their bytes. */
   #stallWithLinksFirst(node: ServerNode): void {
     const [world, durationMs] = [this.#world, this.#delayMs()];
+    this.#stalledUntilMs = world.nowMs + 2 * LINKS_AHEAD_MS + durationMs + HEARTBEAT_MS;
     if (this.#random.chance(0.3)) node.freeze(durationMs);
     else {
       world.clients.after(SLOW_CALL_MS, () => world.clients.after(LINKS_AHEAD_MS, isolate(world, [node])));
@@ -176,7 +179,7 @@ export class RareEvents {
           if (fromHost !== this.#world.clients.host) return;
           const isHandshake = QOS2_PACKETS.includes(bytes[0]!);
           if (isHandshake && this.#happens('stallInHandshake')) node.freeze(RELEASE_WAIT_MS + this.#delayMs());
-          else if (this.#happens('stallAtInput')) this.#stallWithLinksFirst(node);
+          else if (this.#world.nowMs > this.#stalledUntilMs && this.#happens('stallAtInput')) this.#stallWithLinksFirst(node);
         };
         node.volume.extraMs = (after) => {
           if (after === 'call') return this.#happens('slowCall') ? SLOW_CALL_MS * this.#random.next() : 0;

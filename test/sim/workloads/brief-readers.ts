@@ -39,7 +39,7 @@ export const briefReaders: Workload = async (stage) => {
       await world.sleep(INACTIVE_MS + INACTIVITY_JITTER_MIN_MS - random.pick([30, 5, 1]) * random.next());
     }),
   ];
-  for (const node of world.nodes.slice(0, 2)) {
+  for (const node of world.nodes.slice(0, 3)) {
     const reader = stage.client('reader', { node, stays: true });
     await stage.addConsumer(`BRIEF.${reader.name}`, { deliver_policy: 'new' });
     loads.push(stage.repeat('pulling briefly', 0, () => pullOnce(stage, reader)));
