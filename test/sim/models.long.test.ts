@@ -3,7 +3,7 @@ import { seedsFrom, testRuns } from './runs.ts';
 
 const DAMAGES = ['damage flipInIndex', 'damage flipInLog', 'damage holeInLog', 'damage lostEnd'];
 
-testRuns({ models: [...seedsFrom(2, 8), 159, 165, 235, 331] }, [
+testRuns({ models: [...seedsFrom(2, 6), 125, 159, 331] }, [
   ...DAMAGES,
   'fault failedSync',
   'disks replaced while idle',

@@ -3,6 +3,7 @@
  * clients.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { loadCompress } from '../../src/archive/index.ts';
 import { errorWithClass } from '../../src/base/error-text.ts';
 import { loadClusteredCode } from '../../src/cluster/index.ts';
 import { loadLeafNodes, loadMqtt, loadWebSockets } from '../../src/node/assembly/optional-code.ts';
@@ -172,7 +173,7 @@ export class World {
 
 /** Virtual time doesn't wait for the module loader. */
 export async function loadOptionalCode(): Promise<void> {
-  await Promise.all([loadClusteredCode(), loadMqtt(), loadLeafNodes(), loadWebSockets()]);
+  await Promise.all([loadClusteredCode(), loadMqtt(), loadLeafNodes(), loadWebSockets(), loadCompress()]);
 }
 
 class Overdue extends Error {}

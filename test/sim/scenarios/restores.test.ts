@@ -1,12 +1,8 @@
 /** Tests restores that an election of the meta leader interrupts, or whose sequences are very high. */
 import assert from 'node:assert/strict';
-import { loadCompress } from '../../../src/archive/index.ts';
 import { MAX_CHOSEN_SEQ } from '../../../src/stream/index.ts';
 import { api, outcomeOf, streamInfo, tryApi } from '../clients/jetstream.ts';
 import { contentOf, createStream, scenario } from '../scenario.ts';
-
-// Virtual time doesn't wait for the module loader.
-await loadCompress();
 
 scenario(
   'a sender that waits for the end of its restore learns of an election at once',

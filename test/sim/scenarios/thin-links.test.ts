@@ -1,15 +1,11 @@
 /** Tests that a node keeps little in the queue of a thin link, however much a client on another node asks for. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { loadCompress } from '../../../src/archive/index.ts';
 import { streamInfo, tryApi } from '../clients/jetstream.ts';
 import { createStream, scenario } from '../scenario.ts';
 
 const MIB = 2 ** 20;
 const STORED_MIB = 10;
-
-// Virtual time doesn't wait for the module loader.
-await loadCompress();
 
 scenario('a backup with a large window waits for the link to the node of its receiver', { nodes: 3 }, async (stage) => {
   const { world, operator } = stage;
