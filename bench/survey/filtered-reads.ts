@@ -73,6 +73,13 @@ export const FILTERED_READS = {
     });
     assert.equal(info.total, PER_USER);
   },
+  'purge, and store again': async (application, user) => {
+    const answer = await call<{ purged: number }>(application, `STREAM.PURGE.${STREAM}`, { filter: `s.${user}.>` });
+    assert.equal(answer.purged, PER_USER);
+    for (let n = 1; n < PER_USER; n++) application.connection.publish(`s.${user}.${n}`, 'value');
+    await application.js.publish(`s.${user}.0`, 'value');
+  },
+  // It comes last, because its consumers stay for a while, and would slow a purge.
   source: async (application, user) => {
     const name = createInbox().replaceAll('.', '');
     const sources = [{ name: STREAM, filter_subject: `s.${user}.>` }];
@@ -82,11 +89,5 @@ export const FILTERED_READS = {
       return call(application, `CONSUMER.CREATE.${name}`, { stream_name: name, config });
     });
     await call(application, `STREAM.DELETE.${name}`);
-  },
-  'purge, and store again': async (application, user) => {
-    const answer = await call<{ purged: number }>(application, `STREAM.PURGE.${STREAM}`, { filter: `s.${user}.>` });
-    assert.equal(answer.purged, PER_USER);
-    for (let n = 1; n < PER_USER; n++) application.connection.publish(`s.${user}.${n}`, 'value');
-    await application.js.publish(`s.${user}.0`, 'value');
   },
 } as const satisfies Record<string, FilteredRead>;

@@ -179,7 +179,8 @@ export class RareEvents {
           if (fromHost !== this.#world.clients.host) return;
           const isHandshake = QOS2_PACKETS.includes(bytes[0]!);
           if (isHandshake && this.#happens('stallInHandshake')) node.freeze(RELEASE_WAIT_MS + this.#delayMs());
-          else if (this.#world.nowMs > this.#stalledUntilMs && this.#happens('stallAtInput')) this.#stallWithLinksFirst(node);
+          else if (this.#world.nowMs > this.#stalledUntilMs && this.#happens('stallAtInput'))
+            this.#stallWithLinksFirst(node);
         };
         node.volume.extraMs = (after) => {
           if (after === 'call') return this.#happens('slowCall') ? SLOW_CALL_MS * this.#random.next() : 0;
