@@ -57,7 +57,12 @@ class Store {
     const found: string[] = [];
     for (const folder of ['db', 'log']) {
       for (const name of await readdir(join(this.directory, folder))) {
-        if ((await readFile(join(this.directory, folder, name))).includes(text)) found.push(`${folder}/${name}`);
+        const content = await readFile(join(this.directory, folder, name)).catch((error: unknown) => {
+          if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+        });
+        // LevelDB has just replaced the file, so its content may be in one that is not listed yet.
+        if (content === undefined) return this.filesWith(text);
+        if (content.includes(text)) found.push(`${folder}/${name}`);
       }
     }
     return found;
