@@ -2,6 +2,7 @@
  * Looks inside the servers of a simulated run. It checks Raft's invariants on every frame that a node sends and on
  * every entry that a replica applies, and shows the replicas of a stream to the model that watches it.
  */
+import assert from 'node:assert/strict';
 import { createConsumers, type ConsumerSet, type Outlet } from '../../src/consumer/index.ts';
 import {
   createRaftHost,
@@ -18,7 +19,7 @@ import {
 import type { NodeId } from '../../src/base/brand.ts';
 import { decodeRaft, encodeRaft } from '../../src/cluster/wire/raft-frames.ts';
 import type { Factories } from '../../src/node/assembly/machine.ts';
-import type { Group } from '../../src/raft/group/group.ts';
+import { Group } from '../../src/raft/group/group.ts';
 import type { KeyValueDisk } from '../../src/storage/index.ts';
 import { chainChecksum } from '../../src/storage/format/record.ts';
 import { createStream, ReadBudget, type StreamConfig, type StreamInstance } from '../../src/stream/index.ts';
@@ -173,7 +174,9 @@ export class Inspector {
 }
 
 export function groupOf(handle: GroupHandle): Group {
-  return fieldsOf(handle)['#group'] as Group;
+  const group = fieldsOf(handle)['#group'];
+  assert(group instanceof Group);
+  return group;
 }
 
 /** Makes the state machine report each of its changes. */
