@@ -67,7 +67,7 @@ export interface Plan extends ModelPlan {
   readonly durationMs: number;
   /** True: the run has no faults, and its checkers are strict about time instead. */
   readonly isCalm?: boolean;
-  /** What becomes of the streams at the end. Undefined: the run has only the first part of the epilogue. */
+  /** The epilogue deletes the streams, or purges them. Undefined: it only checks the servers at rest. */
   readonly ending?: 'deletion' | 'purge';
   readonly takesCensus?: boolean;
   readonly scrubsOften?: boolean;

@@ -78,7 +78,7 @@ export type CoreView = Omit<RaftCore, 'start' | 'step'>;
 export class RaftCore {
   readonly #member: MemberState;
   readonly #firstRecord: CoreOptions['firstRecord'];
-  /** What `start` needs of the first state. Its entries must not stay in memory for as long as the core does. */
+  /** The core keeps only these facts of its first state for `start`, so that it doesn't hold on to the entries. */
   readonly #origin: { readonly isRecovered: boolean; readonly firstLeader: NodeId | undefined };
   #role: RoleState = { kind: 'follower', leader: undefined, hibernating: false };
 

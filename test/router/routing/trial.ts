@@ -8,7 +8,7 @@ import { agrees, COPY, feedSubject, type Outcome, type Wanted, wantedOf } from '
 
 /** Several, because queue groups choose at random. */
 const MESSAGES_PER_PROBE = 3;
-/** What subscribers answer. Every other answer comes from a server. */
+/** Subscribers answer with this text. Every other answer comes from a server. */
 const ANSWER = 'answer';
 const STREAM_EXISTS = 10058;
 const STREAM_IS_GONE = 10059;

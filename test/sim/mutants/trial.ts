@@ -14,7 +14,7 @@ export interface SeedResult {
   readonly kind: string;
   readonly violation: string | undefined;
   readonly endMs: number;
-  /** Of all that the clients have received. */
+  /** The history computes it from all bytes that the clients have received. */
   readonly digest: number;
   readonly costMs: number;
   readonly differences: readonly (readonly [mutant: number, count: number])[];

@@ -45,7 +45,7 @@ const CHANCES = {
   stallInWrite: 0.004,
   /** It stands still just after it has read from a client, who may go on at another node. */
   stallAtInput: 0.01,
-  /** The same between the steps of an MQTT publish of QoS 2, and for longer than another node waits for its session. */
+  /** It stands still inside an MQTT publish of QoS 2, for longer than another node waits for the session. */
   stallInHandshake: 0.1,
   /** The process is killed between a proposal and its answer, and starts again at once. */
   deathInWrite: 0.003,
