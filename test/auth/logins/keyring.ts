@@ -12,7 +12,7 @@ const HOUR_SECONDS = 3600;
 const REVOKED_UNTIL = 1_000_000;
 
 /** The official library needs ten milliseconds for a signature. */
-class Key {
+export class Key {
   readonly #pair = generateKeyPairSync('ed25519');
   readonly text: string;
 

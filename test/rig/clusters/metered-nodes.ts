@@ -1,23 +1,10 @@
-/** Starts the cluster of the soak: three nodes with all listeners, accounts, encryption and TLS, and a leaf node. */
+/** Starts the cluster of the soak: three nodes with all listeners, an operator, encryption and TLS, and a leaf node. */
 import { Authority } from '../../harness/certificates.ts';
 import { type ServerProcess, startServers } from '../../harness/server-process.ts';
 import { RetentionMeter } from '../checkers/retained.ts';
 import type { Rig } from '../trial.ts';
+import { DelegatedLogins } from './delegated-logins.ts';
 import { type LocalCluster, localNodes } from './local-nodes.ts';
-
-/** A user of another account, which imports this service. Clients without a login are in the exporting account. */
-export const GUEST = { user: 'guest', pass: 'guest' };
-export const EXPORTED_SERVICE = 'echo';
-
-const ACCOUNTS = `
-  accounts {
-    APP { jetstream: enabled, users: [{ user: app, password: app }], exports: [{ service: ${EXPORTED_SERVICE} }] }
-    GUESTS {
-      users: [{ user: ${GUEST.user}, password: ${GUEST.pass}, permissions { publish: ${EXPORTED_SERVICE} } }]
-      imports: [{ service: { account: APP, subject: ${EXPORTED_SERVICE} } }]
-    }
-  }
-  no_auth_user: app`;
 
 export interface MeteredCluster extends LocalCluster {
   readonly meter: RetentionMeter;
@@ -37,6 +24,7 @@ export function meteredNodes(limitBytes: number) {
     });
     const { certFile, keyFile } = authority.issue();
     const tls = `tls { cert_file: "${certFile}", key_file: "${keyFile}", ca_file: "${authority.caFile}" }`;
+    const logins = new DelegatedLogins();
     const cluster = await localNodes({
       nodes: 3,
       env: { ...meter.env, MILLRACE_MEMORY_LIMIT: String(limitBytes) },
@@ -44,13 +32,14 @@ export function meteredNodes(limitBytes: number) {
       cluster: tls,
       mqtt: '',
       config: [
-        ACCOUNTS,
+        logins.config(),
         `websocket { host: 127.0.0.1, port: -1, compression: true, ${tls} }`,
         'leafnodes { host: 127.0.0.1, port: -1 }',
         // The list of closed connections would take the whole run to fill.
         'max_closed_clients: 100',
       ].join('\n'),
     })(rig);
+    await logins.serve(cluster.nodes[1]!.url, rig);
     const ports = await cluster.servers.first.document<Record<'leaf' | 'websocket', { port: number }>>('/varz');
     const remote = `leafnodes { remotes: [{ url: "nats://app:app@127.0.0.1:${ports.leaf.port}" }] }`;
     const leaves = await startServers({ nodes: 1, name: 'leaf', withoutJetStream: 1, config: remote });

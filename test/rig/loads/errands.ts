@@ -9,7 +9,8 @@ import { connectAsync } from 'mqtt';
 import { connect, type NatsConnection } from 'nats';
 import { WebSocket } from 'ws';
 import { waitFor, within } from '../../harness/wait-for.ts';
-import { EXPORTED_SERVICE, GUEST, type MeteredCluster } from '../clusters/metered-nodes.ts';
+import { EXPORTED_SERVICE, GUEST } from '../clusters/delegated-logins.ts';
+import type { MeteredCluster } from '../clusters/metered-nodes.ts';
 import { RawClient } from '../raw-client.ts';
 import type { Rig } from '../trial.ts';
 
