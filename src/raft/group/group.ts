@@ -285,7 +285,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
   }
 
   receive(message: PeerMessage): void {
-    if (this.storage.isForked && this.#protectsForkFrom(message)) return;
+    if (this.#protectsLogFrom(message)) return;
     if (message.kind === 'appendEntries') {
       this.#receiveEntries(message);
       return;
@@ -300,10 +300,13 @@ export class Group implements HandledGroup, GroupForUpkeep {
     }
   }
 
-  /** See `GroupCare.ignoredLeader`. A leader of an earlier term changes no log, and is told that it was replaced. */
-  #protectsForkFrom({ kind, from, term }: PeerMessage): boolean {
-    const mayOverwrite = (kind === 'appendEntries' || kind === 'installSnapshot') && term >= this.#core.currentTerm;
-    return mayOverwrite && this.storage.storage === 'file' && !this.history.admits(from);
+  /** A leader of an earlier term changes no log, and is told that it was replaced. */
+  #protectsLogFrom({ kind, from, term }: PeerMessage): boolean {
+    if ((kind !== 'appendEntries' && kind !== 'installSnapshot') || term < this.#core.currentTerm) return false;
+    // The core still has the log that is being discarded. It would acknowledge those entries, and append to them.
+    if (this.#condition.isDistrusted) return true;
+    // See `GroupCare.ignoredLeader`.
+    return this.storage.isForked && this.storage.storage === 'file' && !this.history.admits(from);
   }
 
   #receiveEntries(message: AppendEntries): void {

@@ -359,3 +359,22 @@ scenario('a leader that refuses its new configuration once gets it again', { nod
   });
   assert.equal(calls, 2);
 });
+
+scenario('a replica appends nothing to a log that it is discarding', INSPECTED, async (stage) => {
+  const { follower, publish } = await castOf(stage);
+  await publish(3);
+  await stage.eventually('the replicas agree', () => stage.operator.replicasAgree());
+  const group = groupOf(replicaOn(stage, follower).handle);
+  const { core } = group;
+  const { lastIndex } = core;
+  follower.volume.syncMs = 1000;
+  const discarded = new Promise<void>((resolve) => {
+    group.leaveQuorum('discard', resolve);
+  });
+  await publish(3);
+  assert.equal(group.core, core);
+  await discarded;
+  assert.equal(core.lastIndex, lastIndex);
+  follower.volume.syncMs = 1;
+  await stage.eventually('the replicas agree again', () => stage.operator.replicasAgree());
+});
