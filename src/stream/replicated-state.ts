@@ -111,11 +111,20 @@ export class ReplicatedState {
 
   /** Advances the log's clock to an entry's time. Returns the time that applies to the entry. */
   advanceClock(stampUs: TimestampUs, rules: number): TimestampUs {
-    const pauseUs = stampUs - this.clockUs - MAX_ID_AGEING_US;
-    const isPause = pauseUs > 0 && idsOutlastPause(this.#config, rules);
-    if (isPause && this.dedupe.size > 0) this.dedupe.pausedUs += pauseUs;
+    if (this.dedupe.size > 0) this.dedupe.pausedUs += this.#idPauseUs(stampUs, rules);
     if (stampUs > this.clockUs) this.clockUs = stampUs;
     return this.clockUs;
+  }
+
+  /** The time of the oldest ids that would still count in a next entry with this time and these rules. */
+  idsAfterUs(stampUs: TimestampUs, rules: number): number {
+    return stampUs - this.#idPauseUs(stampUs, rules) - this.#config.duplicateWindowMs * 1000;
+  }
+
+  /** The part of the time before an entry in which message ids have not aged. */
+  #idPauseUs(stampUs: TimestampUs, rules: number): number {
+    const pauseUs = stampUs - this.clockUs - MAX_ID_AGEING_US;
+    return pauseUs > 0 && idsOutlastPause(this.#config, rules) ? pauseUs : 0;
   }
 
   /** Removes all messages and restarts the sequences. */

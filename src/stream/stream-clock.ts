@@ -76,6 +76,12 @@ export class StreamClock {
     return atUs + leftUs;
   }
 
+  /** True if the time has jumped since it was `sinceUs`, and less than `withinUs` of real time has passed since then. */
+  hasStepped(sinceUs: number, withinUs: number): boolean {
+    const step = this.#steps.at(-1);
+    return step !== undefined && step.beforeUs >= sinceUs && this.timeAfterUs(sinceUs, withinUs) > this.#lastUs;
+  }
+
   /** An entry with the leader's time `timestampUs` was just applied. */
   applied(timestampUs: TimestampUs): void {
     const nowMs = this.#runtime.monotonicMs();

@@ -4,7 +4,6 @@
  * Clients get no answers yet: if a value must be read from disk first, all publishes are processed again.
  */
 import { COUNTER_BROKEN, MESSAGE_TOO_LARGE, type ApiError } from '../../base/api-errors.ts';
-import type { TimestampUs } from '../../base/brand.ts';
 import { BatchStage } from '../batches/batch-stage.ts';
 import { addIncrement, takeTotal } from './counter-step.ts';
 import type { Count, Counter } from './counter-value.ts';
@@ -62,13 +61,12 @@ export class CounterRound {
     readonly state: ReplicatedState;
     readonly counters: LastCounters;
     readonly replies: PublishReplies;
-    readonly nowUs: TimestampUs;
+    readonly idsAfterUs: number;
   }) {
     this.#state = options.state;
     this.#counters = options.counters;
     this.#replies = options.replies;
-    const idsAfterUs = options.nowUs - options.state.config.duplicateWindowMs * 1000;
-    this.#checks = new PublishChecks(options.state, { idsAfterUs });
+    this.#checks = new PublishChecks(options.state, { idsAfterUs: options.idsAfterUs });
   }
 
   /**

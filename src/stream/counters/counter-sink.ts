@@ -3,7 +3,7 @@
  * only one entry is in flight at a time, and it is built when everything that earlier leaders and this one proposed is
  * applied. Under load an entry contains the publishes that arrived during the previous one.
  */
-import type { Seq, TimestampUs } from '../../base/brand.ts';
+import type { Seq } from '../../base/brand.ts';
 import type { GroupHandle } from '../../raft/index.ts';
 import { CounterRound, type Plan, type PlannedMessage } from './counter-round.ts';
 import { ENTRY_ATOMIC_BATCH } from '../entries/entry-format.ts';
@@ -33,7 +33,8 @@ export interface CounterSinkOptions {
   readonly proposer: Proposer;
   readonly group: GroupHandle;
   /** Returns the stream's time. */
-  readonly nowUs: () => TimestampUs;
+  /** See `ReplicatedState.idsAfterUs`, for an entry that is proposed now. */
+  readonly idsAfterUs: () => number;
   readonly replies: PublishReplies;
   readonly state: ReplicatedState;
   readonly read: StreamReader['read'];
@@ -89,8 +90,8 @@ export class CounterSink implements PublishSink {
   }
 
   #round(): void {
-    const { nowUs, replies, state } = this.#options;
-    const round = new CounterRound({ state, counters: this.#counters, replies, nowUs: nowUs() });
+    const { idsAfterUs, replies, state } = this.#options;
+    const round = new CounterRound({ state, counters: this.#counters, replies, idsAfterUs: idsAfterUs() });
     const plans: Plan[] = [];
     for (const publishes of this.#nextPublishes()) {
       const plan = round.plan(publishes);

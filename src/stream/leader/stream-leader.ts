@@ -86,11 +86,15 @@ export class StreamLeader {
     this.#state = state;
     this.#dependencies = dependencies;
     const nowUs = (): TimestampUs => clock.nowUs();
-    const rules = (): number => headerRules(state.config, dependencies);
+    // A step of the clock looks like a pause in the log, which the message ids must outlast.
+    const hasStepped = (): boolean => clock.hasStepped(state.clockUs, state.config.duplicateWindowMs * 1000);
+    const rules = (): number =>
+      headerRules(state.config, hasStepped() ? { ...dependencies, idsOutlastPauses: true } : dependencies);
+    const idsAfterUs = (): number => state.idsAfterUs(nowUs(), rules());
     this.proposer = new Proposer(group, { term, nowUs, rules, beforeWrite: dependencies.beforeWrite });
     const { proposer } = this;
     this.#counters = state.config.allowMsgCounter
-      ? new CounterSink({ proposer, group, nowUs, replies, state, read })
+      ? new CounterSink({ proposer, group, idsAfterUs, replies, state, read })
       : undefined;
     this.#sink = this.#counters ?? proposer;
     this.#intake = new PublishIntake({

@@ -15,8 +15,11 @@ import {
   ENTRY_PRODUCED_BATCH,
   entryKind,
   entryPayload,
+  entryRules,
   entryTimestamp,
 } from '../../../src/stream/entries/entry-format.ts';
+import { IDS_OUTLAST_PAUSE } from '../../../src/stream/apply-level.ts';
+import { MAX_ID_AGEING_US } from '../../../src/stream/time-limits.ts';
 import type { LoggedOperation } from '../../../src/stream/entries/operation-applier.ts';
 import { isStub, sequencedBatchLayout, sequencedTimeUs } from '../../../src/stream/entries/sequenced-batch.ts';
 import { producedBatchLayout, producedReason } from '../../../src/stream/entries/produced-batch.ts';
@@ -129,6 +132,8 @@ export class ReferenceStream implements Origin {
 
   /** Applies the body of a committed entry. */
   apply(body: Buffer): void {
+    if ((entryRules(body) & IDS_OUTLAST_PAUSE) !== 0 && this.config.mirror === undefined)
+      this.model.postponeIds(Math.max(0, entryTimestamp(body) - this.#clockUs - MAX_ID_AGEING_US));
     this.#clockUs = Math.max(this.#clockUs, entryTimestamp(body));
     switch (entryKind(body)) {
       case ENTRY_BATCH:

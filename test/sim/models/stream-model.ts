@@ -142,6 +142,11 @@ export class StreamModel {
     if (id !== '' && isRecent && !this.#ids.has(id)) this.#ids.set(id, { seq, timestampUs });
   }
 
+  /** The ids have not aged for this long. */
+  postponeIds(pauseUs: number): void {
+    for (const [id, { seq, timestampUs }] of this.#ids) this.#ids.set(id, { seq, timestampUs: timestampUs + pauseUs });
+  }
+
   #expireIds(timestampUs: number): void {
     for (const [id, { timestampUs: since }] of this.#ids) {
       if (since <= timestampUs - this.config.duplicateWindowMs * 1000) this.#ids.delete(id);
