@@ -174,8 +174,7 @@ export class HeldGroups {
     for (const group of await host.storedGroups()) {
       // A lower number that the catalogue doesn't know may be that of a deleted stream, or of a lost one. It stays,
       // unless its deletion has begun, which removes the name first.
-      const isUnlisted = catalogue.streamOfGroup(group) === undefined && group < catalogue.nextGroup;
-      if (!isUnlisted || host.nameOf(group) === undefined) this.#due.add(group);
+      if (!catalogue.isGone(group) || host.nameOf(group) === undefined) this.#due.add(group);
     }
     this.#next();
   }

@@ -295,6 +295,8 @@ export const UNNAMED_NODE = 'standalone' as NodeId;
 export interface WatchedCatalogue extends Catalogue {
   /** No stream has had this group number, or a higher one. */
   readonly nextGroup: GroupId;
+  /** True if the number was given out, and its stream deleted or lost. Late messages must leave no trace of it. */
+  isGone(group: GroupId): boolean;
   onChange(listener: CatalogueListener): void;
 }
 

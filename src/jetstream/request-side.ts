@@ -16,6 +16,7 @@ import { NodeBackend } from './requests/node-backend.ts';
 import { StreamCaptures } from './publish/stream-captures.ts';
 import { SubmissionExchange } from './publish/submission-exchange.ts';
 import { SeenIndexes } from '../kv/index.ts';
+import type { GroupId } from '../raft/index.ts';
 import { PUBLISH_ANSWER_MS } from './time-limits.ts';
 
 export const WHOLE_API = '$JS.API.>';
@@ -34,15 +35,18 @@ export class RequestSide {
   constructor(parts: SharedParts, holder: StreamHolder) {
     this.#parts = parts;
     const { cluster, streams, accounts, memoryBudget } = parts;
-    const seen = new SeenIndexes();
+    const isGone = (group: GroupId): boolean => cluster.catalogue.isGone(group);
+    const seen = new SeenIndexes(isGone);
+    const exchange = new SubmissionExchange({
+      cluster,
+      localStream: (group) => streams.get(group)?.instance,
+      isGone,
+      seen,
+      share: memoryBudget.shares.forwarded,
+    });
     const captures = new StreamCaptures({
       ...parts,
-      exchange: new SubmissionExchange({
-        cluster,
-        localStream: (group) => streams.get(group)?.instance,
-        seen,
-        share: memoryBudget.shares.forwarded,
-      }),
+      exchange,
       hasJetStream: (account) => accounts.get(account) !== undefined,
     });
     const consumers = new ConsumerGateway({ ...parts, localConsumers: (group) => streams.get(group)?.consumers });
@@ -63,7 +67,9 @@ export class RequestSide {
     this.#captures = captures;
     this.#consumers = consumers;
     cluster.catalogue.onChange(({ previous, current }) => {
-      if (previous !== undefined && previous.group !== current?.group) consumers.forget(previous.group);
+      if (previous === undefined || previous.group === current?.group) return;
+      consumers.forget(previous.group);
+      exchange.forget(previous.group);
     });
   }
 

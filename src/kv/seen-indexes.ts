@@ -6,11 +6,17 @@ import type { GroupId, LogIndex } from '../raft/index.ts';
 
 export class SeenIndexes {
   readonly #indexes = new Map<GroupId, LogIndex>();
+  readonly #isGone: (group: GroupId) => boolean;
+
+  /** `isGone`: see `WatchedCatalogue.isGone`. */
+  constructor(isGone: (group: GroupId) => boolean) {
+    this.#isGone = isGone;
+  }
 
   /** An answer shows clients the state after log entry `index`. */
   note(group: GroupId, index: LogIndex): void {
     const before = this.#indexes.get(group);
-    if (before === undefined || before < index) this.#indexes.set(group, index);
+    if (before === undefined ? !this.#isGone(group) : before < index) this.#indexes.set(group, index);
   }
 
   /** Returns 0 if clients have seen nothing of the stream. */

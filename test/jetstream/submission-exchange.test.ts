@@ -39,7 +39,8 @@ class Link {
     return new SubmissionExchange({
       cluster: cluster as ClusterNode,
       localStream: () => stream as StreamInstance | undefined,
-      seen: new SeenIndexes(),
+      isGone: () => false,
+      seen: new SeenIndexes(() => false),
       share: this.budget.shares.forwarded,
     });
   }

@@ -9,7 +9,7 @@ const GROUP = 7 as GroupId;
 const index = (value: number): LogIndex => value as LogIndex;
 
 test('the progress that clients know of only increases until the stream is deleted', () => {
-  const seen = new SeenIndexes();
+  const seen = new SeenIndexes(() => false);
   assert.equal(seen.of(GROUP), 0);
   for (const each of [3, 9, 5]) seen.note(GROUP, index(each));
   assert.equal(seen.of(GROUP), 9);

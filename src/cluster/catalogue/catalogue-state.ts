@@ -120,6 +120,10 @@ export class CatalogueState implements Catalogue {
     return this.#accounts.get(account)?.byName.get(name);
   }
 
+  isGone(group: GroupId): boolean {
+    return group < this.#nextGroup && !this.#byGroup.has(group);
+  }
+
   streamOfGroup(group: GroupId): StreamAssignment | undefined {
     return this.#byGroup.get(group);
   }

@@ -57,6 +57,12 @@ export class DeliveryWitness implements StampWatcher {
   #breaks = 0;
   /** The value of `#breaks` after the link to each node last broke. */
   readonly #lastBreaks = new Map<NodeId | undefined, number>();
+  readonly #isGone: (group: number) => boolean;
+
+  /** `isGone`: see `WatchedCatalogue.isGone`. */
+  constructor(isGone: (group: number) => boolean) {
+    this.#isGone = isGone;
+  }
 
   isCurrent({ group, term }: DeliveryStamp, sender: NodeId | undefined): boolean {
     const stream = this.#streams.get(group);
@@ -72,6 +78,7 @@ export class DeliveryWitness implements StampWatcher {
 
   passed({ group, term, consumerId, consumerSeq }: DeliveryStamp): void {
     const stream = this.#heardOf(group, term);
+    if (stream === undefined) return;
     let consumer = stream.consumers.get(consumerId);
     if (consumer === undefined) {
       if (++this.#consumers > MAX_CONSUMERS) this.#forgetAll();
@@ -83,7 +90,7 @@ export class DeliveryWitness implements StampWatcher {
 
   /** Answers the leader of `term`. */
   testify(group: number, term: number, consumerIds: readonly number[]): Testimony[] {
-    const { consumers, forgottenThroughId } = this.#heardOf(group, term);
+    const { consumers, forgottenThroughId } = this.#heardOf(group, term) ?? new WitnessedStream();
     return consumerIds.map((id) => {
       const { mark = id <= forgottenThroughId ? Infinity : 0, gapAfter = 0, gapBefore = 0 } = consumers.get(id) ?? {};
       return { mark, gapAfter, gapBefore };
@@ -96,9 +103,13 @@ export class DeliveryWitness implements StampWatcher {
     this.#streams.delete(group);
   }
 
-  #heardOf(group: number, term: number): WitnessedStream {
+  /** Undefined if the stream is gone. */
+  #heardOf(group: number, term: number): WitnessedStream | undefined {
     let stream = this.#streams.get(group);
-    if (stream === undefined) this.#streams.set(group, (stream = new WitnessedStream()));
+    if (stream === undefined) {
+      if (this.#isGone(group)) return undefined;
+      this.#streams.set(group, (stream = new WitnessedStream()));
+    }
     if (term > stream.term) {
       stream.term = term;
       stream.breaksAtTerm = this.#breaks;

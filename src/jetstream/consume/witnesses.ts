@@ -24,7 +24,7 @@ interface Options {
 
 export class Witnesses {
   readonly #cluster: ClusterNode;
-  readonly #own = new DeliveryWitness();
+  readonly #own = new DeliveryWitness((group) => this.#cluster.catalogue.isGone(group as GroupId));
   /** The nodes whose version can be a witness. */
   readonly #names = new Map<NodeId, string>();
   /** The nodes whose link has been up since it last broke. Every failed attempt to connect is reported as a loss too. */

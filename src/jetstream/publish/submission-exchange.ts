@@ -34,6 +34,7 @@ type Settle = (outcome: SubmissionOutcome) => void;
 export class SubmissionExchange {
   readonly #cluster: ClusterNode;
   readonly #localStream: (group: GroupId) => StreamInstance | undefined;
+  readonly #isGone: (group: GroupId) => boolean;
   readonly #seen: SeenIndexes;
   readonly #share: MemoryShare;
   readonly #outstanding = new Map<NodeId, Map<number, Settle>>();
@@ -44,6 +45,7 @@ export class SubmissionExchange {
   constructor(options: {
     readonly cluster: ClusterNode;
     readonly localStream: (group: GroupId) => StreamInstance | undefined;
+    readonly isGone: (group: GroupId) => boolean;
     readonly seen: SeenIndexes;
     /** Forwarded publishes are charged to it. A refused one waits at its sender, which then pauses its clients. */
     readonly share: MemoryShare;
@@ -51,6 +53,7 @@ export class SubmissionExchange {
     const { cluster } = options;
     this.#cluster = cluster;
     this.#localStream = options.localStream;
+    this.#isGone = options.isGone;
     this.#seen = options.seen;
     this.#share = options.share;
     cluster.onTraffic(TRAFFIC.submissions, (from, frame) => {
@@ -62,6 +65,11 @@ export class SubmissionExchange {
     cluster.interest?.onLost((node) => {
       this.#linkBroke(node);
     });
+  }
+
+  /** The group's stream was deleted. */
+  forget(group: GroupId): void {
+    for (const groups of this.#refusing.values()) groups.delete(group);
   }
 
   portFor(group: GroupId): SubmissionPort {
@@ -133,6 +141,7 @@ export class SubmissionExchange {
   }
 
   #refuseLater(from: NodeId, group: GroupId): void {
+    if (this.#isGone(group)) return;
     const groups = this.#refusing.get(from);
     if (groups === undefined) this.#refusing.set(from, new Set([group]));
     else groups.add(group);
