@@ -5,7 +5,7 @@
 import type { RawClient, Reply } from '../rig/raw-client.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { errorCodeOf, type Json, type Message } from './program.ts';
-import type { Side } from './side.ts';
+import type { Side, SideOptions } from './side.ts';
 
 /** Long, because the machine may be busy. Only a request that gets no answer waits for it. */
 const ANSWER_TIMEOUT_MS = 60_000;
@@ -14,15 +14,18 @@ const NO_ANSWER: Json = { status: 'no answer' };
 const ID_DIGITS = 6;
 const TEMPORARILY_UNAVAILABLE = 10008;
 
+/** The part of a side that a session uses. The simulator has sides of its own. */
+type Servers = Pick<Side, 'client'> & { readonly options: Pick<SideOptions, 'nodes' | 'restarts'> };
+
 export class Session {
   readonly stream: string;
   readonly copy: string;
-  readonly side: Side;
+  readonly side: Servers;
   readonly #number: number;
   readonly #token: string;
 
   /** `number` is unique among all programs that the side ever runs. */
-  constructor(side: Side, number: number) {
+  constructor(side: Servers, number: number) {
     const id = number.toString(36).padStart(ID_DIGITS, '0');
     this.side = side;
     this.#number = number;

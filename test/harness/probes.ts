@@ -12,7 +12,8 @@ const PRIVATE_FIELD = /^ {2}(?:readonly )?(#\w+)[?!]?(?::| =|;)/gm;
 export function withProbes(source: string, path: string): string {
   let probed = source.replace(CLASS, (whole, body: string) => {
     const fields = [...body.matchAll(PRIVATE_FIELD)].map(([, name]) => `'${name}': this.${name}`);
-    return fields.length === 0 ? whole : `${body}'#'() { return { ...super['#']?.(), ${fields.join(', ')} }; } }`;
+    // After a spread, V8 would add the fields one by one.
+    return fields.length === 0 ? whole : `${body}'#'() { return { ${fields.join(', ')}, ...super['#']?.() }; } }`;
   });
   for (const name of Object.keys(SMALL_LIMITS[path] ?? {})) {
     const swap = `(value) => ([value, ${name}] = [${name}, value])[0]`;

@@ -4,7 +4,6 @@
  */
 import type { CheckpointPolicy } from '../../src/raft/index.ts';
 import { APPLY_LEVEL, LEVEL_OF } from '../../src/stream/apply-level.ts';
-import { CONFORMING_ACCOUNT } from './epilogue/conformance.ts';
 import type { FaultName, Plan, WorkloadName } from './plan.ts';
 import type { Random } from './random.ts';
 import { RARE_EVENTS } from './rare/rare-events.ts';
@@ -64,7 +63,7 @@ export function settingsFor({ workloads, scrubsOften }: Plan): Partial<WorldOpti
       mqtt: workloads.includes('sleepers') ? SLEEPER_SETTINGS : '',
     }),
     ...(scrubsOften && { jetstream: 'scrub_interval: 3s' }),
-    accounts: `${CONFORMING_ACCOUNT}\n${workloads.includes('quotas') ? THRIFTY_ACCOUNT : ''}`,
+    ...(workloads.includes('quotas') && { accounts: THRIFTY_ACCOUNT }),
     ...(workloads.includes('branch') && { settings: BRANCH_SETTINGS, appUsers: BRANCH_USER }),
   };
 }
@@ -107,8 +106,8 @@ export function widened(
     cipher: random.chance(0.1) ? random.pick(['aes', 'chacha'] as const) : undefined,
     olderLevel: !needsLevels && random.chance(0.2) ? random.integer(LEVEL_OF.witnesses, APPLY_LEVEL) : undefined,
     ending: random.pick(['deletion', 'purge'] as const),
-    // It restarts all nodes at once.
-    takesCensus: !usesMemory && random.chance(0.4),
+    // It restarts all nodes at once, and would have to wait half a minute for the pull requests of drills.
+    takesCensus: !usesMemory && random.chance(0.4) && (plan.drills ?? []).length === 0,
     scrubsOften: faults.includes('rot') || random.chance(0.2),
   };
   if (!random.chance(CALM_SHARE) || plan.clocksBehindMs > 0) return wide;

@@ -5,7 +5,8 @@ export type Fields = Readonly<Record<string, unknown>>;
 
 /** The object's own fields, with the private ones under names such as `#head`. */
 export function fieldsOf(object: object): Fields {
-  return { ...object, ...(object as { '#'?: () => Fields })['#']?.() };
+  const hidden = (object as { '#'?: () => Fields })['#']?.();
+  return hidden === undefined ? (object as Fields) : Object.assign(hidden, object);
 }
 
 /** Gives constants of the server their small values while `run` runs. `limits`: each as its file and name. */

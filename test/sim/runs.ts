@@ -26,6 +26,7 @@ const PROMISES: Readonly<Record<Kind, readonly [promise: string, ...counts: stri
   replays: ['a busy consumer without acks delivers no message twice', 'modelled deliveries'],
   deadLetters: ['every job is done or has exactly one dead letter', 'dead letters'],
   disasters: ['data that still exists comes back, or is set aside', STRICT_ROUNDS],
+  answers: ['each option and each mistake gets its exact answer', 'conformance scenarios', 'programs compared'],
   scenarios: ['the written scenarios hold with other timings', 'scenarios played'],
 };
 

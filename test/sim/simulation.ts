@@ -2,6 +2,7 @@
  * Runs one random simulation from start to end. The cluster starts, the workloads begin, drills time a change of
  * leader, and storms of faults follow each other. Then everything must work.
  */
+import { answerPlanOf, askForAnswers } from './answers/answers.ts';
 import { checkCauses } from './causes/causes.ts';
 import { disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
 import { Drills } from './drills.ts';
@@ -28,26 +29,34 @@ const CALM_MS = 400;
 /** Rare events end with the last storm, or this long after the last one could have begun. */
 const RARE_AFTERMATH_MS = 2000;
 
-export type Kind = PlanKind | 'disasters' | 'scenarios';
-export const KINDS: readonly Kind[] = [...PLAN_KINDS, 'disasters', 'scenarios'];
-const SEEDS_PER_SCENARIO_RUN = 8;
+export type Kind = PlanKind | 'disasters' | 'scenarios' | 'answers';
+export const KINDS: readonly Kind[] = [...PLAN_KINDS, 'disasters', 'scenarios', 'answers'];
+const OF_ODD_SEEDS: readonly Kind[] = ['clients', 'answers', 'clients', 'scenarios'];
+const OF_EVEN_SEEDS = KINDS.filter((kind) => !OF_ODD_SEEDS.includes(kind));
 
-/** The default mix: even seeds go through the special kinds. Of the odd ones, three in four have clients of all sorts. */
+/** The default mix. */
 export function kindOfSeed(seed: number): Kind {
-  const special = KINDS.filter((kind) => kind !== 'clients' && kind !== 'scenarios');
-  if (seed % 2 === 0) return special[(seed / 2) % special.length]!;
-  return seed % SEEDS_PER_SCENARIO_RUN === SEEDS_PER_SCENARIO_RUN - 1 ? 'scenarios' : 'clients';
+  const kinds = seed % 2 === 0 ? OF_EVEN_SEEDS : OF_ODD_SEEDS;
+  return kinds[Math.floor(seed / 2) % kinds.length]!;
 }
 
 export interface RunOptions {
-  /** Replace parts of the seed's plan. Disasters and scenarios ignore these. */
+  /** Replace parts of the seed's plan. Only the kinds of plan.ts have one. */
   readonly changes?: Partial<Plan> | undefined;
   /** Called before the first event. */
   readonly prepare?: (world: World, plan: object) => void;
 }
 
 export async function simulate(kind: Kind, seed: number, { changes, prepare }: RunOptions = {}): Promise<History> {
-  if (kind === 'scenarios') return replayScenarios({ seed, turn: Math.floor(seed / SEEDS_PER_SCENARIO_RUN) }, prepare);
+  const turn = Math.floor(seed / (2 * OF_ODD_SEEDS.length));
+  if (kind === 'scenarios') return replayScenarios({ seed, turn }, prepare);
+  if (kind === 'answers') {
+    const plan = answerPlanOf(seed, turn);
+    const world = new World(plan);
+    prepare?.(world, plan);
+    await withRarities(plan, () => world.run(() => askForAnswers(new Stage(world), plan)));
+    return world.history;
+  }
   if (kind === 'disasters') {
     const plan = disasterPlanOf(seed);
     let history: History;

@@ -12,6 +12,9 @@ export class Event implements Timer {
   readonly order: number;
   /** Undefined once the event is cancelled. */
   task: (() => void) | undefined;
+  /** For a timer: its process, and the task as that has passed it. */
+  owner: Runtime | undefined;
+  ownersTask: (() => void) | undefined;
 
   constructor(atMs: number, order: number, task: () => void) {
     this.atMs = atMs;
@@ -55,6 +58,11 @@ export class VirtualTime {
     const event = new Event(this.#nowMs + Math.max(0, delayMs), ++this.#lastOrder, task);
     this.#push(event);
     return event;
+  }
+
+  /** The tasks of the process's timers that have neither run nor been cancelled. */
+  timersOf(process: Runtime): (() => void)[] {
+    return this.#heap.filter(({ owner, task }) => owner === process && task).map(({ ownersTask }) => ownersTask!);
   }
 
   /** Runs for `durationMs` of virtual time. `afterEach` is called after each event, to check invariants. */
@@ -204,6 +212,8 @@ export class SimulatedRuntime implements Runtime {
           if (timer.task !== undefined) task();
         });
     });
+    timer.owner = this;
+    timer.ownersTask = task;
     return timer;
   }
 

@@ -13,8 +13,8 @@ import { watchLedgers } from './leader-ledgers.ts';
 import { RaftSteps } from './raft-steps.ts';
 import { watchStalledLeader } from './stalled-leaders.ts';
 
-/** The chance of a rehearsed power cut after a write to a file, and after a file's removal, where mistakes cost most. */
-const REHEARSAL = { afterWrite: 0.003, afterRemoval: 0.3, perRun: 25 };
+/** The chance of a rehearsed power cut after a write to a file, and after a file's removal, where mistakes cost most. It falls with each rehearsal, so that a busy run has few, and some of them late. */
+const REHEARSAL = { afterWrite: 0.003, afterRemoval: 0.3, halvedAfter: 5 };
 
 /** Call it after `Inspector.attach`, and before the nodes start. `keepsCommits`: no majority loses its disks. */
 export function checkCauses(world: World, options: { readonly seed: number; readonly keepsCommits: boolean }): void {
@@ -37,8 +37,9 @@ export function checkCauses(world: World, options: { readonly seed: number; read
         const formerLedgers = ledgers.filter((former) => former.volume !== volume || volume.isDamaged);
         ledgers = [...formerLedgers, ledger];
         const rehearseSoon = (chance: number): void => {
-          if (random.chance(chance) && ++rehearsals <= REHEARSAL.perRun)
-            process.soon(() => void ledger.rehearsePowerCut(random));
+          if (!random.chance(chance / (1 + (rehearsals / REHEARSAL.halvedAfter) ** 2))) return;
+          rehearsals++;
+          process.soon(() => void ledger.rehearsePowerCut(random));
         };
         volume.onWrite = (write) => {
           ledger.reachedFile(write);

@@ -4,6 +4,7 @@
  * Here it fails the run at once.
  */
 import type { NodeId } from '../../../src/base/brand.ts';
+import type { RaftCore } from '../../../src/raft/core/core.ts';
 import type { Group } from '../../../src/raft/group/group.ts';
 import type { Host } from '../../../src/raft/host/host.ts';
 import type { Peers } from '../../../src/raft/host/peers.ts';
@@ -12,6 +13,7 @@ import { type Membership, openRecord } from '../../../src/storage/format/index.t
 import type { Process } from '../machine/process.ts';
 import type { History } from '../history.ts';
 import { fieldsOf } from '../probed.ts';
+import { isQuorum, watchCore } from './core-steps.ts';
 import type { DiskLedger } from './disk-ledger.ts';
 
 /** A process, with the ledgers of the node's disks. */
@@ -41,6 +43,8 @@ class GroupFacts {
   /** The candidate to which a node has sent its vote. */
   readonly votes = new Map<string, NodeId>();
   readonly acknowledged = new Map<string, number>();
+  /** How far a node had acknowledged when it deleted its replica. The reply may reach the leader after that. */
+  readonly heldUntilDeleted = new Map<string, number>();
   /** How many replies each node has sent. */
   readonly replies = new Map<NodeId, number>();
   /** The last entry that a leader has committed. */
@@ -94,6 +98,13 @@ export class RaftSteps {
         message.journal >= least,
         () => `names batch ${message.journal} for a promise of batch ${least}`,
       );
+    };
+    const destroyGroup = host.destroyGroup.bind(host);
+    host.destroyGroup = (id) => {
+      const facts = this.#facts.get(host.nameOf(id) ?? '');
+      for (const [key, index] of facts?.acknowledged ?? [])
+        if (key.endsWith(`/${host.node}`)) facts!.heldUntilDeleted.set(key, index);
+      return destroyGroup(id);
     };
     host.sendFrame = (to, frame, link) => {
       if (process.isAlive && frame.kind === 'journal') checkCounter(frame.counter);
@@ -163,7 +174,11 @@ export class RaftSteps {
     this.#seen.set(group, { core, commitIndex, membership, term, votedFor, isLeader, isRepairing });
     if (seen === undefined) this.#opened(group, member);
     else if (seen.core !== core) this.#reloaded(group, seen.core);
-    if (seen?.core !== core) return;
+    if (seen?.core !== core) {
+      const { node } = member.host;
+      watchCore(core as RaftCore, node, this.#history.complainAbout(`Raft: group ${group.id}: ${node}`));
+      return;
+    }
     if (isLeader) this.#checkProgress(group);
     if (votedFor !== undefined && (term !== seen.term || votedFor !== seen.votedFor)) this.#voted(group, votedFor);
     if (isLeader && (!seen.isLeader || term !== seen.term)) this.#elected(group, seen);
@@ -267,8 +282,7 @@ export class RaftSteps {
       if (voter !== node && (facts.acknowledged.get(`${term}/${voter}`) ?? 0) < index) return false;
       const { ledger, formerLedgers } = this.#members.get(voter)!;
       if (group.storage.storage !== 'file' || !ledger.syncsAlways || mayLag) return true;
-      // The stream may have been deleted since.
-      if (voter !== node && ledger.hardState(group.id) === undefined) return true;
+      if (voter !== node && index <= (facts.heldUntilDeleted.get(`${term}/${voter}`) ?? 0)) return true;
       return [ledger, ...formerLedgers].some((each) => holds(each, group, index, term));
     };
     // A step may commit under one membership, and then append the next.
@@ -311,9 +325,4 @@ function holds(ledger: DiskLedger, { id }: Group, index: LogIndex, term: Term | 
   const entry = record && openRecord(record, { group: id, index });
   if (typeof entry === 'string') return ledger.volume.isDamaged;
   return (entry !== undefined && entry.term === (term ?? entry.term)) || ledger.checkpointIndex(id) >= index;
-}
-
-function isQuorum({ voters, outgoing }: Membership, counts: (voter: NodeId) => boolean): boolean {
-  const isMajority = (nodes: readonly NodeId[]): boolean => 2 * nodes.filter(counts).length > nodes.length;
-  return isMajority(voters) && (outgoing.length === 0 || isMajority(outgoing));
 }

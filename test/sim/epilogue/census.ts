@@ -2,6 +2,8 @@
  * Looks for leaks. When their clients have left, servers hold little more than they do after a restart, in any of their
  * collections. So a new collection is checked until its author has named it here, because it has a bound.
  */
+import { api } from '../clients/jetstream.ts';
+import { createStream } from '../scenario.ts';
 import { RECOVERY_MS, type Stage } from '../stage.ts';
 import { objectsOf } from './server-objects.ts';
 
@@ -12,47 +14,66 @@ const BOUNDED = [
   'AckReplyWriter. SubjectMatcher. SubjectSearch. IdSet. Histogram. ConnectionHistory. Sent.frames',
   // until the next checkpoint or segment
   'CatalogueMachine.#changed CheckpointPages. PageTracker. CheckpointStore.#live LogSizes. MembershipHistory. SegmentContents.',
+  'LogWindow.#terms IndexRanges.',
+  // until the next round of balancing
+  'LeaderBalancer.#chosenTerms LeaderBalancer.#led',
   // arrays that are cut only when they are mostly unused
   'AckPending.#witnesses RedeliveryQueue.#seqs GroupQueue.',
   // by node, by account or by consumer, and built when first needed
   'Load. StoreTotals. LocalUsage. WitnessedStream.consumers',
 ].flatMap((line) => line.split(' '));
-/** Collections with an item for each peer, account or request of the last seconds stay below this. */
-const FEW_ITEMS = 30;
+/** Beginnings of the places that get an item for each peer, account or open file when that is first used. */
+const FEW = [
+  'DeliveryWitness.#lastBreaks KnownNodes.#failures MessageOutbox.#queues MessageUrgency.#sent SentFrames.#sent Calls.#handlers',
+  'SubmissionExchange.#outstanding SubmissionExchange.#refusing ConsumerGateway. NodeLinks.#routineReasons LimitedLog.',
+  'AccountTraffic.#closed Api.#totals Advisories.#auditRoutes CatalogueState.#sorted Generations. SmallMap. MatchResult.',
+  'AccountSubjects. RouteWatch.#routes.reached MemoryArena. RoutedFrameReader. Duplex. Segment. BatchLog. ValueIndex.#liveBytes timers:()=>{this.#tickTimer timers:()=>voidthis.#measure(',
+].flatMap((line) => line.split(' '));
+const FEW_ITEMS = 15;
 /** Time for requests whose clients have left, and for consumers that were theirs alone. */
 const FORGETTING_MS = 7000;
-/** The pull requests of the drills last as long as those of real clients. */
-const LONGEST_PULL_MS = 30_000;
 
-export async function checkCensus(stage: Stage, hadDrills: boolean): Promise<void> {
+/** `rough`: streams are left, or faults have filled tables that have an item for each peer. */
+export async function checkCensus(stage: Stage, measure: 'exact' | 'rough'): Promise<void> {
   const { world, history } = stage;
-  await world.sleep(hadDrills ? LONGEST_PULL_MS : FORGETTING_MS);
+  await world.sleep(FORGETTING_MS);
   const aged = census(stage);
   for (const node of world.nodes) node.beginStop('stop');
   await world.within(RECOVERY_MS, 'all nodes have stopped', () => !world.nodes.some(({ isRunning }) => isRunning));
   for (const node of world.nodes) node.start();
   await world.within(RECOVERY_MS, 'the nodes are healthy after a restart', () => stage.operator.areHealthy());
-  // The catalogue builds its index of subjects for the first new stream.
-  await stage.addStream('CENSUS', {});
-  await world.sleep(500);
-  const fresh = census(stage);
+  const fresh = await censusAfterUse(stage);
   for (const [place, size] of aged) {
     const least = fresh.get(place) ?? 0;
-    const isKept = size > 2 * least + FEW_ITEMS && !BOUNDED.some((beginning) => place.startsWith(beginning));
+    const isIn = (places: readonly string[]): boolean => places.some((beginning) => place.startsWith(beginning));
+    const slack = (isIn(FEW) ? FEW_ITEMS : 0) + (measure === 'rough' ? least + 3 * world.nodes.length : 0);
+    const isKept = size > least + slack && !isIn(BOUNDED);
     history.check(!isKept, () => `idle servers hold ${size} items in ${place}, and ${least} after a restart`);
   }
   history.count('censuses taken');
 }
 
-/** The sizes of the collections in each place, summed over all servers, because leaders move. */
-function census({ world }: Stage): Map<string, number> {
+/** The catalogue builds its index of subjects for the first new stream, and other tables grow likewise. */
+async function censusAfterUse(stage: Stage): Promise<Map<string, number>> {
+  await createStream(stage, 'CENSUS', { num_replicas: stage.world.nodes.length });
+  await stage.eventually('CENSUS is deleted', () => api(stage.operator.admin, 'STREAM.DELETE.CENSUS'));
+  await stage.world.sleep(500);
+  return census(stage);
+}
+
+/** The sizes of the collections in each place, and the timers for each task, summed over all servers, because leaders move. */
+function census({ world, inspector }: Stage): Map<string, number> {
   const sizes = new Map<string, number>();
+  const add = (place: string, size: number): unknown => sizes.set(place, (sizes.get(place) ?? 0) + size);
   for (const { server } of world.nodes) {
     for (const [object, place] of objectsOf(server!)) {
       const size =
         object instanceof Map || object instanceof Set ? object.size : Array.isArray(object) && object.length;
-      if (size) sizes.set(place, (sizes.get(place) ?? 0) + size);
+      if (size) add(place, size);
     }
+  }
+  for (const { process } of inspector.processes) {
+    for (const task of world.time.timersOf(process)) add(`timers:${task.name || String(task).replace(/\s/g, '')}`, 1);
   }
   return sizes;
 }

@@ -1,5 +1,5 @@
 /**
- * Looks for work that has ended without saying so. On an idle server no flag says that something is under way, and no
+ * Looks for work that has ended without saying so. On an idle server no flag or count says that something is under way, and no
  * timer that has run stands in the way of the next one. Either would stop that work for good, and nobody would notice
  * until it is needed again.
  */
@@ -12,14 +12,18 @@ import { objectsOf } from './server-objects.ts';
 
 const UNDER_WAY =
   /^#(\w*[sS]cheduled|\w*[bB]usy|running|inTurn|is(InStep|Evicting|FlushPending|Judging|Looking|Releasing|Rescuing|Running|Sending|Sweeping))$/;
+const IN_TRANSIT =
+  /^#?((?!max)\w*[iI]nFlight\w*|(waiting|queued|writing|pending|underWay|unsettled|uncommitted|gathered|charged|held)(Bytes|Tasks)|open|openFast)$/;
 /** Their timers run once in the life of a process. */
 const ONCE_ONLY = [FirstContact];
 
 export async function checkUnfinishedWork({ world }: Stage): Promise<void> {
   const isSpent = (value: unknown): boolean =>
     value instanceof Event && (value.task === undefined || value.atMs < world.nowMs);
-  const isStuck = (object: object, name: string, value: unknown): boolean =>
-    value === true ? UNDER_WAY.test(name) : isSpent(value) && asksWhetherSet(object, name);
+  const isStuck = (object: object, name: string, value: unknown): boolean => {
+    if (typeof value === 'number') return value !== 0 && object.constructor !== Object && IN_TRANSIT.test(name);
+    return value === true ? UNDER_WAY.test(name) : isSpent(value) && asksWhetherSet(object, name);
+  };
   for (const { name: node, server } of world.nodes) {
     for (const object of objectsOf(server!).keys()) {
       if (Array.isArray(object) || ONCE_ONLY.some((kind) => object instanceof kind)) continue;

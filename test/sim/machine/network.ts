@@ -18,6 +18,9 @@ const MAX_RETRANSMIT_MS = 1000;
 
 /** The way from one machine to another. Faults may overlap, so each kind is counted or summed. */
 export class Path {
+  /** The writes to its sockets so far, and their size. */
+  packets = 0;
+  sentBytes = 0;
   cuts = 0;
   extraDelayMs = 0;
   bytesPerMs = Infinity;
@@ -78,6 +81,9 @@ export class Socket {
   write(bytes: Buffer, written?: () => void): void {
     if (this.#hasEnded) return;
     watchForPoison(bytes, 'the network');
+    const path = this.#network.path(this.host, this.peer.host);
+    path.packets++;
+    path.sentBytes += bytes.length;
     this.#queuedBytes += bytes.length;
     this.#send(bytes);
     if (written === undefined) return;

@@ -157,7 +157,10 @@ export class SimulatedFiles implements FileSystem {
       if (bytes <= 0 && wanted > 0) throw failure('ENOSPC', path);
       if (!this.#process.isAlive) return bytes;
       file.write(buffers, offset, bytes);
-      if (path.endsWith('.log')) this.#volume.writes++;
+      if (path.endsWith('.log')) {
+        this.#volume.writes++;
+        this.#volume.writtenBytes += bytes;
+      }
       let isSynced = false;
       const isDurable = (): boolean =>
         (isSynced ||= directory.hasDurably(basename(path), file) && file.isDurable(offset, offset + bytes));
@@ -178,6 +181,7 @@ export class SimulatedFiles implements FileSystem {
       read: async (buffer, offset) => {
         check(mode === 'read' || mode === 'create');
         await this.call();
+        this.#volume.reads++;
         return file.read(buffer, offset);
       },
       sync,

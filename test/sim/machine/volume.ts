@@ -198,8 +198,10 @@ export class Volume {
   totalBytes = 96 * 1024 * 1024;
   /** Space that other programs have taken. */
   foreignBytes = 0;
-  /** The number of writes to the batch log so far. */
+  /** The writes to the batch log so far, their size, and the reads of open files. */
   writes = 0;
+  writtenBytes = 0;
+  reads = 0;
   /** Mean duration of a sync. */
   syncMs = 1;
   /** Lets the next sync report a failure, after it has made the data durable or without that. */

@@ -3,6 +3,7 @@
  * each until one fails:
  *
  *     npm run sim:mutants -- [--mutants N] [--draw D] [--survey N] [--seeds N] [--in PATH] [--only NUMBER] [--jobs N]
+ *     npm run sim:mutants -- --former --survey 100 --seeds 100
  *
  * A survey of the first seeds, without any mutant, finds out in which of them each would change a value. Only those that
  * some seed reaches count, and only those seeds are run. `--draw` chooses other mutants, `--in` limits them to files
@@ -15,6 +16,7 @@ import { parseArgs } from 'node:util';
 import { SOURCES } from '../../harness/test-bundle.ts';
 import { bundled } from '../bundled.ts';
 import { Random } from '../random.ts';
+import { formerFaults } from './former-faults.ts';
 import { type Mutation, mutationsOf, withSwitches } from './mutations.ts';
 import type { SeedResult } from './trial.ts';
 import { TrialProcess } from './trial-process.ts';
@@ -23,17 +25,20 @@ const MODULES = ['raft/', 'storage/', 'cluster/', 'stream/', 'consumer/', 'sourc
 /** Candidates for each wanted mutant. Some lie in code that no seed reaches. */
 const SPARE = 2;
 const FIRST_ROUND = 2;
+/** The runs of these kinds differ most from each other. Any other kind has one seed in each turn. */
+const SEEDS_PER_TURN: Readonly<Record<string, number | undefined>> = { clients: 4, answers: 6, scenarios: 6 };
 
 const text = (value: string) => ({ type: 'string', default: value }) as const;
 const { values } = parseArgs({
   options: {
-    ...{ mutants: text('100'), draw: text('1'), survey: text('100'), seeds: text('30') },
+    ...{ mutants: text('100'), draw: text('1'), survey: text('200'), seeds: text('30') },
     in: { type: 'string', multiple: true, default: MODULES },
     jobs: text(String(availableParallelism())),
+    former: { type: 'boolean', default: false },
     only: { type: 'string', multiple: true },
   },
 });
-const candidates = draw(SPARE * Number(values.mutants));
+const candidates = values.former ? formerFaults() : draw(SPARE * Number(values.mutants));
 const program = await bundled('mutants/trial.ts', (source, path) =>
   withSwitches(
     source,
@@ -125,7 +130,7 @@ function seedsFor(id: number): SeedResult[] {
   const worth = ({ differences, costMs }: SeedResult): number => Math.sqrt(new Map(differences).get(id) ?? 0) / costMs;
   const best = surveyed.filter((each) => worth(each) > 0).sort((a, b) => worth(b) - worth(a));
   const turn = (each: SeedResult): number =>
-    best.filter(({ kind }) => kind === each.kind).indexOf(each) / (each.kind === 'clients' ? 4 : 1);
+    best.filter(({ kind }) => kind === each.kind).indexOf(each) / (SEEDS_PER_TURN[each.kind] ?? 1);
   const ordered = best.toSorted((a, b) => Math.floor(turn(a)) - Math.floor(turn(b)));
   return ordered.slice(0, Number(values.seeds));
 }

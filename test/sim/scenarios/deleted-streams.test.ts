@@ -1,7 +1,9 @@
-/** Tests that the data of a deleted stream leaves the disk of a node that ends during the deletion. */
+/** Tests that a deleted stream leaves nothing on a node that ends meanwhile, or that gets late messages about it. */
 import assert from 'node:assert/strict';
 import { META_GROUP } from '../../../src/raft/index.ts';
+import type { Client } from '../clients/client.ts';
 import { api } from '../clients/jetstream.ts';
+import { checkCensus } from '../epilogue/census.ts';
 import { createStream, publishAll, scenario } from '../scenario.ts';
 import { PublishHistory } from '../workloads/publish-history.ts';
 
@@ -36,3 +38,32 @@ for (const nodes of [1, 3]) {
     });
   }
 }
+
+scenario(
+  'streams that are deleted while clients use them leave nothing behind',
+  { nodes: 3, inspected: {} },
+  async (stage) => {
+    const { world, random, operator } = stage;
+    const clients = world.nodes.map((node) => stage.client('user', { node }));
+    const use = async (client: Client, stream: string): Promise<void> => {
+      client.subscribe(`${client.name}.${stream}`, ({ reply }) => {
+        if (reply !== '') client.publish(reply);
+      });
+      const calls = [`DIRECT.GET.${stream}.${stream}`, `CONSUMER.MSG.NEXT.${stream}.C`, `STREAM.PURGE.${stream}`];
+      for (let left = 12; left > 0; left--) {
+        for (const subject of [stream, `$JS.API.${random.pick(calls)}`])
+          client.publish(subject, '', { reply: `${client.name}.${stream}` });
+        await world.sleep(1);
+      }
+    };
+    for (let number = 0; number < 20; number++) {
+      const stream = `S${number}`;
+      await createStream(stage, stream, { num_replicas: random.pick([1, 3]), allow_direct: true });
+      await stage.addConsumer(`${stream}.C`, {});
+      const deletion = world.sleep(5).then(() => api(operator.admin, `STREAM.DELETE.${stream}`));
+      await Promise.all([deletion, ...clients.map((client) => use(client, stream))]);
+    }
+    stage.dismissClients();
+    await checkCensus(stage, 'exact');
+  },
+);

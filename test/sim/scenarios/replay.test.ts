@@ -1,13 +1,19 @@
 /** Replays at the original pace keep their schedule. */
 import assert from 'node:assert/strict';
 import { api, type Delivery, deliveryOf, settledMembers } from '../clients/jetstream.ts';
-import { scenario } from '../scenario.ts';
+import { scenario, type ScenarioOptions } from '../scenario.ts';
 import type { Stage } from '../stage.ts';
 
 const MESSAGES = 300;
 const GAP_MS = 20.4;
-/** The clocks of simulated machines differ in speed by up to 2 %. */
-const TOLERANCE_MS = 0.02 * MESSAGES * GAP_MS + 10;
+const TOLERANCE_MS = 30;
+/** The leader's clock paces a replay, and its drift would count as lateness. */
+const EXACT_CLOCKS: ScenarioOptions = {
+  nodes: 3,
+  prepare({ nodes }) {
+    for (const node of nodes) node.clockRate = 1;
+  },
+};
 
 /** Records messages, and replays them. Returns a function that waits for the end, and tells how late that was. */
 async function replay(stage: Stage, config: object, received: (delivery: Delivery, ack: () => void) => void) {
@@ -43,7 +49,7 @@ function assertNear(actualMs: number, expectedMs: number): void {
 
 scenario(
   'a replay makes up for a slow reader and a failed leader, and then turns live',
-  { nodes: 3 },
+  EXACT_CLOCKS,
   async (stage) => {
     const { world } = stage;
     const run = await replay(stage, { max_ack_pending: 1 }, ({ seq }, ack) => {
@@ -57,7 +63,7 @@ scenario(
   },
 );
 
-scenario('a replay goes on after a pause where it stopped, also at another leader', { nodes: 3 }, async (stage) => {
+scenario('a replay goes on after a pause where it stopped, also at another leader', EXACT_CLOCKS, async (stage) => {
   const { world } = stage;
   const run = await replay(stage, { ack_policy: 'none' }, () => undefined);
   await world.sleep(1_000);

@@ -56,6 +56,9 @@ export class WatchedStream implements StreamWatcher {
   readonly #workers = new SimulatedWorkers();
   /** States of the consumers after each entry, according to the log. */
   readonly #consumerStates = new Map<LogIndex, string>();
+  /** The last acknowledged sequence over time, and when each node has last opened its replica. */
+  readonly #knownSeqs: { readonly atMs: number; readonly seq: number }[] = [];
+  readonly #openedMs = new Map<string, number>();
   /** True time at which a replica first applied each message. */
   readonly #storedMs = new Map<number, number>();
   /** The replicas that have had a part of the stream's present history, and have not dropped it. */
@@ -99,7 +102,13 @@ export class WatchedStream implements StreamWatcher {
   // ---- what the replicas do ------------------------------------------------------------------------------------
 
   opening({ node, process }: Inside, outlet: Outlet): Outlet {
-    this.#replicaReads.started(node, this.publishes.acknowledgedSeq);
+    // A stored replica may be opened long after the start, and then hear what a cut has held back since that start.
+    const startMs = this.#stage.world.node(node).starts.at(-1)!.atMs;
+    const isRestart = (this.#openedMs.get(node) ?? Infinity) < startMs;
+    const known = this.publishes.acknowledgedSeq;
+    const knownAtStart = this.#knownSeqs.findLast(({ atMs }) => atMs <= startMs)?.seq ?? 0;
+    this.#replicaReads.started(node, isRestart ? Math.min(known, knownAtStart) : known);
+    this.#openedMs.set(node, this.#stage.world.nowMs);
     return new RecordingOutlet(this.#inboxAt(node), outlet, process);
   }
 
@@ -167,6 +176,8 @@ export class WatchedStream implements StreamWatcher {
   /** Checks that one node at most is sure to lead, and that no replica that may answer direct gets goes back. */
   checkReplicas(): void {
     const { replicas } = this;
+    const seq = this.publishes.acknowledgedSeq;
+    if (seq !== this.#knownSeqs.at(-1)?.seq) this.#knownSeqs.push({ atMs: this.#stage.world.nowMs, seq });
     if (replicas.filter(({ handle }) => handle.hasLease()).length > 1) this.complain('two nodes hold its lease');
     for (const { node, instance } of replicas) {
       if (instance.status.current) this.#replicaReads.read(node, instance.state().lastSeq);

@@ -1,0 +1,68 @@
+/** Faults that the server has had, and that took thousands of seeds to show at the time. `--former` puts them back. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { SOURCES } from '../../harness/test-bundle.ts';
+import type { Mutation } from './mutations.ts';
+
+/** `sound` is a text in the file, and `switched` its replacement as in `Mutation`. */
+const FAULTS: readonly (readonly [what: string, path: string, sound: string, switched: string])[] = [
+  [
+    'a source goes on after a batch that its leader has refused',
+    'sourcing/source-feed.ts',
+    "if (outcome.kind !== 'applied') return 'retry';",
+    "if (outcome.kind !== 'applied') return outcome.reason === 'overloaded' ? 'retry' : mutant(ID, 'retry', 'stored');",
+  ],
+  [
+    'a resent MQTT message of QoS 2 is taken for a stale one with its packet id',
+    'mqtt/store/held-messages.ts',
+    'held?.subject === subject && held.payload.equals(payload)',
+    'mutant(ID, $&, held !== undefined)',
+  ],
+  [
+    'a leader that stalls twice trusts its second confirmation',
+    'consumer/leader/delivery-scheduler.ts',
+    ': hasStalled',
+    ': mutant(ID, hasStalled, false)',
+  ],
+  [
+    'a consumer expires while a client creates it',
+    'consumer/leader/leader-term.ts',
+    'this.#services.isBeingCreated(name)',
+    'mutant(ID, $&, false)',
+  ],
+  [
+    'a memory replica drops the entries of a new leader',
+    'raft/group/repair/memory-loss.ts',
+    '[group.hasNothing ?',
+    '[mutant(ID, group.hasNothing, true) ?',
+  ],
+  [
+    'a node that wakes up ends a pull before it has read its message',
+    'jetstream/consume/pull-carrier.ts',
+    'afterReads(runtime, PULL_SWEEP_MS, this.#sweep)',
+    'mutant(ID, true, false) ? $& : runtime.after(PULL_SWEEP_MS, this.#sweep)',
+  ],
+  [
+    'a start does not finish the deletion of a stream',
+    'cluster/held-groups.ts',
+    '!catalogue.isGone(group) || host.nameOf(group) === undefined',
+    'mutant(ID, $&, !catalogue.isGone(group))',
+  ],
+  [
+    'a new leader takes publishes before it has applied the earlier entries',
+    'stream/stream.ts',
+    'const serves = ready',
+    "const serves = mutant(ID, ready, this.group.status.role === 'leader')",
+  ],
+];
+
+export function formerFaults(): Mutation[] {
+  return FAULTS.map(([what, path, sound, switched]) => {
+    const text = readFileSync(join(SOURCES, path), 'utf8');
+    const start = text.indexOf(sound);
+    assert(start >= 0, `src/${path} no longer has \`${sound}\``);
+    const line = text.slice(0, start).split('\n').length;
+    return { path, line, start, end: start + sound.length, what, switched: sound.replace(sound, switched) };
+  });
+}

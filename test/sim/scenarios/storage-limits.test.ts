@@ -1,0 +1,64 @@
+/** Tests that each limit of bytes refuses the first message that doesn't fit, and none before it. */
+import assert from 'node:assert/strict';
+import { USAGE_REFRESH_MS } from '../../../src/jetstream/time-limits.ts';
+import type { Client } from '../clients/client.ts';
+import { api, outcomeOf } from '../clients/jetstream.ts';
+import { createStream, restart, scenario } from '../scenario.ts';
+import type { Stage } from '../stage.ts';
+
+/** The limits have room for so many messages with their overhead, and a little more. */
+const ROOM = 12;
+const PAYLOAD = 'x'.repeat(10_000);
+const LIMIT_BYTES = (ROOM + 0.5) * PAYLOAD.length;
+const ACCOUNT_RESOURCES_EXCEEDED = 10_002;
+const INSUFFICIENT_RESOURCES = 10_023;
+
+const accountWith = (jetstream: string): string =>
+  `OTHER { users: [{ user: other, password: secret }], jetstream ${jetstream} }`;
+
+/** Publishes until a message is refused, or `most` are stored. Returns their number, and the code of the refusal. */
+async function fill({ world }: Stage, client: Client, stream: string, most = 2 * ROOM): Promise<unknown[]> {
+  await world.sleep(2 * USAGE_REFRESH_MS);
+  for (let stored = 0; stored < most; stored++) {
+    const outcome = outcomeOf(await client.request(stream, PAYLOAD));
+    if (outcome.kind !== 'done') return [stored, outcome.kind === 'refused' && outcome.error?.err_code];
+  }
+  return [most];
+}
+
+for (const storage of ['file', 'memory']) {
+  const accounts = accountWith(`{ ${storage === 'file' ? 'max_file' : 'max_mem'}: ${LIMIT_BYTES} }`);
+  scenario(
+    `an account's ${storage} limit counts all its replicas, and nothing else`,
+    { nodes: 3, accounts },
+    async (stage) => {
+      const { world, random, operator } = stage;
+      const [client, taken] = [stage.client('other', { user: 'other' }), random.integer(1, 4)];
+      await createStream(stage, 'FOREIGN', { storage, num_replicas: 3 });
+      await createStream(stage, 'FREE', { storage: storage === 'file' ? 'memory' : 'file' }, client);
+      await createStream(stage, 'THREE', { storage, num_replicas: 3 }, client);
+      await createStream(stage, 'ONE', { storage }, client);
+      assert.deepEqual(await fill(stage, operator.admin, 'FOREIGN'), [2 * ROOM]);
+      assert.deepEqual(await fill(stage, client, 'FREE'), [2 * ROOM]);
+      assert.deepEqual(await fill(stage, client, 'THREE', taken), [taken]);
+      await restart(stage, [random.pick(world.nodes)]);
+      assert.deepEqual(await fill(stage, client, 'ONE'), [ROOM - 3 * taken, ACCOUNT_RESOURCES_EXCEEDED]);
+      assert.ok(await api(client, `STREAM.${random.pick(['DELETE', 'PURGE'])}.ONE`));
+      assert.deepEqual(await fill(stage, client, 'THREE'), [ROOM / 3 - taken, ACCOUNT_RESOURCES_EXCEEDED]);
+      for (const node of world.nodes) node.reload((config) => config.replace(`${LIMIT_BYTES}`, `${2 * LIMIT_BYTES}`));
+      assert.deepEqual(await fill(stage, client, 'THREE'), [ROOM / 3, ACCOUNT_RESOURCES_EXCEEDED]);
+    },
+  );
+
+  const limited = { nodes: 1, accounts: accountWith(': enabled'), jetstream: `max_${storage}_store: ${LIMIT_BYTES}` };
+  scenario(`a server's ${storage} limit counts the streams of all accounts`, limited, async (stage) => {
+    const { admin } = stage.operator;
+    const [client, taken] = [stage.client('other', { user: 'other' }), stage.random.integer(1, ROOM)];
+    await createStream(stage, 'FIRST', { storage });
+    await createStream(stage, 'SECOND', { storage }, client);
+    assert.deepEqual(await fill(stage, admin, 'FIRST', taken), [taken]);
+    assert.deepEqual(await fill(stage, client, 'SECOND'), [ROOM - taken, INSUFFICIENT_RESOURCES]);
+    assert.ok(await api(admin, 'STREAM.DELETE.FIRST'));
+    assert.deepEqual(await fill(stage, client, 'SECOND'), [taken, INSUFFICIENT_RESOURCES]);
+  });
+}
