@@ -33,7 +33,7 @@ const FEW_ITEMS = 15;
 /** Time for requests whose clients have left, and for consumers that were theirs alone. */
 const FORGETTING_MS = 7000;
 
-/** `rough`: streams are left, or faults have filled tables that have an item for each peer. */
+/** `rough`: each node may have got an item for each peer, and for each stream that is left. */
 export async function checkCensus(stage: Stage, measure: 'exact' | 'rough'): Promise<void> {
   const { world, history } = stage;
   await world.sleep(FORGETTING_MS);
@@ -43,10 +43,13 @@ export async function checkCensus(stage: Stage, measure: 'exact' | 'rough'): Pro
   for (const node of world.nodes) node.start();
   await world.within(RECOVERY_MS, 'the nodes are healthy after a restart', () => stage.operator.areHealthy());
   const fresh = await censusAfterUse(stage);
+  const streams = new Set(stage.inspector.processes.flatMap(({ host }) => [...host.groups()].map(({ id }) => id))).size;
   for (const [place, size] of aged) {
     const least = fresh.get(place) ?? 0;
     const isIn = (places: readonly string[]): boolean => places.some((beginning) => place.startsWith(beginning));
-    const slack = (isIn(FEW) ? FEW_ITEMS : 0) + (measure === 'rough' ? least + 3 * world.nodes.length : 0);
+    const slack =
+      (isIn(FEW) ? FEW_ITEMS : 0) +
+      (measure === 'rough' ? least + world.nodes.length * (world.nodes.length + streams) : 0);
     const isKept = size > least + slack && !isIn(BOUNDED);
     history.check(!isKept, () => `idle servers hold ${size} items in ${place}, and ${least} after a restart`);
   }
