@@ -21,7 +21,7 @@ const NEWS_MS = 500;
 const DIGEST_VOTE_MS = 1500;
 
 /** Until its state is replaced, the replica remembers wrong digests. `mend` ends that, and returns true if it was. */
-function falsifyDigests(handle: GroupHandle): { mend: () => boolean } {
+export function falsifyDigests(handle: GroupHandle): { mend: () => boolean } {
   const ring = ['#group', '#applier', '#digests'].reduce<object>((at, name) => fieldsOf(at)[name] as object, handle);
   assert(ring instanceof DigestRing);
   const [add, clear] = [ring.add.bind(ring), ring.clear.bind(ring)];

@@ -1,6 +1,7 @@
 /** Tests more seeds of the runs in which clients outlast faults, and in which nodes lose their memory or their disks. */
 import { seedsFrom, testReplay, testRuns } from './runs.ts';
 
+testRuns({ answers: [3, 11] });
 testRuns({
   clients: [1, 3, 4, 6],
   devices: [2],

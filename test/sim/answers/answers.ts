@@ -21,6 +21,8 @@ import { restart } from '../scenario.ts';
 import { type ServerNode, STORE_DIRECTORY } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
 import { CLIENT_PORT } from '../world.ts';
+import { followAdvisories } from './advisories.ts';
+import { createByUpdates } from './detours.ts';
 import type * as Questioner from './questioner.ts';
 
 /** Clusters and single servers take turns, and so many runs of either play every scenario. */
@@ -62,7 +64,9 @@ export async function askForAnswers(stage: Stage, plan: AnswerPlan): Promise<voi
   await stage.healthy();
   const questioner = program.start({ world, process: world.clients });
   await compareRandomPrograms(stage, questioner);
+  const checkAdvisories = await followAdvisories(stage);
   await playScenarios(stage, questioner, plan);
+  await checkAdvisories();
   stage.dismissClients();
   await checkAtRest(stage, false);
   await checkHousekeeping(stage, false);
@@ -110,6 +114,7 @@ async function playScenarios(stage: Stage, questioner: typeof Questioner, { node
       if (replies.length > 0 && tookMs > limitMsOf(subject)) complain(`${subject} has taken ${tookMs.toFixed(0)} ms`);
       return replies;
     };
+    if (random.chance(0.4)) createByUpdates(client);
     await questioner.play(scenario, client).catch((error: unknown) => {
       complain(String(error));
     });

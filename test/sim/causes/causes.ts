@@ -12,6 +12,7 @@ import { DiskLedger } from './disk-ledger.ts';
 import { watchLedgers } from './leader-ledgers.ts';
 import { RaftSteps } from './raft-steps.ts';
 import { watchStalledLeader } from './stalled-leaders.ts';
+import { withWireTwins } from './wire-twins.ts';
 
 /** The chance of a rehearsed power cut after a write to a file, and after a file's removal, where mistakes cost most. It falls with each rehearsal, so that a busy run has few, and some of them late. */
 const REHEARSAL = { afterWrite: 0.003, afterRemoval: 0.3, halvedAfter: 5 };
@@ -46,7 +47,8 @@ export function checkCauses(world: World, options: { readonly seed: number; read
           rehearseSoon(REHEARSAL.afterWrite);
         };
         volume.onRemoval = rehearseSoon.bind(undefined, REHEARSAL.afterRemoval);
-        const host = inner.createRaftHost(hostOptions);
+        const transport = withWireTwins(hostOptions.transport, hostOptions.node, world.history);
+        const host = inner.createRaftHost({ ...hostOptions, transport });
         assert(host instanceof Host);
         steps.watch({ host, process, ledger, formerLedgers });
         const openGroup = host.openGroup.bind(host);

@@ -57,6 +57,8 @@ function flawOfMember({ core, before, input, effects }: Step): string | undefine
   const mayRest = input.kind === 'hibernate' || (message?.kind === 'appendEntries' && message.hibernate);
   if (core.hibernating && !before.hibernating && !mayRest) return 'hibernates unasked';
   if (core.hibernating && input.kind === 'wake') return 'still hibernates';
+  const isOutdated = message?.kind === 'requestVote' && message.term < before.hardState.term;
+  if (isOutdated && !hasReplied(effects, message.from)) return 'keeps its term from an outdated candidate';
   const isPreVote = message?.kind === 'requestVote' && message.preVote;
   return isPreVote && core.currentTerm !== before.hardState.term ? 'changes its term for a pre-vote' : undefined;
 }
@@ -68,11 +70,15 @@ function flawOfOther({ core, before, input, effects }: Step): string | undefined
   if (mustWait && !effects.restartElectionTimer) return 'keeps its old election timer';
   if (input.kind !== 'peer' || input.message.kind !== 'appendEntries' || effects.brokenChain) return undefined;
   const { from, prevLogIndex, prevLogTerm, entries, leaderCommit } = input.message;
-  if (effects.send.at(-1)?.to !== from && effects.sendOncePersisted.at(-1)?.to !== from) return 'sends no reply';
+  if (!hasReplied(effects, from)) return 'sends no reply';
   if (input.message.term < term) return undefined;
   if (core.leader !== from || !effects.restartElectionTimer) return 'does not follow its leader';
   const isBehind = core.commitIndex < Math.min(leaderCommit, prevLogIndex + entries.length);
   return isBehind && core.termAt(prevLogIndex) === prevLogTerm ? 'misses a commit' : undefined;
+}
+
+function hasReplied({ send, sendOncePersisted }: Effects, to: NodeId): boolean {
+  return send.at(-1)?.to === to || sendOncePersisted.at(-1)?.to === to;
 }
 
 function flawOfLeader(step: Step): string | undefined {

@@ -49,6 +49,8 @@ class GroupFacts {
   readonly replies = new Map<NodeId, number>();
   /** The last entry that a leader has committed. */
   committed = { index: 0 as LogIndex, term: 0 as Term };
+  /** The last entry that an only member has committed without a sync, until it sends to a new one. */
+  committedAlone: LogIndex | undefined;
   /** For each node, how far it had acknowledged committed entries. */
   readonly promised = new Map<NodeId, number>();
 }
@@ -146,6 +148,13 @@ export class RaftSteps {
       if (message.repairing !== 0) return;
     }
     if (!ledger.syncsAlways || !ledger.isKnown) return;
+    if (kind === 'appendEntries' && facts.committedAlone !== undefined) {
+      const index = facts.committedAlone;
+      facts.committedAlone = undefined;
+      // A power cut may have taken the entry already.
+      const isSafe = index > message.leaderCommit || holds(ledger, group, index, undefined);
+      this.#check(group, isSafe, () => `lets ${to} apply entry ${index}, which it could still lose`);
+    }
     const stored = ledger.hardState(group.id)?.hardState;
     const isStored =
       stored?.term === term ? vote === undefined || stored.votedFor === vote : (stored?.term ?? 0) >= term;
@@ -278,6 +287,7 @@ export class RaftSteps {
     const { node } = group.storage.node;
     this.#check(group, group.core.termAt(index) === term, () => `commits ${index} by counting in a later term`);
     const mayLag = group.machine.syncMayLag?.() === true && seen.membership.voters.length === 1;
+    if (mayLag && group.storage.storage === 'file') facts.committedAlone = index;
     const hasIt = (voter: NodeId): boolean => {
       if (voter !== node && (facts.acknowledged.get(`${term}/${voter}`) ?? 0) < index) return false;
       const { ledger, formerLedgers } = this.#members.get(voter)!;

@@ -14,6 +14,8 @@ const UNDER_WAY =
   /^#(\w*[sS]cheduled|\w*[bB]usy|running|inTurn|is(InStep|Evicting|FlushPending|Judging|Looking|Releasing|Rescuing|Running|Sending|Sweeping))$/;
 const IN_TRANSIT =
   /^#?((?!max)\w*[iI]nFlight\w*|(waiting|queued|writing|pending|underWay|unsettled|uncommitted|gathered|charged|held)(Bytes|Tasks)|open|openFast)$/;
+/** Any other number below -1 is a count from which more was taken than had been added. */
+const SIGNED = /(Ms|Us|Ns|Id|Depth)$|^#?(max|value|tokens)|[hH]ash|[dD]igest|[sS]eed/;
 /** Their timers run once in the life of a process. */
 const ONCE_ONLY = [FirstContact];
 
@@ -21,7 +23,10 @@ export async function checkUnfinishedWork({ world }: Stage): Promise<void> {
   const isSpent = (value: unknown): boolean =>
     value instanceof Event && (value.task === undefined || value.atMs < world.nowMs);
   const isStuck = (object: object, name: string, value: unknown): boolean => {
-    if (typeof value === 'number') return value !== 0 && object.constructor !== Object && IN_TRANSIT.test(name);
+    if (typeof value === 'number') {
+      if (value < -1 && value > -Infinity) return !SIGNED.test(name);
+      return value !== 0 && object.constructor !== Object && IN_TRANSIT.test(name);
+    }
     return value === true ? UNDER_WAY.test(name) : isSpent(value) && asksWhetherSet(object, name);
   };
   for (const { name: node, server } of world.nodes) {

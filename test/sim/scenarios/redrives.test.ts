@@ -22,11 +22,26 @@ async function killJobs(stage: Stage): Promise<Letter[]> {
   for (const consumer of random.shuffled(CONSUMERS.flatMap((each) => Array<string>(JOBS).fill(each)))) {
     const [subject, payload] = [`${consumer}.${random.below(2)}`, `job ${letters.length}`];
     const reason = random.pick(['term', 'max_deliver']);
-    await operator.admin.request(subject, payload);
+    await operator.admin.request(subject, payload, { headers: { 'Nats-Msg-Id': payload, Colour: 'red' } });
     const [job] = await fetch(world, operator.admin, { consumer, batch: 1, expiresMs: 1000 });
     await operator.admin.request(job!.reply, reason === 'term' ? '+TERM' : '-NAK');
     letters.push({ consumer, subject, seq: job!.seq, reason, payload });
     await holds(stage, letters);
+    const { message } = (await api<{ message: { hdrs: string } }>(operator.admin, 'STREAM.MSG.GET.DEAD', {
+      last_by_subj: `dead.${subject}`,
+    }))!;
+    const [stream, name] = consumer.split('.');
+    const added = {
+      Stream: stream,
+      Consumer: name,
+      Sequence: job!.seq,
+      Subject: subject,
+      Deliveries: 1,
+      Reason: reason,
+    };
+    const lines = Object.entries(added).map(([fact, value]) => `Millrace-Dead-${fact}: ${value}`);
+    for (const line of [...lines, `Millrace-Original-Nats-Msg-Id: ${payload}`, 'Colour: red'])
+      assert.ok(atob(message.hdrs).split('\r\n').includes(line), `the letter lacks ${line}`);
   }
   return letters;
 }
