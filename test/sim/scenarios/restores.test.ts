@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { MAX_CHOSEN_SEQ } from '../../../src/stream/index.ts';
 import { api, outcomeOf, streamInfo, tryApi } from '../clients/jetstream.ts';
-import { contentOf, createStream, scenario } from '../scenario.ts';
+import { contentOf, createStream, restart, scenario } from '../scenario.ts';
 
 scenario(
   'a sender that waits for the end of its restore learns of an election at once',
@@ -51,3 +51,16 @@ scenario('a stream that has grown beyond the highest first sequence can be resto
     [MAX_CHOSEN_SEQ + 1, 'second'],
   ]);
 });
+
+for (const nodes of [1, 3]) {
+  scenario(
+    `a restore that a crash of ${nodes} of ${nodes} nodes has interrupted frees its name`,
+    { nodes },
+    async (stage) => {
+      const config = { name: 'S', num_replicas: nodes };
+      assert.ok(await api(stage.operator.admin, 'STREAM.RESTORE.S', { config, state: {} }));
+      await restart(stage, stage.world.nodes);
+      await createStream(stage, 'S');
+    },
+  );
+}

@@ -50,7 +50,7 @@ export class ArchiveService {
       if (leader === cluster.node) this.#clean();
       else for (const session of this.#restores.values()) session.abandon('the restore was begun by another leader');
     });
-    if (cluster.meta.status?.leader === cluster.node) this.#clean();
+    this.#clean();
   }
 
   send(local: ApiStream & { readonly account: string }, request: SnapshotRequest): void {
@@ -106,18 +106,24 @@ export class ArchiveService {
 
   /** Deletes the streams whose restore can't be completed any more. */
   #clean(): void {
-    const { cluster, runtime } = this.#options;
-    const abandoned = this.#abandoned();
-    if (abandoned.length === 0 || cluster.meta.status?.leader !== cluster.node) return;
-    const deletions = abandoned.map(({ account, name }) =>
-      cluster.meta.writer.change({ kind: 'deleteStream', account, name }),
+    const { node, meta } = this.#options.cluster;
+    if (meta.status?.leader !== node) return;
+    // A new leader may not have applied the beginning of a restore yet.
+    if (!meta.status.ready) {
+      this.#cleanLater();
+      return;
+    }
+    const deletions = this.#abandoned().map(({ account, name }) =>
+      meta.writer.change({ kind: 'deleteStream', account, name }),
     );
-    // A deletion fails if this node does not lead the meta group yet or any more. The current leader tries again.
     void Promise.allSettled(deletions).then((results) => {
-      if (results.every(({ status }) => status === 'fulfilled')) return;
-      runtime.after(RESTORE_CLEANING_RETRY_MS, () => {
-        this.#clean();
-      });
+      if (results.some(({ status }) => status === 'rejected')) this.#cleanLater();
+    });
+  }
+
+  #cleanLater(): void {
+    this.#options.runtime.after(RESTORE_CLEANING_RETRY_MS, () => {
+      this.#clean();
     });
   }
 
