@@ -65,6 +65,14 @@ async function canSpareNode(stage: Stage): Promise<boolean> {
   return true;
 }
 
+/** A stream whose only replica is damaged waits for an operator, as the scenarios of salvage.test.ts show. */
+function withoutOnlyCopies({ world, inspector }: Stage): ServerNode[] {
+  const holders = inspector.processes.filter(({ host }) =>
+    [...host.groups()].some(({ status }) => status.voters.length === 1),
+  );
+  return world.nodes.filter(({ name }) => !holders.some(({ node }) => node === name));
+}
+
 /**
  * Waits until a removed node that still runs has handed over the streams that have no other replica. If its disk goes
  * sooner, they wait for a rescue, as a scenario of rescue.long.test.ts shows.
@@ -130,7 +138,7 @@ export const OPERATIONS = {
         await calm();
         node.start();
         await world.sleep(NEWS_MS);
-      });
+      }, withoutOnlyCopies(stage));
     }),
 
   /** A bit flips on the disk of a running node, where no client may ever read it. */
@@ -144,7 +152,7 @@ export const OPERATIONS = {
         node.volume.isDamaged = true;
         DAMAGES[random.pick(['flipInLog', 'flipInIndex'] as const)](node.volume, random);
         await world.sleep(storm.durationMs());
-      });
+      }, withoutOnlyCopies(stage));
     }),
 
   /** Up to three nodes get a new disk, each when the previous one has been repaired. */

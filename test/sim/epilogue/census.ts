@@ -14,7 +14,7 @@ const BOUNDED = [
   'AckReplyWriter. SubjectMatcher. SubjectSearch. IdSet. Histogram. ConnectionHistory. Sent.frames',
   // until the next checkpoint or segment
   'CatalogueMachine.#changed CheckpointPages. PageTracker. CheckpointStore.#live LogSizes. MembershipHistory. SegmentContents.',
-  'LogWindow.#terms IndexRanges.',
+  'LogWindow.#terms IndexRanges. Checkpointer.#point',
   // until the next round of balancing
   'LeaderBalancer.#chosenTerms LeaderBalancer.#led',
   // arrays that are cut only when they are mostly unused

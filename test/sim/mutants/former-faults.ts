@@ -40,8 +40,9 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
   [
     'a node that wakes up ends a pull before it has read its message',
     'jetstream/consume/pull-carrier.ts',
-    'afterReads(runtime, PULL_SWEEP_MS, this.#sweep)',
-    'mutant(ID, true, false) ? $& : runtime.after(PULL_SWEEP_MS, this.#sweep)',
+    'import { afterReads,',
+    `const afterReads = (clock, ms, task) => (mutant(ID, true, false) ? sound(clock, ms, task) : clock.after(ms, task));
+    import { afterReads as sound,`,
   ],
   [
     'a start does not finish the deletion of a stream',

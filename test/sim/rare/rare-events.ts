@@ -59,6 +59,8 @@ const CHANCES = {
 } as const;
 /** An event that has just happened happens again at the next occasion with this chance. A second attempt must cope too. */
 const AGAIN = 0.4;
+/** The same for a process that has only just woken up from a short stall. */
+const AGAIN_IN_TROUBLE = 0.9;
 
 export type RareEvent = keyof typeof CHANCES;
 export const RARE_EVENTS = Object.keys(CHANCES) as RareEvent[];
@@ -123,10 +125,10 @@ export class RareEvents {
     return [failingCalls, lostLeases];
   }
 
-  #happens(event: RareEvent, hasJustHappened = false): boolean {
+  #happens(event: RareEvent, leastChance = 0): boolean {
     if (!this.isOn || !this.#events.has(event)) return false;
-    const isAgain = this.#latest.delete(event) || hasJustHappened;
-    if (!this.#random.chance(Math.max(CHANCES[event], isAgain ? AGAIN : 0))) return false;
+    const isAgain = this.#latest.delete(event);
+    if (!this.#random.chance(Math.max(CHANCES[event], isAgain ? AGAIN : 0, leastChance))) return false;
     this.#latest.add(event);
     this.#world.history.count(`rare ${event}`);
     if (event !== 'noLease' && event !== 'slowCall') this.#world.history.note('RARE', event);
@@ -228,7 +230,7 @@ export class RareEvents {
   #mayStall(event: RareEvent, node: ServerNode, process: Process): void {
     const { frozenUntilMs, lastStallMs } = process;
     const isInTrouble = this.#world.nowMs - frozenUntilMs < SLOW_CALL_MS && lastStallMs < DELAYS_MS.at(-1)! / 3;
-    if (!this.#happens(event, isInTrouble)) return;
+    if (!this.#happens(event, isInTrouble ? AGAIN_IN_TROUBLE : 0)) return;
     const firstMs = this.#random.chance(0.7) ? HEARTBEAT_MS * (1 + this.#random.next()) : this.#delayMs();
     this.#shortly(process, () => {
       // Many occasions of one moment cause one stall.
