@@ -40,6 +40,7 @@ apiScenario(
     assert.deepEqual(forwarded, [`${leader} $JS.API.STREAM.INFO.S`]);
 
     await cluster.stage.eventually('S is settled', () => settledMembers(cluster.stage.operator.admin, 'S'));
+    await cluster.stage.eventually('no replica lags', () => cluster.stage.operator.replicasAgree());
     const { catalogue, replicas } = cluster.backend(leader);
     const { groupName } = catalogue.stream('APP', 'S')!;
     const { stream, leaderSinceUs } = replicas.localStream('APP', 'S')!;

@@ -82,6 +82,7 @@ export const tinkering: Workload = (stage) => {
   return Promise.resolve(async () => {
     await running();
     await tinkerer.check();
+    await tinkerer.tidyUp();
   });
 };
 
@@ -130,6 +131,17 @@ class Tinkerer {
         return outcome.kind === 'refused' && outcome.error?.err_code === STREAM_NOT_FOUND;
       });
     }
+  }
+
+  /** A schedule that repeats would keep the servers from coming to rest. */
+  async tidyUp(): Promise<void> {
+    await this.#stage.eventually('the streams of the tinkerer are deleted', async () => {
+      const listed = await api<{ streams: string[] | null }>(this.#client, 'STREAM.NAMES');
+      const own = (listed?.streams ?? []).filter((name) => name.startsWith('TINKER'));
+      if (own.length > 0 && !(await this.#stage.operator.replicasAgree())) return false;
+      for (const name of own) await api(this.#client, `STREAM.DELETE.${name}`);
+      return listed !== undefined && own.length === 0;
+    });
   }
 
   async #create(): Promise<void> {
