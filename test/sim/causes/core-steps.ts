@@ -82,9 +82,12 @@ function hasReplied({ send, sendOncePersisted }: Effects, to: NodeId): boolean {
 }
 
 function flawOfLeader(step: Step): string | undefined {
-  const { core, before, input } = step;
+  const { core, before, input, effects } = step;
+  const hasWoken = before.isLeader && before.hibernating && !core.hibernating;
+  if (hasWoken && core.peers.size > 0 && effects.send.length === 0) return 'wakes up without a heartbeat';
   if (core.hibernating && core.commitIndex < core.lastIndex) return 'hibernates with an open entry';
-  for (const { node, state, matchIndex, nextIndex, sentThrough, bytesInFlight } of core.peers.values()) {
+  for (const { node, state, matchIndex, commitIndex, nextIndex, sentThrough, bytesInFlight } of core.peers.values()) {
+    if (core.hibernating && commitIndex < core.commitIndex) return `hibernates before ${node} knows the last commit`;
     if (state.kind !== 'replicate') continue;
     const isCounted = sentThrough === nextIndex - 1 && bytesInFlight > 0 === sentThrough > matchIndex;
     if (!isCounted) return `miscounts the entries in flight to ${node}`;

@@ -27,7 +27,7 @@ const FEW = [
   'DeliveryWitness.#lastBreaks KnownNodes.#failures MessageOutbox.#queues MessageUrgency.#sent SentFrames.#sent Calls.#handlers',
   'SubmissionExchange.#outstanding SubmissionExchange.#refusing ConsumerGateway. NodeLinks.#routineReasons LimitedLog.',
   'AccountTraffic.#closed Api.#totals Advisories.#auditRoutes CatalogueState.#sorted Generations. SmallMap. MatchResult.',
-  'AccountSubjects. RouteWatch.#routes.reached MemoryArena. RoutedFrameReader. Duplex. Segment. BatchLog. ValueIndex.#liveBytes timers:()=>{this.#tickTimer timers:()=>voidthis.#measure(',
+  'AccountSubjects. RouteWatch.#routes.reached MemoryArena.#idle RoutedFrameReader. Duplex. Segment. BatchLog. ValueIndex.#liveBytes timers:()=>{this.#tickTimer',
 ].flatMap((line) => line.split(' '));
 const FEW_ITEMS = 15;
 /** Time for requests whose clients have left, and for consumers that were theirs alone. */
@@ -61,22 +61,32 @@ async function censusAfterUse(stage: Stage): Promise<Map<string, number>> {
   await createStream(stage, 'CENSUS', { num_replicas: stage.world.nodes.length });
   await stage.eventually('CENSUS is deleted', () => api(stage.operator.admin, 'STREAM.DELETE.CENSUS'));
   await stage.world.sleep(500);
-  return census(stage);
+  const sizes = census(stage);
+  // Work that repeats has no timer while it waits for a disk or a peer.
+  await stage.world.sleep(30);
+  for (const [place, size] of timersOf(stage)) sizes.set(place, Math.max(size, sizes.get(place) ?? 0));
+  return sizes;
 }
 
 /** The sizes of the collections in each place, and the timers for each task, summed over all servers, because leaders move. */
-function census({ world, inspector }: Stage): Map<string, number> {
-  const sizes = new Map<string, number>();
-  const add = (place: string, size: number): unknown => sizes.set(place, (sizes.get(place) ?? 0) + size);
-  for (const { server } of world.nodes) {
+function census(stage: Stage): Map<string, number> {
+  const sizes = timersOf(stage);
+  for (const { server } of stage.world.nodes) {
     for (const [object, place] of objectsOf(server!)) {
       const size =
         object instanceof Map || object instanceof Set ? object.size : Array.isArray(object) && object.length;
-      if (size) add(place, size);
+      if (size) sizes.set(place, (sizes.get(place) ?? 0) + size);
     }
   }
-  for (const { process } of inspector.processes) {
-    for (const task of world.time.timersOf(process)) add(`timers:${task.name || String(task).replace(/\s/g, '')}`, 1);
-  }
   return sizes;
+}
+
+/** A task without a name is known by its text. */
+function timersOf({ world, inspector }: Stage): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const task of inspector.processes.flatMap(({ process }) => world.time.timersOf(process))) {
+    const place = `timers:${task.name || String(task).replace(/\s/g, '')}`;
+    counts.set(place, (counts.get(place) ?? 0) + 1);
+  }
+  return counts;
 }

@@ -8,6 +8,7 @@ import { peerCounterKey } from '../../../src/storage/keys.ts';
 import { LostGroups } from '../../../src/storage/lost-groups.ts';
 import { openValue } from '../../../src/storage/sealed-value.ts';
 import type { Inside } from '../inspector.ts';
+import type { Directory } from '../machine/volume.ts';
 import { fieldsOf } from '../probed.ts';
 import type { Stage } from '../stage.ts';
 import { SETTLING_MS } from './at-rest.ts';
@@ -28,6 +29,9 @@ export async function checkHousekeeping({ world, inspector, history }: Stage, sc
     if (scrubs) await world.within(SCRUB_OPENING_MS + SETTLING_MS, `${node} reads all that it stores`, hasScrubbed);
     for (const id of await host.storedGroups())
       await until(`finishes the deletion of group ${id}`, () => !host.isStored(id) || host.nameOf(id) !== undefined);
+    const store = world.node(node).volume.root.names.get('jetstream') as Directory;
+    const identities = [...store.names.keys()].filter((name) => name.startsWith('identity'));
+    history.check(identities.length >= 2, () => `${node} keeps its identity in ${identities.length} files`);
     await until('leaves little of its log for the next start', () => unsettledShare(inside) <= IDLE_REPLAY);
     // The next process would otherwise take a group for new in which it has made promises.
     const lostBelow = (groups: LostGroups): unknown => fieldsOf(groups)['#below'];

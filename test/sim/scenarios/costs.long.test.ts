@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { addConsumer, api, fetch, readStream, settledMembers } from '../clients/jetstream.ts';
+import { withoutThreadPool } from '../machine/thread-pool.ts';
 import { createStream, restart, scenario } from '../scenario.ts';
 import type { Stage } from '../stage.ts';
 
@@ -121,24 +122,27 @@ scenario(
 
 for (const [how, config, call, request] of [
   ['a limit', { max_msgs_per_subject: 2 }, 'INFO', {}],
-  ['their age', { max_age: 2e9, duplicate_window: 1e9 }, 'INFO', {}],
+  ['expiry', { max_age: 2e9, duplicate_window: 1e9 }, 'INFO', {}],
+  ['compression', { compression: 's2' }, 'INFO', {}],
   ['a purge', {}, 'PURGE', { filter: 's.a' }],
   ['a deletion', {}, 'DELETE', undefined],
 ] as const) {
-  scenario(`the disk gives back the room of messages that are removed by ${how}`, { nodes: 1 }, async (stage) => {
-    const { world, operator } = stage;
-    const { root } = world.nodes[0]!.volume;
-    await createStream(stage, 'S', { subjects: ['s.*'], ...config });
-    // The node creates its reserve meanwhile.
-    await world.sleep(3000);
-    const emptyBytes = root.bytes;
-    // A small message that stays shares its record with each large one.
-    for (let round = 0; round < 120; round++)
-      await Promise.all([
-        operator.admin.request(`s.${round}`, 'x'),
-        operator.admin.request('s.a', 'x'.repeat(100 * KIB)),
-      ]);
-    assert.ok(await api(operator.admin, `STREAM.${call}.S`, request));
-    await world.within(30_000, 'the room is free', () => root.bytes - emptyBytes < 2048 * KIB);
-  });
+  scenario(`the disk gives back the room that is freed by ${how}`, { nodes: 1 }, (stage) =>
+    withoutThreadPool(stage.random, async () => {
+      const { world, operator } = stage;
+      const { root } = world.nodes[0]!.volume;
+      await createStream(stage, 'S', { subjects: ['s.*'], ...config });
+      // The node creates its reserve meanwhile.
+      await world.sleep(3000);
+      const emptyBytes = root.bytes;
+      // A small message that stays shares its record with each large one.
+      for (let round = 0; round < 120; round++)
+        await Promise.all([
+          operator.admin.request(`s.${round}`, 'x'),
+          operator.admin.request('s.a', 'x'.repeat(100 * KIB)),
+        ]);
+      assert.ok(await api(operator.admin, `STREAM.${call}.S`, request));
+      await world.within(30_000, 'the room is free', () => root.bytes - emptyBytes < 2048 * KIB);
+    }),
+  );
 }

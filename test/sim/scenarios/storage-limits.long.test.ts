@@ -62,3 +62,25 @@ for (const storage of ['file', 'memory']) {
     assert.deepEqual(await fill(stage, client, 'SECOND'), [taken, INSUFFICIENT_RESOURCES]);
   });
 }
+
+scenario(
+  'a limit that a reload adds counts other nodes, and messages on their way to the disk',
+  { nodes: 3, accounts: accountWith('{ max_file: -1 }') },
+  async (stage) => {
+    const { world } = stage;
+    const client = stage.client('other', { user: 'other' });
+    await createStream(stage, 'THREE', { num_replicas: 3 }, client);
+    await createStream(stage, 'ONE', {}, client);
+    assert.deepEqual(await fill(stage, client, 'THREE', 2), [2]);
+    for (const node of world.nodes) {
+      node.reload((config) => config.replace('max_file: -1', `max_file: ${LIMIT_BYTES}`));
+      node.volume.syncMs = 100;
+    }
+    await world.sleep(2 * USAGE_REFRESH_MS);
+    const publishes = Array.from({ length: ROOM }, (_, at) =>
+      world.sleep(at).then(() => client.request('ONE', PAYLOAD)),
+    );
+    const stored = (await Promise.all(publishes)).filter((answer) => outcomeOf(answer).kind === 'done');
+    assert.equal(stored.length, ROOM - 3 * 2);
+  },
+);
