@@ -32,7 +32,6 @@ interface PreparedPublishes extends Submission {
 export interface CounterSinkOptions {
   readonly proposer: Proposer;
   readonly group: GroupHandle;
-  /** Returns the stream's time. */
   /** See `ReplicatedState.idsAfterUs`, for an entry that is proposed now. */
   readonly idsAfterUs: () => number;
   readonly replies: PublishReplies;
