@@ -16,7 +16,7 @@ interface Step {
   readonly core: RaftCore;
   readonly before: Status;
   readonly input: Input;
-  /** Those of this step, and of the earlier ones that the host has yet to carry out. */
+  /** The effects of this step, and of the earlier ones that the host has yet to carry out. */
   readonly effects: Effects;
 }
 

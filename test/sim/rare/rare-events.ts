@@ -59,7 +59,7 @@ const CHANCES = {
 } as const;
 /** An event that has just happened happens again at the next occasion with this chance. A second attempt must cope too. */
 const AGAIN = 0.4;
-/** The same for a process that has only just woken up from a short stall. */
+/** A process that has only just woken up from a short stall stalls again with this chance. */
 const AGAIN_IN_TROUBLE = 0.9;
 
 export type RareEvent = keyof typeof CHANCES;
