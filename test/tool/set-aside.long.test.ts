@@ -27,12 +27,16 @@ const payloadOf = (seq: number): Buffer =>
     .digest()
     .subarray(seq % 65);
 
+/** On a busy machine, the burst can cause an election. Publishes then need their ids, to be repeated. */
 async function publish(connection: NatsConnection, firstSeq: number, count: number): Promise<void> {
   const js = connection.jetstream(PATIENT);
   const acks = Array.from({ length: count }, (_, at) => {
     const tags = headers();
-    tags.set('Number', String(firstSeq + at));
-    return js.publish(`orders.${at % 7}`, payloadOf(firstSeq + at), { headers: tags });
+    const msgID = String(firstSeq + at);
+    tags.set('Number', msgID);
+    return waitFor('a publish', () =>
+      js.publish(`orders.${at % 7}`, payloadOf(firstSeq + at), { headers: tags, msgID }),
+    );
   });
   await Promise.all(acks);
 }
