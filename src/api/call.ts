@@ -84,7 +84,7 @@ export interface Call {
   readonly locks: AccountLocks;
 }
 
-/** A call on the stream's leader, which is ready. */
+/** A call, and the replica that answers it. */
 export interface StreamCall extends Call, ApiStream {
   readonly assignment: StreamAssignment;
 }

@@ -44,29 +44,29 @@ export const STREAM_INFO: Endpoint = {
   onlyReads: true,
   failure: NO_PAGE,
   malformed: (call) => flawOf(decodeOptionalBody(call, REQUEST)),
-
-  async handle(call) {
-    const body = decodeOptionalBody(call, REQUEST);
-    if (!body.ok) return failure(body.error);
-    const { subjects_filter: subject = '', offset = 0, deleted_details: wantsDeleted = false } = body.value;
-    const { stream, backend } = call;
-    const filter = subject === '' ? undefined : requestedFilter([subject]);
-    const deleted = wantsDeleted ? stream.state().numDeleted : 0;
-    if (filter === undefined && deleted === 0) return success({ ...NO_PAGE, ...infoJson(call, {}) });
-    if (deleted > MAX_DELETED) return failure(INSUFFICIENT_RESOURCES);
-    await stream.prepareFilter(filter);
-    const idBytes = filter === undefined ? 0 : stream.maxMatchingSubjects(filter) * Uint32Array.BYTES_PER_ELEMENT;
-    const answer = backend.memory.lend(idBytes, () => withDetails(call, { filter, offset, deleted }));
-    return answer ?? failure(INSUFFICIENT_RESOURCES);
-  },
+  handle: describe,
 
   /** Without a leader, any member can answer with its own state. */
-  leaderless(call, assignment): Answer {
+  leaderless(call, assignment) {
     const local = call.backend.replicas.localStream(call.account, assignment.name);
-    if (local === undefined) return failure(JETSTREAM_UNAVAILABLE);
-    return success({ ...NO_PAGE, ...streamInfoJson(call.backend, assignment, local, {}) });
+    return local === undefined ? failure(JETSTREAM_UNAVAILABLE) : describe({ ...call, ...local, assignment });
   },
 };
+
+async function describe(call: StreamCall): Promise<Answer> {
+  const body = decodeOptionalBody(call, REQUEST);
+  if (!body.ok) return failure(body.error);
+  const { subjects_filter: subject = '', offset = 0, deleted_details: wantsDeleted = false } = body.value;
+  const { stream, backend } = call;
+  const filter = subject === '' ? undefined : requestedFilter([subject]);
+  const deleted = wantsDeleted ? stream.state().numDeleted : 0;
+  if (filter === undefined && deleted === 0) return success({ ...NO_PAGE, ...infoJson(call, {}) });
+  if (deleted > MAX_DELETED) return failure(INSUFFICIENT_RESOURCES);
+  await stream.prepareFilter(filter);
+  const idBytes = filter === undefined ? 0 : stream.maxMatchingSubjects(filter) * Uint32Array.BYTES_PER_ELEMENT;
+  const answer = backend.memory.lend(idBytes, () => withDetails(call, { filter, offset, deleted }));
+  return answer ?? failure(INSUFFICIENT_RESOURCES);
+}
 
 function infoJson(call: StreamCall, details: StateDetails): object {
   const { backend, assignment } = call;

@@ -179,6 +179,19 @@ apiScenario('without a leader, a member answers STREAM.INFO, and other calls fai
   }
 });
 
+apiScenario('without a leader, STREAM.INFO still lists subjects and deleted messages', THREE, async (cluster) => {
+  const { stage } = cluster;
+  const [node] = cluster.others(await replicated(cluster, 'S', { subjects: ['s.*'] }));
+  for (const subject of ['s.a', 's.b', 's.a']) await stage.operator.admin.request(subject, 'x');
+  await cluster.call(node, 'STREAM.MSG.DELETE.S', { seq: 2, no_erase: true });
+  await stage.eventually('no replica lags', () => stage.operator.replicasAgree());
+  for (const other of cluster.others(node)) stage.world.node(other).kill();
+  await stage.world.sleep(2000);
+  const info = await cluster.call(node, 'STREAM.INFO.S', { subjects_filter: '>', deleted_details: true });
+  const { subjects, deleted } = info!['state'] as Record<string, unknown>;
+  assert.deepEqual([subjects, deleted], [{ 's.a': 2 }, [2]]);
+});
+
 apiScenario('a list of streams names those whose leaders do not answer', THREE, async (cluster) => {
   const { world } = cluster.stage;
   for (const name of ['A', 'B']) await cluster.call('n1', `STREAM.CREATE.${name}`, { name });
