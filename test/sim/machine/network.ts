@@ -211,6 +211,11 @@ export class Network {
     this.#random = random;
   }
 
+  /** The longest delay in one direction, without faults. */
+  get maxDelayMs(): number {
+    return 1.5 * this.delayMs;
+  }
+
   path(from: string, to: string): Path {
     let paths = this.#paths.get(from);
     if (paths === undefined) this.#paths.set(from, (paths = new Map<string, Path>()));

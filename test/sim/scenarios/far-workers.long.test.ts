@@ -189,7 +189,10 @@ scenario(
     ]);
     for (const node of world.nodes) node.start();
     await stage.eventually('the link is back', () => got.length > 0);
-    assert.deepEqual(statuses(), [[408, '3']]);
+    // If the election ends later, the new leader also tells the inbox of that, since the worker has not pulled again.
+    const [ending, ...notices] = statuses();
+    assert.deepEqual(ending, [408, '3']);
+    if (notices.length > 0) assert.deepEqual(notices, [[409, undefined]]);
   },
 );
 

@@ -12,8 +12,7 @@ const CONSUMER_NOT_FOUND = 10_014;
 const INACTIVE_MS = 100;
 const EXPIRES_MS = [200, 1000, 1200];
 const PUBLISH_EVERY_MS = 100;
-/** All that a node does when it wakes up has reached its client within this time. */
-const WAKING_MS = 10;
+const PAUSE_MS = 10;
 
 export const briefReaders: Workload = async (stage) => {
   const { world, random, history } = stage;
@@ -61,12 +60,14 @@ async function pullOnce({ world, random, history }: Stage, reader: Client): Prom
   await new Promise<void>((resolve) => {
     const giveUp = world.clients.after(8000, resolve);
     const unsubscribe = reader.subscribe(inbox, ({ status, reply }) => {
-      const isOvertaken = status === 0 && world.nowMs - Math.min(endedMs, reader.node.frozenUntilMs) < WAKING_MS;
+      // A later message has not waited at the node: its leader may have needed that node to commit the delivery.
+      const latestMs = Math.min(endedMs, reader.node.frozenUntilMs) + world.network.maxDelayMs;
+      const isOvertaken = status === 0 && world.nowMs <= latestMs;
       history.check(!isOvertaken, () => `${reader.node.name} woke up, and ended a request whose message had arrived`);
       if (status === 0) reader.publish(reply, '+ACK');
       else endedMs = world.nowMs;
       giveUp.cancel();
-      world.clients.after(WAKING_MS, resolve);
+      world.clients.after(PAUSE_MS, resolve);
     });
     world.clients.after(9000, unsubscribe);
     const request = JSON.stringify({ batch: 1, expires: random.pick(EXPIRES_MS) * NS_PER_MS });
