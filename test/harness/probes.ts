@@ -12,8 +12,10 @@ const PRIVATE_FIELD = /^ {2}(?:readonly )?(#\w+)[?!]?(?::| =|;)/gm;
 export function withProbes(source: string, path: string): string {
   let probed = source.replace(CLASS, (whole, body: string) => {
     const fields = [...body.matchAll(PRIVATE_FIELD)].map(([, name]) => `'${name}': this.${name}`);
-    // After a spread, V8 would add the fields one by one.
-    return fields.length === 0 ? whole : `${body}'#'() { return { ${fields.join(', ')}, ...super['#']?.() }; } }`;
+    if (fields.length === 0) return whole;
+    // Only subclasses get a spread, after which V8 adds the fields one by one.
+    const own = fields.join(', ');
+    return `${body}'#'() { return super['#'] ? { ...super['#'](), ${own} } : { ${own} }; } }`;
   });
   for (const name of Object.keys(SMALL_LIMITS[path] ?? {})) {
     const swap = `(value) => ([value, ${name}] = [${name}, value])[0]`;

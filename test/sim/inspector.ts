@@ -108,6 +108,12 @@ export class Inspector {
     return replicas.filter(({ process, host, handle }) => process.isAlive && host.group(handle.id) === handle);
   }
 
+  replicaOn(stream: string, { name }: ServerNode): Replica {
+    return (
+      this.replicasOf(stream).find(({ node }) => node === name) ?? assert.fail(`${name} has no replica of ${stream}`)
+    );
+  }
+
   #factories(node: ServerNode, process: Process, checkpoints: Partial<CheckpointPolicy> | undefined): Factories {
     const inside = (): Inside => this.#latest.get(node)!;
     // Small blocks, of another size on each node, and a cache that holds few of them.

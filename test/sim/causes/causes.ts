@@ -14,8 +14,11 @@ import { RaftSteps } from './raft-steps.ts';
 import { watchStalledLeader } from './stalled-leaders.ts';
 import { withWireTwins } from './wire-twins.ts';
 
-/** The chance of a rehearsed power cut after a write to a file, and after a file's removal, where mistakes cost most. It falls with each rehearsal, so that a busy run has few, and some of them late. */
-const REHEARSAL = { afterWrite: 0.003, afterRemoval: 0.3, halvedAfter: 5 };
+/**
+ * The chance of a rehearsed power cut after a write to a file, and after a file's removal, where mistakes cost most.
+ * After the first `atFullChance` of a run, each one halves it, so that a busy run still has some near its end.
+ */
+const REHEARSAL = { afterWrite: 0.003, afterRemoval: 0.3, atFullChance: 25 };
 
 /** Call it after `Inspector.attach`, and before the nodes start. `keepsCommits`: no majority loses its disks. */
 export function checkCauses(world: World, options: { readonly seed: number; readonly keepsCommits: boolean }): void {
@@ -38,7 +41,7 @@ export function checkCauses(world: World, options: { readonly seed: number; read
         const formerLedgers = ledgers.filter((former) => former.volume !== volume || volume.isDamaged);
         ledgers = [...formerLedgers, ledger];
         const rehearseSoon = (chance: number): void => {
-          if (!random.chance(chance / (1 + (rehearsals / REHEARSAL.halvedAfter) ** 2))) return;
+          if (!random.chance(chance / 2 ** Math.max(0, rehearsals - REHEARSAL.atFullChance))) return;
           rehearsals++;
           process.soon(() => void ledger.rehearsePowerCut(random));
         };

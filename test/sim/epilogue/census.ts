@@ -30,6 +30,7 @@ const FEW = [
   'AccountSubjects. RouteWatch.#routes.reached MemoryArena.#idle RoutedFrameReader. Duplex. Segment. BatchLog. ValueIndex.#liveBytes timers:()=>{this.#tickTimer',
 ].flatMap((line) => line.split(' '));
 const FEW_ITEMS = 15;
+const MAX_ROUGH_ITEMS = 30;
 /** Time for requests whose clients have left, and for consumers that were theirs alone. */
 const FORGETTING_MS = 7000;
 
@@ -43,13 +44,13 @@ export async function checkCensus(stage: Stage, measure: 'exact' | 'rough'): Pro
   for (const node of world.nodes) node.start();
   await world.within(RECOVERY_MS, 'the nodes are healthy after a restart', () => stage.operator.areHealthy());
   const fresh = await censusAfterUse(stage);
+  const nodes = world.nodes.length;
   const streams = new Set(stage.inspector.processes.flatMap(({ host }) => [...host.groups()].map(({ id }) => id))).size;
   for (const [place, size] of aged) {
     const least = fresh.get(place) ?? 0;
     const isIn = (places: readonly string[]): boolean => places.some((beginning) => place.startsWith(beginning));
-    const slack =
-      (isIn(FEW) ? FEW_ITEMS : 0) +
-      (measure === 'rough' ? least + world.nodes.length * (world.nodes.length + streams) : 0);
+    const few = isIn(FEW) ? FEW_ITEMS : 0;
+    const slack = measure === 'exact' ? few : least + Math.min(few + nodes * (nodes + streams), MAX_ROUGH_ITEMS);
     const isKept = size > least + slack && !isIn(BOUNDED);
     history.check(!isKept, () => `idle servers hold ${size} items in ${place}, and ${least} after a restart`);
   }
@@ -68,7 +69,7 @@ async function censusAfterUse(stage: Stage): Promise<Map<string, number>> {
   return sizes;
 }
 
-/** The sizes of the collections in each place, and the timers for each task, summed over all servers, because leaders move. */
+/** The items in each place and the timers of each task. They are summed over all servers, because leaders move. */
 function census(stage: Stage): Map<string, number> {
   const sizes = timersOf(stage);
   for (const { server } of stage.world.nodes) {

@@ -16,5 +16,6 @@ export async function playEpilogue(stage: Stage, plan: Plan): Promise<void> {
   await checkUnfinishedWork(stage);
   await (plan.ending === 'deletion' ? checkDeletion(stage) : checkPurge(stage));
   await checkHousekeeping(stage, plan.scrubsOften === true);
+  await checkUnfinishedWork(stage);
   if (plan.takesCensus) await checkCensus(stage, 'rough');
 }

@@ -38,7 +38,7 @@ async function ofAccount({ operator: { admin } }: Stage): Promise<Comparison> {
     api<Totals>(admin, 'INFO'),
     api<{ streams: Listed[] }>(admin, 'STREAM.LIST'),
   ]);
-  return [info, sumsOf(list?.streams ?? [], ({ config }) => config.num_replicas)];
+  return [list && info, sumsOf(list?.streams ?? [], ({ config }) => config.num_replicas)];
 }
 
 async function ofNode({ operator }: Stage, node: ServerNode): Promise<Comparison> {

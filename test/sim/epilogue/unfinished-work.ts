@@ -1,7 +1,7 @@
 /**
- * Looks for work that has ended without saying so. On an idle server no flag or count says that something is under way, and no
- * timer that has run stands in the way of the next one. Either would stop that work for good, and nobody would notice
- * until it is needed again.
+ * Looks for work that has ended without saying so. On an idle server no flag or count says that something is under way,
+ * and no timer that has run stands in the way of the next one. Either would stop that work for good, and nobody would
+ * notice until it is needed again.
  */
 import { FirstContact } from '../../../src/cluster/first-contact.ts';
 import { fieldsOf } from '../probed.ts';

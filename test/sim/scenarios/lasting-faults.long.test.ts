@@ -7,7 +7,7 @@ import type { RaftCore } from '../../../src/raft/core/core.ts';
 import type { Client } from '../clients/client.ts';
 import { ackConfirmed, api, fetch, outcomeOf, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import { isolate } from '../faults.ts';
-import { groupOf, type Replica } from '../inspector.ts';
+import { groupOf } from '../inspector.ts';
 import { falsifyDigests } from '../operations.ts';
 import { createStream, restart, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
@@ -24,10 +24,6 @@ async function castOf(stage: Stage, config: object = {}): Promise<ServerNode[]> 
   await stage.addConsumer('S.C', {});
   const members = await stage.eventually('S is settled', () => settledMembers(operator.admin, 'S'));
   return [...new Set([...members.map((name) => world.node(name)), ...world.nodes])];
-}
-
-function replicaOn({ inspector }: Stage, { name }: ServerNode): Replica {
-  return inspector.replicasOf('S').find(({ node }) => node === name)!;
 }
 
 /** Publishes a message, reads it back, and works it off, each at the first attempt. */
@@ -53,14 +49,14 @@ for (const [state, pauseMs] of [
       await world.sleep(pauseMs);
       const mend = isolate(world, [leader!]);
       await world.sleep(FAILOVER_MS);
-      assert.notEqual(replicaOn(stage, leader!).handle.status.role, 'leader');
+      assert.notEqual(stage.inspector.replicaOn('S', leader!).handle.status.role, 'leader');
       await assertServed(stage, stage.client('user', { node: follower! }));
-      const { term } = replicaOn(stage, follower!).handle.status;
+      const { term } = stage.inspector.replicaOn('S', follower!).handle.status;
       mend();
       await stage.healthy();
       await world.sleep(FAILOVER_MS);
       await assertServed(stage, stage.client('user', { node: leader! }));
-      assert.equal(replicaOn(stage, leader!).handle.status.term, term);
+      assert.equal(stage.inspector.replicaOn('S', leader!).handle.status.term, term);
     },
   );
 }
@@ -97,7 +93,7 @@ for (const [position, role] of ['leader', 'follower'].entries()) {
     const { world, operator } = stage;
     const wrong = (await castOf(stage))[position]!;
     for (const { volume } of world.nodes) volume.isDamaged = true;
-    const { handle } = replicaOn(stage, wrong);
+    const { handle } = stage.inspector.replicaOn('S', wrong);
     const digests = falsifyDigests(handle);
     // A leader's core sends its digests to the followers. The rebuilt replica gets a new core.
     const core = groupOf(handle).core as RaftCore;
@@ -148,5 +144,5 @@ scenario('a handover to a follower that lags takes no longer than its catching u
   world.network.path(leader!.host, slow!.host).extraDelayMs = 20;
   await client.request('S', 'x');
   void api(client, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: slow!.name } });
-  await world.within(200, 'the follower leads', () => replicaOn(stage, slow!).handle.status.ready, 10);
+  await world.within(200, 'the follower leads', () => stage.inspector.replicaOn('S', slow!).handle.status.ready, 10);
 });

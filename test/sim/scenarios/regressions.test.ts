@@ -53,10 +53,6 @@ async function lead(stage: Stage, { name }: ServerNode): Promise<void> {
   });
 }
 
-function replicaOn({ inspector }: Stage, { name }: ServerNode): Replica {
-  return inspector.replicasOf('S').find(({ node }) => node === name)!;
-}
-
 /** The leader of the first stream. `replicaOn` can't tell it for a memory stream, which the inspector doesn't follow. */
 function leaderKnownTo({ inspector }: Stage, { name }: ServerNode): NodeId | undefined {
   const { host } = inspector.processes.find(({ node }) => node === name)!;
@@ -98,7 +94,7 @@ scenario('a follower reports the position of a checkpoint only when it has its s
 
 scenario('a record that no replica can read does not keep a checkpoint from being sent', SHORT_LOGS, async (stage) => {
   const cast = await castOf(stage);
-  const { id, status } = replicaOn(stage, cast.leader).handle;
+  const { id, status } = stage.inspector.replicaOn('S', cast.leader).handle;
   const damagedIndex = status.lastApplied + 5;
   const readRecord = sound(Handle, 'readRecord');
   const unreadable = faulty(Handle, {
@@ -122,7 +118,7 @@ scenario('a record that no replica can read does not keep a checkpoint from bein
     await stage.eventually('a transfer fails', () => cast.leader.logged.has('snapshot.unreadable'));
     await stage.eventually(
       'the next one succeeds',
-      () => replicaOn(stage, cast.follower).instance.state().lastSeq === 40,
+      () => stage.inspector.replicaOn('S', cast.follower).instance.state().lastSeq === 40,
     );
   });
 });
@@ -180,7 +176,7 @@ scenario('messages expire under a leader whose clock is hours behind the log', I
   follower.setClock(-2 * HOUR_MS);
   await publish(3);
   await lead(stage, follower);
-  const { instance, process } = replicaOn(stage, follower);
+  const { instance, process } = stage.inspector.replicaOn('S', follower);
   const { messages, lastTimestampUs } = instance.state();
   assert.equal(messages, 3);
   assert.ok(lastTimestampUs - process.wallUs() > 1000 * HOUR_MS);
@@ -208,7 +204,7 @@ scenario(
     const { leader } = await castOf(stage);
     assert.ok(await api(operator.admin, 'STREAM.UPDATE.S', { name: 'S', num_replicas: 1 }));
     await stage.eventually('S has one replica', () => stage.inspector.replicasOf('S').length === 1);
-    const { handle } = replicaOn(stage, leader);
+    const { handle } = stage.inspector.replicaOn('S', leader);
     const former = { voters: world.nodes.map(({ name }) => name as NodeId), learners: [], generation: 0 };
     await assert.rejects(handle.changeMembership(former));
     assert.deepEqual([handle.status.voters, handle.status.learners], [[leader.name], []]);
@@ -330,7 +326,7 @@ scenario('a member that a leader reaches while it begins again is repaired inste
 
 scenario('a replica that is closed in the middle of a step promises nothing unwritten', INSPECTED, async (stage) => {
   const { follower, third } = await castOf(stage);
-  const { host, handle } = replicaOn(stage, follower);
+  const { host, handle } = stage.inspector.replicaOn('S', follower);
   const { machine } = groupOf(handle);
   const [{ term }, statusChanged] = [handle.status, machine.statusChanged.bind(machine)];
   machine.statusChanged = (status) => {
@@ -364,7 +360,7 @@ scenario('a replica appends nothing to a log that it is discarding', INSPECTED, 
   const { follower, publish } = await castOf(stage);
   await publish(3);
   await stage.eventually('the replicas agree', () => stage.operator.replicasAgree());
-  const group = groupOf(replicaOn(stage, follower).handle);
+  const group = groupOf(stage.inspector.replicaOn('S', follower).handle);
   const { core } = group;
   const { lastIndex } = core;
   follower.volume.syncMs = 1000;
