@@ -1,7 +1,10 @@
 /** When the workloads have ended, the replicas agree, and the servers give back what they have taken. */
 import assert from 'node:assert/strict';
+import { GroupCheckpoints } from '../../../src/raft/group/checkpoints/group-checkpoints.ts';
+import type { Group } from '../../../src/raft/group/group.ts';
 import { Host } from '../../../src/raft/host/host.ts';
 import { groupOf } from '../inspector.ts';
+import { fieldsOf } from '../probed.ts';
 import type { Stage } from '../stage.ts';
 
 /** Time for what no client waits for: the last entries on followers, and requests whose clients have given up. */
@@ -29,12 +32,16 @@ export async function checkAtRest({ world, operator, inspector }: Stage, wasCalm
         const { voters, learners, peers } = handle.status;
         return peers.every((peer) => voters.includes(peer.node) || learners.includes(peer.node));
       });
-      // A log that was kept for a slow follower stays until the next checkpoint.
       if (!wasCalm) continue;
-      await until(
-        'truncated the log of',
-        () => group.core.lastIndex - group.core.snapshotIndex <= 2 * (afterEntries + trailingEntries),
-      );
+      await until('truncated the log of', () => unheldEntries(group) <= 2 * (afterEntries + trailingEntries));
     }
   }
+}
+
+/** The log that was kept for a follower that received a checkpoint stays until the next one, and doesn't count. */
+function unheldEntries(group: Group): number {
+  const checkpoints = fieldsOf(group)['#checkpoints'];
+  assert(checkpoints instanceof GroupCheckpoints);
+  const holds = fieldsOf(checkpoints.sender.holds)['#holds'] as ReadonlyMap<unknown, unknown>;
+  return group.core.lastIndex - (holds.size > 0 ? checkpoints.checkpointer.durableIndex : group.core.snapshotIndex);
 }
