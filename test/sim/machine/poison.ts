@@ -10,10 +10,24 @@ const POISON = 0xdb;
 const RUN = Buffer.alloc(6, POISON);
 
 let onLeak: ((where: string) => void) | undefined;
+/** What the compressor has made of clean data, if it looks like poison: the code of a repeated symbol can. */
+let lookalikes: Buffer[] = [];
 
 /** The simulated machine calls it with all bytes that leave a server. */
 export function watchForPoison(bytes: Buffer, where: string): void {
-  if (bytes.includes(RUN)) onLeak?.(where);
+  for (let at = bytes.indexOf(RUN); at !== -1; at = bytes.indexOf(RUN, at + RUN.length)) {
+    const surroundings = bytes.subarray(Math.max(0, at - RUN.length), at + 2 * RUN.length);
+    if (lookalikes.some((each) => each.includes(surroundings))) continue;
+    onLeak?.(where);
+    return;
+  }
+}
+
+/** Compression would hide poison, so it is sought in `plain`. Returns `compressed`. */
+export function watchCompression(plain: Buffer, compressed: Buffer): Buffer {
+  watchForPoison(plain, 'the compressor');
+  if (compressed.includes(RUN)) lookalikes.push(compressed);
+  return compressed;
 }
 
 export async function withPoison(leaked: (where: string) => void, run: () => Promise<void>): Promise<void> {
@@ -33,6 +47,7 @@ export async function withPoison(leaked: (where: string) => void, run: () => Pro
     await withFaulty(poisonedPool, run);
   } finally {
     onLeak = undefined;
+    lookalikes = [];
     Object.defineProperties(Buffer, { allocUnsafe: clean.allocUnsafe, allocUnsafeSlow: clean.allocUnsafeSlow });
   }
 }

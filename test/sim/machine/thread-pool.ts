@@ -6,12 +6,14 @@ import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
 import zlib from 'node:zlib';
 import type { Random } from '../random.ts';
+import { watchCompression } from './poison.ts';
 
 type Done = (error: null, result: Buffer) => void;
 
 export async function withoutThreadPool(random: Random, run: () => Promise<void>): Promise<void> {
   const { scrypt, randomBytes } = crypto;
-  const { brotliCompress, brotliDecompress } = zlib;
+  const { brotliCompress, brotliCompressSync, brotliDecompress } = zlib;
+  const compress = (data: Buffer, options: object): Buffer => watchCompression(data, brotliCompressSync(data, options));
   const atOnce = (work: (data: Buffer, options: object) => Buffer) => (data: Buffer, options: object, done: Done) => {
     done(null, work(data, options));
   };
@@ -22,14 +24,15 @@ export async function withoutThreadPool(random: Random, run: () => Promise<void>
     },
   });
   replaceInZlib({
-    brotliCompress: atOnce(zlib.brotliCompressSync),
+    brotliCompress: atOnce(compress),
+    brotliCompressSync: compress,
     brotliDecompress: atOnce(zlib.brotliDecompressSync),
   });
   try {
     await run();
   } finally {
     Object.assign(crypto, { scrypt, randomBytes });
-    replaceInZlib({ brotliCompress, brotliDecompress });
+    replaceInZlib({ brotliCompress, brotliCompressSync, brotliDecompress });
   }
 }
 
