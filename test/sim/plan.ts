@@ -210,6 +210,8 @@ const blackouts = like(models, (plan, random) => ({
   })),
   mayLoseMemory: true,
   faults: ['blackout', 'blackout', ...BESIDE_MEMORY_LOSS],
+  // These streams write so seldom that a slow disk would hardly ever meet them.
+  rareEvents: ['slowDiskAtNews'],
   durationMs: 3000,
 }));
 

@@ -31,6 +31,8 @@ const EPOCH_US = 1_700_000_000_000_000;
 /** A turn of the real event loop costs more than most events. Only native code needs one, to free its memory. */
 const STEPS_PER_TURN = 1024;
 const SETTLED = Promise.resolve();
+/** The first two phases of an event loop, and how far their events are ahead of the others of the same moment. */
+const PHASE_LEADS = { timers: 2 ** 30, reads: 2 ** 29 };
 
 /**
  * Holds the object of one `process.nextTick`. If a full collection finds none, V8 forgets their shape, and from then on
@@ -58,6 +60,10 @@ export class VirtualTime {
     const event = new Event(this.#nowMs + Math.max(0, delayMs), ++this.#lastOrder, task);
     this.#push(event);
     return event;
+  }
+
+  scheduleInPhase(atMs: number, phase: keyof typeof PHASE_LEADS, task: () => void): void {
+    this.#push(new Event(atMs, ++this.#lastOrder - PHASE_LEADS[phase], task));
   }
 
   /** The tasks of the process's timers that have neither run nor been cancelled. */
@@ -158,6 +164,11 @@ export class SimulatedRuntime implements Runtime {
   #stalledUntilMs = 0;
   /** Error of the wall clock. */
   wallOffsetUs = 0;
+  /**
+   * True: a stall ends as one between two turns of Node.js does, with all overdue timers and then all reads. Otherwise
+   * the process catches up in the order in which things became due.
+   */
+  wakesWithTimers = false;
 
   constructor(time: VirtualTime, random: Random, rate = 1) {
     this.#time = time;
@@ -207,10 +218,7 @@ export class SimulatedRuntime implements Runtime {
   after(delayMs: number, task: () => void): Timer {
     const timer = this.#time.schedule(delayMs / this.#rate, () => {
       if (this.#alive && this.#stalledUntilMs <= this.#time.nowMs) task();
-      else
-        this.whenAwake(() => {
-          if (timer.task !== undefined) task();
-        });
+      else this.#postpone(timer, task, this.wakesWithTimers && delayMs > 0);
     });
     timer.owner = this;
     timer.ownersTask = task;
@@ -219,5 +227,13 @@ export class SimulatedRuntime implements Runtime {
 
   random(): number {
     return this.#random.next();
+  }
+
+  #postpone(timer: Event, task: () => void, comesFirst: boolean): void {
+    const run = this.whenAwake.bind(this, () => {
+      if (timer.task !== undefined) task();
+    });
+    if (comesFirst && this.#alive) this.#time.scheduleInPhase(this.#stalledUntilMs, 'timers', run);
+    else run();
   }
 }

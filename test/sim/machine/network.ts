@@ -144,7 +144,10 @@ export class Socket {
   #moveIn(delayMs: number): void {
     if (this.#isMoving) return;
     this.#isMoving = true;
-    this.#network.time.schedule(delayMs, this.#move);
+    const [{ time }, reader] = [this.#network, this.peer.process];
+    const leftMs = reader?.wakesWithTimers === true ? reader.frozenUntilMs - time.nowMs : -1;
+    if (leftMs >= Math.max(0, delayMs)) time.scheduleInPhase(reader!.frozenUntilMs, 'reads', this.#move);
+    else time.schedule(delayMs, this.#move);
   }
 
   /** Delivers the first segment, or waits until that is possible. */

@@ -177,6 +177,7 @@ export class RareEvents {
     node.wrapFactories((inner, process) => ({
       ...inner,
       createRaftHost: (options) => {
+        process.wakesWithTimers = this.#events.size > 0 && this.#random.chance(0.5);
         process.onInput = (fromHost, bytes) => {
           if (fromHost !== this.#world.clients.host) return;
           const isHandshake = QOS2_PACKETS.includes(bytes[0]!);
