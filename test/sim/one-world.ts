@@ -110,7 +110,7 @@ export function widened(
     takesCensus: !usesMemory && random.chance(0.4) && (plan.drills ?? []).length === 0,
     scrubsOften: faults.includes('rot') || random.chance(0.2),
   };
-  if (!random.chance(CALM_SHARE) || plan.clocksBehindMs > 0) return wide;
+  if (!random.chance(CALM_SHARE) || plan.clocksBehindMs > 0 || plan.mayLoseMemory) return wide;
   const calmLimits = smallLimits.filter((limit) => !limit.includes('BALANCING'));
   return { ...wide, ...CALM, smallLimits: calmLimits, durationMs: plan.streams.length > 0 ? 3000 : 6000 };
 }

@@ -65,6 +65,8 @@ export interface Plan extends ModelPlan {
   readonly faultScale: number;
   /** New storms begin for this long. */
   readonly durationMs: number;
+  /** One of these pauses follows each storm, so that a slow recovery meets rare events and the next storm. */
+  readonly lullsMs?: readonly number[];
   /** True: the run has no faults, and its checkers are strict about time instead. */
   readonly isCalm?: boolean;
   /** The epilogue deletes the streams, or purges them. Undefined: it only checks the servers at rest. */
@@ -209,15 +211,17 @@ const blackouts = like(models, (plan, random) => ({
     retention: random.pick([retention, 'workqueue', 'interest'] as const),
   })),
   mayLoseMemory: true,
-  faults: ['blackout', 'blackout', ...BESIDE_MEMORY_LOSS],
+  faults: BESIDE_MEMORY_LOSS.flatMap((other) => ['blackout' as const, other]),
   // These streams write so seldom that a slow disk would hardly ever meet them.
   rareEvents: ['slowDiskAtNews'],
-  durationMs: 3000,
+  durationMs: 12_000,
+  lullsMs: [0, 3000, 3000],
 }));
 
 /** Some runs are long enough for the streams to recover between two losses. */
 const survivors = like(blackouts, (_plan, random) => ({
   faults: ['majorityLoss', 'moveLeaders', ...BESIDE_MEMORY_LOSS, ...(random.chance(0.2) ? ['blackout' as const] : [])],
+  durationMs: 3000,
   ...(random.chance(0.3) && { durationMs: 15_000, faultScale: 1 }),
 }));
 

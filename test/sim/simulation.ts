@@ -126,7 +126,8 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
 }
 
 /** The faults of a storm overlap. The next storm begins when they have ended. */
-async function rage(stage: Stage, { faults, faultScale, durationMs, streams }: Plan, rare: RareEvents): Promise<void> {
+async function rage(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
+  const { faults, faultScale, durationMs, lullsMs, streams } = plan;
   const { world, random } = stage;
   await world.sleep(CALM_MS);
   const endMs = world.nowMs + durationMs;
@@ -140,6 +141,7 @@ async function rage(stage: Stage, { faults, faultScale, durationMs, streams }: P
   while (faults.length > 0 && world.nowMs < endMs) {
     const names = Array.from({ length: random.integer(1, MAX_FAULTS_PER_STORM + 1) }, () => random.pick(faults));
     await Promise.all(names.map((name) => storm.strike(name, FAULTS[name])));
+    if (lullsMs !== undefined) await world.sleep(random.pick(lullsMs));
   }
   rare.isOn = false;
 }

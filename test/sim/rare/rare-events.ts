@@ -188,7 +188,7 @@ export class RareEvents {
         node.volume.extraMs = (after) => {
           if (after === 'call') return this.#happens('slowCall') ? SLOW_CALL_MS * this.#random.next() : 0;
           const extraMs = newsDelayMs + (this.#happens('lateSync') ? this.#delayMs() / 4 : 0);
-          newsDelayMs = 0;
+          if (newsDelayMs > 0 && !this.#random.chance(AGAIN)) newsDelayMs = 0;
           return extraMs;
         };
         const host = inner.createRaftHost({ ...options, transport: this.#late(options.transport, process) });

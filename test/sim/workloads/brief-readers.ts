@@ -11,7 +11,7 @@ import { RECOVERY_MS, type Stage, type Workload } from '../stage.ts';
 const CONSUMER_NOT_FOUND = 10_014;
 const INACTIVE_MS = 100;
 const EXPIRES_MS = [200, 1000, 1200];
-const PUBLISH_EVERY_MS = 100;
+const PUBLISH_EVERY_MS = 200;
 const PAUSE_MS = 10;
 
 export const briefReaders: Workload = async (stage) => {
@@ -19,10 +19,6 @@ export const briefReaders: Workload = async (stage) => {
   await stage.addStream('BRIEF', { max_msgs: 10 });
   const client = stage.client('flitter');
   const loads = [
-    stage.repeat('publishing briefly', PUBLISH_EVERY_MS, () => {
-      client.publish('BRIEF', 'news');
-      return Promise.resolve();
-    }),
     stage.repeat('renewing', 0, async () => {
       const config = {
         name: 'passing',
@@ -41,7 +37,13 @@ export const briefReaders: Workload = async (stage) => {
   for (const node of world.nodes.slice(0, 3)) {
     const reader = stage.client('reader', { node, stays: true });
     await stage.addConsumer(`BRIEF.${reader.name}`, { deliver_policy: 'new' });
-    loads.push(stage.repeat('pulling briefly', 0, () => pullOnce(stage, reader)));
+    loads.push(
+      stage.repeat('publishing briefly', PUBLISH_EVERY_MS, () => {
+        reader.publish('BRIEF', 'news');
+        return Promise.resolve();
+      }),
+      ...EXPIRES_MS.map((expiresMs) => stage.repeat('pulling briefly', 0, () => pullOnce(stage, reader, expiresMs))),
+    );
   }
   return async () => {
     for (const isOver of loads) await isOver();
@@ -53,7 +55,7 @@ export const briefReaders: Workload = async (stage) => {
   };
 };
 
-async function pullOnce({ world, random, history }: Stage, reader: Client): Promise<void> {
+async function pullOnce({ world, history }: Stage, reader: Client, expiresMs: number): Promise<void> {
   await reader.connected();
   const inbox = reader.newInbox();
   let endedMs = -Infinity;
@@ -70,7 +72,7 @@ async function pullOnce({ world, random, history }: Stage, reader: Client): Prom
       world.clients.after(PAUSE_MS, resolve);
     });
     world.clients.after(9000, unsubscribe);
-    const request = JSON.stringify({ batch: 1, expires: random.pick(EXPIRES_MS) * NS_PER_MS });
+    const request = JSON.stringify({ batch: 1, expires: expiresMs * NS_PER_MS });
     reader.publish(`$JS.API.CONSUMER.MSG.NEXT.BRIEF.${reader.name}`, request, { reply: inbox });
   });
 }
