@@ -2,7 +2,7 @@
  * Compiles the test files to JavaScript before they run. Otherwise each of their processes would compile all sources
  * that it loads, which takes longer than most tests.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build, type Plugin } from 'esbuild';
@@ -42,7 +42,8 @@ export async function bundleTests(
   edit: SourceEdit = (text) => text,
 ): Promise<string> {
   mkdirSync(cache, { recursive: true });
-  const output = mkdtempSync(join(cache, 'tests-'));
+  // Node.js follows links, and source maps name their sources relative to the file that it has loaded.
+  const output = mkdtempSync(join(realpathSync(cache), 'tests-'));
   process.once('exit', () => {
     rmSync(output, { recursive: true, force: true });
   });

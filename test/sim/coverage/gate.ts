@@ -49,7 +49,7 @@ for (const [file, lines] of files.sort(([a], [b]) => a.localeCompare(b))) {
 for (const [module, { lines, executed }] of sums) {
   const [percent, wanted] = [Math.floor((1000 * executed) / lines) / 10, WANTED_PERCENT[module]];
   console.log(`${module.padEnd(10)} ${percent.toFixed(1)} % of ${lines} lines${wanted ? `, ${wanted} % wanted` : ''}`);
-  hasFailed ||= percent < (wanted ?? 0);
+  hasFailed ||= lines === 0 || percent < (wanted ?? 0);
 }
 process.exitCode = hasFailed ? 1 : 0;
 
