@@ -22,9 +22,7 @@ export function executedLines(scripts: readonly Profiler.ScriptCoverage[]): Map<
     let offset = 0;
     for (const [line, text] of code.split('\n').entries()) {
       // A probe of the bundler shares its line with the end of a class.
-      for (const { index } of /^\s*("#"\(\)|return \{ \.\.\.super\["#"|\/?\*|\/\/)/.test(text)
-        ? []
-        : text.matchAll(/[\w#]+/g)) {
+      for (const { index } of /^\s*("#"\(\)|return super\["#"|\/?\*|\/\/)/.test(text) ? [] : text.matchAll(/[\w#]+/g)) {
         const origin = map.findEntry(line, index);
         if (states[offset + index] === OUTSIDE || !('originalSource' in origin)) continue;
         const file = relative(SOURCES, resolve(dirname(path), origin.originalSource));
