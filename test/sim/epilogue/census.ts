@@ -2,6 +2,7 @@
  * Looks for leaks. When their clients have left, servers hold little more than they do after a restart, in any of their
  * collections. So a new collection is checked until its author has named it here, because it has a bound.
  */
+import { Ledger } from '../../../src/consumer/state/ledger.ts';
 import { api } from '../clients/jetstream.ts';
 import { createStream } from '../scenario.ts';
 import { RECOVERY_MS, type Stage } from '../stage.ts';
@@ -15,6 +16,8 @@ const BOUNDED = [
   // until the next checkpoint or segment
   'CatalogueMachine.#changed CheckpointPages. PageTracker. CheckpointStore.#live LogSizes. MembershipHistory. SegmentContents.',
   'LogWindow.#terms IndexRanges. Checkpointer.#point',
+  // by the pending messages: see `checkRedeliveries`
+  'RedeliveryQueue.#queued',
   // until the next round of balancing
   'LeaderBalancer.#chosenTerms LeaderBalancer.#led',
   // arrays that are cut only when they are mostly unused
@@ -74,12 +77,19 @@ function census(stage: Stage): Map<string, number> {
   const sizes = timersOf(stage);
   for (const { server } of stage.world.nodes) {
     for (const [object, place] of objectsOf(server!)) {
+      if (object instanceof Ledger) checkRedeliveries(stage, object);
       const size =
         object instanceof Map || object instanceof Set ? object.size : Array.isArray(object) && object.length;
       if (size) sizes.set(place, (sizes.get(place) ?? 0) + size);
     }
   }
   return sizes;
+}
+
+function checkRedeliveries({ history }: Stage, { redelivery, state }: Ledger): void {
+  const denied = [...redelivery.denied].flatMap(({ queue }) => [...queue]);
+  for (const seq of [...redelivery.ordinary, ...redelivery.alone, ...denied])
+    history.check(state.pending.has(seq), () => `message ${seq} waits for a redelivery, and is not pending`);
 }
 
 /** A task without a name is known by its text. */

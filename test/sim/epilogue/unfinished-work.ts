@@ -35,7 +35,10 @@ export async function checkUnfinishedWork({ world }: Stage): Promise<void> {
       for (const [name, value] of Object.entries(fieldsOf(object))) {
         if (!isStuck(object, name, value)) continue;
         const what = `${node} clears ${object.constructor.name}.${name}`;
-        await world.within(SETTLING_MS, what, () => !isStuck(object, name, fieldsOf(object)[name]));
+        // The objects of a client that was just leaving may end in any state. Looking for one is costly, so that waits.
+        const searchMs = world.nowMs + SETTLING_MS / 2;
+        const isDropped = (): boolean => world.nowMs > searchMs && !objectsOf(server!).has(object);
+        await world.within(SETTLING_MS, what, () => !isStuck(object, name, fieldsOf(object)[name]) || isDropped());
       }
     }
   }
