@@ -3,7 +3,7 @@ import { seedsFrom, testRuns } from './runs.ts';
 
 const DAMAGES = ['damage flipInIndex', 'damage flipInLog', 'damage holeInLog', 'damage lostEnd'];
 
-testRuns({ models: [...seedsFrom(2, 6), 125, 159, 331] }, [
+testRuns({ models: [...seedsFrom(2, 6), 87, 230, 684, 1655] }, [
   ...DAMAGES,
   'fault failedSync',
   'disks replaced while idle',
