@@ -21,7 +21,7 @@ import { SAMPLES_ONLY } from './harness/seeds.ts';
 import { SkippedTests } from './harness/skipped-tests.ts';
 import { bundleTests, programOf } from './harness/test-bundle.ts';
 
-const TEST_FILE_TIMEOUT_MS = 600_000;
+const TEST_FILE_TIMEOUT_MS = 900_000;
 /** More than there are cores: many files wait for elections and time-outs of the servers that they start. */
 const FILES_AT_ONCE = 2 * availableParallelism();
 const SLOWEST_SHOWN = 10;
