@@ -65,12 +65,14 @@ export class Trial {
 
   /** Listens in every account for what a server publishes on the subjects that senders name. */
   async overhear(): Promise<void> {
+    // The reference server sends a PubAck into an account that only imports the message. It would also give its
+    // "no responders" to this subscription, in place of the sender's.
+    if (this.#hasReference) return;
     for (const place of this.topology.places) {
       const connection = await this.#connect({ place, node: 0, isRestricted: false });
       connection.subscribe('_INBOX.*.*', undefined, ({ subject, payload, replyTo }) => {
         const id = replyTo === '' ? subject.split('.')[2]! : payload;
-        // The reference server sends a PubAck into an account that only imports the message.
-        if (payload !== ANSWER && !this.#hasReference) this.#outcomes.get(id)?.answeredIn.push(place);
+        if (payload !== ANSWER) this.#outcomes.get(id)?.answeredIn.push(place);
       });
     }
   }
