@@ -10,7 +10,7 @@ const POISON = 0xdb;
 const RUN = Buffer.alloc(6, POISON);
 
 let onLeak: ((where: string) => void) | undefined;
-/** What the compressor has made of clean data, if it looks like poison: the code of a repeated symbol can. */
+/** The compressor may encode a repeated symbol as bytes that look like poison. This list keeps those results. */
 let lookalikes: Buffer[] = [];
 
 /** The simulated machine calls it with all bytes that leave a server. */
