@@ -30,6 +30,8 @@ export type Action =
   | { readonly kind: 'later'; readonly delayMs: number; readonly then: () => Actions }
   /** A checkpoint has been received completely: the core decides whether it takes effect. */
   | { readonly kind: 'snapshotReceived'; readonly from: NodeId; readonly snapshot: SnapshotPoint }
+  /** Takes a memory group's changed persistent pages and queues them in one step, so no later change overtakes them. */
+  | { readonly kind: 'keepPages' }
   /** Fetches an entry from a peer that has an intact copy. */
   | { readonly kind: 'fetchRecord'; readonly index: LogIndex }
   /** Like `fetchRecord`, for entries that the compaction of records has found missing or damaged. */

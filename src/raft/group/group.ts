@@ -495,6 +495,9 @@ export class Group implements HandledGroup, GroupForUpkeep {
         // The core committed more than the checkpoint covers meanwhile, and ignored it.
         if (!this.#installs()) this.#checkpoints.receiver.giveUp();
         return;
+      case 'keepPages':
+        if (!this.isReplacing) this.#keepPages();
+        return;
       case 'fetchRecord':
         host.repairRecords(this, [action.index]);
         this.upkeep.recheck(action.index);
@@ -539,11 +542,10 @@ export class Group implements HandledGroup, GroupForUpkeep {
     if (!this.hasToApply) return false;
     const { runtime } = this.#host;
     const applier = this.#applier;
-    const { persistent } = this.#checkpoints;
     const startMs = runtime.monotonicMs();
     applier.applySlice();
     applier.msSinceCheckpoint += runtime.monotonicMs() - startMs;
-    if (persistent !== undefined) this.#performAll(persistent.keepPages(this));
+    this.#keepPages();
     const differsAt = applier.compareExpected();
     if (differsAt !== undefined) this.#reportMismatch(differsAt);
     if (this.isLeader && applier.digestIsComparable) {
@@ -556,6 +558,11 @@ export class Group implements HandledGroup, GroupForUpkeep {
     this.#performAll(this.#checkpoints.beginIfDue(this));
     this.upkeep.applied();
     return this.hasToApply;
+  }
+
+  #keepPages(): void {
+    const { persistent } = this.#checkpoints;
+    if (persistent !== undefined) this.#performAll(persistent.keepPages(this));
   }
 
   /** Evicts the applied entries that are on disk. The core keeps recent ones as long as a follower lacks them. */
@@ -614,7 +621,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     this.#sendPromises(write.send);
     if (write.checkpointComplete) this.upkeep.checkpointed(this.#checkpoints.checkpointer.durable());
     if (write.install !== undefined) {
-      void this.#run(this.#checkpoints.restoreReceived(write.install.snapshot.index, this));
+      void this.#run(this.#checkpoints.restoreReceived(write.install.snapshot.index));
     }
     for (const done of write.whenDurable) done();
     this.#host.markDirty(this);

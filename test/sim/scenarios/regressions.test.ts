@@ -12,7 +12,7 @@ import { addStream, api, settledMembers } from '../clients/jetstream.ts';
 import { faulty, sound, withAllFaulty, withFaulty } from '../faulty.ts';
 import { groupOf, type Replica } from '../inspector.ts';
 import { NO_FRAME_FAULTS } from '../machine/frame-faults.ts';
-import { contentOf, createStream, publishAll, scenario } from '../scenario.ts';
+import { contentOf, createStream, publishAll, restart, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
 import { PublishHistory } from '../workloads/publish-history.ts';
@@ -303,6 +303,29 @@ scenario('a member passes on no pages of a memory stream while it writes newer o
   assert.deepEqual(await answers[0], { done: true, value: undefined });
   middle.volume.syncMs = 1;
   await expectConsumers(stage, ['a', 'b', 'c']);
+});
+
+scenario('a follower keeps the consumers of a checkpoint if another one follows at once', SHORT_LOGS, async (stage) => {
+  const cast = await castOf(stage, { storage: 'memory' });
+  const restore = sound(Stream, 'restore');
+  let isRestored = false;
+  const slow = faulty(Stream, {
+    async restore(checkpoint) {
+      await restore.call(this, checkpoint);
+      await stage.addConsumer('S.b', {});
+      await stage.world.sleep(500);
+      isRestored = true;
+    },
+  });
+  deafen(stage, cast.follower);
+  await stage.addConsumer('S.a', {});
+  await withFaulty(slow, async () => {
+    await leaveBehind(stage, cast);
+    await stage.eventually('the follower has got a checkpoint', () => isRestored);
+  });
+  await stage.world.sleep(500);
+  await restart(stage, stage.world.nodes);
+  await expectConsumers(stage, ['a', 'b']);
 });
 
 scenario('a member that a leader reaches while it begins again is repaired instead', INSPECTED, async (stage) => {

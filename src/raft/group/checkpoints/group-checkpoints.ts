@@ -128,7 +128,7 @@ export class GroupCheckpoints implements Replayed {
   }
 
   /** The received checkpoint is on disk: restores the state from it. */
-  async *restoreReceived(appliedIndex: LogIndex, group: GroupView): AsyncGenerator<Action> {
+  async *restoreReceived(appliedIndex: LogIndex): AsyncGenerator<Action> {
     try {
       await this.#restore(appliedIndex);
     } catch (error) {
@@ -137,7 +137,7 @@ export class GroupCheckpoints implements Replayed {
     }
     this.#group.condition.note('installed');
     yield { kind: 'turn' };
-    if (this.persistent !== undefined && !group.isReplacing) yield* this.persistent.keepPages(group);
+    yield { kind: 'keepPages' };
   }
 
   async #restore(appliedIndex: LogIndex): Promise<void> {
