@@ -14,6 +14,7 @@ import { checkHousekeeping } from '../epilogue/housekeeping.ts';
 import { checkUnfinishedWork } from '../epilogue/unfinished-work.ts';
 import { NodeProgram } from '../machine/node-program.ts';
 import { streamOf } from '../machine/simulated-door.ts';
+import type { Complain } from '../models/checkers.ts';
 import { drawRarities, SMALL_CHECKPOINTS } from '../one-world.ts';
 import type { Plan } from '../plan.ts';
 import { Random } from '../random.ts';
@@ -35,6 +36,8 @@ const PROGRAMS = 4;
 const UNSETTLING_LIMITS = /BALANCING|INTERESTS_PER_TURN/;
 /** No answer waits for a heartbeat or for the retry of a call, which would hide a forgotten step. */
 const PROMPT_MS = 80;
+/** A call waits for the publishes before it, and under small limits each of them is committed alone. */
+const COMMIT_MS = 2;
 const UNDISTURBED = `jetstream { store_dir: "${STORE_DIRECTORY}" }, authorization { user: app, password: secret }`;
 
 const program = new NodeProgram<typeof Questioner>(join(import.meta.dirname, 'questioner.ts'));
@@ -106,14 +109,7 @@ async function playScenarios(stage: Stage, questioner: typeof Questioner, { node
     const [node, complain] = [random.pick(world.nodes), history.complainAbout(`"${scenario.title}"`)];
     history.note('SCENARIO', `at ${node.name}: ${scenario.title}`);
     const client = await connectTo(stage, questioner, node);
-    const request = client.request.bind(client);
-    client.request = async (subject, ...rest) => {
-      const askedMs = world.nowMs;
-      const replies = await request(subject, ...rest);
-      const tookMs = world.nowMs - askedMs;
-      if (replies.length > 0 && tookMs > limitMsOf(subject)) complain(`${subject} has taken ${tookMs.toFixed(0)} ms`);
-      return replies;
-    };
+    expectPromptAnswers(client, stage, complain);
     if (random.chance(0.4)) createByUpdates(client);
     await questioner.play(scenario, client).catch((error: unknown) => {
       complain(String(error));
@@ -121,6 +117,23 @@ async function playScenarios(stage: Stage, questioner: typeof Questioner, { node
     client.close();
     history.count('conformance scenarios');
   }
+}
+
+function expectPromptAnswers(client: RawClient, { world }: Stage, complain: Complain): void {
+  const [publish, request] = [client.publish.bind(client), client.request.bind(client)];
+  let unanswered = 0;
+  client.publish = (...message) => {
+    unanswered++;
+    publish(...message);
+  };
+  client.request = async (subject, ...rest) => {
+    const [askedMs, limitMs] = [world.nowMs, limitMsOf(subject) + unanswered * COMMIT_MS];
+    const replies = await request(subject, ...rest);
+    const tookMs = world.nowMs - askedMs;
+    unanswered = 0;
+    if (replies.length > 0 && tookMs > limitMs) complain(`${subject} has taken ${tookMs.toFixed(0)} ms`);
+    return replies;
+  };
 }
 
 function limitMsOf(subject: string): number {

@@ -4,6 +4,7 @@
  * notice until it is needed again.
  */
 import { FirstContact } from '../../../src/cluster/first-contact.ts';
+import { Eraser } from '../../../src/raft/group/upkeep/eraser.ts';
 import { fieldsOf } from '../probed.ts';
 import type { Stage } from '../stage.ts';
 import { Event } from '../virtual-time.ts';
@@ -18,6 +19,8 @@ const IN_TRANSIT =
 const SIGNED = /(Ms|Us|Ns|Id|Depth)$|^#?(max|value|tokens)|[hH]ash|[dD]igest|[sS]eed/;
 /** Their timers run once in the life of a process. */
 const ONCE_ONLY = [FirstContact];
+/** A slow disk pauses between erasures. This is the time that the manual promises. */
+const ERASURE_MS = 60_000;
 
 export async function checkUnfinishedWork({ world }: Stage): Promise<void> {
   const isSpent = (value: unknown): boolean =>
@@ -38,7 +41,8 @@ export async function checkUnfinishedWork({ world }: Stage): Promise<void> {
         // The objects of a client that was just leaving may end in any state. Looking for one is costly, so that waits.
         const searchMs = world.nowMs + SETTLING_MS / 2;
         const isDropped = (): boolean => world.nowMs > searchMs && !objectsOf(server!).has(object);
-        await world.within(SETTLING_MS, what, () => !isStuck(object, name, fieldsOf(object)[name]) || isDropped());
+        const limitMs = object instanceof Eraser ? ERASURE_MS : SETTLING_MS;
+        await world.within(limitMs, what, () => !isStuck(object, name, fieldsOf(object)[name]) || isDropped());
       }
     }
   }
