@@ -1,6 +1,7 @@
 /** Tests that nodes find and mend damage that no client reads. */
 import assert from 'node:assert/strict';
 import type { LogIndex } from '../../../src/raft/index.ts';
+import { SECOND_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, settledMembers } from '../clients/jetstream.ts';
 import { groupOf } from '../inspector.ts';
@@ -86,7 +87,7 @@ scenario(
 
 scenario(
   'damage that is found while the peers are away is mended when they are back',
-  { nodes: 3, ...SCRUBBING, inspected: PACKED },
+  { nodes: 3, ...SCRUBBING, ...SECOND_TIER, inspected: PACKED },
   async (stage) => {
     const [, node] = (await fill(stage)) as [ServerNode, ServerNode];
     flipText(node.volume, 'payload 10 ');
@@ -102,7 +103,7 @@ scenario(
 
 scenario(
   'a leader that lacks a record or a page of its checkpoint gets it from its peers',
-  { nodes: 3, ...SCRUBBING, inspected: PACKED },
+  { nodes: 3, ...SCRUBBING, ...SECOND_TIER, inspected: PACKED },
   async (stage) => {
     const [node] = (await fill(stage)) as [ServerNode];
     node.volume.isDamaged = true;
