@@ -81,7 +81,13 @@ export interface CoreOptions {
         /** All members vote for this node in term 1 in advance, so that no election is needed. */
         readonly firstLeader: NodeId | undefined;
       }
-    | { readonly kind: 'recovered'; readonly state: RecoveredState; readonly repairing: boolean };
+    | {
+        readonly kind: 'recovered';
+        readonly state: RecoveredState;
+        readonly repairing: boolean;
+        /** True if the term comes from memory. Answers then wait until it is reported as persisted. */
+        readonly isTermUnwritten?: boolean;
+      };
   /**
    * Returns a positive number for a new repair, unique among all repairs of this node, including those of earlier
    * processes.

@@ -88,13 +88,14 @@ export class MemberState {
       this.memberships = new MembershipHistory(0 as LogIndex, options.state.membership);
       return;
     }
-    const { state, repairing } = options.state;
+    const { state, repairing, isTermUnwritten = false } = options.state;
     this.log = new LogWindow(this.limits.windowBytes, state);
     this.memberships = new MembershipHistory(state.snapshot.index, state.snapshot.membership);
     for (const { index, membership } of state.memberships) this.memberships.append(index, membership);
     const { hardState } = state;
     invariant(hardState.term >= this.log.lastTerm, `term ${hardState.term}, but log of ${this.log.lastTerm}`);
-    this.#currentTerm = this.#durableTerm = hardState.term;
+    this.#currentTerm = hardState.term;
+    if (!isTermUnwritten) this.#durableTerm = hardState.term;
     this.#votedFor = hardState.votedFor;
     this.#voteFloor = hardState.voteFloor;
     this.#commitIndex = Math.min(Math.max(state.commitIndex, state.snapshot.index), this.log.lastIndex) as LogIndex;

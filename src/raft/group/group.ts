@@ -187,11 +187,16 @@ export class Group implements HandledGroup, GroupForUpkeep {
       const persistent = withPages ? await storage.beginFromPersistent(this.#core.membership) : undefined;
       const state = await stateToReload(storage, this.#core, { persistent, logger: this.#logger });
       this.#beginning = persistent?.index ?? (0 as LogIndex);
-      this.#core = this.#makeCore({ kind: 'recovered', state, repairing });
+      this.#core = this.#makeCore({
+        kind: 'recovered',
+        state,
+        repairing,
+        isTermUnwritten: storage.storage === 'memory',
+      });
       if (persistent === undefined) await this.#checkpoints.restoreNothing();
       else await this.#checkpoints.restorePersistent(persistent.index);
       if (storage.storage === 'memory') {
-        // The term and vote may not be on disk yet, and the new core relies on that.
+        // The term and vote may not be on disk yet.
         this.#effects.hardState = this.#core.hardState;
         // Only now: until the restore was complete, readers saw the old state.
         if (persistent === undefined) this.#repair.memoryDropped();

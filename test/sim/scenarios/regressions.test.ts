@@ -2,17 +2,18 @@
 import assert from 'node:assert/strict';
 import type { NodeId, Seq } from '../../../src/base/brand.ts';
 import { StorageError, UnavailableError } from '../../../src/base/errors.ts';
-import { META_GROUP } from '../../../src/raft/index.ts';
+import { type GroupStatus, META_GROUP } from '../../../src/raft/index.ts';
 import { Handle } from '../../../src/raft/group/group-handle.ts';
 import { MemoryLoss } from '../../../src/raft/group/repair/memory-loss.ts';
 import { ColdRecords, GroupStorage } from '../../../src/storage/index.ts';
 import { encodeMessage, type SubmissionOutcome } from '../../../src/stream/index.ts';
 import { Stream } from '../../../src/stream/stream.ts';
+import { checkCauses } from '../causes/causes.ts';
 import { addStream, api, settledMembers } from '../clients/jetstream.ts';
 import { faulty, sound, withAllFaulty, withFaulty } from '../faulty.ts';
 import { groupOf, type Replica } from '../inspector.ts';
 import { NO_FRAME_FAULTS } from '../machine/frame-faults.ts';
-import { contentOf, createStream, publishAll, restart, scenario } from '../scenario.ts';
+import { contentOf, createStream, publishAll, restart, scenario, type ScenarioOptions } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
 import { PublishHistory } from '../workloads/publish-history.ts';
@@ -20,6 +21,14 @@ import { PublishHistory } from '../workloads/publish-history.ts';
 const INSPECTED = { nodes: 3, inspected: {} };
 /** A follower that misses a few entries needs a checkpoint. */
 const SHORT_LOGS = { nodes: 3, inspected: { afterEntries: 10, trailingEntries: 2 } };
+/** Random runs attach the checkers of causes themselves. */
+const WITH_CAUSES: ScenarioOptions = {
+  ...INSPECTED,
+  isTestOnly: true,
+  prepare: (world) => {
+    checkCauses(world, { seed: 1, keepsCommits: false });
+  },
+};
 const HOUR_MS = 3_600_000;
 
 interface Cast {
@@ -53,10 +62,10 @@ async function lead(stage: Stage, { name }: ServerNode): Promise<void> {
   });
 }
 
-/** The leader of the first stream. `replicaOn` can't tell it for a memory stream, which the inspector doesn't follow. */
-function leaderKnownTo({ inspector }: Stage, { name }: ServerNode): NodeId | undefined {
+/** The status of the first stream. `replicaOn` can't tell it for a memory stream, which the inspector doesn't follow. */
+function statusAt({ inspector }: Stage, { name }: ServerNode): GroupStatus | undefined {
   const { host } = inspector.processes.find(({ node }) => node === name)!;
-  return [...host.groups()].find(({ id }) => id !== META_GROUP)?.status.leader;
+  return [...host.groups()].find(({ id }) => id !== META_GROUP)?.status;
 }
 
 /** Resolves as soon as a node leads S. With slow disks it is not ready yet. */
@@ -340,11 +349,33 @@ scenario('a member that a leader reaches while it begins again is repaired inste
   for (const node of world.nodes) node.kill();
   for (const node of world.nodes) node.start();
   await stage.eventually('S has a leader', () => {
-    return slow.logged.has('group.beginsAgainEmpty') && leaderKnownTo(stage, slow);
+    return slow.logged.has('group.beginsAgainEmpty') && statusAt(stage, slow)?.leader;
   });
   slow.volume.syncMs = 1;
   await world.sleep(8000);
   await stage.healthy();
+});
+
+scenario('a member that begins again answers in a new term only when it has stored it', WITH_CAUSES, async (stage) => {
+  const { world } = stage;
+  const { third: slow } = await castOf(stage, { storage: 'memory' });
+  await stage.addConsumer('S.kept', {});
+  await world.sleep(500);
+  slow.onLog = (event) => {
+    if (event === 'group.beginsAgainEmpty') slow.volume.syncMs = 5000;
+  };
+  for (const node of world.nodes) node.kill();
+  for (const node of world.nodes) node.start();
+  await stage.eventually('S has a leader', () => {
+    return slow.logged.has('group.beginsAgainEmpty') && statusAt(stage, slow)?.leader;
+  });
+  // It has forgotten that leader when its first write ends, and hears it again during the second.
+  const mend = deafen(stage, slow);
+  await stage.eventually('it counts again', () => statusAt(stage, slow)?.repairing === false);
+  mend();
+  await world.sleep(1000);
+  slow.volume.syncMs = 1;
+  await expectConsumers(stage, ['kept']);
 });
 
 scenario('a replica that is closed in the middle of a step promises nothing unwritten', INSPECTED, async (stage) => {
