@@ -210,6 +210,8 @@ function intercept(machine: StateMachine, replica: Replica, { log, watcher }: In
   };
   machine.restore = async (checkpoint) => {
     await restore(checkpoint);
+    // A replica that was closed meanwhile keeps its old state.
+    if (fieldsOf(machine)['#isClosed'] === true) return;
     watcher?.restored?.(replica, checkpoint.appliedIndex);
     log.restored(node, checkpoint.appliedIndex, machine.digest());
   };

@@ -55,7 +55,7 @@ export function watchLedgers(consumers: ConsumerSet, history: History): void {
       const { ledger } = fieldsOf(consumer)['#core'] as { ledger: Ledger };
       checkCopy(ledger.replicated, history);
       if (isRecording(consumer) || ledger.unconfirmed || ledger.state.config.direct) continue;
-      const found = difference(pictureOf(ledger.state), pictureOf(ledger.replicated), mayDiffer);
+      const found = differenceIn(ledger);
       history.check(
         found === undefined,
         () => `the leader of ${ledger.state.name} has recorded all, and in the log${found}`,
@@ -63,6 +63,13 @@ export function watchLedgers(consumers: ConsumerSet, history: History): void {
       history.count('ledgers compared');
     }
   };
+}
+
+function differenceIn({ state, replicated }: Ledger): string | undefined {
+  // The log may have a purge before the first deferral, and the leader after it. Clients see the floor in both cases.
+  const isBelowFloor: MayDiffer = (field, ahead, logged) =>
+    field === 'highestDelivered' && Math.max(Number(ahead ?? 0), Number(logged)) <= replicated.floorStreamSeq;
+  return difference(pictureOf(state), pictureOf(replicated), (...pair) => mayDiffer(...pair) || isBelowFloor(...pair));
 }
 
 /** The next leader would begin with this copy. */
