@@ -78,6 +78,8 @@ export class MixedLoad {
   readonly #replicas: number;
   readonly #nextErrand: () => Promise<void>;
   readonly #random = new Random(1);
+  /** Streams that a failed round may have left. Later rounds use and delete them, or they would look like a leak. */
+  readonly #abandoned: string[] = [];
   #serial = 0;
   #rounds = 0;
 
@@ -118,7 +120,8 @@ export class MixedLoad {
       this.#visit(`visitor-${unique()}`),
       this.#nextErrand(),
     ];
-    if (++this.#rounds % ROUNDS_PER_STREAM === 0) parts.push(this.#useStream(`SCRATCH${unique()}`));
+    if (++this.#rounds % ROUNDS_PER_STREAM === 0)
+      parts.push(this.#useStream(this.#abandoned.pop() ?? `SCRATCH${unique()}`));
     await Promise.allSettled(parts);
     await Promise.all(parts);
   }
@@ -201,10 +204,15 @@ export class MixedLoad {
   }
 
   async #useStream(name: string): Promise<void> {
-    await this.#addStream(name, {});
-    await this.#addConsumer(name, 'reader', { durable_name: 'reader' });
-    await this.#publish(() => [`${name}.a`]);
-    await this.#api(`STREAM.DELETE.${name}`, {});
+    try {
+      await this.#addStream(name, {});
+      await this.#addConsumer(name, 'reader', { durable_name: 'reader' });
+      await this.#publish(() => [`${name}.a`]);
+      await this.#api(`STREAM.DELETE.${name}`, {});
+    } catch (error) {
+      this.#abandoned.push(name);
+      throw error;
+    }
   }
 
   #addStream(name: string, config: object): Promise<void> {

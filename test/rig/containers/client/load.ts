@@ -27,7 +27,7 @@ export async function startLoad({
   publisher,
   worker,
 }: Readonly<Record<'publisher' | 'worker', NatsConnection>>): Promise<() => Promise<LoadReport>> {
-  const client = new SteadyClient({ retryMs: PAUSE_MS, whereabouts: () => `${publisher.info?.server_name}` });
+  const client = new SteadyClient({ retryMs: PAUSE_MS, whereabouts: whereaboutsOf(publisher) });
   const plan = { publishers: [publisher], workers: [worker], publishes: 'awaited', pauseMs: PAUSE_MS } as const;
   const streams: StreamLoad[] = [];
   while (streams.length < STREAMS) {
@@ -59,4 +59,16 @@ export async function startLoad({
       idleUntil: timeOfDay(idle!.endMs),
     };
   };
+}
+
+/** The library drops what it is given at the moment of a disconnect, so a failure's report names that moment. */
+function whereaboutsOf(connection: NatsConnection): () => string {
+  let disconnects = '';
+  const follow = async (): Promise<void> => {
+    for await (const { type } of connection.status()) {
+      if (type === 'disconnect') disconnects += `, disconnected at ${timeOfDay(performance.now())}`;
+    }
+  };
+  void follow();
+  return () => `${connection.info?.server_name}${disconnects}`;
 }
