@@ -337,6 +337,15 @@ scenario('a follower keeps the consumers of a checkpoint if another one follows 
   await expectConsumers(stage, ['a', 'b']);
 });
 
+/** Restarts all nodes. Resolves when `slow` has decided to begin S again, and knows a leader. */
+async function restartUntilLed(stage: Stage, slow: ServerNode): Promise<void> {
+  for (const node of stage.world.nodes) node.kill();
+  for (const node of stage.world.nodes) node.start();
+  await stage.eventually('S has a leader', () => {
+    return slow.logged.has('group.beginsAgainEmpty') && statusAt(stage, slow)?.leader;
+  });
+}
+
 scenario('a member that a leader reaches while it begins again is repaired instead', INSPECTED, async (stage) => {
   const { world } = stage;
   const { third: slow } = await castOf(stage, { storage: 'memory' });
@@ -346,11 +355,7 @@ scenario('a member that a leader reaches while it begins again is repaired inste
     slow.volume.syncMs = 4000;
     void addStream(stage.operator.admin, 'OTHER', {});
   };
-  for (const node of world.nodes) node.kill();
-  for (const node of world.nodes) node.start();
-  await stage.eventually('S has a leader', () => {
-    return slow.logged.has('group.beginsAgainEmpty') && statusAt(stage, slow)?.leader;
-  });
+  await restartUntilLed(stage, slow);
   slow.volume.syncMs = 1;
   await world.sleep(8000);
   await stage.healthy();
@@ -364,11 +369,7 @@ scenario('a member that begins again answers in a new term only when it has stor
   slow.onLog = (event) => {
     if (event === 'group.beginsAgainEmpty') slow.volume.syncMs = 5000;
   };
-  for (const node of world.nodes) node.kill();
-  for (const node of world.nodes) node.start();
-  await stage.eventually('S has a leader', () => {
-    return slow.logged.has('group.beginsAgainEmpty') && statusAt(stage, slow)?.leader;
-  });
+  await restartUntilLed(stage, slow);
   // It has forgotten that leader when its first write ends, and hears it again during the second.
   const mend = deafen(stage, slow);
   await stage.eventually('it counts again', () => statusAt(stage, slow)?.repairing === false);
