@@ -124,6 +124,7 @@ export const devices: Workload = async (stage) => {
 
 async function expectOneOrder(stage: Stage, one: Series, subscribers: ReturnType<typeof subscriber>[]): Promise<void> {
   const { device, topic, qos } = one;
+  const { nodes, nowMs: beganMs } = stage.world;
   await stage.eventually('the subscribers get QoS 0', () => {
     device.tell('note', '0');
     return subscribers.every(({ notes }) => notes.length > 0);
@@ -133,7 +134,12 @@ async function expectOneOrder(stage: Stage, one: Series, subscribers: ReturnType
     device.tell('note', String(number));
   });
   for (const { device: receiver, notes } of subscribers) {
-    const note = await stage.eventually('the last note', () => notes.find(({ after }) => after === number));
+    const note = await stage.eventually('the last note', () => {
+      // The ending of another workload may restart a node, and QoS 0 is lost with a connection.
+      const mayBeLost = nodes.some(({ starts }) => starts.some(({ atMs }) => atMs >= beganMs));
+      if (mayBeLost && device.openPublishes === 0) device.tell('note', String(number));
+      return notes.find(({ after }) => after === number);
+    });
     stage.history.check(note.had(topic) === number, () => `${receiver.name} got QoS 0 before an acknowledged message`);
   }
 }

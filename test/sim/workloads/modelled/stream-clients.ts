@@ -63,7 +63,9 @@ export class StreamClients {
   /** Removes all schedules. Returns true if the stream will not change by itself any more, except by expiry. */
   quieten(): boolean {
     const leader = this.#readyLeader;
-    if (this.#stream.reference.model.schedules.size > 0 && leader !== undefined)
+    const { model, openPurges } = this.#stream.reference;
+    // With small limits a purge takes many commits, and further ones would come faster than they end.
+    if (model.schedules.size > 0 && openPurges.size === 0 && leader !== undefined)
       void this.#execute(leader, { op: 'purge', filter: '*.at.*', seq: undefined, keep: undefined });
     return !this.#isUpdating && this.#stream.isQuiet;
   }
