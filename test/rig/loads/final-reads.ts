@@ -4,6 +4,8 @@ import { RawClient, type Reply } from '../raw-client.ts';
 
 const BATCH = 10_000;
 const PATIENCE_MS = 30_000;
+/** A damaged replica may send a few dozen messages a second, which would take hours. */
+const MAX_LATE_BATCHES = 3;
 const NS_PER_MS = 1e6;
 
 /** A stream that has its name as its subject. */
@@ -19,9 +21,15 @@ export class ReplicaRead implements Copy {
   isComplete = false;
   readonly #source: ReadStream;
   #nextSeq = 1;
+  #lateBatches = 0;
 
   constructor(source: ReadStream) {
     this.#source = source;
+  }
+
+  /** True if the read is complete, or was given up as too slow. */
+  get isOver(): boolean {
+    return this.isComplete || this.#lateBatches === MAX_LATE_BATCHES;
   }
 
   /** Reads until the end, or until no replica answers. A message that the node fails to send counts as missing. */
@@ -29,9 +37,10 @@ export class ReplicaRead implements Copy {
     const { stream } = this.#source;
     const client = await RawClient.connect(url);
     try {
-      while (!this.isComplete && !client.closed) {
+      while (!this.isOver && !client.closed) {
         const request = { seq: this.#nextSeq, next_by_subj: stream, batch: BATCH };
-        const { messages, status } = await batchOf(client, `DIRECT.GET.${stream}`, request);
+        const { messages, status, isLate } = await batchOf(client, `DIRECT.GET.${stream}`, request);
+        if (isLate) this.#lateBatches++;
         for (const { headers, payload } of messages) {
           this.seqs.push(Number(/^Nats-Sequence: (\d+)/m.exec(headers)![1]));
           this.ids.push(this.#source.idOf(payload));
@@ -60,7 +69,7 @@ export async function readAsClient(url: string, source: ReadStream): Promise<Cop
     );
     const { name } = JSON.parse(answer!.payload) as { name: string };
     for (;;) {
-      const { messages, status } = await batchOf(client, `CONSUMER.MSG.NEXT.${stream}.${name}`, {
+      const { messages, status, isLate } = await batchOf(client, `CONSUMER.MSG.NEXT.${stream}.${name}`, {
         batch: BATCH,
         no_wait: true,
       });
@@ -72,7 +81,8 @@ export async function readAsClient(url: string, source: ReadStream): Promise<Cop
         copy.ids.push(source.idOf(payload));
       }
       if (messages.length === 0 && status === '404') return copy;
-      if (messages.length === 0) throw new Error(`the consumer answers with ${status ?? 'nothing'}`);
+      if (isLate) throw new Error(`the consumer sends ${messages.length} messages in ${PATIENCE_MS} ms`);
+      if (messages.length === 0) throw new Error(`the consumer answers with ${status!}`);
     }
   } finally {
     client.close();
@@ -87,7 +97,7 @@ async function batchOf(client: RawClient, call: string, request: object) {
     timeoutMs: PATIENCE_MS,
   });
   const status = statusOf(answers.at(-1));
-  return { messages: status === undefined ? answers : answers.slice(0, -1), status };
+  return { messages: status === undefined ? answers : answers.slice(0, -1), status, isLate: !isComplete(answers) };
 }
 
 function statusOf(answer: Reply | undefined): string | undefined {

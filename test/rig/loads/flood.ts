@@ -150,7 +150,7 @@ export class Flood {
     const { network, nodes } = this.#cluster;
     const reads = new Map(nodes.map((node) => [node, new ReplicaRead(this.stream)]));
     const progress = (): number => [...reads.values()].reduce((sum, { ids }) => sum + ids.length, 0);
-    const unread = () => [...reads].filter(([node, read]) => node.isRunning && !read.isComplete);
+    const unread = () => [...reads].filter(([node, read]) => node.isRunning && !read.isOver);
     for (let idleCuts = 0; idleCuts < 2 && unread().length > 0;) {
       const before = progress();
       network!.dissolve();
