@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path';
 import { HEARTBEAT_MS } from '../../../src/base/time-limits.ts';
-import type { RawClient } from '../../rig/raw-client.ts';
+import type { RawClient, Reply } from '../../rig/raw-client.ts';
 import { checkCauses } from '../causes/causes.ts';
 import { checkAtRest } from '../epilogue/at-rest.ts';
 import { checkCensus } from '../epilogue/census.ts';
@@ -127,17 +127,20 @@ function expectPromptAnswers(client: RawClient, { world }: Stage, complain: Comp
     publish(...message);
   };
   client.request = async (subject, ...rest) => {
-    const [askedMs, limitMs] = [world.nowMs, limitMsOf(subject) + unanswered * COMMIT_MS];
+    const [askedMs, queuedMs] = [world.nowMs, unanswered * COMMIT_MS];
     const replies = await request(subject, ...rest);
     const tookMs = world.nowMs - askedMs;
     unanswered = 0;
-    if (replies.length > 0 && tookMs > limitMs) complain(`${subject} has taken ${tookMs.toFixed(0)} ms`);
+    if (replies.length > 0 && tookMs > queuedMs + limitMsOf(subject, replies[0]!))
+      complain(`${subject} has taken ${tookMs.toFixed(0)} ms`);
     return replies;
   };
 }
 
-function limitMsOf(subject: string): number {
+function limitMsOf(subject: string, { headers }: Reply): number {
   if (subject.includes('.MSG.NEXT.')) return Infinity;
+  // A follower catches up before it refuses, and without `allow_direct` only a heartbeat tells it the last commit.
+  if (subject.includes('.DIRECT.GET.') && headers.startsWith('NATS/1.0 503')) return PROMPT_MS + HEARTBEAT_MS;
   // A leader's first entry may come before a new member has opened its replica.
   return /STREAM\.(CREATE|UPDATE|RESTORE)/.test(subject) ? PROMPT_MS + HEARTBEAT_MS : PROMPT_MS;
 }

@@ -36,12 +36,18 @@ const FEW_ITEMS = 15;
 const MAX_ROUGH_ITEMS = 30;
 /** Time for requests whose clients have left, and for consumers that were theirs alone. */
 const FORGETTING_MS = 7000;
+/** A pull request stays until it expires, because its client may come back. */
+const LONGEST_PULL_MS = 30_000;
 
 /** `rough`: each node may have got an item for each peer, and for each stream that is left. */
 export async function checkCensus(stage: Stage, measure: 'exact' | 'rough'): Promise<void> {
   const { world, history } = stage;
   await world.sleep(FORGETTING_MS);
-  const aged = census(stage);
+  let aged = census(stage);
+  if ((aged.get('PullQueue.#requests') ?? 0) > FEW_ITEMS) {
+    await world.sleep(LONGEST_PULL_MS);
+    aged = census(stage);
+  }
   for (const node of world.nodes) node.beginStop('stop');
   await world.within(RECOVERY_MS, 'all nodes have stopped', () => !world.nodes.some(({ isRunning }) => isRunning));
   for (const node of world.nodes) node.start();

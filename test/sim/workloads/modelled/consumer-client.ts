@@ -155,7 +155,7 @@ export class ConsumerClient {
   /** A status has arrived, other than a heartbeat. */
   pullEnded(inbox: string, status: number): void {
     const pull = this.#pullModel.ended(inbox);
-    if (pull !== undefined && (status === 404 || status === 408)) this.punctuality.pullEndedEmpty(pull);
+    if (pull !== undefined && (status === 404 || status === 408)) this.punctuality.pullEndedEmpty(pull, status);
   }
 
   /** Checks that the message is first in its key according to the committed log, and that no attempt is in two hands. */

@@ -58,11 +58,13 @@ export class Punctuality {
     if (isAsked || (config.deliverSubject !== '' && !config.flowControl)) this.#expectNothingDue('a client waits');
   }
 
-  pullEndedEmpty({ takesAny, sentMs }: Pull): void {
-    const { pulls, nowMs } = this.#parts;
+  pullEndedEmpty({ takesAny, sentMs }: Pull, status: 404 | 408): void {
+    const { pulls, nowMs, reference } = this.#parts;
     // A request that doesn't wait is refused at once if those before it want all that there is: "Requests Pending".
     const isRefused = sentMs === nowMs() && pulls.open.length > 0;
-    if (takesAny && !isRefused) this.#expectNothingDue('a pull ends unfilled');
+    // With limited attempts, a filled request waits for a commit. It ends short if a message is settled meanwhile.
+    const mayBeRefunded = status === 408 && (reference()?.config.maxDeliver ?? 0) > 0 && nowMs() < sentMs + LATE_MS;
+    if (takesAny && !isRefused && !mayBeRefunded) this.#expectNothingDue('a pull ends unfilled');
   }
 
   delivered(attempts: number, pull: Pull | undefined): void {
