@@ -141,11 +141,13 @@ export class Socket {
     this.#moveIn(dueMs - time.nowMs);
   }
 
-  #moveIn(delayMs: number): void {
+  /** A process that wakes up reads a socket in one go, so none of its deferred tasks runs between two segments. */
+  #moveIn(delayMs: number, continuesRead = false): void {
     if (this.#isMoving) return;
     this.#isMoving = true;
     const [{ time }, reader] = [this.#network, this.peer.process];
-    const leftMs = reader?.wakesWithTimers === true ? reader.frozenUntilMs - time.nowMs : -1;
+    const readsFirst = reader !== undefined && (reader.wakesWithTimers || continuesRead);
+    const leftMs = readsFirst ? reader.frozenUntilMs - time.nowMs : -1;
     if (leftMs >= Math.max(0, delayMs)) time.scheduleInPhase(reader!.frozenUntilMs, 'reads', this.#move);
     else time.schedule(delayMs, this.#move);
   }
@@ -167,7 +169,7 @@ export class Socket {
       this.#moveIn(network.squeeze(this, first));
     } else {
       this.#segments.shift();
-      if (this.#segments.length > 0) this.#moveIn(this.#segments[0]!.dueMs - network.time.nowMs);
+      if (this.#segments.length > 0) this.#moveIn(this.#segments[0]!.dueMs - network.time.nowMs, true);
       if (typeof first.content !== 'string') this.#arrived(first.content.length);
       peer.#receive(first.content);
     }
