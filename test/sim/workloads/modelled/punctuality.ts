@@ -26,6 +26,9 @@ export class Punctuality {
   #fullMs = 0;
   /** The next new message, and since when it is that. */
   #next = { seq: 0, sinceMs: 0 };
+  /** The pending messages at the last review, and the last time at which one of them was settled or removed. */
+  #pending: number[] = [];
+  #settledMs = -Infinity;
 
   constructor(parts: PunctualityParts) {
     this.#parts = parts;
@@ -38,6 +41,8 @@ export class Punctuality {
     if (reference === undefined) return;
     const { maxAckPending } = reference.config;
     if (maxAckPending > 0 && reference.pending.size >= maxAckPending) this.#fullMs = nowMs;
+    if (this.#pending.some((each) => !reference.pending.has(each))) this.#settledMs = nowMs;
+    this.#pending = [...reference.pending.keys()];
     const [seq = 0] = reference.ahead;
     if (seq !== this.#next.seq) this.#next = { seq, sinceMs: nowMs };
   }
@@ -63,7 +68,8 @@ export class Punctuality {
     // A request that doesn't wait is refused at once if those before it want all that there is: "Requests Pending".
     const isRefused = sentMs === nowMs() && pulls.open.length > 0;
     // With limited attempts, a filled request waits for a commit. It ends short if a message is settled meanwhile.
-    const mayBeRefunded = status === 408 && (reference()?.config.maxDeliver ?? 0) > 0 && nowMs() < sentMs + LATE_MS;
+    const mayBeHeld = (reference()?.config.maxDeliver ?? 0) > 0 && nowMs() < sentMs + LATE_MS;
+    const mayBeRefunded = status === 408 && mayBeHeld && this.#settledMs >= sentMs;
     if (takesAny && !isRefused && !mayBeRefunded) this.#expectNothingDue('a pull ends unfilled');
   }
 
