@@ -11,7 +11,7 @@ import { ATTEMPT_MS, type Delivery, deliveryOf, NS_PER_MS, outcomeOf } from './j
 import { headerOf, type Message } from './message-reader.ts';
 
 const MAX_MESSAGES = 100;
-const EXPIRES_MS = 30_000;
+export const DEFAULT_EXPIRES_MS = 30_000;
 const HEARTBEAT_MS = 15_000;
 const MISSED_HEARTBEATS = 2;
 
@@ -54,7 +54,12 @@ export class DefaultConsume {
 
   #pull(): void {
     const batch = MAX_MESSAGES - this.#pending;
-    const request = { batch, max_bytes: 0, idle_heartbeat: HEARTBEAT_MS * NS_PER_MS, expires: EXPIRES_MS * NS_PER_MS };
+    const request = {
+      batch,
+      max_bytes: 0,
+      idle_heartbeat: HEARTBEAT_MS * NS_PER_MS,
+      expires: DEFAULT_EXPIRES_MS * NS_PER_MS,
+    };
     this.#pending += batch;
     this.#client.publish(`${this.#apiPrefix}.CONSUMER.MSG.NEXT.${this.#consumer}`, JSON.stringify(request), {
       reply: this.#inbox,

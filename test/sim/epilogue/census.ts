@@ -3,6 +3,7 @@
  * collections. So a new collection is checked until its author has named it here, because it has a bound.
  */
 import { Ledger } from '../../../src/consumer/state/ledger.ts';
+import { DEFAULT_EXPIRES_MS } from '../clients/default-consume.ts';
 import { api } from '../clients/jetstream.ts';
 import { createStream } from '../scenario.ts';
 import { RECOVERY_MS, type Stage } from '../stage.ts';
@@ -36,8 +37,6 @@ const FEW_ITEMS = 15;
 const MAX_ROUGH_ITEMS = 30;
 /** Time for requests whose clients have left, and for consumers that were theirs alone. */
 const FORGETTING_MS = 7000;
-/** A pull request stays until it expires, because its client may come back. */
-const LONGEST_PULL_MS = 30_000;
 
 /** `rough`: each node may have got an item for each peer, and for each stream that is left. */
 export async function checkCensus(stage: Stage, measure: 'exact' | 'rough'): Promise<void> {
@@ -45,7 +44,8 @@ export async function checkCensus(stage: Stage, measure: 'exact' | 'rough'): Pro
   await world.sleep(FORGETTING_MS);
   let aged = census(stage);
   if ((aged.get('PullQueue.#requests') ?? 0) > FEW_ITEMS) {
-    await world.sleep(LONGEST_PULL_MS);
+    // A pull request stays until it expires, because its client may come back.
+    await world.sleep(DEFAULT_EXPIRES_MS);
     aged = census(stage);
   }
   for (const node of world.nodes) node.beginStop('stop');
