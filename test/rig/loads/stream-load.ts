@@ -265,7 +265,7 @@ export class StreamLoad {
   async #readReplica(connection: NatsConnection): Promise<number[]> {
     const read = new ReplicaRead(this);
     await read.continueAt(`nats://${connection.getServer()}`);
-    if (!read.isComplete) throw new Error('no replica answers');
+    if (!read.isComplete) throw new Error(read.isOver ? 'the replica is too slow' : 'no replica answers');
     return intact(read.ids);
   }
 }
