@@ -17,10 +17,7 @@ test('a signal for the server, found by its name, does not take a command for on
     const listener = new CommandLine(servers.first.url, link).start(['--timeout', '30s', 'sub', 'x']);
     await listener.saying('Listening on x');
     execFileSync(link, ['--signal', 'term']);
-    await waitFor(
-      'the end of the server',
-      async () => (await fetch(`http://127.0.0.1:${servers.first.monitorPort}/`).catch(() => undefined)) === undefined,
-    );
+    await waitFor('the end of the server', () => !servers.first.isRunning);
     listener.interrupt();
     assert.equal((await listener.ended).code, 0);
   });
