@@ -20,6 +20,8 @@ interface Damage {
   readonly entries: IndexRanges;
   /** The next review begins at this entry, so that those which no replica has don't hold up the others. */
   next: number;
+  /** The last entry that a review asked for. Its repair shows that a peer answers, so the next review begins at once. */
+  awaited?: LogIndex | undefined;
 }
 
 export class RecordRepair {
@@ -66,14 +68,17 @@ export class RecordRepair {
     const nowMs = this.#host.runtime.monotonicMs();
     if (nowMs - this.#reviewedMs < REPAIR_REVIEW_MS) return;
     this.#reviewedMs = nowMs;
-    for (const [group, damage] of this.#damage) {
-      if (!group.isInUse || damage.entries.isEmpty) this.#damage.delete(group);
-      else {
-        this.#askAgain(group, damage).catch((error: unknown) => {
-          if (!(error instanceof UnavailableError)) this.#host.readFailed(error);
-        });
-      }
+    for (const [group, damage] of this.#damage) this.#reviewGroup(group, damage);
+  }
+
+  #reviewGroup(group: Group, damage: Damage): void {
+    if (!group.isInUse || damage.entries.isEmpty) {
+      this.#damage.delete(group);
+      return;
     }
+    this.#askAgain(group, damage).catch((error: unknown) => {
+      if (!(error instanceof UnavailableError)) this.#host.readFailed(error);
+    });
   }
 
   async #askAgain(group: Group, damage: Damage): Promise<void> {
@@ -87,6 +92,7 @@ export class RecordRepair {
     for (const [first, last] of asked.ranges()) entries.remove(first, Math.min(last, through));
     for (const index of stillDamaged) entries.addRange(index, index);
     damage.next = through + 1;
+    damage.awaited = stillDamaged.at(-1);
     // Their messages were removed meanwhile, so the next checkpoint does without them.
     if (stillDamaged.length > 0 && group.machine.records?.contentOf?.(stillDamaged) === undefined)
       group.upkeep.release('gently');
@@ -127,10 +133,12 @@ export class RecordRepair {
         group.storage.putEntry(batch, entry);
       },
       () => {
-        this.#damage.get(group)?.entries.remove(index, index);
+        const damage = this.#damage.get(group);
+        damage?.entries.remove(index, index);
         this.#host.metrics.recordRepaired();
         this.#host.logger.info({ group: group.id, index }, 'record.repaired');
         group.upkeep.recheck(index);
+        if (damage?.awaited === index) this.#reviewGroup(group, damage);
       },
     );
   }

@@ -1,6 +1,7 @@
 /** Tests that nodes find and mend damage that no client reads. */
 import assert from 'node:assert/strict';
 import type { LogIndex } from '../../../src/raft/index.ts';
+import { REPAIR_REVIEW_MS } from '../../../src/raft/time-limits.ts';
 import { SECOND_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, settledMembers } from '../clients/jetstream.ts';
@@ -98,6 +99,23 @@ scenario(
     mend();
     await stage.eventually('the record is mended', async () => (await metric(node, 'damaged_records')) === 0);
     assert.deepEqual(await unreadableAlone(stage, node), []);
+  },
+);
+
+scenario(
+  'much damage is mended as fast as the peers answer, once they are back',
+  { nodes: 3, ...SCRUBBING, ...SECOND_TIER, inspected: PACKED },
+  async (stage) => {
+    const [, node] = (await fill(stage, (seq) => `payload ${seq} `.padEnd(30_000, '.'))) as [ServerNode, ServerNode];
+    const mend = cutOff(stage, node);
+    for (let seq = 1; seq <= 100; seq++) flipText(node.volume, `payload ${seq} `);
+    await stage.world.sleep(2 * INTERVAL_MS);
+    assert.equal(await metric(node, 'damaged_records'), 100);
+    node.reload((config) => config.replace(SCRUBBING.jetstream, 'scrub_interval: 0s'));
+    mend();
+    await stage.world.sleep(3 * REPAIR_REVIEW_MS);
+    assert.equal(await metric(node, 'damaged_records'), 0);
+    assert.equal(await metric(node, 'repaired_records_total'), 100);
   },
 );
 
