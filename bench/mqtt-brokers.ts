@@ -15,8 +15,12 @@ export interface Broker {
 
 export type StartBroker = (nodes: number) => Promise<Broker>;
 
+/** nats-server needs a consumer for each filter of a device, and by default refuses more than a thousand. */
+const ANY_CONSUMERS = 'limits { default_max_consumers: -1 }';
+
 /** Millrace, or any executable that reads the configuration of nats-server. */
-export function natsBroker(binary: string, jetstream = ''): StartBroker {
+export function natsBroker(binary: string, settings = ''): StartBroker {
+  const jetstream = `${ANY_CONSUMERS}\n${settings}`;
   return async (nodes) => {
     const servers = await startServers({ nodes, binary, jetstream, mqtt: `stream_replicas: ${nodes}` });
     return { servers, ports: servers.nodes.map(({ mqttPort }) => mqttPort) };
