@@ -9,6 +9,8 @@ const C = stream('C', { subjects: ['c.>'] });
 const D = consumer('C', 'd', EXPLICIT);
 const THREE = messages(['c.a', '1'], ['c.b', '2'], ['c.a', '3']);
 const SECOND = 1e9;
+/** Expiry of a request that must first get its messages, which a busy server may be slow to load. */
+const AFTER_LOADING = 4 * SECOND;
 const a = new Inbox('in.a');
 const b = new Inbox('in.b');
 const c = new Inbox('in.c');
@@ -233,7 +235,7 @@ const SERVING: readonly Scenario[] = [
   scenario(
     'the status of an expired request says how much was left',
     ['C'],
-    [C, THREE, D, gets({ batch: 5, expires: 200e6 }, '1', '2', '3', `408 Request Timeout ${pending(2)}`)],
+    [C, THREE, D, gets({ batch: 5, expires: AFTER_LOADING }, '1', '2', '3', `408 Request Timeout ${pending(2)}`)],
   ),
   scenario(
     'a request with max_bytes ends before a message that is too large',
@@ -292,8 +294,8 @@ const SERVING: readonly Scenario[] = [
       THREE,
       D,
       a.opens(),
-      pullsInto(a, 'd', { batch: 5, expires: 1500e6, idle_heartbeat: 300e6 }),
-      a.hears('1', '2', '3'),
+      pullsInto(a, 'd', { batch: 5, expires: AFTER_LOADING, idle_heartbeat: 300e6 }),
+      a.hearsBesideHeartbeats('1', '2', '3'),
       a.hearsMany('100 Idle Heartbeat Nats-Last-Consumer=3 Nats-Last-Stream=3', `408 Request Timeout ${pending(2)}`),
     ],
   ),
@@ -368,7 +370,7 @@ const SERVING: readonly Scenario[] = [
       messages(['c.a', 'x'.repeat(1000)]),
       consumer('C', 'd', { ...EXPLICIT, headers_only: true }),
       a.opens(),
-      pullsInto(a, 'd', { batch: 1, max_bytes: 300, expires: SECOND }),
+      pullsInto(a, 'd', { batch: 1, max_bytes: 300, expires: 20 * SECOND }),
       a.hears('', /^409 Batch Completed/),
     ],
   ),

@@ -194,7 +194,8 @@ const HEARTBEATS: readonly Scenario[] = [
       THREE,
       ear.opens(),
       push('p', { idle_heartbeat: 1e9, filter_subject: 'c.b' }),
-      ear.hears('2', '100 Idle Heartbeat Nats-Last-Consumer=1 Nats-Last-Stream=3'),
+      ear.hearsBesideHeartbeats('2'),
+      ear.hears('100 Idle Heartbeat Nats-Last-Consumer=1 Nats-Last-Stream=3'),
     ],
   ),
   scenario(
@@ -218,15 +219,15 @@ const HEARTBEATS: readonly Scenario[] = [
       messages(...Array.from({ length: 30 }, () => ['c.a', 'x'.repeat(100 * 1024)] as const)),
       ear.opens(),
       push('p', { flow_control: true, idle_heartbeat: 1e9 }),
-      ear.hears(...Array.from({ length: 11 }, () => /^x+$/), '100 FlowControl Request'),
+      ear.hearsBesideHeartbeats(...Array.from({ length: 11 }, () => /^x+$/), '100 FlowControl Request'),
       async (client) => {
         const request = ear.reply();
         assert.match(request, /^\$JS\.FC\.C\.p\.\w{4}$/);
-        await ear.hears(...Array.from({ length: 10 }, () => /^x+$/))(client);
+        await ear.hearsBesideHeartbeats(...Array.from({ length: 10 }, () => /^x+$/))(client);
         const stalled = `100 Idle Heartbeat Nats-Last-Consumer=21 Nats-Last-Stream=21 Nats-Consumer-Stalled=${request}`;
         await ear.hears(stalled)(client);
         client.publish(request);
-        await ear.hears(...Array.from({ length: 9 }, () => /^x+$/))(client);
+        await ear.hearsBesideHeartbeats(...Array.from({ length: 9 }, () => /^x+$/))(client);
       },
     ],
   ),

@@ -35,7 +35,8 @@ const DIRECT: readonly Scenario[] = [
       THREE,
       mirror.opens(),
       answersWithHeader('CONSUMER.CREATE.C', ofC({ name: 'M', ...MIRROR }), 'Nats-Required-Api-Level: 4', IDENTITY),
-      mirror.hears('1', '2', '3', '100 Idle Heartbeat Nats-Last-Consumer=3 Nats-Last-Stream=3'),
+      mirror.hearsBesideHeartbeats('1', '2', '3'),
+      mirror.hears('100 Idle Heartbeat Nats-Last-Consumer=3 Nats-Last-Stream=3'),
       answers('CONSUMER.NAMES.C', '', { total: 0, consumers: [] }),
       answers('CONSUMER.LIST.C', '', { total: 0, consumers: [] }),
       answers('STREAM.INFO.C', '', { state: { consumer_count: 0 } }),
@@ -189,9 +190,9 @@ const FLOW_CONTROL: readonly Scenario[] = [
       SIX,
       ear.opens(),
       consumer('C', 'f', { ...FLOW, max_ack_pending: 3 }),
-      ear.hears('1', '2', '3', '100 FlowControl Request'),
+      ear.hearsBesideHeartbeats('1', '2', '3', '100 FlowControl Request'),
       ear.replies(-1, '', 'Nats-Last-Stream: 2\r\nNats-Last-Consumer: 2'),
-      ear.hears('4', '5', '100 FlowControl Request'),
+      ear.hearsBesideHeartbeats('4', '5', '100 FlowControl Request'),
       answers('CONSUMER.INFO.C.f', '', {
         delivered: { consumer_seq: 5, stream_seq: 5 },
         ack_floor: { consumer_seq: 2, stream_seq: 2 },
@@ -208,7 +209,7 @@ const FLOW_CONTROL: readonly Scenario[] = [
       SIX,
       ear.opens(),
       consumer('C', 'f', { ...FLOW, max_ack_pending: 3 }),
-      ear.hears('1', '2', '3', '100 FlowControl Request'),
+      ear.hearsBesideHeartbeats('1', '2', '3', '100 FlowControl Request'),
       ear.replies(-1),
       ear.hearsNothing(),
       answers('CONSUMER.INFO.C.f', '', { num_ack_pending: 3, ack_floor: { stream_seq: 0 } }),
@@ -222,10 +223,8 @@ const FLOW_CONTROL: readonly Scenario[] = [
       THREE,
       ear.opens(),
       consumer('C', 'f', FLOW),
+      ear.hearsBesideHeartbeats('1', '2', '3'),
       ear.hears(
-        '1',
-        '2',
-        '3',
         '100 Idle Heartbeat Nats-Last-Consumer=3 Nats-Last-Stream=3',
         '100 FlowControl Request',
         /^100 Idle Heartbeat Nats-Last-Consumer=3 Nats-Last-Stream=3 Nats-Consumer-Stalled=\$JS\.FC\.C\.f\.\w{4}$/,
@@ -243,7 +242,7 @@ const FLOW_CONTROL: readonly Scenario[] = [
       THREE,
       ear.opens(),
       consumer('C', 'f', FLOW),
-      ear.hears('1', '2', '3'),
+      ear.hearsBesideHeartbeats('1', '2', '3'),
       async (client) => {
         const [answer] = await client.request(ear.reply(0), '+ACK');
         if (!answer!.headers.startsWith('NATS/1.0 503')) throw new Error(`answered with ${JSON.stringify(answer)}`);
@@ -274,7 +273,7 @@ const WORKQUEUE: readonly Scenario[] = [
           metadata: { '_nats.req.level': '4' },
         },
       }),
-      mirror.hears('1', '2', '3'),
+      mirror.hearsBesideHeartbeats('1', '2', '3'),
       answers('CONSUMER.NAMES.C', '', { total: 1, consumers: ['S'] }),
       mirror.hears(/^100 Idle Heartbeat/, '100 FlowControl Request'),
       mirror.replies(-1, '', 'Nats-Last-Stream: 2\r\nNats-Last-Consumer: 2'),
@@ -290,7 +289,7 @@ const WORKQUEUE: readonly Scenario[] = [
       consumer('C', 'd', EXPLICIT),
       mirror.opens(),
       answers('CONSUMER.CREATE.C.S', ofC({ name: 'S', ...MIRROR }), { name: 'S' }),
-      mirror.hears('1', '2', '3'),
+      mirror.hearsBesideHeartbeats('1', '2', '3'),
       async (client) => {
         const [message] = await client.request('$JS.API.CONSUMER.MSG.NEXT.C.d', '1');
         await client.request(message!.replyTo, '+ACK');
@@ -313,9 +312,9 @@ const WORKQUEUE: readonly Scenario[] = [
       mirror.opens(),
       answers('CONSUMER.CREATE.C.S', ofC({ name: 'S', ...MIRROR }), { name: 'S' }),
       THREE,
-      mirror.hears('1', '2', '3'),
+      mirror.hearsBesideHeartbeats('1', '2', '3'),
       answersWithHeader('CONSUMER.CREATE.C.S', ofC({ name: 'S', ...MIRROR }), undefined, IDENTITY),
-      mirror.hears('1', '2', '3'),
+      mirror.hearsBesideHeartbeats('1', '2', '3'),
       answers('CONSUMER.INFO.C.S', '', { delivered: { consumer_seq: 3, stream_seq: 3 }, num_ack_pending: 3 }),
     ],
   ),

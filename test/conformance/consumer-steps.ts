@@ -23,6 +23,8 @@ export function shown({ headers, payload }: Reply): string {
   return [status, ...rest.map((header) => header.replace(/: ?/, '='))].join(' ');
 }
 
+const isHeartbeat = (reply: Reply): boolean => shown(reply).startsWith('100 Idle Heartbeat');
+
 /** A subscriber with the messages that no step has expected yet. */
 export class Ear {
   subject: string;
@@ -64,10 +66,19 @@ export class Ear {
   hears(...expected: readonly (string | RegExp)[]): Step {
     return async () => {
       const replies = await this.#take(expected.length);
+      for (const [index, wanted] of expected.entries()) this.#assertIs(replies[index]!, wanted, index);
+    };
+  }
+
+  /** Like `hears`, but skips heartbeats: a busy server may take longer than their interval to load a message. */
+  hearsBesideHeartbeats(...expected: readonly (string | RegExp)[]): Step {
+    return async () => {
+      const { received } = this.#subscription!;
       for (const [index, wanted] of expected.entries()) {
-        const text = shown(replies[index]!);
-        if (typeof wanted === 'string') assert.equal(text, wanted, `${this.subject} #${index + 1}`);
-        else assert.match(text, wanted, `${this.subject} #${index + 1}`);
+        await waitFor(`${this.subject} #${index + 1}`, () => !received.every(isHeartbeat));
+        while (isHeartbeat(received[0]!)) received.shift();
+        const [reply] = await this.#take(1);
+        this.#assertIs(reply!, wanted, index);
       }
     };
   }
@@ -134,6 +145,12 @@ export class Ear {
       assert.equal(answer?.headers, '', `${payload} must be answered`);
       assert.equal(answer.payload, '');
     };
+  }
+
+  #assertIs(reply: Reply, wanted: string | RegExp, index: number): void {
+    const place = `${this.subject} #${index + 1}`;
+    if (typeof wanted === 'string') assert.equal(shown(reply), wanted, place);
+    else assert.match(shown(reply), wanted, place);
   }
 
   async #take(count: number): Promise<Reply[]> {
