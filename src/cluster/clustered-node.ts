@@ -108,6 +108,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
         expectedNodes: 0,
         applyLevel: options.applyLevel ?? 0,
       },
+      isRetired: (peer) => this.catalogue.isRetired(peer),
       changed: () => {
         this.#nodesChanged();
       },

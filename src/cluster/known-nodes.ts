@@ -10,7 +10,7 @@ import type { Runtime, Timer } from '../base/runtime.ts';
 import { ANOTHER_CLUSTER, ClusterIdentity, formerClusterId, INVITATION } from './cluster-identity.ts';
 import { ConfiguredRoutes, type Resolve } from './configured-routes.ts';
 import { FRAME, type Description, type Links } from './links.ts';
-import { PROBE_MS, PROBE_WHEN_COMPLETE_MS, SLOW_PROBE_MS } from './time-limits.ts';
+import { FORGET_REMOVED_MS, PROBE_MS, PROBE_WHEN_COMPLETE_MS, SLOW_PROBE_MS } from './time-limits.ts';
 import type { NodeInfo } from './types.ts';
 import { decodeNodes, encodeNodes } from './wire/link-frames.ts';
 
@@ -23,6 +23,8 @@ export interface KnownNodesOptions {
   /** Number of nodes that form the cluster; undefined: as many as the routes lead to. */
   readonly expectedNodes: number | undefined;
   readonly self: Description;
+  /** See `CatalogueState.isRetired`. */
+  readonly isRetired: (node: NodeId) => boolean;
   /** Called when a node appeared, changed, connected or disconnected. */
   readonly changed: () => void;
   /**
@@ -53,6 +55,8 @@ export class KnownNodes {
   readonly #remembered = new Map<NodeId, string>();
   /** Last error per address, so that repeated errors are logged once. */
   readonly #failures = new Map<string, string>();
+  /** Since when each retired node has been out of reach. */
+  #goneSinceMs = new Map<NodeId, number>();
   #probes = 0;
   #hasSearched = false;
   #wasGreetedByMember = false;
@@ -297,6 +301,7 @@ export class KnownNodes {
     await Promise.all(greetings);
     if (this.#stopped) return;
     this.#hasSearched = true;
+    this.#forgetRetired();
     this.#updateExpected();
     this.#options.changed();
     this.#probes++;
@@ -308,6 +313,24 @@ export class KnownNodes {
       [...this.#routes.named()].every((node) => this.#reached(node));
     this.#timer = this.#options.runtime.after(complete ? PROBE_WHEN_COMPLETE_MS : pace, () => void this.#probe());
   };
+
+  /**
+   * Nodes tell each other whom they know, so a retired node would outlast even their restarts, and its version would hold
+   * back every upgrade. If it returns, it calls the others.
+   */
+  #forgetRetired(): void {
+    const { isRetired, links, runtime } = this.#options;
+    const nowMs = runtime.monotonicMs();
+    const nodes = [...this.#known.keys(), ...this.#remembered.keys()];
+    const gone = nodes.filter((node) => isRetired(node) && !this.#reached(node));
+    this.#goneSinceMs = new Map(gone.map((node) => [node, this.#goneSinceMs.get(node) ?? nowMs]));
+    for (const [node, sinceMs] of this.#goneSinceMs) {
+      if (nowMs - sinceMs < FORGET_REMOVED_MS) continue;
+      links.disconnect(node);
+      this.#known.delete(node);
+      this.#remembered.delete(node);
+    }
+  }
 
   #reached(node: NodeId | undefined): boolean {
     return node !== undefined && (node === this.#self.node || this.#options.links.isUp(node));

@@ -37,6 +37,8 @@ export const PROBE_MS = 250;
 export const SLOW_PROBE_MS = 2000;
 /** Interval of the search once all nodes are connected. It continues because names may resolve to other nodes later. */
 export const PROBE_WHEN_COMPLETE_MS = 10_000;
+/** A removed node is forgotten when it has been out of reach for this long. Until then, it may still serve clients. */
+export const FORGET_REMOVED_MS = MINUTE_MS;
 
 // Founding and joining
 
@@ -107,7 +109,7 @@ export const REPORT_LEADERLESS_MS = 5_000;
 
 assertAscending({ RECENT_CONTACT_MS, ELECTION_TIMEOUT_MS });
 assertAscending({ REDIAL_MIN_MS, REDIAL_MAX_MS });
-assertAscending({ PROBE_MS, SLOW_PROBE_MS, PROBE_WHEN_COMPLETE_MS });
+assertAscending({ PROBE_MS, SLOW_PROBE_MS, PROBE_WHEN_COMPLETE_MS, FORGET_REMOVED_MS });
 assertAscending({ FOUNDING_REQUEST_TIMEOUT_MS, FOUNDERS_LATE_MS, ANY_FOUNDER_AFTER_MS, MAX_FOUNDING_REQUEST_MS });
 assertAscending({ META_CHANGE_TIMEOUT_MS, JOIN_TIMEOUT_MS });
 assertAscending({ LEADERLESS_MS, RESCUE_AFTER_MS });

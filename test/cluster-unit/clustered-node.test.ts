@@ -4,6 +4,7 @@ import { UnavailableError } from '../../src/base/errors.ts';
 import type { CallName } from '../../src/cluster/index.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { TRAFFIC, type ClusterNode } from '../../src/cluster/index.ts';
+import { FORGET_REMOVED_MS } from '../../src/cluster/time-limits.ts';
 import { META_GROUP, type GroupId, type GroupStatus } from '../../src/raft/index.ts';
 import { streamCreation, TestCluster, upNodes } from './cluster-harness.ts';
 import { nodeId } from './link-harness.ts';
@@ -186,6 +187,52 @@ test('removing a node deletes it from the catalogue and the meta group', () =>
     assert.equal(await leader.removeNode(victim), false);
     await cluster.until('it votes no more', () => !cluster.meta.voters.includes(victim));
     assert.equal(leader.catalogue.nodes().includes(victim), false);
+  }));
+
+/** Adds n4, to which no route leads, to three nodes. */
+async function startWithFourth(cluster: TestCluster): Promise<{ routes: string[] }> {
+  const options = { routes: cluster.routes.slice(0, 3) };
+  await Promise.all([1, 2, 3].map((number) => cluster.start(number, options)));
+  await cluster.untilFormed([n1, n2, n3]);
+  await cluster.start(4, options);
+  await cluster.until('the fourth votes', () => cluster.meta.voters.includes(n4));
+  return options;
+}
+
+function whoKnowsFourth(cluster: TestCluster): string[] {
+  const listsIt = (name: string): boolean =>
+    cluster
+      .node(name)
+      .cluster.nodes()
+      .some(({ node }) => node === n4);
+  return [n1, n2, n3].filter((name) => listsIt(name) || cluster.remembers(name, cluster.hosts[3]!));
+}
+
+test('a removed node is forgotten after it has gone, also by a node that restarts meanwhile, and can return', () =>
+  TestCluster.run(4, async (cluster) => {
+    const options = await startWithFourth(cluster);
+    await cluster.leader!.removeNode(n4);
+    await cluster.pass(2 * FORGET_REMOVED_MS);
+    assert.deepEqual(upNodes(cluster.node(n4)), [n1, n2, n3, n4]);
+    const previous = await cluster.stop(n4);
+    await cluster.pass(FORGET_REMOVED_MS / 2);
+    await cluster.start(2, { ...options, previous: await cluster.stop(n2) });
+    await cluster.pass(2 * FORGET_REMOVED_MS);
+    assert.deepEqual(whoKnowsFourth(cluster), []);
+
+    await cluster.start(4, { ...options, previous });
+    await cluster.until('it votes again', () => cluster.meta.voters.includes(n4));
+    await cluster.until('it reaches all', () => upNodes(cluster.node(n4)).length === 4);
+  }));
+
+test('a removed node is not forgotten while a stream has a replica there', () =>
+  TestCluster.run(4, async (cluster) => {
+    await startWithFourth(cluster);
+    await cluster.leader!.meta.writer.change(streamCreation('S', 4));
+    await cluster.stop(n4);
+    await cluster.leader!.removeNode(n4);
+    await cluster.pass(2 * FORGET_REMOVED_MS);
+    assert.deepEqual(whoKnowsFourth(cluster), [n1, n2, n3]);
   }));
 
 test('after a broken link is restored, interest is sent again first, then leaders, then messages', () =>

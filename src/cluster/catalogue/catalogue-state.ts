@@ -186,6 +186,11 @@ export class CatalogueState implements Catalogue {
     return this.#removed.has(node);
   }
 
+  /** Whether the node was removed, and no stream counts on it any more. */
+  isRetired(node: NodeId): boolean {
+    return this.wasRemoved(node) && this.load.held(node) === 0;
+  }
+
   apply(record: CatalogueRecord): RecordResult {
     switch (record.op) {
       case 'create':

@@ -381,13 +381,17 @@ export class MetaEntry {
   }
 
   #rememberAddresses(keeper: StateKeeper): void {
-    const { knownNodes } = this.#options;
+    const { knownNodes, meta } = this.#options;
+    const stored = keeper.state.addresses;
     const addresses = new Map<NodeId, string>();
     // Nodes without a stored identity find the others by their own routes.
     const members = knownNodes.known().filter(({ metaId }) => metaId !== '' && metaId === knownNodes.self.metaId);
     for (const { node, address } of members) if (node !== knownNodes.self.node) addresses.set(node, address);
-    for (const [node, address] of keeper.state.addresses) if (!addresses.has(node)) addresses.set(node, address);
-    const changed = [...addresses].some(([node, address]) => keeper.state.addresses.get(node) !== address);
+    for (const [node, address] of stored) {
+      if (!addresses.has(node) && !meta.catalogue.isRetired(node)) addresses.set(node, address);
+    }
+    const changed =
+      addresses.size !== stored.size || [...addresses].some(([node, address]) => stored.get(node) !== address);
     // These addresses only save a search by the routes. A failed write was already reported as fatal.
     if (changed) void keeper.update({ addresses }).catch(() => undefined);
   }
