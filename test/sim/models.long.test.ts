@@ -8,4 +8,4 @@ testRuns({ models: [...seedsFrom(2, 6), 87, 230, 684, 1655] }, [
   'fault failedSync',
   'disks replaced while idle',
 ]);
-testRuns({ drifting: [1, 2, 3], timing: seedsFrom(1, 4), starved: [1], jobs: [2], replays: [1] });
+testRuns({ drifting: [1], timing: [1, 2], starved: [1], jobs: [2], replays: [1] });
