@@ -679,6 +679,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     for (const [upkeep, how] of worthReleasing(upkeeps)) upkeep.release(how);
     this.#repair.review();
     this.#scrubber.review();
+    this.#unopened.review();
     this.flows.review();
     this.#memory.records.age();
     this.#memory.arena.compact(SLABS_PER_REVIEW);

@@ -1,13 +1,15 @@
 /**
- * Tracks the stored groups that this node has not opened yet since its start, and holds vote requests for them. Nodes
- * open their groups at different speeds, so a candidate may ask for a vote shortly before the voter is ready. Its
- * request waits here, which to Raft is a delay of the network, and saves the candidate an election timeout.
+ * Holds messages that arrive shortly before their group is open, since nodes open their groups at different speeds. To
+ * Raft that is a delay of the network. After a start, a vote request that waits here saves the candidate an election
+ * timeout. In a new group, the leader's first entry saves it a heartbeat.
  */
-import type { GroupMessage } from '../messages.ts';
+import type { GroupMessage, PeerMessage } from '../messages.ts';
 import type { GroupId } from '../types.ts';
 
 export class UnopenedGroups {
+  /** The stored groups that this node has not opened since its start, each with its latest pre-vote request. */
   readonly #requests: Map<GroupId, GroupMessage | undefined>;
+  readonly #firstEntries = new Map<GroupId, { readonly request: GroupMessage; wasReviewed: boolean }>();
   readonly #startMs: number;
 
   /** `startMs`: a time at which this process already had the store for itself. */
@@ -19,8 +21,18 @@ export class UnopenedGroups {
   /** A message arrived for a group that is not open. */
   received(request: GroupMessage): void {
     const { group, message } = request;
-    if (message.kind === 'requestVote' && message.preVote && this.#requests.has(group)) {
-      this.#requests.set(group, request);
+    if (this.#requests.has(group)) {
+      if (message.kind === 'requestVote' && message.preVote) this.#requests.set(group, request);
+    } else if (bringsFirstEntry(message)) {
+      this.#firstEntries.set(group, { request, wasReviewed: false });
+    }
+  }
+
+  /** Drops the first entries that have waited since the last review, because their group may never be opened. */
+  review(): void {
+    for (const [group, held] of this.#firstEntries) {
+      if (held.wasReviewed) this.#firstEntries.delete(group);
+      else held.wasReviewed = true;
     }
   }
 
@@ -32,10 +44,18 @@ export class UnopenedGroups {
     return this.#requests.has(group) ? this.#startMs : undefined;
   }
 
-  /** The group was opened. Returns the latest pre-vote request that it missed. */
+  /** The group was opened. Returns the message that waits for it. */
   opened(group: GroupId): GroupMessage | undefined {
-    const request = this.#requests.get(group);
+    const request = this.#requests.get(group) ?? this.#firstEntries.get(group)?.request;
     this.#requests.delete(group);
+    this.#firstEntries.delete(group);
     return request;
   }
+}
+
+/** True if the first leader sends the empty entry that begins its term, and still needs this member to commit it. */
+function bringsFirstEntry(message: PeerMessage): boolean {
+  if (message.kind !== 'appendEntries') return false;
+  const { term, prevLogIndex, entries, leaderCommit } = message;
+  return term === 1 && prevLogIndex === 0 && entries.length === 1 && leaderCommit === 0;
 }

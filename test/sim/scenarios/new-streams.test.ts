@@ -1,0 +1,34 @@
+/** Tests the first moments of a stream whose nodes learn of it at different times. */
+import { META_GROUP } from '../../../src/raft/index.ts';
+import { createStream, scenario } from '../scenario.ts';
+
+/** Enough for every pair of nodes to share several. */
+const STREAMS = 9;
+const CATALOGUE_DELAY_MS = 30;
+/** Less than a heartbeat. */
+const PROMPT_MS = 20;
+
+scenario(
+  "a replica that opens after its leader's first entry has come waits for no heartbeat",
+  { nodes: 3, inspected: {} },
+  async (stage) => {
+    const { world, inspector } = stage;
+    const { processes } = inspector;
+    const metaLeader = processes.find(({ host }) => host.group(META_GROUP)!.status.role === 'leader')!;
+    const replicas = () => processes.flatMap(({ host }) => [...host.groups()]).filter(({ id }) => id !== META_GROUP);
+    const allKnowLeaders = (): boolean => replicas().every(({ status }) => status.leader !== undefined);
+
+    for (const late of processes.filter((each) => each !== metaLeader)) {
+      const path = world.network.path(metaLeader.process.host, late.process.host);
+      path.extraDelayMs = CATALOGUE_DELAY_MS;
+      for (let left = STREAMS; left > 0; left--) {
+        const before = replicas().length;
+        const creation = createStream(stage, `S${before}`, { num_replicas: 2 });
+        await world.within(5000, 'both replicas are open', () => replicas().length === before + 2, 1);
+        await world.within(PROMPT_MS, 'both replicas know their leader', allKnowLeaders, 1);
+        await creation;
+      }
+      path.extraDelayMs = 0;
+    }
+  },
+);
