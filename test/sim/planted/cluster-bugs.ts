@@ -220,7 +220,7 @@ export const CLUSTER_BUGS = {
     changes: [faulty(Amnesia, { found: () => Promise.resolve() })],
     symptom: /which a present disk held|again under one identity/,
     kind: 'disasters',
-    seed: 5,
+    seed: 6,
   },
   checkpointedCatalogue: {
     what: "a rescue knows only the streams in the survivor's checkpoint",
