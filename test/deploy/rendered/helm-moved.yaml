@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats
   namespace: queues
@@ -56,8 +56,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats
   namespace: queues
@@ -78,8 +78,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats-box
   namespace: queues
@@ -95,8 +95,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats
   namespace: queues
@@ -111,8 +111,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats-box-contexts
   namespace: queues
@@ -143,8 +143,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats-box-contents
   namespace: queues
@@ -229,8 +229,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats-config
   namespace: queues
@@ -246,9 +246,9 @@ metadata:
     app.kubernetes.io/name: nats
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.5.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
 spec:
   accessModes: [ReadWriteOnce]
@@ -264,8 +264,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats-headless
   namespace: queues
@@ -311,8 +311,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats
   namespace: queues
@@ -353,8 +353,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats-box
   namespace: queues
@@ -372,8 +372,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: nats
-        app.kubernetes.io/version: 0.5.0
-        helm.sh/chart: millrace-0.5.0
+        app.kubernetes.io/version: 0.6.0
+        helm.sh/chart: millrace-0.6.0
         team: queues
     spec:
       containers:
@@ -466,8 +466,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats
   namespace: queues
@@ -491,8 +491,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: nats
-        app.kubernetes.io/version: 0.5.0
-        helm.sh/chart: millrace-0.5.0
+        app.kubernetes.io/version: 0.6.0
+        helm.sh/chart: millrace-0.6.0
         team: queues
     spec:
       automountServiceAccountToken: false
@@ -536,7 +536,7 @@ spec:
           value: tls://localhost:4333
         - name: NATS_CA
           value: /etc/nats-ca-cert/roots.pem
-        image: registry.example.org/millrace:0.5.0
+        image: registry.example.org/millrace:0.6.0
         lifecycle:
           preStop:
             exec:
@@ -614,7 +614,7 @@ spec:
         - /etc/nats-certs/nats
         - /etc/nats-certs/cluster
         - /etc/nats-ca-cert
-        image: registry.example.org/millrace:0.5.0
+        image: registry.example.org/millrace:0.6.0
         name: reloader
         resources:
           limits:
@@ -717,8 +717,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats-backup
   namespace: queues
@@ -734,8 +734,8 @@ spec:
             app.kubernetes.io/instance: millrace
             app.kubernetes.io/managed-by: Helm
             app.kubernetes.io/name: nats
-            app.kubernetes.io/version: 0.5.0
-            helm.sh/chart: millrace-0.5.0
+            app.kubernetes.io/version: 0.6.0
+            helm.sh/chart: millrace-0.6.0
             team: queues
         spec:
           automountServiceAccountToken: false
@@ -757,7 +757,7 @@ spec:
                   name: passwords
             - name: NATS_CA
               value: /etc/nats-ca-cert/roots.pem
-            image: registry.example.org/millrace:0.5.0
+            image: registry.example.org/millrace:0.6.0
             name: backup
             resources:
               limits:
@@ -817,8 +817,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats-ws
   namespace: queues
@@ -845,8 +845,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   name: millrace-nats
   namespace: queues
@@ -871,9 +871,9 @@ metadata:
     app.kubernetes.io/name: nats
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: shrink-guard
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.5.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   annotations: { argocd.argoproj.io/sync-options: PruneLast=true }
 spec:
@@ -903,9 +903,9 @@ metadata:
     app.kubernetes.io/name: nats
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: shrink-guard
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.5.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   annotations: { argocd.argoproj.io/sync-options: PruneLast=true }
 spec:
@@ -922,9 +922,9 @@ metadata:
     app.kubernetes.io/name: nats
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: test
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.5.0
+    helm.sh/chart: millrace-0.6.0
     team: queues
   annotations:
     helm.sh/hook: test
@@ -953,7 +953,7 @@ spec:
   containers:
     - name: test
       
-      image: registry.example.org/millrace:0.5.0
+      image: registry.example.org/millrace:0.6.0
       command:
         - sh
         - -exc

@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
   name: millrace
   namespace: queues
 spec:
@@ -52,8 +52,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
   name: millrace
   namespace: queues
 spec:
@@ -73,8 +73,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
   name: millrace-box-contexts
   namespace: queues
 stringData:
@@ -153,8 +153,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
   name: millrace-config
   namespace: queues
 
@@ -169,9 +169,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.5.0
+    helm.sh/chart: millrace-0.6.0
 spec:
   accessModes: [ReadWriteOnce]
   resources: { requests: { storage: 10Gi } }
@@ -186,8 +186,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
   name: millrace-headless
   namespace: queues
 spec:
@@ -220,8 +220,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
   name: millrace
   namespace: queues
 spec:
@@ -245,8 +245,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
   name: millrace-box
   namespace: queues
 spec:
@@ -263,8 +263,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.5.0
-        helm.sh/chart: millrace-0.5.0
+        app.kubernetes.io/version: 0.6.0
+        helm.sh/chart: millrace-0.6.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -334,8 +334,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
   name: millrace
   namespace: queues
 spec:
@@ -358,8 +358,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.5.0
-        helm.sh/chart: millrace-0.5.0
+        app.kubernetes.io/version: 0.6.0
+        helm.sh/chart: millrace-0.6.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -402,7 +402,7 @@ spec:
           value: tls://localhost:4222
         - name: NATS_CA
           value: /etc/nats-certs/nats/ca.crt
-        image: millrace:0.5.0
+        image: millrace:0.6.0
         lifecycle:
           preStop:
             exec:
@@ -470,7 +470,7 @@ spec:
         - /etc/nats-config
         - /etc/nats-certs/nats
         - /etc/nats-certs/cluster
-        image: millrace:0.5.0
+        image: millrace:0.6.0
         name: reloader
         resources:
           limits:
@@ -559,8 +559,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
   name: millrace-backup
   namespace: queues
 spec:
@@ -575,8 +575,8 @@ spec:
             app.kubernetes.io/instance: millrace
             app.kubernetes.io/managed-by: Helm
             app.kubernetes.io/name: millrace
-            app.kubernetes.io/version: 0.5.0
-            helm.sh/chart: millrace-0.5.0
+            app.kubernetes.io/version: 0.6.0
+            helm.sh/chart: millrace-0.6.0
         spec:
           automountServiceAccountToken: false
           containers:
@@ -597,7 +597,7 @@ spec:
                   name: passwords
             - name: NATS_CA
               value: /etc/nats-ca-cert/ca.crt
-            image: millrace:0.5.0
+            image: millrace:0.6.0
             name: backup
             resources:
               limits:
@@ -652,9 +652,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.5.0
+    helm.sh/chart: millrace-0.6.0
 spec:
   isCA: true
   commonName: millrace-tls-ca
@@ -673,9 +673,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.5.0
+    helm.sh/chart: millrace-0.6.0
 spec:
   secretName: millrace-tls
   duration: 2160h
@@ -708,9 +708,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.5.0
+    helm.sh/chart: millrace-0.6.0
 spec: { selfSigned: {} }
 ---
 # Source: millrace/templates/certificates.yaml
@@ -723,9 +723,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.5.0
+    helm.sh/chart: millrace-0.6.0
 spec: { ca: { secretName: millrace-tls-ca } }
 ---
 # Source: millrace/templates/pod-monitor.yaml
@@ -737,8 +737,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: millrace-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: millrace-0.6.0
   name: millrace
   namespace: queues
 spec:
@@ -762,9 +762,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: shrink-guard
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.5.0
+    helm.sh/chart: millrace-0.6.0
   annotations: { argocd.argoproj.io/sync-options: PruneLast=true }
 spec:
   matchConstraints:
@@ -793,9 +793,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: shrink-guard
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.5.0
+    helm.sh/chart: millrace-0.6.0
   annotations: { argocd.argoproj.io/sync-options: PruneLast=true }
 spec:
   policyName: millrace-shrink-guard.queues.millrace
@@ -811,9 +811,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: test
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.5.0
+    helm.sh/chart: millrace-0.6.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
@@ -832,7 +832,7 @@ spec:
   containers:
     - name: test
       
-      image: millrace:0.5.0
+      image: millrace:0.6.0
       command:
         - sh
         - -exc

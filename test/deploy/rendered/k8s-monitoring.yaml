@@ -186,7 +186,7 @@ spec:
               optional: true
         - name: MILLRACE_SYSTEM_PASSWORD_FILE
           value: /run/millrace/system-password
-        image: millrace:0.5.0
+        image: millrace:0.6.0
         lifecycle:
           preStop:
             exec:
@@ -250,7 +250,7 @@ spec:
         - /app/image/reload-on-change
         - /run/millrace/millrace.pid
         - /etc/millrace-tls
-        image: millrace:0.5.0
+        image: millrace:0.6.0
         name: reloader
         resources:
           limits:
@@ -357,7 +357,7 @@ spec:
                 secretKeyRef:
                   key: app
                   name: millrace-users
-            image: millrace:0.5.0
+            image: millrace:0.6.0
             name: backup
             resources:
               limits:
