@@ -1,7 +1,7 @@
 /**
  * Runs the test files whose path contains one of the filters given on the command line. Without a filter it runs the
- * first tier, and with `--all` also the second: the files named `*.long.test.ts`, and all seeds of random tests. It ends
- * with the tests that were skipped, and with `--require-tools` fails if one of them lacked something.
+ * first tier, with a filter or `--merge` also the second, and with `--all` also the third (docs/internals/tests.md). It
+ * ends with the tests that were skipped, and with `--require-tools` fails if one of them lacked something.
  * Node 20's `node --test` knows no globs and exits 0 when it found nothing to run, so the files are listed here, and
  * finding none is a failure. Nor does it say what a file that timed out was doing, so that is added at the end, after the
  * slowest files. The files run as JavaScript; what is printed names the sources.
@@ -15,29 +15,28 @@ import { spec } from 'node:test/reporters';
 import { refuseUnsupportedSystem } from '../scripts/supported-system.ts';
 import { parseArgs } from 'node:util';
 import { withSourceLocations } from '../src/base/platform/source-stack.ts';
-import { isOfSecondTier, planRun } from './harness/run-plan.ts';
+import { planRun, selectFiles } from './harness/run-plan.ts';
 import { RunningTests } from './harness/running-tests.ts';
-import { SAMPLES_ONLY } from './harness/seeds.ts';
+import { TIER_VARIABLE } from './harness/seeds.ts';
 import { SkippedTests } from './harness/skipped-tests.ts';
 import { bundleTests, programOf } from './harness/test-bundle.ts';
 
-const TEST_FILE_TIMEOUT_MS = 900_000;
+const FILE_TIMEOUTS_MS = { 1: 900_000, 2: 900_000, 3: 7_200_000 };
 /** More than there are cores: many files wait for elections and time-outs of the servers that they start. */
 const FILES_AT_ONCE = 2 * availableParallelism();
 const SLOWEST_SHOWN = 10;
 const root = import.meta.dirname;
 const { values, positionals } = parseArgs({
-  options: { all: { type: 'boolean' }, 'require-tools': { type: 'boolean' } },
+  options: { merge: { type: 'boolean' }, all: { type: 'boolean' }, 'require-tools': { type: 'boolean' } },
   allowPositionals: true,
 });
 const filters = positionals.length > 0 ? positionals : [''];
 
 refuseUnsupportedSystem();
 
-const runsSecondTier = values.all === true || positionals.length > 0;
-const files = readdirSync(root, { recursive: true, encoding: 'utf8' })
-  .filter((name) => name.endsWith('.test.ts') && filters.some((filter) => name.includes(filter)))
-  .filter((name) => runsSecondTier || !isOfSecondTier(name));
+const tier = values.all === true ? 3 : values.merge === true || positionals.length > 0 ? 2 : 1;
+const allFiles = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.test.ts'));
+const files = selectFiles(allFiles, filters, tier);
 
 const unmatched = filters.find((filter) => !files.some((name) => name.includes(filter)));
 if (unmatched !== undefined) {
@@ -54,11 +53,11 @@ const programs = planRun(files).map((planned) => programOf(bundled, planned));
 process.execArgv = [];
 // With this variable, each of the many processes would first read all certificates of Node.js. Tests bring their own.
 delete process.env['NODE_EXTRA_CA_CERTS'];
-if (!runsSecondTier) process.env[SAMPLES_ONLY] = 'true';
+process.env[TIER_VARIABLE] = String(tier);
 process.env['TEST_RUNNER_PID'] = String(process.pid);
 
 let failed = false;
-const stream = run({ files: programs, concurrency: FILES_AT_ONCE, timeout: TEST_FILE_TIMEOUT_MS });
+const stream = run({ files: programs, concurrency: FILES_AT_ONCE, timeout: FILE_TIMEOUTS_MS[tier] });
 const running = new RunningTests(stream);
 const skipped = new SkippedTests(stream);
 stream.on('test:fail', () => {

@@ -13,7 +13,7 @@ import { SkippedMessages } from '../../src/consumer/leader/skipped-messages.ts';
 import { WorkerLimits } from '../../src/consumer/pull/worker-limits.ts';
 import { Custody } from '../../src/consumer/state/custody.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
-import { sampleOf, seedsUpTo } from '../harness/seeds.ts';
+import { seedsUpTo, THIRD_TIER } from '../harness/seeds.ts';
 import { faulty, withFaulty } from '../sim/faulty.ts';
 import { Random } from '../sim/random.ts';
 import { consumerConfig } from './configs.ts';
@@ -23,6 +23,8 @@ import { JobPromises, type Attempt } from './job-promises.ts';
 import { MS_NS, place } from './scenario.ts';
 
 const RUNS = 12;
+/** The rarest planted bugs show in about one history of a hundred. */
+const MOST_PLANTED_SEEDS = 2000;
 const ACTIONS = 120;
 const SETTLING_ROUNDS = 1000;
 const HOUR_MS = 3_600_000;
@@ -340,7 +342,6 @@ for (const seed of seedsUpTo(RUNS)) {
 }
 
 const claimed = Reflect.get(WorkerWatch.prototype, 'claimed');
-/** The search for a bug that few histories show begins at a seed that is known to show it. */
 const PLANTED = [
   { what: 'workers without limits', bug: faulty(WorkerLimits, { judge: () => 'serve' }), finding: /limit|not alone/ },
   {
@@ -367,7 +368,6 @@ const PLANTED = [
     what: 'dead letters with the same ids after a reset',
     bug: faulty(ReplicatedConsumer, { roundOf: () => 0 }),
     finding: /is lost/,
-    firstSeed: 92,
   },
   {
     what: 'a worker that is not watched after its reconnect',
@@ -377,16 +377,15 @@ const PLANTED = [
       },
     }),
     finding: /never released/,
-    firstSeed: 48,
   },
 ];
 
-for (const { what, bug, finding, firstSeed = 2, onlyEvenSeeds = false } of sampleOf(PLANTED, 6)) {
-  test(`the histories reveal a planted bug: ${what}`, () =>
+for (const { what, bug, finding, onlyEvenSeeds = false } of PLANTED) {
+  test(`the histories reveal a planted bug: ${what}`, THIRD_TIER, () =>
     withFaulty(bug, () =>
       assert.rejects(async () => {
-        for (let seed = firstSeed; seed <= firstSeed + 100; seed += onlyEvenSeeds ? 2 : 1)
-          await new JobHistory(seed).run();
+        for (let seed = 2; seed <= MOST_PLANTED_SEEDS; seed += onlyEvenSeeds ? 2 : 1) await new JobHistory(seed).run();
       }, finding),
-    ));
+    ),
+  );
 }

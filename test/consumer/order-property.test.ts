@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { Seq } from '../../src/base/brand.ts';
 import { Dispatcher } from '../../src/consumer/core/dispatcher.ts';
 import type { ArchivedConsumerState, ConsumerConfig, JobSettings } from '../../src/consumer/index.ts';
-import { seedsUpTo } from '../harness/seeds.ts';
+import { seedsUpTo, THIRD_TIER } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
 import { consumerConfig } from './configs.ts';
 import { ConsumerGroup, type ConsumerGroupOptions } from './consumer-group.ts';
@@ -12,6 +12,7 @@ import type { Sent } from './fake-outlet.ts';
 import { MS_NS, place } from './scenario.ts';
 
 const RUNS = 8;
+const MOST_PLANTED_SEEDS = 200;
 const ACTIONS = 60;
 const ACK_WAIT_MS = 60;
 /** An edit takes a few commits, during which the time of a delivery is not observed. */
@@ -213,9 +214,13 @@ test('each key keeps its order, and no message is in two hands, in any history o
   for (const seed of seedsUpTo(RUNS)) await t.test(`SIM_SEED=${seed}`, () => new OrderedLife(seed).run());
 });
 
-test('the histories reveal a planted bug: a message that is sent before its delivery is recorded', async (t) => {
-  t.mock.getter(Dispatcher.prototype, 'recordsFirst', () => false);
-  await assert.rejects(async () => {
-    for (let seed = 1; seed <= RUNS; seed++) await new OrderedLife(seed).run();
-  }, /in two hands|was committed/);
-});
+test(
+  'the histories reveal a planted bug: a message that is sent before its delivery is recorded',
+  THIRD_TIER,
+  async (t) => {
+    t.mock.getter(Dispatcher.prototype, 'recordsFirst', () => false);
+    await assert.rejects(async () => {
+      for (let seed = 1; seed <= MOST_PLANTED_SEEDS; seed++) await new OrderedLife(seed).run();
+    }, /in two hands|was committed/);
+  },
+);

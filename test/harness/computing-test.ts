@@ -12,24 +12,18 @@ export const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=200';
 interface Declared {
   readonly title: string;
   readonly body: () => Promise<void> | void;
-  readonly skip?: string;
+  readonly skip?: string | false | undefined;
 }
+
+type Options = Pick<Declared, 'skip'>;
 
 const declared: Declared[] = [];
 
 /** Declares a test. Call it while the file is loaded. */
-export function test(title: string, body: Declared['body']): void {
-  declare({ title, body });
-}
-
-/** Declares a test that is only reported as skipped. */
-export function skipTest(title: string, reason: string): void {
-  declare({ title, body: () => undefined, skip: reason });
-}
-
-function declare(each: Declared): void {
-  if (!each.title.includes(process.env['TEST_TITLE'] ?? '')) return;
-  if (declared.push(each) === 1) setImmediate(() => void runAll());
+export function test(title: string, ...rest: [Declared['body']] | [Options, Declared['body']]): void {
+  const [{ skip }, body] = rest.length === 1 ? [{ skip: undefined }, rest[0]] : rest;
+  if (!title.includes(process.env['TEST_TITLE'] ?? '')) return;
+  if (declared.push({ title, skip, body: skip ? () => undefined : body }) === 1) setImmediate(() => void runAll());
 }
 
 async function runAll(): Promise<void> {

@@ -1,5 +1,6 @@
 /** Decides which test files share a process, and in which order the processes start. */
 import { dirname } from 'node:path';
+import type { Tier } from './seeds.ts';
 
 /**
  * Folders whose files run in one process. They test the same code, which is then loaded and optimised once. Their tests
@@ -41,9 +42,9 @@ const ALONE = [
   'monitoring/console-browser',
   'monitoring/exporter',
   'mqtt/clients',
-  'sim/models.long',
-  'sim/planted-bugs.long',
-  'sim/recovery.long',
+  'sim/faults.long',
+  'sim/kinds.long',
+  'sim/planted-bugs.nightly',
   'storage/denied-access',
   'storage/disk-full.long',
   'storage/flips.long',
@@ -93,9 +94,23 @@ export interface TestProcess {
   readonly files: readonly string[];
 }
 
-/** The second tier has long random runs, upgrades from old releases, and repeated kills. */
-export function isOfSecondTier(file: string): boolean {
-  return file.endsWith('.long.test.ts');
+/** A file's name says the lowest tier that loads it. */
+export function tierOf(file: string): Tier {
+  if (file.endsWith('.nightly.test.ts')) return 3;
+  return file.endsWith('.long.test.ts') ? 2 : 1;
+}
+
+/**
+ * Returns the files up to `tier` whose path contains one of the filters. A filter that matches only files of a higher
+ * tier gets those.
+ */
+export function selectFiles(files: readonly string[], filters: readonly string[], tier: Tier): string[] {
+  const selected = filters.flatMap((filter) => {
+    const matching = files.filter((file) => file.includes(filter));
+    const withinTier = matching.filter((file) => tierOf(file) <= tier);
+    return withinTier.length > 0 ? withinTier : matching;
+  });
+  return [...new Set(selected)];
 }
 
 /** `files`: paths within the folder of all tests. */

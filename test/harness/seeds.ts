@@ -1,19 +1,35 @@
 /**
- * Decides how many seeds a random test runs: a sample in the first tier, and all of them with a filter or `--all`.
+ * Decides what each tier runs of a test file: how many seeds of a random test, and which of its slow tests.
  * `SIM_SEED=n` runs only that seed, and `SIM_SEEDS=n` (or `SEEDS=n`) the first n.
  */
+import assert from 'node:assert/strict';
 
-/** Set by test/run.ts for a run of the first tier alone. */
-export const SAMPLES_ONLY = 'TEST_SAMPLES_ONLY';
+/** 1: before a commit. 2: before a merge. 3: every night. Each tier includes the lower ones. */
+export type Tier = 1 | 2 | 3;
+
+/** The environment variable in which test/run.ts names the tier. */
+export const TIER_VARIABLE = 'TEST_TIER';
 const SAMPLE_SHARE = 1 / 6;
+const MERGE_SHARE = 1 / 3;
 
-/** Returns `all`, or `sample` in a run of the first tier. */
-export function byTier<T>({ sample, all }: { readonly sample: T; readonly all: T }): T {
-  return process.env[SAMPLES_ONLY] === undefined ? all : sample;
+/** Returns `sample` in the first tier, `merge` in the second if it is given, and otherwise `all`. */
+export function byTier<T>({
+  sample,
+  all,
+  merge = all,
+}: {
+  readonly sample: T;
+  readonly merge?: T;
+  readonly all: T;
+}): T {
+  return [sample, merge, all][Number(process.env[TIER_VARIABLE] ?? 2) - 1]!;
 }
 
-/** The option for a single test that belongs to the second tier, although its file does not. */
+/** The options for a single test that belongs to a higher tier than its file. */
 export const SECOND_TIER = { skip: byTier<string | false>({ sample: 'in the second tier', all: false }) };
+export const THIRD_TIER = {
+  skip: byTier<string | false>({ sample: 'in the third tier', merge: 'in the third tier', all: false }),
+};
 
 /** The first of each `every` items in the first tier, and otherwise all. */
 export function sampleOf<T>(items: readonly T[], every: number): readonly T[] {
@@ -22,7 +38,7 @@ export function sampleOf<T>(items: readonly T[], every: number): readonly T[] {
 
 /** How many of `count` seeds, or runs of a property, belong to this tier. */
 export function sampleCount(count: number): number {
-  return byTier({ sample: Math.ceil(count * SAMPLE_SHARE), all: count });
+  return Math.ceil(count * byTier({ sample: SAMPLE_SHARE, merge: MERGE_SHARE, all: 1 }));
 }
 
 /** The seeds 1..count, or a sample of them. */
@@ -31,4 +47,13 @@ export function seedsUpTo(count: number): number[] {
   if (only !== undefined) return [Number(only)];
   const length = Number(SIM_SEEDS ?? SEEDS ?? sampleCount(count));
   return Array.from({ length }, (_, at) => at + 1);
+}
+
+/**
+ * Tries the seeds from 1 on, and resolves with the first one that `shows` what the test looks for. Any change of the
+ * server changes what each seed does, so choose `most` far above the number that the search usually needs.
+ */
+export async function searchSeeds(most: number, shows: (seed: number) => Promise<boolean> | boolean): Promise<number> {
+  for (let seed = 1; seed <= most; seed++) if (await shows(seed)) return seed;
+  assert.fail(`none of ${most} seeds has shown it`);
 }

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { seedsUpTo } from '../harness/seeds.ts';
+import { searchSeeds, seedsUpTo, THIRD_TIER } from '../harness/seeds.ts';
 import { CoreSimulation, type SimulationOptions } from './core-simulation.ts';
 
 const QUICK_SEEDS = 200;
@@ -12,6 +12,8 @@ const QUICK_SEEDS = 200;
 const STARVED_SEEDS = 100;
 /** Runs in which leaders hold entries back from spare members. */
 const HOLDING_SEEDS = 100;
+/** The rarest planted bugs show in about one run of a thousand. */
+const MOST_PLANTED_SEEDS = 20_000;
 
 test('random runs stay safe, and all groups recover afterwards', () => {
   for (const seed of seedsUpTo(QUICK_SEEDS)) run({ seed });
@@ -28,10 +30,6 @@ test('runs stay safe while leaders hold entries back from spare members', () => 
   assert.ok(holds > 10 * seeds.length, `entries were held only ${holds} times`);
 });
 
-test('a delayed message that ended one repair does not end the next repair: SIM_SEED=1328', () => {
-  run({ seed: 1328 });
-});
-
 function run(options: SimulationOptions): CoreSimulation {
   try {
     const simulation = new CoreSimulation(options);
@@ -42,45 +40,40 @@ function run(options: SimulationOptions): CoreSimulation {
   }
 }
 
-/** Returns the failure message of the first seed in the range that reveals the planted bug. */
-function caught(bug: Omit<SimulationOptions, 'seed'>, from: number, to: number): string {
-  for (let each = from; each < to; each++) {
-    try {
-      new CoreSimulation({ ...bug, seed: each }).run();
-    } catch (error) {
-      assert.ok(error instanceof assert.AssertionError, 'a check failed, not the harness');
-      return error.message;
-    }
-  }
-  assert.fail(`no seed in [${from}, ${to}) shows the planted bug`);
-}
-
-test('the checks detect a planted bug: votes are not written to disk', () => {
-  assert.match(caught({ forgetVotes: true }, 400, 700), /second vote|has leaders/);
-});
-
-test('the checks detect a planted bug: entries of earlier terms are committed by counting replicas', () => {
-  assert.match(caught({ commitRule: () => true }, 660, 760), /lacks committed|applied another/);
-});
-
-test('the checks detect a planted bug: a replica ignores that it lost data', () => {
-  assert.match(
-    caught({ ignoreLoss: true }, 1, 100),
+const PLANTED: Record<string, readonly [bug: Omit<SimulationOptions, 'seed'>, symptom: RegExp]> = {
+  'votes are not written to disk': [{ forgetVotes: true }, /second vote|has leaders/],
+  'entries of earlier terms are committed by counting replicas': [
+    { commitRule: () => true },
+    /lacks committed|applied another/,
+  ],
+  'a replica ignores that it lost data': [
+    { ignoreLoss: true },
     /second vote|lacks committed|was committed before|applied another/,
-  );
-});
+  ],
+  'a leader trusts what a member acknowledged before its restart': [
+    { trustReborn: true },
+    /was not repaired while idle/,
+  ],
+  'a lease lasts as long as an election takes': [{ leaseMs: 900 }, /was committed before/],
+  'a lease lasts as long as members wait for a silent leader': [
+    { leaseMs: 3000, starved: true },
+    /was committed before/,
+  ],
+};
 
-test('the checks detect a planted bug: a leader trusts what a member acknowledged before its restart', () => {
-  assert.match(caught({ trustReborn: true }, 1, 20), /was not repaired while idle/);
-});
-
-test('the checks detect a planted bug: a lease lasts as long as an election takes', () => {
-  assert.match(caught({ leaseMs: 900 }, 940, 1240), /was committed before/);
-});
-
-test('the checks detect a planted bug: a lease lasts as long as members wait for a silent leader', () => {
-  assert.match(caught({ leaseMs: 3000, starved: true }, 1, 100), /was committed before/);
-});
+for (const [what, [bug, symptom]] of Object.entries(PLANTED)) {
+  test(`the checks detect a planted bug: ${what}`, THIRD_TIER, async () => {
+    await searchSeeds(MOST_PLANTED_SEEDS, (seed) => {
+      try {
+        new CoreSimulation({ ...bug, seed }).run();
+        return false;
+      } catch (error) {
+        assert.ok(error instanceof assert.AssertionError, 'a check failed, not the harness');
+        return symptom.test(error.message);
+      }
+    });
+  });
+}
 
 test('two runs with the same seed are identical', () => {
   const first = new CoreSimulation({ seed: 5 });

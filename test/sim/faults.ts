@@ -5,6 +5,7 @@
  */
 import { api, streamInfo } from './clients/jetstream.ts';
 import { NO_FRAME_FAULTS } from './machine/frame-faults.ts';
+import type { DamageName } from './operations.ts';
 import type { ServerNode } from './server-node.ts';
 import type { Stage } from './stage.ts';
 import type { World } from './world.ts';
@@ -38,14 +39,17 @@ export function isolate(world: World, nodes: readonly ServerNode[]): () => void 
 /** State that the faults of one run share. */
 export class Storm {
   readonly stage: Stage;
+  /** Undefined: each damage of a disk is drawn at random. */
+  readonly damage: DamageName | undefined;
   readonly #taken = new Set<ServerNode>();
   readonly #scale: number;
   #isReshaping = false;
   #faults = 0;
 
   /** `scale`: factor for the durations of faults, and for the pauses before them. */
-  constructor(stage: Stage, scale = 1) {
+  constructor(stage: Stage, scale = 1, damage?: DamageName) {
     this.stage = stage;
+    this.damage = damage;
     this.#scale = scale;
   }
 

@@ -20,6 +20,9 @@ const NEWS_MS = 500;
 /** A difference of digests is decided within this time, unless other faults hold that up. */
 const DIGEST_VOTE_MS = 1500;
 
+export type DamageName = keyof typeof DAMAGES | 'lostEnd';
+export const DAMAGE_NAMES = [...Object.keys(DAMAGES), 'lostEnd'] as readonly DamageName[];
+
 /** Until its state is replaced, the replica remembers wrong digests. `mend` ends that, and returns true if it was. */
 export function falsifyDigests(handle: GroupHandle): { mend: () => boolean } {
   const ring = ['#group', '#applier', '#digests'].reduce<object>((at, name) => fieldsOf(at)[name] as object, handle);
@@ -124,7 +127,8 @@ export const OPERATIONS = {
       const calm = () => world.within(STEP_MS, 'the other faults have ended', () => storm.isAbating);
       if (!(await canSpareNode(stage))) return;
       await storm.withNode(async (node) => {
-        const [name, damage] = random.pick([...Object.entries(DAMAGES), ['lostEnd', undefined] as const]);
+        const name = storm.damage ?? random.pick(DAMAGE_NAMES);
+        const damage = name === 'lostEnd' ? undefined : DAMAGES[name];
         flushIndex(node.volume);
         const earlier = node.volume.copy();
         await (damage === undefined ? calm().then(() => world.sleep(NEWS_MS)) : world.sleep(100 * random.next()));
@@ -294,6 +298,7 @@ export const OPERATIONS = {
         if (random.chance(0.7)) node.cutPower();
         stage.history.note('OPERATOR', `removes ${node.name}`);
         const isRemoved = await api(operator.system, 'SERVER.REMOVE', { peer: node.name });
+        if (isRemoved) stage.history.count('nodes removed');
         await storm.lasts();
         if (isRemoved && !node.isRunning && random.chance(0.5)) await replicasHaveLeft(stage, node);
         const losesDisk = random.chance(0.5);

@@ -4,7 +4,7 @@ import { MAX_CHOSEN_SEQ, type StreamConfig } from '../../src/stream/index.ts';
 import type { DrillName } from './drills.ts';
 import { MACHINE_FAULTS } from './faults.ts';
 import { SMALL_CHECKPOINTS, widened } from './one-world.ts';
-import { OPERATIONS } from './operations.ts';
+import { type DamageName, OPERATIONS } from './operations.ts';
 import { Random } from './random.ts';
 import type { RareEvent } from './rare/rare-events.ts';
 import { archives } from './workloads/archives.ts';
@@ -61,6 +61,8 @@ export interface Plan extends ModelPlan {
   readonly drills?: readonly DrillName[] | undefined;
   /** Each storm draws from these. A name that is listed twice is twice as likely. */
   readonly faults: readonly FaultName[];
+  /** What the fault `damage` does. Undefined: it draws anew each time. */
+  readonly damage?: DamageName;
   /** Factor for the duration of each fault, and for the pause before it. */
   readonly faultScale: number;
   /** New storms begin for this long. */

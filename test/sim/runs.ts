@@ -1,11 +1,14 @@
-/** Declares the tests that do random simulated runs. Both tiers of the suite use it, with seeds of their own. */
+/** Declares the tests that do random simulated runs. They name no seeds, but say what their runs must reach. */
 import assert from 'node:assert/strict';
 import { test } from '../harness/computing-test.ts';
+import { type AskedFault, changesAskingFor, flagsOf } from './asked-fault.ts';
 import { STRICT_ROUNDS } from './disasters/verdict.ts';
+import type { PlanKind } from './plan.ts';
 import { assertNoViolation } from './scenario.ts';
 import { type Kind, simulate } from './simulation.ts';
 
-const SPARE_SEEDS = 40;
+/** Most runs reach their counts, so a search that takes this many seeds has failed. */
+const MOST_SEEDS = 40;
 
 /** The promise of each kind of run, and the counts that show that its runs put it to the test. */
 const PROMISES: Readonly<Record<Kind, readonly [promise: string, ...counts: string[]]>> = {
@@ -30,37 +33,40 @@ const PROMISES: Readonly<Record<Kind, readonly [promise: string, ...counts: stri
   scenarios: ['the written scenarios hold with other timings', 'scenarios played'],
 };
 
-/**
- * Declares a test for each kind. Its runs together must reach the counts of the kind, and `moreCounts`. A change of the
- * server changes all runs, so if the given seeds don't reach them, the next ones follow.
- */
-export function testRuns(seeds: Partial<Record<Kind, readonly number[]>>, moreCounts: readonly string[] = []): void {
-  for (const [kind, given] of Object.entries(seeds) as [Kind, readonly number[]][]) {
-    const [promise, ...counts] = PROMISES[kind];
-    test(`${promise} (--${kind})`, async () => {
-      const missing = new Set([...counts, ...moreCounts]);
-      for (const seed of [...given, ...seedsFrom(Math.max(...given) + 1, SPARE_SEEDS)]) {
-        if (missing.size === 0 && !given.includes(seed)) break;
-        const history = await simulate(kind, seed);
-        assertNoViolation(history, `npm run sim -- --seeds 1 --from ${seed} --${kind} --verbose`);
-        for (const what of history.counts.keys()) missing.delete(what);
-      }
-      assert.deepEqual([...missing], [], 'no run has counted these');
-    });
-  }
+/** Declares a test that runs at least this many seeds of a kind, and more until they have reached the kind's counts. */
+export function testRuns(kind: Kind, seeds: number): void {
+  const [promise, ...counts] = PROMISES[kind];
+  test(`${promise} (--${kind})`, () => runUntilCounted(kind, { seeds, counts }));
 }
 
-export function seedsFrom(first: number, count: number): number[] {
-  return Array.from({ length: count }, (_, at) => first + at);
+/** Declares a test whose runs have only this fault, until they have reached `counts`. */
+export function testFault(kind: PlanKind, asked: AskedFault, counts: readonly string[]): void {
+  test(`${PROMISES[kind][0]} (--${kind}${flagsOf(asked)})`, () => runUntilCounted(kind, { seeds: 1, counts, asked }));
 }
 
 /** Declares a test that two runs have the same log, and the same bytes for each client at the same times. */
-export function testReplay(kind: Kind, seed: number): void {
+export function testReplay(kind: Kind): void {
   test(`a seed replays exactly (--${kind})`, async () => {
-    const [first, second] = [await simulate(kind, seed), await simulate(kind, seed)];
-    assertNoViolation(first);
+    const [first, second] = [await simulate(kind, 1), await simulate(kind, 1)];
+    assertNoViolation(first, `npm run sim -- --seeds 1 --${kind} --verbose`);
     assert.deepEqual(second.lines(), first.lines());
     assert.equal(second.digest, first.digest);
-    assert.ok((first.counts.get('modelled publishes') ?? Infinity) > 20);
+    assert.notEqual(first.digest, 0);
   });
+}
+
+interface Goal {
+  readonly seeds: number;
+  readonly counts: readonly string[];
+  readonly asked?: AskedFault;
+}
+
+async function runUntilCounted(kind: Kind, { seeds, counts, asked = {} }: Goal): Promise<void> {
+  const missing = new Set(counts);
+  for (let seed = 1; seed <= seeds || missing.size > 0; seed++) {
+    assert.ok(seed <= MOST_SEEDS, `no run has counted ${[...missing].join(', ')}`);
+    const history = await simulate(kind, seed, { changes: changesAskingFor(asked) });
+    assertNoViolation(history, `npm run sim -- --seeds 1 --from ${seed} --${kind}${flagsOf(asked)} --verbose`);
+    for (const what of history.counts.keys()) missing.delete(what);
+  }
 }

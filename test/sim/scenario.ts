@@ -1,7 +1,7 @@
 /** Declares tests that play one written sequence of events on simulated servers, and has the steps that they share. */
 import assert from 'node:assert/strict';
 import type { CheckpointPolicy } from '../../src/raft/index.ts';
-import { skipTest, test } from '../harness/computing-test.ts';
+import { test } from '../harness/computing-test.ts';
 import { addStream, readStream, streamInfo } from './clients/jetstream.ts';
 import type { History } from './history.ts';
 import type { ServerNode } from './server-node.ts';
@@ -42,9 +42,8 @@ let collected: Scenario[] | undefined;
 /** Declares a test whose `script` runs on a healthy cluster. `SIM_SEED` chooses other timings for it. */
 export function scenario(title: string, options: ScenarioOptions, script: Scenario['script']): void {
   if (collected !== undefined) collected.push({ title, options, script });
-  else if (typeof options.skip === 'string') skipTest(title, options.skip);
   else {
-    test(title, async () => {
+    test(title, options, async () => {
       const world = new World({ ...options, seed: Number(process.env['SIM_SEED'] ?? 1) });
       await playScenario(world, { title, options, script });
       assertNoViolation(world.history);

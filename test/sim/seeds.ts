@@ -1,8 +1,10 @@
 /** Simulates the seeds that the command line names (run.ts), and prints a report about them. */
 import { parseArgs } from 'node:util';
+import { changesAskingFor, flagsOf } from './asked-fault.ts';
 import { ROUNDS, STRICT_ROUNDS } from './disasters/verdict.ts';
 import { withAllFaulty } from './faulty.ts';
-import type { WorkloadName } from './plan.ts';
+import { DAMAGE_NAMES } from './operations.ts';
+import { type FaultName, FAULTS, type WorkloadName } from './plan.ts';
 import { PLANTED_BUGS } from './planted/all.ts';
 import { changesFor, type PlantedBug, symptomIn } from './planted/planted-bug.ts';
 import { type Kind, KINDS, kindOfSeed, simulate } from './simulation.ts';
@@ -22,6 +24,8 @@ const { values } = parseArgs({
     list: { type: 'string' },
     duration: { type: 'string' },
     workload: { type: 'string', multiple: true },
+    fault: { type: 'string' },
+    damage: { type: 'string' },
     plant: { type: 'string' },
     verbose: { type: 'boolean', default: false },
     traffic: { type: 'boolean', default: false },
@@ -31,8 +35,10 @@ const bug = new Map<string | undefined, PlantedBug>(Object.entries(PLANTED_BUGS)
 if (values.plant !== undefined && bug === undefined)
   throw new Error(`--plant: one of ${Object.keys(PLANTED_BUGS).join(', ')}`);
 const flagged = values.taking && values.moving ? 'takingMoving' : KINDS.find((kind) => values[kind]);
+const asked = { fault: oneOf('fault', Object.keys(FAULTS) as FaultName[]), damage: oneOf('damage', DAMAGE_NAMES) };
 const changes = {
   ...(bug && changesFor(bug)),
+  ...changesAskingFor(asked),
   ...(values.duration !== undefined && { durationMs: Number(values.duration) }),
   ...(values.workload && { workloads: values.workload as WorkloadName[] }),
 };
@@ -40,6 +46,12 @@ let seeds = 0;
 const failed: number[] = [];
 const counts = new Map<string, number>();
 const durations = new Map<string, number[]>();
+
+function oneOf<Name extends string>(flag: 'fault' | 'damage', names: readonly Name[]): Name | undefined {
+  const name = names.find((each) => each === values[flag]);
+  if (name === undefined && values[flag] !== undefined) throw new Error(`--${flag}: one of ${names.join(', ')}`);
+  return name;
+}
 
 function prepare({ history }: World, plan: object): void {
   if (values.verbose || values.traffic) console.log(JSON.stringify(plan));
@@ -51,7 +63,7 @@ function prepare({ history }: World, plan: object): void {
 
 async function runSeed(seed: number): Promise<void> {
   const kind = bug?.kind ?? flagged ?? kindOfSeed(seed);
-  const history = await simulate(kind, seed, { changes, prepare });
+  const history = await simulate(kind, seed, { changes, disaster: bug?.disaster, prepare });
   for (const [what, count] of history.counts) counts.set(what, (counts.get(what) ?? 0) + count);
   for (const [what, each] of history.durations) durations.set(what, [...(durations.get(what) ?? []), ...each]);
   if (values.verbose || values.traffic) console.log(history.lines().join('\n'));
@@ -67,7 +79,9 @@ async function runSeed(seed: number): Promise<void> {
   const duration = values.duration === undefined ? '' : ` --duration ${values.duration}`;
   const workloads = (values.workload ?? []).map((name) => ` --workload ${name}`).join('');
   console.log(`seed ${seed}: ${violation}`);
-  console.log(`  replay: npm run sim -- --seeds 1 --from ${seed} ${how}${duration}${workloads} --verbose`);
+  console.log(
+    `  replay: npm run sim -- --seeds 1 --from ${seed} ${how}${flagsOf(asked)}${duration}${workloads} --verbose`,
+  );
 }
 
 async function runSeeds(): Promise<void> {

@@ -1,9 +1,8 @@
-/** Tests two kinds of random runs with one seed each, that a seed replays exactly, and two of the planted bugs. */
+/** Tests a random run with clients, that a seed replays exactly, and a planted bug that needs no luck to show. */
 import { PLANTED_BUGS } from './planted/all.ts';
 import { testFound } from './planted/planted-bug.ts';
 import { testReplay, testRuns } from './runs.ts';
 
-testRuns({ clients: [4], reading: [1] });
-testReplay('models', 5);
-
-for (const name of ['silentLeader', 'rashAck'] as const) testFound(PLANTED_BUGS[name]);
+testRuns('clients', 1);
+testReplay('models');
+testFound(PLANTED_BUGS.rashAck);

@@ -4,7 +4,7 @@
  */
 import { answerPlanOf, askForAnswers } from './answers/answers.ts';
 import { checkCauses } from './causes/causes.ts';
-import { disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
+import { type DisasterPlan, disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
 import { Drills } from './drills.ts';
 import { playEpilogue } from './epilogue/epilogue.ts';
 import { Storm } from './faults.ts';
@@ -43,11 +43,14 @@ export function kindOfSeed(seed: number): Kind {
 export interface RunOptions {
   /** Replace parts of the seed's plan. Only the kinds of plan.ts have one. */
   readonly changes?: Partial<Plan> | undefined;
+  /** The same for a run with disasters. */
+  readonly disaster?: Partial<DisasterPlan> | undefined;
   /** Called before the first event. */
   readonly prepare?: (world: World, plan: object) => void;
 }
 
-export async function simulate(kind: Kind, seed: number, { changes, prepare }: RunOptions = {}): Promise<History> {
+export async function simulate(kind: Kind, seed: number, options: RunOptions = {}): Promise<History> {
+  const { changes, disaster, prepare } = options;
   const turn = Math.floor(seed / (2 * OF_ODD_SEEDS.length));
   if (kind === 'scenarios') return replayScenarios({ seed, turn }, prepare);
   if (kind === 'answers') {
@@ -58,7 +61,7 @@ export async function simulate(kind: Kind, seed: number, { changes, prepare }: R
     return world.history;
   }
   if (kind === 'disasters') {
-    const plan = disasterPlanOf(seed);
+    const plan = { ...disasterPlanOf(seed), ...disaster };
     let history: History;
     const { smallLimits = [] } = changes?.isPlain ? {} : drawRarities(new Random(seed).fork());
     await withRarities({ seed, smallLimits }, async () => {
@@ -131,7 +134,7 @@ async function rage(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   const { world, random } = stage;
   await world.sleep(CALM_MS);
   const endMs = world.nowMs + durationMs;
-  const storm = new Storm(stage, faultScale);
+  const storm = new Storm(stage, faultScale, plan.damage);
   rare.isOn = true;
   // Memory streams keep their messages only if their nodes restart one at a time.
   if (streams.every(({ storage }) => storage === 'file')) rare.restart = (node) => void storm.withNode(restart, [node]);

@@ -2,18 +2,18 @@
  * Random users of a hub, a site and an auth callout, against the model of what each may do to streams, jobs and
  * sessions. `SEEDS=300 npm test -- permissions/` runs more.
  */
-import assert from 'node:assert/strict';
 import { Author } from '../../../src/mqtt/publish/author.ts';
 import { Sessions } from '../../../src/mqtt/sessions/sessions.ts';
 import { MessagePath } from '../../../src/router/message-path.ts';
 import { test } from '../../harness/computing-test.ts';
-import { byTier, seedsUpTo } from '../../harness/seeds.ts';
+import { searchSeeds, seedsUpTo, THIRD_TIER } from '../../harness/seeds.ts';
 import { faulty, type Faulty, sound, withFaulty } from '../../sim/faulty.ts';
 import { assertNoViolation } from '../../sim/scenario.ts';
 import { TOKEN } from './effects/cast.ts';
 import { runEffectTrial } from './effects/trial.ts';
 
 const SEEDS = 3;
+const MOST_PLANTED_SEEDS = 100;
 
 for (const seed of seedsUpTo(SEEDS)) {
   test(`seed ${seed}: no user has an effect beyond its permissions, or costs another one a message`, async () => {
@@ -57,13 +57,12 @@ const PLANTED: Record<string, { readonly change: Faulty; readonly symptom: RegEx
   },
 };
 
-for (const [bug, { change, symptom }] of byTier({ sample: [], all: Object.entries(PLANTED) })) {
-  test(`the first seeds find that ${bug}`, () =>
+for (const [bug, { change, symptom }] of Object.entries(PLANTED)) {
+  test(`the trials find that ${bug}`, THIRD_TIER, () =>
     withFaulty(change, async () => {
-      for (let seed = 1; seed <= SEEDS; seed++) {
-        const { violations } = await runEffectTrial(seed);
-        if (violations.some((violation) => symptom.test(violation))) return;
-      }
-      assert.fail('no run has shown it');
-    }));
+      await searchSeeds(MOST_PLANTED_SEEDS, async (seed) =>
+        (await runEffectTrial(seed)).violations.some((violation) => symptom.test(violation)),
+      );
+    }),
+  );
 }

@@ -13,13 +13,14 @@ import { Share } from '../../../src/mqtt/sessions/share.ts';
 import { PublishGate } from '../../../src/router/publish-gate.ts';
 import type { Filter } from '../../../src/mqtt/core/index.ts';
 import { test } from '../../harness/computing-test.ts';
-import { sampleOf, seedsUpTo } from '../../harness/seeds.ts';
+import { searchSeeds, seedsUpTo, THIRD_TIER } from '../../harness/seeds.ts';
 import { faulty, type Faulty, withFaulty } from '../../sim/faulty.ts';
 import { assertNoViolation } from '../../sim/scenario.ts';
 import { ADMIN } from './generator.ts';
 import { runTrial } from './trial.ts';
 
 const SEEDS = 6;
+const MOST_PLANTED_SEEDS = 100;
 
 for (const seed of seedsUpTo(SEEDS)) {
   test(`seed ${seed}: exactly the permitted messages reach exactly the permitted readers`, async () => {
@@ -78,13 +79,12 @@ const PLANTED: Record<string, { readonly change: Faulty; readonly symptom: RegEx
   },
 };
 
-for (const [bug, { change, symptom }] of sampleOf(Object.entries(PLANTED), 5)) {
-  test(`the first seeds find that ${bug}`, () =>
+for (const [bug, { change, symptom }] of Object.entries(PLANTED)) {
+  test(`the trials find that ${bug}`, THIRD_TIER, () =>
     withFaulty(change, async () => {
-      for (let seed = 1; seed <= SEEDS; seed++) {
-        const { violations } = (await runTrial(seed)).history;
-        if (violations.some((violation) => symptom.test(violation))) return;
-      }
-      assert.fail('no run has shown it');
-    }));
+      await searchSeeds(MOST_PLANTED_SEEDS, async (seed) =>
+        (await runTrial(seed)).history.violations.some((violation) => symptom.test(violation)),
+      );
+    }),
+  );
 }

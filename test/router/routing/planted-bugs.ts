@@ -7,8 +7,6 @@ import { RECEIVERS } from '../../../src/router/subscription.ts';
 
 interface PlantedBug {
   readonly what: string;
-  /** Seed of a topology that reveals it. `npm run routing -- --planted` lists these. */
-  readonly shownBy: number;
   /** Returns a function that removes the bug. */
   readonly plant: () => () => void;
 }
@@ -16,32 +14,26 @@ interface PlantedBug {
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
     what: 'a stream gets nothing through an import',
-    shownBy: 1009,
     plant: () => replace(RECEIVERS.stream, 'imports', false),
   },
   {
     what: 'mappings do not apply to messages from a spoke',
-    shownBy: 1002,
     plant: () => replace(REACH_FROM.spoke, 'mapped', 'never'),
   },
   {
     what: 'every node in a cluster of spokes handles a message from the hub',
-    shownBy: 1006,
     plant: () => replace(REACH_FROM.hubOfOtherNode, 'handlers', true),
   },
   {
     what: 'a node serves queue groups for which it was not chosen',
-    shownBy: 1000,
     plant: () => replace(RoutedFrameReader.prototype, 'names', () => true),
   },
   {
     what: 'a link passes denied subjects to wildcard subscribers',
-    shownBy: 1017,
     plant: () => replace(LeafPeer.prototype, 'mayLeave', () => true),
   },
   {
     what: 'a stream sends its PubAck on the subject that an exporter has named',
-    shownBy: 1010,
     plant: () => replace(StreamImports.prototype, 'has', () => true),
   },
 ];

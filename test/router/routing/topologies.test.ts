@@ -1,10 +1,11 @@
 /** A sample of random topologies. `npm run routing` runs more. With PEER, some also run on the reference server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { byTier, sampleOf } from '../../harness/seeds.ts';
+import { byTier, searchSeeds, THIRD_TIER } from '../../harness/seeds.ts';
 import { type BatchOptions, runBatch } from './batch.ts';
 import { PLANTED_BUGS } from './planted-bugs.ts';
 
+const MOST_PLANTED_BATCHES = 20;
 const peer = process.env['PEER'];
 const SIMULATED: BatchOptions = {
   seed: 1,
@@ -40,11 +41,12 @@ for (const servers of ['reference', 'mixed'] as const) {
   );
 }
 
-for (const { what, shownBy, plant } of sampleOf(PLANTED_BUGS, 4)) {
-  test(`the model finds a planted bug: ${what}`, async (t) => {
+for (const { what, plant } of PLANTED_BUGS) {
+  test(`the model finds a planted bug: ${what}`, THIRD_TIER, async (t) => {
     t.after(plant());
-    const { failures } = await runBatch({ ...SIMULATED, only: shownBy });
-    assert.equal(failures.length, 1);
-    assert.match(failures[0]!, /^topology /);
+    await searchSeeds(MOST_PLANTED_BATCHES, async (seed) => {
+      const { failures } = await runBatch({ ...SIMULATED, seed });
+      return failures.some((failure) => failure.startsWith('topology '));
+    });
   });
 }

@@ -22,7 +22,6 @@ export const CAUSE_BUGS = {
     symptom: /is called durable/,
     kind: 'models',
     plan: WITHOUT_FAULTS,
-    seed: 1,
   },
   hastyLeader: {
     what: 'a node takes its entries for durable while it writes them',
@@ -36,7 +35,6 @@ export const CAUSE_BUGS = {
     symptom: /which no majority has synced|which is not durable/,
     kind: 'models',
     plan: WITHOUT_FAULTS,
-    seed: 1,
   },
   forgottenField: {
     what: 'a consumer has a new field that its checkpoint lacks',
@@ -50,6 +48,5 @@ export const CAUSE_BUGS = {
     symptom: /has a checkpoint at .*newField/,
     kind: 'models',
     plan: { ...WITHOUT_FAULTS, checkpoints: { afterEntries: 10 } },
-    seed: 2,
   },
 } satisfies Record<string, PlantedBug>;

@@ -17,6 +17,7 @@ import { ProtocolWriter } from '../../../src/protocol/index.ts';
 import { ActiveSegment } from '../../../src/storage/log/active-segment.ts';
 import { LoggedDisk } from '../../../src/storage/log/logged-disk.ts';
 import { LostGroups } from '../../../src/storage/lost-groups.ts';
+import type { DisasterPlan } from '../disasters/disasters.ts';
 import { faulty, sound } from '../faulty.ts';
 import { Process } from '../machine/process.ts';
 import type { PlantedBug } from './planted-bug.ts';
@@ -43,6 +44,19 @@ const FORGETS_VOTES = faulty(GroupStorage, {
   },
 });
 
+const TWO_EMPTY_NODES_FIRST: Partial<DisasterPlan> = {
+  nodes: 3,
+  rounds: [
+    {
+      fates: ['emptied', 'emptied', 'kept'],
+      startsAfterMs: [0, 0, 15_000],
+      crashesInRescue: false,
+      restartsEarly: false,
+      hasTwoOperators: false,
+    },
+  ],
+};
+
 export const CLUSTER_BUGS = {
   clockReadOnce: {
     what: 'a wall clock is read at the start only',
@@ -57,7 +71,6 @@ export const CLUSTER_BUGS = {
     symptom: /the latest entry is dated/,
     kind: 'models',
     plan: { faults: [], durationMs: 200, clocksBehindMs: 7_200_000 },
-    seed: 1,
   },
   clockStops: {
     what: 'a clock stops with its process, so that a lease outlives its leader',
@@ -75,7 +88,6 @@ export const CLUSTER_BUGS = {
     symptom: /two nodes hold its lease/,
     kind: 'starved',
     plan: { faults: ['frozenLeader'] },
-    seed: 1,
   },
   noSync: {
     what: 'the log is not synced',
@@ -89,7 +101,6 @@ export const CLUSTER_BUGS = {
     symptom: /and is lost|both have sequence/,
     kind: 'clients',
     plan: { workloads: ['streams'], drills: [], faults: ['blackout'] },
-    seed: 7,
   },
   hastyDisk: {
     what: 'a node answers before its data is synced',
@@ -105,7 +116,6 @@ export const CLUSTER_BUGS = {
     symptom: /shows \d+, and had to know of/,
     kind: 'models',
     plan: { faults: ['blackout'] },
-    seed: 6,
   },
   hastyConsumer: {
     what: 'a consumer of a memory stream is confirmed before it is on disk',
@@ -125,7 +135,6 @@ export const CLUSTER_BUGS = {
     symptom: /begins again behind [1-9]\d*, and a consumer was confirmed/,
     kind: 'blackouts',
     plan: { faults: ['blackout'] },
-    seed: 3,
   },
   forgottenVote: {
     what: 'a vote is not stored',
@@ -133,7 +142,6 @@ export const CLUSTER_BUGS = {
     symptom: /spoke in term \d+, and after a restart in|voted for \w+ and for/,
     kind: 'models',
     plan: { faults: ['blackoutAfterElection'], syncMs: 12 },
-    seed: 1,
   },
   caughtVote: {
     what: 'a vote is not stored, and an invariant sees it',
@@ -141,7 +149,6 @@ export const CLUSTER_BUGS = {
     symptom: /a term must be stored before a promise names it/,
     kind: 'models',
     plan: { faults: ['blackoutAfterElection'], syncMs: 12 },
-    seed: 1,
   },
   noErasure: {
     what: 'an erased message stays in the log',
@@ -149,7 +156,6 @@ export const CLUSTER_BUGS = {
     symptom: /is erased from/,
     kind: 'clients',
     plan: { workloads: ['streams'], drills: [], faults: [], durationMs: 4000 },
-    seed: 1,
   },
   silentLeader: {
     what: 'publishes wait for a silent leader until its link breaks',
@@ -164,7 +170,6 @@ export const CLUSTER_BUGS = {
     symptom: /after the leader's blackHole, a publisher/,
     kind: 'clients',
     plan: { workloads: [], drills: ['blackHole'] },
-    seed: 1,
   },
   lastingAmnesia: {
     what: 'a node that had a new disk doubts every later stream',
@@ -172,7 +177,6 @@ export const CLUSTER_BUGS = {
     symptom: /overdue: NEW is created|has begun a rescue/,
     kind: 'clients',
     plan: { nodes: 3, workloads: ['newStream'], drills: [], faults: ['newDisks'] },
-    seed: 3,
   },
   downAfterPowerCut: {
     what: 'with relaxed syncs, a cluster stays down after a power cut',
@@ -186,7 +190,6 @@ export const CLUSTER_BUGS = {
     ],
     symptom: /all nodes are healthy .*latest writes lost/,
     kind: 'disasters',
-    seed: 5,
   },
   onlySilenceCounts: {
     what: 'a rescue sees nothing to do while all nodes answer',
@@ -199,7 +202,6 @@ export const CLUSTER_BUGS = {
     ],
     symptom: /all nodes are healthy/,
     kind: 'disasters',
-    seed: 1,
   },
   majorityFounds: {
     what: 'a majority of empty nodes founds a second cluster',
@@ -213,14 +215,13 @@ export const CLUSTER_BUGS = {
     ],
     symptom: /another cluster|which a present disk held/,
     kind: 'disasters',
-    seed: 806,
+    disaster: TWO_EMPTY_NODES_FIRST,
   },
   unnoticedRollback: {
     what: 'a node never notices a rollback',
     changes: [faulty(Amnesia, { found: () => Promise.resolve() })],
     symptom: /which a present disk held|again under one identity/,
     kind: 'disasters',
-    seed: 6,
   },
   checkpointedCatalogue: {
     what: "a rescue knows only the streams in the survivor's checkpoint",
@@ -236,7 +237,6 @@ export const CLUSTER_BUGS = {
     ],
     symptom: /all nodes are healthy .*JetStream stream/,
     kind: 'disasters',
-    seed: 3,
   },
   unwrittenBytes: {
     what: 'a connection sends bytes of its buffer that it has not written',
@@ -250,6 +250,5 @@ export const CLUSTER_BUGS = {
     ],
     symptom: /former bytes of a buffer/,
     kind: 'clients',
-    seed: 1,
   },
 } satisfies Record<string, PlantedBug>;

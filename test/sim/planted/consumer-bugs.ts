@@ -70,14 +70,12 @@ export const CONSUMER_BUGS = {
     symptom: /the ack of \d+ was confirmed, and the log does not say so/,
     kind: 'models',
     plan: { faults: [] },
-    seed: 1,
   },
   unrecordedDelivery: {
     what: 'a consumer without acks sends a message before its delivery is recorded',
     changes: [SENDS_AT_ONCE],
     symptom: /came before it was in the log/,
     kind: 'replays',
-    seed: 1,
   },
   droppedPulls: {
     what: 'a change of leader drops the open pull requests',
@@ -85,7 +83,6 @@ export const CONSUMER_BUGS = {
     symptom: /a default consume\(\) on .* has no delivery/,
     kind: 'clients',
     plan: { workloads: [], drills: ['stepDown'] },
-    seed: 1,
   },
 
   unrecordedJob: {
@@ -93,14 +90,12 @@ export const CONSUMER_BUGS = {
     changes: [SENDS_AT_ONCE],
     symptom: /came as attempt \d+, and the log says|the log has not ended \d+ of the same key/,
     ...withJobs(BY_SUBJECT),
-    seed: 1,
   },
   sharedKeyInLog: {
     what: 'a second message of a key is recorded as delivered while the first is out',
     changes: [SHARED_KEY],
     symptom: /is delivered before \d+ of the same key has ended/,
     ...withJobs(BY_SUBJECT),
-    seed: 1,
   },
   sharedKey: {
     what: 'a worker gets a job while another one of its key is out',
@@ -108,21 +103,18 @@ export const CONSUMER_BUGS = {
     symptom: /began before \S+ of the same key/,
     kind: 'clients',
     plan: { workloads: ['jobQueue'], drills: [], faults: [], durationMs: 5000 },
-    seed: 1,
   },
   caughtKey: {
     what: 'a busy key counts as free, and an invariant sees it',
     changes: [NEVER_BUSY],
     symptom: /a new message must find its key free/,
     ...withJobs(BY_SUBJECT),
-    seed: 1,
   },
   overlookedDeferrals: {
     what: 'retention and removals overlook deferred messages',
     changes: [faulty(JobState, { has: () => false })],
     symptom: /consumers are .*"deferred":\[\d.*, and should be/,
     ...withJobs(BY_SUBJECT),
-    seed: 1,
   },
   hastyNak: {
     what: 'a nak does not wait for its delay',
@@ -135,7 +127,6 @@ export const CONSUMER_BUGS = {
     ],
     symptom: /came again [\d.]+ ms early/,
     ...withJobs({ nakDelaysMs: [150] }),
-    seed: 5,
   },
   liftedLimit: {
     what: 'a delayed message lifts the limit of pending acks',
@@ -148,7 +139,6 @@ export const CONSUMER_BUGS = {
     ],
     symptom: /\d+ are pending|\d+ wait for acks/,
     ...withJobs({ nakDelaysMs: [500], maxDelayed: 1 }),
-    seed: 1,
   },
   caughtLimit: {
     what: 'a full consumer delivers while a message is delayed, and an invariant sees it',
@@ -161,7 +151,6 @@ export const CONSUMER_BUGS = {
     ],
     symptom: /a new delivery must stay within max_ack_pending/,
     ...withJobs({ nakDelaysMs: [500], maxDelayed: 1 }),
-    seed: 1,
   },
   earlyRelease: {
     what: "a worker's messages are released before their time",
@@ -175,7 +164,6 @@ export const CONSUMER_BUGS = {
     ],
     symptom: /came again [\d.]+ ms early/,
     ...withJobs({ releaseAfterDisconnectMs: 1000 }),
-    seed: 2,
   },
   noRelease: {
     what: "a worker's messages are never released",
@@ -188,7 +176,6 @@ export const CONSUMER_BUGS = {
     ],
     symptom: /stays with a worker that is gone/,
     ...withJobs({ releaseAfterDisconnectMs: 50 }),
-    seed: 1,
   },
 
   refusedLetter: {
@@ -197,7 +184,6 @@ export const CONSUMER_BUGS = {
     symptom: /neither done nor a dead letter/,
     kind: 'deadLetters',
     plan: { faults: [] },
-    seed: 3,
   },
   unansweredLetter: {
     what: 'a dead letter without an answer ends its message',
@@ -205,7 +191,6 @@ export const CONSUMER_BUGS = {
     symptom: /neither done nor a dead letter/,
     kind: 'deadLetters',
     plan: LETTERS_IN_FLIGHT,
-    seed: 7,
   },
   repeatedLetter: {
     what: 'a repeated dead letter relies on the duplicate window alone',
@@ -213,7 +198,6 @@ export const CONSUMER_BUGS = {
     symptom: /two dead letters/,
     kind: 'deadLetters',
     plan: LETTERS_IN_FLIGHT,
-    seed: 1,
   },
 
   forgottenQueue: {
@@ -229,7 +213,6 @@ export const CONSUMER_BUGS = {
     symptom: /got message \d+ of \S+ after|messages of data/,
     kind: 'devices',
     plan: { drills: [], faults: [], durationMs: 8000 },
-    seed: 1,
   },
   repeatedRelease: {
     what: 'a released message of QoS 2 stays held, and is published again with the next use of its packet id',
@@ -244,6 +227,5 @@ export const CONSUMER_BUGS = {
     symptom: /got message \d+ of \S+ twice/,
     kind: 'devices',
     plan: { drills: [], faults: [], durationMs: 8000 },
-    seed: 1,
   },
 } satisfies Record<string, PlantedBug>;

@@ -1,13 +1,14 @@
 /** Defines a planted bug, and searches for a simulated run that shows its symptom. */
-import assert from 'node:assert/strict';
 import { test } from '../../harness/computing-test.ts';
+import { searchSeeds } from '../../harness/seeds.ts';
+import type { DisasterPlan } from '../disasters/disasters.ts';
 import { type Faulty, withAllFaulty } from '../faulty.ts';
 import type { History } from '../history.ts';
 import type { Plan } from '../plan.ts';
 import { type Kind, simulate } from '../simulation.ts';
 
-/** Most seeds that may pass before one must show the symptom. */
-const LUCKY_SEEDS = 60;
+/** A bug's plan should make its symptom so likely that a search needs a tenth of these. */
+const MOST_SEEDS = 200;
 
 export interface PlantedBug {
   readonly what: string;
@@ -18,8 +19,7 @@ export interface PlantedBug {
   /** The runs that find it: their kind, and changes of their plans that make the symptom likely. */
   readonly kind: Kind;
   readonly plan?: Partial<Plan>;
-  /** A seed that is known to find it. */
-  readonly seed: number;
+  readonly disaster?: Partial<DisasterPlan>;
 }
 
 /** Unless a bug asks for them, its runs have no checkers of causes, which would end them before the symptom shows. */
@@ -31,15 +31,13 @@ export function symptomIn({ violations }: History, { symptom }: PlantedBug): str
   return violations.find((violation) => symptom.test(violation));
 }
 
-/** Declares a test that tries the known seed. A change of the server changes all runs, so it then tries others. */
+/** Declares a test that tries seeds until one shows the bug's symptom. */
 export function testFound(bug: PlantedBug): void {
-  const search = async (): Promise<void> => {
-    for (const seed of new Set([bug.seed, ...Array.from({ length: LUCKY_SEEDS }, (_, at) => at + 1)])) {
-      if (symptomIn(await simulate(bug.kind, seed, { changes: changesFor(bug) }), bug) === undefined) continue;
-      if (seed !== bug.seed) console.log(`To save time, give "seed: ${seed}" to the planted bug "${bug.what}".`);
-      return;
-    }
-    assert.fail(`no run has shown ${String(bug.symptom)}`);
-  };
-  test(`the simulation finds a planted bug: ${bug.what}`, () => withAllFaulty(bug.changes, search));
+  const options = { changes: changesFor(bug), disaster: bug.disaster };
+  const shows = async (seed: number) => symptomIn(await simulate(bug.kind, seed, options), bug) !== undefined;
+  test(`the simulation finds a planted bug: ${bug.what}`, () =>
+    withAllFaulty(bug.changes, async () => {
+      const seeds = await searchSeeds(MOST_SEEDS, shows);
+      if (seeds > MOST_SEEDS / 10) console.log(`"${bug.what}" took ${seeds} seeds: make its plan ask for more.`);
+    }));
 }

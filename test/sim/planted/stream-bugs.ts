@@ -76,7 +76,6 @@ export const STREAM_BUGS = {
     symptom: /differ after entry 7/,
     kind: 'models',
     plan: WITHOUT_FAULTS,
-    seed: 1,
   },
   guessedAck: {
     what: 'a publish is answered before it is committed',
@@ -92,7 +91,6 @@ export const STREAM_BUGS = {
     symptom: /was answered by .*, but the log says nothing/,
     kind: 'models',
     plan: WITHOUT_FAULTS,
-    seed: 1,
   },
   noDeduplication: {
     what: 'a repeated publish is stored again',
@@ -100,7 +98,6 @@ export const STREAM_BUGS = {
     symptom: /has the sequences|have a gap/,
     kind: 'clients',
     plan: { workloads: ['streams'], drills: [], faults: ['freeze', 'slowDisk'] },
-    seed: 2,
   },
 
   noBarrier: {
@@ -109,7 +106,6 @@ export const STREAM_BUGS = {
     symptom: /S\d: a read returned/,
     kind: 'models',
     plan: { faults: ['partition', 'oneWayCut', 'badFrames'] },
-    seed: 1,
   },
   hastyReplica: {
     what: 'a replica answers before it knows what was committed while it was down',
@@ -123,7 +119,6 @@ export const STREAM_BUGS = {
     symptom: /shows \d+, and had to know of/,
     kind: 'models',
     plan: { faults: ['crash', 'powerCut'], checkpoints: {} },
-    seed: 1,
   },
   staleReads: {
     what: 'a follower answers a linearizable get without asking the leader',
@@ -137,7 +132,6 @@ export const STREAM_BUGS = {
     symptom: /read revision/,
     kind: 'clients',
     plan: { workloads: ['bucket'], drills: [], faults: ['partition', 'delay'], durationMs: 12_000 },
-    seed: 2,
   },
   unappliedIndex: {
     what: "a replica answers before it has applied the leader's index",
@@ -145,7 +139,6 @@ export const STREAM_BUGS = {
     symptom: STALE_GET,
     kind: 'reading',
     plan: GETS_AT_LATE_FOLLOWERS,
-    seed: 1,
   },
   reusedIndex: {
     what: 'an index is used for reads that began after its question',
@@ -162,7 +155,6 @@ export const STREAM_BUGS = {
     symptom: STALE_GET,
     kind: 'reading',
     plan: GETS_AT_LATE_FOLLOWERS,
-    seed: 1,
   },
   unconfirmedIndex: {
     what: 'a leader names its index without confirming that it still leads',
@@ -176,7 +168,6 @@ export const STREAM_BUGS = {
     symptom: STALE_GET,
     kind: 'reading',
     plan: GETS_AT_DEPOSED_LEADERS,
-    seed: 1,
   },
   endlessLease: {
     what: 'a leader answers direct gets after its lease has ended',
@@ -190,7 +181,6 @@ export const STREAM_BUGS = {
     symptom: STALE_GET,
     kind: 'reading',
     plan: GETS_AT_DEPOSED_LEADERS,
-    seed: 1,
   },
 
   nothingKept: {
@@ -199,7 +189,6 @@ export const STREAM_BUGS = {
     symptom: /begins again behind 0, and a consumer was confirmed/,
     kind: 'blackouts',
     plan: { faults: ['blackout'] },
-    seed: 1,
   },
   noConsumersKept: {
     what: 'a memory stream keeps no consumers on disk',
@@ -214,7 +203,6 @@ export const STREAM_BUGS = {
     symptom: /is missing on a replica|consumers are \[\], and should be/,
     kind: 'blackouts',
     plan: { faults: ['blackout'] },
-    seed: 1,
   },
 
   lostDelivery: {
@@ -230,7 +218,6 @@ export const STREAM_BUGS = {
     symptom: /and left out/,
     kind: 'taking',
     plan: WITHOUT_FAULTS,
-    seed: 2,
   },
   hastyMirror: {
     what: 'a mirror continues one message too far',
@@ -244,7 +231,6 @@ export const STREAM_BUGS = {
     symptom: /M\d: it took .* and left out/,
     kind: 'taking',
     plan: { faults: ['moveLeaders'] },
-    seed: 2,
   },
   hastySource: {
     what: 'a source continues one message too far',
@@ -258,7 +244,6 @@ export const STREAM_BUGS = {
     symptom: /T\d: it took .* and left out/,
     kind: 'taking',
     plan: { faults: ['moveLeaders'] },
-    seed: 2,
   },
   faithfulTaker: {
     what: 'a source is used after its removal',
@@ -273,6 +258,5 @@ export const STREAM_BUGS = {
     symptom: /a source that was removed/,
     kind: 'taking',
     plan: { faults: [], durationMs: 4000 },
-    seed: 1,
   },
 } satisfies Record<string, PlantedBug>;

@@ -41,7 +41,7 @@ export function modelledStreams(plan: ModelPlan): Workload {
         return Promise.resolve();
       });
     }
-    return () => new Ending(stage, streams, clients).play();
+    return () => new Ending(stage, streams, clients).play(plan);
   };
 }
 
@@ -62,7 +62,7 @@ class Ending {
     this.#clients = clients;
   }
 
-  async play(): Promise<void> {
+  async play({ endsWithNewDisk }: ModelPlan): Promise<void> {
     const { world, random } = this.#stage;
     const areOnDisk = this.#streams.every(({ config }) => config.storage === 'file');
     for (const node of world.nodes) node.setClock(0);
@@ -78,7 +78,8 @@ class Ending {
     await this.#checkContents();
     for (const stream of this.#streams) stream.checkEnd();
     const areEverywhere = this.#streams.every(({ replicas }) => replicas.length === world.nodes.length);
-    if (areOnDisk && areEverywhere && random.chance(NEW_DISK_SHARE)) await this.#replaceDiskWhileIdle();
+    if (areOnDisk && areEverywhere && (endsWithNewDisk ?? random.chance(NEW_DISK_SHARE)))
+      await this.#replaceDiskWhileIdle();
   }
 
   /** Waits until each stream is on exactly the nodes that the catalogue names, and all of them take part. */

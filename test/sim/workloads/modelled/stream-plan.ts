@@ -17,6 +17,8 @@ export interface ModelPlan {
   readonly hasDailyJobs: boolean;
   /** Whether the faults may restart most nodes at once, so that memory streams begin again. */
   readonly mayLoseMemory: boolean;
+  /** Whether a node loses its disk at the end, while the streams are idle. Undefined: in some runs. */
+  readonly endsWithNewDisk?: boolean;
   /** If not 0, each node's monotonic clock is right, or too fast or too slow by this share. */
   readonly clockDrift: number;
   /** Error of all wall clocks, which is corrected when the faults are over. */
