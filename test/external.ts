@@ -61,7 +61,7 @@ async function referencePasses(attempt: () => Promise<boolean>): Promise<boolean
 async function scenariosOnReference(): Promise<boolean> {
   const reference = await startServers({ nodes: 1, binary: PEER });
   try {
-    return await passes(['conformance/conformance.test'], { TARGET: reference.urls[0] });
+    return await passes(['conformance/conformance.nightly'], { TARGET: reference.urls[0] });
   } finally {
     await reference.stop();
   }

@@ -5,7 +5,6 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test, type TestContext } from 'node:test';
-import { sampleOf } from '../harness/seeds.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { RawClient } from '../rig/raw-client.ts';
 import type { Scenario } from './scenario.ts';
@@ -30,11 +29,7 @@ export function conformanceOf(title: string, nodes: number): void {
     after(() => servers?.stop());
     for (const [account, scenarios] of Object.entries(TOPICS)) {
       describe(account, { concurrency: 1 }, () => {
-        // All of them run on a single server anyway.
-        runAll(
-          sampleOf(scenarios, nodes === 1 ? 1 : 12),
-          () => target ?? `nats://${account}:p@127.0.0.1:${servers!.first.port}`,
-        );
+        runAll(scenarios, () => target ?? `nats://${account}:p@127.0.0.1:${servers!.first.port}`);
       });
     }
   });
