@@ -4,6 +4,7 @@
  */
 export { AccountSubjects, type Announce, type InterestWatcher, type MatchStatistics } from './account-subjects.ts';
 export { AllowedAnswers } from './allowed-answers.ts';
+export { importedCopies } from './imports/imported-copies.ts';
 export { ImportedPublisher, type ServerNames } from './imports/request-info.ts';
 export type { Interest, QueueGroup } from './interest.ts';
 export { LeafPeer, type LeafPort } from './leaf-peer.ts';

@@ -2,6 +2,7 @@
 import type { Runtime } from '../base/runtime.ts';
 import type { Message } from '../protocol/index.ts';
 import { ImportedPublisher, withoutRequestInfo } from './imports/request-info.ts';
+import type { ServiceImports } from './imports/service-imports.ts';
 import type { MatchResult } from './match/match-result.ts';
 import type { Handler, Sender, StreamImport, Subscriber, Subscription } from './subscription.ts';
 import { untraced } from './trace/message-trace.ts';
@@ -10,9 +11,11 @@ import type { CaptureHandler, InPlaceReceiver, ReceivedMessage, ServiceHandler }
 export class StreamReceiver implements Handler {
   readonly kind = 'stream';
   readonly stream: CaptureHandler;
+  readonly #imports: Pick<ServiceImports, 'leadAnswerBack'>;
 
-  constructor(stream: CaptureHandler) {
+  constructor(stream: CaptureHandler, imports: Pick<ServiceImports, 'leadAnswerBack'>) {
     this.stream = stream;
+    this.#imports = imports;
   }
 
   get pendingBytes(): number {
@@ -22,22 +25,23 @@ export class StreamReceiver implements Handler {
   take(given: Message, source: Sender, via: StreamImport | undefined): boolean {
     source.trace?.stored(this.stream.stream, given, via);
     if (source.trace?.only === true) return true;
-    const message = inOneBuffer(via === undefined ? given : asImported(given, source, via), source);
+    const message = inOneBuffer(via === undefined ? given : this.#asImported(given, source, via), source);
     return this.stream.capture(message, source.publisher ?? source.account.ownPublisher);
   }
-}
 
-/**
- * Removes the subjects that the exporter has named, and that would take effect in the importing account: the reply
- * subject, unless the answer returns through an import, and the destination of a trace, which is stored with the message.
- */
-function asImported(given: Message, { account, trace }: Sender, via: StreamImport): Message {
-  const reply = given.replyBuffer.toString('latin1', given.replyStart, given.replyEnd);
-  const keepsReply = reply === '' || (reply.startsWith('_INBOX') && account.streamImports.has(via.importer, reply));
-  if (keepsReply && trace === undefined) return given;
-  const message = trace === undefined ? given.copy() : given.copy(untraced(given));
-  if (!keepsReply) message.replyEnd = message.replyStart;
-  return message;
+  /**
+   * Replaces or removes the subjects that the exporter has named, and that would take effect in the importing account:
+   * the reply subject, and the destination of a trace, which is stored with the message.
+   */
+  #asImported(given: Message, { account, trace }: Sender, via: StreamImport): Message {
+    const hasReply = given.replyEnd > given.replyStart;
+    if (!hasReply && trace === undefined) return given;
+    const message = trace === undefined ? given.copy() : given.copy(untraced(given));
+    if (hasReply && !this.#imports.leadAnswerBack(message, { from: via.importer, to: account.name })) {
+      message.replyEnd = message.replyStart;
+    }
+    return message;
+  }
 }
 
 /** The streams of the account itself that capture a subject. */

@@ -178,7 +178,7 @@ export class SubjectRouter implements Router {
   }
 
   addCapture(account: string, subjects: readonly string[], handler: CaptureHandler): () => void {
-    const receiver = new StreamReceiver(handler);
+    const receiver = new StreamReceiver(handler, this.#serviceImports);
     const removals = subjects.map((subject) => this.account(account).add(receiver, { subject }));
     return () => {
       for (const remove of removals) remove();
@@ -401,7 +401,8 @@ export class SubjectRouter implements Router {
     return taken;
   }
 
-  noResponders(publisher: Publisher, subject: string, reply: string): void {
+  noResponders(publisher: Publisher, subject: string, given: string): void {
+    const reply = this.#serviceImports.takeBackPubAck(given) ?? given;
     if (publisher instanceof ImportedPublisher) {
       const asked = publisher.replies?.takeBack(reply);
       if (asked === undefined) return;

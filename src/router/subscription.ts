@@ -138,7 +138,6 @@ export interface Sender {
     readonly name: string;
     readonly ownPublisher: Publisher;
     readonly routed: { outMessages: number; outBytes: number };
-    readonly streamImports: { has(from: string, subject: string): boolean };
     flushChanges(): void;
   };
   readonly publisher: Publisher | undefined;

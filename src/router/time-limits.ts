@@ -1,9 +1,11 @@
 /** Timeouts and intervals of the router. */
 import { assertAscending, CLIENT_TIMEOUT_MS, RECONNECT_WAIT_MS } from '../base/time-limits.ts';
-import { SECOND_MS } from '../base/time/units.ts';
+import { MINUTE_MS, SECOND_MS } from '../base/time/units.ts';
 
 /** Shortest time between two removals of expired replies, so that each handles many. */
 export const MIN_REPLY_SWEEP_MS = 50;
+/** How long the PubAck for a message from a stream import finds its way back. */
+export const PUB_ACK_RETURN_MS = 2 * MINUTE_MS;
 /** Interval of the notices that a client on this node reads slowly. */
 export const SLOW_NOTICE_REPEAT_MS = 20;
 /** How long such a notice slows the publishers on another node. */
@@ -13,4 +15,4 @@ export const LATE_REPLY_MS = RECONNECT_WAIT_MS + SECOND_MS;
 export const LATE_REPLY_POLL_MS = 10;
 
 assertAscending({ SLOW_NOTICE_REPEAT_MS, SLOW_NOTICE_VALID_MS });
-assertAscending({ LATE_REPLY_MS, CLIENT_TIMEOUT_MS });
+assertAscending({ LATE_REPLY_MS, CLIENT_TIMEOUT_MS, PUB_ACK_RETURN_MS });

@@ -297,33 +297,34 @@ test('a request that mappings lead back to its import ends there, without a resp
   assert.equal(router.publish('B', { subject: 'a.help', reply: 'inbox', payload: text('?') }), false);
 });
 
-test('a stream stores imported messages, and answers only on inboxes that the exporter imports', () => {
+test("a stream stores imported messages, and its answers reach only the publisher's account, by any import", () => {
   const { router } = startNode(MAPPED);
-  const stored: string[][] = [];
+  const unmapped = (subject: string) => ({ subject, local: subject, localMapping: subject, remoteMapping: subject });
+  const service = { kind: 'service', share: false, response: { type: 'singleton', timeoutMs: 1000 } } as const;
+  router.addImport('A', { kind: 'stream', account: 'B', ...unmapped('replies.>') });
+  router.addImport('B', { ...service, account: 'A', ...unmapped('calls.>') });
+  router.addImport('B', { ...service, account: 'A', ...unmapped('$JS.API.>') });
+  router.addImport('B', { ...service, account: 'C', ...unmapped('relayed.>') });
+  router.addImport('C', { ...service, account: 'A', ...unmapped('relayed.a.>') });
+  const replies: string[] = [];
   router.addCapture('B', ['m.>'], {
-    capture: ({ buffer, subjectStart, subjectEnd, replyStart, replyEnd }) =>
-      stored.push([
-        buffer.toString('latin1', subjectStart, subjectEnd),
-        buffer.toString('latin1', replyStart, replyEnd),
-      ]) > 0,
+    capture: ({ buffer, replyStart, replyEnd }) => replies.push(buffer.toString('latin1', replyStart, replyEnd)) > 0,
   });
-  const inboxes = '_INBOX.a.>';
-  router.addImport('A', {
-    ...MAPPED,
-    account: 'B',
-    subject: inboxes,
-    local: inboxes,
-    localMapping: inboxes,
-    remoteMapping: inboxes,
-  });
-  for (const reply of ['_INBOX.a.1', '_INBOX.b.1', 'jobs', '$JS.API.STREAM.PURGE.S'])
-    router.publish('A', { subject: 'map.1.2', reply, payload: text('x') });
-  assert.deepEqual(stored, [
-    ['m.2.1', '_INBOX.a.1'],
-    ['m.2.1', ''],
-    ['m.2.1', ''],
-    ['m.2.1', ''],
-  ]);
+  const answers: string[] = [];
+  for (const account of ['A', 'B', 'C']) {
+    for (const filter of ['replies.>', 'calls.>', 'relayed.>', '_INBOX.>', '$JS.>']) {
+      router.subscribeInPlace(account, filter, {
+        pendingBytes: 0,
+        receive: ({ subjectBuffer, subjectStart, subjectEnd }) =>
+          void answers.push(`${account} ${subjectBuffer.toString('latin1', subjectStart, subjectEnd)}`),
+      });
+    }
+  }
+  const named = ['replies.1', 'calls.1', 'relayed.a.1', 'relayed.c.1', '_INBOX.1', '$JS.API.STREAM.PURGE.S'];
+  for (const reply of named) router.publish('A', { subject: 'map.1.2', reply, payload: text('x') });
+  assert.equal(replies.length, named.length);
+  for (const subject of replies.filter(Boolean)) router.publish('B', { subject, payload: text('ack') });
+  assert.deepEqual(answers, ['A replies.1', 'A calls.1', 'A relayed.a.1']);
 });
 
 test('a consumer that delivers into a stream is slowed down by it, and reaches no service', () => {

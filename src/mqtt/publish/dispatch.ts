@@ -10,14 +10,20 @@
  */
 import { withHeader } from '../../base/headers/header-block.ts';
 import { certificateOf, encodeHeaders, type TopicMessage } from '../core/index.ts';
-import { type MatchResult, type Permitted, type Publisher, Source, streamsIn } from '../../router/index.ts';
+import {
+  importedCopies,
+  type MatchResult,
+  type Permitted,
+  type Publisher,
+  Source,
+  streamsIn,
+} from '../../router/index.ts';
 import type { BrokerContext } from '../context.ts';
 import { MESSAGE_PREFIX, messageOf } from '../message-layout.ts';
 import type { RetainedMessages } from '../store/retained.ts';
 import { API_CODE, StoreError } from '../store/store-error.ts';
 import type { Awaiting, Stored, StreamLink } from '../store/stream-link.ts';
 import type { Author } from './author.ts';
-import { importedCopies } from './imported-copies.ts';
 import { ResponseRoutes } from './response-routes.ts';
 
 const MESSAGE_ID = 'Nats-Msg-Id';
@@ -179,7 +185,7 @@ export class Dispatch {
     const request = { subject: MESSAGE_PREFIX + subject, headers, payload, publisher, isShared: true, isBulk: true };
     link.send(request, messageId === undefined ? receipts.expecting() : notingDuplicate(receipts.expecting()));
     this.onStored?.(subject.length + headers.length + payload.length);
-    for (const { account, subject: local } of importedCopies(this.#context, link.account, subject, match)) {
+    for (const { account, subject: local } of importedCopies(this.#context.router, link.account, subject, match)) {
       const id = messageId === undefined ? undefined : [`${MESSAGE_ID}:${messageId} ${local}`];
       const copy = { subject: MESSAGE_PREFIX + local, headers: encodeHeaders(envelope, 'stored', id) };
       linkOf(account)?.send({ ...request, ...copy }, receipts.expecting());

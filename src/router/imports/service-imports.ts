@@ -10,15 +10,17 @@
 import { byteString } from '../../base/byte-string.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { SubjectTransform } from '../../base/matching/subject-transform.ts';
-import { isServerReply, Message, NO_BYTES } from '../../protocol/index.ts';
+import { isServerReply, isServiceSubject, Message, NO_BYTES } from '../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
 import type { MatchResult } from '../match/match-result.ts';
 import type { MessagePath } from '../message-path.ts';
 import { type Reach, REACH_FROM } from '../reach.ts';
 import { Source } from '../source.ts';
 import type { Handler, Sender, Subscriber, Subscription } from '../subscription.ts';
+import { PUB_ACK_RETURN_MS } from '../time-limits.ts';
 import { untraced } from '../trace/message-trace.ts';
 import type { Publisher, Router } from '../types.ts';
+import { type Accounts as Topology, importedCopies } from './imported-copies.ts';
 import { LatencyMeter, type LatencySettings, type Measurement } from './latency-meter.ts';
 import { NOTE_QUEUE, NOTE_SUFFIX, readNote, RemoteResponders } from './remote-responders.ts';
 import { MEASURED_SUFFIX, type OpenReply, REPLY_PREFIX, ReplyTable, type ResponseRule } from './reply-table.ts';
@@ -27,6 +29,8 @@ import { type ImportedSubject, transformsOf } from './stream-imports.ts';
 
 /** Acks keep their subject, because it names a consumer of the exporting account. */
 const ACK_PREFIX = Buffer.from('$JS.ACK.');
+
+const PUB_ACK_RULE: ResponseRule = { type: 'singleton', timeoutMs: PUB_ACK_RETURN_MS };
 
 export interface ServiceSettings {
   /** Whether the service learns more about the client than its account. */
@@ -44,7 +48,7 @@ interface Accounts {
 interface Dependencies {
   readonly runtime: Runtime;
   readonly path: MessagePath;
-  readonly router: Pick<Router, 'publish' | 'openRoute'>;
+  readonly router: Pick<Router, 'publish' | 'openRoute'> & Topology;
   readonly nextInternalId: () => number;
   readonly names: () => ServerNames;
   /** This node's ways back, by the prefix of their temporary reply subjects. */
@@ -58,6 +62,8 @@ export class ServiceImports {
 
   /** By the accounts and subjects of their imports. */
   readonly #inUse = new Map<string, WayBack>();
+  /** For the answers of streams to imported messages, by the two accounts. */
+  readonly #forPubAcks = new Map<string, WayBack>();
 
   constructor(options: Omit<Dependencies, 'waysBack'>) {
     this.#dependencies = { ...options, waysBack: new Map() };
@@ -83,6 +89,40 @@ export class ServiceImports {
       wayBack.close();
       this.#inUse.delete(key);
     };
+  }
+
+  /**
+   * Call it for a message that a stream of the account `from` captures through a stream import. If imports of any kind
+   * would carry an answer to the publisher's account `to`, this gives the message a temporary reply subject that leads
+   * there and nowhere else. The publisher thus can't have a message published in the stream's account. False: no import
+   * leads back.
+   */
+  leadAnswerBack(message: Message, { from, to }: Record<'from' | 'to', string>): boolean {
+    const { router } = this.#dependencies;
+    const { replyBuffer, replyStart, replyEnd } = message;
+    if (isServiceSubject(replyBuffer, replyStart, replyEnd)) return false;
+    const answering = router.account(from);
+    const named = replyBuffer.toString('utf8', replyStart, replyEnd);
+    const copies = importedCopies(router, answering, named, answering.match(replyBuffer, replyStart, replyEnd));
+    const subjects = copies.flatMap(({ account, subject }) => (account === to ? subject : []));
+    if (subjects.length === 0) return false;
+    const reply = Buffer.from(subjects.includes(named) ? named : subjects[0]!);
+    if (isServiceSubject(reply, 0, reply.length)) return false;
+    const key = JSON.stringify([from, to]);
+    const wayBack =
+      this.#forPubAcks.get(key) ??
+      new WayBack({ importer: router.account(to), exporter: answering }, PUB_ACK_RULE, this.#dependencies);
+    this.#forPubAcks.set(key, wayBack);
+    message.setReply(reply, 0, reply.length);
+    return wayBack.open(message, NO_BYTES) !== undefined;
+  }
+
+  /** Closes a temporary subject of `leadAnswerBack`, and returns the one that it stands for. Undefined: it is none. */
+  takeBackPubAck(reply: string): string | undefined {
+    for (const { replies } of this.#forPubAcks.values()) {
+      if (reply.startsWith(replies.prefix)) return replies.takeBack(reply)?.reply.toString('latin1');
+    }
+    return undefined;
   }
 
   /** Undefined: no request to a service of the account is measured. */

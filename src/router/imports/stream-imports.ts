@@ -83,15 +83,6 @@ export class StreamImports {
     return found;
   }
 
-  /** Whether this account imports `subject`, a byte string, from the account `from`. */
-  has(from: string, subject: string): boolean {
-    for (const via of this.#imports) {
-      const { name, streamImports } = via.exporter;
-      if (name === from && subjectsCollide(streamImports.#exported.get(via)!, subject)) return true;
-    }
-    return false;
-  }
-
   follow(subscription: Subscription<Receiver>): void {
     for (const via of this.#imports) follow(via, subscription);
   }

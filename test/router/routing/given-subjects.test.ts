@@ -9,14 +9,18 @@ import { createStream, scenario } from '../../sim/scenario.ts';
 /** The account APP shares subjects with FAR in every way, and the user `far` names the subjects. */
 const ACCOUNTS = {
   accounts: `FAR { jetstream: enabled, users: [{ user: far, password: secret }]
-    exports: [{ stream: "feed.>" }, { service: "$JS.API.CONSUMER.>", response_type: stream }, { service: "$JS.FC.>" }]
+    exports: [{ stream: "feed.>" }, { service: "$JS.API.CONSUMER.>", response_type: stream }, { service: "$JS.FC.>" },
+      { service: "called.>" }]
     imports: [
+      { stream: { account: APP, subject: "shared.>" } }
       { service: { account: APP, subject: "$JS.API.>" }, to: "APP.API.>" }
       { service: { account: APP, subject: "in.>" } }
     ]
   }`,
-  app: `exports: [{ service: "$JS.API.>", response_type: stream }, { service: "in.>", allow_trace: true }]
+  app: `exports: [{ service: "$JS.API.>", response_type: stream }, { service: "in.>", allow_trace: true },
+      { stream: "shared.>" }]
     imports: [
+      { service: { account: FAR, subject: "called.>" } }
       { stream: { account: FAR, subject: "feed.>" }, allow_trace: true }
       { service: { account: FAR, subject: "$JS.API.CONSUMER.>" }, to: "FAR.API.CONSUMER.>" }
       { service: { account: FAR, subject: "$JS.FC.>" } }
@@ -27,6 +31,8 @@ interface Place {
   readonly what: string;
   /** Whether the sender gets an answer on the subject, in its own account. */
   readonly comesBack: boolean;
+  /** The subject's first token. Default: one that neither account imports. */
+  readonly below?: string;
   /** `copies`: the subject on which a source of APP gets its messages from FAR. */
   readonly name: (far: Client, subject: string, copies: string) => void;
 }
@@ -44,6 +50,8 @@ const withHeader =
 
 const PLACES: readonly Place[] = [
   { what: 'a PubAck through a stream import', comesBack: false, name: request('feed.stored') },
+  { what: 'a PubAck that returns as a stream', comesBack: true, below: 'shared', name: request('feed.stored') },
+  { what: 'a PubAck that returns as a service', comesBack: true, below: 'called', name: request('feed.stored') },
   { what: 'a PubAck through a service import', comesBack: true, name: request('in.stored') },
   { what: 'an answer of the API', comesBack: true, name: request('APP.API.STREAM.INFO.OWN') },
   { what: 'an error of the API', comesBack: true, name: request('APP.API.STREAM.INFO.MISSING') },
@@ -77,13 +85,13 @@ for (const nodes of [1, 3]) {
     const source = { name: 'FEED', external: { api: 'FAR.API', deliver: 'feed.copies' } };
     await createStream(stage, 'COPY', { sources: [source] });
 
-    for (const [at, { what, comesBack, name }] of PLACES.entries()) {
+    for (const [at, { what, comesBack, below = 'named', name }] of PLACES.entries()) {
       const inbox = await world.within(60_000, 'the source has a consumer', () => copies);
       const seen = { strayed: false, returned: false };
-      operator.admin.subscribe(`named.${at}`, () => (seen.strayed = true));
-      far.subscribe(`named.${at}`, () => (seen.returned = true));
+      operator.admin.subscribe(`${below}.${at}`, () => (seen.strayed = true));
+      far.subscribe(`${below}.${at}`, () => (seen.returned = true));
       await world.sleep(300);
-      name(far, `named.${at}`, inbox);
+      name(far, `${below}.${at}`, inbox);
       await world.sleep(300);
       assert.deepEqual({ what, ...seen }, { what, strayed: false, returned: comesBack });
       if (world.nodes.some(({ logged }) => logged.delete('origin.misbehaved'))) copies = undefined;

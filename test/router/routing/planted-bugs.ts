@@ -1,5 +1,5 @@
 /** Artificial routing bugs, which the random topologies must find. They change the router in this process. */
-import { StreamImports } from '../../../src/router/imports/stream-imports.ts';
+import { ServiceImports } from '../../../src/router/imports/service-imports.ts';
 import { LeafPeer } from '../../../src/router/leaf-peer.ts';
 import { RoutedFrameReader } from '../../../src/router/nodes/routed-frame.ts';
 import { REACH_FROM } from '../../../src/router/reach.ts';
@@ -34,7 +34,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   },
   {
     what: 'a stream sends its PubAck on the subject that an exporter has named',
-    plant: () => replace(StreamImports.prototype, 'has', () => true),
+    plant: () => replace(ServiceImports.prototype, 'leadAnswerBack', () => true),
   },
 ];
 

@@ -1,18 +1,25 @@
-/** Finds the other accounts whose MQTT sessions get a message through an import, and the message's subject in each. */
+/** Finds the other accounts that get a message through imports, and the message's subject in each. */
 import { byteString, fromByteString } from '../../base/byte-string.ts';
-import { NO_BYTES } from '../../protocol/index.ts';
-import { type AccountSubjects, type MatchResult, Source } from '../../router/index.ts';
-import type { BrokerContext } from '../context.ts';
-import { messageOf } from '../message-layout.ts';
+import { Message } from '../../protocol/index.ts';
+import type { AccountSubjects } from '../account-subjects.ts';
+import type { MatchResult } from '../match/match-result.ts';
+import type { MessagePath } from '../message-path.ts';
+import { Source } from '../source.ts';
 
 export interface ImportedCopy {
   readonly account: string;
   readonly subject: string;
 }
 
-/** Follows stream imports and service imports as the router does. `match`: the subject's receivers in `account`. */
+/** The router, as far as the search needs it. */
+export interface Accounts {
+  readonly path: MessagePath;
+  account(name: string): AccountSubjects;
+}
+
+/** Follows stream imports and service imports as a message does. `match`: the subject's receivers in `account`. */
 export function importedCopies(
-  { router }: BrokerContext,
+  router: Accounts,
   account: AccountSubjects,
   subject: string,
   match: MatchResult,
@@ -27,7 +34,8 @@ export function importedCopies(
       const to = imported === undefined && !passed.includes(subscriber) ? subscriber.destinationOf?.(local) : undefined;
       if (to === undefined) continue;
       const source = new Source('request', router.account(to.account));
-      const request = messageOf({ subject: to.subject, headers: NO_BYTES, payload: NO_BYTES });
+      const [request, address] = [new Message(), Buffer.from(to.subject)];
+      request.setSubject(address, 0, address.length);
       const mapped = router.path.map(source, request, false);
       if (source.isLost) continue;
       const remote = mapped.addressBuffer.toString('utf8', mapped.addressStart, mapped.addressEnd);
