@@ -63,9 +63,23 @@ export interface TimeQuestion {
   readonly peers: readonly string[];
   /** False if the launcher has asked just before, for the same time. */
   readonly isFirst: boolean;
-  /** How long to wait for the next answer to the deliveries that are out. */
-  readonly workerTimeoutMs: number;
+  /** True holds the node's time, until a question says otherwise. Only then does the node wait for workers. */
+  readonly isHeld: boolean;
+  /** Undefined: workers are ignored. */
+  readonly workers: WorkerQuestion | undefined;
 }
+
+export interface WorkerQuestion {
+  /** How long to wait for the next answer to the deliveries that are out. */
+  readonly timeoutMs: number;
+  /** False: the wait gets shorter for workers that have let it pass. */
+  readonly isFixed: boolean;
+  /** When this number changes, the messages that the streams have then become the backlog. */
+  readonly generation: number;
+}
+
+/** `idle`: no delivery had to be waited for. `backlog`: one was of a message of the backlog, for the first time. */
+export type WorkerReport = 'idle' | 'busy' | 'backlog';
 
 export interface TimeReport {
   /** Time until the node's next deadline. Undefined: it has none. */
@@ -74,8 +88,10 @@ export interface TimeReport {
   readonly awaited: string | undefined;
   /** True if no consumer has delivered anything since the last report. */
   readonly isQuiet: boolean;
-  /** True if workers have let `workerTimeoutMs` pass. */
-  readonly hasWaitedInVain?: boolean;
+  /** Undefined, like the next, from a server before 0.6.0. */
+  readonly workers?: WorkerReport;
+  /** By how much the present hold has set the node's time back. */
+  readonly heldMs?: number;
 }
 
 /** The question and the answer of each call. */

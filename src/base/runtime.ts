@@ -32,6 +32,14 @@ export interface Runtime {
   random(): number;
   /** Defined if `wallUs` runs ahead of the system clock: the same runtime without that lead. See `realTime`. */
   readonly real?: Runtime;
+  /** Defined if a test can hold back the time of streams and consumers: by how much it has done so. See `elapsedMs`. */
+  heldMs?(): number;
+}
+
+/** The monotonic clock for the time of streams and consumers. It stands almost still while a test holds that back. */
+export function elapsedMs(runtime: Runtime): number {
+  const heldMs = runtime.heldMs?.() ?? 0;
+  return runtime.monotonicMs() - heldMs;
 }
 
 /** The runtime for times that come from outside and don't move when a test skips time, such as a login's expiry. */
@@ -146,17 +154,42 @@ export class SystemRuntime implements Runtime {
   }
 }
 
+/** The share of real time that passes while time is held. It isn't 0, because some work is spread over milliseconds. */
+const HELD_PACE = 0.01;
+
 /**
- * The runtime of a server that a test has started. Its time of day can be moved ahead. The monotonic clock and the
- * timers stay as they are, so elections, pings and time limits notice nothing.
+ * The runtime of a server that a test has started. Its time of day can be moved ahead, and held. The monotonic clock and
+ * the timers stay as they are, so elections, pings and time limits notice nothing.
  */
 export class SkippingRuntime extends SystemRuntime {
   readonly real = new SystemRuntime();
-  /** Whole milliseconds by which the time of day is ahead of the system clock. */
+  /** Whole milliseconds by which the time of day is ahead of the system clock, without the present hold. */
   skippedMs = 0;
+  #earlierHoldsMs = 0;
+  #heldSinceMs: number | undefined;
 
   override wallUs(): TimestampUs {
-    return (systemTimeUs() + this.skippedMs * 1000) as TimestampUs;
+    return (systemTimeUs() + Math.round((this.skippedMs - this.presentHoldMs) * 1000)) as TimestampUs;
+  }
+
+  heldMs(): number {
+    return this.#earlierHoldsMs + this.presentHoldMs;
+  }
+
+  /** By how much the present hold has set the time back. */
+  get presentHoldMs(): number {
+    return this.#heldSinceMs === undefined ? 0 : (this.monotonicMs() - this.#heldSinceMs) * (1 - HELD_PACE);
+  }
+
+  get isHeld(): boolean {
+    return this.#heldSinceMs !== undefined;
+  }
+
+  /** When a hold ends, the time of day returns to `skippedMs`, so the caller takes the hold out of that. */
+  set isHeld(isHeld: boolean) {
+    if (isHeld === this.isHeld) return;
+    this.#earlierHoldsMs = this.heldMs();
+    this.#heldSinceMs = isHeld ? this.monotonicMs() : undefined;
   }
 }
 

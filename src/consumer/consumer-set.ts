@@ -279,6 +279,10 @@ class StreamConsumers implements ConsumerSet {
     this.term?.timeSkipped(movedMs);
   }
 
+  timeHeld(ms: number): void {
+    this.term?.timeSkipped(-ms);
+  }
+
   #propose(operation: ConsumerOperation): Promise<unknown> {
     return this.#host.proposeOperation(encodeOperation(operation));
   }

@@ -343,6 +343,8 @@ export interface ConsumerSet extends ConsumerMachine {
   readonly term: ConsumerTerm | undefined;
   /** Call it after `StreamInstance.timeSkipped`. */
   timeSkipped(): void;
+  /** A test has held the consumers' clock back by another `ms`, but not that of the clients. */
+  timeHeld(ms: number): void;
   /**
    * Creates or updates a consumer. `action`: `create` fails if it exists with another configuration, `update` fails if
    * it doesn't exist, '' does either. `sentTimes`: see `ConsumerInfo`. The caller has validated the configuration.
@@ -442,14 +444,30 @@ export interface ConsumerTerm extends LedConsumers {
    * count, nor do the ack waits of first deliveries from the last `freshMs`, which their workers are about to answer.
    */
   dueInMs(freshMs: number): number;
-  /** The number of deliveries with an age in this span that are still with their workers. */
-  unanswered(minAgeMs: number, maxAgeMs: number): number;
+  /** What the workers of each consumer have to do. The key stands for the consumer during this term. */
+  workloads(): [consumer: object, Workload][];
   /** True if a message that expires would become a dead letter at once. */
   readonly actsOnExpiry: boolean;
   /** Other witnesses can be reached than before. `lost`: the link to this one has broken, and messages with it. */
   witnessesChanged(lost?: string): void;
   /** The node is about to stop: notifies the clients that wait for a consumer without other replicas. */
   serverStopping(): void;
+}
+
+/** A delivery that its worker has not answered. `dueMs` changes when the worker says that it is still at work. */
+export interface OpenDelivery {
+  readonly attempt: number;
+  readonly dueMs: number;
+}
+
+export interface Workload {
+  /** By the sequence of the message. */
+  readonly open: ReadonlyMap<number, OpenDelivery>;
+  /** True if messages wait, and no pull request. */
+  readonly awaitsPull: boolean;
+  readonly lastAckUs: number;
+  /** The last sequence of the stream. */
+  readonly lastSeq: number;
 }
 
 /** A delivery, as its ack subject names it. */

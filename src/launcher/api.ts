@@ -104,7 +104,7 @@ export interface ServerNode {
 export interface AdvanceOptions {
   /**
    * How long the clock waits, in real time, for the next answer to a delivery. Use 0 for a worker that never answers.
-   * Default: a second, until that has passed four times in one call.
+   * Default: a second, and less each time that a consumer's workers let it pass. The servers' time is held meanwhile.
    */
   readonly workerTimeoutMs?: number | undefined;
 }
@@ -116,7 +116,7 @@ export interface Launched extends AsyncDisposable {
    * when all that was due has happened, in order. Connections, pull requests, logins and elections keep real time.
    */
   advanceTime: (duration: string | number, options?: AdvanceOptions) => Promise<void>;
-  /** The time of streams and consumers: that of this process, and all that was skipped. */
+  /** The time of streams and consumers: that of this process, plus all that was skipped, less the waits for workers. */
   now: () => Date;
   /**
    * Deletes all streams and buckets, and returns to real time. Clients stay connected, unless the nodes must start

@@ -31,5 +31,7 @@ export const COLLECTION_PAUSE = { rise: { ms: 200, times: 2 }, fall: { ms: 2000,
 
 /** Interval of looking whether the work that a skip made due is done. */
 export const DUE_WORK_POLL_MS = 1;
+/** While time is held, pull requests and heartbeats are at most this late. */
+export const HELD_CORRECTION_MS = 20;
 /** Expired messages are removed this long before their stream's next deadline, which real time must not reach meanwhile. */
 export const EXPIRY_LEAD_MS = 1000;

@@ -8,7 +8,7 @@
  * messages must not become older by that, so the step is remembered and excluded from ages. A restart forgets it.
  */
 import type { TimestampUs } from '../base/brand.ts';
-import type { Runtime } from '../base/runtime.ts';
+import { elapsedMs, type Runtime } from '../base/runtime.ts';
 import { US_PER_MS } from '../base/time/units.ts';
 import { FRESH_AFTER_MS, HISTORY_US, MIN_CLOCK_STEP_US } from './time-limits.ts';
 
@@ -43,7 +43,7 @@ export class StreamClock {
   }
 
   nowUs(): TimestampUs {
-    const nowMs = this.#runtime.monotonicMs();
+    const nowMs = elapsedMs(this.#runtime);
     this.#lastUs = Math.max(this.#runtime.wallUs(), this.#steadyUs(nowMs));
     this.#lastMs = nowMs;
     if (this.#isFresh) this.#noticeStep(nowMs);
@@ -84,7 +84,7 @@ export class StreamClock {
 
   /** An entry with the leader's time `timestampUs` was just applied. */
   applied(timestampUs: TimestampUs): void {
-    const nowMs = this.#runtime.monotonicMs();
+    const nowMs = elapsedMs(this.#runtime);
     if (timestampUs > this.#steadyUs(nowMs)) {
       this.#lastUs = timestampUs;
       this.#lastMs = nowMs;

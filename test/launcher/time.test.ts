@@ -58,6 +58,56 @@ test('all that is due has happened when advanceTime resolves', async (t) => {
     messages.stop();
   });
 
+  await t.test('the wait for a silent worker does not add to the jump, and is made once', async () => {
+    await manager.streams.add({ name: 'S', subjects: ['s'] });
+    await manager.consumers.add('S', { name: 'c', ack_policy: 'explicit', ack_wait: nanos(MINUTE_MS) });
+    const attempts: number[] = [];
+    const consumer = await stream.consumers.get('S', 'c');
+    const messages = await consumer.consume({ callback: ({ info }) => void attempts.push(info.deliveryCount) });
+    await stream.publish('s');
+    await server.advanceTime('58s', { workerTimeoutMs: 2500 });
+    assert.deepEqual(attempts, [1]);
+    const aheadMs = (): number => server.now().getTime() - Date.now();
+    const beforeMs = aheadMs();
+    await server.advanceTime(0, { workerTimeoutMs: 2500 });
+    assert.equal(Math.round(Math.abs(aheadMs() - beforeMs) / 1000), 0);
+    await server.advanceTime('2s', IMPATIENT);
+    assert.deepEqual(attempts, [1, 2]);
+    messages.stop();
+  });
+
+  await t.test('a worker that takes one job at a time finishes its backlog, and the jobs that it adds', async () => {
+    await manager.streams.add({ name: 'S', subjects: ['s.*'] });
+    await manager.consumers.add('S', { name: 'c', ack_policy: 'explicit' });
+    for (let job = 0; job < 20; job++) await stream.publish('s.first');
+    const consumer = await stream.consumers.get('S', 'c');
+    const done: number[] = [];
+    const first = await consumer.next();
+    const worker = (async (): Promise<void> => {
+      for (let job = first; job !== null; job = done.length < 40 ? await consumer.next() : null) {
+        await delay(10);
+        if (job.subject === 's.first') await stream.publish('s.second');
+        done.push(job.seq);
+        job.ack();
+        await delay(10);
+      }
+    })();
+    await server.advanceTime('1h');
+    assert.deepEqual([done.length, new Set(done).size], [40, 40]);
+    await worker;
+  });
+
+  await t.test('a job that is rejected without end does not keep the clock waiting', async () => {
+    await manager.streams.add({ name: 'S', subjects: ['s'] });
+    await manager.consumers.add('S', { name: 'c', ack_policy: 'explicit' });
+    const reject = (job: JsMsg): void => void delay(10).then(job.nak.bind(job, undefined));
+    const messages = await (await stream.consumers.get('S', 'c')).consume({ callback: reject });
+    await stream.publish('s');
+    await server.advanceTime('1m', { workerTimeoutMs: 100 });
+    assert.equal(Math.round((server.now().getTime() - Date.now()) / MINUTE_MS), 1);
+    messages.stop();
+  });
+
   await t.test('a schedule fires each time, at its time, and its messages expire', async () => {
     await manager.streams.add({ name: 'S', subjects: ['s.*'], allow_msg_schedules: true, allow_msg_ttl: true });
     const schedule = { 'Nats-Schedule': '@every 10m', 'Nats-Schedule-Target': 's.tick', 'Nats-Schedule-TTL': '25m' };

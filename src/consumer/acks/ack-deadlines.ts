@@ -5,6 +5,7 @@
 import { lowerBound } from '../../base/lower-bound.ts';
 import { LARGE_PENDING_CHECK_MS, SLACK_MS } from '../time-limits.ts';
 import type { Ledger } from '../state/ledger.ts';
+import type { OpenDelivery } from '../types.ts';
 import type { WorkerAnswers } from './worker-answers.ts';
 
 /** With more pending messages than this, the set is searched for expired ones only every `LARGE_PENDING_CHECK_MS`. */
@@ -63,18 +64,18 @@ export function nextAckMs(ledger: Ledger, { nowMs, freshMs }: Record<'nowMs' | '
   return Math.max(next, ackDueMs);
 }
 
-/** The number of messages that were delivered in a span of time, and whose workers have not answered. */
-export function countUnanswered({ state, redelivery }: Ledger, afterMs: number, throughMs: number): number {
+/** See `Workload.open`. */
+export function openDeliveries({ state, redelivery }: Ledger): Map<number, OpenDelivery> {
   const { pending, config } = state;
+  const open = new Map<number, OpenDelivery>();
   // Such a consumer's acks follow its heartbeats.
-  if (config.ackPolicy === 'flow_control') return 0;
-  let count = 0;
+  if (config.ackPolicy === 'flow_control') return open;
   for (let at = pending.head; at < pending.tail; at++) {
-    const [seq, deliveredMs] = [pending.seqAt(at), pending.deliveredMsAt(at)];
-    if (pending.attemptsAt(at) === 0 || deliveredMs <= afterMs || deliveredMs > throughMs) continue;
-    if (!state.isGivenBack(seq) && !redelivery.has(seq)) count++;
+    const [seq, attempt] = [pending.seqAt(at), pending.attemptsAt(at)];
+    if (attempt === 0 || state.isGivenBack(seq) || redelivery.has(seq)) continue;
+    open.set(seq, { attempt, dueMs: state.dueMsAt(at) });
   }
-  return count;
+  return open;
 }
 
 /** Time at which the last pending message expires; -Infinity if none does. */

@@ -13,7 +13,7 @@
  */
 import type { Testimony } from '../../base/delivery-stamp.ts';
 import { LEVEL_OF, subjectFilter } from '../../stream/index.ts';
-import { countUnanswered, expireAcks, lastAckMs, nextAckMs } from '../acks/ack-deadlines.ts';
+import { expireAcks, lastAckMs, nextAckMs, openDeliveries } from '../acks/ack-deadlines.ts';
 import { AckSampling } from '../acks/ack-sampling.ts';
 import type { AckTokens } from '../acks/ack-subject.ts';
 import { Acks } from '../acks/acks.ts';
@@ -48,6 +48,7 @@ import type {
   DeadMessage,
   DeliveryTarget,
   ReceivedPosition,
+  Workload,
 } from '../types.ts';
 import { adviseLost, DeadMarks, unmarkDead } from './dead-marks.ts';
 import { Dispatcher } from './dispatcher.ts';
@@ -566,15 +567,21 @@ export class ConsumerCore {
     if (this.#inactivity.dueMs <= nowMs) this.#checkInactive(nowMs);
   }
 
-  /** The clock has jumped ahead, but not that of the clients: their pull requests wait as long as they asked for. */
+  /** The clock has jumped ahead or was held back, but not that of the clients: their requests keep real time. */
   timeSkipped(movedMs: number): void {
     this.#pulls.postpone(movedMs);
+    if (movedMs < 0) this.dispatcher.push?.hastenHeartbeat(-movedMs);
   }
 
-  /** See `ConsumerTerm.unanswered`. */
-  unanswered(minAgeMs: number, maxAgeMs: number): number {
-    const nowMs = this.#environment.nowMs();
-    return countUnanswered(this.ledger, nowMs - maxAgeMs, nowMs - minAgeMs);
+  workload(): Workload {
+    const { state, redelivery } = this.ledger;
+    const isUnasked = this.dispatcher.push === undefined && this.#pulls.size === 0;
+    return {
+      open: openDeliveries(this.ledger),
+      awaitsPull: isUnasked && (redelivery.size > 0 || this.#source.numPending() > 0),
+      lastAckUs: state.lastAckUs,
+      lastSeq: this.#lastSeq(),
+    };
   }
 
   /** See `ConsumerTerm.dueInMs`. */

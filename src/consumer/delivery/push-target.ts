@@ -128,6 +128,10 @@ export class PushTarget {
     return this.active;
   }
 
+  hastenHeartbeat(byMs: number): void {
+    this.#heartbeatAtMs -= byMs;
+  }
+
   /** When to call `due`. */
   get dueMs(): number {
     return Math.min(this.#heartbeatAtMs, this.#confirmAtMs);

@@ -17,7 +17,15 @@ import type { ArrivalCheck } from '../delivery/arrival-check.ts';
 import { workerOf } from '../pull/worker-limits.ts';
 import type { ProgressLog } from '../state/progress-log.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
-import type { ConsumerConfig, ConsumerInfo, DeliveryTarget, Outlet, PullRequest, ReceivedPosition } from '../types.ts';
+import type {
+  ConsumerConfig,
+  ConsumerInfo,
+  DeliveryTarget,
+  Outlet,
+  PullRequest,
+  ReceivedPosition,
+  Workload,
+} from '../types.ts';
 import type { DeadlineQueue, Due } from './deadline-queue.ts';
 import type { Delivering, DeliveryBudget, DeliveryScheduler } from './delivery-scheduler.ts';
 import type { ProgressSink, Recorded } from './progress-recorder.ts';
@@ -304,11 +312,11 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
 
   timeSkipped(movedMs: number): void {
     this.#core.timeSkipped(movedMs);
+    if (movedMs < 0) this.#carryOut();
   }
 
-  /** See `ConsumerTerm.unanswered`. */
-  unanswered(minAgeMs: number, maxAgeMs: number): number {
-    return this.#core.unanswered(minAgeMs, maxAgeMs);
+  workload(): Workload {
+    return this.#core.workload();
   }
 
   /** See `ConsumerTerm.dueInMs`. */

@@ -19,7 +19,15 @@ import { DeadLetterSender } from '../dead/dead-letter-sender.ts';
 import { FEW_CONSUMERS, type Registration } from '../registration.ts';
 import { encodeOperation } from '../state/operations.ts';
 import { HANDOVER_TIMEOUT_MS, SETTLE_TIMEOUT_MS, UNSENT_CHECK_MS } from '../time-limits.ts';
-import type { ConsumerConfig, ConsumerInfo, ConsumerWork, DeadLetterPort, Outlet, WitnessPort } from '../types.ts';
+import type {
+  ConsumerConfig,
+  ConsumerInfo,
+  ConsumerWork,
+  DeadLetterPort,
+  Outlet,
+  WitnessPort,
+  Workload,
+} from '../types.ts';
 import { Consumer, type ConsumerServices } from './consumer.ts';
 import { DeadlineQueue } from './deadline-queue.ts';
 import { DeliveryScheduler } from './delivery-scheduler.ts';
@@ -219,7 +227,7 @@ export class LeaderTerm {
     return this.#scheduler.delivered;
   }
 
-  /** The consumers' clock has jumped ahead by `movedMs`. */
+  /** The consumers' clock has jumped ahead by `movedMs`. Negative: it was held back. */
   timeSkipped(movedMs: number): void {
     for (const consumer of this.#consumers.values()) consumer.timeSkipped(movedMs);
     this.#deadlines.runNow();
@@ -232,10 +240,8 @@ export class LeaderTerm {
     return dueInMs;
   }
 
-  unanswered(minAgeMs: number, maxAgeMs: number): number {
-    let count = 0;
-    for (const consumer of this.#consumers.values()) count += consumer.unanswered(minAgeMs, maxAgeMs);
-    return count;
+  workloads(): [object, Workload][] {
+    return Array.from(this.#consumers.values(), (consumer) => [consumer, consumer.workload()]);
   }
 
   get actsOnExpiry(): boolean {

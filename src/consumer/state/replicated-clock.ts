@@ -4,7 +4,7 @@
  * make deadlines expire early or never. Time during which all servers were down is added from the system clock: a delay
  * of an hour ends an hour later.
  */
-import type { Runtime } from '../../base/runtime.ts';
+import { elapsedMs, type Runtime } from '../../base/runtime.ts';
 import { US_PER_MS } from '../../base/time/units.ts';
 import { FAR_AHEAD_MS } from '../time-limits.ts';
 
@@ -28,7 +28,7 @@ export class ReplicatedClock {
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
     this.#zeroUs = runtime.wallUs();
-    this.#monotonicAtBaseMs = runtime.monotonicMs();
+    this.#monotonicAtBaseMs = elapsedMs(runtime);
   }
 
   /**
@@ -36,7 +36,7 @@ export class ReplicatedClock {
    * applied.
    */
   nowMs(): number {
-    return this.#baseMs + Math.max(0, Math.floor(this.#runtime.monotonicMs() - this.#monotonicAtBaseMs));
+    return this.#baseMs + Math.max(0, Math.floor(elapsedMs(this.#runtime) - this.#monotonicAtBaseMs));
   }
 
   /**
@@ -67,6 +67,6 @@ export class ReplicatedClock {
 
   #set(ms: number): void {
     this.#baseMs = ms;
-    this.#monotonicAtBaseMs = this.#runtime.monotonicMs();
+    this.#monotonicAtBaseMs = elapsedMs(this.#runtime);
   }
 }

@@ -5,14 +5,14 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { TimeQuestion, TimeReport } from '../../base/launch-protocol.ts';
 import { majorityOf } from '../../base/majority.ts';
-import { pause, type SkippingRuntime } from '../../base/runtime.ts';
+import { elapsedMs, pause, type SkippingRuntime, type Timer } from '../../base/runtime.ts';
 import { nextSlice } from '../../base/slices.ts';
 import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import type { ConsumerTerm } from '../../consumer/index.ts';
 import type { Broker } from '../../mqtt/index.ts';
 import type { RunningNode } from '../assembly/planned-stop.ts';
-import { DUE_WORK_POLL_MS, EXPIRY_LEAD_MS } from '../time-limits.ts';
+import { DUE_WORK_POLL_MS, EXPIRY_LEAD_MS, HELD_CORRECTION_MS } from '../time-limits.ts';
 import { WorkerWait } from './worker-wait.ts';
 
 export class TimeSkipper {
@@ -22,22 +22,27 @@ export class TimeSkipper {
   readonly #workers: WorkerWait;
   /** Deliveries until the last report. */
   #deliveries = 0;
-  /** When the first report for the present time was made, on the monotonic clock. */
+  /** When the first report for the present time was made. See `elapsedMs`. */
   #firstReportMs = 0;
+  /** How much of the held time the clients were given back. */
+  #correctedMs = 0;
+  #nextCorrection: Timer | undefined;
 
   constructor(runtime: SkippingRuntime, node: RunningNode | undefined, broker: Broker | undefined) {
     this.#runtime = runtime;
     this.#node = node;
     this.#broker = broker;
-    this.#workers = new WorkerWait(runtime, () => (node === undefined ? [] : termsOf(node)));
+    const terms = (): ConsumerTerm[] => (node === undefined ? [] : termsOf(node));
+    this.#workers = new WorkerWait(runtime, () => new Map(terms().flatMap((term) => term.workloads())));
   }
 
-  async setTime({ skippedMs, peers, isFirst, workerTimeoutMs }: TimeQuestion): Promise<TimeReport> {
+  async setTime({ skippedMs, peers, isFirst, isHeld, workers: question }: TimeQuestion): Promise<TimeReport> {
     const [runtime, node] = [this.#runtime, this.#node];
-    const isAhead = skippedMs > runtime.skippedMs;
-    if (skippedMs < runtime.skippedMs) this.#workers.forget();
+    const isAhead = skippedMs > runtime.skippedMs || (runtime.isHeld && !isHeld);
+    runtime.isHeld = isHeld;
     runtime.skippedMs = skippedMs;
     if (node === undefined) return { dueInMs: undefined, awaited: undefined, isQuiet: true };
+    this.#keepClientsTime(node);
     for (const { instance, consumers } of isAhead ? [...node.service.streams.all()] : []) {
       instance.timeSkipped();
       consumers.timeSkipped();
@@ -45,7 +50,7 @@ export class TimeSkipper {
     if (!node.cluster.clustered) await node.cluster.catalogueIsCurrent();
     const willInMs = (await this.#broker?.catchUp()) ?? Infinity;
     const report = await this.#finishDueWork(node, { peers: peers as readonly NodeId[], isFirst });
-    const answers = await this.#workers.run(workerTimeoutMs);
+    const workers = question === undefined ? 'idle' : await this.#workers.run(question, isHeld);
     // An echo follows this node's deliveries and forwarded acks on their link, so they have arrived when it returns.
     const echoes = peers.map((peer) => node.cluster.calls.call(peer as NodeId, 'echo', {}, NODE_ANSWER_MS));
     await Promise.allSettled(echoes);
@@ -53,9 +58,22 @@ export class TimeSkipper {
     return {
       awaited: report.awaited,
       dueInMs: dueInMs === Infinity ? undefined : dueInMs,
-      isQuiet: report.isQuiet && answers === 'none',
-      hasWaitedInVain: answers === 'missing',
+      isQuiet: report.isQuiet && workers === 'idle',
+      workers,
+      heldMs: runtime.presentHoldMs,
     };
+  }
+
+  /** Pull requests and heartbeats follow the consumers' clock, so they must be brought forward while that is held. */
+  #keepClientsTime(node: RunningNode): void {
+    this.#nextCorrection?.cancel();
+    const ms = Math.floor(this.#runtime.heldMs()) - this.#correctedMs;
+    this.#correctedMs += ms;
+    for (const { consumers } of ms > 0 ? node.service.streams.all() : []) consumers.timeHeld(ms);
+    if (!this.#runtime.isHeld) return;
+    this.#nextCorrection = this.#runtime.after(HELD_CORRECTION_MS, () => {
+      this.#keepClientsTime(node);
+    });
   }
 
   async #finishDueWork(node: RunningNode, step: { peers: readonly NodeId[]; isFirst: boolean }): Promise<TimeReport> {
@@ -67,13 +85,13 @@ export class TimeSkipper {
       const terms = termsOf(node);
       await Promise.all(terms.flatMap((term) => term.settled('deliveries') ?? []));
       await Promise.all(terms.flatMap((term) => term.settled('removals') ?? []));
-      const nowMs = runtime.monotonicMs();
+      const nowMs = elapsedMs(runtime);
       if (step.isFirst) this.#firstReportMs = nowMs;
       const deliveries = terms.reduce((sum, term) => sum + term.deliveries, 0);
       const isQuiet = deliveries === this.#deliveries;
       // Under steady traffic some deliveries always await their ack. Stopping for them would make a jump endless.
       const { inMs, name } = nextDue(node, step.peers, isQuiet ? 0 : nowMs - this.#firstReportMs);
-      if (inMs > 0 || nowMs >= untilMs) {
+      if (inMs > 0 || runtime.monotonicMs() >= untilMs) {
         this.#deliveries = deliveries;
         return { dueInMs: inMs === Infinity ? undefined : inMs, awaited: inMs > 0 ? undefined : name, isQuiet };
       }
