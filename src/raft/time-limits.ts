@@ -18,8 +18,6 @@ export const CATCH_UP_IDLE_MS = 2_000;
 export const MAX_ASSUMED_DELAY_MS = 15_000;
 /** Entries for a member that has been silent for this long no longer count: its replica may have failed on its node. */
 export const SILENT_MEMBER_MS = 10 * FAILOVER_MS;
-/** A smaller chunk is sent after this time, because a receiver that hears nothing gives up. */
-export const SNAPSHOT_CHUNK_MS = 500;
 /** A leader notes how far it has committed at most this often. */
 export const COMMIT_MOMENT_MS = 500;
 /** After a longer silence of the leader, this replica may have missed many commits. Elections take much less. */

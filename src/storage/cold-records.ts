@@ -2,6 +2,9 @@
  * Reads and replaces a Raft group's log entries in their stored form (*records*), for compaction. A record is either
  * loose, under the key of its entry, or in a pack with others. Only records that have left the log are packed. If a
  * record is stored both ways, the loose one counts: it came later, from another replica.
+ *
+ * Whatever reads many records in order does so in *steps*: it lists them, and asks the disk for a step's worth at once,
+ * which joins the reads (log/joined-reads.ts).
  */
 import { openRecord, RECORD_HEADER_BYTES } from './format/record.ts';
 import type { Entry, GroupId, LogIndex } from './format/entry.ts';
@@ -13,6 +16,9 @@ import { PackStore, type NewPack } from './packs/pack-store.ts';
 
 const LOOSE_PER_LISTING = 2048;
 const PACKS_PER_LISTING = 512;
+const DEFAULT_STEP_BYTES = 256 * 1024;
+/** Few records are smaller, so a read of the log lists no more than would fit at this size. */
+const SMALL_RECORD_BYTES = 128;
 
 export interface Loose {
   readonly index: LogIndex;
@@ -49,6 +55,20 @@ export interface VerifiedCell {
   /** The entries that can be read. */
   readonly intact: readonly LogIndex[];
   readonly bytes: number;
+}
+
+export interface ScanOptions {
+  /** Asked before each step: about how much it should read. */
+  readonly stepBytes?: () => number;
+  /** See `readCell`. */
+  readonly pause?: () => Promise<void> | undefined;
+}
+
+/** A cell that was read, and the part of it that was asked for. */
+interface ReadCell<T> {
+  readonly first: number;
+  readonly last: number;
+  readonly content: T;
 }
 
 export interface Replacement {
@@ -99,6 +119,16 @@ export class ColdRecords {
 
   /** Lists some of the cells that overlap from..through. Await `listable` first. */
   async list(from: number, through: number): Promise<Listing> {
+    const { loose, isCut } = await this.#listLoose(from, through);
+    // Loose records that are gone may be in a pack that is not listed yet.
+    await this.#replacing;
+    let end = isCut ? (loose.at(-1)?.index ?? through) : through;
+    const packs = this.packs.within(from, end, PACKS_PER_LISTING);
+    if (packs.length === PACKS_PER_LISTING) end = Math.min(end, packs.at(-1)!.last);
+    return { cells: cellsOf(packs, loose).filter(({ first }) => first <= end), through: end };
+  }
+
+  async #listLoose(from: number, through: number): Promise<{ readonly loose: Loose[]; readonly isCut: boolean }> {
     const loose: Loose[] = [];
     const found = await listRange(this.#disk, entryRange(this.#group, from, through), LOOSE_PER_LISTING);
     for (const [key, value] of found) {
@@ -108,19 +138,27 @@ export class ColdRecords {
       const bytes = Math.max(0, (record?.length ?? (value as number)) - RECORD_HEADER_BYTES);
       loose.push({ index, bytes, record });
     }
-    // Loose records that are gone may be in a pack that is not listed yet.
-    await this.#replacing;
-    let end = found.length === LOOSE_PER_LISTING ? (loose.at(-1)?.index ?? through) : through;
-    const packs = this.packs.within(from, end, PACKS_PER_LISTING);
-    if (packs.length === PACKS_PER_LISTING) end = Math.min(end, packs.at(-1)!.last);
-    return { cells: cellsOf(packs, loose).filter(({ first }) => first <= end), through: end };
+    return { loose, isCut: found.length === LOOSE_PER_LISTING };
+  }
+
+  /**
+   * Reads about `maxBytes` of the Raft log in one step, and stops before the first entry that is missing or damaged. The
+   * log has no packs, so this needs no list of them.
+   */
+  async readLog(from: LogIndex, through: number, maxBytes: number): Promise<Entry[]> {
+    const last = Math.min(through, from + Math.min(LOOSE_PER_LISTING, Math.floor(maxBytes / SMALL_RECORD_BYTES)));
+    await this.#disk.whenIndexed?.(entryRange(this.#group, from, last));
+    const cells = cellsOf([], (await this.#listLoose(from, last)).loose);
+    const step = cells.slice(0, endOfStep(cells, 0, maxBytes));
+    const entries = (await Promise.all(step.map((cell) => this.readCell(cell)))).flatMap((cell) => cell.entries);
+    return entries.filter(({ index }, at) => index === from + at);
   }
 
   /**
    * Reads a cell past the cache. A loose record that was deleted since the listing is left out. Taking a pack apart is
    * a millisecond or two of work, before which `pause` is awaited.
    */
-  async readCell({ pack, loose }: Cell, pause?: () => Promise<void>): Promise<CellContent> {
+  async readCell({ pack, loose }: Cell, pause?: ScanOptions['pause']): Promise<CellContent> {
     const entries: Entry[] = [];
     let isDamaged = false;
     for (const { index, record } of loose) {
@@ -138,16 +176,20 @@ export class ColdRecords {
   }
 
   /** Reads the stored ones of `entries`, in order, while others may replace them. A bare index stands for damage. */
-  async *scan(entries: IndexRanges): AsyncIterable<Entry | LogIndex> {
+  async *scan(entries: IndexRanges, { stepBytes, pause }: ScanOptions = {}): AsyncIterable<(Entry | LogIndex)[]> {
     await this.listable();
     const read = async (cell: Cell): Promise<readonly [CellContent, boolean]> => {
-      const content = await this.readCell(cell);
+      const content = await this.readCell(cell, pause);
       return [content, content.isDamaged || content.entries.length === 0];
     };
     for (const [from, through] of entries.ranges()) {
-      for await (const { first, last, content } of this.#walk(from, through, read)) {
-        if (content.isDamaged) yield first as LogIndex;
-        for (const entry of content.entries) if (entry.index >= first && entry.index <= last) yield entry;
+      for await (const step of this.#walk(from, through, read, stepBytes)) {
+        const found: (Entry | LogIndex)[] = [];
+        for (const { first, last, content } of step) {
+          if (content.isDamaged) found.push(first as LogIndex);
+          for (const entry of content.entries) if (entry.index >= first && entry.index <= last) found.push(entry);
+        }
+        yield found;
       }
     }
   }
@@ -170,7 +212,9 @@ export class ColdRecords {
       }
       return [{ intact, bytes }, pack === undefined ? intact.length === 0 : open === undefined || loose.length > 0];
     };
-    for await (const { last, content } of this.#walk(from, through, read)) yield { ...content, last };
+    for await (const step of this.#walk(from, through, read)) {
+      for (const { last, content } of step) yield { ...content, last };
+    }
   }
 
   /** Reads each cell once. `read` also says if it may have missed records, perhaps because they were replaced. */
@@ -178,16 +222,25 @@ export class ColdRecords {
     from: number,
     through: number,
     read: (cell: Cell) => Promise<readonly [content: T, isMissed: boolean]>,
-  ): AsyncIterable<{ readonly first: number; readonly last: number; readonly content: T }> {
+    stepBytes = () => DEFAULT_STEP_BYTES,
+  ): AsyncIterable<ReadCell<T>[]> {
     listings: for (let next = from; next <= through;) {
       const version = this.#version;
       const listing = await this.list(next, through);
-      for (const cell of listing.cells) {
-        const [content, isMissed] = await read(cell);
-        if (isMissed && (await this.#hasChangedSince(version))) continue listings;
-        const last = Math.min(cell.last, listing.through);
-        yield { first: Math.max(next, cell.first), last, content };
-        next = last + 1;
+      for (let at = 0; at < listing.cells.length;) {
+        const cells = listing.cells.slice(at, endOfStep(listing.cells, at, stepBytes()));
+        at += cells.length;
+        const results = await Promise.all(cells.map(read));
+        const missed = results.findIndex(([, isMissed]) => isMissed);
+        const isOutdated = missed >= 0 && (await this.#hasChangedSince(version));
+        const step = cells.slice(0, isOutdated ? missed : cells.length).map(({ first, last }, position) => ({
+          first: Math.max(next, first),
+          last: Math.min(last, listing.through),
+          content: results[position]![0],
+        }));
+        if (step.length > 0) yield step;
+        next = (step.at(-1)?.last ?? next - 1) + 1;
+        if (isOutdated) continue listings;
       }
       next = listing.through + 1;
     }
@@ -218,6 +271,17 @@ export class ColdRecords {
     const entry = record && openRecord(record, { group: this.#group, index });
     return typeof entry === 'string' ? undefined : entry;
   }
+}
+
+/** Returns the position after the cells from `start` on that make up about `maxBytes`. A step has at least one. */
+function endOfStep(cells: readonly Cell[], start: number, maxBytes: number): number {
+  let end = start;
+  for (let bytes = 0; end < cells.length && (end === start || bytes < maxBytes); end++) {
+    const { pack, loose } = cells[end]!;
+    bytes += pack?.bytes ?? 0;
+    for (const record of loose) bytes += RECORD_HEADER_BYTES + record.bytes;
+  }
+  return end;
 }
 
 function cellsOf(packs: readonly Pack[], loose: readonly Loose[]): Cell[] {

@@ -233,31 +233,17 @@ export class GroupStorage {
     return typeof entry === 'string' ? undefined : entry;
   }
 
-  /** Reads entries from `from` on: about `maxBytes`, but at least one. Stops before the first unreadable entry. */
+  /** Reads entries of the log from `from` on: about `maxBytes` at most. Stops before the first unreadable entry. */
   async readEntries(from: LogIndex, through: LogIndex, maxBytes: number): Promise<Entry[]> {
     const entries: Entry[] = [];
-    let bytes = 0;
-    for (let index = from; index <= through && (bytes < maxBytes || index === from); index++) {
-      const entry = await this.readEntry(index);
-      if (entry === undefined) break;
+    for (let index = from, bytes = 0; index <= through && bytes < maxBytes; index++) {
+      const record = this.cachedLooseRecord(index);
+      const entry = record && openRecord(record, { group: this.group, index });
+      if (typeof entry !== 'object') break;
       entries.push(entry);
       bytes += entry.record.length;
     }
-    return entries;
-  }
-
-  /** Like `readEntries`, in a single pass over the disk. Much faster for small entries that are not cached. */
-  async readRun(from: LogIndex, through: LogIndex, maxBytes: number): Promise<Entry[]> {
-    const entries: Entry[] = [];
-    let bytes = 0;
-    for await (const [index, record] of this.recordsFrom(from)) {
-      const entry = openRecord(record, { group: this.group, index });
-      if (typeof entry === 'string' || index !== from + entries.length || index > through) break;
-      entries.push(entry);
-      bytes += record.length;
-      if (bytes >= maxBytes || index === through) break;
-    }
-    return entries;
+    return entries.length > 0 ? entries : this.cold.readLog(from, through, maxBytes);
   }
 
   /** The loose records from `from` on, in order and unverified. The log has no others. */

@@ -86,6 +86,11 @@ export class IndexRanges {
     return this.without(this.without(other));
   }
 
+  /** The indexes of this set in first..last. */
+  within(first: number, last: number): IndexRanges {
+    return IndexRanges.from(this.ranges().map(([low, high]) => [Math.max(first, low), Math.min(last, high)]));
+  }
+
   ranges(): [number, number][] {
     const ranges: [number, number][] = [];
     for (let at = 0; at < this.#bounds.length; at += 2) ranges.push([this.#bounds[at]!, this.#bounds[at + 1]!]);

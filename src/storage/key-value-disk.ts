@@ -50,6 +50,7 @@ export interface KeyValueDisk {
    * worth starting for a batch of this size.
    */
   readonly overlapBytes?: number | undefined;
+  /** Values that are asked for in the same turn are read together, which is much faster than one after the other. */
   get(key: Buffer): Promise<Buffer | undefined>;
   /** Like `get`, synchronously. Only for values that are no records or packs. */
   getNow(key: Buffer): Buffer | undefined;
@@ -64,8 +65,11 @@ export interface KeyValueDisk {
    * since the last `whenIndexed`. Use it through `listRange`.
    */
   list?(range: KeyRange, limit: number): Promise<RangeListing>;
-  /** Resolves when `list` has everything that was written before this call. It doesn't hurry the disk. */
-  whenIndexed?(): Promise<void>;
+  /**
+   * Resolves when `list` has everything that was written before this call, or everything in `range`. Without a range it
+   * doesn't hurry the disk.
+   */
+  whenIndexed?(range?: KeyRange): Promise<void>;
   /**
    * Resolves when no file has a value of these entries that was replaced or deleted before this call. Missing if the
    * disk keeps no such values.

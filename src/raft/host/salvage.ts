@@ -100,12 +100,14 @@ export class Salvage<R> {
   async *#entries(from: number): AsyncIterable<Entry> {
     const { storage, runtime } = this.#parts;
     const slice = new SliceClock(runtime);
-    for await (const found of storage.cold.scan(IndexRanges.from([[from, LAST_INDEX]]))) {
-      const { index, term } = typeof found === 'number' ? { index: found, term: 0 } : found;
-      this.#index = Math.max(this.#index, storage.cold.packs.at(index)?.last ?? index) as LogIndex;
-      this.#term = Math.max(this.#term, term) as Term;
-      if (typeof found !== 'number') yield found;
-      if (slice.isOver()) await slice.next();
+    for await (const step of storage.cold.scan(IndexRanges.from([[from, LAST_INDEX]]))) {
+      for (const found of step) {
+        const { index, term } = typeof found === 'number' ? { index: found, term: 0 } : found;
+        this.#index = Math.max(this.#index, storage.cold.packs.at(index)?.last ?? index) as LogIndex;
+        this.#term = Math.max(this.#term, term) as Term;
+        if (typeof found !== 'number') yield found;
+        if (slice.isOver()) await slice.next();
+      }
     }
   }
 

@@ -117,7 +117,7 @@ export class DiskGroups implements StoredGroups {
     { after, through }: { readonly after: LogIndex; readonly through: LogIndex },
   ): Promise<void> {
     for (let applied = after; applied < through;) {
-      const entries = await storage.readRun((applied + 1) as LogIndex, through, SLICE_BYTES);
+      const entries = await storage.readEntries((applied + 1) as LogIndex, through, SLICE_BYTES);
       if (entries.length === 0) throw new StorageError('STORAGE_READ', `group ${storage.group}: its log has changed`);
       machine.apply(entries.filter(({ kind }) => kind === 'normal'));
       applied = entries.at(-1)!.index;

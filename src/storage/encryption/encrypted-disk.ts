@@ -72,8 +72,8 @@ export class EncryptedDisk implements KeyValueDisk {
     return found.map(([key, sealed]) => [key, typeof sealed === 'number' ? sealed : this.#open(key, sealed)]);
   }
 
-  async whenIndexed(): Promise<void> {
-    await this.#inner.whenIndexed?.();
+  async whenIndexed(range?: KeyRange): Promise<void> {
+    await this.#inner.whenIndexed?.(range);
   }
 
   async erase(group: GroupId, entries: IndexRanges): Promise<void> {

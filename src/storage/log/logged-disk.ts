@@ -23,6 +23,7 @@ import type {
 } from '../key-value-disk.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import type { IndexCopy } from './index-copy.ts';
+import { joiningReads, type ReadValue } from './joined-reads.ts';
 import { findReplay, REPLAY_SLICE } from './log-replay.ts';
 import { LogUpkeep } from './log-upkeep.ts';
 import { recodeValues, type Recoding } from '../encryption/recode-values.ts';
@@ -43,6 +44,8 @@ export const SEGMENT_BYTES = 64 * 1024 * 1024;
 /** An update of this many changes takes the event loop a few milliseconds. */
 const GATHERED_CHANGES = 1024;
 const GATHERED_BYTES = 4 * 1024 * 1024;
+/** `entries` reads up to this many values at once, or this many bytes of them from the log. */
+const ENTRIES_AT_ONCE = { count: 256, bytes: 1024 * 1024 };
 /** Returned for an unreadable value. It is shorter than any record. */
 const LOST = Buffer.alloc(1);
 
@@ -64,8 +67,7 @@ export interface LoggedDiskOptions {
   readonly recoding?: Recoding | undefined;
 }
 
-/** Undefined if the value is not there. */
-type ReadValue = (location: Location) => Promise<Buffer | undefined>;
+type IndexEntry = readonly [key: Buffer, stored: Buffer, location: Location | undefined];
 
 class LogBatch implements DiskBatch {
   readonly changes: Change[] = [];
@@ -97,6 +99,8 @@ export class LoggedDisk implements KeyValueDisk {
   readonly #index: ValueIndex;
   readonly #upkeep: LogUpkeep;
   readonly #unindexed = new UnindexedBatches();
+  readonly #read: ReadValue;
+  readonly #readUncached: ReadValue;
   #lastNumber: number;
   #indexed: LogPosition & { readonly number: number };
   #indexing = false;
@@ -112,6 +116,8 @@ export class LoggedDisk implements KeyValueDisk {
     this.#runtime = options.runtime ?? new SystemRuntime();
     this.#log = log;
     this.#index = index;
+    this.#read = joiningReads(this.#runtime, (location) => this.#readAsLoad(location));
+    this.#readUncached = joiningReads(this.#runtime, (location) => this.#readPastCache(location));
     this.#lastNumber = last;
     log.numberAfter(last);
     this.#indexed = { ...start, number: last };
@@ -191,15 +197,15 @@ export class LoggedDisk implements KeyValueDisk {
     });
   }
 
-  readonly #read: ReadValue = (location) => {
+  #readAsLoad(location: Location): Promise<Buffer | undefined> {
     this.#upkeep.read(location.bytes);
     return this.#log.read(location);
-  };
+  }
 
-  readonly #readUncached: ReadValue = async (location) => {
+  async #readPastCache(location: Location): Promise<Buffer | undefined> {
     const value = await (this.#options.files.readUncached?.(location) ?? this.#log.read(location));
     return value?.length === location.bytes ? value : undefined;
-  };
+  }
 
   getNow(key: Buffer): Buffer | undefined {
     const recent = this.#unindexed.find(key);
@@ -226,10 +232,27 @@ export class LoggedDisk implements KeyValueDisk {
 
   async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
     await this.#caughtUpIn(range);
-    for await (const [key, stored, location] of this.#index.entries(range)) {
-      const value = location === undefined ? stored : await this.#reading(() => this.#valueOf(key, location));
-      if (value !== undefined) yield [key, value];
+    const unread: IndexEntry[] = [];
+    let bytes = 0;
+    for await (const entry of this.#index.entries(range)) {
+      const [key, stored, location] = entry;
+      if (location === undefined && unread.length === 0) {
+        yield [key, stored];
+        continue;
+      }
+      bytes += location?.bytes ?? 0;
+      if (unread.push(entry) < ENTRIES_AT_ONCE.count && bytes < ENTRIES_AT_ONCE.bytes) continue;
+      bytes = 0;
+      yield* await this.#withValues(unread.splice(0));
     }
+    yield* await this.#withValues(unread);
+  }
+
+  async #withValues(entries: readonly IndexEntry[]): Promise<(readonly [Buffer, Buffer])[]> {
+    const read = async ([key, stored, location]: IndexEntry) =>
+      location === undefined ? stored : this.#valueOf(key, location);
+    const values = await this.#reading(() => Promise.all(entries.map(read)));
+    return values.flatMap((value, at) => (value === undefined ? [] : [[entries[at]![0], value] as const]));
   }
 
   async *keys(range: KeyRange): AsyncIterable<Buffer> {
@@ -241,7 +264,8 @@ export class LoggedDisk implements KeyValueDisk {
     return this.#index.list(range, limit);
   }
 
-  whenIndexed(): Promise<void> {
+  whenIndexed(range?: KeyRange): Promise<void> {
+    if (range !== undefined) return this.#caughtUpIn(range);
     return this.#caughtUp(() => new Promise((resolve) => this.#passiveWaiters.push(resolve)));
   }
 

@@ -44,14 +44,16 @@ class Batch implements DiskBatch {
 class SimulatedIndex implements IndexDatabase {
   readonly #content: IndexContent;
   readonly #files: SimulatedFiles;
+  #lookUp: Promise<void> | undefined;
 
   constructor(content: IndexContent, files: SimulatedFiles) {
     this.#content = content;
     this.#files = files;
   }
 
+  /** As with LevelDB, the keys that are asked for together are answered together. */
   async get(key: Buffer): Promise<Buffer | undefined> {
-    await this.#files.call();
+    await (this.#lookUp ??= this.#files.call().finally(() => (this.#lookUp = undefined)));
     return this.#content.get(key);
   }
 

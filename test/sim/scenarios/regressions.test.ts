@@ -117,8 +117,8 @@ scenario('a record that no replica can read does not keep a checkpoint from bein
   const scan = sound(ColdRecords, 'scan');
   const unlisted = faulty(ColdRecords, {
     async *scan(...range) {
-      for await (const found of scan.apply(this, range))
-        yield typeof found !== 'number' && found.index === damagedIndex ? found.index : found;
+      for await (const step of scan.apply(this, range))
+        yield step.map((found) => (typeof found !== 'number' && found.index === damagedIndex ? found.index : found));
     },
   });
   for (const node of stage.world.nodes) node.volume.isDamaged = true;

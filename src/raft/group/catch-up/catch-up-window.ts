@@ -30,7 +30,14 @@ export type Urgency = 'continuing' | 'new';
 interface Piece {
   bytes: number;
   /** Undefined until the piece is sent, and always for a piece without data. */
-  sent: { readonly atMs: number; readonly acknowledgedBytes: number } | undefined;
+  sent: Departure | undefined;
+}
+
+interface Departure {
+  readonly atMs: number;
+  readonly acknowledgedBytes: number;
+  /** True if the piece had about its full size, and few others were in flight. */
+  readonly isAlone: boolean;
 }
 
 export class CatchUpWindow {
@@ -42,8 +49,12 @@ export class CatchUpWindow {
   readonly #waiting: Record<Urgency, ((permit: Permit) => void)[]> = { continuing: [], new: [] };
   #windowBytes = FIRST_WINDOW_BYTES;
   #usedBytes = 0;
+  /** The part of `#usedBytes` that is on its way. The rest is still being read. */
+  #sentBytes = 0;
   #fastestMs = Infinity;
   #latestMs = 0;
+  /** Delay that is assumed since a piece has timed out; 0 once another one is acknowledged. */
+  #assumedMs = 0;
   #lastUseMs = -Infinity;
 
   constructor(runtime: Runtime, maxBytes: number) {
@@ -61,9 +72,19 @@ export class CatchUpWindow {
     return this.#pieces.size > 0 || this.#runtime.monotonicMs() - this.#lastUseMs < CATCH_UP_IDLE_MS / 2;
   }
 
+  /** True if the peer has acknowledged most of what it was sent, so that this node is what it waits for. */
+  get isPeerWaiting(): boolean {
+    return this.#sentBytes * 3 < this.#windowBytes;
+  }
+
   /** How long the latest piece took until it was acknowledged. */
   get delayMs(): number {
     return this.#latestMs;
+  }
+
+  /** How long a piece that is sent now may take. */
+  get expectedDelayMs(): number {
+    return Math.max(this.#latestMs, this.#assumedMs);
   }
 
   permit(urgency: Urgency): Promise<Permit> {
@@ -76,17 +97,21 @@ export class CatchUpWindow {
 
   /** A piece was not acknowledged within `waitedMs`, although the peer is alive. The next ones get more time. */
   timedOut(waitedMs: number): void {
-    this.#latestMs = Math.max(this.#latestMs, Math.min(MAX_ASSUMED_DELAY_MS, waitedMs / 2));
+    this.#assumedMs = Math.max(this.#assumedMs, Math.min(MAX_ASSUMED_DELAY_MS, waitedMs / 2));
     this.#windowBytes = MIN_WINDOW_BYTES;
   }
 
   /** The link went down or came up: the pieces in flight are lost. */
   linkChanged(): void {
     this.#pieces.clear();
-    this.#usedBytes = 0;
-    this.#latestMs = 0;
+    this.#usedBytes = this.#sentBytes = 0;
+    this.#latestMs = this.#assumedMs = 0;
     this.#startSmall();
     this.#grant();
+  }
+
+  get #isWellUsed(): boolean {
+    return this.#usedBytes * 3 > this.#windowBytes;
   }
 
   #startSmall(): void {
@@ -112,7 +137,9 @@ export class CatchUpWindow {
         if (!this.#pieces.has(piece)) return;
         this.#usedBytes += bytes - piece.bytes;
         piece.bytes = bytes;
-        piece.sent = { atMs: this.#runtime.monotonicMs(), acknowledgedBytes: this.acknowledgedBytes };
+        const isAlone = !this.#isWellUsed && 2 * bytes >= maxBytes;
+        piece.sent = { atMs: this.#runtime.monotonicMs(), acknowledgedBytes: this.acknowledgedBytes, isAlone };
+        this.#sentBytes += bytes;
         this.#grant();
       },
       acknowledged: () => {
@@ -131,12 +158,17 @@ export class CatchUpWindow {
     if (sent !== undefined) {
       this.acknowledgedBytes += bytes;
       this.#latestMs = this.#runtime.monotonicMs() - sent.atMs;
+      this.#assumedMs = 0;
       this.#fastestMs = Math.min(this.#fastestMs, this.#latestMs);
       const bytesPerMs = (this.acknowledgedBytes - sent.acknowledgedBytes) / Math.max(1, this.#latestMs);
-      aimBytes = bytesPerMs * (2 * this.#fastestMs + PIECE_QUEUE_MS);
+      const acceptedMs = 2 * this.#fastestMs + PIECE_QUEUE_MS;
+      aimBytes = bytesPerMs * acceptedMs;
+      // A busy leader reads one piece while the last one is acknowledged, so the rate says nothing about the link. It
+      // gains from larger pieces, as long as these are prompt.
+      if (sent.isAlone) aimBytes = Math.max(aimBytes, this.#windowBytes * (acceptedMs / Math.max(1, this.#latestMs)));
     }
-    // A window that is hardly used has not proved itself. One transfer keeps half of a window's pieces in flight.
-    const ceilingBytes = this.#windowBytes + (this.#usedBytes * 3 > this.#windowBytes ? bytes : 0);
+    // A window that is hardly used has not proved itself.
+    const ceilingBytes = this.#windowBytes + (this.#isWellUsed || sent?.isAlone === true ? bytes : 0);
     const leastBytes = Math.max(MIN_WINDOW_BYTES, this.#windowBytes - bytes / 2);
     this.#windowBytes = Math.min(this.#maxBytes, ceilingBytes, Math.max(leastBytes, aimBytes));
   }
@@ -144,6 +176,7 @@ export class CatchUpWindow {
   #end(piece: Piece): void {
     if (!this.#pieces.delete(piece)) return;
     this.#usedBytes -= piece.bytes;
+    if (piece.sent !== undefined) this.#sentBytes -= piece.bytes;
     this.#lastUseMs = this.#runtime.monotonicMs();
     this.#grant();
   }

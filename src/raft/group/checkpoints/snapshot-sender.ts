@@ -5,22 +5,19 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { isCorruption } from '../../../base/errors.ts';
-import { SNAPSHOT_CHUNK_MS } from '../../time-limits.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { InstallSnapshotReply } from '../../messages.ts';
 import type { NodeView } from '../node-view.ts';
 import { type CheckpointRoot, type GroupStorage, IndexRanges, type PageVersion } from '../../../storage/index.ts';
-import type { LogIndex, Pages, StateMachine, Term } from '../../types.ts';
-import type { SnapshotItem } from '../../frames.ts';
+import type { LogIndex, StateMachine, Term } from '../../types.ts';
 import type { Permit } from '../catch-up/catch-up-window.ts';
 import { LogHolds } from '../catch-up/log-holds.ts';
 import type { Checkpointer } from './checkpointer.ts';
+import { SnapshotSource } from './snapshot-source.ts';
 
-const CHUNK_BYTES = 512 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 /** Maximum number of chunks that are sent but not yet acknowledged. */
-const MAX_CHUNKS_AHEAD = 4;
-/** Pages read at the same time. */
-const PAGES_AT_ONCE = 32;
+const MAX_CHUNKS_AHEAD = 8;
 /** Sending pauses while this many bytes wait on the link. */
 const MAX_PENDING_BYTES = 4 * 1024 * 1024;
 /** A transfer is abandoned after this many election timeouts without a reply. */
@@ -35,7 +32,7 @@ interface Transfer {
   /** Pages of `root` that are valid in it; a later checkpoint may replace them. */
   readonly pages: readonly PageVersion[];
   /** Pages and entries still to be sent; undefined until the receiver has said what it lacks. */
-  items: AsyncIterator<SnapshotItem> | undefined;
+  source: SnapshotSource | undefined;
   /** Permit of the offer, and those of the chunks that are not acknowledged, oldest first. */
   readonly offered: Permit;
   readonly permits: Permit[];
@@ -46,6 +43,8 @@ interface Transfer {
   ended: boolean;
   /** When the receiver last had something to answer, or answered. */
   lastHeardMs: number;
+  /** `CatchUpWindow.expectedDelayMs` at the last send. Chunks that were lost together must time out together. */
+  expectedDelayMs: number;
   bytes: number;
 }
 
@@ -112,7 +111,7 @@ export class SnapshotSender {
       number: this.#lastTransfer,
       root,
       pages: checkpoints.livePages(),
-      items: undefined,
+      source: undefined,
       offered,
       permits: [],
       exhausted: false,
@@ -121,6 +120,7 @@ export class SnapshotSender {
       pumping: false,
       ended: false,
       lastHeardMs: this.#node.runtime.monotonicMs(),
+      expectedDelayMs: this.#node.flows.to(to).window.expectedDelayMs,
       bytes: 0,
     };
     this.#transfers.set(to, transfer);
@@ -159,7 +159,7 @@ export class SnapshotSender {
     transfer.offered.acknowledged();
     switch (reply.stage) {
       case 'accepted':
-        return transfer.items === undefined ? this.#begin(transfer, IndexRanges.from(reply.missing)) : NO_ACTIONS;
+        return transfer.source === undefined ? this.#begin(transfer, IndexRanges.from(reply.missing)) : NO_ACTIONS;
       case 'progress':
         this.#acknowledge(transfer, reply.position);
         return this.#continue(transfer);
@@ -179,25 +179,13 @@ export class SnapshotSender {
   }
 
   #begin(transfer: Transfer, missing: IndexRanges): Actions {
-    transfer.items = this.#items(this.#read(transfer.pages), entriesOf(transfer.root).and(missing));
+    transfer.source = new SnapshotSource(this.#node.runtime, {
+      storage: this.#parts.storage,
+      pages: transfer.pages,
+      entries: entriesOf(transfer.root).and(missing),
+      readDamaged: (index) => this.#readRecord(index),
+    });
     return this.#continue(transfer);
-  }
-
-  async *#read(pages: readonly PageVersion[]): Pages {
-    const { checkpoints } = this.#parts.storage;
-    // On a busy machine each read takes its time, so many are under way.
-    for (let at = 0; at < pages.length; at += PAGES_AT_ONCE) {
-      yield* await Promise.all(pages.slice(at, at + PAGES_AT_ONCE).map((page) => checkpoints.readPage(page)));
-    }
-  }
-
-  /** The pages, then the stored entries among `wanted` in ascending order. */
-  async *#items(pages: Pages, wanted: IndexRanges): AsyncGenerator<SnapshotItem> {
-    for await (const [key, value] of pages) yield { kind: 'page', key, value };
-    for await (const found of this.#parts.storage.cold.scan(wanted)) {
-      const record = typeof found === 'number' ? await this.#readRecord(found) : found.record;
-      if (record !== undefined) yield { kind: 'entry', record };
-    }
   }
 
   /**
@@ -218,18 +206,18 @@ export class SnapshotSender {
   }
 
   #continue(transfer: Transfer): Actions {
-    const { items } = transfer;
-    return transfer.pumping || items === undefined
+    const { source } = transfer;
+    return transfer.pumping || source === undefined
       ? NO_ACTIONS
-      : [{ kind: 'run', actions: this.#pump(transfer, items) }];
+      : [{ kind: 'run', actions: this.#pump(transfer, source) }];
   }
 
   /** Sends chunks as long as the receiver and the link keep up. */
-  async *#pump(transfer: Transfer, items: AsyncIterator<SnapshotItem>): AsyncGenerator<Action> {
+  async *#pump(transfer: Transfer, source: SnapshotSource): AsyncGenerator<Action> {
     transfer.pumping = true;
     try {
       while (this.#mayContinue(transfer)) {
-        const chunk = await this.#nextChunk(transfer, items);
+        const chunk = await this.#nextChunk(transfer, source);
         if (chunk !== undefined) yield chunk;
       }
     } catch (error) {
@@ -248,29 +236,18 @@ export class SnapshotSender {
   }
 
   /** Reads the next chunk; undefined if the transfer ended meanwhile. */
-  async #nextChunk(transfer: Transfer, source: AsyncIterator<SnapshotItem>): Promise<Action | undefined> {
+  async #nextChunk(transfer: Transfer, source: SnapshotSource): Promise<Action | undefined> {
     const { runtime } = this.#node;
-    const permit = await this.#node.flows.to(transfer.to).window.permit('continuing');
+    const { window } = this.#node.flows.to(transfer.to);
+    const permit = await window.permit('continuing');
     if (!keepPermit(transfer, permit)) return undefined;
-    const maxBytes = Math.min(CHUNK_BYTES, permit.maxBytes);
-    const items: SnapshotItem[] = [];
-    let bytes = 0;
-    let last = false;
-    const dueMs = runtime.monotonicMs() + SNAPSHOT_CHUNK_MS;
-    while (bytes < maxBytes && !last && (items.length === 0 || runtime.monotonicMs() < dueMs)) {
-      const next = await source.next();
-      if (next.done === true) last = true;
-      else {
-        items.push(next.value);
-        bytes +=
-          next.value.kind === 'page' ? next.value.key.length + next.value.value.length : next.value.record.length;
-      }
-    }
+    const { items, bytes, last } = await source.nextChunk(Math.min(CHUNK_BYTES, permit.maxBytes));
     if (transfer.ended) return undefined;
     const { to, number: id, sent: number } = transfer;
     permit.sent(bytes);
     this.holds.sent(to, bytes);
     transfer.lastHeardMs = runtime.monotonicMs();
+    transfer.expectedDelayMs = window.expectedDelayMs;
     transfer.bytes += bytes;
     transfer.sent++;
     transfer.exhausted = last;
@@ -293,7 +270,8 @@ export class SnapshotSender {
     const silentMs = runtime.monotonicMs() - transfer.lastHeardMs;
     // A receiver that has not opened the group yet must not keep the window from other groups.
     if (silentMs > timing.electionTimeoutMinMs) transfer.offered.cancel();
-    const maxSilenceMs = timing.electionTimeoutMinMs * SILENCE_TIMEOUTS + window.delayMs * SILENCE_DELAYS;
+    const delayMs = Math.max(transfer.expectedDelayMs, window.delayMs);
+    const maxSilenceMs = timing.electionTimeoutMinMs * SILENCE_TIMEOUTS + delayMs * SILENCE_DELAYS;
     // A transfer that waits for a permit must time out too: its own unanswered chunks may be what fills the window.
     const awaitsAnswer = !transfer.pumping || transfer.acknowledged < sent - 1;
     if (!awaitsAnswer || silentMs <= maxSilenceMs) return this.#continue(transfer);
