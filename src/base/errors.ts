@@ -34,6 +34,21 @@ export function isCorruption(error: unknown): boolean {
   return error instanceof StorageError && error.code === 'STORAGE_CORRUPT';
 }
 
+/** True if `error` says that the disk has not returned stored data. A later read may succeed. */
+export function isFailedRead(error: unknown): boolean {
+  return error instanceof StorageError && error.code === 'STORAGE_READ';
+}
+
+/** Resolves like `work`, but with `fallback` if a read of the disk has failed. */
+export async function unlessReadFails<T>(work: Promise<T>, fallback: T): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    if (!isFailedRead(error)) throw error;
+    return fallback;
+  }
+}
+
 /** Resolves with the description of the damage if `work` fails because of that, and with undefined if it succeeds. */
 export async function damageFrom(work: Promise<unknown>): Promise<string | undefined> {
   try {

@@ -16,6 +16,7 @@ export interface LeaderFacts {
   /** Undefined without order by key. */
   readonly keyQueues: KeyQueuesSummary | undefined;
   readonly timedOutInBuffer: number;
+  readonly unavailableSeq?: number | undefined;
 }
 
 const NO_LEADER: LeaderFacts = {
@@ -51,6 +52,7 @@ export function consumerInfo(state: ReplicatedConsumer, numAhead: number, facts 
     numRedelivered: state.numRedelivered,
     numWaiting: facts.numWaiting,
     numPending: numAhead + state.numDeferred,
+    ...(facts.unavailableSeq !== undefined && { unavailableSeq: facts.unavailableSeq }),
     pushBound: facts.pushBound,
     priorityGroup: facts.priorityGroup,
     workers: facts.workers,

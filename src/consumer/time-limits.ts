@@ -63,6 +63,10 @@ export const FAR_AHEAD_MS = 10_000;
 
 /** Pause of deliveries to a client that reads too slowly. */
 export const CONGESTION_RETRY_MS = SHORT_POLL_MS;
+/** Workers wait this long for a message that can't be read, before they get later ones. Most faults pass sooner. */
+export const KEEP_ORDER_MS = 15_000;
+/** A pending message that can't be read is tried again after this time, or after its ack wait if that is shorter. */
+export const POSTPONED_RETRY_MS = 5_000;
 /** How long a recorded message without acks waits for its subscriber, if that has left meanwhile. */
 export const SUBSCRIBER_RETURN_MS = ABANDONED_MS;
 /** Longest lateness that a consumer with a rate limit makes up for. */

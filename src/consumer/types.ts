@@ -89,6 +89,8 @@ export interface ConsumerInfo {
   readonly numRedelivered: number;
   readonly numWaiting: number;
   readonly numPending: number;
+  /** The message that the consumer waits for, because no replica can read it now. */
+  readonly unavailableSeq?: number | undefined;
   readonly pushBound: boolean;
   readonly priorityGroup: PriorityGroupState | undefined;
   /** Undefined unless this node leads the consumer. */

@@ -42,7 +42,8 @@ const IGNORE = (): void => undefined;
 
 export const NOT_FOUND = statusReply('404 Message Not Found');
 const NO_RESULTS = statusReply('404 No Results');
-const LOST = statusReply('500 Message Unreadable');
+/** Also ends a batch, in place of its usual end. */
+const UNREADABLE = statusReply('500 Message Unreadable');
 const EMPTY_REQUEST = statusReply('408 Empty Request');
 const BAD_REQUEST = statusReply('408 Bad Request');
 const TOO_MANY_RESULTS = statusReply('413 Too Many Results');
@@ -72,8 +73,9 @@ export async function directGet(
       return [singleReply(stream, found.message, request.noHeaders)];
     case 'notFound':
       return [NOT_FOUND];
+    case 'unavailable':
     case 'lost':
-      return [LOST];
+      return [UNREADABLE];
   }
 }
 
@@ -174,6 +176,7 @@ async function getBatch(
     while (!response.isFull) {
       const step = reading.step();
       if (step === 'end') break;
+      if (step === 'unreadable') return response.end(UNREADABLE);
       if (step === 'later') {
         await reading.again();
         continue;
@@ -212,7 +215,7 @@ async function getMultiLast(
     // Most messages are in memory, and need no promise.
     let step = stream.read(seq as Seq, message, IGNORE);
     if (step === 'wait') step = await readMessage(stream, seq as Seq, message);
-    if (step !== 'message') return response.end(NOT_FOUND);
+    if (step !== 'message') return response.end(step === 'gone' ? NOT_FOUND : UNREADABLE);
     pending--;
     response.add(message, pending);
   }
@@ -240,9 +243,9 @@ async function lastSeqsUpTo(
         await reading.again();
         continue;
       }
-      if (step === 'end' || reading.view.seq > upToSeq) break;
-      const { buffer, subjectStart, headersStart, seq } = reading.view;
-      lastBySubject.set(buffer.toString('utf8', subjectStart, headersStart), seq);
+      if (step === 'end' || reading.seq > upToSeq) break;
+      // An unreadable message counts too, so that no older one takes its place.
+      lastBySubject.set(stream.subjectOf(reading.seq)!.toString('latin1'), reading.seq);
       if (lastBySubject.size > MAX_SUBJECTS) break;
     }
   } finally {
@@ -251,8 +254,10 @@ async function lastSeqsUpTo(
   return Float64Array.from(lastBySubject.values()).sort();
 }
 
-/** A cursor that waits for the disk, and regularly lets other work run. Unreadable messages are skipped. */
+/** A cursor that waits for the disk, and regularly lets other work run. */
 class Reading {
+  /** The message of the last step, whether or not it was readable. */
+  seq = 0 as Seq;
   readonly #cursor: StreamCursor;
   readonly #runtime: Runtime;
   #readInSlice = 0;
@@ -286,21 +291,31 @@ class Reading {
    * Reads the next message. `later`: call again after `again()`, which resolves when the message was loaded from disk,
    * or when other work has run.
    */
-  step(): 'message' | 'end' | 'later' {
+  step(): 'message' | 'unreadable' | 'end' | 'later' {
     if (++this.#readInSlice >= MESSAGES_PER_SLICE) {
       this.#readInSlice = 0;
       this.#ready = nextSlice(this.#runtime);
       return 'later';
     }
-    for (;;) {
-      const step = this.#cursor.advance();
-      if (step === 'message' || step === 'end') return step;
-      if (step === 'lost') continue;
-      // The callback never comes in the same turn, so it is not too late to create the promise.
-      this.#ready = new Promise((resolve) => {
-        this.#wake = resolve;
-      });
-      return 'later';
+    const cursor = this.#cursor;
+    const step = cursor.advance();
+    switch (step) {
+      case 'message':
+        this.seq = cursor.view.seq;
+        return step;
+      case 'end':
+        return step;
+      case 'unavailable':
+      case 'lost':
+        this.seq = cursor.unreadSeq;
+        cursor.seek((this.seq + 1) as Seq);
+        return 'unreadable';
+      case 'wait':
+        // The callback never comes in the same turn, so it is not too late to create the promise.
+        this.#ready = new Promise((resolve) => {
+          this.#wake = resolve;
+        });
+        return 'later';
     }
   }
 

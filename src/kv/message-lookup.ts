@@ -2,6 +2,7 @@
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import {
   emptyStoredMessage,
+  type ReadStep,
   requestedFilter,
   type StoredMessage,
   type StreamReader,
@@ -26,8 +27,13 @@ export interface MessageSelector {
 export type Lookup =
   | { readonly kind: 'found'; readonly message: StoredMessage }
   | { readonly kind: 'notFound' }
-  /** The message exists, but is unreadable on this replica. */
-  | { readonly kind: 'lost' };
+  | Unreadable;
+
+/** The message exists, but can't be read. See `NoMessage`. */
+export interface Unreadable {
+  readonly kind: 'unavailable' | 'lost';
+  readonly seq: number;
+}
 
 const NOT_FOUND: Lookup = { kind: 'notFound' };
 
@@ -40,7 +46,7 @@ export async function lookUpMessage(stream: StreamReader, selector: MessageSelec
     const message = emptyStoredMessage();
     const step = await readMessage(stream, seq, message);
     if (step === 'message') return { kind: 'found', message };
-    if (step === 'lost') return { kind: 'lost' };
+    if (step !== 'gone') return { kind: step, seq };
   }
   return NOT_FOUND;
 }
@@ -59,7 +65,7 @@ export async function lookUpFew(stream: StreamReader, filter: SubjectFilter): Pr
     const message = emptyStoredMessage();
     const step = await readMessage(stream, seq as Seq, message);
     if (step === 'gone') continue;
-    if (step === 'lost' || (bytes += message.end - message.subjectStart) > FEW.bytes) return undefined;
+    if (step !== 'message' || (bytes += message.end - message.subjectStart) > FEW.bytes) return undefined;
     messages.push(message);
   }
   return messages;
@@ -83,10 +89,14 @@ export function lowerBound(stream: StreamReader, selector: MessageSelector): Seq
 }
 
 /** Reads the message at `seq`, from disk if necessary. */
-export function readMessage(stream: StreamReader, seq: Seq, into: StoredMessage): Promise<'message' | 'gone' | 'lost'> {
+export function readMessage(stream: StreamReader, seq: Seq, into: StoredMessage): Promise<Exclude<ReadStep, 'wait'>> {
   return new Promise((resolve) => {
+    let isOver = false;
     const attempt = (): void => {
+      // After `unavailable`, the stream calls once more.
+      if (isOver) return;
       const step = stream.read(seq, into, attempt);
+      isOver = step !== 'wait';
       if (step !== 'wait') resolve(step);
     };
     attempt();

@@ -196,6 +196,8 @@ export interface ConsumerLoad {
   readonly maxAckPending: number;
   readonly deliveredSeq: number;
   readonly ackFloorSeq: number;
+  /** The message that the consumer waits for, because no replica can read it now. */
+  readonly unreadableSeq?: number | undefined;
   /** Undefined: the consumer has no job settings. */
   readonly jobs?: JobLoad | undefined;
 }

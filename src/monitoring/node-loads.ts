@@ -267,6 +267,7 @@ function consumerLoad(info: ConsumerInfo, isOfBroker: boolean, nowUs: number): C
     maxAckPending: config.maxAckPending,
     deliveredSeq: info.delivered.streamSeq,
     ackFloorSeq: info.ackFloor.streamSeq,
+    unreadableSeq: info.unavailableSeq,
     jobs: jobLoad(info),
   };
 }

@@ -47,6 +47,7 @@ export interface RecordWanted extends InGroup {
 export interface RecordFound extends InGroup {
   readonly kind: 'record';
   readonly index: LogIndex;
+  /** Empty if the sender has no intact copy. Versions before 0.6 stay silent then. */
   readonly record: Buffer;
 }
 

@@ -15,10 +15,18 @@ export interface KeptRecords {
   readonly erasures: readonly Erasure[];
   /** The entries from `from` on that the last durable checkpoint needs, as far as one small read tells. */
   needed(from: LogIndex): NeededEntries;
-  /** Says what users would lose with these entries, as fields of a log line. Undefined: nothing. */
-  contentOf?(entries: readonly LogIndex[]): Record<string, unknown> | undefined;
+  /** Says what users would lose with these entries. Undefined: nothing. */
+  contentOf?(entries: readonly LogIndex[]): EntryContent | undefined;
   /** Returns the entries of which durable checkpoints need notably less than at the last call. */
   takeReleased(): IndexRanges;
+}
+
+/** The fields of a log line. */
+export interface EntryContent {
+  readonly messages: number;
+  readonly sequences: string;
+  /** The command with which an operator gives these messages up. */
+  readonly giveUpWith: string;
 }
 
 export interface NeededEntries {

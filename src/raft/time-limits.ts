@@ -47,6 +47,12 @@ export const APPLY_BUDGET_MS = 4;
 export const SURVEY_GAP_MS = 50;
 /** Interval in which damaged entries that no replica has sent are asked for again. */
 export const REPAIR_REVIEW_MS = 5_000;
+/** Entries that are found lost within this time share a log line. */
+export const LOSS_GATHERING_MS = 100;
+/** An only replica whose disk has not returned an entry for this long reports it as probably lost. */
+export const LASTING_FAILURE_MS = 10_000;
+/** A leader hands over if it needs records from its followers twice within this time. */
+export const FAILING_DISK_MS = MINUTE_MS;
 /** The scrubber sleeps this long at a time while it is ahead of its pace. */
 export const SCRUB_NAP_MS = 50;
 /** Interval in which the scrubber stores its position. */

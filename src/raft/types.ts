@@ -209,6 +209,12 @@ export interface SalvageOptions<R> extends Pick<GroupOptions, 'id' | 'name' | 'l
   readonly machine: (group: GroupHandle) => SalvagingMachine<R>;
 }
 
+/**
+ * A record, or why there is none. `lost`: every replica has read its copy and found it wrong, or has none.
+ * `unavailable`: a disk fails or a replica is silent, so the record may still come.
+ */
+export type RecordOutcome = Buffer | 'lost' | 'unavailable';
+
 /** One group on this node, as its state machine and the server use it. */
 export interface GroupHandle {
   readonly id: GroupId;
@@ -252,9 +258,11 @@ export interface GroupHandle {
 
   /**
    * Reads the record of an entry that is still needed (see `KeptRecords`), from memory or disk, and verifies it.
-   * @throws {StorageError} STORAGE_CORRUPT if the checksum is wrong; a repair from a peer has then started.
+   * @throws {StorageError} if that fails; a repair has then started.
    */
   readRecord(index: LogIndex): Promise<Buffer>;
+  /** Like `readRecord`, but if that fails, it waits about a second for another replica's copy. Never rejects. */
+  obtainRecord(index: LogIndex): Promise<RecordOutcome>;
   /** Like `readRecord`, but only from memory. */
   cachedRecord(index: LogIndex): Buffer | undefined;
   /**

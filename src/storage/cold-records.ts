@@ -9,7 +9,7 @@
 import { openRecord, RECORD_HEADER_BYTES } from './format/record.ts';
 import type { Entry, GroupId, LogIndex } from './format/entry.ts';
 import type { IndexRanges } from './index-ranges.ts';
-import { getUncached, listRange, type DiskBatch, type KeyValueDisk } from './key-value-disk.ts';
+import { getUncached, listRange, type DiskBatch, type KeyValueDisk, UNREADABLE } from './key-value-disk.ts';
 import { entryKey, entryRange, indexOfEntryKey, type Pack } from './keys.ts';
 import type { PackCache } from './packs/pack-store.ts';
 import { PackStore, type NewPack } from './packs/pack-store.ts';
@@ -104,6 +104,18 @@ export class ColdRecords {
       const packed = pack && (await this.packs.open(pack))?.entry(index);
       if (packed !== undefined || !(await this.#hasChangedSince(version))) return packed;
     }
+  }
+
+  /** True if nothing is stored of the entry, or if the disk returns its bytes and they are wrong. */
+  async isProvenBad(index: LogIndex): Promise<boolean> {
+    const version = this.#version;
+    const values: (Buffer | undefined)[] = [];
+    const get = async (key: Buffer): Promise<Buffer | undefined> => values[values.push(await this.#disk.get(key)) - 1];
+    await this.packs.listed();
+    const pack = this.packs.at(index);
+    const loose = this.#open(index, await get(entryKey(this.#group, index)));
+    const found = loose ?? (pack && (await this.packs.read(pack, get))?.entry(index));
+    return found === undefined && !values.includes(UNREADABLE) && !(await this.#hasChangedSince(version));
   }
 
   /** Adds a loose record that came from another replica to `batch`. */

@@ -2,7 +2,7 @@
  * Stores the data of one Raft group: hard state, entries and checkpoints. A memory group keeps entries and checkpoints
  * in memory, and the rest on disk like other groups.
  */
-import { invariant, StorageError } from '../base/errors.ts';
+import { invariant, StorageError, unlessReadFails } from '../base/errors.ts';
 import type { HardState } from './format/stored-state.ts';
 import { decodeMembership, encodeMembership, type Membership } from './format/membership.ts';
 import { chainChecksum, chains, openRecord } from './format/record.ts';
@@ -222,10 +222,10 @@ export class GroupStorage {
     if (cached !== undefined) return cached;
     const entry = await this.readEntry(index);
     if (entry !== undefined) return entry.record;
-    throw new StorageError('STORAGE_CORRUPT', `group ${this.group}: entry ${index} is missing or damaged`);
+    throw new StorageError('STORAGE_CORRUPT', `group ${this.group}: entry ${index} is missing, damaged or unreadable`);
   }
 
-  /** Undefined if the entry is missing or damaged. */
+  /** Undefined if the entry is missing, damaged or unreadable. */
   async readEntry(index: LogIndex): Promise<Entry | undefined> {
     const record = this.cachedRecord(index);
     if (record === undefined) return this.cold.read(index);
@@ -256,7 +256,7 @@ export class GroupStorage {
 
   /** True if `record` matches the checksum in the next stored entry, or if there is none to compare with. */
   async fitsBefore(record: Buffer, index: LogIndex): Promise<boolean> {
-    const next = await this.readEntry((index + 1) as LogIndex);
+    const next = await unlessReadFails(this.readEntry((index + 1) as LogIndex), undefined);
     return next === undefined || chains(next.record, chainChecksum(record));
   }
 

@@ -5,6 +5,12 @@
 import type { GroupId } from './format/entry.ts';
 import type { IndexRanges } from './index-ranges.ts';
 
+/**
+ * Stands for a large value that the disk did not return: the read failed or hung, or the file is short or missing. No
+ * checksum accepts it, so readers take it for damage. Unlike wrong bytes, it doesn't prove that the value is lost.
+ */
+export const UNREADABLE: Buffer = Buffer.alloc(1);
+
 /** Facts about a value that save the disk some work. */
 export interface PutFacts {
   /** The value begins with the checksum of its other bytes, so the disk need not compute one. */

@@ -28,7 +28,7 @@ import {
   type StoreIdentity,
 } from './identity.ts';
 import { holdsRecords } from './keys.ts';
-import { createLogDirectory, DirectoryFiles } from './log/segment-files.ts';
+import { createLogDirectory, DirectoryFiles, segmentName } from './log/segment-files.ts';
 import { IndexCopy } from './log/index-copy.ts';
 import { LoggedDisk } from './log/logged-disk.ts';
 import { NodeStorage, type SyncInterval } from './node-storage.ts';
@@ -239,6 +239,9 @@ async function openDisk(
       databaseMark: crc32c(Buffer.from(options.databaseId)),
       mayBeLarge: holdsRecords,
       recoding: options.recoding,
+      onReadFailure: ({ segment, offset, bytes }, reason) => {
+        logger.error({ file: join(logDirectory, segmentName(segment)), offset, bytes, reason }, 'storage.readFailed');
+      },
     });
   } catch (error) {
     await database.close();

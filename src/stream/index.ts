@@ -30,6 +30,7 @@ export { APPLY_LEVEL, LEVEL_OF } from './apply-level.ts';
 export type { AbandonReason } from './batches/atomic-intake.ts';
 export { BatchBudget, type BatchLimits } from './batches/batch-limits.ts';
 export { emptyStoredMessage } from './records/block-cursor.ts';
+export { giveUpCommand } from './records/give-up-command.ts';
 export { ReadBudget } from './records/read-budget.ts';
 export { createStream, type StreamOptions } from './stream.ts';
 export { emptySequencedBatch, SequencedBatchWriter } from './entries/sequenced-batch.ts';

@@ -12,6 +12,7 @@ import type { SeqList } from './store/seq-list.ts';
 import { allLastSeqs, lastSeqOf, lastSeqPerSubject, nextSeqOf } from './store/store-queries.ts';
 import { subjectCounts } from './store/subject-listing.ts';
 import type {
+  ReadStep,
   StoredMessage,
   StreamConfig,
   StreamCursor,
@@ -78,7 +79,7 @@ export abstract class StreamReads implements StreamReader, CursorSource {
     return new BlockCursor(this, options);
   }
 
-  read(seq: Seq, into: StoredMessage, onReady: () => void): 'message' | 'gone' | 'wait' | 'lost' {
+  read(seq: Seq, into: StoredMessage, onReady: () => void): ReadStep {
     const block = this.store.table.from(seq);
     const slot = block?.slotOf(seq) ?? -1;
     if (block === undefined || slot < 0) return 'gone';

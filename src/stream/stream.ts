@@ -137,7 +137,7 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
 
   constructor(options: StreamOptions) {
     const { createdUs, group, runtime, logger, events = {}, gate } = options;
-    const loader = new RecordLoader(group, { runtime, logger, budget: options.reads ?? new ReadBudget() });
+    const loader = new RecordLoader(group, { runtime, budget: options.reads ?? new ReadBudget() });
     super({ ...options, loader });
     this.#options = options;
     this.#events = events;

@@ -41,12 +41,14 @@ export const ID_EXPIRY_INTERVAL = { minMs: 1000, maxMs: 60_000 };
 export const SCHEDULES_TOGETHER_MS = 1;
 /** Wait after the proposal of a scheduled message has failed. */
 export const SCHEDULE_RETRY_MS = 250;
+/** Wait before a schedule is tried again that can't be read. */
+export const UNREADABLE_RETRY_MS = 5000;
 
 // Reading
 
 /** After this time without progress, a reader's read-ahead may be given to another reader. */
 export const IDLE_READER_MS = 250;
-/** Pause before a record is read again that is being repaired. */
-export const REPAIR_PAUSE_MS = 100;
+/** Pause before the next attempt to get a record that no replica has returned. */
+export const UNAVAILABLE_PAUSE_MS = 250;
 
 assertAscending({ MIN_EXPIRY_INTERVAL_MS, MIN_DELETE_MARKER_TTL_MS, MAX_EXPIRY_INTERVAL_MS });

@@ -104,16 +104,30 @@ export interface StoredMessage extends MessageView {
 }
 
 /**
- * `message`: the cursor's view holds the next message. `end`: there are no more messages now. `wait`: a record is being
- * loaded from disk, and `onReady` will be called. `lost`: the next block is unreadable, and the cursor has skipped it.
+ * Why a read has no message, although the stream's state has it. Only `lost` allows a reader to pass over it.
+ *
+ * - `wait`: its record is being loaded. `onReady` will be called once.
+ * - `unavailable`: no replica returns the record now. Fail with that reason, or try again when `onReady` is called.
+ * - `lost`: every replica has read the record and found it wrong.
  */
-export type CursorStep = 'message' | 'end' | 'wait' | 'lost';
+export type NoMessage = 'wait' | 'unavailable' | 'lost';
+
+/** `gone`: the stream's state says that the message was removed, or never existed. */
+export type ReadStep = 'message' | 'gone' | NoMessage;
+
+/**
+ * `message`: the cursor's view holds the next message. `end`: there are no more messages now. After `lost`, the cursor
+ * stands behind the messages of that record. After `unavailable`, it stands at the message.
+ */
+export type CursorStep = 'message' | 'end' | NoMessage;
 
 /** Reads a stream in order. Needs little memory. It is no snapshot: messages removed meanwhile are skipped. */
 export interface StreamCursor {
   readonly view: StoredMessage;
   /** Lowest sequence that `advance` may return next. */
   readonly position: Seq;
+  /** The first message that the last `advance` could not read, if it returned `unavailable` or `lost`. */
+  readonly unreadSeq: Seq;
   advance(): CursorStep;
   seek(position: Seq): void;
   /** Exact number of matching messages at or after `position`, counted without reading payloads. */
@@ -134,11 +148,8 @@ export interface StreamReader {
     readonly filter: SubjectFilter | undefined;
     readonly onReady: () => void;
   }): StreamCursor;
-  /**
-   * Reads the message at `seq` into `into`. `gone`: it was removed or never existed. `wait`: call again after
-   * `onReady`.
-   */
-  read(seq: Seq, into: StoredMessage, onReady: () => void): 'message' | 'gone' | 'wait' | 'lost';
+  /** Reads the message at `seq` into `into`. */
+  read(seq: Seq, into: StoredMessage, onReady: () => void): ReadStep;
   isLive(seq: Seq): boolean;
   /** The lowest live sequence at or after `from`, or the last sequence plus 1 if there is none. */
   nextLive(from: Seq): Seq;

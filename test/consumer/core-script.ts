@@ -394,6 +394,8 @@ function textOf(outgoing: Outgoing): string | undefined {
       return `advisory ${advisoryText(outgoing.advisory)}`;
     case 'lost':
       return `message ${outgoing.seq} can't be read`;
+    case 'unavailable':
+      return `message ${outgoing.seq} can't be read now`;
     case 'close':
       return undefined;
   }

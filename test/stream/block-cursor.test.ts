@@ -99,12 +99,16 @@ test('if other replicas have a damaged record too, a cursor waits until it is re
   const cursor = open(fixture);
   assert.equal(cursor.advance(), 'wait');
   await setImmediate();
-  fixture.runtime.advance(100);
-  await setImmediate();
-  assert.equal(cursor.advance(), 'wait');
+  for (let attempt = 0; attempt < 100; attempt++) {
+    assert.deepEqual([cursor.advance(), cursor.position, cursor.unreadSeq], ['unavailable', 1, 1]);
+    fixture.runtime.advance(1000);
+    assert.equal(cursor.advance(), 'wait');
+    await setImmediate();
+  }
   fixture.group.corruptRecords.clear();
   fixture.group.coldRecords.add(index);
-  fixture.runtime.advance(100);
+  fixture.runtime.advance(1000);
+  assert.equal(cursor.advance(), 'wait');
   await setImmediate();
   assert.deepEqual(drain(cursor), [['1 a 1'], 'end']);
 });

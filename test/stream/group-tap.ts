@@ -118,9 +118,9 @@ export class GroupTap {
       if (copy !== undefined) pointAtBody(copy, into);
       return copy !== undefined || findCachedBody(index, into);
     };
-    handle.readRecord = async (index) => {
+    handle.obtainRecord = async (index) => {
       this.reads.push(index);
-      if (this.corruptRecords.has(index)) throw new Error(`record ${index} is damaged`);
+      if (this.corruptRecords.has(index)) return handle.status.voters.length > 1 ? 'unavailable' : 'lost';
       await this.disk;
       return this.#copies.get(index) ?? this.#readStored(index);
     };

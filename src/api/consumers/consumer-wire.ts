@@ -91,7 +91,8 @@ export function consumerInfoJson(info: ConsumerInfo, facts: ConsumerInfoFacts): 
     ...pauseJson(info.config.pauseUntilUs, facts.nowUs),
     ts: formatRfc3339(facts.nowUs),
     priority_groups: info.priorityGroup && [priorityGroupJson(info.priorityGroup)],
-    millrace: jobsJson(info),
+    millrace:
+      info.unavailableSeq === undefined ? jobsJson(info) : { ...jobsJson(info), unreadable_seq: info.unavailableSeq },
   };
 }
 

@@ -47,8 +47,10 @@ export const MESSAGE_GET: Endpoint = {
         return success({ message: messageJson(found.message, noHeaders) });
       case 'notFound':
         return failure(MESSAGE_NOT_FOUND);
+      case 'unavailable':
+        return failure(streamFailed(`message ${found.seq} can not be read now`));
       case 'lost':
-        return failure(streamFailed('message can not be read from this replica'));
+        return failure(streamFailed(`message ${found.seq} can not be read: it is damaged on all replicas`));
     }
   },
 };

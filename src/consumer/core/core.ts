@@ -426,6 +426,7 @@ export class ConsumerCore {
       },
       keyQueues: this.dispatcher.order?.summary(),
       timedOutInBuffer: this.#acks.answers.timedOutInBuffer,
+      unavailableSeq: this.dispatcher.unavailableSeq,
     });
   }
 

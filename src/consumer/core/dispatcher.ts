@@ -5,6 +5,7 @@
  * 1. There is a message: first one that must be delivered again, in the order in which their ack waits ended; otherwise
  *    the next new one that matches the filter, unless `max_ack_pending` messages wait for their acks. With order by
  *    key, a new message whose key is busy is deferred, and deferred ones whose key is free come before new ones.
+ *    If no replica can read that message now, the consumer waits (delivery/unavailable-messages.ts).
  * 2. There is a client for it. Pull requests alternate, one message each, as far as the priority policy and the
  *    limits of workers allow. A request whose client reads too slowly is skipped. A push consumer needs a subscriber
  *    that answers flow control.
@@ -22,7 +23,7 @@ import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
 import { invariant } from '../../base/errors.ts';
 import { withReadableSource } from '../../base/headers/added-headers.ts';
 import { withHeader } from '../../base/headers/header-block.ts';
-import { emptyStoredMessage, LEVEL_OF, type StoredMessage } from '../../stream/index.ts';
+import { type CursorStep, emptyStoredMessage, LEVEL_OF, type StoredMessage } from '../../stream/index.ts';
 import type { AckSampling } from '../acks/ack-sampling.ts';
 import { AckReplyWriter } from '../acks/ack-subject.ts';
 import type { EarlyAcks } from '../acks/early-acks.ts';
@@ -34,6 +35,7 @@ import type { MessageSource } from '../delivery/message-source.ts';
 import { Pacing } from '../delivery/pacing.ts';
 import type { PushTarget } from '../delivery/push-target.ts';
 import type { RedeliveryQueue } from '../delivery/redelivery.ts';
+import { UnavailableMessages } from '../delivery/unavailable-messages.ts';
 import type { KeyOrder } from '../order/key-order.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';
 import type { WaitingPull } from '../pull/waiting-pull.ts';
@@ -53,8 +55,10 @@ const NO_REPLY = Buffer.alloc(0);
 const NO_MESSAGE = 0;
 /** The message must be loaded from disk first. */
 const LOADING = -1;
-/** The message waits for its key. The search may continue. */
+/** The message waits for its key, or was postponed. The search may continue. */
 const DEFERRED = -2;
+/** No replica can read the message now. A slice follows when it is worth another attempt. */
+const UNAVAILABLE = -3;
 
 /** A message to send now. One object is reused. */
 export interface Delivery {
@@ -85,6 +89,8 @@ export class Dispatcher {
   earlyAcks: EarlyAcks | undefined;
   /** Undefined until permissions keep a delivery from its reader. */
   denials: Denials | undefined;
+  /** Undefined until a message can't be read. */
+  #unavailable: UnavailableMessages | undefined;
   #pacing: Pacing | undefined;
   /** A consumer keeps it when its core is replaced. */
   rate: DeliveryRate;
@@ -163,6 +169,11 @@ export class Dispatcher {
     return this.#lastUs === 0 ? undefined : this.#lastUs;
   }
 
+  /** The message that the consumer waits for, because no replica can read it now. */
+  get unavailableSeq(): number | undefined {
+    return this.#unavailable?.first;
+  }
+
   /** Number of undelivered messages, without those that are known to wait for their key. */
   numNew(): number {
     return this.#source.numPending() + (this.order?.free.size ?? 0);
@@ -203,6 +214,7 @@ export class Dispatcher {
     this.isLoading ||= attempt === LOADING;
     if (attempt <= 0) return attempt === DEFERRED ? 'deferred' : 'none';
     const message = this.#found === 'new' ? this.#source.view : this.#view;
+    this.#unavailable?.resolved(message.seq);
     const step = this.#assign(message, attempt);
     if (step !== 'none') this.#lastUs = this.#nowUs;
     else if (this.#found === 'new') this.#source.putBack();
@@ -220,8 +232,8 @@ export class Dispatcher {
    */
   #noteUnrecorded(acks: EarlyAcks): 'deferred' | 'none' {
     const source = this.#source;
-    const step = source.next();
-    if (step === 'lost') this.#effects.lost(source.position);
+    const step = this.#readNew();
+    if (step === 'unavailable') return this.#postponeNew() ? 'deferred' : 'none';
     if (step !== 'message') return step === 'lost' ? 'deferred' : 'none';
     const { seq, timestampUs } = source.view;
     this.#ledger.deliver(seq, this.#nowMs, timestampUs);
@@ -277,8 +289,13 @@ export class Dispatcher {
       const step = this.#environment.stream.read(seq as Seq, this.#view, this.#onReady);
       if (step === 'message') return attempts + 1;
       if (step === 'wait') return LOADING;
+      if (step === 'unavailable') {
+        if (!this.#metUnavailable(seq)) return UNAVAILABLE;
+        this.#ledger.postpone(seq, this.#nowMs);
+        continue;
+      }
       redelivery.take(seq);
-      // This replica can't read the message. Another replica may have repaired it when the ack wait has passed again.
+      // A worker may still acknowledge the message, so it stays pending.
       if (step === 'lost') this.#ledger.touch(seq, this.#nowMs);
     }
     return NO_MESSAGE;
@@ -290,10 +307,11 @@ export class Dispatcher {
     if (order?.readsAhead === true && this.#readAhead(order)) return DEFERRED;
     this.#found = 'deferred';
     const free = order === undefined ? 'none' : order.nextFree(this.#view);
-    if (free !== 'none') return free === 'message' ? 1 : LOADING;
+    if (free === 'unavailable') this.#metUnavailable(order!.unreadSeq);
+    if (free !== 'none') return free === 'message' ? 1 : free === 'wait' ? LOADING : UNAVAILABLE;
     this.#found = 'new';
     for (;;) {
-      switch (this.#source.next()) {
+      switch (this.#readNew()) {
         case 'message':
           return order === undefined ? 1 : this.#admit(order);
         case 'wait':
@@ -301,16 +319,42 @@ export class Dispatcher {
         case 'end':
           this.#pulls.endNoWaitRequests();
           return NO_MESSAGE;
+        case 'unavailable':
+          return this.#postponeNew() ? DEFERRED : UNAVAILABLE;
         case 'lost':
-          this.#effects.lost(this.#source.position);
       }
     }
   }
 
+  #readNew(): CursorStep {
+    const source = this.#source;
+    const step = source.next();
+    if (step === 'lost') {
+      this.#unavailable?.resolved(source.unreadSeq);
+      this.#effects.lost(source.unreadSeq);
+    }
+    return step;
+  }
+
+  /** Returns true if later messages may be delivered before message `seq`. */
+  #metUnavailable(seq: number): boolean {
+    this.#unavailable ??= new UnavailableMessages(this.#environment, this.#effects, this.#ledger);
+    return this.#unavailable.met(seq) && this.#canResend();
+  }
+
+  /** The next message of the stream is unavailable. Returns false if the consumer must wait for it. */
+  #postponeNew(): boolean {
+    const seq = this.#source.unreadSeq;
+    if (!this.#metUnavailable(seq)) return false;
+    this.#ledger.owe(seq, this.#nowMs);
+    this.#source.postponed();
+    this.bytes = 0;
+    return true;
+  }
+
   /** Puts the next message of the stream into its queue. Returns false if none can be read now. */
   #readAhead(order: KeyOrder): boolean {
-    const step = this.#source.next();
-    if (step === 'lost') this.#effects.lost(this.#source.position);
+    const step = this.#readNew();
     if (step !== 'message') return step === 'lost';
     order.defer(this.#source.view);
     this.#setAside();
@@ -320,6 +364,7 @@ export class Dispatcher {
   /** The new message in `#source` is dealt with, although it is not sent. */
   #setAside(): void {
     const source = this.#source;
+    this.#unavailable?.resolved(source.view.seq);
     source.taken(source.numAfterNext());
     this.bytes = source.view.end - source.view.subjectStart;
   }
@@ -503,7 +548,9 @@ export class Dispatcher {
         }
         const step =
           kept === undefined ? this.#environment.stream.read(seq as Seq, this.#view, this.#onReady) : 'message';
-        if (step === 'wait') return false;
+        if (step === 'wait' || (step === 'unavailable' && !this.#metUnavailable(seq))) return false;
+        if (step === 'unavailable') this.#ledger.notReceived(seq);
+        else this.#unavailable?.resolved(seq);
         if (step === 'message' && (request ?? this.push) !== undefined) {
           const { attempts, consumerSeq, left } = next;
           const message = kept ?? this.#view;

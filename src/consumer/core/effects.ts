@@ -18,8 +18,8 @@ export type Outgoing =
   | { readonly kind: 'close'; readonly target: DeliveryTarget }
   | { readonly kind: 'publish'; readonly subject: string; readonly payload: Buffer }
   | { readonly kind: 'advise'; readonly advisory: Advisory }
-  /** Message `seq` can't be read: log it. */
-  | { readonly kind: 'lost'; readonly seq: number };
+  /** The consumer passes over message `seq`, or waits for it: log that. */
+  | { readonly kind: 'lost' | 'unavailable'; readonly seq: number };
 
 /**
  * Actions that the core requests. Inputs add to them, and `Consumer` carries them out. Deliveries are not included: the
@@ -70,6 +70,10 @@ export class ConsumerEffects {
 
   lost(seq: number): void {
     this.out.push({ kind: 'lost', seq });
+  }
+
+  unavailable(seq: number): void {
+    this.out.push({ kind: 'unavailable', seq });
   }
 
   record(withinMs: number): void {

@@ -60,7 +60,10 @@ async function storeMissing(target: StreamInstance, batch: DeadLetterBatch): Pro
   }
 }
 
-/** Returns the sequences of the dead messages with a copy since `sinceUs`. Undefined: this node no longer leads. */
+/**
+ * Returns the sequences of the dead messages with a copy since `sinceUs`. Undefined: this node no longer leads, or a
+ * message that may be such a copy is unavailable.
+ */
 async function findStored(
   target: StreamInstance,
   idPrefix: string,
@@ -72,7 +75,7 @@ async function findStored(
   const position = Math.max(target.seqAtTime(sinceUs), firstSearched(target)) as Seq;
   const cursor = target.openCursor({ position, filter: undefined, onReady: () => wake?.() });
   let step = cursor.advance();
-  for (let steps = 1; step !== 'end'; steps++, step = cursor.advance()) {
+  for (let steps = 1; step !== 'end' && step !== 'unavailable'; steps++, step = cursor.advance()) {
     if (step === 'message') found.add(matcher.deadSeqOf(cursor.view));
     if (step !== 'wait' && steps % SEARCHED_PER_SLICE !== 0) continue;
     const loaded = new Promise<void>((resolve) => (wake = resolve));

@@ -214,6 +214,7 @@ export class DeadLetterSender {
           return deadLetterOf(message, dead, source, prefix);
         case 'gone':
           return undefined;
+        case 'unavailable':
         case 'lost':
           return 'the message can not be read';
         case 'wait':

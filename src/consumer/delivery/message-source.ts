@@ -5,6 +5,7 @@
  */
 import type { Seq } from '../../base/brand.ts';
 import {
+  type CursorStep,
   emptyStoredMessage,
   type SeqList,
   type StoredMessage,
@@ -15,12 +16,12 @@ import {
 import { ExhaustedMessages } from '../state/exhausted-messages.ts';
 import { ListedMessages } from './listed-messages.ts';
 
-export type SourceStep = 'message' | 'end' | 'wait' | 'lost';
-
 /** Stands in `#numPending` until the messages are counted. */
 const UNCOUNTED = -1;
 
 export class MessageSource {
+  /** The message at which the last `next` returned `unavailable` or `lost`. */
+  unreadSeq = 0;
   readonly #stream: Pick<StreamReader, 'openCursor' | 'read' | 'subjectOf'>;
   readonly #onReady: () => void;
   /** Undefined without a list, and once it is read: it may be large. */
@@ -85,7 +86,7 @@ export class MessageSource {
   }
 
   /** Finds the next message. Then call `taken` or `putBack`. */
-  next(): SourceStep {
+  next(): CursorStep {
     if (this.#atEnd) return 'end';
     const step = this.#advance();
     if (step === 'end') this.#atEnd = true;
@@ -93,14 +94,15 @@ export class MessageSource {
     return step;
   }
 
-  #advance(): SourceStep {
+  #advance(): CursorStep {
     const listed = this.#listed;
     if (listed !== undefined) {
       if (!listed.isPrepared) return 'wait';
       for (let seq = listed.take(); seq !== undefined; seq = listed.take()) {
         const step = this.#stream.read(seq as Seq, this.#initialView!, this.#onReady);
         if (step === 'gone') continue;
-        if (step === 'wait') listed.putBack();
+        if (step === 'wait' || step === 'unavailable') listed.putBack();
+        this.unreadSeq = seq;
         this.#fromInitial = true;
         return step;
       }
@@ -111,10 +113,26 @@ export class MessageSource {
     const isIdle = this.#cursor === undefined && this.#numPending === 0;
     const cursor = this.#openCursor();
     let step = cursor.advance();
-    while (step === 'message' && this.#leftOut?.has(cursor.view.seq) === true) step = cursor.advance();
+    while (this.#leftOut !== undefined && this.#passesLeftOut(cursor, step)) step = cursor.advance();
+    this.unreadSeq = cursor.unreadSeq;
     if (step === 'message') this.#position = cursor.view.seq + 1;
     else if (step === 'end' && isIdle) this.#closeCursor();
     return step;
+  }
+
+  /** Returns true if the cursor has met a message that is left out, and now stands behind it. */
+  #passesLeftOut(cursor: StreamCursor, step: CursorStep): boolean {
+    if (step === 'message') return this.#leftOut!.has(cursor.view.seq);
+    if (step !== 'unavailable' || !this.#leftOut!.has(cursor.unreadSeq)) return false;
+    cursor.seek((cursor.unreadSeq + 1) as Seq);
+    return true;
+  }
+
+  /** The message that `next` found unavailable is pending now, and is read again for its delivery. */
+  postponed(): void {
+    if (this.#fromInitial) this.#listed!.take();
+    else this.#cursor!.seek((this.#position = this.unreadSeq + 1) as Seq);
+    if (this.#numPending > 0) this.#numPending--;
   }
 
   /** The message that `next` found was delivered or deferred. `left`: the result of `numAfterNext`. */

@@ -6,6 +6,7 @@ import type { DeliveryOutcome } from '../../base/delivery-denial.ts';
 import { byteString } from '../../base/byte-string.ts';
 import type { DeliveryStamp, DeliveryTracking, Testimony } from '../../base/delivery-stamp.ts';
 import type { Logger } from '../../base/logger.ts';
+import { giveUpCommand } from '../../stream/index.ts';
 import type { AckTokens } from '../acks/ack-subject.ts';
 import type { ConsumerAdvisories } from '../advisories.ts';
 import { ConsumerCore } from '../core/core.ts';
@@ -449,6 +450,11 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
       case 'advise':
         advisories.publish(this.name, outgoing.advisory);
         return;
+      case 'unavailable': {
+        const giveUpWith = giveUpCommand(this.#services.environment.stream, [[outgoing.seq, outgoing.seq]], this.name);
+        logger.warn({ consumer: this.name, seq: outgoing.seq, giveUpWith }, 'consumer.waitsForMessage');
+        return;
+      }
       case 'lost':
         logger.error({ consumer: this.name, seq: outgoing.seq }, 'message_lost');
     }

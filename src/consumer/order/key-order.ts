@@ -28,6 +28,8 @@ const LOADED_AHEAD = 32;
 const NO_SEQS = new Float64Array(0);
 
 export class KeyOrder {
+  /** The message at which `nextFree` last returned `unavailable`. */
+  unreadSeq = 0;
   readonly #stream: CoreEnvironment['stream'];
   readonly #effects: ConsumerEffects;
   readonly #ledger: Ledger;
@@ -40,6 +42,8 @@ export class KeyOrder {
   /** Messages whose keys are not looked up yet, from `#next` on: first the holders, then the deferred ones. */
   #unknown: Float64Array;
   #next = 0;
+  /** Why the key of the message at `#next` is not known yet. */
+  #lookUpStep: 'wait' | 'unavailable' = 'wait';
   /** Key of the message that `admit` let pass. */
   #admittedKey = '';
 
@@ -86,17 +90,20 @@ export class KeyOrder {
   // ---- deliveries -----------------------------------------------------------------------------------------------
 
   /**
-   * Reads the next deferred message whose key is free; call `deliveredFree` if it is delivered. `wait`: no new message
-   * may be delivered either, and a slice will follow.
+   * Reads the next deferred message whose key is free; call `deliveredFree` if it is delivered. `wait`, `unavailable`: no
+   * new message may be delivered either, and a slice will follow.
    */
-  nextFree(into: StoredMessage): 'message' | 'wait' | 'none' {
+  nextFree(into: StoredMessage): 'message' | 'wait' | 'unavailable' | 'none' {
     const { free } = this.#keyQueues;
     for (let seq = free.peek(); seq !== undefined; seq = free.peek()) {
       const step = this.#stream.read(seq as Seq, into, this.#onReady);
-      if (step === 'message' || step === 'wait') return step;
-      this.#skipUnreadable(seq);
+      this.unreadSeq = seq;
+      if (step !== 'lost' && step !== 'gone') return step;
+      this.#skipLost(seq);
     }
-    return this.#next < this.#unknown.length ? 'wait' : 'none';
+    if (this.#next >= this.#unknown.length) return 'none';
+    this.unreadSeq = this.#unknown[this.#next]!;
+    return this.#lookUpStep;
   }
 
   deliveredFree(seq: number): void {
@@ -140,7 +147,10 @@ export class KeyOrder {
     if (this.#unknown.length === 0) return;
     const end = Math.min(this.#unknown.length, this.#next + LOOKUPS_PER_SLICE);
     for (; this.#next < end; this.#next++) {
-      if (this.#lookUp(this.#unknown[this.#next]!) === 'done') continue;
+      const step = this.#lookUp(this.#unknown[this.#next]!);
+      this.#lookUpStep = step === 'done' ? 'wait' : step;
+      if (step === 'done') continue;
+      if (step === 'unavailable') return;
       for (const seq of this.#unknown.subarray(this.#next + 1, this.#next + LOADED_AHEAD)) {
         this.#stream.read(seq as Seq, this.#view, this.#onReady);
       }
@@ -155,24 +165,24 @@ export class KeyOrder {
   }
 
   /** Puts message `seq` into its queue, unless it has ended meanwhile. */
-  #lookUp(seq: number): 'done' | 'wait' {
+  #lookUp(seq: number): 'done' | 'wait' | 'unavailable' {
     const { state } = this.#ledger;
     const holds = state.pending.has(seq) || (state.jobs?.dead.get(seq)?.deliveries ?? 0) > 0;
     if (!holds && state.jobs?.deferred.has(seq) !== true) return 'done';
     const message = this.#keyPartsOf(seq);
-    if (message === 'wait') return 'wait';
+    if (typeof message === 'string') return message;
     if (holds) this.#keyQueues.hold(seq, message === undefined ? '' : this.#keyOf(seq, message));
-    else if (message === undefined) this.#skipUnreadable(seq);
+    else if (message === undefined) this.#skipLost(seq);
     else if (this.#matches(message)) this.#keyQueues.wait(seq, this.#keyOf(seq, message));
     else this.#ledger.skip(seq);
     return 'done';
   }
 
-  /** Reads the message only if the key is in a header. Undefined: it can't be read. */
-  #keyPartsOf(seq: number): KeyParts | 'wait' | undefined {
+  /** Reads the message only if the key is in a header. Undefined: it is lost. */
+  #keyPartsOf(seq: number): KeyParts | 'wait' | 'unavailable' | undefined {
     if (this.#by?.kind === 'header') {
       const step = this.#stream.read(seq as Seq, this.#view, this.#onReady);
-      if (step === 'wait') return 'wait';
+      if (step === 'wait' || step === 'unavailable') return step;
       return step === 'message' ? this.#view : undefined;
     }
     const buffer = this.#stream.subjectOf(seq as Seq);
@@ -188,8 +198,8 @@ export class KeyOrder {
     return this.#by === undefined ? String(seq) : messageKey(this.#by, message);
   }
 
-  /** Gives up a deferred message that can't be read, as a consumer without order does. */
-  #skipUnreadable(seq: number): void {
+  /** Gives up a deferred message that is lost on all replicas, as a consumer without order does. */
+  #skipLost(seq: number): void {
     this.#effects.lost(seq);
     this.#ledger.skip(seq);
   }

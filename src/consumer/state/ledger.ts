@@ -3,14 +3,21 @@
  * so both copies stay consistent. Redeliveries, and deliveries that wait until their attempt is recorded, are kept here
  * as well, because they end together with their message.
  */
-import type { TimestampUs } from '../../base/brand.ts';
+import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
 import { invariant } from '../../base/errors.ts';
 import { LEVEL_OF } from '../../stream/index.ts';
 import { NOT_RECEIVED } from '../acks/ack-pending.ts';
 import { ackWaitMs, limitsWorkers } from '../config/attempt-rules.ts';
 import { DEFAULT_MAX_ACK_PENDING } from '../config/defaults.ts';
-import { NOTED_HOLD_MS, RECORD_LAZILY_MS, RECORD_MS, RECORD_UNACKED_MS, SLACK_MS } from '../time-limits.ts';
+import {
+  NOTED_HOLD_MS,
+  POSTPONED_RETRY_MS,
+  RECORD_LAZILY_MS,
+  RECORD_MS,
+  RECORD_UNACKED_MS,
+  SLACK_MS,
+} from '../time-limits.ts';
 import type { ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import { HeldDeliveries } from '../delivery/held-deliveries.ts';
@@ -313,6 +320,19 @@ export class Ledger {
     this.log.skip(seq);
     this.#noted();
     this.#ended(seq);
+  }
+
+  /** Notes that the next message of the stream, `seq`, can't be read now. It is pending, without having had an attempt. */
+  owe(seq: number, nowMs: number): void {
+    this.deliver(seq, nowMs, this.#environment.stream.timeOf(seq as Seq), NOT_RECEIVED);
+    this.postpone(seq, nowMs);
+  }
+
+  /** The pending message `seq` can't be read now: it is queued for its next attempt again after a pause. */
+  postpone(seq: number, nowMs: number): void {
+    const waitMs = ackWaitMs(this.state.config, this.state.pending.attempts(seq));
+    this.redelivery.delete(seq);
+    this.touch(seq, nowMs - Math.max(0, waitMs - POSTPONED_RETRY_MS));
   }
 
   /** Restarts the message's ack wait at `deliveredMs`. */

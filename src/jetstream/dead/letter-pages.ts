@@ -21,7 +21,7 @@ const MAX_PAGE_BYTES = 1024 * 1024;
 const MAX_STEPS = 8192;
 const STEPS_PER_SLICE = 256;
 
-/** Resolves with undefined if this node no longer leads. @throws {UnavailableError} */
+/** Resolves with undefined if this node no longer leads, or can't read the next letter now. @throws {UnavailableError} */
 export async function readLetters(
   holder: StreamInstance,
   range: Range,
@@ -38,6 +38,11 @@ export async function readLetters(
     if (next > upTo || jobs.length >= Math.min(maxCount, MAX_PAGE_JOBS)) break;
     const step = cursor.advance();
     next = step === 'end' ? upTo + 1 : cursor.position;
+    // The redrive deals with the letters before this one, and is then interrupted, and continues here.
+    if (step === 'unavailable' && next <= upTo) {
+      cursor.close();
+      return jobs.length > 0 ? { jobs, next, upTo } : undefined;
+    }
     const job = step === 'message' && cursor.view.seq <= upTo ? jobOf(cursor.view, selection) : undefined;
     if (job !== undefined) jobs.push(job);
     bytes += job === undefined ? 0 : job.headers.length + job.payload.length;

@@ -12,6 +12,7 @@ import {
 } from '../../api/index.ts';
 import { lowerBound } from '../../base/lower-bound.ts';
 import type { Seq, TimestampUs } from '../../base/brand.ts';
+import { StorageError } from '../../base/errors.ts';
 import { logSentence } from '../../base/logger.ts';
 import { Semaphore } from '../../base/semaphore.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
@@ -241,7 +242,7 @@ function firstUnshared(stream: StreamInstance, shared: MessageMark | undefined):
   return Math.max(isProven ? shared.seq + 1 : 1, stream.state().firstSeq) as Seq;
 }
 
-/** A message whose record is damaged is left out. The stream logs that. */
+/** Leaves out a message whose bytes are wrong. @throws {StorageError} STORAGE_READ if the disk doesn't return one */
 async function* messagesFrom(stream: StreamInstance, position: Seq): AsyncIterable<WrittenMessage> {
   let wake = ignore;
   const onReady = (): void => {
@@ -252,7 +253,8 @@ async function* messagesFrom(stream: StreamInstance, position: Seq): AsyncIterab
     for (let step = cursor.advance(); step !== 'end'; step = cursor.advance()) {
       if (step === 'message') yield cursor.view;
       else if (step === 'wait') await new Promise<void>((resolve) => (wake = resolve));
-      else cursor.seek((cursor.position + 1) as Seq);
+      else if (step === 'unavailable')
+        throw new StorageError('STORAGE_READ', `message ${cursor.unreadSeq} can not be read now`);
     }
   } finally {
     cursor.close();

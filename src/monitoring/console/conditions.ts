@@ -54,6 +54,8 @@ export function consumerCondition(load: ConsumerLoad, stuckSeconds: number): Con
   const hasWorker = load.isPush ? load.isBound : load.waiting > 0 || (ackPending > load.overdue && !isStuck);
   if (load.isPaused) return { severity: 'warn', ...PAUSED };
   if (load.isAbsentDevice) return { severity: 'good', label: 'device away' };
+  if (load.unreadableSeq !== undefined)
+    return { severity: 'bad', label: `message ${load.unreadableSeq} unreadable`, advice: UNREADABLE_ADVICE };
   if (jobs?.deadLetters?.isFailing === true) return { severity: 'bad', ...DEAD_LETTERS_FAIL };
   if ((jobs?.order?.windowShare ?? 0) >= 1) return { severity: 'bad', ...WINDOW_FULL };
   if (load.redelivered > 0 && (jobs?.timedOutInBuffer ?? 0) > 0) return { severity, ...BUFFERED };
@@ -76,6 +78,8 @@ const BUFFERED = {
   advice:
     'Workers prefetch more jobs than they finish within ack_wait, so jobs run twice. Set or lower millrace.max_per_worker.',
 };
+const UNREADABLE_ADVICE =
+  'No replica can read this message now, so the consumer waits for it. Bring back the other replicas, or mend the disk. To give the message up, run the command in the log line consumer.waitsForMessage.';
 const PAUSED = { label: 'paused', advice: 'The consumer delivers nothing until its pause ends.' };
 const DEAD_LETTERS_FAIL = {
   label: 'dead letters fail',

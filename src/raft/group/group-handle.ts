@@ -3,7 +3,7 @@
  * records, transfers of leadership and changes of members.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { isCorruption, StorageError, UnavailableError } from '../../base/errors.ts';
+import { isCorruption, isFailedRead, StorageError, UnavailableError } from '../../base/errors.ts';
 import type { Action } from './actions.ts';
 import type { Applier } from './applier.ts';
 import type { Effects } from '../core/effects.ts';
@@ -24,6 +24,7 @@ import type {
   LogIndex,
   PackSpan,
   PageReader,
+  RecordOutcome,
   StateMachine,
 } from '../types.ts';
 
@@ -42,6 +43,8 @@ export interface HandledGroup extends GroupView {
   readonly isInUse: boolean;
   step(input: RaftInput): void;
   perform(action: Action): void;
+  /** See `GroupHost.outcomeOfRepair`. */
+  outcomeOfRepair(index: LogIndex): Promise<RecordOutcome>;
 }
 
 export class Handle implements GroupHandle {
@@ -132,9 +135,13 @@ export class Handle implements GroupHandle {
     try {
       return this.cachedRecord(index) ?? (await this.#group.storage.readRecord(index));
     } catch (error) {
-      if (isCorruption(error)) this.#group.perform({ kind: 'fetchRecord', index });
+      if (isCorruption(error) || isFailedRead(error)) this.#group.perform({ kind: 'fetchRecord', index });
       throw error;
     }
+  }
+
+  obtainRecord(index: LogIndex): Promise<RecordOutcome> {
+    return this.readRecord(index).catch(() => this.#group.outcomeOfRepair(index));
   }
 
   packOf(index: LogIndex): PackSpan | undefined {

@@ -5,7 +5,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { PeerMessage } from '../messages.ts';
 import type { NodeView } from './node-view.ts';
-import type { LogIndex } from '../types.ts';
+import type { LogIndex, RecordOutcome } from '../types.ts';
 import type { NodeFrame } from '../frames.ts';
 
 export interface GroupHost<G> extends NodeView {
@@ -22,6 +22,8 @@ export interface GroupHost<G> extends NodeView {
   mayVote(voterSets: readonly (readonly NodeId[])[]): boolean;
   /** Fetches entries from a peer that has intact copies. */
   repairRecords(group: G, indexes: readonly LogIndex[]): void;
+  /** Waits briefly for the repair of an entry, which must have begun. */
+  outcomeOfRepair(group: G, index: LogIndex): Promise<RecordOutcome>;
   /** Reports damage that was not known before, in this many records or files. */
   damageFound(count: number): void;
   /** Reports a read that failed for another reason than damaged data. */

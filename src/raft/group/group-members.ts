@@ -56,6 +56,14 @@ export class GroupMembers {
     return this.voterSets.every((voters) => isMajority(voters, (voter) => this.#node.isAlive(voter)));
   }
 
+  /** True if `voter` completes a majority that the other reachable voters don't form. */
+  isNeededForMajority(voter: NodeId): boolean {
+    const isOtherAlive = (node: NodeId): boolean => node !== voter && this.#node.isAlive(node);
+    // In a change of members, the replica with the last copy of a record may be about to leave.
+    const { voters, outgoing } = this.#membership();
+    return outgoing.length === 0 && voters.includes(voter) && !isMajority(voters, isOtherAlive);
+  }
+
   /**
    * Replaces the list of possible members. Nodes of the first list may have been removed permanently, and must not be
    * waited for.

@@ -32,7 +32,7 @@ import { ReplicaCondition } from './replica-condition.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { GroupUpkeep, type GroupForUpkeep } from './upkeep/group-upkeep.ts';
 import { type GroupStorage, type RecoveredGroup, stateToReload, type WriteBatch } from '../../storage/index.ts';
-import type { GroupId, GroupOptions, GroupStatus, LogIndex, StateMachine } from '../types.ts';
+import type { GroupId, GroupOptions, GroupStatus, LogIndex, RecordOutcome, StateMachine } from '../types.ts';
 import type { GroupFrame } from '../frames.ts';
 
 /** Recent entries kept in memory per group. Older ones come from the node's record cache, often without disk access. */
@@ -94,7 +94,6 @@ export class Group implements HandledGroup, GroupForUpkeep {
     this.machine = machine;
     const applier = new Applier(machine, snapshotIndex);
     this.#applier = applier;
-    const readRecord = (index: LogIndex) => this.handle.readRecord(index);
     const condition = this.#condition;
     const checkpoints = new GroupCheckpoints(host, {
       name,
@@ -103,7 +102,8 @@ export class Group implements HandledGroup, GroupForUpkeep {
       applier,
       condition,
       membership,
-      readRecord,
+      handle: this.handle,
+      members: this.members,
     });
     this.#checkpoints = checkpoints;
     this.#repair = new GroupRepair(host, { storage, applier, checkpoints, condition, logger });
@@ -381,6 +381,10 @@ export class Group implements HandledGroup, GroupForUpkeep {
     this.#checkpoints.receiver.giveUp();
     if (this.storage.storage === 'memory' && this.#core.lastIndex === 0) await this.#reloadState(true);
     this.history.mayHaveLostEnd = true;
+  }
+
+  outcomeOfRepair(index: LogIndex): Promise<RecordOutcome> {
+    return this.#host.outcomeOfRepair(this, index);
   }
 
   #reportMismatch(index: LogIndex): void {

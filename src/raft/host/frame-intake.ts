@@ -102,7 +102,7 @@ export class FrameIntake {
         group.receiveFrame(from, frame);
         return;
       case 'record':
-        void repair.received(group, frame.index, Buffer.from(frame.record));
+        void repair.received(group, from, frame.index, Buffer.from(frame.record));
         return;
       case 'recordWanted':
         void repair.asked(group, from, frame.index);

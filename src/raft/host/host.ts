@@ -53,6 +53,7 @@ import type {
   LogIndex,
   RaftHost,
   RaftTransport,
+  RecordOutcome,
   SalvageOptions,
   ScrubStatus,
   StoreUsage,
@@ -510,6 +511,10 @@ export class Host implements RaftHost, GroupHost<Group> {
 
   repairRecords(group: Group, indexes: readonly LogIndex[]): void {
     this.#repair.wanted(group, indexes);
+  }
+
+  outcomeOfRepair(group: Group, index: LogIndex): Promise<RecordOutcome> {
+    return this.#repair.outcomeOf(group, index);
   }
 
   damageFound(count: number): void {

@@ -162,6 +162,10 @@ export function readingHandle(storage: GroupStorage): GroupHandle {
     id: storage.group,
     status: WITHOUT_LEADER,
     readRecord: (index) => storage.readRecord(index),
+    obtainRecord: async (index) => {
+      const record = await storage.readRecord(index).catch(() => undefined);
+      return record ?? ((await storage.cold.isProvenBad(index).catch(() => false)) ? 'lost' : 'unavailable');
+    },
     cachedRecord: (index) => storage.cachedRecord(index),
     findCachedBody: (index, into) => storage.cold.packs.cachedPack(index)?.findBody(index, into) === true,
     packOf: (index) => storage.cold.packs.at(index),

@@ -15,6 +15,7 @@ import {
   type KeyRange,
   type KeyValueDisk,
   type PutFacts,
+  UNREADABLE,
 } from '../key-value-disk.ts';
 import type { ValueCipher } from './value-cipher.ts';
 
@@ -93,7 +94,7 @@ export class EncryptedDisk implements KeyValueDisk {
   }
 
   #open(key: Buffer, sealed: Buffer): Buffer {
-    return this.#cipher.open(key, sealed) ?? DAMAGED;
+    return sealed === UNREADABLE ? sealed : (this.#cipher.open(key, sealed) ?? DAMAGED);
   }
 
   keys(range: KeyRange): AsyncIterable<Buffer> {

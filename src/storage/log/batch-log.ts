@@ -4,8 +4,9 @@
  * incomplete record at the end of the old one does no harm.
  */
 import { crc32c } from '../../base/bytes/checksum.ts';
-import { invariant } from '../../base/errors.ts';
+import { invariant, StorageError } from '../../base/errors.ts';
 import { openFileShares } from '../../base/platform/open-files.ts';
+import { SystemRuntime } from '../../base/runtime.ts';
 import { ActiveSegment } from './active-segment.ts';
 import {
   BATCH_HEADER_BYTES,
@@ -21,10 +22,12 @@ import {
   type LoggedChange,
   type Location,
 } from './batch-record.ts';
-import type { SegmentFile, SegmentFiles } from './segment-files.ts';
+import { GuardedReads } from './guarded-reads.ts';
+import { type SegmentFile, type SegmentFiles, segmentName } from './segment-files.ts';
 
 const SCAN_WINDOW_BYTES = 1024 * 1024;
 const SKIM_WINDOW_BYTES = 32 * 1024;
+const NO_BYTES = Buffer.alloc(0);
 const ZEROS = Buffer.alloc(SKIM_WINDOW_BYTES);
 /** The large values of the latest segments are remembered, up to these numbers. */
 const SEGMENTS_REMEMBERED = 32;
@@ -67,6 +70,7 @@ export class BatchLog {
   /** Identifies records of this database. Others are ignored. */
   readonly #database: number;
   readonly #segmentBytes: number;
+  readonly #reads: GuardedReads;
   /** End of the last record in each segment. */
   readonly #ends = new Map<number, number>();
   /** New segments get higher numbers, even if this one was removed: replaying the log may begin after it. */
@@ -87,15 +91,21 @@ export class BatchLog {
   #syncingNumber = 0;
   #lastAppend: Promise<unknown> | undefined;
 
-  private constructor(files: SegmentFiles, database: number, segmentBytes: number) {
+  private constructor(files: SegmentFiles, database: number, segmentBytes: number, reads: GuardedReads) {
+    this.#reads = reads;
     this.#files = files;
     this.#database = database;
     this.#segmentBytes = segmentBytes;
   }
 
   /** Opens the log. A segment is full at `segmentBytes`; a single larger batch gets a segment of its own. */
-  static async open(files: SegmentFiles, database: number, segmentBytes: number): Promise<BatchLog> {
-    const log = new BatchLog(files, database, segmentBytes);
+  static async open(
+    files: SegmentFiles,
+    database: number,
+    segmentBytes: number,
+    reads = new GuardedReads(new SystemRuntime()),
+  ): Promise<BatchLog> {
+    const log = new BatchLog(files, database, segmentBytes, reads);
     for (const { segment, bytes } of await files.list()) log.#ends.set(segment, bytes);
     log.startAfter(Math.max(0, ...log.#ends.keys()));
     return log;
@@ -136,7 +146,10 @@ export class BatchLog {
     this.#mustRoll = true;
   }
 
-  /** The large values in a closed segment, in order, whether or not a key still refers to them. */
+  /**
+   * The large values in a closed segment, in order, whether or not a key still refers to them.
+   * @throws {StorageError} STORAGE_READ
+   */
   async *valuesOf(segment: number): AsyncIterable<LoggedValue> {
     const remembered = this.#values.get(segment);
     if (remembered !== undefined) yield* remembered;
@@ -252,34 +265,61 @@ export class BatchLog {
     }
   }
 
-  /** Undefined if the value is not there: the segment was removed or truncated. */
+  /** Undefined if the segment was removed or truncated, or if the read fails. */
   async read(location: Location): Promise<Buffer | undefined> {
-    const { offset, bytes } = location;
-    const value = await this.#using(
-      location.segment,
-      (file) => file?.read(offset, bytes) ?? Promise.resolve(undefined),
+    const value = await this.#readPart(location);
+    return value?.length === location.bytes ? value : undefined;
+  }
+
+  /** Like `read`, past the system's cache. */
+  async readUncached(location: Location): Promise<Buffer | undefined> {
+    const files = this.#files;
+    // Uncached reads take turns, so one that hangs would hold up all later ones.
+    if (files.readUncached === undefined || this.#reads.isAnyHanging) return this.read(location);
+    const value = await this.#reads.run(location, () => files.readUncached!(location));
+    return value?.length === location.bytes ? value : undefined;
+  }
+
+  /** True if the segment's file exists, and ends before the value does. */
+  async isCutOff({ segment, offset, bytes }: Location): Promise<boolean> {
+    return (await this.#files.list()).some((file) => file.segment === segment && file.bytes < offset + bytes);
+  }
+
+  /** Shorter than requested at the end of the file. Undefined: the read has failed. */
+  #readPart(location: Location): Promise<Buffer | undefined> {
+    const { segment, offset, bytes } = location;
+    return this.#reads.run(location, () =>
+      this.#using(segment, (file) => file?.read(offset, bytes) ?? Promise.resolve(NO_BYTES)),
     );
-    return value?.length === bytes ? value : undefined;
   }
 
   /**
-   * Reads the valid batches of a segment from `offset` on, and skips damaged ones. `skim`: doesn't read or
-   * verify the values.
+   * Reads the valid batches of a segment from `offset` on, and skips damaged ones. `skim`: doesn't read or verify the
+   * values. A batch whose values the disk doesn't return counts as valid, because each value has its own checksum.
+   * @throws {StorageError} STORAGE_READ if the disk doesn't return another part, unless `onUnreadable` is given
    */
-  async *batches(segment: number, offset: number, skim = false): AsyncIterable<LoggedBatch> {
+  async *batches(
+    segment: number,
+    offset: number,
+    skim = false,
+    onUnreadable: (page: Location) => void = (page) => {
+      throw unreadable(page);
+    },
+  ): AsyncIterable<LoggedBatch> {
     const window = new Window(
-      (from, bytes) => this.#using(segment, (file) => file?.read(from, bytes) ?? Promise.resolve(Buffer.alloc(0))),
+      (from, bytes) => this.#readPart({ segment, offset: from, bytes }),
       skim ? SKIM_WINDOW_BYTES : SCAN_WINDOW_BYTES,
     );
     const fileEnd = this.bytesOf(segment);
-    let at = offset;
-    for (;;) {
+    for (let at = offset; at < fileEnd;) {
       const start = await window.read(at, BATCH_HEADER_BYTES);
-      if (start.length < BATCH_HEADER_BYTES) return;
-      const header = readBatchHeader(start, this.#database);
+      if (start !== undefined && start.length < BATCH_HEADER_BYTES) return;
+      const header = start && readBatchHeader(start, this.#database);
       const fits = header !== undefined && at + header.bytes <= fileEnd;
-      const changes = fits ? await readChanges(window, at, header, skim) : undefined;
-      if (header === undefined || changes === undefined) {
+      const changes = fits ? await readChanges(window, at, header, skim) : 'damaged';
+      if (start === undefined) onUnreadable({ segment, offset: at, bytes: BLOCK_BYTES });
+      else if (changes === 'unreadable') onUnreadable({ segment, offset: at, bytes: header!.headBytes });
+      if (header === undefined || typeof changes === 'string') {
         at += BLOCK_BYTES;
         continue;
       }
@@ -292,7 +332,10 @@ export class BatchLog {
     }
   }
 
-  /** True if the segment has bytes that are neither zeros nor part of a batch with a valid header. */
+  /**
+   * True if the segment has bytes that are neither zeros nor part of a batch with a valid header.
+   * @throws {StorageError} STORAGE_READ
+   */
   async hasUnreadablePart(segment: number): Promise<boolean> {
     const end = this.bytesOf(segment);
     let at = 0;
@@ -301,8 +344,10 @@ export class BatchLog {
       at = batch.end;
     }
     for (; at < end; at += ZEROS.length) {
-      const rest = await this.read({ segment, offset: at, bytes: Math.min(ZEROS.length, end - at) });
-      if (rest !== undefined && !rest.equals(ZEROS.subarray(0, rest.length))) return true;
+      const location = { segment, offset: at, bytes: Math.min(ZEROS.length, end - at) };
+      const rest = await this.#readPart(location);
+      if (rest === undefined) throw unreadable(location);
+      if (!rest.equals(ZEROS.subarray(0, rest.length))) return true;
     }
     return false;
   }
@@ -339,7 +384,10 @@ export class BatchLog {
     this.#keepOpen(segment, open);
     open.users++;
     try {
-      return await use(await open.file);
+      const file = await open.file;
+      // The file may be put back.
+      if (file === undefined && this.#open.get(segment) === open) this.#open.delete(segment);
+      return await use(file);
     } catch (error) {
       // A later attempt may succeed in opening the file.
       if (this.#open.get(segment) === open) this.#open.delete(segment);
@@ -376,40 +424,56 @@ async function release(open: OpenFile): Promise<void> {
   await file?.close().catch(() => undefined);
 }
 
-/** Undefined if anything that was read is damaged. */
+export function unreadable({ segment, offset, bytes }: Location): StorageError {
+  const part = `${bytes} bytes at offset ${offset} of log/${segmentName(segment)}`;
+  return new StorageError('STORAGE_READ', `the disk does not return the ${part}`);
+}
+
 async function readChanges(
   window: Window,
   at: number,
   header: BatchHeader,
   skim: boolean,
-): Promise<LoggedChange[] | undefined> {
+): Promise<LoggedChange[] | 'damaged' | 'unreadable'> {
   const head = await window.read(at, header.headBytes);
-  if (head.length < header.headBytes) return undefined;
-  const changes = decodeChanges(head);
-  if (changes === undefined || skim) return changes;
+  if (head === undefined) return 'unreadable';
+  const changes = head.length < header.headBytes ? undefined : decodeChanges(head);
+  if (changes === undefined || skim) return changes ?? 'damaged';
   const values = await window.read(at + header.headBytes, header.valuesBytes);
-  return values.length === header.valuesBytes && crc32c(values) === header.valuesChecksum ? changes : undefined;
+  if (values === undefined) return changes;
+  return values.length === header.valuesBytes && crc32c(values) === header.valuesChecksum ? changes : 'damaged';
 }
 
 /** Reads a file forwards, in large pieces. */
 class Window {
-  readonly #read: (offset: number, bytes: number) => Promise<Buffer>;
+  readonly #read: (offset: number, bytes: number) => Promise<Buffer | undefined>;
   /** Size of the next pieces. */
   bytes: number;
   #start = 0;
-  #content: Buffer = Buffer.alloc(0);
+  #content: Buffer = NO_BYTES;
+  /** End of the last piece that could not be read. Up to there, only the requested bytes are read. */
+  #failedEnd = 0;
 
-  constructor(read: (offset: number, bytes: number) => Promise<Buffer>, bytes: number) {
+  constructor(read: (offset: number, bytes: number) => Promise<Buffer | undefined>, bytes: number) {
     this.#read = read;
     this.bytes = bytes;
   }
 
-  /** Returns a view that is valid until the next call. Shorter than requested at the end of the file. */
-  async read(offset: number, bytes: number): Promise<Buffer> {
+  /**
+   * Returns a view that is valid until the next call. Shorter than requested at the end of the file. Undefined: the
+   * read has failed.
+   */
+  async read(offset: number, bytes: number): Promise<Buffer | undefined> {
     const from = offset - this.#start;
     if (from >= 0 && from + bytes <= this.#content.length) return this.#content.subarray(from, from + bytes);
-    this.#start = offset;
-    this.#content = await this.#read(offset, Math.max(bytes, this.bytes));
-    return this.#content.subarray(0, bytes);
+    if (offset < this.#failedEnd) return this.#read(offset, bytes);
+    const pieceBytes = Math.max(bytes, this.bytes);
+    const piece = await this.#read(offset, pieceBytes);
+    if (piece === undefined) {
+      this.#failedEnd = offset + pieceBytes;
+      return this.#read(offset, bytes);
+    }
+    [this.#start, this.#content] = [offset, piece];
+    return piece.subarray(0, bytes);
   }
 }

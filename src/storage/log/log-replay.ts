@@ -2,7 +2,8 @@
  * Finds the batches in the log that the index may lack after a restart, so that they can be replayed. Replaying a batch
  * again is harmless, if all later ones follow: an older batch must never determine the final value of a key.
  */
-import type { BatchLog, LoggedBatch, LogPosition } from './batch-log.ts';
+import { type BatchLog, type LoggedBatch, type LogPosition, unreadable } from './batch-log.ts';
+import type { Location } from './batch-record.ts';
 import type { ValueIndex } from './value-index.ts';
 
 /** Batches added to the index at a time during a start. */
@@ -18,14 +19,11 @@ export interface Replay {
   readonly finishedEnd: LogPosition | undefined;
 }
 
+/** @throws {StorageError} STORAGE_READ if the disk doesn't return a batch that the index may lack */
 export async function findReplay(log: BatchLog, index: ValueIndex): Promise<Replay> {
   const start = index.replayStart;
   const segments = log.sealedSegments();
-  const found: LoggedBatch[] = [];
-  for (const segment of segments) {
-    if (segment < start.segment) continue;
-    for await (const batch of log.batches(segment, segment === start.segment ? start.offset : 0)) found.push(batch);
-  }
+  const found = await readFromStart(log, index);
   const [unfinished] = found.splice(countFinished(found, Math.max(start.number, index.latest)));
   const last = found.at(-1);
   const lastNumber = last?.number ?? start.number;
@@ -40,6 +38,27 @@ export async function findReplay(log: BatchLog, index: ValueIndex): Promise<Repl
     at === 0 || (found[at - 1]!.number !== number - 1 && found[at - 1]!.number < index.latest);
   const afterGap = found.findLastIndex(followsIndexedGap);
   return { batches: found.slice(afterGap), lastNumber, end, finishedEnd };
+}
+
+/**
+ * A page that the disk doesn't return may hold acknowledged writes, and may be readable at the next start. So it is only
+ * skipped if the next batch shows that the index has all that is missing.
+ */
+async function readFromStart(log: BatchLog, { replayStart: start, latest }: ValueIndex): Promise<LoggedBatch[]> {
+  const found: LoggedBatch[] = [];
+  const skipped: Location[] = [];
+  for (const segment of log.sealedSegments()) {
+    if (segment < start.segment) continue;
+    const offset = segment === start.segment ? start.offset : 0;
+    for await (const batch of log.batches(segment, offset, false, (page) => skipped.push(page))) {
+      const [page] = skipped.splice(0);
+      const known = Math.max(latest, found.at(-1)?.number ?? start.number);
+      if (page !== undefined && batch.number > known + 1) throw unreadable(page);
+      found.push(batch);
+    }
+  }
+  if (skipped.length > 0) throw unreadable(skipped[0]!);
+  return found;
 }
 
 /**

@@ -5,7 +5,7 @@
  * How much garbage stays depends on the load, because cleaning a segment writes its live values again. A busy node only
  * cleans segments that are half empty. A calm one keeps garbage below an eighth of its data, plus half a segment.
  */
-import { StorageError } from '../../base/errors.ts';
+import { StorageError, unlessReadFails } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { GroupId } from '../format/entry.ts';
 import { MAX_ERASE_PAUSE_MS, UPKEEP_REVIEW_MS } from '../time-limits.ts';
@@ -222,36 +222,41 @@ export class LogUpkeep {
     const pause = new Promise<void>((resolve) => {
       runtime.after(Math.max(0, this.#erasableAtMs - runtime.monotonicMs()), resolve).unref?.();
     });
-    const erase = async (): Promise<void> => {
+    const erase = async (): Promise<boolean> => {
       const startMs = runtime.monotonicMs();
       this.#nextErasure = undefined;
-      await this.#erase(erased);
+      const isErased = await this.#erase(erased);
       const endMs = runtime.monotonicMs();
       this.#erasableAtMs = endMs + Math.min(MAX_ERASE_PAUSE_MS, (endMs - startMs) * ERASE_PAUSES);
+      return isErased;
     };
     const done = pause.then(async () => {
-      if (!this.#isOver) await this.exclusively(erase);
+      const isErased = !this.#isOver && (await this.exclusively(erase));
       // The caller must not take an erasure that was cut short for a finished one.
       if (this.#isOver) throw new StorageError('STORAGE_CLOSED', 'the storage is closed');
+      if (!isErased) throw new StorageError('STORAGE_READ', 'an erasure waits for a log file with unreadable data');
     });
     return { erased, done };
   }
 
-  async #erase(erased: Erased): Promise<void> {
+  /** Returns false if a segment with erased data must stay, because other data in it is unreadable. */
+  async #erase(erased: Erased): Promise<boolean> {
     const { log, index } = this.#disk;
     const isErased = ({ group, first, last }: EntrySpan): boolean => erased.get(group)?.overlaps(first, last) === true;
     await this.#disk.writeThrough([]);
+    let isComplete = true;
     for (const segment of log.segments()) {
-      if (this.#isOver) return;
+      if (this.#isOver) return false;
       const mayHaveCopies = await this.#contents.mayHave(segment, isErased);
-      if (!mayHaveCopies || !(await this.#hasStaleCopy(segment, isErased))) continue;
+      if (!mayHaveCopies || !(await unlessReadFails(this.#hasStaleCopy(segment, isErased), true))) continue;
       await this.#closed([segment]);
-      await this.cleaner.clean(segment, { mustGo: true });
+      if (!(await this.cleaner.clean(segment, { mustGo: true }))) isComplete = false;
       await this.settle();
       await this.cleaner.removeCleaned();
     }
     await this.#disk.whenSpaceIsFree();
     for (const group of erased.keys()) for (const range of rangesWithUserData(group)) await index.compact(range);
+    return isComplete;
   }
 
   /** True if the segment has a value with erased entries to which no key refers, or may have one. */

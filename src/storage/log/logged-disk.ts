@@ -12,15 +12,17 @@ import { INDEX_GATHERING_MS } from '../time-limits.ts';
 import { BatchLog, type LogPosition } from './batch-log.ts';
 import { type Change, type Location } from './batch-record.ts';
 import type { IndexRanges } from '../index-ranges.ts';
-import type {
-  DiskBatch,
-  DiskUsage,
-  FileCheck,
-  RangeListing,
-  KeyRange,
-  KeyValueDisk,
-  PutFacts,
+import {
+  type DiskBatch,
+  type DiskUsage,
+  type FileCheck,
+  type RangeListing,
+  type KeyRange,
+  type KeyValueDisk,
+  type PutFacts,
+  UNREADABLE,
 } from '../key-value-disk.ts';
+import { GuardedReads, type ReadFailureListener } from './guarded-reads.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import type { IndexCopy } from './index-copy.ts';
 import { joiningReads, type ReadValue } from './joined-reads.ts';
@@ -46,8 +48,6 @@ const GATHERED_CHANGES = 1024;
 const GATHERED_BYTES = 4 * 1024 * 1024;
 /** `entries` reads up to this many values at once, or this many bytes of them from the log. */
 const ENTRIES_AT_ONCE = { count: 256, bytes: 1024 * 1024 };
-/** Returned for an unreadable value. It is shorter than any record. */
-const LOST = Buffer.alloc(1);
 
 export interface LoggedDiskOptions {
   readonly files: SegmentFiles;
@@ -65,6 +65,7 @@ export interface LoggedDiskOptions {
   readonly mayHaveGaps?: boolean;
   /** A conversion of all values before the disk is used. */
   readonly recoding?: Recoding | undefined;
+  readonly onReadFailure?: ReadFailureListener;
 }
 
 type IndexEntry = readonly [key: Buffer, stored: Buffer, location: Location | undefined];
@@ -117,7 +118,7 @@ export class LoggedDisk implements KeyValueDisk {
     this.#log = log;
     this.#index = index;
     this.#read = joiningReads(this.#runtime, (location) => this.#readAsLoad(location));
-    this.#readUncached = joiningReads(this.#runtime, (location) => this.#readPastCache(location));
+    this.#readUncached = joiningReads(this.#runtime, (location) => this.#log.readUncached(location));
     this.#lastNumber = last;
     log.numberAfter(last);
     this.#indexed = { ...start, number: last };
@@ -135,7 +136,13 @@ export class LoggedDisk implements KeyValueDisk {
 
   /** Opens the log and the index, and adds missing batches to the index. */
   static async open(options: LoggedDiskOptions): Promise<LoggedDisk> {
-    const log = await BatchLog.open(options.files, options.databaseMark, options.segmentBytes ?? SEGMENT_BYTES);
+    const { files, databaseMark, segmentBytes = SEGMENT_BYTES, runtime = new SystemRuntime() } = options;
+    const log = await BatchLog.open(
+      files,
+      databaseMark,
+      segmentBytes,
+      new GuardedReads(runtime, options.onReadFailure),
+    );
     const index = await ValueIndex.open(options.database, options.mayBeLarge, options.copy);
     log.startAfter(index.replayStart.segment);
     const replay = await findReplay(log, index);
@@ -202,11 +209,6 @@ export class LoggedDisk implements KeyValueDisk {
     return this.#log.read(location);
   }
 
-  async #readPastCache(location: Location): Promise<Buffer | undefined> {
-    const value = await (this.#options.files.readUncached?.(location) ?? this.#log.read(location));
-    return value?.length === location.bytes ? value : undefined;
-  }
-
   getNow(key: Buffer): Buffer | undefined {
     const recent = this.#unindexed.find(key);
     return recent === undefined ? this.#index.getNow(key) : (recent.found as Buffer | undefined);
@@ -224,8 +226,8 @@ export class LoggedDisk implements KeyValueDisk {
       if (value !== undefined) return value;
       const found = await this.#find(key);
       if (found === undefined || Buffer.isBuffer(found)) return found;
-      // The value was not moved meanwhile, so it is lost. No reader accepts this result as a valid value.
-      if (isSameLocation(found, location)) return LOST;
+      // The value was not moved meanwhile, so the disk is at fault.
+      if (isSameLocation(found, location)) return UNREADABLE;
       location = found;
     }
   }

@@ -18,6 +18,7 @@ import { BatchLog } from './batch-log.ts';
 import { DATABASE_DIRECTORY, INDEX_COPY_DIRECTORY, LOG_DIRECTORY } from '../identity.ts';
 import { GROUPS_RANGE, holdsRecords } from '../keys.ts';
 import type { StoreDevices } from '../store-devices.ts';
+import { GuardedReads } from './guarded-reads.ts';
 import { DirectoryFiles } from './segment-files.ts';
 import { type Coverage, indexFinishedBatches } from './log-replay.ts';
 import { SEGMENT_BYTES } from './logged-disk.ts';
@@ -68,7 +69,12 @@ export async function rebuildIndex(options: RebuildOptions): Promise<RebuildOutc
 async function followLog(built: string, hasCopy: boolean, options: RebuildOptions): Promise<Coverage> {
   const { files, indexes, directory, databaseId } = options;
   const segments = new DirectoryFiles(join(directory, LOG_DIRECTORY), files);
-  const log = await BatchLog.open(segments, crc32c(Buffer.from(databaseId)), SEGMENT_BYTES);
+  const log = await BatchLog.open(
+    segments,
+    crc32c(Buffer.from(databaseId)),
+    SEGMENT_BYTES,
+    new GuardedReads(options.runtime),
+  );
   const database = await indexes.open(built, { create: !hasCopy });
   try {
     return await indexFinishedBatches(log, await ValueIndex.open(database, holdsRecords));

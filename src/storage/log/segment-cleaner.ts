@@ -3,6 +3,7 @@
  * again to the end of the log, and the segment is deleted. That only happens after the index has stored the new
  * positions in its tables, so that no restart can need the old segment.
  */
+import { unlessReadFails } from '../../base/errors.ts';
 import type { BatchLog, LogPosition } from './batch-log.ts';
 import type { Change, Location } from './batch-record.ts';
 import { isSameLocation, type ValueIndex } from './value-index.ts';
@@ -38,8 +39,11 @@ export class SegmentCleaner {
   readonly #write: (changes: readonly Change[]) => Promise<void>;
   /** Segments without live data, to be deleted. */
   #cleaned: number[] = [];
-  /** Segments with unreadable data. They stay, because a peer may still repair the entries in them. */
-  readonly #stuck = new Set<number>();
+  /**
+   * Segments with unreadable data, each with its live bytes at that time. They stay, because that data may be the last
+   * copy, and are tried again when some of it was repaired or removed.
+   */
+  readonly #stuck = new Map<number, number>();
 
   constructor(log: BatchLog, index: ValueIndex, write: (changes: readonly Change[]) => Promise<void>) {
     this.#log = log;
@@ -72,10 +76,15 @@ export class SegmentCleaner {
     return totals;
   }
 
-  /** Moves the live data out of a closed segment, before the position up to which the index is settled. */
-  async clean(segment: number, how: Pick<Moving, 'mustGo'> = {}): Promise<void> {
-    if (await this.#moveLiving(segment, how)) this.#cleaned.push(segment);
-    else this.#stuck.add(segment);
+  /**
+   * Moves the live data out of a closed segment, before the position up to which the index is settled. Returns false if
+   * some of it is unreadable.
+   */
+  async clean(segment: number, how: Pick<Moving, 'mustGo'> = {}): Promise<boolean> {
+    const isEmpty = await this.#moveLiving(segment, how);
+    if (isEmpty) this.#cleaned.push(segment);
+    else this.#stuck.set(segment, this.#index.liveBytesOf(segment));
+    return isEmpty;
   }
 
   /** Writes the live data of `segment` again in another form. Nothing else may be written meanwhile. */
@@ -95,7 +104,8 @@ export class SegmentCleaner {
   }
 
   #cleanable(): number[] {
-    return this.#log.segments().filter((segment) => !this.#stuck.has(segment) && !this.#cleaned.includes(segment));
+    const isStuck = (segment: number): boolean => this.#stuck.get(segment) === this.#index.liveBytesOf(segment);
+    return this.#log.segments().filter((segment) => !isStuck(segment) && !this.#cleaned.includes(segment));
   }
 
   #liveShare(segment: number): number {
@@ -111,9 +121,14 @@ export class SegmentCleaner {
 
   /** Returns true if no key refers to the segment any more. */
   async #moveLiving(segment: number, how: Moving): Promise<boolean> {
-    if (!(await this.#moveAll(this.#listedInLog(segment), how))) return false;
-    // Either a batch with a damaged header could not list its values, or a power cut has left the count too high.
-    return this.#index.liveBytesOf(segment) === 0 || this.#moveAll(this.#index.keysIn(segment), how);
+    const isMoved = await unlessReadFails<boolean | undefined>(
+      this.#moveAll(this.#listedInLog(segment), how),
+      undefined,
+    );
+    if (isMoved === false) return false;
+    if (isMoved === true && this.#index.liveBytesOf(segment) === 0) return true;
+    // Either a damaged or unreadable header could not list its values, or a power cut has left the count too high.
+    return unlessReadFails(this.#moveAll(this.#index.keysIn(segment), how), false);
   }
 
   async *#listedInLog(segment: number): AsyncIterable<Candidate> {
@@ -153,7 +168,9 @@ export class SegmentCleaner {
   async #changesFor(living: readonly Candidate[], { recode, mustGo = false }: Moving): Promise<Change[] | undefined> {
     const changes: Change[] = [];
     for (const [key, location] of living) {
-      const value = (await this.#log.read(location)) ?? (mustGo ? Buffer.alloc(location.bytes) : undefined);
+      let value = await this.#log.read(location);
+      // After a failed read, the value may still be there, and may be the last copy.
+      if (value === undefined && mustGo && (await this.#log.isCutOff(location))) value = Buffer.alloc(location.bytes);
       if (value === undefined) return undefined;
       if (recode === undefined) changes.push({ kind: 'move', key, value, from: location });
       else changes.push({ kind: 'bulk', key, value: recode(key, value) ?? value });

@@ -5,6 +5,7 @@
  * read once. If a part of it is unreadable, that part may hold any entry, which is stored as a range of group 0.
  */
 import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
+import { unlessReadFails } from '../../base/errors.ts';
 import type { GroupId } from '../format/entry.ts';
 import type { BatchLog, LoggedBatch } from './batch-log.ts';
 import { entriesOfKey, type EntrySpan } from '../keys.ts';
@@ -46,8 +47,9 @@ export class SegmentContents {
   async mayHave(segment: number, matches: (span: EntrySpan) => boolean): Promise<boolean> {
     const unstored = this.#unstored.get(segment);
     const encoded = unstored === undefined ? await this.#index.contents(segment) : encodeSpans(unstored);
-    const spans = decodeSpans(encoded ?? (await this.#read(segment)));
-    return spans.some((span) => span.group === ANY_GROUP || matches(span));
+    const known = encoded ?? (await unlessReadFails<Buffer | undefined>(this.#read(segment), undefined));
+    if (known === undefined) return true;
+    return decodeSpans(known).some((span) => span.group === ANY_GROUP || matches(span));
   }
 
   async #read(segment: number): Promise<Buffer> {

@@ -3,7 +3,6 @@
  * full.
  */
 import { dirname, join } from 'node:path';
-import { isMissing } from '../../base/durable-files.ts';
 import type { FileSystem, OpenFile } from '../../base/file-system.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import type { DiskSpace } from '../disk-space.ts';
@@ -32,7 +31,7 @@ export interface SegmentFiles {
   create(segment: number): Promise<SegmentFile>;
   /** Opens a segment for reading; undefined if it doesn't exist. */
   open(segment: number): Promise<SegmentFile | undefined>;
-  /** See `FileSystem.readUncached`. Undefined if the segment is missing, or the disk can't read that part. */
+  /** See `FileSystem.readUncached`. Undefined if the segment is missing. */
   readUncached?(location: Location): Promise<Buffer | undefined>;
   /** Sets the length of a segment. All of it is durable when the promise resolves. */
   truncate(segment: number, bytes: number): Promise<void>;
@@ -55,6 +54,10 @@ const QUICK_WRITE_BYTES = 16 * 1024;
  * its own handle; otherwise one could take the error of the other, which would then seem durable.
  */
 const SYNCED_HANDLES = 2;
+
+export function segmentName(segment: number): string {
+  return `${String(segment).padStart(10, '0')}.log`;
+}
 
 /** Creates the log's directory. Durable when the promise resolves. */
 export async function createLogDirectory(directory: string, files = systemFiles): Promise<void> {
@@ -127,7 +130,7 @@ export class DirectoryFiles implements SegmentFiles {
     try {
       return await this.#files.readUncached(this.#path(segment), offset, bytes);
     } catch (error) {
-      if (isMissing(error)) return undefined;
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       throw error;
     }
   }
@@ -148,7 +151,7 @@ export class DirectoryFiles implements SegmentFiles {
   }
 
   #path(segment: number): string {
-    return join(this.#directory, `${String(segment).padStart(10, '0')}.log`);
+    return join(this.#directory, segmentName(segment));
   }
 }
 

@@ -3,7 +3,7 @@
  * will be when the entry is applied, and gets the value that follows from the applied state and the earlier publishes.
  * Clients get no answers yet: if a value must be read from disk first, all publishes are processed again.
  */
-import { COUNTER_BROKEN, MESSAGE_TOO_LARGE, type ApiError } from '../../base/api-errors.ts';
+import { COUNTER_BROKEN, MESSAGE_TOO_LARGE, streamFailed, type ApiError } from '../../base/api-errors.ts';
 import { BatchStage } from '../batches/batch-stage.ts';
 import { addIncrement, takeTotal } from './counter-step.ts';
 import type { Count, Counter } from './counter-value.ts';
@@ -38,6 +38,9 @@ export type PlannedMessage =
    */
   | { readonly kind: 'repeated'; readonly stored: Buffer }
   | { readonly kind: 'answered'; readonly isRefused: boolean; readonly reply: string };
+
+/** Waiting would hold up the publishes to all other counters. */
+const COUNTER_UNAVAILABLE = streamFailed('the value of the counter can not be read now');
 
 export interface Plan {
   readonly publishes: Publishes;
@@ -136,6 +139,7 @@ export class CounterRound {
     const subject = draft.subject.toString('latin1');
     const last = this.#totals.get(subject) ?? this.#counters.find(draft.subject, subject);
     if (last === 'wait') return 'wait';
+    if (last === 'unavailable') return COUNTER_UNAVAILABLE;
     if (last === 'broken') return COUNTER_BROKEN;
     const step = from === undefined ? addIncrement(draft, last) : takeTotal(draft, last, from);
     if (step === undefined) return COUNTER_BROKEN;

@@ -14,8 +14,8 @@ const MAX_REMEMBERED = 8192;
 /** Values cached beyond the number of counters that exist. */
 const EXTRA_VALUES = 64;
 
-/** `wait`: the message is being read from disk. `broken`: the last message is unreadable or not a counter. */
-export type LastCounter = Counter | 'wait' | 'broken';
+/** `wait`, `unavailable`: see `NoMessage`. `broken`: the last message is lost, or not a counter. */
+export type LastCounter = Counter | 'wait' | 'unavailable' | 'broken';
 
 export class LastCounters {
   readonly #read: StreamReader['read'];
@@ -45,7 +45,7 @@ export class LastCounters {
     const known = this.#remembered.get(name);
     if (known?.seq === seq) return known.counter;
     const step = this.#read(seq as Seq, this.#view, this.#onReady);
-    if (step === 'wait') return 'wait';
+    if (step === 'wait' || step === 'unavailable') return step;
     if (step !== 'message') return 'broken';
     this.#draft.load(this.#view);
     const counter = readCounter(this.#draft.payload, this.#draft.header(COUNTER_SOURCES_HEADER));

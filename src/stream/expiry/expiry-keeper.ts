@@ -118,14 +118,26 @@ export class ExpiryKeeper {
     const plain: number[] = [];
     const markers: ProducedMessage[] = [];
     for (const seq of seqs) {
-      const message = lasts.has(seq) ? await this.#reader.read(seq) : undefined;
-      if (message === undefined || isDeleteMarker(message)) plain.push(seq);
-      else markers.push({ message: deleteMarker(message, markerTtlMs), basis: seq, dueUs: 0 });
+      const subject = lasts.has(seq) ? await this.#subjectToMark(seq) : undefined;
+      if (subject === undefined) plain.push(seq);
+      else markers.push({ message: deleteMarker(subject, markerTtlMs), basis: seq, dueUs: 0 });
     }
     // The other messages go first: a marker may only replace the last message of its subject.
     const removed = plain.length > 0 ? this.#execute({ op: 'expireMessages', runs: runsOf(plain) }) : undefined;
     const produced = markers.length > 0 ? this.#produce(markers) : undefined;
     await Promise.all([removed, produced]);
+  }
+
+  /**
+   * Undefined if the message is gone, or is a marker itself. One that can't be read gets a marker: a second one does no
+   * harm, but a watcher that gets none keeps the value.
+   */
+  async #subjectToMark(seq: number): Promise<Buffer | undefined> {
+    const message = await this.#reader.read(seq);
+    if (typeof message === 'object') return isDeleteMarker(message) ? undefined : message.subject;
+    const { store } = this.#state;
+    const id = store.subjectOf(seq);
+    return id < 0 ? undefined : Buffer.from(store.subjects.bytesOf(id));
   }
 
   /** Returns those messages whose removal would leave their subject empty. */
@@ -155,12 +167,12 @@ function runsOf(seqs: readonly number[]): number[] {
 }
 
 /** Creates the marker that tells readers that the last message of a subject has expired, in stored form. */
-function deleteMarker(expired: MessageCopy, ttlMs: number): Buffer {
+function deleteMarker(subject: Buffer, ttlMs: number): Buffer {
   const headers = new MessageHeaders();
   headers.add('Nats-Marker-Reason', 'MaxAge');
   headers.add('Nats-TTL', goDurationText(Math.floor(ttlMs / 1000) * 1000));
   headers.add('Nats-Rollup', 'sub');
-  return encodeMessage({ subject: expired.subject, headers: headers.encode(), payload: NO_PAYLOAD });
+  return encodeMessage({ subject, headers: headers.encode(), payload: NO_PAYLOAD });
 }
 
 /** True for a delete marker or the purge marker of a key-value key: their subject already counts as deleted. */

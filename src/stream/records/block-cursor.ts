@@ -42,6 +42,7 @@ export function emptyStoredMessage(): StoredMessage {
 
 export class BlockCursor implements StreamCursor {
   readonly view = emptyStoredMessage();
+  unreadSeq = 0 as Seq;
   readonly #source: CursorSource;
   #store: MessageStore;
   readonly #loader: RecordLoader;
@@ -139,6 +140,10 @@ export class BlockCursor implements StreamCursor {
         this.#ahead.waits(index, seq);
         return 'wait';
       }
+      if (step === 'unavailable') {
+        this.unreadSeq = seq as Seq;
+        return step;
+      }
       this.#ahead?.entered(index, seq);
       if (step === 'lost') return this.#lose(index);
       this.#recordIndex = index;
@@ -151,6 +156,7 @@ export class BlockCursor implements StreamCursor {
   }
 
   #lose(index: LogIndex): CursorStep {
+    this.unreadSeq = this.position;
     this.#scan.skipEntries(index);
     this.#release();
     return 'lost';

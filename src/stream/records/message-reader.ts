@@ -27,8 +27,8 @@ export class MessageReader {
     this.#runtime = runtime;
   }
 
-  /** Undefined if the message was removed or is damaged. */
-  async read(seq: number): Promise<MessageCopy | undefined> {
+  /** Undefined if the message was removed, or is lost on all replicas. `unavailable`: try again later. */
+  async read(seq: number): Promise<MessageCopy | 'unavailable' | undefined> {
     if (++this.#sincePause % READS_PER_PAUSE === 0) await nextSlice(this.#runtime);
     for (;;) {
       let ready = (): void => undefined;
@@ -37,6 +37,7 @@ export class MessageReader {
       });
       const step = this.#read(seq as Seq, this.#view, ready);
       if (step === 'message') return partsOf(this.#view);
+      if (step === 'unavailable') return step;
       if (step !== 'wait') return undefined;
       await isReady;
     }

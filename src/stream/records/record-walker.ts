@@ -24,8 +24,8 @@ export class RecordWalker {
   #offset = 0;
 
   /**
-   * Reads message number `ordinal` of `body`, which belongs to entry `index`, into `view`. Returns false if the entry has
-   * fewer messages.
+   * Reads message number `ordinal` of `body`, which belongs to entry `index`, into `view`. Returns false if the entry lacks
+   * it: a record from a replica that is ahead may be trimmed further than this one's state allows.
    */
   read(index: number, ordinal: number, view: MessageView): boolean {
     const { buffer, start, end } = this.body;
@@ -44,7 +44,7 @@ export class RecordWalker {
       this.#ordinal++;
       if (marks?.length === this.#ordinal / MESSAGES_PER_MARK) marks.push(this.#offset);
     }
-    return readMessage(buffer, start + this.#offset, end, view);
+    return readMessage(buffer, start + this.#offset, end, view) && view.end > view.subjectStart;
   }
 
   /** Moves to the last known mark at or before `ordinal`, and returns the body's marks. */

@@ -5,6 +5,7 @@
 import { lowerBound } from '../../base/lower-bound.ts';
 import { IndexRanges } from '../../storage/index.ts';
 import {
+  type EntryContent,
   type Erasure,
   type KeptRecords,
   type LogIndex,
@@ -15,6 +16,7 @@ import {
 import type { ReplicatedState } from '../replicated-state.ts';
 import { BLOCK_PAGES, REMOVAL_PAGES } from '../store/message-store.ts';
 import { pageKey } from '../store/page-tracker.ts';
+import { giveUpCommand } from './give-up-command.ts';
 import { NeededRecords } from './needed-records.ts';
 
 export class StreamRecords implements KeptRecords {
@@ -64,7 +66,7 @@ export class StreamRecords implements KeptRecords {
     return new NeededRecords(block, from);
   }
 
-  contentOf(entries: readonly LogIndex[]): { messages: number; sequences: string } | undefined {
+  contentOf(entries: readonly LogIndex[]): EntryContent | undefined {
     const { blocks } = this.#state.store.table;
     const seqs = new IndexRanges();
     for (const index of entries) {
@@ -74,7 +76,10 @@ export class StreamRecords implements KeptRecords {
         if (block.isLive(slot)) seqs.addRange(block.seqAt(slot), block.seqAt(slot));
       }
     }
-    return seqs.isEmpty ? undefined : { messages: seqs.size, sequences: seqs.toString() };
+    if (seqs.isEmpty) return undefined;
+    const { config, store } = this.#state;
+    const stream = { config, subjectOf: (seq: number) => store.subjects.bytesOf(store.subjectOf(seq)) };
+    return { messages: seqs.size, sequences: seqs.toString(), giveUpWith: giveUpCommand(stream, seqs.ranges()) };
   }
 
   takeReleased(): IndexRanges {

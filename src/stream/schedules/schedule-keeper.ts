@@ -13,7 +13,7 @@ import type { MessageReader } from '../records/message-reader.ts';
 import type { ProducedMessage } from '../entries/produced-batch.ts';
 import { transformed, transformOf } from '../publish/subject-rewriter.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
-import { SCHEDULE_RETRY_MS, SCHEDULES_TOGETHER_MS } from '../time-limits.ts';
+import { SCHEDULE_RETRY_MS, SCHEDULES_TOGETHER_MS, UNREADABLE_RETRY_MS } from '../time-limits.ts';
 import { productOf, ScheduleMessage } from './schedule-message.ts';
 import { lastSeqOf } from '../store/store-queries.ts';
 import { subjectFilter } from '../store/subject-filter.ts';
@@ -125,11 +125,20 @@ export class ScheduleKeeper {
     const message = await this.#reader.read(seq);
     const { schedules } = this.#state;
     if (message === undefined || !schedules.has(seq)) return;
+    if (message === 'unavailable') {
+      this.#retryLater(seq);
+      return;
+    }
     const schedule = ScheduleMessage.parse(message);
     const nowUs = this.#runtime.wallUs();
     const next = schedule?.next({ ...this.#startOf(seq), nowUs, streamUs: this.#streamUs() });
     if (next !== undefined) this.#due.push(next.atUs, seq);
     else this.#logger.warn({ seq, zone: schedule?.zone }, 'stream.schedule_not_understood');
+  }
+
+  /** The schedule, or the message that it copies, can't be read now. Other schedules don't wait for it. */
+  #retryLater(seq: number): void {
+    this.#due.push(this.#runtime.wallUs() + UNREADABLE_RETRY_MS * US_PER_MS, seq);
   }
 
   async #fire(): Promise<void> {
@@ -140,8 +149,12 @@ export class ScheduleKeeper {
     while (this.#due.next <= nowUs && fired.length < MAX_FIRING && bytes < MAX_FIRING_BYTES) {
       const seq = this.#due.pop();
       if (!this.#state.schedules.has(seq)) continue;
-      fired.push(seq);
       const product = await this.#productOf(seq);
+      if (product === 'unavailable') {
+        this.#retryLater(seq);
+        continue;
+      }
+      fired.push(seq);
       if (product === undefined) continue;
       batch.push(product);
       bytes += product.message.length;
@@ -156,8 +169,9 @@ export class ScheduleKeeper {
   }
 
   /** Creates the message of the schedule at `seq`. Undefined if the schedule isn't due. */
-  async #productOf(seq: number): Promise<ProducedMessage | undefined> {
+  async #productOf(seq: number): Promise<ProducedMessage | 'unavailable' | undefined> {
     const message = await this.#reader.read(seq);
+    if (message === 'unavailable') return message;
     const schedule = message && ScheduleMessage.parse(message);
     const nowUs = this.#runtime.wallUs();
     const next = schedule?.next({ ...this.#startOf(seq), nowUs, streamUs: this.#streamUs() });
@@ -169,6 +183,7 @@ export class ScheduleKeeper {
     // The source may be named as it is stored, or as it is published.
     const source = schedule.source === '' ? 0 : lastOn(schedule.source) || lastOn(stored(schedule.source).toString());
     const content = source === 0 ? undefined : await this.#reader.read(source);
+    if (content === 'unavailable') return content;
     const options = {
       nextUs: schedule.nextAfter(next.dueUs),
       leastTtl: leastTtl(config),

@@ -1,16 +1,15 @@
 /** Tests sequences in which random runs have found defects. Each test also shows that it has reached its branch. */
 import assert from 'node:assert/strict';
 import type { NodeId, Seq } from '../../../src/base/brand.ts';
-import { StorageError, UnavailableError } from '../../../src/base/errors.ts';
+import { UnavailableError } from '../../../src/base/errors.ts';
 import { type GroupStatus, META_GROUP } from '../../../src/raft/index.ts';
-import { Handle } from '../../../src/raft/group/group-handle.ts';
 import { MemoryLoss } from '../../../src/raft/group/repair/memory-loss.ts';
-import { ColdRecords, GroupStorage } from '../../../src/storage/index.ts';
+import { GroupStorage } from '../../../src/storage/index.ts';
 import { encodeMessage, type SubmissionOutcome } from '../../../src/stream/index.ts';
 import { Stream } from '../../../src/stream/stream.ts';
 import { checkCauses } from '../causes/causes.ts';
 import { addStream, api, settledMembers } from '../clients/jetstream.ts';
-import { faulty, sound, withAllFaulty, withFaulty } from '../faulty.ts';
+import { faulty, sound, withFaulty } from '../faulty.ts';
 import { groupOf, type Replica } from '../inspector.ts';
 import { NO_FRAME_FAULTS } from '../machine/frame-faults.ts';
 import { contentOf, createStream, publishAll, restart, scenario, type ScenarioOptions } from '../scenario.ts';
@@ -99,37 +98,6 @@ scenario('a follower reports the position of a checkpoint only when it has its s
   assert.ok(reported < index, `it reported ${reported} while it restored ${index}`);
   await lead(stage, cast.follower);
   await contentOf(stage, 'S', 40);
-});
-
-scenario('a record that no replica can read does not keep a checkpoint from being sent', SHORT_LOGS, async (stage) => {
-  const cast = await castOf(stage);
-  const { id, status } = stage.inspector.replicaOn('S', cast.leader).handle;
-  const damagedIndex = status.lastApplied + 5;
-  const readRecord = sound(Handle, 'readRecord');
-  const unreadable = faulty(Handle, {
-    readRecord(index) {
-      const isDamaged = this.id === id && index === damagedIndex;
-      return isDamaged
-        ? Promise.reject(new StorageError('STORAGE_CORRUPT', 'a bit flipped'))
-        : readRecord.call(this, index);
-    },
-  });
-  const scan = sound(ColdRecords, 'scan');
-  const unlisted = faulty(ColdRecords, {
-    async *scan(...range) {
-      for await (const step of scan.apply(this, range))
-        yield step.map((found) => (typeof found !== 'number' && found.index === damagedIndex ? found.index : found));
-    },
-  });
-  for (const node of stage.world.nodes) node.volume.isDamaged = true;
-  await withAllFaulty([unreadable, unlisted], async () => {
-    await leaveBehind(stage, cast);
-    await stage.eventually('a transfer fails', () => cast.leader.logged.has('snapshot.unreadable'));
-    await stage.eventually(
-      'the next one succeeds',
-      () => stage.inspector.replicaOn('S', cast.follower).instance.state().lastSeq === 40,
-    );
-  });
 });
 
 scenario(

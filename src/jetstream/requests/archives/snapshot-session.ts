@@ -234,7 +234,10 @@ export class SnapshotSession {
       // Prepared before `advance`, because the event that ends the wait may happen immediately.
       const ready = this.#nextWake();
       const step = cursor.advance();
-      if (step === 'lost') throw failed('a message can not be read');
+      if (step === 'unavailable' || step === 'lost') {
+        if (cursor.unreadSeq > lastSeq) break;
+        throw failed(`message ${cursor.unreadSeq} can not be read${step === 'lost' ? '' : ' now'}`);
+      }
       if (step === 'end' || (step === 'message' && cursor.view.seq > lastSeq)) break;
       if (step === 'wait') {
         await ready;

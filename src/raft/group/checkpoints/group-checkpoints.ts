@@ -18,7 +18,7 @@ import { PersistentKeeper } from './persistent-keeper.ts';
 import { replayMs, type Replayed } from './replay-bound.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
 import type { ReplicaCondition } from '../replica-condition.ts';
-import { SnapshotSender } from './snapshot-sender.ts';
+import { type SenderParts, SnapshotSender } from './snapshot-sender.ts';
 
 /** Memory of the objects that describe an entry of a memory group, until it is packed. */
 const ENTRY_MEMORY_BYTES = 400;
@@ -33,8 +33,8 @@ export interface CheckpointedGroup {
   readonly condition: ReplicaCondition;
   /** The membership at start. */
   readonly membership: Membership;
-  /** Reads a live entry. If it is damaged, its repair has started when this rejects. */
-  readonly readRecord: (index: LogIndex) => Promise<Buffer>;
+  readonly handle: SenderParts['handle'];
+  readonly members: SenderParts['members'];
 }
 
 export class GroupCheckpoints implements Replayed {
@@ -47,11 +47,18 @@ export class GroupCheckpoints implements Replayed {
   readonly #group: CheckpointedGroup;
 
   constructor(node: NodeView, group: CheckpointedGroup) {
-    const { storage, machine, readRecord } = group;
+    const { storage, machine, handle, members } = group;
     this.#node = node;
     this.#group = group;
     this.checkpointer = new Checkpointer(storage, machine, node.runtime, group.condition);
-    this.sender = new SnapshotSender(node, { storage, machine, checkpointer: this.checkpointer, readRecord });
+    this.sender = new SnapshotSender(node, {
+      runtime: node.runtime,
+      storage,
+      machine,
+      checkpointer: this.checkpointer,
+      handle,
+      members,
+    });
     this.receiver = new SnapshotReceiver(node, storage, this.checkpointer);
     this.persistent = storage.storage === 'memory' ? new PersistentKeeper(group) : undefined;
   }

@@ -4,15 +4,14 @@
  * the acknowledgements. The offer and each chunk need a permit of the window that all groups share for that node.
  */
 import type { NodeId } from '../../../base/brand.ts';
-import { isCorruption } from '../../../base/errors.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { InstallSnapshotReply } from '../../messages.ts';
 import type { NodeView } from '../node-view.ts';
-import { type CheckpointRoot, type GroupStorage, IndexRanges, type PageVersion } from '../../../storage/index.ts';
-import type { LogIndex, StateMachine, Term } from '../../types.ts';
+import { type CheckpointRoot, IndexRanges, type PageVersion } from '../../../storage/index.ts';
+import type { LogIndex, Term } from '../../types.ts';
 import type { Permit } from '../catch-up/catch-up-window.ts';
 import { LogHolds } from '../catch-up/log-holds.ts';
-import type { Checkpointer } from './checkpointer.ts';
+import { type CopiedGroup, copiedRecords } from './copied-records.ts';
 import { SnapshotSource } from './snapshot-source.ts';
 
 const CHUNK_BYTES = 1024 * 1024;
@@ -48,13 +47,7 @@ interface Transfer {
   bytes: number;
 }
 
-export interface SenderParts {
-  readonly storage: GroupStorage;
-  readonly machine: StateMachine;
-  readonly checkpointer: Checkpointer;
-  /** Reads a live entry. If it is damaged, its repair has started when this rejects. */
-  readonly readRecord: (index: LogIndex) => Promise<Buffer>;
-}
+export type SenderParts = CopiedGroup;
 
 export class SnapshotSender {
   readonly holds = new LogHolds();
@@ -63,8 +56,6 @@ export class SnapshotSender {
   readonly #transfers = new Map<NodeId, Transfer>();
   /** The followers whose offer waits for a permit. Each wait has an object of its own. */
   readonly #waiting = new Map<NodeId, object>();
-  /** Damaged entries that already made a transfer fail. */
-  readonly #unreadable = new Set<LogIndex>();
   #lastTransfer = 0;
 
   constructor(node: NodeView, parts: SenderParts) {
@@ -179,30 +170,14 @@ export class SnapshotSender {
   }
 
   #begin(transfer: Transfer, missing: IndexRanges): Actions {
+    const entries = entriesOf(transfer.root).and(missing);
     transfer.source = new SnapshotSource(this.#node.runtime, {
       storage: this.#parts.storage,
       pages: transfer.pages,
-      entries: entriesOf(transfer.root).and(missing),
-      readDamaged: (index) => this.#readRecord(index),
+      entries,
+      readRecords: (options) => copiedRecords(this.#parts, { entries, to: transfer.to }, options),
     });
     return this.#continue(transfer);
-  }
-
-  /**
-   * Reads an entry for a transfer. A damaged entry fails one transfer, while its repair is under way. If it is still
-   * damaged in the next one, perhaps because no replica needs it any more, it is left out: a receiver that reads it
-   * later asks the other replicas.
-   */
-  async #readRecord(index: LogIndex): Promise<Buffer | undefined> {
-    try {
-      return await this.#parts.readRecord(index);
-    } catch (error) {
-      if (isCorruption(error)) {
-        if (this.#unreadable.has(index)) return undefined;
-        this.#unreadable.add(index);
-      }
-      throw error;
-    }
   }
 
   #continue(transfer: Transfer): Actions {
@@ -284,7 +259,6 @@ export class SnapshotSender {
 
   /** Ends all transfers, because this node no longer leads. */
   stop(): void {
-    this.#unreadable.clear();
     this.keepOnly(new Map());
   }
 

@@ -4,9 +4,9 @@
  */
 import type { Runtime } from '../../../base/runtime.ts';
 import { SliceClock } from '../../../base/slices.ts';
-import type { GroupStorage, IndexRanges, PageVersion } from '../../../storage/index.ts';
+import type { GroupStorage, IndexRanges, PageVersion, ScanOptions } from '../../../storage/index.ts';
 import type { SnapshotItem } from '../../frames.ts';
-import type { LogIndex } from '../../types.ts';
+import type { CopiedRecord } from './copied-records.ts';
 
 const MAX_PAGES_AT_ONCE = 512;
 /** Number of pages from which the size of all is estimated. */
@@ -17,8 +17,8 @@ export interface SnapshotContent {
   readonly pages: readonly PageVersion[];
   /** The entries to send, as far as they are stored. */
   readonly entries: IndexRanges;
-  /** Reads an entry that was found damaged. Undefined: the transfer does without it. */
-  readonly readDamaged: (index: LogIndex) => Promise<Buffer | undefined>;
+  /** Reads those entries, a step at a time. */
+  readonly readRecords: (options: ScanOptions) => AsyncIterable<readonly CopiedRecord[]>;
 }
 
 export interface ChunkContent {
@@ -100,17 +100,14 @@ export class SnapshotSource {
   }
 
   async *#readEntries(): AsyncGenerator<readonly SnapshotItem[]> {
-    const { storage, entries, readDamaged } = this.#content;
     const slice = new SliceClock(this.#runtime);
     const pause = (): Promise<void> | undefined => (slice.isOver() ? slice.next() : undefined);
-    for await (const step of storage.cold.scan(entries, { stepBytes: () => this.#stepBytes, pause })) {
+    for await (const step of this.#content.readRecords({ stepBytes: () => this.#stepBytes, pause })) {
       const items: SnapshotItem[] = [];
-      for (const found of step) {
-        const record = typeof found === 'number' ? await readDamaged(found) : found.record;
-        if (record === undefined) continue;
+      for (const { index, record } of step) {
         items.push({ kind: 'entry', record });
         this.#entryBytes += record.length;
-        this.#lastIndex = typeof found === 'number' ? found : found.index;
+        this.#lastIndex = index;
         this.#firstIndex ??= this.#lastIndex;
       }
       yield items;

@@ -47,6 +47,8 @@ export class Eraser {
       this.#round()
         .catch((error: unknown) => {
           this.#group.readFailed(error);
+          const at = this.#group.machine.records?.erasures.at(-1)?.at;
+          if (at !== undefined) this.#awaitRepair(at);
         })
         .finally(() => (this.#isRunning = false));
     });

@@ -103,12 +103,16 @@ export class GroupUpkeep implements CheckedGroup, ErasingGroup, HeldLog {
     });
   }
 
-  /**
-   * A stored entry could not be read, or was repaired. A damaged pack is replaced when all its entries are repaired.
-   */
+  /** A stored entry could not be read. If it is in a pack, the compactor finds the other needed entries of that. */
   recheck(index: LogIndex): void {
     const pack = this.storage.cold.packs.at(index);
     if (pack !== undefined && !this.#group.members.isAlone) this.#compactor.recheck(pack.first, pack.last);
+  }
+
+  /** A damaged pack is replaced when all its entries are repaired. */
+  repaired(index: LogIndex): void {
+    const pack = this.storage.cold.packs.at(index);
+    if (pack !== undefined) this.#compactor.recheck(pack.first, pack.last);
   }
 
   /** The group's state is being replaced. */

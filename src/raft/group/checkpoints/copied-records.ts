@@ -1,0 +1,136 @@
+/**
+ * Reads the records that go to a follower with a checkpoint. It compares what the disk returns with what the state
+ * machine needs, and gets a record that is missing, damaged or unreadable from another replica.
+ */
+import type { NodeId } from '../../../base/brand.ts';
+import { StorageError } from '../../../base/errors.ts';
+import { pause, type Runtime } from '../../../base/runtime.ts';
+import type { GroupStorage, IndexRanges, ScanOptions } from '../../../storage/index.ts';
+import { REPAIR_AGAIN_MS } from '../../time-limits.ts';
+import type { Entry, GroupHandle, LogIndex, StateMachine } from '../../types.ts';
+import type { GroupMembers } from '../group-members.ts';
+import type { Checkpointer } from './checkpointer.ts';
+
+/** A transfer fails after this many attempts to get one record. The next one continues near it. */
+const MAX_ATTEMPTS = 20;
+const NO_NEEDS: readonly LogIndex[] = [];
+
+export interface CopiedGroup {
+  readonly runtime: Runtime;
+  readonly storage: GroupStorage;
+  readonly machine: StateMachine;
+  readonly checkpointer: Checkpointer;
+  readonly handle: Pick<GroupHandle, 'obtainRecord'>;
+  readonly members: Pick<GroupMembers, 'isNeededForMajority'>;
+}
+
+export type CopiedRecord = Pick<Entry, 'index' | 'record'>;
+
+/** Reads the records among `entries` for the follower `to`, in steps. @throws {StorageError} if a needed one is unavailable */
+export async function* copiedRecords(
+  group: CopiedGroup,
+  { entries, to }: { readonly entries: IndexRanges; readonly to: NodeId },
+  options: ScanOptions,
+): AsyncIterable<readonly CopiedRecord[]> {
+  const needs = new Needs(group, entries);
+  const gaps = new GapFiller(group, to);
+  for await (const step of group.storage.cold.scan(entries, options)) {
+    let read: CopiedRecord[] = [];
+    for (const found of step) {
+      if (typeof found === 'number') continue;
+      const missed = needs.skipsNoneBefore(found.index) ? NO_NEEDS : await needs.takeBefore(found.index);
+      if (missed.length > 0) {
+        yield read;
+        read = [];
+        yield* gaps.fill(missed);
+      }
+      needs.pass(found.index);
+      read.push(found);
+    }
+    yield read;
+  }
+  yield* gaps.fill(await needs.takeBefore((entries.ranges().at(-1)?.[1] ?? 0) + 1));
+}
+
+/** Walks through the entries that the last durable checkpoint needs. It needs no old entry that an earlier one doesn't. */
+class Needs {
+  readonly #group: CopiedGroup;
+  readonly #wanted: IndexRanges;
+  /** The needed entries up to `#through`, of which those before position `#at` were passed. */
+  #known = NO_NEEDS;
+  #at = 0;
+  #through: number;
+
+  constructor(group: CopiedGroup, wanted: IndexRanges) {
+    this.#group = group;
+    this.#wanted = wanted;
+    this.#through = (wanted.first?.[0] ?? Infinity) - 1;
+  }
+
+  /** True if it is known without a read that no needed entry is left before `index`. */
+  skipsNoneBefore(index: number): boolean {
+    return index <= this.#through && (this.#known[this.#at] ?? Infinity) >= index;
+  }
+
+  pass(index: LogIndex): void {
+    if (this.#known[this.#at] === index) this.#at++;
+  }
+
+  /** Passes the needed entries before `index`, and returns them. */
+  async takeBefore(index: number): Promise<LogIndex[]> {
+    const taken: LogIndex[] = [];
+    for (;;) {
+      while ((this.#known[this.#at] ?? Infinity) < index) taken.push(this.#known[this.#at++]!);
+      if (index <= this.#through) return taken;
+      await this.#readNext();
+    }
+  }
+
+  async #readNext(): Promise<void> {
+    const { checkpointer, machine } = this.#group;
+    while (checkpointer.isRootInFlight) await checkpointer.rootIsReadable();
+    const from = (this.#through + 1) as LogIndex;
+    const answer = machine.records?.needed(from);
+    const indexes = Array.from(answer?.entries ?? [], ({ index }) => index);
+    this.#known = indexes.filter((index) => index >= from && this.#wanted.overlaps(index, index));
+    this.#at = 0;
+    this.#through = answer?.through ?? Infinity;
+  }
+}
+
+/** Gets the needed records that the scan of the disk has not returned. */
+class GapFiller {
+  readonly #group: CopiedGroup;
+  readonly #to: NodeId;
+  /** True once an unavailable record was left out. Waiting for each further one would keep the group down. */
+  #hasLeftOut = false;
+
+  constructor(group: CopiedGroup, to: NodeId) {
+    this.#group = group;
+    this.#to = to;
+  }
+
+  async *fill(indexes: readonly LogIndex[]): AsyncIterable<readonly CopiedRecord[]> {
+    for (const index of indexes) {
+      const record = await this.#obtain(index);
+      if (record !== undefined) yield [{ index, record }];
+    }
+  }
+
+  /**
+   * Undefined if the record is lost, or if the group commits nothing until this follower has caught up. The follower
+   * then finds that it lacks the record, and treats that as damage of its own: its readers wait, and it keeps asking.
+   */
+  async #obtain(index: LogIndex): Promise<Buffer | undefined> {
+    const { handle, members, storage, runtime } = this.#group;
+    if (this.#hasLeftOut && members.isNeededForMajority(this.#to)) return undefined;
+    for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+      const outcome = await handle.obtainRecord(index);
+      if (outcome !== 'unavailable') return outcome === 'lost' ? undefined : outcome;
+      this.#hasLeftOut = members.isNeededForMajority(this.#to);
+      if (this.#hasLeftOut) return undefined;
+      await pause(runtime, REPAIR_AGAIN_MS);
+    }
+    throw new StorageError('STORAGE_READ', `group ${storage.group}: no replica returns entry ${index}`);
+  }
+}
