@@ -56,7 +56,7 @@ test('an installation with a namespace of its own has an admission policy of its
 
 test('all pods of the chart pull, trust and are placed as the values say', () => {
   const pods = renderedAs('helm-moved').pods();
-  assert.deepEqual(pods.map(({ owner }) => owner.kind).sort(), ['CronJob', 'Deployment', 'Pod', 'StatefulSet']);
+  assert.deepEqual(pods.map(({ owner }) => owner.kind).sort(), ['CronJob', 'Deployment', 'Job', 'Pod', 'StatefulSet']);
   for (const { owner, template } of pods) {
     const { imagePullSecrets, nodeSelector, tolerations, containers, volumes } = template.spec;
     assert.deepEqual(
@@ -65,12 +65,26 @@ test('all pods of the chart pull, trust and are placed as the values say', () =>
       owner.kind,
     );
     for (const { image } of containers) assert.match(image, /^registry\.example\.org\//);
+    // It only binds the volume for backups, and connects to nothing.
+    if (owner.kind === 'Job') continue;
     assert.equal(volumes!.find(({ name }) => name === 'tls-ca')?.configMap?.name, 'authorities', owner.kind);
     if (owner.kind === 'Deployment') continue;
     const { NATS_CA, NATS_URL } = environment(containers[0]!);
     const url = owner.kind === 'StatefulSet' ? 'tls://localhost:4333' : 'tls://millrace-nats:4222';
     assert.deepEqual([NATS_CA, NATS_URL], ['/etc/nats-ca-cert/roots.pem', url], owner.kind);
   }
+});
+
+test("the chart's volume for backups outlasts the release, is bound at once, and is as large as a node's", () => {
+  const rendered = renderedAs('helm-production');
+  const [claim] = rendered.ofKind('PersistentVolumeClaim');
+  assert.match(JSON.stringify(claim!.metadata), /"helm.sh\/resource-policy":"keep".*"Delete=false,Prune=false"/);
+  const sizeIn = (spec: unknown): string => /"storage":"(\w+)"/.exec(JSON.stringify(spec))![1]!;
+  assert.equal(sizeIn(claim!.spec), sizeIn(rendered.servers.owner.spec!['volumeClaimTemplates']));
+  const users = rendered
+    .pods()
+    .filter(({ template }) => JSON.stringify(template).includes(`"claimName":"${claim!.metadata.name}"`));
+  assert.deepEqual(users.map(({ owner }) => owner.kind).sort(), ['CronJob', 'Job']);
 });
 
 test("the chart's requests give way to lower limits", () => {

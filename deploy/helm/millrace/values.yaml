@@ -209,7 +209,8 @@ backup:
   keep: 30d
   # With `access`, the user app. Otherwise: NATS_USER, NATS_PASSWORD and the like, as for container.env.
   env: {}
-  pvc: { size: 10Gi, storageClassName: '', existingClaim: '' }
+  # The claim outlasts the release. Without a size, a new one is as large as a node's volume.
+  pvc: { size: '', storageClassName: '', existingClaim: '' }
   merge: {}
   patch: []
 

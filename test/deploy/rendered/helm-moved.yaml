@@ -250,10 +250,12 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: millrace-0.6.0
     team: queues
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
 spec:
   accessModes: [ReadWriteOnce]
   resources: { requests: { storage: 10Gi } }
-
 ---
 # Source: millrace/templates/services.yaml
 apiVersion: v1
@@ -706,6 +708,76 @@ spec:
       resources:
         requests:
           storage: 10Gi
+
+---
+# Source: millrace/templates/backup.yaml
+# Most clouds bind a volume when a pod first uses it. Without this one, `helm install --wait` would wait for the first backup.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: millrace-nats-bind-1
+  namespace: queues
+  labels:
+    app.kubernetes.io/name: nats
+    app.kubernetes.io/instance: millrace
+    app.kubernetes.io/component: nats
+    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: millrace-0.6.0
+    team: queues
+  annotations:
+    argocd.argoproj.io/hook: Sync
+spec:
+  # Longer than Helm waits for the release's resources, which must not vanish meanwhile.
+  ttlSecondsAfterFinished: 3600
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: nats
+        app.kubernetes.io/instance: millrace
+        app.kubernetes.io/component: bind
+        app.kubernetes.io/version: "0.6.0"
+        app.kubernetes.io/managed-by: Helm
+        helm.sh/chart: millrace-0.6.0
+        team: queues
+    spec:
+      restartPolicy: OnFailure
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      imagePullSecrets:
+      - name: registry
+      nodeSelector:
+        pool: queues
+      securityContext:
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      tolerations:
+      - effect: NoSchedule
+        key: pool
+        operator: Equal
+        value: queues
+      containers:
+        - name: bind
+          
+          image: registry.example.org/millrace:0.6.0
+          command: [ls, /backup]
+          resources:
+            requests: { cpu: 50m, memory: 64Mi }
+            limits: { memory: 128Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: backup, mountPath: /backup }
+      volumes:
+        - name: backup
+          persistentVolumeClaim: { claimName: millrace-nats-backup }
 
 ---
 # Source: millrace/templates/backup.yaml

@@ -172,10 +172,12 @@ metadata:
     app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: millrace-0.6.0
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
 spec:
   accessModes: [ReadWriteOnce]
-  resources: { requests: { storage: 10Gi } }
-
+  resources: { requests: { storage: 100Gi } }
 ---
 # Source: millrace/templates/services.yaml
 apiVersion: v1
@@ -548,6 +550,65 @@ spec:
         requests:
           storage: 100Gi
       storageClassName: fast
+
+---
+# Source: millrace/templates/backup.yaml
+# Most clouds bind a volume when a pod first uses it. Without this one, `helm install --wait` would wait for the first backup.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: millrace-bind-1
+  namespace: queues
+  labels:
+    app.kubernetes.io/name: millrace
+    app.kubernetes.io/instance: millrace
+    app.kubernetes.io/component: nats
+    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: millrace-0.6.0
+  annotations:
+    argocd.argoproj.io/hook: Sync
+spec:
+  # Longer than Helm waits for the release's resources, which must not vanish meanwhile.
+  ttlSecondsAfterFinished: 3600
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: millrace
+        app.kubernetes.io/instance: millrace
+        app.kubernetes.io/component: bind
+        app.kubernetes.io/version: "0.6.0"
+        app.kubernetes.io/managed-by: Helm
+        helm.sh/chart: millrace-0.6.0
+    spec:
+      restartPolicy: OnFailure
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: bind
+          
+          image: millrace:0.6.0
+          command: [ls, /backup]
+          resources:
+            requests: { cpu: 50m, memory: 64Mi }
+            limits: { memory: 128Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: backup, mountPath: /backup }
+      volumes:
+        - name: backup
+          persistentVolumeClaim: { claimName: millrace-backup }
 
 ---
 # Source: millrace/templates/backup.yaml

@@ -19,7 +19,7 @@ const MODULES = [
     ['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding'],
   ],
   ['kubernetes-models/apps/v1', ['Deployment', 'StatefulSet']],
-  ['kubernetes-models/batch/v1', ['CronJob']],
+  ['kubernetes-models/batch/v1', ['CronJob', 'Job']],
   ['kubernetes-models/networking.k8s.io/v1', ['Ingress', 'NetworkPolicy']],
   ['kubernetes-models/policy/v1', ['PodDisruptionBudget']],
   ['@kubernetes-models/cert-manager/cert-manager.io/v1', ['Certificate', 'Issuer']],

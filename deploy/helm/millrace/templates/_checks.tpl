@@ -6,11 +6,26 @@
 {{- if contains "$tplYaml" (toJson .Values) }}{{ fail "values with $tplYaml are not supported: write out what they stand for" }}{{ end }}
 {{- if not (has (default "text" .Values.config.logFormat) (list "text" "json")) }}{{ fail "config.logFormat: expected text or json" }}{{ end }}
 {{- include "millrace.checkShrinking" . }}
+{{- include "millrace.checkVolumeSize" . }}
 {{- with .Values.config }}
 {{- if and .cluster.enabled .jetstream.enabled (lt (int .cluster.replicas) 2) }}{{ fail "config.cluster.replicas: a cluster needs two nodes at least, and three to survive the loss of one; for a single node set config.cluster.enabled to false" }}{{ end }}
 {{- range $name := list "nats" "cluster" "websocket" "leafnodes" "mqtt" }}
 {{- $tls := (get $.Values.config $name).tls }}
 {{- if and $tls.enabled (not (or $tls.secretName ($tls.merge).cert_file)) }}{{ fail (printf "config.%s.tls.secretName: name the Secret with the certificate" $name) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Kubernetes refuses another size in a running StatefulSet, in words that name neither the size nor the remedy. */}}
+{{- define "millrace.checkVolumeSize" -}}
+{{- $name := include "millrace.statefulSetName" . }}
+{{- $pvc := .Values.config.jetstream.fileStore.pvc }}
+{{- $running := lookup "apps/v1" "StatefulSet" (default .Release.Namespace .Values.namespaceOverride) $name }}
+{{- $isChanged := or $pvc.merge $pvc.patch .Values.statefulSet.merge .Values.statefulSet.patch }}
+{{- range dig "spec" "volumeClaimTemplates" list $running }}
+{{- $held := .spec.resources.requests.storage }}
+{{- if and (not $isChanged) (eq .metadata.name (include "millrace.dataVolumeName" $)) (ne (include "millrace.quantity" $held) (include "millrace.quantity" $pvc.size)) }}
+{{- fail (printf "config.jetstream.fileStore.pvc.size: the volumes of %s have %v, not %v. To enlarge them, patch their claims and run 'kubectl delete statefulset %s --cascade=orphan' first, as docs/kubernetes.md says" $name $held $pvc.size $name) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -40,19 +40,69 @@ spec:
               persistentVolumeClaim: { claimName: {{ default $name .Values.backup.pvc.existingClaim }} }
             {{- include "millrace.clientVolumes" . | nindent 12 }}
 {{- end }}
+{{- $name := printf "%s-backup" (include "millrace.fullname" .) }}
+{{- $found := lookup "v1" "PersistentVolumeClaim" (default .Release.Namespace .Values.namespaceOverride) $name }}
+{{- $isUsed := and .Values.backup.enabled (not .Values.backup.pvc.existingClaim) }}
+{{- /* Helm would delete a claim of the chart of 0.5.0 when it leaves the release, so it stays until it has the annotation. */}}
+{{- $annotations := dig "metadata" "annotations" dict $found }}
+{{- $isUnprotected := and (eq (get $annotations "meta.helm.sh/release-name") .Release.Name) (ne (get $annotations "helm.sh/resource-policy") "keep") }}
 {{- if .Values.backup.enabled }}
 {{ include "millrace.changed" (dict "text" (include "millrace.backup" .) "with" .Values.backup) }}
-{{- if not .Values.backup.pvc.existingClaim }}
+{{- end }}
+{{- if or $isUsed $isUnprotected }}
+{{- /* A claim can't shrink, nor change its class. */}}
+{{- $held := dig "spec" "resources" "requests" "storage" "" $found }}
+{{- $size := coalesce .Values.backup.pvc.size $held .Values.config.jetstream.fileStore.pvc.size }}
+{{- if and $held (lt (include "millrace.quantity" $size | float64) (include "millrace.quantity" $held | float64)) }}{{ $size = $held }}{{ end }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  {{- include "millrace.metadata" (dict "root" . "name" (printf "%s-backup" (include "millrace.fullname" .))) | nindent 2 }}
+  {{- include "millrace.metadata" (dict "root" . "name" $name) | nindent 2 }}
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
 spec:
   accessModes: [ReadWriteOnce]
-  resources: { requests: { storage: {{ .Values.backup.pvc.size }} } }
-  {{- with .Values.backup.pvc.storageClassName }}
+  resources: { requests: { storage: {{ $size }} } }
+  {{- with dig "spec" "storageClassName" "" $found | default .Values.backup.pvc.storageClassName }}
   storageClassName: {{ . }}
   {{- end }}
 {{- end }}
+{{- if and $isUsed (ne (dig "status" "phase" "" $found) "Bound") }}
+{{- $own := dig "spec" "jobTemplate" "spec" "template" "spec" dict (default dict .Values.backup.merge) }}
+---
+# Most clouds bind a volume when a pod first uses it. Without this one, `helm install --wait` would wait for the first backup.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- /* A job can't be changed, so each revision has its own. */}}
+  {{- include "millrace.metadata" (dict "root" . "name" (printf "%s-bind-%d" (include "millrace.fullname" .) .Release.Revision)) | nindent 2 }}
+  annotations:
+    argocd.argoproj.io/hook: Sync
+spec:
+  # Longer than Helm waits for the release's resources, which must not vanish meanwhile.
+  ttlSecondsAfterFinished: 3600
+  template:
+    metadata:
+      labels:
+        {{- include "millrace.otherLabels" (dict "root" . "component" "bind") | nindent 8 }}
+    spec:
+      restartPolicy: OnFailure
+      automountServiceAccountToken: false
+      {{- include "millrace.otherPodBasics" (dict "root" . "own" $own) | nindent 6 }}
+      containers:
+        - name: bind
+          {{- include "millrace.image" (dict "root" . "image" .Values.container.image) | nindent 10 }}
+          command: [ls, /backup]
+          resources:
+            requests: { cpu: 50m, memory: 64Mi }
+            limits: { memory: 128Mi }
+          securityContext:
+            {{- include "millrace.containerSecurity" . | nindent 12 }}
+          volumeMounts:
+            - { name: backup, mountPath: /backup }
+      volumes:
+        - name: backup
+          persistentVolumeClaim: { claimName: {{ $name }} }
 {{- end }}

@@ -45,13 +45,20 @@ async function define(group: string, kind: string): Promise<void> {
   });
 }
 
-/** A volume is like a fresh disk: it belongs to root, and has a lost+found. Every host can mount it. */
+/**
+ * A claim gets its volume when a pod first uses it. That is like a fresh disk: it belongs to root, and has a lost+found.
+ * Every host can mount it.
+ */
 async function provideVolumes(): Promise<void> {
   type Claim = { readonly accessModes: string[]; readonly resources: { readonly requests: object } };
+  type Pod = { readonly volumes?: readonly { readonly persistentVolumeClaim?: { readonly claimName: string } }[] };
+  const used = (await list<Pod>('/api/v1/pods')).flatMap(({ metadata, spec: { volumes = [] } }) =>
+    volumes.map(({ persistentVolumeClaim: claim }) => `${metadata.namespace}/${claim?.claimName ?? ''}`),
+  );
   for (const { metadata, spec, status } of await list<Claim>('/api/v1/persistentvolumeclaims')) {
     const { name, namespace, uid } = metadata;
     const path = resolve('volumes', uid);
-    if (status?.phase !== 'Pending' || existsSync(path)) continue;
+    if (status?.phase !== 'Pending' || existsSync(path) || !used.includes(`${namespace}/${name}`)) continue;
     mkdirSync(path, { recursive: true });
     mkdirSync(`${path}/lost+found`, { mode: 0o700 });
     const anyHost = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] };
@@ -98,6 +105,8 @@ async function issueCertificates(): Promise<void> {
 await call('POST', '/apis/storage.k8s.io/v1/storageclasses', {
   metadata: { name: STORAGE_CLASS, annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
   provisioner: 'kubernetes.io/no-provisioner',
+  volumeBindingMode: 'WaitForFirstConsumer',
+  allowVolumeExpansion: true,
 });
 for (const kind of ['Certificate', 'Issuer']) await define('cert-manager.io', kind);
 for (const kind of ['PodMonitor', 'PrometheusRule']) await define('monitoring.coreos.com', kind);

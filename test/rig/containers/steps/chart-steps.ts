@@ -13,22 +13,45 @@ const install = (cluster: Kubernetes): Promise<void> =>
 const follow = (cluster: Kubernetes, words: string): Promise<string> =>
   cluster.current.follow('kubernetes', 'The chart', words);
 
+function runJob({ current }: Kubernetes, name: string): Promise<string> {
+  return current.sh(current.documented('kubernetes', 'Backups', `create job ${name}`).replaceAll(' -n millrace', ''));
+}
+
+/** Call it after `backUpAndRestore`. */
+async function secondDay(cluster: Kubernetes): Promise<void> {
+  const { current, client } = cluster;
+  const assertSaved = async (): Promise<void> => {
+    await cluster.settled();
+    assert.equal(await client.call('count', await cluster.target(), 'SAVED'), 2 * SIZE.messages);
+  };
+  const enlarge = current.documented('kubernetes', 'Larger volumes', 'helm upgrade');
+  await assert.rejects(current.sh(/^helm upgrade.*/m.exec(enlarge)![0]), /have 100Gi, not 200Gi/);
+  await current.sh(enlarge);
+  await assertSaved();
+  const reinstall = current.documented('kubernetes', 'Uninstalling, and installing again', 'helm uninstall');
+  await current.sh(reinstall);
+  await assertSaved();
+  const loseVolumes = 'kubectl get pvc -o name | grep /millrace-js- | xargs kubectl delete';
+  await current.sh(reinstall.replace(/^helm install/m, `${loseVolumes}\nhelm install`));
+  await cluster.settled();
+  await runJob(cluster, 'restore');
+  await assertSaved();
+}
+
 /** The first run trusts the authority of cert-manager, and the second one that of `tlsCA`. */
 async function backUpAndRestore(cluster: Kubernetes): Promise<void> {
   const { current, client } = cluster;
-  const runJob = (name: string): Promise<string> =>
-    current.sh(current.documented('kubernetes', 'Backups', `create job ${name}`).replaceAll(' -n millrace', ''));
   const target = await cluster.target();
   await client.call('fill', target, 'SAVED', SIZE);
-  await runJob('backup');
+  await runJob(cluster, 'backup');
   await current.sh(`helm get values millrace --output yaml |
     helm template millrace deploy/helm/millrace --values - --show-only templates/backup.yaml \\
       --set tlsCA.enabled=true,tlsCA.secretName=millrace-tls,tlsCA.dir=/etc/roots |
     kubectl apply --server-side --force-conflicts --field-manager helm -f -`);
   await client.call('fill', target, 'SAVED', SIZE);
-  await runJob('backup');
+  await runJob(cluster, 'backup');
   await client.call('deleteStreams', target);
-  await runJob('restore');
+  await runJob(cluster, 'restore');
   assert.equal(await client.call('count', target, 'SAVED'), 2 * SIZE.messages);
 }
 
@@ -83,11 +106,12 @@ export const CHART_STEPS: readonly Step<Kubernetes>[] = [
   },
   {
     name: 'chart-secure',
-    summary: 'the chart with users, TLS and backups starts, passes helm test, and its job backs up and restores',
+    summary: 'the chart with users, TLS and backups starts, restores, gets larger volumes, and is installed again',
     async run(cluster) {
       await cluster.install(undefined, OWN, () => follow(cluster, 'helm test'));
       await cluster.millrace('server verify');
       await backUpAndRestore(cluster);
+      await secondDay(cluster);
       return undefined;
     },
   },
