@@ -24,6 +24,7 @@ import { drawScheduling, drawStream, type ModelPlan, NO_MODELS } from './workloa
 import { drawTakers } from './workloads/modelled/taker-plan.ts';
 import { newStream, passingStreams } from './workloads/new-streams.ts';
 import { observer } from './workloads/observer.ts';
+import { pipelines } from './workloads/pipelines.ts';
 import { quotas } from './workloads/quotas.ts';
 import { redrives } from './workloads/redrives.ts';
 import { replicaReads } from './workloads/replica-reads.ts';
@@ -34,7 +35,7 @@ import { tinkering } from './workloads/tinkering.ts';
 import { workers } from './workloads/workers.ts';
 import type { ServerLimits, WorldOptions } from './world.ts';
 
-const MIXED_WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, passingStreams, briefReaders };
+const MIXED_WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, passingStreams, briefReaders, pipelines };
 export const WORKLOADS = {
   ...MIXED_WORKLOADS,
   ...{ newStream, observer, devices, workers, deadLetters, replicaReads },

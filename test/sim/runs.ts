@@ -27,7 +27,11 @@ const PROMISES: Readonly<Record<Kind, readonly [promise: string, ...counts: stri
   reading: ['no replica answers a linearizable read with an old state', 'gets at followers'],
   jobs: ['job queues keep the order of their keys and the times of their retries', 'modelled deliveries'],
   replays: ['a busy consumer without acks delivers no message twice', 'modelled deliveries'],
-  deadLetters: ['every job is done or has exactly one dead letter', 'dead letters'],
+  deadLetters: [
+    'every job is done or has exactly one dead letter',
+    'dead letters',
+    'jobs that left after their letter',
+  ],
   disasters: ['data that still exists comes back, or is set aside', STRICT_ROUNDS],
   answers: ['each option and each mistake gets its exact answer', 'conformance scenarios', 'programs compared'],
   scenarios: ['the written scenarios hold with other timings', 'scenarios played'],

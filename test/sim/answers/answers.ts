@@ -141,6 +141,5 @@ function limitMsOf(subject: string, { headers }: Reply): number {
   if (subject.includes('.MSG.NEXT.')) return Infinity;
   // A follower catches up before it refuses, and without `allow_direct` only a heartbeat tells it the last commit.
   if (subject.includes('.DIRECT.GET.') && headers.startsWith('NATS/1.0 503')) return PROMPT_MS + HEARTBEAT_MS;
-  // A leader's first entry may come before a new member has opened its replica.
-  return /STREAM\.(CREATE|UPDATE|RESTORE)/.test(subject) ? PROMPT_MS + HEARTBEAT_MS : PROMPT_MS;
+  return PROMPT_MS;
 }

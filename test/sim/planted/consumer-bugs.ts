@@ -37,6 +37,8 @@ const BY_SUBJECT = { order: { by: { kind: 'subject' }, window: 1000 } } as const
 /** Slow disks keep dead letters in flight for long, and the leaders of both streams fail meanwhile. */
 const LETTERS_IN_FLIGHT: Partial<Plan> = { faults: ['crash', 'frozenLeader'], syncMs: 30, durationMs: 5000 };
 
+const LEFT_TOO_EARLY = /has left its queue before its dead letter was stored/;
+
 /** These bugs show without faults. */
 function withJobs(jobs: Partial<JobSettings>): Pick<PlantedBug, 'kind' | 'plan'> {
   const settings = { nakDelaysMs: [], maxDelayed: 0, releaseAfterDisconnectMs: 0, ...jobs };
@@ -181,14 +183,14 @@ export const CONSUMER_BUGS = {
   refusedLetter: {
     what: 'a refused dead letter ends its message',
     changes: [takingAsStored('refused')],
-    symptom: /neither done nor a dead letter/,
+    symptom: LEFT_TOO_EARLY,
     kind: 'deadLetters',
     plan: { faults: [] },
   },
   unansweredLetter: {
     what: 'a dead letter without an answer ends its message',
     changes: [takingAsStored('unknown')],
-    symptom: /neither done nor a dead letter/,
+    symptom: LEFT_TOO_EARLY,
     kind: 'deadLetters',
     plan: LETTERS_IN_FLIGHT,
   },

@@ -9,6 +9,7 @@ import { MirrorFeed } from '../../../src/sourcing/mirror-feed.ts';
 import type { OriginStart } from '../../../src/sourcing/consumer-request.ts';
 import { SourceFeed } from '../../../src/sourcing/source-feed.ts';
 import type { DeliveryReceiver } from '../../../src/sourcing/index.ts';
+import { Lane } from '../../../src/jetstream/leader-route.ts';
 import { UpstreamNetwork } from '../../../src/jetstream/upkeep/upstream-network.ts';
 import { OriginLinks } from '../../../src/sourcing/origin-links.ts';
 import { PersistentState } from '../../../src/stream/persistent-pages.ts';
@@ -21,6 +22,7 @@ import type { PlantedBug } from './planted-bug.ts';
 
 const apply = sound(StreamReplica, 'apply');
 const submit = sound(Stream, 'submit');
+const settle = sound(Lane, 'settle');
 const readBarrier = sound(Stream, 'readBarrier');
 const takePages = sound(PersistentState, 'take');
 const [startMirror, startSource] = [sound(MirrorFeed, 'start'), sound(SourceFeed, 'start')];
@@ -38,6 +40,13 @@ const aligned = new WeakSet<OriginLinks>();
 const WITHOUT_FAULTS: Partial<Plan> = { faults: [] };
 const GETS_AT_LATE_FOLLOWERS: Partial<Plan> = { streams: [], faults: ['badFrames'] };
 const GETS_AT_DEPOSED_LEADERS: Partial<Plan> = { streams: [], faults: ['frozenLeader'], durationMs: 6000 };
+const PIPELINES: Partial<Plan> = {
+  workloads: ['pipelines'],
+  drills: [],
+  syncMs: 30,
+  faultScale: 0.3,
+  durationMs: 8000,
+};
 const STALE_GET = /linearizable gets: a read returned/;
 
 function oneTooFar(start: OriginStart): OriginStart {
@@ -98,6 +107,35 @@ export const STREAM_BUGS = {
     symptom: /has the sequences|have a gap/,
     kind: 'clients',
     plan: { workloads: ['streams'], drills: [], faults: ['freeze', 'slowDisk'] },
+  },
+  repeatedPublish: {
+    what: 'a node repeats a publish without an id when its leader has failed',
+    changes: [
+      faulty(Lane, {
+        settle(task, result) {
+          if (result === 'unknown') task.attempt++;
+          settle.call(this, task, result === 'unknown' ? 'refused' : result);
+        },
+      }),
+    ],
+    symptom: /was sent once, and is stored twice/,
+    kind: 'clients',
+    plan: { ...PIPELINES, faults: ['crash', 'frozenLeader'] },
+  },
+  overtakenPublish: {
+    what: 'a publish that a leader has refused waits behind later ones',
+    changes: [
+      faulty(Lane, {
+        settle(task, result) {
+          // No two tasks may have the same position.
+          if (result === 'refused') task.ordinal += 3 * Math.PI;
+          settle.call(this, task, result);
+        },
+      }),
+    ],
+    symptom: /which was sent later/,
+    kind: 'clients',
+    plan: { ...PIPELINES, faults: ['moveLeaders'], rareEvents: ['overloaded'] },
   },
 
   noBarrier: {

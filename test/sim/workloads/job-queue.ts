@@ -6,6 +6,7 @@
 import { ackConfirmed, api, type Delivery, fetch, NS_PER_MS, readStream, streamInfo } from '../clients/jetstream.ts';
 import { headerOf } from '../clients/message-reader.ts';
 import type { Stage, Workload } from '../stage.ts';
+import { LetterWatch } from './letter-watch.ts';
 import { PublishHistory, type Published } from './publish-history.ts';
 
 const CONSUMER = 'JOBS.work';
@@ -32,6 +33,12 @@ interface Handling {
   /** When a worker first sent an ack. */
   ackedMs?: number;
   isTerminated?: boolean;
+}
+
+interface Jobs {
+  readonly publishes: PublishHistory;
+  readonly handled: Map<Published, Handling>;
+  readonly letterWatch: LetterWatch;
 }
 
 export const jobQueue = jobsWith({
@@ -64,6 +71,7 @@ function jobsWith(settings: Settings): Workload {
   return async (stage) => {
     const { random, world, operator } = stage;
     const publishes = new PublishHistory(stage, 'JOBS');
+    const letterWatch = new LetterWatch(stage, { queue: 'JOBS', target: 'DEAD' });
     await stage.addStream('JOBS', { subjects: ['jobs.*'], retention: 'workqueue' });
     const metadata = {
       'millrace.dead_letter': 'dead',
@@ -73,7 +81,7 @@ function jobsWith(settings: Settings): Workload {
     };
     await stage.addConsumer(CONSUMER, { ack_wait: settings.ackWaitMs * NS_PER_MS, max_deliver: MAX_DELIVER, metadata });
     const handled = new Map<Published, Handling>();
-    for (let worker = 0; worker < 2; worker++) void work(stage, settings, { publishes, handled });
+    for (let worker = 0; worker < 2; worker++) void work(stage, settings, { publishes, handled, letterWatch });
     const client = stage.client('publisher');
     const publish = () => publishes.publish(client, `jobs.${random.below(KEYS)}`);
     const published = stage.repeat(client.name, settings.meanPauseMs, () =>
@@ -103,7 +111,7 @@ function jobsWith(settings: Settings): Workload {
 async function work(
   stage: Stage,
   { poisonEvery, failures }: Settings,
-  { publishes, handled }: { readonly publishes: PublishHistory; readonly handled: Map<Published, Handling> },
+  { publishes, handled, letterWatch }: Jobs,
 ): Promise<never> {
   const { world, history, random } = stage;
   const client = stage.client('worker');
@@ -118,6 +126,7 @@ async function work(
     handling.attempts.add(attempt);
     await world.sleep(30 * random.next());
     if (seq % poisonEvery === 0) {
+      letterWatch.willFail(job);
       const failure = random.pick(failures);
       if (failure === '+TERM') handling.isTerminated = true;
       if (failure !== '') client.publish(reply, failure);
