@@ -15,6 +15,8 @@ export const PUBLISH_REFUSALS = [
   'permission',
   'payload_limit',
   'no_leader',
+  // The leader failed before it answered, so the message may be stored.
+  'leader_lost',
   'no_room',
   'account_limit',
   'stream_limit',

@@ -73,7 +73,7 @@ class Bench {
       route: new LeaderRoute(cluster as unknown as ClusterNode, runtime),
       port,
       acks: new PublishAckWriter(router, { account: 'A', stream: 'S', domain: '', refusals }),
-      refusals,
+      dropped: (reason, messages) => (refusals.publishes[reason] += messages),
       noAck: false,
     });
   }

@@ -11,6 +11,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { Outbox } from '../outbox.ts';
 import { REDIAL_MAX_MS, REDIAL_MIN_MS } from '../time-limits.ts';
+import { TRAFFIC } from '../types.ts';
 import { Refusal, type Intake, type Outlet } from './endpoint.ts';
 import { LinkSilence } from './link-silence.ts';
 import { LinkStall } from './link-stall.ts';
@@ -316,7 +317,11 @@ export class PeerLink {
   }
 }
 
-/** True for frames that are sent once per link: a full queue must not drop them. */
+/**
+ * True for frames that are sent once per link: a full queue must not drop them. The outcome of a forwarded publish is
+ * one, because its node waits for it as long as the link lasts. That node's limits bound how many there are.
+ */
 export function isEssential(kind: number): boolean {
+  if (kind === FRAME.traffic + TRAFFIC.submissionOutcomes) return true;
   return kind !== FRAME.raft && kind !== FRAME.request && kind < FRAME.traffic;
 }

@@ -5,6 +5,7 @@
 import { filterMemoryBytes } from '../../base/subjects.ts';
 import type { Charges, MemoryBudget } from '../../base/memory-budget.ts';
 import { byteString } from '../../base/byte-string.ts';
+import type { Logger } from '../../base/logger.ts';
 import { waitAtMost, type Runtime } from '../../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import type { GroupId } from '../../raft/index.ts';
@@ -14,6 +15,7 @@ import type { RefusalCounts } from '../../server/index.ts';
 import type { Router } from '../../router/index.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import { SenderQuota } from '../sender-quota.ts';
+import { DroppedPublishes } from './dropped-publishes.ts';
 import { SubmissionPool } from './open-submission.ts';
 import { PublishAckWriter } from './publish-ack.ts';
 import { StreamIngest } from './stream-ingest.ts';
@@ -33,6 +35,7 @@ export class StreamCaptures {
   readonly #exchange: SubmissionExchange;
   readonly #domain: string;
   readonly #refusals: RefusalCounts;
+  readonly #dropped: DroppedPublishes;
   readonly #hasJetStream: (account: string) => boolean;
   readonly #captures = new Map<GroupId, Capture>();
   readonly #pool: SubmissionPool;
@@ -43,6 +46,7 @@ export class StreamCaptures {
     readonly cluster: ClusterNode;
     readonly router: Router;
     readonly runtime: Runtime;
+    readonly logger: Logger;
     readonly route: LeaderRoute;
     readonly exchange: SubmissionExchange;
     readonly domain: string;
@@ -63,6 +67,7 @@ export class StreamCaptures {
     this.#exchange = options.exchange;
     this.#domain = options.domain;
     this.#refusals = options.refusals;
+    this.#dropped = new DroppedPublishes(options);
   }
 
   start(): void {
@@ -124,7 +129,7 @@ export class StreamCaptures {
       route: this.#route,
       port: this.#exchange.portFor(group),
       acks: new PublishAckWriter(this.#router, { account, stream: name, domain: this.#domain, refusals }),
-      refusals,
+      dropped: this.#dropped.reporterFor({ account, stream: name }),
       pool: this.#pool,
       quota: this.#quota,
       noAck: config.noAck,

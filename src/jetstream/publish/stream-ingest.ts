@@ -9,10 +9,10 @@ import { renewedIfEmpty } from '../../base/collections.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { StreamConfig, SubmissionOutcome } from '../../stream/index.ts';
-import type { RefusalCounts } from '../../server/index.ts';
 import type { CaptureHandler, Publication, Publisher, Router } from '../../router/index.ts';
 import { LeaderTask, type Lane, type LeaderRoute } from '../leader-route.ts';
 import type { SenderQuota } from '../sender-quota.ts';
+import type { ReportDrop } from './dropped-publishes.ts';
 import type { OpenSubmission, SubmissionPool } from './open-submission.ts';
 import type { PublishAckWriter } from './publish-ack.ts';
 import { allHaveIds, onlyStored } from './repeated-publishes.ts';
@@ -110,7 +110,7 @@ export class StreamIngest implements CaptureHandler {
   readonly #route: LeaderRoute;
   readonly #lane: Lane;
   readonly #acks: PublishAckWriter;
-  readonly #refusals: RefusalCounts;
+  readonly #dropped: ReportDrop;
   #keepReplies: boolean;
   maxMessageBytes = Infinity;
   #open: OpenSubmission | undefined;
@@ -139,7 +139,7 @@ export class StreamIngest implements CaptureHandler {
     readonly route: LeaderRoute;
     readonly port: SubmissionPort;
     readonly acks: PublishAckWriter;
-    readonly refusals: RefusalCounts;
+    readonly dropped: ReportDrop;
     readonly pool: SubmissionPool;
     readonly quota: SenderQuota;
     readonly noAck: boolean;
@@ -152,7 +152,7 @@ export class StreamIngest implements CaptureHandler {
     this.#pool = options.pool;
     this.#quota = options.quota;
     this.#acks = options.acks;
-    this.#refusals = options.refusals;
+    this.#dropped = options.dropped;
     this.#keepReplies = !options.noAck;
     this.#results = {
       port: options.port,
@@ -169,6 +169,7 @@ export class StreamIngest implements CaptureHandler {
       },
       // The messages may be stored, so the publishers get no answer.
       lost: (pending) => {
+        this.#dropped('leader_lost', pending.submission.count);
         this.#release(pending);
       },
     };
@@ -192,7 +193,7 @@ export class StreamIngest implements CaptureHandler {
   capture(publication: Publication, publisher: Publisher): boolean {
     if (this.#closed) return false;
     if (this.#quota.isOverdrawn) {
-      this.#refusals.publishes.no_room++;
+      this.#dropped('no_room', 1);
       return false;
     }
     const open = (this.#open ??= this.#pool.take());
@@ -268,7 +269,7 @@ export class StreamIngest implements CaptureHandler {
 
   /** Tells publishers that want a reply that there was no responder. */
   #refuse(submission: OpenSubmission): void {
-    this.#refusals.publishes.no_leader += submission.count;
+    this.#dropped('no_leader', submission.count);
     for (let ordinal = 0; ordinal < submission.count; ordinal++) {
       const start = submission.replyStart(ordinal);
       const end = submission.replyEnd(ordinal);

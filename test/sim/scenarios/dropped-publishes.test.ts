@@ -1,0 +1,48 @@
+/** Tests that a publish is stored, or else counted and logged, also if its publisher wants no answer. */
+import assert from 'node:assert/strict';
+import { Outbox } from '../../../src/cluster/outbox.ts';
+import { FRAME } from '../../../src/cluster/links.ts';
+import { TRAFFIC } from '../../../src/cluster/index.ts';
+import type { Client } from '../clients/client.ts';
+import { settledMembers, streamInfo } from '../clients/jetstream.ts';
+import { faulty, sound, withFaulty } from '../faulty.ts';
+import { createStream, scenario } from '../scenario.ts';
+import type { ServerNode } from '../server-node.ts';
+import type { Stage } from '../stage.ts';
+
+/** Creates a stream, and connects a client to a node that doesn't lead it. */
+async function setUp(stage: Stage): Promise<{ leader: ServerNode; client: Client }> {
+  await createStream(stage, 'S', { num_replicas: 3 });
+  const members = await stage.eventually('S is settled', () => settledMembers(stage.operator.admin, 'S'));
+  const [leader, node] = members.map((name) => stage.world.node(name)) as [ServerNode, ServerNode];
+  const client = stage.client('publisher', { node, stays: true });
+  await stage.eventually('S stores', async () => (await client.request('S', 'first'))?.status === 0);
+  return { leader, client };
+}
+
+scenario('publishes that are lost with their leader are counted and logged', { nodes: 3 }, async (stage) => {
+  const { leader, client } = await setUp(stage);
+  let logged = 0;
+  client.node.onLog = (event, { stream, reason, messages }) => {
+    if (event === 'publish.dropped' && stream === 'S' && reason === 'leader_lost') logged += Number(messages);
+  };
+  leader.cutPower();
+  for (let left = 7; left > 0; left--) client.publish('S', 'unheard');
+  await stage.eventually('the node has logged them all', () => logged === 7);
+  assert.match((await client.node.scrape())!, /refused_publishes_total\{reason="leader_lost"\} 7\n/);
+  assert.equal((await stage.eventually('S answers', () => streamInfo(client, 'S'))).state.messages, 1);
+});
+
+scenario('a forwarded publish is answered although the way back is full', { nodes: 3 }, async (stage) => {
+  const { client } = await setUp(stage);
+  const push = sound(Outbox, 'push');
+  const fullForOutcomes = faulty(Outbox, {
+    push(kind, body, essential) {
+      const isDropped = kind === FRAME.traffic + TRAFFIC.submissionOutcomes && !essential;
+      return !isDropped && push.call(this, kind, body, essential);
+    },
+  });
+  await withFaulty(fullForOutcomes, async () => {
+    assert.match((await client.request('S', 'second'))?.payload ?? 'no answer', /"seq":2/);
+  });
+});
