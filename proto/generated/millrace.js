@@ -4091,6 +4091,7 @@ export const millrace = $root.millrace = (() => {
         Request.prototype.usage = null;
         Request.prototype.leaderLoad = null;
         Request.prototype.witness = null;
+        Request.prototype.retainedWrites = null;
         Request.prototype.join = null;
         Request.prototype.observe = null;
         Request.prototype.comeBack = null;
@@ -4106,10 +4107,11 @@ export const millrace = $root.millrace = (() => {
         Request.prototype.readDeadLetters = null;
         Request.prototype.storeJobs = null;
         Request.prototype.removeDeadLetters = null;
+        Request.prototype.deletedConsumers = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Request.prototype, "call", {
-            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "serverId", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters"]),
+            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "serverId", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "retainedWrites", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Request.encode = function (message, writer, _depth) {
@@ -4145,6 +4147,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.Empty.encode(message.leaderLoad, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
             if (message.witness != null && $Object.hasOwnProperty.call(message, "witness"))
                 $root.millrace.WitnessQuestion.encode(message.witness, writer.uint32(/* id 21, wireType 2 =*/170).fork(), _depth + 1).ldelim();
+            if (message.retainedWrites != null && $Object.hasOwnProperty.call(message, "retainedWrites"))
+                $root.millrace.AccountName.encode(message.retainedWrites, writer.uint32(/* id 26, wireType 2 =*/210).fork(), _depth + 1).ldelim();
             if (message.join != null && $Object.hasOwnProperty.call(message, "join"))
                 $root.millrace.Empty.encode(message.join, writer.uint32(/* id 30, wireType 2 =*/242).fork(), _depth + 1).ldelim();
             if (message.observe != null && $Object.hasOwnProperty.call(message, "observe"))
@@ -4175,6 +4179,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.ReturningJobs.encode(message.storeJobs, writer.uint32(/* id 47, wireType 2 =*/378).fork(), _depth + 1).ldelim();
             if (message.removeDeadLetters != null && $Object.hasOwnProperty.call(message, "removeDeadLetters"))
                 $root.millrace.LetterRemoval.encode(message.removeDeadLetters, writer.uint32(/* id 48, wireType 2 =*/386).fork(), _depth + 1).ldelim();
+            if (message.deletedConsumers != null && $Object.hasOwnProperty.call(message, "deletedConsumers"))
+                $root.millrace.ConsumerIds.encode(message.deletedConsumers, writer.uint32(/* id 55, wireType 2 =*/442).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -4300,6 +4306,13 @@ export const millrace = $root.millrace = (() => {
                         message.call = "witness";
                         continue;
                     }
+                case 26: {
+                        if (wireType !== 2)
+                            break;
+                        message.retainedWrites = $root.millrace.AccountName.decode(reader, reader.size(), $undefined, _depth + 1, message.retainedWrites);
+                        message.call = "retainedWrites";
+                        continue;
+                    }
                 case 30: {
                         if (wireType !== 2)
                             break;
@@ -4405,6 +4418,13 @@ export const millrace = $root.millrace = (() => {
                         message.call = "removeDeadLetters";
                         continue;
                     }
+                case 55: {
+                        if (wireType !== 2)
+                            break;
+                        message.deletedConsumers = $root.millrace.ConsumerIds.decode(reader, reader.size(), $undefined, _depth + 1, message.deletedConsumers);
+                        message.call = "deletedConsumers";
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -4454,10 +4474,11 @@ export const millrace = $root.millrace = (() => {
         Reply.prototype.readDeadLetters = null;
         Reply.prototype.storeJobs = null;
         Reply.prototype.removeDeadLetters = null;
+        Reply.prototype.deletedConsumers = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Reply.prototype, "outcome", {
-            get: $util.oneOfGetter($oneOfFields = ["failed", "refused", "form", "rescue", "serverId", "reachedNodes", "consoleView", "leafAccounts", "usage", "leaderLoad", "witness", "join", "observe", "catalogueIndex", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters"]),
+            get: $util.oneOfGetter($oneOfFields = ["failed", "refused", "form", "rescue", "serverId", "reachedNodes", "consoleView", "leafAccounts", "usage", "leaderLoad", "witness", "join", "observe", "catalogueIndex", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Reply.encode = function (message, writer, _depth) {
@@ -4515,6 +4536,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.JobResults.encode(message.storeJobs, writer.uint32(/* id 47, wireType 2 =*/378).fork(), _depth + 1).ldelim();
             if (message.removeDeadLetters != null && $Object.hasOwnProperty.call(message, "removeDeadLetters"))
                 $root.millrace.Empty.encode(message.removeDeadLetters, writer.uint32(/* id 48, wireType 2 =*/386).fork(), _depth + 1).ldelim();
+            if (message.deletedConsumers != null && $Object.hasOwnProperty.call(message, "deletedConsumers"))
+                $root.millrace.ConsumerIds.encode(message.deletedConsumers, writer.uint32(/* id 55, wireType 2 =*/442).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -4715,6 +4738,13 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.removeDeadLetters = $root.millrace.Empty.decode(reader, reader.size(), $undefined, _depth + 1, message.removeDeadLetters);
                         message.outcome = "removeDeadLetters";
+                        continue;
+                    }
+                case 55: {
+                        if (wireType !== 2)
+                            break;
+                        message.deletedConsumers = $root.millrace.ConsumerIds.decode(reader, reader.size(), $undefined, _depth + 1, message.deletedConsumers);
+                        message.outcome = "deletedConsumers";
                         continue;
                     }
                 }
@@ -6231,6 +6261,82 @@ export const millrace = $root.millrace = (() => {
         };
         return LeafLink;
     })();
+    millrace.AccountName = (function() {
+        const AccountName = function (properties) {
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        AccountName.prototype.account = "";
+        AccountName.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.account != null && $Object.hasOwnProperty.call(message, "account") && message.account !== "")
+                writer.uint32(/* id 1, wireType 2 =*/10).string(message.account);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        AccountName.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.AccountName();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.account = value;
+                        else
+                            delete message.account;
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        return AccountName;
+    })();
     millrace.LeafAccounts = (function() {
         const LeafAccounts = function (properties) {
             this.linked = [];
@@ -7509,6 +7615,100 @@ export const millrace = $root.millrace = (() => {
             return message;
         };
         return WitnessQuestion;
+    })();
+    millrace.ConsumerIds = (function() {
+        const ConsumerIds = function (properties) {
+            this.consumerIds = [];
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        ConsumerIds.prototype.group = 0;
+        ConsumerIds.prototype.consumerIds = $util.emptyArray;
+        ConsumerIds.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== 0)
+                writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.group);
+            if (message.consumerIds != null && message.consumerIds.length)
+                writer.uint32(/* id 2, wireType 2 =*/18).uint64s(message.consumerIds);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        ConsumerIds.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.ConsumerIds();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.uint32())
+                            message.group = value;
+                        else
+                            delete message.group;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType === 2) {
+                            if (!(message.consumerIds && message.consumerIds.length))
+                                message.consumerIds = [];
+                            reader.uint64s(message.consumerIds);
+                            continue;
+                        }
+                        if (wireType !== 0)
+                            break;
+                        if (!(message.consumerIds && message.consumerIds.length))
+                            message.consumerIds = [];
+                        message.consumerIds.push(reader.uint64());
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        return ConsumerIds;
     })();
     millrace.WitnessMarks = (function() {
         const WitnessMarks = function (properties) {

@@ -29,6 +29,8 @@ export interface CallTable {
     marks: readonly number[];
     gaps: readonly number[];
   };
+  /** The reply shows that the node's MQTT broker has finished the writes of retained messages that it had begun. */
+  retainedWrites(question: { account: string }): void;
 
   // --- To the leader of the meta group ---
 
@@ -59,6 +61,8 @@ export interface CallTable {
     question: InGroup<{ jobs: readonly Job[]; isPublish: boolean }>,
   ): { problems: readonly string[] } | undefined;
   removeDeadLetters(question: InGroup<{ letters: readonly Pick<Job, 'seq' | 'timestampUs'>[] }>): Nothing | undefined;
+  /** Answers with those of the consumers that were deleted, or have got another id. */
+  deletedConsumers(question: ConsumerIds): ConsumerIds | undefined;
 }
 
 export type CallName = keyof CallTable;
@@ -70,6 +74,7 @@ export type CallHandler<C extends CallName> = (question: Question<C>, from: Node
 
 type Nothing = Record<string, never>;
 type InGroup<T> = T & { group: GroupId };
+type ConsumerIds = InGroup<{ consumerIds: readonly number[] }>;
 
 interface AccountClients {
   account: string;

@@ -6,6 +6,7 @@ import { formatAddress, type Address } from '../base/address.ts';
 import type { NodeId } from '../base/brand.ts';
 import { UnavailableError, StorageError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
+import { NODE_ANSWER_MS } from '../base/time-limits.ts';
 import { resolveAll } from '../base/platform/listen-host.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { META_GROUP } from '../raft/index.ts';
@@ -109,6 +110,11 @@ export class ClusteredNode implements ClusterNode, LinkListener {
         applyLevel: options.applyLevel ?? 0,
       },
       isRetired: (peer) => this.catalogue.isRetired(peer),
+      reachedBy: (peer) =>
+        this.calls.call(peer, 'reachedNodes', {}, NODE_ANSWER_MS).then(
+          ({ nodes }) => nodes,
+          () => [],
+        ),
       changed: () => {
         this.#nodesChanged();
       },

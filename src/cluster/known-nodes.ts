@@ -25,6 +25,8 @@ export interface KnownNodesOptions {
   readonly self: Description;
   /** See `CatalogueState.isRetired`. */
   readonly isRetired: (node: NodeId) => boolean;
+  /** Resolves with the nodes to which a connected node has a link, or with none if it doesn't answer. */
+  readonly reachedBy: (node: NodeId) => Promise<readonly NodeId[]>;
   /** Called when a node appeared, changed, connected or disconnected. */
   readonly changed: () => void;
   /**
@@ -55,7 +57,7 @@ export class KnownNodes {
   readonly #remembered = new Map<NodeId, string>();
   /** Last error per address, so that repeated errors are logged once. */
   readonly #failures = new Map<string, string>();
-  /** Since when each retired node has been out of reach. */
+  /** Since when each node that may be forgotten has been out of reach. */
   #goneSinceMs = new Map<NodeId, number>();
   #probes = 0;
   #hasSearched = false;
@@ -301,7 +303,7 @@ export class KnownNodes {
     await Promise.all(greetings);
     if (this.#stopped) return;
     this.#hasSearched = true;
-    this.#forgetRetired();
+    this.#forgetDeparted();
     this.#updateExpected();
     this.#options.changed();
     this.#probes++;
@@ -315,21 +317,36 @@ export class KnownNodes {
   };
 
   /**
-   * Nodes tell each other whom they know, so a retired node would outlast even their restarts, and its version would hold
-   * back every upgrade. If it returns, it calls the others.
+   * Nodes tell each other whom they know, so a departed node would outlast even their restarts, and its version would
+   * hold back every upgrade. If it returns, it calls the others.
    */
-  #forgetRetired(): void {
-    const { isRetired, links, runtime } = this.#options;
-    const nowMs = runtime.monotonicMs();
+  #forgetDeparted(): void {
+    const nowMs = this.#options.runtime.monotonicMs();
     const nodes = [...this.#known.keys(), ...this.#remembered.keys()];
-    const gone = nodes.filter((node) => isRetired(node) && !this.#reached(node));
+    const gone = nodes.filter((node) => !this.#reached(node) && (this.#options.isRetired(node) || this.#isGuest(node)));
     this.#goneSinceMs = new Map(gone.map((node) => [node, this.#goneSinceMs.get(node) ?? nowMs]));
-    for (const [node, sinceMs] of this.#goneSinceMs) {
-      if (nowMs - sinceMs < FORGET_REMOVED_MS) continue;
-      links.disconnect(node);
-      this.#known.delete(node);
-      this.#remembered.delete(node);
-    }
+    const due = gone.filter((node) => nowMs - this.#goneSinceMs.get(node)! >= FORGET_REMOVED_MS);
+    for (const node of due) if (!this.#isGuest(node)) this.#forget(node);
+    if (due.some((node) => this.#isGuest(node))) void this.#forgetGuests(due);
+  }
+
+  /** True if the node has no JetStream, so that no operator will ever remove it, and no route names it. */
+  #isGuest(node: NodeId): boolean {
+    return this.#known.get(node)?.jetstream === false && !this.#routes.named().has(node);
+  }
+
+  /** A guest that a peer still reaches stays known. If two guests forgot each other, neither would dial again. */
+  async #forgetGuests(nodes: readonly NodeId[]): Promise<void> {
+    const reached = new Set((await Promise.all(this.connected().map(this.#options.reachedBy))).flat());
+    if (this.#stopped) return;
+    for (const node of nodes) if (this.#isGuest(node) && !reached.has(node) && !this.#reached(node)) this.#forget(node);
+    this.#options.changed();
+  }
+
+  #forget(node: NodeId): void {
+    this.#options.links.disconnect(node);
+    this.#known.delete(node);
+    this.#remembered.delete(node);
   }
 
   #reached(node: NodeId | undefined): boolean {

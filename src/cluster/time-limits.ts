@@ -37,7 +37,7 @@ export const PROBE_MS = 250;
 export const SLOW_PROBE_MS = 2000;
 /** Interval of the search once all nodes are connected. It continues because names may resolve to other nodes later. */
 export const PROBE_WHEN_COMPLETE_MS = 10_000;
-/** A removed node is forgotten when it has been out of reach for this long. Until then, it may still serve clients. */
+/** A removed node, or one without JetStream, is forgotten when it has been out of reach for this long. */
 export const FORGET_REMOVED_MS = MINUTE_MS;
 
 // Founding and joining

@@ -136,6 +136,10 @@ export class ConsumerRegistry {
     return lastUs;
   }
 
+  hasRetired(id: number): boolean {
+    return id <= this.#lastId && !this.#byId.has(id);
+  }
+
   /** Sorted by their bytes. */
   names(): readonly string[] {
     this.#sortedNames ??= Array.from(this.#registrations.keys(), byteString).sort().map(fromByteString);

@@ -339,6 +339,8 @@ export interface ConsumerSet extends ConsumerMachine {
     countByReplicas(): ReadonlyMap<number, number>;
     /** Names of all consumers except direct ones, sorted bytewise. */
     names(): readonly string[];
+    /** True if a consumer had this id, and none has it now. Ids are not used again. */
+    hasRetired(id: number): boolean;
     /** The time of the last ack, or of the newest durable consumer; 0 if there is neither. */
     lastPromiseUs(): number;
   };

@@ -7,6 +7,7 @@ import { DeliveryWitness } from '../../src/jetstream/consume/delivery-witness.ts
 
 const GROUP = 7;
 const SENDER = 'n2' as NodeId;
+const NOTHING_DELETED = { isGone: () => false, review: () => undefined };
 const stamp = (term: number, consumerId: number, consumerSeq: number) => ({
   group: GROUP,
   term,
@@ -22,7 +23,7 @@ function missingOf(witness: DeliveryWitness, consumerId: number): number[] {
 }
 
 test('a witness names the highest delivery of each consumer, and then admits no earlier term', () => {
-  const witness = new DeliveryWitness(() => false);
+  const witness = new DeliveryWitness(NOTHING_DELETED);
   for (const consumerSeq of [4, 6, 5]) witness.passed(stamp(1, 1, consumerSeq));
   assert.equal(witness.isCurrent(stamp(1, 1, 7), SENDER), true);
   assert.deepEqual(marksOf(witness.testify(GROUP, 2, [1, 2])), [6, 0]);
@@ -34,7 +35,7 @@ test('a witness names the highest delivery of each consumer, and then admits no 
 });
 
 test('a witness that has forgotten a consumer vouches for nothing until its next message', () => {
-  const witness = new DeliveryWitness(() => false);
+  const witness = new DeliveryWitness(NOTHING_DELETED);
   for (let id = 1; id <= 100_001; id++) witness.passed(stamp(1, id, 3));
   witness.passed(stamp(1, 2, 4));
   assert.deepEqual(marksOf(witness.testify(GROUP, 1, [1, 2, 100_001, 100_002])), [Infinity, 4, 3, 0]);
@@ -42,7 +43,7 @@ test('a witness that has forgotten a consumer vouches for nothing until its next
 });
 
 test('a witness still knows the deliveries that it has missed before a change of leader, after later ones', () => {
-  const witness = new DeliveryWitness(() => false);
+  const witness = new DeliveryWitness(NOTHING_DELETED);
   for (const [term, consumerSeq] of [
     [1, 1],
     [1, 2],

@@ -384,11 +384,14 @@ export class MetaEntry {
     const { knownNodes, meta } = this.#options;
     const stored = keeper.state.addresses;
     const addresses = new Map<NodeId, string>();
-    // Nodes without a stored identity find the others by their own routes.
-    const members = knownNodes.known().filter(({ metaId }) => metaId !== '' && metaId === knownNodes.self.metaId);
+    // Nodes without a stored identity, such as those without JetStream, find the others by their own routes.
+    const members = knownNodes
+      .known()
+      .filter(({ metaId, jetstream }) => jetstream && metaId !== '' && metaId === knownNodes.self.metaId);
     for (const { node, address } of members) if (node !== knownNodes.self.node) addresses.set(node, address);
     for (const [node, address] of stored) {
-      if (!addresses.has(node) && !meta.catalogue.isRetired(node)) addresses.set(node, address);
+      const isNeeded = !meta.catalogue.isRetired(node) && knownNodes.descriptionOf(node)?.jetstream !== false;
+      if (!addresses.has(node) && isNeeded) addresses.set(node, address);
     }
     const changed =
       addresses.size !== stored.size || [...addresses].some(([node, address]) => stored.get(node) !== address);

@@ -15,6 +15,15 @@ import type { StampWatcher } from '../../router/index.ts';
 
 /** At this number of consumers the node forgets them all. It is a witness for each again from its next message on. */
 const MAX_CONSUMERS = 100_000;
+/** No node reports a deletion. So the witness asks for a stream's deleted consumers whenever their number has doubled. */
+const FIRST_REVIEW_AT = 16;
+
+export interface WitnessSources {
+  /** See `WatchedCatalogue.isGone`. */
+  readonly isGone: (group: number) => boolean;
+  /** Finds out which of these consumers were deleted, and later passes them to `forgetConsumers`. It may fail to. */
+  readonly review: (group: number, consumerIds: readonly number[]) => void;
+}
 
 class WitnessedConsumer implements Testimony {
   mark = 0;
@@ -49,6 +58,8 @@ class WitnessedStream {
   readonly consumers = new Map<number, WitnessedConsumer>();
   /** A consumer up to this id may have had messages, although it has no mark. */
   forgottenThroughId = 0;
+  /** The number of consumers at which they are reviewed next. */
+  reviewAt = FIRST_REVIEW_AT;
 }
 
 export class DeliveryWitness implements StampWatcher {
@@ -57,11 +68,10 @@ export class DeliveryWitness implements StampWatcher {
   #breaks = 0;
   /** The value of `#breaks` after the link to each node last broke. */
   readonly #lastBreaks = new Map<NodeId | undefined, number>();
-  readonly #isGone: (group: number) => boolean;
+  readonly #sources: WitnessSources;
 
-  /** `isGone`: see `WatchedCatalogue.isGone`. */
-  constructor(isGone: (group: number) => boolean) {
-    this.#isGone = isGone;
+  constructor(sources: WitnessSources) {
+    this.#sources = sources;
   }
 
   isCurrent({ group, term }: DeliveryStamp, sender: NodeId | undefined): boolean {
@@ -84,6 +94,10 @@ export class DeliveryWitness implements StampWatcher {
       if (++this.#consumers > MAX_CONSUMERS) this.#forgetAll();
       consumer = new WitnessedConsumer(consumerId <= stream.forgottenThroughId ? term : 0);
       stream.consumers.set(consumerId, consumer);
+      if (stream.consumers.size >= stream.reviewAt) {
+        stream.reviewAt *= 2;
+        this.#sources.review(group, [...stream.consumers.keys()]);
+      }
     }
     consumer.passed(term, consumerSeq);
   }
@@ -103,11 +117,19 @@ export class DeliveryWitness implements StampWatcher {
     this.#streams.delete(group);
   }
 
+  /** These consumers were deleted, so no leader will ask about them. */
+  forgetConsumers(group: number, consumerIds: readonly number[]): void {
+    const stream = this.#streams.get(group);
+    if (stream === undefined) return;
+    for (const id of consumerIds) if (stream.consumers.delete(id)) this.#consumers--;
+    stream.reviewAt = Math.max(FIRST_REVIEW_AT, 2 * stream.consumers.size);
+  }
+
   /** Undefined if the stream is gone. */
   #heardOf(group: number, term: number): WitnessedStream | undefined {
     let stream = this.#streams.get(group);
     if (stream === undefined) {
-      if (this.#isGone(group)) return undefined;
+      if (this.#sources.isGone(group)) return undefined;
       this.#streams.set(group, (stream = new WitnessedStream()));
     }
     if (term > stream.term) {
@@ -121,6 +143,7 @@ export class DeliveryWitness implements StampWatcher {
     for (const stream of this.#streams.values()) {
       for (const id of stream.consumers.keys()) stream.forgottenThroughId = Math.max(stream.forgottenThroughId, id);
       stream.consumers.clear();
+      stream.reviewAt = FIRST_REVIEW_AT;
     }
     this.#consumers = 1;
   }

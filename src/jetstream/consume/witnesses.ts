@@ -5,6 +5,8 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { NO_WITNESSES, WITNESS_SEPARATOR } from '../../base/delivery-stamp.ts';
+import { UnavailableError } from '../../base/errors.ts';
+import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { WitnessPort } from '../../consumer/index.ts';
 import type { GroupId } from '../../raft/index.ts';
@@ -20,18 +22,30 @@ interface Options {
   readonly cluster: ClusterNode;
   readonly router: Pick<Router, 'watchStamps'>;
   readonly streams: LocalStreams;
+  readonly runtime: Pick<Runtime, 'soon'>;
 }
 
 export class Witnesses {
   readonly #cluster: ClusterNode;
-  readonly #own = new DeliveryWitness((group) => this.#cluster.catalogue.isGone(group as GroupId));
+  readonly #own: DeliveryWitness;
   /** The nodes whose version can be a witness. */
   readonly #names = new Map<NodeId, string>();
   /** The nodes whose link has been up since it last broke. Every failed attempt to connect is reported as a loss too. */
   readonly #linked = new Set<NodeId>();
 
-  constructor({ cluster, router, streams }: Options) {
+  constructor({ cluster, router, streams, runtime }: Options) {
     this.#cluster = cluster;
+    this.#own = new DeliveryWitness({
+      isGone: (group) => cluster.catalogue.isGone(group as GroupId),
+      // The witness asks in the middle of a delivery.
+      review: (group, consumerIds) => {
+        runtime.soon(() => void this.#forgetDeleted(group as GroupId, consumerIds));
+      },
+    });
+    cluster.calls.serve('deletedConsumers', ({ group, consumerIds }) => {
+      const registry = streams.get(group)?.consumers.registry;
+      return registry && { group, consumerIds: consumerIds.filter((id) => registry.hasRetired(id)) };
+    });
     router.watchStamps(this.#own);
     this.#readNames();
     let reachable = '';
@@ -97,6 +111,19 @@ export class Witnesses {
         }));
       },
     };
+  }
+
+  /** Without an answer, the witness keeps the consumers until its next review. */
+  async #forgetDeleted(group: GroupId, consumerIds: readonly number[]): Promise<void> {
+    const { leaders, calls } = this.#cluster;
+    const leader = leaders.leaderOf(group);
+    if (leader === undefined) return;
+    try {
+      const deleted = await calls.call(leader, 'deletedConsumers', { group, consumerIds }, WITNESS_ANSWER_MS);
+      if (deleted !== undefined) this.#own.forgetConsumers(group, deleted.consumerIds);
+    } catch (error) {
+      if (!(error instanceof UnavailableError)) throw error;
+    }
   }
 
   #nodeOf(witness: string): NodeId | undefined {

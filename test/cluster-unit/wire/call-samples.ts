@@ -51,6 +51,11 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
     { ...tier, tiers: { R3: tier }, callsElsewhere: { total: 5, errors: 1 }, unlimited: { 7: 2 ** 35, 8: 0 } },
   ],
   leaderLoad: [{}, { messagesPerSecond: 0.5 }],
+  retainedWrites: [{ account: 'A' }, undefined],
+  deletedConsumers: [
+    { group, consumerIds: [1, 2, 3] },
+    { group, consumerIds: [2] },
+  ],
   witness: [
     { group, witness: 'abcdefg', term: 3, consumerIds: [1, 2, 3] },
     { marks: [0, index, Infinity], gaps: [0, 0, 3, 7, 0, 0] },
