@@ -16,7 +16,7 @@ import { removeDeniedRetained } from './publish/denied-retained.ts';
 import { Services } from './services.ts';
 import { Departures } from './sessions/departures.ts';
 import { MESSAGES, SESSIONS } from './store/streams.ts';
-import { STOP_MS } from './time-limits.ts';
+import { RETAINED_WRITES_MS, STOP_MS } from './time-limits.ts';
 
 const DEFAULT_REPLICAS = 3;
 /** Stands in for the storage limit of another domain, which this node doesn't know. */
@@ -53,8 +53,10 @@ export class Broker {
         nameIn: (account) => this.#siteName(account),
         hasServer: (name) =>
           name === parts.serverName || parts.cluster?.catalogue.nodes().some((node) => node === name) === true,
+        retainedWrittenElsewhere: (account) => this.#retainedWrittenElsewhere(account),
       },
     };
+    parts.cluster?.calls.serve('retainedWrites', ({ account }) => this.#accounts.get(account)?.retained.written());
     parts.accounts.follow({
       accountChanged: (options) => {
         this.#accountChanged(options);
@@ -170,6 +172,15 @@ export class Broker {
     const { leafNodes, cluster } = this.#parts.serverOptions();
     if (leafNodes === undefined) return undefined;
     return this.#streamsOf(account).areHere ? '' : cluster?.name || this.#parts.serverName;
+  }
+
+  /** The calls follow this node's subscriptions on each link. Nodes without a broker refuse them. */
+  #retainedWrittenElsewhere(account: string): Promise<unknown> {
+    const { cluster } = this.#parts;
+    const others = cluster?.nodes().filter(({ node }) => node !== cluster.node && cluster.isResponsive(node)) ?? [];
+    return Promise.allSettled(
+      others.map(({ node }) => cluster!.calls.call(node, 'retainedWrites', { account }, RETAINED_WRITES_MS)),
+    );
   }
 
   #isInMinority(): boolean {

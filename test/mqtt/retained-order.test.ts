@@ -1,5 +1,7 @@
 /** Tests that the writes to one retained topic keep their order, also while the first waits for its stream. */
 import assert from 'node:assert/strict';
+import { StreamLink } from '../../src/mqtt/store/stream-link.ts';
+import { RETAINED_PREFIX } from '../../src/mqtt/store/streams.ts';
 import { SubjectRouter } from '../../src/router/index.ts';
 import { api, streamInfo } from '../sim/clients/jetstream.ts';
 import { faulty, sound, withFaulty } from '../sim/faulty.ts';
@@ -63,3 +65,32 @@ scenario(
     });
   },
 );
+
+for (const [published, subscribed] of [
+  [0, 0],
+  [0, 1],
+  [1, 0],
+] as const) {
+  const title = `a new subscription of QoS ${subscribed} gets a value of QoS ${published} that is routed, but not stored yet`;
+  scenario(title, { nodes: 3, mqtt: '' }, async (stage) => {
+    const [writer, reader] = [await connect(stage, 'writer', APP), await connect(stage, 'reader', { ...APP, at: 1 })];
+    await writer.publish('state', 'old', { qos: 1, retain: true });
+    const send = sound(StreamLink, 'send');
+    const slowWrites = faulty(StreamLink, {
+      send(request, awaiting) {
+        if (!request.subject.startsWith(RETAINED_PREFIX)) send.call(this, request, awaiting);
+        else
+          stage.world.clients.after(
+            200,
+            send.bind(this, { ...request, payload: Buffer.from(request.payload) }, awaiting),
+          );
+      },
+    });
+    await withFaulty(slowWrites, async () => {
+      writer.send('state', 'new', { qos: published, retain: true });
+      await stage.world.sleep(20);
+      await reader.subscribe({ '+': subscribed });
+      assert.deepEqual(await reader.messages(), ['state=new q0 retain']);
+    });
+  });
+}

@@ -206,7 +206,7 @@ export class LiveSession implements IntakeSession {
         await this.#setFilters(await this.#withStarts(filters));
       }
       // The subscriptions are live by now, so no message falls between them and this position.
-      if (wantRetained.length > 0) lastSeq = await this.#account.retained.lastSeq();
+      if (wantRetained.length > 0) lastSeq = await this.#account.retained.settledLastSeq();
     } catch (error) {
       const failure = asStoreError(error);
       if (failure.isPassing || failure instanceof Superseded) throw failure;

@@ -1,5 +1,6 @@
 /** Stores and reads MQTT's retained messages in `$MQTT_rmsgs`: one per subject, with the reference server's headers. */
 import { headerValue } from '../../base/headers/header-block.ts';
+import { waitAtMost } from '../../base/runtime.ts';
 import { hasWildcards } from '../../base/subjects.ts';
 import {
   decodeHeaders,
@@ -11,8 +12,9 @@ import {
 } from '../core/index.ts';
 import type { Publisher } from '../../router/index.ts';
 import type { BrokerContext } from '../context.ts';
-import { MARK_TTL_S } from '../time-limits.ts';
+import { MARK_TTL_S, RETAINED_WRITES_MS } from '../time-limits.ts';
 import { type PacedReads, payloadBytes, readsForOutput } from './paced-reads.ts';
+import { SharedRun } from './shared-run.ts';
 import { API_CODE, asStoreError, StoreError } from './store-error.ts';
 import { type Awaiting, OUTDATED, STORED, type Stored } from './stream-link.ts';
 import {
@@ -71,6 +73,9 @@ export class RetainedMessages {
   readonly #streams: Streams;
   readonly #gets: PacedReads;
   readonly #writes = new Map<string, Writes>();
+  readonly #settling = new SharedRun(() =>
+    Promise.all([this.written(), this.#context.site.retainedWrittenElsewhere(this.#streams.link.account.name)]),
+  );
 
   constructor(context: BrokerContext, streams: Streams) {
     this.#context = context;
@@ -155,6 +160,31 @@ export class RetainedMessages {
   /** @throws {StoreError} */
   remove(seq: number): Promise<void> {
     return this.#streams.remove(RETAINED, seq);
+  }
+
+  /** Resolves when the writes that are open on this node have ended, or after a time limit. */
+  written(): Promise<void> {
+    const open = Array.from(this.#writes.values(), ({ last }) => last).filter(({ outcome }) => outcome === undefined);
+    if (open.length === 0) return Promise.resolve();
+    const ended = new Promise<void>((resolve) => {
+      let left = open.length;
+      const awaiting = {
+        answered: (): void => {
+          if (--left === 0) resolve();
+        },
+      };
+      for (const write of open) write.awaiting.push(awaiting);
+    });
+    return waitAtMost(this.#context.runtime, RETAINED_WRITES_MS, ended);
+  }
+
+  /**
+   * Like `lastSeq`, for a subscription that has just become live. A message that missed it may not be stored yet, because
+   * a node routes first. So this waits for the open writes of all nodes. @throws {StoreError}
+   */
+  async settledLastSeq(): Promise<number> {
+    await this.#settling.run();
+    return this.lastSeq();
   }
 
   /** The sequence of the newest retained message. 0: there is none. @throws {StoreError} */
