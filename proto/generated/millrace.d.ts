@@ -650,6 +650,7 @@ export namespace millrace {
         last: boolean;
         pages: millrace.Page.$Properties[];
         entries: Uint8Array[];
+        remainingBytes?: (number|null);
         identity?: (number|null);
         static encode(message: millrace.SnapshotChunk.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.SnapshotChunk & millrace.SnapshotChunk.$Shape;
@@ -662,6 +663,7 @@ export namespace millrace {
             last?: (boolean|null);
             pages?: (millrace.Page.$Properties[]|null);
             entries?: (Uint8Array[]|null);
+            remainingBytes?: (number|null);
             identity?: (number|null);
             $unknowns?: Uint8Array[];
         }

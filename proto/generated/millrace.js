@@ -3161,9 +3161,15 @@ export const millrace = $root.millrace = (() => {
         SnapshotChunk.prototype.last = false;
         SnapshotChunk.prototype.pages = $util.emptyArray;
         SnapshotChunk.prototype.entries = $util.emptyArray;
+        SnapshotChunk.prototype.remainingBytes = null;
         SnapshotChunk.prototype.identity = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(SnapshotChunk.prototype, "_remainingBytes", {
+            get: $util.oneOfGetter($oneOfFields = ["remainingBytes"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
         // Virtual OneOf for proto3 optional field
         $Object.defineProperty(SnapshotChunk.prototype, "_identity", {
             get: $util.oneOfGetter($oneOfFields = ["identity"]),
@@ -3190,6 +3196,8 @@ export const millrace = $root.millrace = (() => {
             if (message.entries != null && message.entries.length)
                 for (let i = 0; i < message.entries.length; ++i)
                     writer.uint32(/* id 6, wireType 2 =*/50).bytes(message.entries[i]);
+            if (message.remainingBytes != null && $Object.hasOwnProperty.call(message, "remainingBytes"))
+                writer.uint32(/* id 7, wireType 0 =*/56).uint64(message.remainingBytes);
             if (message.identity != null && $Object.hasOwnProperty.call(message, "identity"))
                 writer.uint32(/* id 10, wireType 0 =*/80).uint32(message.identity);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -3274,6 +3282,13 @@ export const millrace = $root.millrace = (() => {
                         if (!(message.entries && message.entries.length))
                             message.entries = [];
                         message.entries.push(reader.bytes());
+                        continue;
+                    }
+                case 7: {
+                        if (wireType !== 0)
+                            break;
+                        message.remainingBytes = reader.uint64();
+                        message._remainingBytes = "remainingBytes";
                         continue;
                     }
                 case 10: {

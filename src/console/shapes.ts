@@ -123,6 +123,8 @@ export interface ReplicaRow {
   readonly name: string;
   readonly state: 'leader' | 'current' | 'behind' | 'offline' | 'unknown';
   readonly lag: number;
+  /** Set while the replica is sent a copy of the stream: how far that is, in words. */
+  readonly copy?: string;
 }
 
 /** The figures are missing if the server that reports the stream has no replica of it. */

@@ -1,10 +1,8 @@
 /** Checks whether this node can reach a group's leader and majority, and whether its replica is healthy. */
+import { describeCopy } from '../base/copy-progress.ts';
 import { isMajority } from '../base/majority.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { GroupStatus } from '../raft/index.ts';
-
-/** How many entries a replica may still have to apply and count as healthy, because new ones arrive all the time. */
-export const HEALTHY_LAG = 1_000;
 
 /**
  * Returns why this node can't take part in the group. Undefined: it can. A replica may still name a leader that it has
@@ -28,12 +26,13 @@ export function withAdvice(problem: string, advice: string | undefined): string 
 
 /** Returns why this node's replica is not reliable now. Undefined: it is. */
 export function replicaProblem(cluster: Pick<ClusterNode, 'node' | 'isUp'>, status: GroupStatus): string | undefined {
-  if (status.repairing) return 'replica is being repaired';
+  const copy = status.copy && describeCopy(status.copy);
+  if (status.repairing) return copy === undefined ? 'replica is being repaired' : `replica is being repaired, ${copy}`;
   const contact = contactProblem(cluster, status);
   if (contact !== undefined) return contact;
-  const behind = status.commitIndex - status.lastApplied;
   // New members get their votes together. If another one is offline, this replica has done what it can.
   const isAboutToVote = !status.current && status.learners.every((node) => cluster.isUp(node));
-  if (!status.caughtUp || isAboutToVote) return `still catching up, ${behind} entries to apply`;
-  return behind > HEALTHY_LAG ? `${behind} entries behind` : undefined;
+  if (status.caughtUp && !isAboutToVote) return undefined;
+  const behind = Math.max(status.commitIndex, status.leaderCommit ?? 0) - status.lastApplied;
+  return `still catching up, ${copy ?? `${behind} entries to apply`}`;
 }

@@ -147,6 +147,8 @@ export interface FollowerLoad {
   readonly keepsUp: boolean;
   /** Number of entries that it lacks. */
   readonly lag: number;
+  /** Set while it is sent a copy of the stream: how far that is, in words. */
+  readonly copy?: string | undefined;
 }
 
 export interface OriginLoad {

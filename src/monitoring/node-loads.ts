@@ -1,4 +1,5 @@
 /** Collects the figures of loads.ts from the front end, the cluster and JetStream of this node. */
+import { describeCopy } from '../base/copy-progress.ts';
 import { consumerGroupName } from '../api/index.ts';
 import { US_PER_MS } from '../base/time/units.ts';
 import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';
@@ -224,7 +225,13 @@ function inspected(
 }
 
 function followerLoads(cluster: ClusterNode, { peers }: GroupStatus): FollowerLoad[] {
-  return peers.map(({ node, keepsUp, lag }) => ({ name: node, isOffline: !cluster.isUp(node), keepsUp, lag }));
+  return peers.map(({ node, keepsUp, lag, copy }) => ({
+    name: node,
+    isOffline: !cluster.isUp(node),
+    keepsUp,
+    lag,
+    ...(copy && { copy: describeCopy(copy) }),
+  }));
 }
 
 function originLoads({ instance, sourcing }: LocalStream): readonly OriginLoad[] {

@@ -13,7 +13,7 @@ import {
   subscriptionFacts,
   type SubscriptionFacts,
 } from './connection-facts.ts';
-import { contactProblem, HEALTHY_LAG, replicaProblem, withAdvice } from './group-contact.ts';
+import { contactProblem, replicaProblem, withAdvice } from './group-contact.ts';
 import { createLoadSources } from './node-loads.ts';
 import type { MonitoredParts, RunningJetStream } from './node-parts.ts';
 import type { RouteWatch } from './route-watch.ts';
@@ -363,8 +363,7 @@ function metaReadiness(running: RunningJetStream | undefined): Readiness['meta']
   // Until the third node has its vote, the cluster does not survive the loss of another one.
   const awaitsVote =
     status.role === 'learner' && status.voters.length < 3 && cluster.catalogue.nodes().includes(cluster.node);
-  if (awaitsVote) return 'behind';
-  return status.commitIndex - status.lastApplied > HEALTHY_LAG ? 'behind' : 'current';
+  return awaitsVote ? 'behind' : 'current';
 }
 
 function assetReadiness(

@@ -35,8 +35,10 @@ export interface SnapshotChunk extends InGroup {
   /** Number of the chunk, starting at 0. */
   readonly number: number;
   readonly last: boolean;
-  /** Pages come before entries. */
+  /** The wire keeps their order only within each kind. */
   readonly items: readonly SnapshotItem[];
+  /** An estimate of the bytes in later chunks. Version 0.5 sends none. */
+  readonly remainingBytes?: number | undefined;
 }
 
 export interface RecordWanted extends InGroup {

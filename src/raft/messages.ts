@@ -111,7 +111,7 @@ export interface InstallSnapshotReply extends Addressed {
   readonly stage: 'accepted' | 'progress' | 'done' | 'refused';
   readonly lastIncludedIndex: LogIndex;
   readonly transfer: number;
-  /** Progress of the receiver, in units defined by the host. */
+  /** Number of the last chunk that is stored. With `accepted`: the checkpoint of an interrupted transfer, or 0. */
   readonly position: number;
   /** With `accepted`, the offered entries that the receiver lacks. */
   readonly missing: readonly IndexRange[];

@@ -20,6 +20,14 @@ export const MAX_ASSUMED_DELAY_MS = 15_000;
 export const SILENT_MEMBER_MS = 10 * FAILOVER_MS;
 /** A leader notes how far it has committed at most this often. */
 export const COMMIT_MOMENT_MS = 500;
+/** A follower notes how far its leader has committed at most this often. */
+export const COMMIT_MARK_MS = HEARTBEAT_MS;
+/** A replica has caught up when it has applied all that its leader had committed this long ago. */
+export const CLOSE_BEHIND_MS = FAILOVER_MS;
+/** A replica that has caught up counts as current until it is this far behind. */
+export const FAR_BEHIND_MS = 4 * FAILOVER_MS;
+/** Proposals wait at most this long for a piece that is being read for a follower. */
+export const MAX_PROPOSAL_HOLD_MS = 2 * HEARTBEAT_MS;
 /** After a longer silence of the leader, this replica may have missed many commits. Elections take much less. */
 export const CONTACT_BREAK_MS = 5 * FAILOVER_MS;
 
@@ -66,6 +74,6 @@ export const FIRST_ERASE_PAUSE_MS = NODE_ANSWER_MS;
 export const MAX_ERASE_PAUSE_MS = 10 * MINUTE_MS;
 
 assertAscending({ PIECE_QUEUE_MS, CATCH_UP_IDLE_MS, MAX_ASSUMED_DELAY_MS });
-assertAscending({ LEADERLESS_MS, CONTACT_BREAK_MS });
+assertAscending({ COMMIT_MARK_MS, CLOSE_BEHIND_MS, LEADERLESS_MS, FAR_BEHIND_MS, CONTACT_BREAK_MS });
 assertAscending({ HEARTBEAT_MS, LOSS_REPORT_MS, LEADERLESS_MS, MAJORITY_LOST_AFTER_MS });
 assertAscending({ APPLY_BUDGET_MS, HEARTBEAT_MS });

@@ -3,6 +3,7 @@
  * algorithm is in core/; timers, disk and network belong to the host.
  */
 import type { NodeId } from '../base/brand.ts';
+import type { CopyProgress } from '../base/copy-progress.ts';
 import type {
   BodySpan,
   Entry,
@@ -53,10 +54,14 @@ export interface GroupStatus {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];
   /**
-   * True if this replica has applied everything that was committed when it last regained contact with a leader, after a
-   * start or a network failure.
+   * True if this replica has come within a second of its leader since its start or a network failure, and has not fallen
+   * far behind since.
    */
   readonly caughtUp: boolean;
+  /** The commit index that the leader has last reported to this follower. */
+  readonly leaderCommit?: LogIndex;
+  /** Set while this replica receives a checkpoint. */
+  readonly copy?: CopyProgress | undefined;
   /** True if this replica has caught up and has a vote. Until then it must not be asked what exists. */
   readonly current: boolean;
   /** True if this replica has lost promises: it neither votes nor counts until a leader has brought it up to date. */
@@ -75,6 +80,8 @@ export interface PeerStatus {
   /** Milliseconds since the member was last heard from; undefined if never. */
   readonly lastContactMs: number | undefined;
   readonly catchingUp: boolean;
+  /** Set while the member is sent a checkpoint. */
+  readonly copy?: CopyProgress | undefined;
 }
 
 /** Entries that are stored together, and their size. */

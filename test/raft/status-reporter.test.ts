@@ -15,7 +15,8 @@ test('after a memory group has begun again with a shorter log, a follower that h
   let nowMs = 0;
   const node = { runtime: { monotonicMs: () => (nowMs += 1000) }, lastContactMs: () => nowMs } as unknown as Parts[0];
   const reporter = new StatusReporter(node, {
-    sender: { isSendingTo: () => false },
+    sender: { isSendingTo: () => false, progressOf: () => undefined },
+    receiver: {},
     contact: {},
   } as unknown as Parts[1]);
   reporter.beat(leaderAt(29, 29));

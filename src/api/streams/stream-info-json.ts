@@ -1,6 +1,7 @@
 /**
  * Builds the JSON that describes a stream, as its leader sees it, or as another member sees it if there is no leader.
  */
+import type { CopyProgress } from '../../base/copy-progress.ts';
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
 import { writeFields } from '../../base/config/field.ts';
 import { PLACEMENT, SOURCE } from '../../base/config/stream-fields.ts';
@@ -100,9 +101,15 @@ function replicaJson(cluster: NodeKnowledge, status: GroupStatus, member: NodeId
     offline: !isUp || undefined,
     active: msToNanos(heardMs ?? 0),
     lag: peer?.lag || undefined,
+    copy: peer?.copy && copyJson(peer.copy),
     pending: (status.voters.length > 0 && !status.voters.includes(member)) || undefined,
     peer: peerId(member),
   };
+}
+
+/** The reference server has no such field. */
+function copyJson({ bytes, rest }: CopyProgress): object {
+  return { bytes, remaining_bytes: rest?.bytes, remaining_time: rest && msToNanos(rest.ms) };
 }
 
 function isCurrent(peer: PeerStatus | undefined): boolean {

@@ -178,6 +178,7 @@ function replicaColumn(server: string): SortableColumn<StreamRow> {
       const replica = replicas.find(({ name }) => name === server);
       if (replica === undefined) return undefined;
       const [text, kind] = REPLICA_STATES[replica.state];
+      if (replica.copy !== undefined && replica.state === 'behind') return chip(replica.copy, kind);
       return chip(replica.lag > 0 && replica.state !== 'current' ? `${text}: ${count(replica.lag)}` : text, kind);
     },
   };

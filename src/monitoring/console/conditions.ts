@@ -21,8 +21,9 @@ const NEARLY_FULL = 0.9;
 export function streamConditions({ leader, replica }: StreamLoad): Condition[] {
   if (leader === undefined) return [{ severity: 'bad', ...NO_LEADER }];
   const conditions: Condition[] = [];
-  for (const { name, isOffline, keepsUp, lag } of replica?.followers ?? []) {
+  for (const { name, isOffline, keepsUp, lag, copy } of replica?.followers ?? []) {
     if (isOffline) conditions.push({ severity: 'warn', label: `${name} offline` });
+    else if (copy !== undefined) conditions.push({ severity: 'warn', label: `${name} ${copy}` });
     else if (!keepsUp) conditions.push({ severity: 'warn', label: `${name} behind by ${lag}` });
   }
   for (const { kind, name, api, error, isStopped } of replica?.origins ?? []) {

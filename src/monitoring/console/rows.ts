@@ -92,7 +92,12 @@ function replicaState(name: string, leader: string | undefined, replica: Replica
   if (name === leader) return { name, state: 'leader', lag: 0 };
   if (follower === undefined) return { name, state: 'unknown', lag: 0 };
   const state = follower.keepsUp ? 'current' : 'behind';
-  return { name, state: follower.isOffline ? 'offline' : state, lag: follower.lag };
+  return {
+    name,
+    state: follower.isOffline ? 'offline' : state,
+    lag: follower.lag,
+    ...(follower.copy !== undefined && { copy: follower.copy }),
+  };
 }
 
 export function consumerRow(

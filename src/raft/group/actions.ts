@@ -30,6 +30,8 @@ export type Action =
   | { readonly kind: 'later'; readonly delayMs: number; readonly then: () => Actions }
   /** A checkpoint has been received completely: the core decides whether it takes effect. */
   | { readonly kind: 'snapshotReceived'; readonly from: NodeId; readonly snapshot: SnapshotPoint }
+  /** Takes a checkpoint of everything applied so far. */
+  | { readonly kind: 'checkpoint' }
   /** Takes a memory group's changed persistent pages and queues them in one step, so no later change overtakes them. */
   | { readonly kind: 'keepPages' }
   /** Fetches an entry from a peer that has an intact copy. */

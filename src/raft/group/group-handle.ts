@@ -6,6 +6,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { isCorruption, isFailedRead, StorageError, UnavailableError } from '../../base/errors.ts';
 import type { Action } from './actions.ts';
 import type { Applier } from './applier.ts';
+import type { FollowerFeed } from './catch-up/follower-feed.ts';
 import type { Effects } from '../core/effects.ts';
 import type { RaftInput } from '../core/input.ts';
 import type { MembershipChange } from '../core/membership.ts';
@@ -33,6 +34,7 @@ export interface HandledGroup extends GroupView {
   readonly id: GroupId;
   readonly storage: GroupStorage;
   readonly machine: StateMachine;
+  readonly feed: Pick<FollowerFeed, 'holdsProposals' | 'proposed'>;
   readonly status: GroupStatus;
   readonly lastApplied: LogIndex;
   readonly startedAfterMemoryLoss: boolean;
@@ -83,13 +85,17 @@ export class Handle implements GroupHandle {
    */
   get canPropose(): boolean {
     const { core, takesInputs } = this.#group;
-    return core.canPropose && takesInputs && core.durableIndex === core.lastIndex && this.#proposals.hasRoom;
+    return core.canPropose && takesInputs && core.durableIndex === core.lastIndex && this.#hasRoom;
   }
 
   canProposeConcurrently(bytes: number): boolean {
     const { core, takesInputs, storage } = this.#group;
     if (storage.storage !== 'file' || bytes < storage.node.overlapBytes) return false;
-    return core.canPropose && takesInputs && core.durableIndex === core.lastIndex - 1 && this.#proposals.hasRoom;
+    return core.canPropose && takesInputs && core.durableIndex === core.lastIndex - 1 && this.#hasRoom;
+  }
+
+  get #hasRoom(): boolean {
+    return this.#proposals.hasRoom && !this.#group.feed.holdsProposals;
   }
 
   propose(record: Buffer): LogIndex | undefined {
@@ -99,6 +105,7 @@ export class Handle implements GroupHandle {
     this.#group.step({ kind: 'propose', records: [record], mayHold: machine.followersMayLag?.() === true });
     const index = core.lastIndex;
     this.#proposals.proposed(index, record.length, this.#node.runtime.monotonicMs());
+    this.#group.feed.proposed(record.length);
     return index;
   }
 

@@ -8,6 +8,7 @@ import { invariant, isCorruption } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { afterReads } from '../../base/runtime.ts';
 import { identityOfGroup } from '../identity.ts';
+import { CLOSE_BEHIND_MS } from '../time-limits.ts';
 import type { Action, Actions } from './actions.ts';
 import { Applier } from './applier.ts';
 import { FollowerFeed } from './catch-up/follower-feed.ts';
@@ -50,6 +51,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
   readonly machine: StateMachine;
   readonly handle: Handle;
   readonly upkeep: GroupUpkeep;
+  readonly feed: FollowerFeed;
   readonly history: HistoryStatus;
   readonly #host: GroupHost<Group>;
   readonly #logger: Logger;
@@ -59,7 +61,6 @@ export class Group implements HandledGroup, GroupForUpkeep {
   readonly #checkpoints: GroupCheckpoints;
   readonly #repair: GroupRepair;
   readonly #disk: GroupDisk;
-  readonly #feed: FollowerFeed;
   readonly #clock: GroupClock;
   readonly #status: StatusReporter;
   readonly #urgency: MessageUrgency;
@@ -109,10 +110,13 @@ export class Group implements HandledGroup, GroupForUpkeep {
     this.#repair = new GroupRepair(host, { storage, applier, checkpoints, condition, logger });
     this.#disk = new GroupDisk(storage, this.#effects, checkpoints.checkpointer);
     this.upkeep = new GroupUpkeep(host, this, { applier, checkpoints });
-    this.#feed = new FollowerFeed(host, this, storage);
+    this.feed = new FollowerFeed(host, this, storage, () => {
+      host.markDirty(this);
+    });
     this.#urgency = new MessageUrgency(machine);
     this.#clock = new GroupClock(host);
-    this.#status = new StatusReporter(host, { machine, sender: checkpoints.sender, logger, contact: this.#contact });
+    const { sender, receiver } = checkpoints;
+    this.#status = new StatusReporter(host, { machine, sender, receiver, logger, contact: this.#contact });
   }
 
   #makeCore(state: CoreOptions['state']): RaftCore {
@@ -318,10 +322,12 @@ export class Group implements HandledGroup, GroupForUpkeep {
     const { from, digestIndex, digest, term } = message;
     const core = this.#core;
     if (!core.repairing && !this.#applier.compare(digestIndex, digest)) this.#reportMismatch(digestIndex);
+    const wasHibernating = core.hibernating;
     this.step({ kind: 'peer', message });
     if (!this.takesInputs || from !== core.leader || term !== core.currentTerm) return;
     const nowMs = this.#host.runtime.monotonicMs();
-    if (this.#contact.heard(message, this.#applier.lastApplied, nowMs)) this.#effects.statusChanged = true;
+    const hasRested = wasHibernating && nowMs - this.#host.stallEndedMs > CLOSE_BEHIND_MS;
+    if (this.#contact.heard(message, this, nowMs, hasRested)) this.#effects.statusChanged = true;
   }
 
   /**
@@ -345,6 +351,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     this.#performAll(this.#clock.tick(tick, isBeat, this));
     if (!isBeat) return;
     this.#status.beat(this.#core);
+    this.feed.beat(this.#status.settledIndex);
     this.#performAll(this.#checkpoints.sender.tick());
     this.#checkpoints.receiver.tick(this);
     this.#performAll(this.#repair.memoryLoss.beat(this));
@@ -416,9 +423,9 @@ export class Group implements HandledGroup, GroupForUpkeep {
       this.#applier.enqueue(effects.apply);
       clearArray(effects.apply);
     }
-    this.#feed.review();
+    this.feed.review();
     for (const load of effects.load) {
-      void this.#run(load.to === this.#host.node ? loadEntries(this.storage, load) : this.#feed.load(load));
+      void this.#run(load.to === this.#host.node ? loadEntries(this.storage, load) : this.feed.load(load));
     }
     clearArray(effects.load);
     this.handle.settle(effects, this.#applier);
@@ -427,7 +434,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     clearArray(effects.snapshots);
     if (effects.brokenChain !== undefined) void this.#run(this.#repair.brokenChain(effects.brokenChain, this));
     effects.brokenChain = undefined;
-    if (this.takesInputs && this.#contact.review(core, this.#applier.lastApplied)) effects.statusChanged = true;
+    if (this.takesInputs && this.#contact.review(this, this.#host.runtime.monotonicMs())) effects.statusChanged = true;
     if (effects.statusChanged) this.#statusChanged();
     // Without anything to write, messages need not wait for the disk. A listener of the status may have closed the
     // group, which then neither writes nor promises.
@@ -503,6 +510,9 @@ export class Group implements HandledGroup, GroupForUpkeep {
         this.step({ kind: 'snapshotReceived', from: action.from, snapshot: action.snapshot });
         // The core committed more than the checkpoint covers meanwhile, and ignored it.
         if (!this.#installs()) this.#checkpoints.receiver.giveUp();
+        return;
+      case 'checkpoint':
+        void this.checkpoint();
         return;
       case 'keepPages':
         if (!this.isReplacing) this.#keepPages();
@@ -653,7 +663,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     if (!this.isInUse) return;
     this.#condition.note('close');
     this.handle.close();
-    this.#feed.close();
+    this.feed.close();
     this.#checkpoints.sender.stop();
     this.#checkpoints.checkpointer.close();
     this.upkeep.close();

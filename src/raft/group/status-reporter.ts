@@ -5,6 +5,7 @@ import type { RaftCore } from '../core/core.ts';
 import { COMMIT_MOMENT_MS } from '../time-limits.ts';
 import type { LeaderContact } from './leader-contact.ts';
 import type { NodeView } from './node-view.ts';
+import type { SnapshotReceiver } from './checkpoints/snapshot-receiver.ts';
 import type { SnapshotSender } from './checkpoints/snapshot-sender.ts';
 import type { GroupStatus, LogIndex, PeerStatus, StateMachine } from '../types.ts';
 
@@ -14,6 +15,7 @@ export class StatusReporter {
   readonly #node: NodeView;
   readonly #machine: StateMachine;
   readonly #sender: SnapshotSender;
+  readonly #receiver: SnapshotReceiver;
   readonly #logger: Logger;
   readonly #contact: LeaderContact;
   readonly #commits = new CommitHistory();
@@ -30,6 +32,7 @@ export class StatusReporter {
     parts: {
       readonly machine: StateMachine;
       readonly sender: SnapshotSender;
+      readonly receiver: SnapshotReceiver;
       readonly logger: Logger;
       readonly contact: LeaderContact;
     },
@@ -37,6 +40,7 @@ export class StatusReporter {
     this.#node = node;
     this.#machine = parts.machine;
     this.#sender = parts.sender;
+    this.#receiver = parts.receiver;
     this.#logger = parts.logger;
     this.#contact = parts.contact;
   }
@@ -54,6 +58,8 @@ export class StatusReporter {
       voters: membership.voters,
       learners: membership.learners,
       caughtUp,
+      leaderCommit: this.#contact.leaderCommit,
+      copy: this.#receiver.progress,
       current: caughtUp && core.role !== 'learner',
       repairing: core.repairing,
       peers: this.#peers(core),
@@ -76,9 +82,15 @@ export class StatusReporter {
         keepsUp: !catchingUp && progress.matchIndex >= settledIndex,
         lastContactMs: lastContact === undefined ? undefined : now - lastContact,
         catchingUp,
+        copy: this.#sender.progressOf(node),
       });
     }
     return peers;
+  }
+
+  /** A member whose log doesn't reach this index is behind. */
+  get settledIndex(): LogIndex {
+    return this.#commits.settledIndex;
   }
 
   /** Notes the commit index. Call it with every heartbeat. */

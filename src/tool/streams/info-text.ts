@@ -1,4 +1,5 @@
 /** Formats the output of `stream info`. */
+import { describeCopy } from '../../base/copy-progress.ts';
 import type { ClusterInfo, StreamConfig, StreamInfo, StreamSource, StreamSourceInfo } from '@nats-io/jetstream';
 import type { Fact, Output } from '../output/index.ts';
 import { formatAge, formatBytes, formatCount, formatDuration, formatLimit, formatTime, fromNanos } from '../units.ts';
@@ -123,7 +124,19 @@ function replicaState(replica: NonNullable<ClusterInfo['replicas']>[number]): st
   const state = replica.offline ? 'offline' : replica.current ? 'current' : 'behind';
   const lag = (replica.lag as number | undefined) ?? 0;
   const seen = replica.active > 0 ? `, seen ${formatAge(fromNanos(replica.active))} ago` : '';
+  const { copy } = replica as { readonly copy?: CopyJson };
+  if (copy !== undefined && !replica.offline) return `${state}${seen}, ${copyState(copy)}`;
   return `${state}${seen}${lag > 0 ? `, lag ${formatCount(lag)}` : ''}`;
+}
+
+interface CopyJson {
+  readonly bytes: number;
+  readonly remaining_bytes?: number;
+  readonly remaining_time?: number;
+}
+
+function copyState({ bytes, remaining_bytes: left, remaining_time: time = 0 }: CopyJson): string {
+  return describeCopy({ bytes, rest: left === undefined ? undefined : { bytes: left, ms: fromNanos(time) } });
 }
 
 export function stateFacts({ state: now }: StreamInfo): readonly Fact[] {

@@ -163,6 +163,7 @@ export const NOTICES_WITH_RECORDS: readonly NodeFrame[] = [
     transfer: 1,
     number: 2,
     last: true,
+    remainingBytes: 2 ** 33,
     items: [
       { kind: 'page', key: Buffer.from('key'), value: Buffer.from('value') },
       { kind: 'entry', record },

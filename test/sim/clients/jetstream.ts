@@ -15,12 +15,18 @@ export interface ApiError {
   readonly description: string;
 }
 
+interface ReplicaInfo {
+  readonly name: string;
+  readonly current: boolean;
+  readonly copy?: { readonly bytes: number; readonly remaining_bytes: number; readonly remaining_time: number };
+}
+
 export interface StreamInfo {
   readonly config: { readonly name: string; readonly num_replicas: number };
   readonly state: { readonly messages: number; readonly first_seq: number; readonly last_seq: number };
   readonly cluster?: {
     readonly leader?: string;
-    readonly replicas?: readonly { readonly name: string; readonly current: boolean }[];
+    readonly replicas?: readonly ReplicaInfo[];
     readonly desired?: object;
   };
 }

@@ -1,8 +1,10 @@
 /**
  * Loads old entries from disk for a follower that is behind, as fast as the flow control towards its node allows
- * (peer-flows.ts). It also reports the bytes that this group's leader has in flight to that flow control.
+ * (peer-flows.ts). It also reports the bytes that this group's leader has in flight to that flow control, and the
+ * proposals that compete with a follower's catching up.
  */
 import type { NodeId } from '../../../base/brand.ts';
+import { NO_ITEMS } from '../../../base/collections.ts';
 import type { LoadRequest } from '../../core/effects.ts';
 import type { Progress } from '../../core/progress.ts';
 import type { GroupStorage } from '../../../storage/index.ts';
@@ -12,6 +14,7 @@ import type { Action } from '../actions.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
 import { loadEntries } from '../record-access.ts';
+import type { CatchUpShare } from './catch-up-share.ts';
 import type { Permit } from './catch-up-window.ts';
 
 interface SentPiece {
@@ -27,19 +30,44 @@ export class FollowerFeed {
   /** The bytes in flight that this group has added to each flow. */
   readonly #reported = new Map<NodeId, number>();
   #pieces: SentPiece[] = [];
+  /** The shares of the followers that were behind at the last heartbeat. */
+  #behind: readonly CatchUpShare[] = NO_ITEMS;
+  readonly #resumeProposals: () => void;
   #isClosed = false;
 
-  constructor(node: NodeView, group: GroupView, storage: GroupStorage) {
+  constructor(node: NodeView, group: GroupView, storage: GroupStorage, resumeProposals: () => void) {
     this.#node = node;
     this.#group = group;
     this.#storage = storage;
+    this.#resumeProposals = resumeProposals;
+  }
+
+  /** Call it with every heartbeat. A follower whose log doesn't reach `settledIndex` is behind. */
+  beat(settledIndex: LogIndex): void {
+    this.#behind = NO_ITEMS;
+    for (const { node, matchIndex } of this.#group.core.peers.values()) {
+      if (matchIndex < settledIndex) this.#behind = [...this.#behind, this.#node.flows.to(node).share];
+    }
+  }
+
+  /** True while new entries must wait, so that a follower gains on them. */
+  get holdsProposals(): boolean {
+    for (const share of this.#behind) if (share.holdsProposals(this.#resumeProposals)) return true;
+    return false;
+  }
+
+  proposed(bytes: number): void {
+    for (const share of this.#behind) share.proposed(bytes);
   }
 
   /** Answers the core's request for entries that a follower lacks. */
   async *load(request: LoadRequest): AsyncGenerator<Action> {
     const { to, from } = request;
-    const permit = await this.#node.flows.to(to).window.permit('new');
+    const { window, share } = this.#node.flows.to(to);
+    const permit = await window.permit('new');
     let through: LogIndex | undefined;
+    let bytes = 0;
+    share.beginRead();
     try {
       // During the wait, the follower may have progressed, or the log may have been cut.
       if (this.#progressOf(to)?.nextIndex !== from || from <= this.#group.core.snapshotIndex) {
@@ -51,11 +79,13 @@ export class FollowerFeed {
         if (action.kind === 'step' && action.input.kind === 'loaded') {
           const { entries } = action.input;
           through = entries.at(-1)?.index;
-          permit.sent(entries.reduce((bytes, { record }) => bytes + record.length, 0));
+          bytes = entries.reduce((sum, { record }) => sum + record.length, 0);
+          permit.sent(bytes);
         }
         yield action;
       }
     } finally {
+      share.endRead(bytes);
       if (through === undefined) permit.cancel();
       else this.#pieces.push({ to, through, permit });
       this.review();

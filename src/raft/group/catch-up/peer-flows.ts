@@ -1,10 +1,11 @@
 /**
  * Flow control towards each peer, shared by all groups of this node. It bounds the entries in flight, which a slow peer
- * would have to keep in memory, keeps the window for catching up, and logs how a peer is catching up.
+ * would have to keep in memory, keeps the window and the share for catching up, and logs how a peer is catching up.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { Runtime } from '../../../base/runtime.ts';
+import { CatchUpShare } from './catch-up-share.ts';
 import { CatchUpWindow } from './catch-up-window.ts';
 
 /** Part of a node's memory that may be in flight to one peer, which is assumed to have as much. */
@@ -19,12 +20,14 @@ export class PeerFlow {
   /** Bytes of entries that the peer has not acknowledged. Each group adds its own. */
   inFlightBytes = 0;
   readonly window: CatchUpWindow;
+  readonly share: CatchUpShare;
   readonly #maxInFlightBytes: number;
 
   constructor(runtime: Runtime, maxInFlightBytes: number) {
     this.#maxInFlightBytes = maxInFlightBytes;
     // Groups that catch up leave room for those that are current.
     this.window = new CatchUpWindow(runtime, (maxInFlightBytes * 2) / 3);
+    this.share = new CatchUpShare(runtime, this.window);
   }
 
   get hasRoom(): boolean {

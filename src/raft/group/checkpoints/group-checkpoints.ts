@@ -67,7 +67,7 @@ export class GroupCheckpoints implements Replayed {
   received(message: InstallSnapshot | InstallSnapshotReply, group: GroupView): Actions {
     if (message.term !== group.core.currentTerm) return NO_ACTIONS;
     if (message.kind === 'installSnapshot') return this.receiver.offered(message, group);
-    return group.isLeader ? this.sender.reply(message) : NO_ACTIONS;
+    return group.isLeader ? this.sender.reply(message, this.#group.applier.lastApplied) : NO_ACTIONS;
   }
 
   /** Begins a checkpoint if enough was applied since the last one. */

@@ -4,6 +4,7 @@
  * requests only the rest.
  */
 import type { NodeId } from '../../../base/brand.ts';
+import type { CopyProgress } from '../../../base/copy-progress.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import { openRecord, type SnapshotPoint } from '../../../storage/format/index.ts';
 import type { GroupView } from '../group-view.ts';
@@ -13,6 +14,8 @@ import { type GroupStorage, IndexRanges, type WriteBatch } from '../../../storag
 import type { Entry, GroupId, LogIndex, Term } from '../../types.ts';
 import type { SnapshotChunk, SnapshotItem } from '../../frames.ts';
 import type { Checkpointer } from './checkpointer.ts';
+import { CopyMeter } from './copy-meter.ts';
+import { bytesOfAll } from './snapshot-source.ts';
 
 /** A transfer is abandoned after this many election timeouts without a chunk. The leader will offer another one. */
 const SILENCE_TIMEOUTS = 10;
@@ -37,7 +40,7 @@ interface Reception extends Answered {
   isStaged: boolean;
   next: number;
   lastHeardMs: number;
-  bytes: number;
+  readonly meter: CopyMeter;
   /** True when all pages and entries are on disk, and the core decides. */
   complete: boolean;
 }
@@ -58,6 +61,10 @@ export class SnapshotReceiver {
     return this.#reception !== undefined;
   }
 
+  get progress(): CopyProgress | undefined {
+    return this.#reception?.meter.progress;
+  }
+
   offered(message: InstallSnapshot, { core, isReplacing }: GroupView): Actions {
     const { from, term, transfer, checksum, membership, digest } = message;
     const point = { index: message.lastIncludedIndex, term: message.lastIncludedTerm, checksum, membership };
@@ -65,8 +72,17 @@ export class SnapshotReceiver {
     // A later checkpoint needs no committed entry that this replica has deleted.
     missing.remove(1, Math.min(core.commitIndex, core.durableIndex));
     const lastHeardMs = this.#node.runtime.monotonicMs();
-    const progress = { isStaged: this.#storage.staged !== undefined, next: 0, lastHeardMs, bytes: 0, complete: false };
-    const reception = { from, term, transfer, point, digest, missing, ...progress };
+    const progress = { isStaged: this.#storage.staged !== undefined, next: 0, lastHeardMs, complete: false };
+    const reception = {
+      from,
+      term,
+      transfer,
+      point,
+      digest,
+      missing,
+      meter: new CopyMeter(this.#node.runtime),
+      ...progress,
+    };
     // Two receptions would write the same pages and restore the same state machine: the leader must try again later.
     if (this.#reception?.complete === true || isReplacing) return [this.#reply(reception, 'refused', 0)];
     this.giveUp();
@@ -75,7 +91,7 @@ export class SnapshotReceiver {
     // The group's own unfinished checkpoint is no longer needed.
     this.#checkpointer.abandon();
     this.#storage.checkpoints.begin(true);
-    return [this.#reply(reception, 'accepted', 0, missing.ranges())];
+    return [this.#reply(reception, 'accepted', this.#storage.staged?.index ?? 0, missing.ranges())];
   }
 
   /** The entries that need not be sent again. An earlier checkpoint may need more of them than a later one. */
@@ -95,6 +111,7 @@ export class SnapshotReceiver {
       return [this.#reply(reception, 'refused', reception.next)];
     }
     reception.next++;
+    reception.meter.add(bytesOfAll(chunk.items), chunk.remainingBytes);
     reception.lastHeardMs = this.#node.runtime.monotonicMs();
     return [
       {
@@ -130,15 +147,8 @@ export class SnapshotReceiver {
     staged.addRange(start, entries.at(-1)?.index ?? 0);
     storage.stage(batch, { index: reception.point.index, entries: staged });
     reception.isStaged = true;
-    for (const item of items) {
-      if (item.kind !== 'page') continue;
-      pages.put(item.key, item.value);
-      reception.bytes += item.value.length;
-    }
-    for (const entry of entries) {
-      storage.putEntry(batch, entry);
-      reception.bytes += entry.record.length;
-    }
+    for (const item of items) if (item.kind === 'page') pages.put(item.key, item.value);
+    for (const entry of entries) storage.putEntry(batch, entry);
   }
 
   #stored(reception: Reception, chunk: SnapshotChunk): Actions {
@@ -148,7 +158,7 @@ export class SnapshotReceiver {
     }
     if (!chunk.last) return [this.#reply(reception, 'progress', chunk.number)];
     reception.complete = true;
-    this.#node.metrics.snapshotReceived(reception.bytes);
+    this.#node.metrics.snapshotReceived(reception.meter.bytes);
     return [this.#reply(reception, 'done', chunk.number), received(reception)];
   }
 

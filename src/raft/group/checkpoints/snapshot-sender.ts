@@ -4,6 +4,7 @@
  * the acknowledgements. The offer and each chunk need a permit of the window that all groups share for that node.
  */
 import type { NodeId } from '../../../base/brand.ts';
+import type { CopyProgress } from '../../../base/copy-progress.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { InstallSnapshotReply } from '../../messages.ts';
 import type { NodeView } from '../node-view.ts';
@@ -12,7 +13,8 @@ import type { LogIndex, Term } from '../../types.ts';
 import type { Permit } from '../catch-up/catch-up-window.ts';
 import { LogHolds } from '../catch-up/log-holds.ts';
 import { type CopiedGroup, copiedRecords } from './copied-records.ts';
-import { SnapshotSource } from './snapshot-source.ts';
+import { CopyMeter } from './copy-meter.ts';
+import { type ChunkContent, SnapshotSource } from './snapshot-source.ts';
 
 const CHUNK_BYTES = 1024 * 1024;
 /** Maximum number of chunks that are sent but not yet acknowledged. */
@@ -44,7 +46,7 @@ interface Transfer {
   lastHeardMs: number;
   /** `CatchUpWindow.expectedDelayMs` at the last send. Chunks that were lost together must time out together. */
   expectedDelayMs: number;
-  bytes: number;
+  readonly meter: CopyMeter;
 }
 
 export type SenderParts = CopiedGroup;
@@ -69,6 +71,11 @@ export class SnapshotSender {
 
   isSendingTo(node: NodeId): boolean {
     return this.#transfers.has(node) || this.#waiting.has(node);
+  }
+
+  progressOf(node: NodeId): CopyProgress | undefined {
+    const transfer = this.#transfers.get(node);
+    return transfer?.source && transfer.meter.progress;
   }
 
   /** Offers a checkpoint to `to`, which needs one at `index` or later. `term`: that of this leader. */
@@ -112,7 +119,7 @@ export class SnapshotSender {
       ended: false,
       lastHeardMs: this.#node.runtime.monotonicMs(),
       expectedDelayMs: this.#node.flows.to(to).window.expectedDelayMs,
-      bytes: 0,
+      meter: new CopyMeter(this.#node.runtime),
     };
     this.#transfers.set(to, transfer);
     this.#parts.checkpointer.pin(root);
@@ -143,20 +150,26 @@ export class SnapshotSender {
     };
   }
 
-  reply(reply: InstallSnapshotReply): Actions {
+  /** `lastApplied`: how far a new checkpoint would reach. */
+  reply(reply: InstallSnapshotReply, lastApplied: LogIndex): Actions {
     const transfer = this.#transfers.get(reply.from);
     if (transfer === undefined || transfer.number !== reply.transfer) return NO_ACTIONS;
     transfer.lastHeardMs = this.#node.runtime.monotonicMs();
     transfer.offered.acknowledged();
     switch (reply.stage) {
       case 'accepted':
-        return transfer.source === undefined ? this.#begin(transfer, IndexRanges.from(reply.missing)) : NO_ACTIONS;
+        if (transfer.source !== undefined) return NO_ACTIONS;
+        // The follower has a part of another leader's later checkpoint, which is of no use for this one.
+        if (reply.position > transfer.root.index && reply.position <= lastApplied) {
+          return [...this.#end(transfer, false), { kind: 'checkpoint' }];
+        }
+        return this.#begin(transfer, IndexRanges.from(reply.missing));
       case 'progress':
         this.#acknowledge(transfer, reply.position);
         return this.#continue(transfer);
       case 'done':
         this.#acknowledge(transfer, transfer.sent - 1);
-        this.#node.metrics.snapshotSent(transfer.bytes);
+        this.#node.metrics.snapshotSent(transfer.meter.bytes);
         return this.#end(transfer, true);
       case 'refused':
         return this.#end(transfer, false);
@@ -213,20 +226,36 @@ export class SnapshotSender {
   /** Reads the next chunk; undefined if the transfer ended meanwhile. */
   async #nextChunk(transfer: Transfer, source: SnapshotSource): Promise<Action | undefined> {
     const { runtime } = this.#node;
-    const { window } = this.#node.flows.to(transfer.to);
+    const { window, share } = this.#node.flows.to(transfer.to);
     const permit = await window.permit('continuing');
     if (!keepPermit(transfer, permit)) return undefined;
-    const { items, bytes, last } = await source.nextChunk(Math.min(CHUNK_BYTES, permit.maxBytes));
+    let content: ChunkContent | undefined;
+    share.beginRead();
+    try {
+      content = await source.nextChunk(Math.min(CHUNK_BYTES, permit.maxBytes));
+    } finally {
+      share.endRead(content?.bytes ?? 0);
+    }
+    const { items, bytes, last } = content;
     if (transfer.ended) return undefined;
     const { to, number: id, sent: number } = transfer;
     permit.sent(bytes);
     this.holds.sent(to, bytes);
     transfer.lastHeardMs = runtime.monotonicMs();
     transfer.expectedDelayMs = window.expectedDelayMs;
-    transfer.bytes += bytes;
+    const { remainingBytes } = source;
+    transfer.meter.add(bytes, remainingBytes);
     transfer.sent++;
     transfer.exhausted = last;
-    const frame = { kind: 'chunk', group: this.#parts.storage.group, transfer: id, number, last, items } as const;
+    const frame = {
+      kind: 'chunk',
+      group: this.#parts.storage.group,
+      transfer: id,
+      number,
+      last,
+      items,
+      remainingBytes,
+    } as const;
     return { kind: 'sendFrame', to, frame, link: 'bulk' };
   }
 
@@ -252,7 +281,7 @@ export class SnapshotSender {
     if (!awaitsAnswer || silentMs <= maxSilenceMs) return this.#continue(transfer);
     if (sent > 0 && this.#node.isAlive(to)) {
       window.timedOut(silentMs);
-      logger.warn({ group: this.#parts.storage.group, to, sentBytes: transfer.bytes }, 'snapshot.timedOut');
+      logger.warn({ group: this.#parts.storage.group, to, sentBytes: transfer.meter.bytes }, 'snapshot.timedOut');
     }
     return this.#end(transfer, false);
   }

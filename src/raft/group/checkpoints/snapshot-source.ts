@@ -119,6 +119,6 @@ function bytesOf(item: SnapshotItem): number {
   return item.kind === 'entry' ? item.record.length : item.key.length + item.value.length;
 }
 
-function bytesOfAll(items: readonly SnapshotItem[]): number {
+export function bytesOfAll(items: readonly SnapshotItem[]): number {
   return items.reduce((sum, item) => sum + bytesOf(item), 0);
 }
