@@ -8,9 +8,9 @@ import { invariant, StorageError } from '../base/errors.ts';
 import { decodeMembership, encodeMembership } from './format/membership.ts';
 import type { SnapshotPoint } from './format/stored-state.ts';
 import { writeSafeInteger } from '../base/bytes/safe-integer.ts';
-import type { PageReader, Pages, PageSink, RetiredPages } from './format/pages.ts';
+import { isLocalPage, type PageReader, type Pages, type PageSink, type RetiredPages } from './format/pages.ts';
 import type { GroupId } from './format/entry.ts';
-import { latestRootKey, pageKey, pagesFrom, pagesRange, partsOfPageKey, rootKey } from './keys.ts';
+import { latestRootKey, localPagesRange, pageKey, pagesFrom, pagesRange, partsOfPageKey, rootKey } from './keys.ts';
 import type { DiskBatch, KeyRange, KeyValueDisk } from './key-value-disk.ts';
 import { checksumOfValue, openJson, openValue, sealJson, sealValue } from './sealed-value.ts';
 
@@ -30,6 +30,25 @@ export interface CheckpointRoot extends SnapshotPoint {
   readonly retiredThrough?: number | undefined;
   readonly pages: number;
   readonly pagesChecksum: number;
+  /** Missing without local pages, and in the roots of versions before 0.6, which leave such pages outdated. */
+  readonly local?: LocalTotals | undefined;
+}
+
+interface Totals {
+  pages: number;
+  checksum: number;
+}
+
+interface LocalTotals extends Totals {
+  /** Local pages of earlier versions are garbage. */
+  readonly baseSequence: number;
+}
+
+interface StoredPage {
+  readonly page: Buffer;
+  readonly version: number;
+  readonly key: Buffer;
+  readonly value: Buffer;
 }
 
 /** Data of a completed checkpoint that the caller knows. */
@@ -66,6 +85,7 @@ export class CheckpointStore {
   #changed = new Map<string, LivePage | undefined>();
   #sequence = 0;
   #base = 0;
+  #localBase = 0;
   #replacesState = false;
   #writtenBytes = 0;
   /** Old versions, which can be deleted later: in this order, or a deleted page could reappear. */
@@ -115,7 +135,11 @@ export class CheckpointStore {
     this.#live.clear();
     this.#retired = retired;
     this.#hasRetiredPages = false;
-    for await (const { page, version, key, value } of this.#latestVersions()) {
+    yield* this.#loadLocal();
+    for await (const { page, version, key, value } of this.#latestVersions(
+      pagesRange(this.#group),
+      this.#root?.baseSequence ?? 0,
+    )) {
       const content = openValue(key, value);
       if (content === undefined) throw this.#corrupt('a checkpoint page is damaged');
       if (content[0] === TOMBSTONE) {
@@ -139,11 +163,37 @@ export class CheckpointStore {
     }
   }
 
-  /** The latest version of each page in the checkpoint. Notes all other versions as garbage. */
-  async *#latestVersions(): AsyncIterable<{ page: Buffer; version: number; key: Buffer; value: Buffer }> {
+  /** Holds the last page back until all are verified. If they are not whole, they all become garbage. */
+  async *#loadLocal(): Pages {
+    const { baseSequence = this.#sequence + 1, pages = 0, checksum = 0 } = this.#root?.local ?? {};
+    let last: readonly [Buffer, Buffer] | undefined;
+    for await (const { page, version, key, value } of this.#latestVersions(
+      localPagesRange(this.#group),
+      baseSequence,
+    )) {
+      const content = openValue(key, value);
+      if (content?.[0] !== PAGE) {
+        this.#found(page, version);
+        continue;
+      }
+      this.#live.set(page.toString('latin1'), { version, checksum: checksumOfValue(value) });
+      if (last !== undefined) yield last;
+      last = [page, content.subarray(1)];
+    }
+    const { local } = this.#totals();
+    const isWhole = local.pages === pages && local.checksum === checksum;
+    this.#localBase = isWhole ? baseSequence : this.#sequence + 1;
+    if (isWhole && last !== undefined) yield last;
+    if (isWhole) return;
+    for (const [page, { version }] of this.#live) this.#discard(page, version);
+    this.#live.clear();
+  }
+
+  /** The latest version of each page in the checkpoint, from `baseSequence` on. Notes all others as garbage. */
+  async *#latestVersions(range: KeyRange, baseSequence: number): AsyncIterable<StoredPage> {
     const root = this.#root;
-    let candidate: { page: Buffer; version: number; key: Buffer; value: Buffer } | undefined;
-    for await (const [key, value] of this.#disk.entries(pagesRange(this.#group))) {
+    let candidate: StoredPage | undefined;
+    for await (const [key, value] of this.#disk.entries(range)) {
       const parts = partsOfPageKey(key);
       if (parts === undefined || root === undefined || parts.version > root.sequence) {
         this.#orphans.push(key);
@@ -151,7 +201,7 @@ export class CheckpointStore {
         continue;
       }
       const { page, version } = parts;
-      if (version < root.baseSequence || (version <= (root.retiredThrough ?? 0) && this.#isRetired(page))) {
+      if (version < baseSequence || (version <= (root.retiredThrough ?? 0) && this.#isRetired(page))) {
         this.#found(page, version);
         continue;
       }
@@ -179,9 +229,11 @@ export class CheckpointStore {
 
   /** Call it instead of `load` if there is no valid root. Pages that are left then go with the next checkpoint. */
   async skipLeftovers(): Promise<void> {
-    for await (const key of this.#disk.keys(pagesRange(this.#group))) {
-      if (this.#root === undefined) this.#orphans.push(key);
-      this.#skipVersion(key);
+    for (const range of [pagesRange(this.#group), localPagesRange(this.#group)]) {
+      for await (const key of this.#disk.keys(range)) {
+        if (this.#root === undefined) this.#orphans.push(key);
+        this.#skipVersion(key);
+      }
     }
   }
 
@@ -233,14 +285,16 @@ export class CheckpointStore {
       const version = live.get(page.toString('latin1'))?.version;
       if (version === undefined) return undefined;
       const key = pageKey(this.#group, page, version);
-      return this.#contentOf(key, this.#disk.getNow(key));
+      const value = this.#disk.getNow(key);
+      return isLocalPage(page[0]!) ? value && openValue(key, value)?.subarray(1) : this.#contentOf(key, value);
     };
     return { read, isCurrent: () => live === this.#live };
   }
 
-  /** Returns a copy of the list of live pages, in key order. Later checkpoints don't change it. */
+  /** Returns a copy of the list of live pages, in key order and without local ones. Later checkpoints don't change it. */
   livePages(): PageVersion[] {
-    return [...this.#live.keys()].sort().map((page) => ({ page, version: this.#live.get(page)!.version }));
+    const pages = [...this.#live.keys()].filter((page) => !isLocalPage(page.charCodeAt(0)));
+    return pages.sort().map((page) => ({ page, version: this.#live.get(page)!.version }));
   }
 
   /** Starts a checkpoint. `replaceAll`: no page of earlier checkpoints belongs to it. */
@@ -296,8 +350,16 @@ export class CheckpointStore {
       }
     }
     this.#changed = new Map();
-    const { pages, checksum: pagesChecksum } = this.#totals();
-    this.#root = { ...state, sequence: this.#sequence, baseSequence: this.#base, retiredThrough, pages, pagesChecksum };
+    const { shared, local } = this.#totals();
+    this.#root = {
+      ...state,
+      sequence: this.#sequence,
+      baseSequence: this.#base,
+      retiredThrough,
+      pages: shared.pages,
+      pagesChecksum: shared.checksum,
+      local: local.pages === 0 ? undefined : { ...local, baseSequence: Math.max(this.#base, this.#localBase) },
+    };
     this.#putRoot(batch, this.#root);
   }
 
@@ -359,10 +421,14 @@ export class CheckpointStore {
     return content.subarray(1);
   }
 
-  #totals(): { pages: number; checksum: number } {
-    let checksum = 0;
-    for (const page of this.#live.values()) checksum ^= page.checksum;
-    return { pages: this.#live.size, checksum: checksum >>> 0 };
+  #totals(): { readonly shared: Totals; readonly local: Totals } {
+    const totals = { shared: { pages: 0, checksum: 0 }, local: { pages: 0, checksum: 0 } };
+    this.#live.forEach(({ checksum }, page) => {
+      const sum = isLocalPage(page.charCodeAt(0)) ? totals.local : totals.shared;
+      sum.pages++;
+      sum.checksum = (sum.checksum ^ checksum) >>> 0;
+    });
+    return totals;
   }
 
   #putRoot(batch: DiskBatch, root: CheckpointRoot): void {

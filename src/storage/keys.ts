@@ -19,10 +19,11 @@
  *     01 <u32 group> 08 <page>            a persistent page
  *     01 <u32 group> 09 <u64 first> <u64 last> <u32 bytes> <u8 compressed>    a pack of records
  *     01 <u32 group> 0a                   the entry up to which erasures are finished on this node
+ *     01 <u32 group> 0b <page> <u64 ver>  a local checkpoint page, like 06
  */
 import type { NodeId } from '../base/brand.ts';
 import { readSafeInteger, writeSafeInteger } from '../base/bytes/safe-integer.ts';
-import { BULK_PAGES } from './format/pages.ts';
+import { BULK_PAGES, isLocalPage } from './format/pages.ts';
 import type { GroupId, LogIndex } from './format/entry.ts';
 import type { KeyRange } from './key-value-disk.ts';
 
@@ -50,6 +51,7 @@ const PERSISTENT_POINT = 7;
 const PERSISTENT_PAGE = 8;
 const PACK = 9;
 const ERASED = 10;
+const LOCAL_PAGE = 11;
 
 /** The entries first..last of a group. */
 export interface EntrySpan {
@@ -221,7 +223,7 @@ export function pagesFrom(group: GroupId, prefix: number): Buffer {
 export function pageKey(group: GroupId, page: Buffer, version: number): Buffer {
   let zeros = 0;
   for (const byte of page) if (byte === 0) zeros++;
-  const key = groupKey(group, PAGE, page.length + zeros + 2 + 8);
+  const key = groupKey(group, isLocalPage(page[0]!) ? LOCAL_PAGE : PAGE, page.length + zeros + 2 + 8);
   let at = GROUP_PREFIX_BYTES;
   for (const byte of page) {
     key[at++] = byte;
@@ -249,6 +251,10 @@ export function persistentPagesRange(group: GroupId): KeyRange {
 
 export function pagesRange(group: GroupId): KeyRange {
   return { from: groupKey(group, PAGE), to: groupKey(group, PAGE + 1) };
+}
+
+export function localPagesRange(group: GroupId): KeyRange {
+  return { from: groupKey(group, LOCAL_PAGE), to: groupKey(group, LOCAL_PAGE + 1) };
 }
 
 /** Splits a key made by `pageKey`. Returns undefined for any other key. */

@@ -14,6 +14,8 @@ export {
 export { decodeMembership, encodeMembership, makeMembership, type Membership, sortedUnique } from './membership.ts';
 export {
   BULK_PAGES,
+  isLocalPage,
+  LOCAL_PAGES,
   type RetiredPages,
   type PersistentPages,
   type PageReader,

@@ -13,7 +13,18 @@ export interface PageSink {
 export const BULK_PAGES = 0x80;
 
 /**
- * Reads a page of the last durable checkpoint, synchronously; undefined if it has no such page. For a page that has
+ * First bytes of the keys of *local* pages: what a replica has derived from its other pages, so that a start need not do
+ * that again. They are not sent to peers, and earlier versions don't see them. Their loss is no damage. If one is missing
+ * or damaged, `restore` doesn't get the last one, which should therefore say that the others are valid.
+ */
+export const LOCAL_PAGES = { first: 0x10, last: 0x1f } as const;
+
+export function isLocalPage(firstByte: number): boolean {
+  return firstByte >= LOCAL_PAGES.first && firstByte <= LOCAL_PAGES.last;
+}
+
+/**
+ * Reads a page of the last durable checkpoint, synchronously; undefined if it has no such page, or if a local page is damaged. For a page that has
  * changed since, the result is not defined while the next checkpoint is being written.
  * @throws {StorageError} if the page is damaged, which also stops the node
  */
