@@ -2,6 +2,7 @@
  * How many messages a second a replica applies: entries of 500 messages of 128 bytes without headers, on one subject, on
  * many, and with one message kept per subject.
  */
+import { runAtOnce } from '../src/base/slices.ts';
 import type { TimestampUs } from '../src/base/brand.ts';
 import type { Entry, LogIndex, Term } from '../src/raft/index.ts';
 import { RECORD_HEADER_BYTES } from '../src/storage/format/index.ts';
@@ -50,7 +51,8 @@ async function measure(
   for (let index = 1; index <= ENTRIES; index++) {
     const entry = batch(index, options.subjectOf);
     const begin = process.hrtime.bigint();
-    machine.apply([entry]);
+    const rest = machine.apply([entry]);
+    if (rest !== undefined) runAtOnce(rest);
     spentNs += process.hrtime.bigint() - begin;
   }
   const rate = (ENTRIES * BATCH) / (Number(spentNs) / 1e9);

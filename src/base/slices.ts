@@ -3,7 +3,8 @@
  * node shares one queue, so many long tasks together take one slice per turn.
  *
  * An async function awaits `nextSlice` between two slices. Work that some callers need at once is a generator instead,
- * which yields there. Work whose items vary in cost asks a `SliceClock` when to pause.
+ * which yields there. Work whose items vary in cost asks a `SliceClock` when to pause, or a `SliceMeter` if it may not
+ * read a clock.
  */
 import type { Runtime } from './runtime.ts';
 import { SLICE_MS } from './time-limits.ts';
@@ -12,6 +13,11 @@ export type Sliced<T> = Generator<undefined, T, undefined>;
 
 type SliceRuntime = Pick<Runtime, 'defer' | 'monotonicMs'>;
 
+/** The effort of one slice. A unit is about the time of a look at one subject or message that is not in the processor's cache. */
+const SLICE_EFFORT = 32_768;
+
+/** All effort of this process so far. Unlike a variable, an array takes a large number without allocating. */
+const spent = new Float64Array(1);
 const queues = new WeakMap<SliceRuntime, (() => void)[]>();
 
 /** Runs the first slice at once, and the others in later turns of the event loop. */
@@ -53,6 +59,26 @@ export class SliceClock {
   async next(): Promise<void> {
     await nextSlice(this.#runtime);
     this.#endMs = this.#runtime.monotonicMs() + SLICE_MS;
+  }
+}
+
+/** Counts the effort of a step that may be repeated very often. */
+export function spend(effort: number): void {
+  spent[0]! += effort;
+}
+
+/** Ends slices by the effort that was counted with `spend`. */
+export class SliceMeter {
+  #end = spent[0]! + SLICE_EFFORT;
+
+  get isOver(): boolean {
+    return spent[0]! >= this.#end;
+  }
+
+  /** Yields once, and begins the next slice. */
+  *pause(): Sliced<void> {
+    yield;
+    this.#end = spent[0]! + SLICE_EFFORT;
   }
 }
 

@@ -13,6 +13,7 @@ import {
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { byteString, fromByteString } from '../base/byte-string.ts';
 import { invariant } from '../base/errors.ts';
+import type { Sliced } from '../base/slices.ts';
 import type { PersistentPages } from '../raft/index.ts';
 import {
   type ApplyContext,
@@ -30,6 +31,7 @@ import { LIST_PAGE_SEQS, decodeConsumer, decodeList } from './state/consumer-pag
 import { decodeGlobals, encodeGlobals } from './state/globals-page.ts';
 import { PersistentConsumers } from './state/persistent-consumers.ts';
 import { InterestSweep } from './interest-sweep.ts';
+import { PositionMarks } from './position-marks.ts';
 import { RegistrationIndex, type Registration } from './registration.ts';
 import {
   decodeOperation,
@@ -84,6 +86,7 @@ export class ConsumerRegistry {
   /** Undefined after a consumer was added or deleted. */
   #sortedNames: readonly string[] | undefined;
   readonly #persistent: PersistentConsumers;
+  readonly #marks: PositionMarks;
   /**
    * Number of consumers that mirrors and sources created. They hold messages of a work queue besides the consumer that
    * works on them.
@@ -97,6 +100,7 @@ export class ConsumerRegistry {
     this.#sweep = new InterestSweep(host, { tracking: this.#tracking, index: this.index });
     this.pages = new CheckpointPages(() => this.#encodeGlobals());
     this.#persistent = new PersistentConsumers(host);
+    this.#marks = new PositionMarks(host);
     const release = (seq: number): void => {
       this.#release(seq);
     };
@@ -187,11 +191,18 @@ export class ConsumerRegistry {
 
   // ---- operations ----------------------------------------------------------------------------------------------
 
-  applyOperation(body: Buffer, { timestampUs, level }: ApplyContext): Applied {
-    const operation = decodeOperation(body);
+  *applyOperation(body: Buffer, context: ApplyContext): Sliced<Applied> {
+    const applied = yield* this.#apply(decodeOperation(body), context);
+    const { change } = applied;
+    if (change?.kind === 'deleted') this.#marks.forget(change.registration);
+    else if (change !== undefined) this.#marks.follow(change.registration);
+    return applied;
+  }
+
+  *#apply(operation: ConsumerOperation, { timestampUs, level }: ApplyContext): Sliced<Applied> {
     switch (operation.op) {
       case 'create':
-        return this.#applyCreate(operation, timestampUs);
+        return yield* this.#applyCreate(operation, timestampUs);
       case 'restore':
         return this.#applyRestore(operation, timestampUs);
       case 'pause':
@@ -207,16 +218,16 @@ export class ConsumerRegistry {
     }
   }
 
-  #applyCreate(
+  *#applyCreate(
     { config: wanted, action, sentTimes, rewindTo }: Extract<ConsumerOperation, { op: 'create' }>,
     timestampUs: TimestampUs,
-  ): Applied {
+  ): Sliced<Applied> {
     const existing = this.#registrations.get(wanted.name);
     // An update keeps the pause, which has its own operation.
     const config = existing === undefined ? wanted : withPause(wanted, existing.replicated.config.pauseUntilUs);
     const error = this.#refusal(config, action, existing);
     if (error !== undefined) return refused(error);
-    if (existing === undefined) return done(config.name, this.#addNew(config, timestampUs, sentTimes));
+    if (existing === undefined) return done(config.name, yield* this.#addNew(config, timestampUs, sentTimes));
     if (consumerConfigsEqual(existing.replicated.config, config)) return done(config.name, undefined);
     const change = this.#update(existing, config);
     return done(config.name, rewindTo === undefined ? change : this.#rewind(change, rewindTo));
@@ -252,8 +263,12 @@ export class ConsumerRegistry {
     return overlapRefusal(config, this.othersThan(config.name));
   }
 
-  #addNew(config: ConsumerConfig, timestampUs: TimestampUs, sentTimes: readonly string[] = []): RegistryChange {
-    const start = startPosition(this.#host, config, subjectFilter(config.filterSubjects));
+  *#addNew(
+    config: ConsumerConfig,
+    timestampUs: TimestampUs,
+    sentTimes: readonly string[] = [],
+  ): Sliced<RegistryChange> {
+    const start = yield* startPosition(this.#host, config, subjectFilter(config.filterSubjects));
     const replicated = this.#create(config, timestampUs, start.seq);
     replicated.initial = start.initial;
     replicated.noteSentTimes(sentTimes);
@@ -355,8 +370,10 @@ export class ConsumerRegistry {
   restartSequences(): void {
     this.#sweep.next = 0;
     this.#sweep.through = 0;
-    for (const registration of this.#registrations.values())
+    for (const registration of this.#registrations.values()) {
       this.#restartAt(registration, { seq: 1, initial: NO_LIST });
+      this.#marks.follow(registration);
+    }
   }
 
   /** Refuses a start position that the deliver policy wouldn't allow for a new consumer either. */
@@ -453,6 +470,7 @@ export class ConsumerRegistry {
       this.#mixState(registration.replicated);
       if (!registration.replicated.tracksAny) this.#tracking.delete(registration);
       this.#dropListIfDone(registration.replicated);
+      this.#marks.follow(registration);
     }
   }
 
@@ -512,11 +530,6 @@ export class ConsumerRegistry {
     }
   }
 
-  /** See `ReplicatedConsumers.concernedBy`. */
-  concernedBy(subject: Buffer): number {
-    return this.#tracking.size + this.index.unfiltered.size + this.index.filteredFor(subject, 0, subject.length).length;
-  }
-
   needs(subject: Buffer, start: number, end: number): boolean {
     return this.index.wants(subject, start, end);
   }
@@ -530,6 +543,7 @@ export class ConsumerRegistry {
   /** Replaces the state by that in `pages`. No pages: the state before the first log entry. */
   restore(pages: readonly (readonly [Buffer, Buffer])[]): void {
     for (const registration of this.#registrations.values()) this.index.remove(registration);
+    this.#marks.clear();
     this.#registrations.clear();
     this.#tracking.clear();
     this.#sortedNames = undefined;
@@ -567,6 +581,7 @@ export class ConsumerRegistry {
       }
     }
     for (const [id, list] of lists) this.#byId.get(id)!.replicated.initial = SeqList.of(list);
+    for (const registration of this.#registrations.values()) this.#marks.follow(registration);
   }
 
   #encodeGlobals(): Buffer {

@@ -8,7 +8,7 @@ import { UnavailableError } from '../base/errors.ts';
 import { headerValue } from '../base/headers/header-block.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { nextSlice } from '../base/slices.ts';
+import { nextSlice, runAtOnce, type Sliced } from '../base/slices.ts';
 import { parseWholeNumber } from '../base/whole-number.ts';
 import type { GroupStatus } from '../raft/index.ts';
 import { type ApplyContext, type ConsumerHost, LEVEL_OF, type StreamConfig, subjectFilter } from '../stream/index.ts';
@@ -124,7 +124,10 @@ class StreamConsumers implements ConsumerSet {
   ): Promise<ConsumerResult<ConsumerInfo>> {
     const preparing = this.#host.prepareFilter(subjectFilter(config.filterSubjects));
     if (preparing !== undefined) await preparing;
-    if (config.direct) return { ok: true, value: this.#leading().createDirect(config) };
+    if (config.direct) {
+      this.#leading().createDirect(config);
+      return this.#created(config.name);
+    }
     return this.#creations.run(config.name, () => this.#createReplicated(config, action, sentTimes));
   }
 
@@ -148,8 +151,11 @@ class StreamConsumers implements ConsumerSet {
     const result = (await (term?.skippedMessages.atRest(config, change) ?? change())) as ConsumerResult<string>;
     if (!result.ok) return result;
     await this.term?.skippedMessages.deliverSkipped(name);
-    await this.term?.find(name)?.core.prepared;
-    const info = this.info(name);
+    return this.#created(name);
+  }
+
+  async #created(name: string): Promise<ConsumerResult<ConsumerInfo>> {
+    const info = await this.countedInfo(name);
     return info === undefined ? { ok: false, error: CONSUMER_NOT_FOUND } : { ok: true, value: info };
   }
 
@@ -209,25 +215,50 @@ class StreamConsumers implements ConsumerSet {
     if (consumer !== undefined) return { sentTimes: registration?.replicated.sentTimes ?? [], ...consumer.info() };
     if (registration === undefined) return undefined;
     const state = registration.replicated;
-    const source = new MessageSource(this.#host, {
-      position: state.deliveredStreamSeq + 1,
-      leftOut: state.trackedAhead(),
-      initial: state.initial,
-      filter: registration.filter,
-      onReady: () => undefined,
-    });
-    const numPending = source.numPending();
+    const source = this.#sourceOf(registration);
+    const numPending = source.numPendingAtMost();
     source.close();
     return { sentTimes: state.sentTimes, ...consumerInfo(state, numPending) };
   }
 
+  countedInfo(name: string): ConsumerInfo | undefined | Promise<ConsumerInfo | undefined> {
+    const consumer = this.term?.find(name);
+    const registration = this.registry.get(name);
+    if (consumer === undefined) return registration && this.#recordedInfo(registration);
+    return consumer.core.whenCounted()?.then(() => this.countedInfo(name)) ?? this.info(name);
+  }
+
+  /** For a replica that doesn't lead, and so has no count of its own. */
+  async #recordedInfo(registration: Registration): Promise<ConsumerInfo> {
+    const state = registration.replicated;
+    const source = this.#sourceOf(registration);
+    try {
+      for (let counting = source.whenCounted(); counting; counting = source.whenCounted()) await counting;
+      return { sentTimes: state.sentTimes, ...consumerInfo(state, source.numPending()) };
+    } finally {
+      source.close();
+    }
+  }
+
+  #sourceOf({ replicated, filter }: Registration): MessageSource {
+    return new MessageSource(this.#host, {
+      position: replicated.deliveredStreamSeq + 1,
+      leftOut: replicated.trackedAhead(),
+      initial: replicated.initial,
+      filter,
+      onReady: () => undefined,
+    });
+  }
+
   *led(): Iterable<ConsumerInfo> {
-    for (const consumer of this.term?.replicated() ?? []) yield consumer.info();
+    for (const consumer of this.term?.replicated() ?? []) {
+      if (consumer.core.whenCounted() === undefined) yield consumer.info();
+    }
   }
 
   *progress(name?: string): Iterable<ConsumerProgress> {
     for (const consumer of name === undefined ? (this.term?.replicated() ?? []) : [this.term?.find(name)]) {
-      if (consumer !== undefined && consumer.core.prepared === undefined) yield consumer.core.progress();
+      if (consumer !== undefined && consumer.core.whenCounted() === undefined) yield consumer.core.progress();
     }
   }
 
@@ -294,8 +325,8 @@ class StreamConsumers implements ConsumerSet {
 
   // ---- log entries ----------------------------------------------------------------------------------------------
 
-  applyOperation(body: Buffer, context: ApplyContext): ConsumerResult<string | number | undefined> {
-    const { result, change } = this.registry.applyOperation(body, context);
+  *applyOperation(body: Buffer, context: ApplyContext): Sliced<ConsumerResult<string | number | undefined>> {
+    const { result, change } = yield* this.registry.applyOperation(body, context);
     if (change !== undefined) this.term?.follow(change, context.ownProposal);
     if (change?.kind === 'added') this.#notifyElected([change.registration]);
     this.term?.continueSweep();
@@ -391,7 +422,7 @@ class StreamConsumers implements ConsumerSet {
     let deliveredSeq = 0;
     for (const consumer of salvagedConsumers(pages, now.nowUs)) {
       const present = withoutMissing(consumer, (seq) => this.#host.isLive(seq as Seq));
-      this.registry.applyOperation(encodeOperation(restoreOperation(present, now, true)), context);
+      runAtOnce(this.registry.applyOperation(encodeOperation(restoreOperation(present, now, true)), context));
       deliveredSeq = Math.max(deliveredSeq, consumer.state.deliveredStreamSeq);
     }
     return deliveredSeq;

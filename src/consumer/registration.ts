@@ -2,8 +2,8 @@
  * The entry for one consumer in its stream's registry, with its replicated state and its filter, and an index that
  * finds the consumers for a subject.
  */
+import { FilterIndex } from '../base/matching/filter-index.ts';
 import type { SubjectFilter } from '../stream/index.ts';
-import { FilterIndex } from './filter-index.ts';
 import type { ReplicatedConsumer } from './state/replicated-state.ts';
 
 export interface Registration {

@@ -376,8 +376,11 @@ export interface ConsumerSet extends ConsumerMachine {
   reset(name: string, seq: number): Promise<ConsumerResult<number>>;
   /** Ends the pin of the client in a priority group. @throws {UnavailableError} */
   unpin(name: string, group: string): Promise<ConsumerResult<undefined>>;
+  /** While the pending messages of a large stream are being counted, `numPending` is only an upper bound. */
   info(name: string): ConsumerInfo | undefined;
-  /** Returns all consumers that this node leads, in any order, except direct ones. */
+  /** Like `info`, and waits for the count if necessary. @throws {UnavailableError} */
+  countedInfo(name: string): ConsumerInfo | undefined | Promise<ConsumerInfo | undefined>;
+  /** Returns the consumers that this node leads, in any order, except direct ones and those that are being counted. */
   led(): Iterable<ConsumerInfo>;
   /** Returns the progress of the consumers in `led`, or of the one named. Unlike `info`, it ends no pull request. */
   progress(name?: string): Iterable<ConsumerProgress>;

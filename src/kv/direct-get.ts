@@ -170,8 +170,11 @@ async function getBatch(
 ): Promise<Buffer[]> {
   const filter = request.nextBySubject === '' ? undefined : requestedFilter([request.nextBySubject]);
   await stream.prepareFilter(filter);
-  const reading = new Reading(stream, { position: lowerBound(stream, request), filter }, runtime);
-  let pending = reading.countPending();
+  const position = lowerBound(stream, request);
+  let pending = stream.countFrom(filter, position);
+  for (; pending === undefined; pending = stream.countFrom(filter, position))
+    await stream.prepareCount(filter, position);
+  const reading = new Reading(stream, { position, filter }, runtime);
   try {
     while (!response.isFull) {
       const step = reading.step();
@@ -281,10 +284,6 @@ class Reading {
 
   get view(): StoredMessage {
     return this.#cursor.view;
-  }
-
-  countPending(): number {
-    return this.#cursor.countPending();
   }
 
   /**

@@ -1,5 +1,6 @@
 /** Finds and reads a single message of a stream, or a few, for STREAM.MSG.GET and direct gets. */
 import type { Seq, TimestampUs } from '../base/brand.ts';
+import { runInSlices } from '../base/slices.ts';
 import {
   emptyStoredMessage,
   type ReadStep,
@@ -76,7 +77,8 @@ async function findSeq(stream: StreamReader, selector: MessageSelector): Promise
   if (lastBySubject !== '' || nextBySubject !== '') {
     const filter = requestedFilter([lastBySubject || nextBySubject]);
     await stream.prepareFilter(filter);
-    return lastBySubject !== '' ? stream.lastSeqOf(filter) : stream.nextSeqOf(filter, lowerBound(stream, selector));
+    if (lastBySubject !== '') return runInSlices(stream.lastSeqOf(filter), stream.runtime);
+    return stream.nextSeqOf(filter, lowerBound(stream, selector));
   }
   const from = lowerBound(stream, selector);
   return from > stream.state().lastSeq ? NO_SEQ : from;

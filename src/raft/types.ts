@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../base/brand.ts';
 import type { CopyProgress } from '../base/copy-progress.ts';
+import type { Sliced } from '../base/slices.ts';
 import type {
   BodySpan,
   Entry,
@@ -29,6 +30,8 @@ export {
   type RetiredPages,
   type GroupId,
   type PersistentPages,
+  isLocalPage,
+  LOCAL_PAGES,
   type LogIndex,
   META_GROUP,
   type PageReader,
@@ -97,10 +100,12 @@ export interface PackSpan {
  */
 export interface StateMachine {
   /**
-   * Applies committed `normal` entries, in order. When it returns, the group's `status.lastApplied` becomes the index
-   * of the last one. An exception stops the group on this node.
+   * Applies committed `normal` entries, in order. If that takes more than a slice, it returns the remaining work, which
+   * the group continues in later turns. Until that ends, the group applies nothing else, and asks for no digest and no
+   * new checkpoint. Afterwards its `status.lastApplied` becomes the index of the last entry. An exception stops the
+   * group on this node.
    */
-  apply(entries: readonly Entry[]): void;
+  apply(entries: readonly Entry[]): Sliced<void> | undefined;
   /** All entries up to `index` are applied, and the last one is Raft's own, which `apply` doesn't get. */
   passed?(index: LogIndex): void;
 
@@ -173,6 +178,8 @@ export interface StateMachine {
   /** The last checkpoint is durable, or (false) was abandoned: its pages then count as changed again. */
   endCheckpoint(durable: boolean): void;
 
+  /** True if a checkpoint is worth taking even without new entries, because the next start could save much work. */
+  readonly wantsCheckpoint?: boolean;
   /** Undefined if a checkpoint makes all entries before it unnecessary. A restore may replace the object. */
   readonly records?: KeptRecords | undefined;
   /** Undefined if the pages have never changed their format. */

@@ -82,7 +82,7 @@ export class MirrorFeed implements UpstreamSink {
   copied(): Copied {
     const stream = this.#stream;
     const { lastSeq } = stream.state();
-    const newestSeq = stream.lastSeqOf(undefined);
+    const newestSeq = stream.lastLive();
     // A mirror that starts at a later sequence skips the earlier ones, also before the origin has reached them.
     const end = {
       lastSeq: lastSeq < this.#source.optStartSeq ? newestSeq : lastSeq,

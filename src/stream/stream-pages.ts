@@ -1,7 +1,7 @@
 /**
  * Writes a stream's state as the pages of a checkpoint, and restores it from them.
  *
- * The first byte of a key names the structure. Structures are ordered as a restore needs them: head (0x20),
+ * The first byte of a key names the structure. Structures are ordered as a restore needs them: local pages (0x10), head (0x20),
  * configuration (0x21), subjects, message ids, schedules, erasures, the consumer machine's own pages (0x40), and
  * finally the removals and the blocks.
  */
@@ -106,6 +106,12 @@ export class StreamPages {
     ];
   }
 
+  /** See raft's `StateMachine`. */
+  get wantsCheckpoint(): boolean {
+    const { store, config } = this.#state;
+    return store.derived.wantsCheckpoint(config.storage === 'file');
+  }
+
   begin(): void {
     const state = this.#state;
     this.#head = Buffer.from(JSON.stringify(headOf(state)));
@@ -113,6 +119,7 @@ export class StreamPages {
     this.#config =
       this.#storedRevision === state.configRevision ? undefined : Buffer.from(JSON.stringify(state.config));
     for (const tracker of this.#trackers) tracker.freeze();
+    state.store.derived.begin(state.config.storage === 'file');
     this.#consumerMachine().registry.pages.begin();
   }
 
@@ -129,6 +136,7 @@ export class StreamPages {
       this.#config = undefined;
     }
     for (const tracker of this.#trackers) if (!tracker.write(sink, budget)) return false;
+    if (!this.#state.store.derived.write(sink, budget)) return false;
     return budget.left > 0 && this.#consumerMachine().registry.pages.write(new PrefixedSink(sink), budget.left);
   }
 
@@ -138,6 +146,7 @@ export class StreamPages {
       this.#storedRevision = this.#frozenRevision;
     }
     for (const tracker of this.#trackers) tracker.end(durable);
+    this.#state.store.derived.end(durable);
     this.#consumerMachine().registry.pages.end(durable);
     this.#head = undefined;
     this.#config = undefined;

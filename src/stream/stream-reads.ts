@@ -1,8 +1,9 @@
 /** Reads the messages and the state of a stream on this node, as far as its replica has applied the log. */
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { nextSlice, runInSlices } from '../base/slices.ts';
+import { nextSlice, runInSlices, type Sliced } from '../base/slices.ts';
 import type { GroupHandle, GroupStatus, LogIndex } from '../raft/index.ts';
+import { EntryGate } from './entry-gate.ts';
 import { BlockCursor, type CursorSource } from './records/block-cursor.ts';
 import type { RecordLoader } from './records/record-loader.ts';
 import { RecordWalker } from './records/record-walker.ts';
@@ -13,6 +14,7 @@ import { allLastSeqs, lastSeqOf, lastSeqPerSubject, nextSeqOf } from './store/st
 import { subjectCounts } from './store/subject-listing.ts';
 import type {
   ReadStep,
+  KeptCount,
   StoredMessage,
   StreamConfig,
   StreamCursor,
@@ -36,6 +38,7 @@ export abstract class StreamReads implements StreamReader, CursorSource {
   readonly createdUs: TimestampUs;
   readonly loader: RecordLoader;
   readonly runtime: Runtime;
+  readonly entryGate = new EntryGate();
   protected readonly group: GroupHandle;
   /** Replaced when the state is restored from a checkpoint. */
   protected abstract replica: StreamReplica;
@@ -80,6 +83,7 @@ export abstract class StreamReads implements StreamReader, CursorSource {
   }
 
   read(seq: Seq, into: StoredMessage, onReady: () => void): ReadStep {
+    if (this.entryGate.turnsAway(onReady)) return 'wait';
     const block = this.store.table.from(seq);
     const slot = block?.slotOf(seq) ?? -1;
     if (block === undefined || slot < 0) return 'gone';
@@ -111,8 +115,26 @@ export abstract class StreamReads implements StreamReader, CursorSource {
     return this.store.seqAtTime(timestampUs) as Seq;
   }
 
-  lastSeqOf(filter: SubjectFilter | undefined): Seq {
-    return lastSeqOf(this.store, filter) as Seq;
+  lastLive(): Seq {
+    return this.store.lastLive() as Seq;
+  }
+
+  lastSeqOf(filter: SubjectFilter | undefined): Sliced<Seq> {
+    return lastSeqOf(this.store, filter) as Sliced<Seq>;
+  }
+
+  countFrom(filter: SubjectFilter | undefined, from: Seq): number | undefined {
+    return this.entryGate.isClosed ? undefined : this.store.counts.quickly(filter, from);
+  }
+
+  async prepareCount(filter: SubjectFilter | undefined, from: Seq): Promise<void> {
+    const isQuick = filter === undefined || this.store.counts.quickly(filter, from) !== undefined;
+    if (!isQuick) await this.replica.upkeep.prepareCount(filter, from);
+    await this.entryGate.whenOpen();
+  }
+
+  keepCount(filter: SubjectFilter): KeptCount {
+    return this.store.counts.keep(filter);
   }
 
   lastSeqOfSubject(buffer: Buffer, start: number, end: number): Seq {
@@ -128,7 +150,7 @@ export abstract class StreamReads implements StreamReader, CursorSource {
     return nextSeqOf(current, filter, from, () => nextSlice(this.runtime)) as Promise<Seq>;
   }
 
-  allLastSeqs(filter: SubjectFilter | undefined): SeqList {
+  allLastSeqs(filter: SubjectFilter | undefined): Sliced<SeqList> {
     return allLastSeqs(this.store, filter, this.runtime);
   }
 
@@ -145,7 +167,8 @@ export abstract class StreamReads implements StreamReader, CursorSource {
 
   prepareFilter(filter: SubjectFilter | undefined): Promise<unknown> | undefined {
     const work = filter && this.store.subjects.prepare(filter);
-    return work === undefined || work.next().done === true ? undefined : runInSlices(work, this.runtime);
+    if (work === undefined || work.next().done === true) return this.entryGate.whenOpen();
+    return runInSlices(work, this.runtime).then(() => this.entryGate.whenOpen());
   }
 
   subjectOf(seq: Seq): Buffer | undefined {

@@ -5,7 +5,7 @@
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { invariant, InvariantError } from '../base/errors.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { nextSlice } from '../base/slices.ts';
+import { nextSlice, spend, type Sliced } from '../base/slices.ts';
 import type { Entry, GroupHandle, LogIndex } from '../raft/index.ts';
 import { BatchApplier, type PlaceOf } from './entries/batch-applier.ts';
 import { StreamPages } from './stream-pages.ts';
@@ -34,9 +34,13 @@ import type { RecordLoader } from './records/record-loader.ts';
 import { StreamRecords } from './records/stream-records.ts';
 import { ReplicatedState } from './replicated-state.ts';
 import type { BlockHome } from './store/block.ts';
-import { BLOCK_PAGES, type RemovalListener } from './store/message-store.ts';
+import type { RemovalListener } from './store/message-store.ts';
 import { pageKey } from './store/page-tracker.ts';
+import { StoreUpkeep } from './store/store-upkeep.ts';
 import type { StoredWatcher, StreamConfig, ConsumerMachine, SubmissionException } from './types.ts';
+
+/** Of many consumers, only those that a removed message concerns hear of it. */
+const MAX_NOTIFICATION_EFFORT = 256;
 
 export interface StreamReplicaOptions {
   readonly config: StreamConfig;
@@ -57,6 +61,7 @@ export class StreamReplica {
   readonly pages: StreamPages;
   readonly persistent: PersistentState;
   readonly records: StreamRecords;
+  readonly upkeep: StoreUpkeep;
   readonly #runtime: Runtime;
   readonly #batches: BatchApplier;
   readonly #operations: OperationApplier;
@@ -72,14 +77,16 @@ export class StreamReplica {
       removed: (seq, subject, start, end) => {
         this.state.schedules.cancel(seq);
         consumerMachine().messageRemoved(seq as Seq, subject, start, end);
+        spend(Math.min(consumerMachine().registry.size, MAX_NOTIFICATION_EFFORT));
       },
     };
     const readPage = options.group.pageReader();
     const home: BlockHome = {
       cache: options.loader.budget.blocks,
-      readPage: (id) => readPage(pageKey(BLOCK_PAGES, id))!,
+      readPage: (prefix, page) => readPage(pageKey(prefix, page)),
     };
     this.state = new ReplicatedState(options.config, { revision, listener, clock, home });
+    this.upkeep = new StoreUpkeep(this.state.store, home.cache, options.runtime);
     this.records = new StreamRecords(this.state, readPage);
     this.#batches = new BatchApplier(this.state, options.replies, consumerMachine);
     this.#operations = new OperationApplier({
@@ -95,7 +102,7 @@ export class StreamReplica {
    * Applies an entry. `isOwn`: whether this node proposed it in its current term. Returns the result for the proposer:
    * a `BatchResult` for publishes, otherwise that of the operation.
    */
-  apply(entry: Entry, isOwn: boolean): unknown {
+  *apply(entry: Entry, isOwn: boolean): Sliced<unknown> {
     const { state } = this;
     const { body } = entry;
     const kind = entryKind(body);
@@ -108,8 +115,8 @@ export class StreamReplica {
       const exceptions: SubmissionException[] | undefined = isOwn ? [] : undefined;
       const firstSeq =
         kind === ENTRY_ATOMIC_BATCH
-          ? this.#batches.applyAtomic(entry, timestampUs, exceptions)
-          : this.#batches.apply(entry, timestampUs, exceptions);
+          ? yield* this.#batches.applyAtomic(entry, timestampUs, exceptions)
+          : yield* this.#batches.apply(entry, timestampUs, exceptions);
       this.#finish(isOwn);
       return exceptions && ({ firstSeq, exceptions } satisfies BatchResult);
     }
@@ -118,16 +125,16 @@ export class StreamReplica {
     switch (kind) {
       case ENTRY_SEQUENCED_BATCH:
       case ENTRY_SEQUENCED_BATCH_WITH_IDS:
-        result = this.#batches.applySequenced(entry, kind === ENTRY_SEQUENCED_BATCH_WITH_IDS);
+        result = yield* this.#batches.applySequenced(entry, kind === ENTRY_SEQUENCED_BATCH_WITH_IDS);
         break;
       case ENTRY_PRODUCED_BATCH:
-        this.#batches.applyProduced(entry, timestampUs);
+        yield* this.#batches.applyProduced(entry, timestampUs);
         break;
       case ENTRY_OPERATION:
-        result = this.#operations.apply(JSON.parse(entryPayload(body).toString()) as LoggedOperation);
+        result = yield* this.#operations.apply(JSON.parse(entryPayload(body).toString()) as LoggedOperation);
         break;
       case ENTRY_CONSUMER_OPERATION:
-        result = this.#consumerMachine().applyOperation(entryPayload(body), context);
+        result = yield* this.#consumerMachine().applyOperation(entryPayload(body), context);
         break;
       case ENTRY_CONSUMER_PROGRESS:
         this.#consumerMachine().applyProgress(entryPayload(body), context);
@@ -167,10 +174,12 @@ export class StreamReplica {
   endCheckpoint(durable: boolean): void {
     this.pages.end(durable);
     if (durable) this.records.checkpointed();
+    this.upkeep.schedule();
   }
 
   /** The copy is no longer changed, but can still be read. */
   close(): void {
+    this.upkeep.stop();
     this.state.store.table.leaveCache();
   }
 

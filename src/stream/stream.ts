@@ -14,6 +14,7 @@ import { UnavailableError } from '../base/errors.ts';
 import { type Logger, logSentence } from '../base/logger.ts';
 import { randomToken } from '../base/random-token.ts';
 import type { Runtime } from '../base/runtime.ts';
+import { SliceMeter, type Sliced } from '../base/slices.ts';
 import type {
   Entry,
   GroupHandle,
@@ -248,7 +249,8 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
   }
 
   liveSequences(): LiveSequences {
-    return new LiveRuns(() => this.store.table.blocks);
+    const runs = new LiveRuns(() => this.store.table.blocks);
+    return { now: () => (this.entryGate.isClosed ? undefined : runs.now()) };
   }
 
   async execute(operation: StreamOperation): Promise<OperationResult> {
@@ -306,18 +308,28 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
 
   // --- For the Raft group ---
 
-  apply(entries: readonly Entry[]): void {
+  apply(entries: readonly Entry[]): Sliced<void> | undefined {
+    const work = this.#applyAll(entries);
+    return work.next().done === true ? undefined : work;
+  }
+
+  *#applyAll(entries: readonly Entry[]): Sliced<void> {
     const { replica } = this;
-    const leader = this.#leader;
+    const meter = new SliceMeter();
     for (const entry of entries) {
+      if (meter.isOver) yield* meter.pause();
       this.clock.applied(entryTimestamp(entry.body));
+      const leader = this.#leader;
       const proposal = leader?.proposer.take(entry);
-      const result = replica.apply(entry, proposal !== undefined);
+      const work = replica.apply(entry, proposal !== undefined);
+      const first = work.next();
+      const result = first.done === true ? first.value : yield* this.entryGate.closedDuring(work);
       if (proposal !== undefined) leader?.proposer.settle(proposal, result);
     }
     this.#noteHeld();
     this.#waiters.applied(replica.state.appliedIndex);
-    leader?.applied();
+    this.#leader?.applied();
+    replica.upkeep.schedule();
   }
 
   /** A replica whose checkpoint ends at one of Raft's own entries names that index to readers. */
@@ -417,6 +429,10 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
     this.replica.endCheckpoint(durable);
   }
 
+  get wantsCheckpoint(): boolean {
+    return this.replica.pages.wantsCheckpoint;
+  }
+
   get records(): KeptRecords {
     return this.replica.records;
   }
@@ -442,6 +458,8 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
     this.clock.restored(clockUs);
     this.#continueTime();
     this.consumers.restore(consumerPages);
+    this.entryGate.open();
+    replica.upkeep.schedule();
     this.#follow(this.group.status)?.start();
     this.#noteHeld();
     this.#events.configChanged?.(config, configRevision);
@@ -462,6 +480,7 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
     this.replica.close();
     this.loader.close();
     this.consumers.close();
+    this.entryGate.open();
     this.#events.closed?.();
   }
 

@@ -52,3 +52,6 @@ export const IDLE_READER_MS = 250;
 export const UNAVAILABLE_PAUSE_MS = 250;
 
 assertAscending({ MIN_EXPIRY_INTERVAL_MS, MIN_DELETE_MARKER_TTL_MS, MAX_EXPIRY_INTERVAL_MS });
+
+/** A count that took long is kept up to date for this long, so that the next request with its filter can use it. */
+export const COUNT_KEPT_MS = 5000;

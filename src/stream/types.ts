@@ -7,6 +7,7 @@ import type { ApiError } from '../base/api-errors.ts';
 import type { ConfigOf } from '../base/config/field.ts';
 import type { STREAM_FIELDS } from '../base/config/stream-fields.ts';
 import type { Runtime } from '../base/runtime.ts';
+import type { Sliced } from '../base/slices.ts';
 import type { GroupStatus, PersistentPages, LogIndex, PageSink } from '../raft/index.ts';
 import type { ForkPoint, Lineage } from './lineage.ts';
 import type { MessageView } from './messages/message-format.ts';
@@ -130,9 +131,16 @@ export interface StreamCursor {
   readonly unreadSeq: Seq;
   advance(): CursorStep;
   seek(position: Seq): void;
-  /** Exact number of matching messages at or after `position`, counted without reading payloads. */
+  /** Exact number of matching messages at or after `position`, counted without reading payloads. With a filter that may hold the event loop, unless `countFrom` of the stream has an answer. */
   countPending(): number;
   setFilter(filter: SubjectFilter | undefined): void;
+  close(): void;
+}
+
+/** Keeps the count of a filter's messages quick for the sequences near one position. */
+export interface KeptCount {
+  /** Sets the position. If it is far from the last one, the count follows in the background. */
+  follow(seq: number): void;
   close(): void;
 }
 
@@ -157,8 +165,16 @@ export interface StreamReader {
   timeOf(seq: Seq): TimestampUs;
   /** Lowest live sequence with a time at or after `timestampUs`; last + 1 if there is none. */
   seqAtTime(timestampUs: TimestampUs): Seq;
-  /** Highest live sequence with a matching subject; 0 if there is none. */
-  lastSeqOf(filter: SubjectFilter | undefined): Seq;
+  /** Highest live sequence; 0 if there is none. */
+  lastLive(): Seq;
+  /** Highest sequence with a matching subject that is live in the first slice; 0 if there is none. */
+  lastSeqOf(filter: SubjectFilter | undefined): Sliced<Seq>;
+  /** Exact number of live matching messages at or after `from`. Undefined: await `prepareCount`, and ask again. */
+  countFrom(filter: SubjectFilter | undefined, from: Seq): number | undefined;
+  /** Does the long part of a count, in slices. @throws {UnavailableError} */
+  prepareCount(filter: SubjectFilter | undefined, from: Seq): Promise<void>;
+  /** Ends with the next restore of the state. */
+  keepCount(filter: SubjectFilter): KeptCount;
   /** Highest live sequence of the literal subject in `buffer[start, end)`; 0 if there is none. */
   lastSeqOfSubject(buffer: Buffer, start: number, end: number): Seq;
   /**
@@ -168,8 +184,11 @@ export interface StreamReader {
   lastSeqPerSubject(filter: SubjectFilter | undefined, limit: number): Float64Array<ArrayBuffer>;
   /** Lowest live matching sequence at or after `from`; 0 if there is none. */
   nextSeqOf(filter: SubjectFilter, from: Seq): Promise<Seq>;
-  /** The last sequence that each matching subject has now. With many subjects, the list is ready only later. */
-  allLastSeqs(filter: SubjectFilter | undefined): SeqList;
+  /**
+   * The last sequence that each matching subject has now. The stream must not change between the slices. With many
+   * subjects, the list is ready only later.
+   */
+  allLastSeqs(filter: SubjectFilter | undefined): Sliced<SeqList>;
   /** No more subjects than this match. Cheap, and close after `prepareFilter`. */
   maxMatchingSubjects(filter: SubjectFilter | undefined): number;
   /** One page of the matching subjects, sorted by their bytes. */
@@ -361,8 +380,8 @@ export interface ConsumerMachine {
   readonly registry: ReplicatedConsumers;
   /** Undefined unless this node is the stream's ready leader. */
   readonly term: LedConsumers | undefined;
-  /** Applies an operation on every replica. The result is returned to the proposer. */
-  applyOperation(body: Buffer, context: ApplyContext): unknown;
+  /** Applies an operation on every replica. The result is returned to the proposer. The stream doesn't change between the slices. */
+  applyOperation(body: Buffer, context: ApplyContext): Sliced<unknown>;
   /** Applies progress on every replica. */
   applyProgress(body: Buffer, context: ApplyContext): void;
   /** True if an entry, which is not applied yet, records no ack and changes no durable consumer. */
@@ -410,8 +429,6 @@ export interface ReplicatedConsumers {
   };
   /** Returns whether any consumer still needs a message with this subject (interest retention). */
   needs(subject: Buffer, start: number, end: number): boolean;
-  /** About how many consumers must be notified when a message with this subject is removed. */
-  concernedBy(subject: Buffer): number;
   /** A message with the id of a redriven job has got a sequence. `isStored`: retention has kept it. */
   redriveArrived(id: string, isStored: boolean): void;
   /**

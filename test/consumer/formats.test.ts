@@ -7,7 +7,7 @@ import { AckPending } from '../../src/consumer/acks/ack-pending.ts';
 import { decimalBytes, writeDecimal } from '../../src/base/bytes/byte-writing.ts';
 import { AckReplyWriter, parseAckTokens } from '../../src/consumer/acks/ack-subject.ts';
 import { CompactReader, CompactWriter } from '../../src/consumer/state/compact-bytes.ts';
-import { FilterIndex } from '../../src/consumer/filter-index.ts';
+import { FilterIndex } from '../../src/base/matching/filter-index.ts';
 import { parseDurationNs } from '../../src/base/time/go-duration.ts';
 import { ProgressLog, replaySteps } from '../../src/consumer/state/progress-log.ts';
 import { SubjectMatcher, subjectsCollide } from '../../src/base/subjects.ts';

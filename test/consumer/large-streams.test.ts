@@ -54,7 +54,7 @@ test('a watcher of many keys starts at the moment of its creation, counts right,
   assert.equal(listPages(), 0);
 });
 
-test('a purge takes smaller steps where many messages match its filter', async () => {
+test('a purge by filter takes one step for thousands of messages', async () => {
   const leader = await Leader.open();
   await leader.publish(keys(0, 8000));
   const purge = async (filter: string): Promise<{ steps: number; left: number }> => {
@@ -64,7 +64,7 @@ test('a purge takes smaller steps where many messages match its filter', async (
     return { steps: stream.appliedIndex - before, left: stream.state().messages };
   };
   assert.deepEqual(await purge('k.7'), { steps: 1, left: 7999 });
-  assert.deepEqual(await purge('k.*'), { steps: 2, left: 0 });
+  assert.deepEqual(await purge('k.*'), { steps: 1, left: 0 });
 });
 
 test('with many consumers, a purge takes smaller steps, and each consumer hears of the messages that concern it', async () => {

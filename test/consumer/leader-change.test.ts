@@ -78,12 +78,12 @@ test('an ack from before a reset does not skip its message', async () => {
 test('a replica does not build the filter of a consumer again when it becomes the leader', async (t) => {
   const filterSubjects = Array.from({ length: 100 }, (_, at) => `orders.${at}.*`);
   const group = await groupWith({ filterSubjects }, 1, THREE);
-  const openCursor = t.mock.method(group.replicas[1]!.stream, 'openCursor');
+  const countFrom = t.mock.method(group.replicas[1]!.stream, 'countFrom');
   for (const to of [1, 2, 1]) {
     await group.failOver({ lose: false, to });
     await pulled(group, 1);
   }
-  const filters = openCursor.mock.calls.map(({ arguments: [{ filter }] }) => filter);
+  const filters = countFrom.mock.calls.map(({ arguments: [filter] }) => filter);
   assert.ok(filters.length >= 2);
   assert.deepEqual(filters[0]?.subjects, filterSubjects);
   assert.equal(new Set(filters).size, 1);

@@ -16,6 +16,7 @@ import {
   type RaftTransport,
   type StateMachine,
 } from '../../src/raft/index.ts';
+import type { Sliced } from '../../src/base/slices.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { decodeRaft, encodeRaft } from '../../src/cluster/wire/raft-frames.ts';
 import type { Factories } from '../../src/node/assembly/machine.ts';
@@ -23,6 +24,7 @@ import { Group } from '../../src/raft/group/group.ts';
 import type { KeyValueDisk } from '../../src/storage/index.ts';
 import { chainChecksum } from '../../src/storage/format/record.ts';
 import { createStream, ReadBudget, type StreamConfig, type StreamInstance } from '../../src/stream/index.ts';
+import { afterApplying } from '../harness/after-applying.ts';
 import { StreamAudit } from '../harness/stream-audit.ts';
 import { withFrameFaults } from './machine/frame-faults.ts';
 import type { Process } from './machine/process.ts';
@@ -192,22 +194,27 @@ function intercept(machine: StateMachine, replica: Replica, { log, watcher }: In
   const restore = machine.restore.bind(machine);
   const statusChanged = machine.statusChanged.bind(machine);
   const audit = new StreamAudit(machine);
-  const applyChecked = (entries: readonly Entry[]): void => {
+  const applyChecked = (entries: readonly Entry[]): Sliced<void> | undefined => {
     for (const entry of entries) {
       const { index, term, record } = entry;
       if (log.applying(node, { index, term, checksum: chainChecksum(record) })) watcher?.committed?.(entry);
     }
-    apply(entries);
-    audit.applied(entries.length);
-    const { index } = entries.at(-1)!;
-    log.applied(node, index, machine.digest());
-    watcher?.applied?.(replica, index);
+    return afterApplying(apply(entries), () => {
+      audit.applied(entries.length);
+      const { index } = entries.at(-1)!;
+      log.applied(node, index, machine.digest());
+      watcher?.applied?.(replica, index);
+    });
   };
-  machine.apply = (entries) => {
-    // A model is compared with the replica after each entry.
-    if (watcher === undefined) applyChecked(entries);
-    else for (const entry of entries) applyChecked([entry]);
+  const applySingly = (entries: readonly Entry[]): Sliced<void> | undefined => {
+    for (const [at, entry] of entries.entries()) {
+      const rest = applyChecked([entry]);
+      if (rest !== undefined) return afterApplying(rest, () => applySingly(entries.slice(at + 1)));
+    }
+    return undefined;
   };
+  // A model is compared with the replica after each entry.
+  machine.apply = watcher === undefined ? applyChecked : applySingly;
   machine.restore = async (checkpoint) => {
     await restore(checkpoint);
     // A replica that was closed meanwhile keeps its old state.

@@ -54,7 +54,7 @@ export class CountingMachine implements StateMachine {
     this.group = group;
   }
 
-  apply(entries: readonly Entry[]): void {
+  apply(entries: readonly Entry[]): undefined {
     if (this.#restoring) throw new Error(`entry ${entries[0]!.index} came while the machine was being restored`);
     for (const entry of entries) {
       this.bodies.push(entry.body.toString('utf8'));

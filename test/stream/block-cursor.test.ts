@@ -134,10 +134,10 @@ test('a search for a few subjects skips other messages, and a long one for many 
   await fixture.group.run();
   let ready = 0;
   const cursor = open(fixture, 1, ['z.*', 'y.*'], () => ready++);
-  assert.equal(cursor.advance(), 'wait');
-  fixture.runtime.advance(0);
-  assert.equal(ready, 1);
-  assert.deepEqual([cursor.advance(), cursor.view.seq], ['message', 60_001]);
+  let waits = 0;
+  for (; cursor.advance() === 'wait'; waits++) fixture.runtime.advance(0);
+  assert.ok(waits >= 1 && waits <= 4, `${waits} pauses`);
+  assert.deepEqual([ready, cursor.view.seq], [waits, 60_001]);
 });
 
 test('a rejected message in a batch does not shift the sequences of the messages after it', async () => {

@@ -63,7 +63,7 @@ function errors({ outcome }: ReturnType<typeof submitSourced>): (number | undefi
 }
 
 const lastTotal = ({ stream }: Fixture): number => {
-  const last = readOne(stream, stream.lastSeqOf(undefined));
+  const last = readOne(stream, stream.lastLive());
   return last === 'gone' ? 0 : Number(/"val":"(.*)"/.exec(last)![1]);
 };
 

@@ -11,7 +11,7 @@ import {
   type FormerPages,
   ROW_BYTES,
 } from '../../src/stream/store/former-row.ts';
-import { BLOCK_PAGES, REMOVAL_PAGES } from '../../src/stream/store/message-store.ts';
+import { BLOCK_PAGES, REMOVAL_PAGES } from '../../src/stream/store/page-prefixes.ts';
 import { pageKey, pageNumber } from '../../src/stream/store/page-tracker.ts';
 
 const ROWS_PER_PAGE = 256;

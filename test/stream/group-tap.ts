@@ -5,6 +5,7 @@
  */
 import { type Entry, type GroupHandle, type LogIndex, type StateMachine } from '../../src/raft/index.ts';
 import { allocateRecord, pointAtBody, RECORD_HEADER_BYTES } from '../../src/storage/format/index.ts';
+import { afterApplying } from '../harness/after-applying.ts';
 import { StreamAudit } from '../harness/stream-audit.ts';
 
 export class GroupTap {
@@ -58,8 +59,9 @@ export class GroupTap {
       for (const { index } of entries) this.#proposed.delete(index);
       const fresh = entries.filter(({ index }) => !this.#fillers.delete(index));
       for (const entry of fresh) this.entries.set(entry.index, entry);
-      if (fresh.length > 0) apply(fresh);
-      audit.applied(fresh.length);
+      return afterApplying(fresh.length > 0 ? apply(fresh) : undefined, () => {
+        audit.applied(fresh.length);
+      });
     };
     machine.statusChanged = (status) => {
       if (status.role !== 'leader') this.#proposed.clear();

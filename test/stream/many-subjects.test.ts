@@ -13,7 +13,7 @@ const subjectOf = (number: number): string => `k.${(number * 7919) % SUBJECTS}.$
 
 /** An index with one message for each subject, and its sequence in `lasts`. */
 class Keys {
-  readonly index = new SubjectIndex(0x30);
+  readonly index = new SubjectIndex();
   readonly lasts = new Map<string, number>();
   #seq = 0;
 

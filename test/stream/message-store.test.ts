@@ -4,12 +4,13 @@ import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import type { LogIndex, PageSink } from '../../src/raft/index.ts';
 import { BLOCK_SLOTS, BlockCache } from '../../src/stream/store/block-cache.ts';
-import { BLOCK_PAGES, MessageStore, REMOVAL_PAGES } from '../../src/stream/store/message-store.ts';
+import { MessageStore } from '../../src/stream/store/message-store.ts';
+import { REMOVAL_PAGES } from '../../src/stream/store/page-prefixes.ts';
 import { StoreRestore } from '../../src/stream/store/store-restore.ts';
 import { pageKey, pageNumber } from '../../src/stream/store/page-tracker.ts';
-import { collectMatching, countFrom } from '../../src/stream/store/store-queries.ts';
 import { subjectFilter } from '../../src/stream/index.ts';
 import { Random } from '../sim/random.ts';
+import { matchingSeqs } from './matching-seqs.ts';
 
 const CACHE_BYTES = 1024 * 1024;
 
@@ -70,7 +71,8 @@ class StoreRun {
 
 /** Its cache holds a few blocks, so that others are read from `pages`. */
 function newStore(pages: ReadonlyMap<string, Buffer>): MessageStore {
-  const readPage = (id: number): Buffer => pages.get(pageKey(BLOCK_PAGES, id).toString('hex'))!;
+  const readPage = (prefix: number, page: number): Buffer | undefined =>
+    pages.get(pageKey(prefix, page).toString('hex'));
   return new MessageStore({ removed: () => undefined }, { cache: new BlockCache(CACHE_BYTES), readPage });
 }
 
@@ -89,8 +91,7 @@ function assertFinds(store: MessageStore, held: ReadonlyMap<number, string>): vo
 
 function assertHolds(store: MessageStore, held: ReadonlyMap<number, string>): void {
   assertFinds(store, held);
-  const all = { from: 0, below: Infinity, limit: Infinity };
-  assert.deepEqual(collectMatching(store, undefined, all), [...held.keys()]);
+  assert.deepEqual(matchingSeqs(store, undefined), [...held.keys()]);
   assert.equal(store.messages, held.size);
   const live = store.table.blocks.reduce((sum, block) => sum + block.live, 0);
   assert.ok(store.table.blocks.every((block) => block.live > 0));
@@ -182,8 +183,8 @@ test('counting the messages from a position on gives the same result as visiting
   for (const filter of [undefined, subjectFilter(['k.3']), subjectFilter(['k.1', 'k.2']), subjectFilter(['*.7'])]) {
     for (let i = 0; i < 20; i++) {
       const from = random.integer(0, run.store.lastSeq + 2);
-      const expected = collectMatching(run.store, filter, { from, below: Infinity, limit: Infinity }).length;
-      assert.equal(countFrom(run.store, filter, from), expected);
+      const expected = matchingSeqs(run.store, filter, from).length;
+      assert.equal(run.store.counts.atOnce(filter, from), expected);
     }
   }
 });

@@ -9,6 +9,7 @@ import type { Seq } from '../../src/base/brand.ts';
 import { SubjectMatcher } from '../../src/base/subjects.ts';
 import { ReadBudget, type StreamConfig, type StreamOperation } from '../../src/stream/index.ts';
 import { ENTRY_OPERATION, entryKind, entryPayload } from '../../src/stream/entries/entry-format.ts';
+import { runAtOnce } from '../../src/base/slices.ts';
 import type { LoggedOperation } from '../../src/stream/entries/operation-applier.ts';
 import { seedsUpTo } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
@@ -154,7 +155,7 @@ class Run {
     while (cursor.advance() === 'message') read.push(Number(describe(cursor.view).split(' ')[0]));
     cursor.close();
     assert.deepEqual(read, behind);
-    assert.equal(stream.lastSeqOf(filter), seqs.at(-1) ?? 0);
+    assert.equal(runAtOnce(stream.lastSeqOf(filter)), seqs.at(-1) ?? 0);
     assert.equal(await stream.nextSeqOf(filter, position), behind[0] ?? 0);
     const counts = new Map<string, number>();
     for (const seq of seqs) {
@@ -228,7 +229,8 @@ class Run {
     assert.equal(restored.machine.digest(), digest);
     assert.deepEqual(readAll(restored.stream), before);
     assert.deepEqual(restored.consumerMachine.restored, leader.consumerMachine.pagesWritten);
-    restored.machine.apply([...leader.group.entries.values()].filter(({ index }) => index > appliedIndex));
+    const rest = restored.machine.apply([...leader.group.entries.values()].filter(({ index }) => index > appliedIndex));
+    if (rest !== undefined) runAtOnce(rest);
     assert.equal(restored.machine.digest(), leader.machine.digest());
     assert.deepEqual(restored.stream.state(), leader.stream.state());
     assert.deepEqual(readAll(restored.stream), readAll(leader.stream));

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { Runtime, Timer } from '../../src/base/runtime.ts';
+import type { Sliced } from '../../src/base/slices.ts';
 import type { LogIndex, PageSink, StateMachine } from '../../src/raft/index.ts';
 import {
   createStream,
@@ -106,6 +107,8 @@ export class RecordingConsumers implements ConsumerMachine {
   pagesWritten: readonly (readonly [Buffer, Buffer])[] = [[Buffer.from('k'), Buffer.from('v')]];
   restored: readonly (readonly [Buffer, Buffer])[] = [];
   onOperation: (body: Buffer) => unknown = (body) => body.toString();
+  /** An operation pauses once for each of these. */
+  pauses: readonly undefined[] = [];
   onProposal: () => void = () => undefined;
   readonly registry: ConsumerMachine['registry'] = {
     size: 0,
@@ -119,7 +122,6 @@ export class RecordingConsumers implements ConsumerMachine {
       end: () => this.events.push('end'),
     },
     needs: (subject, start, end) => this.interest(subject.toString('utf8', start, end)),
-    concernedBy: () => 0,
     redriveArrived: nothing,
     takePersistentPages: nothing,
   };
@@ -137,7 +139,8 @@ export class RecordingConsumers implements ConsumerMachine {
     staysLeader: nothing,
   };
 
-  applyOperation(body: Buffer): unknown {
+  *applyOperation(body: Buffer): Sliced<unknown> {
+    yield* this.pauses;
     return this.onOperation(body);
   }
   applyProgress(body: Buffer): void {

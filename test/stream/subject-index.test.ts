@@ -24,7 +24,7 @@ const FILTERS = [
 ];
 
 class IndexRun {
-  readonly index = new SubjectIndex(0x30);
+  readonly index = new SubjectIndex();
   /** The sequences of each subject's messages. */
   readonly held = new Map<string, number[]>();
   #seq = 0;

@@ -3,14 +3,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import type { Runtime } from '../../src/base/runtime.ts';
-import type { Sliced } from '../../src/base/slices.ts';
+import { runAtOnce, type Sliced } from '../../src/base/slices.ts';
 import { SubjectMatcher } from '../../src/base/subjects.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
 import { BlockCache } from '../../src/stream/store/block-cache.ts';
 import { MatchScan } from '../../src/stream/store/match-scan.ts';
 import { MessageStore } from '../../src/stream/store/message-store.ts';
-import { allLastSeqs, collectMatching, countFrom, lastSeqOf, nextSeqOf } from '../../src/stream/store/store-queries.ts';
+import { allLastSeqs, lastSeqOf, nextSeqOf } from '../../src/stream/store/store-queries.ts';
 import { Random } from '../sim/random.ts';
+import { matchingSeqs } from './matching-seqs.ts';
 
 /** The test reads each list at once, so no slice is left for later. */
 const NO_TURNS = { defer: () => undefined } as unknown as Runtime;
@@ -81,20 +82,17 @@ async function checkQueries(run: Run, random: Random): Promise<void> {
   const later = seqs.filter((seq) => seq >= from);
   const lasts = [...new Map(seqs.map((seq) => [run.held.get(seq)!.toString(), seq])).values()].sort((a, b) => a - b);
   const listed = (): string => {
-    const list = allLastSeqs(store, filter, NO_TURNS);
+    const list = runAtOnce(allLastSeqs(store, filter, NO_TURNS));
     return `${list.first} ${list.seqs.join()}`;
   };
   const pause = (): Promise<void> => Promise.resolve();
   const queries: [() => unknown, unknown][] = [
-    [() => lastSeqOf(store, filter), seqs.at(-1) ?? 0],
+    [() => runAtOnce(lastSeqOf(store, filter)), seqs.at(-1) ?? 0],
     [() => nextSeqOf(() => store, filter, from, pause), later[0] ?? 0],
-    [() => countFrom(store, filter, from), later.length],
-    [() => countFrom(store, filter, 0), seqs.length],
+    [() => store.counts.atOnce(filter, from), later.length],
+    [() => store.counts.atOnce(filter, 0), seqs.length],
     [listed, `${lasts[0] ?? 0} ${lasts.join()}`],
-    [
-      () => collectMatching(store, filter, { from, below, limit: Infinity }).join(),
-      later.filter((seq) => seq < below).join(),
-    ],
+    [() => matchingSeqs(store, filter, from, below).join(), later.filter((seq) => seq < below).join()],
   ];
   // Any of them may be the first to meet the filter.
   queries.push(...queries.splice(0, random.integer(0, queries.length)));
@@ -148,7 +146,6 @@ test('a scan for a few subjects reads only the blocks that have them', () => {
     const { columns } = block;
     Object.defineProperty(block, 'columns', { get: () => (read++, columns) });
   }
-  const all = { from: 0, below: Infinity, limit: Infinity };
-  assert.deepEqual(collectMatching(run.store, filter, all), run.matching(filter));
+  assert.deepEqual(matchingSeqs(run.store, filter), run.matching(filter));
   assert.ok(read <= 4, `${read} of ${run.store.table.blocks.length} blocks`);
 });

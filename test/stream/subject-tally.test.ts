@@ -1,14 +1,13 @@
 /** Compares a subject index that a tally has filled with one that has counted the same messages one by one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SUBJECT_PAGES } from '../../src/stream/store/message-store.ts';
 import { IDS_PER_PAGE, SubjectIndex } from '../../src/stream/store/subject-index.ts';
 import { SubjectTally } from '../../src/stream/store/subject-tally.ts';
 import { Random } from '../sim/random.ts';
 
 /** An index as a restore has it after the pages of its subjects. */
 function indexWith(subjects: number): SubjectIndex {
-  const index = new SubjectIndex(SUBJECT_PAGES);
+  const index = new SubjectIndex();
   for (let id = 0; id < subjects; id++) {
     const subject = Buffer.from(`s.${id}`);
     const row = Buffer.concat([Buffer.of(0, id % IDS_PER_PAGE, 0, subject.length), subject]);

@@ -153,7 +153,9 @@ async function create(call: StreamCall): Promise<Answer> {
   const refusal = checkAction(action, existing, normalised.config);
   if (refusal !== undefined) return failure(refusal);
   // The consumer exists exactly as requested, so no log entry is needed.
-  if (existing !== undefined && action === 'create') return success(describeConsumer(call, existing), headers);
+  if (existing !== undefined && action === 'create') {
+    return success(describeConsumer(call, (await consumers.countedInfo(existing.name)) ?? existing), headers);
+  }
   const crowded = checkSharing(normalised.config, surroundings);
   if (crowded !== undefined) return failure(crowded);
   const change = (): Promise<ConsumerResult<ConsumerInfo>> => consumers.create(normalised.config, action, sentTimes);
@@ -171,7 +173,7 @@ async function create(call: StreamCall): Promise<Answer> {
 async function restarted(call: StreamCall, existing: ConsumerInfo | undefined): Promise<ConsumerInfo | undefined> {
   if (existing === undefined || existing.config.direct) return undefined;
   await call.consumers.reset(existing.name, 0);
-  return call.consumers.info(existing.name);
+  return call.consumers.countedInfo(existing.name);
 }
 
 /** Returns the consumer's name: from the subject, else from the body, else a generated one. */

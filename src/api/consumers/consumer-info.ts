@@ -13,8 +13,8 @@ export const CONSUMER_INFO: Endpoint = {
   bodyFlaw,
   precheck: bodyFlaw,
 
-  handle(call) {
-    const info = call.consumers.info(call.args[1]!);
+  async handle(call) {
+    const info = await call.consumers.countedInfo(call.args[1]!);
     return info === undefined ? failure(CONSUMER_NOT_FOUND) : success(describeConsumer(call, info));
   },
 };

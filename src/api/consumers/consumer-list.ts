@@ -1,6 +1,8 @@
 /** Handles CONSUMER.LIST, which returns the infos of a stream's consumers, sorted by name, in pages. */
+import { nextSlice, SliceMeter } from '../../base/slices.ts';
 import { nanosToMs } from '../../base/time/go-duration.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
+import type { ConsumerInfo } from '../../consumer/index.ts';
 import type { ApiBackend } from '../backend.ts';
 import { clampOffset, decodeOptionalBody, failure, flawOf, pageOf, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
@@ -18,13 +20,20 @@ export const CONSUMER_LIST: Endpoint = {
   failure: EMPTY_PAGE,
   malformed: (call) => flawOf(decodeOptionalBody(call, CONSUMERS_REQUEST)),
 
-  handle(call) {
+  async handle(call) {
     const body = decodeOptionalBody(call, CONSUMERS_REQUEST);
     if (!body.ok) return failure(body.error);
     const names = call.consumers.registry.names();
     const offset = clampOffset(body.value.offset, names.length);
-    const infos = names.slice(offset, offset + CONSUMERS_PER_PAGE).map((name) => call.consumers.info(name));
-    const known = infos.filter((info) => info !== undefined);
+    const known: ConsumerInfo[] = [];
+    let meter = new SliceMeter();
+    for (const name of names.slice(offset, offset + CONSUMERS_PER_PAGE)) {
+      const info = await call.consumers.countedInfo(name);
+      if (info !== undefined) known.push(info);
+      if (!meter.isOver) continue;
+      await nextSlice(call.backend.runtime);
+      meter = new SliceMeter();
+    }
     const { page, limit } = pageOf(known, CONSUMERS_PER_PAGE);
     const consumers = page.map((info) => describeConsumer(call, info, true));
     return success({ total: names.length, offset, limit, consumers });

@@ -33,7 +33,7 @@ async function reset(call: StreamCall): Promise<Answer> {
   if (!history.ok) return history.refusal;
   const result = await call.consumers.reset(name, body.value.seq ?? 0);
   if (!result.ok) return failure(result.error);
-  const info = call.consumers.info(name);
+  const info = await call.consumers.countedInfo(name);
   if (info === undefined) return { kind: 'raw', response: { kind: 'none' } };
   return success({ ...describeConsumer(call, info), reset_seq: result.value }, history.headers);
 }

@@ -103,7 +103,7 @@ export class CatalogueMachine implements StateMachine {
     state.onChange(({ previous, current }) => this.#changed.add((current ?? previous)!.group));
   }
 
-  apply(entries: readonly Entry[]): void {
+  apply(entries: readonly Entry[]): undefined {
     for (const entry of entries) {
       this.#digest = crc32c(entry.body, this.#digest);
       const results = decodeRecords(entry.body).map((record) => this.#state.apply(record));

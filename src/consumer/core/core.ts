@@ -140,9 +140,9 @@ export class ConsumerCore {
     return this.#pause.active;
   }
 
-  /** See `MessageSource.prepared`. */
-  get prepared(): Promise<void> | undefined {
-    return this.#source.prepared;
+  /** See `MessageSource.whenCounted`. */
+  whenCounted(): Promise<void> | undefined {
+    return this.#source.whenCounted();
   }
 
   get draining(): boolean {
@@ -247,7 +247,9 @@ export class ConsumerCore {
     const pulls = this.#pulls;
     const admission = admitPull(this.config, headers, body, {
       pinId: this.#priority.pinId,
-      available: () => this.dispatcher.numNew() + this.ledger.redelivery.size,
+      // A request that has to wait for the count ends afterwards if there is no message.
+      available: () =>
+        this.whenCounted() === undefined ? this.dispatcher.numNew() + this.ledger.redelivery.size : Infinity,
       paused: this.paused,
       wanted: () => pulls.wanted,
       isFull: () => {
@@ -413,7 +415,7 @@ export class ConsumerCore {
 
   info(): ConsumerInfo {
     this.#pulls.dropDead(this.#environment.nowMs());
-    return consumerInfo(this.ledger.state, this.#source.numPending(), {
+    return consumerInfo(this.ledger.state, this.#source.numPendingAtMost(), {
       numWaiting: this.#pulls.size,
       pushBound: this.pushActive,
       priorityGroup: this.#priority.state,
@@ -435,7 +437,7 @@ export class ConsumerCore {
     return {
       name: state.name,
       deliveries: state.deliveredConsumerSeq,
-      numPending: this.#source.numPending() + state.numDeferred,
+      numPending: this.#source.numPendingAtMost() + state.numDeferred,
       numAckPending: state.pending.size,
       activeUs: this.dispatcher.lastUs ?? (state.lastDeliveryUs || state.createdUs),
     };

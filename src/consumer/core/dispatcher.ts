@@ -204,6 +204,11 @@ export class Dispatcher {
    * its attempt is recorded. `deferred`: the next message was set aside. `none`: nothing can be delivered now.
    */
   next(): 'send' | 'held' | 'deferred' | 'none' {
+    // Each delivery tells how many messages are pending.
+    if (this.#isAsked() && this.#source.whenCounted() !== undefined) {
+      this.isLoading = true;
+      return 'none';
+    }
     if (this.earlyAcks !== undefined && this.#lacksDeliveries(this.earlyAcks))
       return this.#noteUnrecorded(this.earlyAcks);
     const { redelivery } = this.#ledger;
@@ -219,6 +224,10 @@ export class Dispatcher {
     if (step !== 'none') this.#lastUs = this.#nowUs;
     else if (this.#found === 'new') this.#source.putBack();
     return step;
+  }
+
+  #isAsked(): boolean {
+    return (this.push?.active ?? this.#pulls.size > 0) || this.earlyAcks?.isEmpty === false;
   }
 
   /** True if an early ack waits for deliveries to be noted, and the limit of pending acks allows another one. */

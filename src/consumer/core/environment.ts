@@ -11,9 +11,11 @@ export interface CoreEnvironment {
   readonly stream: Pick<
     ConsumerHost,
     | 'config'
+    | 'countFrom'
     | 'isLive'
     | 'namesSourcesForServers'
     | 'openCursor'
+    | 'prepareCount'
     | 'read'
     | 'runtime'
     | 'state'

@@ -16,13 +16,18 @@ import {
 import { ExhaustedMessages } from '../state/exhausted-messages.ts';
 import { ListedMessages } from './listed-messages.ts';
 
+export type SourceStream = Pick<
+  StreamReader,
+  'countFrom' | 'isLive' | 'openCursor' | 'prepareCount' | 'read' | 'runtime' | 'state' | 'subjectOf'
+>;
+
 /** Stands in `#numPending` until the messages are counted. */
 const UNCOUNTED = -1;
 
 export class MessageSource {
   /** The message at which the last `next` returned `unavailable` or `lost`. */
   unreadSeq = 0;
-  readonly #stream: Pick<StreamReader, 'openCursor' | 'read' | 'subjectOf'>;
+  readonly #stream: SourceStream;
   readonly #onReady: () => void;
   /** Undefined without a list, and once it is read: it may be large. */
   #listed: ListedMessages | undefined;
@@ -36,11 +41,13 @@ export class MessageSource {
   #leftOut: ExhaustedMessages | undefined;
   #fromInitial = false;
   #numPending = UNCOUNTED;
+  /** Defined while the stream prepares the count. */
+  #counting: Promise<void> | undefined;
   /** True if the last `next` found no message, and none was stored since. */
   #atEnd = false;
 
   constructor(
-    stream: Pick<StreamReader, 'isLive' | 'openCursor' | 'read' | 'runtime' | 'subjectOf'>,
+    stream: SourceStream,
     start: {
       readonly position: number;
       readonly leftOut: Iterable<number>;
@@ -57,12 +64,26 @@ export class MessageSource {
     if (start.initial.first === 0) return;
     this.#initialView = emptyStoredMessage();
     this.#listed = new ListedMessages(stream, start.initial, start.position);
-    void this.prepared?.then(start.onReady);
+    if (!this.#listed.isPrepared) void this.#listed.prepared.then(start.onReady);
   }
 
-  /** Await this before counting, which would otherwise hold the event loop. Undefined: there is nothing to wait for. */
-  get prepared(): Promise<void> | undefined {
-    return this.#listed?.isPrepared === false ? this.#listed.prepared : undefined;
+  /**
+   * Counts the pending messages if that is quick, and then returns undefined. Otherwise it starts the count in slices:
+   * call it again when the promise has resolved, or `onReady` was called. The promise may reject with `UnavailableError`.
+   */
+  whenCounted(): Promise<void> | undefined {
+    if (this.#countsQuickly()) return undefined;
+    if (this.#listed?.isPrepared === false) return this.#listed.prepared;
+    return (this.#counting ??= this.#prepareCount());
+  }
+
+  #prepareCount(): Promise<void> {
+    const counting = this.#stream.prepareCount(this.#filter, this.#countPosition()).finally(() => {
+      this.#counting = undefined;
+    });
+    // A count fails only when this replica ends or replaces its state.
+    counting.then(this.#onReady, () => undefined);
+    return counting;
   }
 
   // ---- reading --------------------------------------------------------------------------------------------------
@@ -189,7 +210,14 @@ export class MessageSource {
 
   // ---- counting -------------------------------------------------------------------------------------------------
 
-  /** Number of matching messages that were never delivered. */
+  /** Like `numPending`, but only an upper bound if the count would take long. */
+  numPendingAtMost(): number {
+    if (this.#countsQuickly()) return this.#numPending;
+    const { messages, lastSeq } = this.#stream.state();
+    return Math.max(0, Math.min(messages, lastSeq - this.position + 1));
+  }
+
+  /** Number of matching messages that were never delivered. It may hold the event loop, unless `whenCounted` is over. */
   numPending(): number {
     if (this.#numPending === UNCOUNTED) this.#numPending = this.#count();
     return this.#numPending;
@@ -259,10 +287,30 @@ export class MessageSource {
   #count(): number {
     const isReading = this.#cursor !== undefined;
     const cursor = this.#openCursor();
-    let count = cursor.countPending();
-    for (const [seq] of this.#leftOut ?? []) if (seq >= cursor.position && this.#matches(seq)) count--;
+    const count = this.#toDeliver(cursor.countPending());
     if (!isReading) this.#closeCursor();
-    return count + (this.#listed?.count() ?? 0);
+    return count;
+  }
+
+  /** Returns true if `#numPending` is known now. */
+  #countsQuickly(): boolean {
+    if (this.#numPending !== UNCOUNTED) return true;
+    if (this.#listed?.isPrepared === false) return false;
+    const ahead = this.#stream.countFrom(this.#filter, this.#countPosition());
+    if (ahead !== undefined) this.#numPending = this.#toDeliver(ahead);
+    return ahead !== undefined;
+  }
+
+  #countPosition(): Seq {
+    return this.#cursor?.position ?? ((this.#position = this.#cursorPosition()) as Seq);
+  }
+
+  /** `ahead`: the number of matching messages from `#countPosition` on. */
+  #toDeliver(ahead: number): number {
+    const from = this.#countPosition();
+    let count = ahead + (this.#listed?.count() ?? 0);
+    for (const [seq] of this.#leftOut ?? []) if (seq >= from && this.#matches(seq)) count--;
+    return count;
   }
 
   #matches(seq: number): boolean {

@@ -2,6 +2,7 @@
  * Computes the start position of a new consumer. It is computed when the creation is applied, so every replica finds
  * the same one.
  */
+import type { Sliced } from '../../base/slices.ts';
 import { SeqList, type StreamReader, type SubjectFilter } from '../../stream/index.ts';
 import type { ConsumerConfig } from '../types.ts';
 
@@ -18,11 +19,12 @@ export interface StartPosition {
 /** The empty `initial` of all other deliver policies. */
 export const NO_LIST = SeqList.of(new Float64Array(0));
 
-export function startPosition(
+/** The stream must not change between the slices. */
+export function* startPosition(
   stream: StreamReader,
   config: ConsumerConfig,
   filter: SubjectFilter | undefined,
-): StartPosition {
+): Sliced<StartPosition> {
   const { firstSeq, lastSeq } = stream.state();
   switch (config.deliverPolicy) {
     case 'all':
@@ -30,7 +32,7 @@ export function startPosition(
     case 'new':
       return { seq: lastSeq + 1, initial: NO_LIST };
     case 'last': {
-      const last = stream.lastSeqOf(filter);
+      const last = yield* stream.lastSeqOf(filter);
       return { seq: last === 0 ? Math.max(1, firstSeq) : last, initial: NO_LIST };
     }
     case 'by_start_sequence':
@@ -41,7 +43,7 @@ export function startPosition(
         initial: NO_LIST,
       };
     case 'last_per_subject': {
-      const initial = stream.allLastSeqs(filter);
+      const initial = yield* stream.allLastSeqs(filter);
       return { seq: initial.first || Math.max(1, lastSeq), initial };
     }
   }

@@ -100,7 +100,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
   /** The core, for questions that have no effects. Inputs go through this class, which carries their effects out. */
   get core(): Pick<
     ConsumerCore,
-    'pushActive' | 'paused' | 'prepared' | 'draining' | 'ledger' | 'progress' | 'inspect' | 'checkArrivals'
+    'pushActive' | 'paused' | 'whenCounted' | 'draining' | 'ledger' | 'progress' | 'inspect' | 'checkArrivals'
   > {
     return this.#core;
   }

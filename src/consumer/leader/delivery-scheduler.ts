@@ -7,6 +7,7 @@
  */
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { SliceMeter } from '../../base/slices.ts';
 import type { ConsumerHost } from '../../stream/index.ts';
 import { CONFIRMATION_RETRY_MS, STALE_CONFIRMATION_MS } from '../time-limits.ts';
 
@@ -130,7 +131,9 @@ export class DeliveryScheduler {
     let bytes = TURN_BYTES;
     const sliceMessages = Math.max(SLICE_MESSAGES, Math.floor(TURN_MESSAGES / Math.max(1, ring.length)));
     let at = 0;
-    while (at < ring.length && messages > 0 && bytes > 0) {
+    // A consumer may search for long, and find nothing.
+    const meter = new SliceMeter();
+    while (at < ring.length && messages > 0 && bytes > 0 && !meter.isOver) {
       const consumer = ring[at++]!;
       // The consumer was closed or deleted while it waited.
       if (!consumer.awake) continue;

@@ -3,6 +3,7 @@
  * their progress is not replicated: after a change of leader, the mirror or source creates a new one.
  */
 import type { TimestampUs } from '../../base/brand.ts';
+import { runAtOnce } from '../../base/slices.ts';
 import { subjectFilter, type StreamReader } from '../../stream/index.ts';
 import { startPosition } from '../delivery/start-position.ts';
 import { RegistrationIndex, type Registration } from '../registration.ts';
@@ -27,7 +28,7 @@ export class DirectConsumers {
 
   add(stream: StreamReader, config: ConsumerConfig, createdUs: TimestampUs): Registration {
     const filter = subjectFilter(config.filterSubjects);
-    const start = startPosition(stream, config, filter);
+    const start = runAtOnce(startPosition(stream, config, filter));
     const replicated = new ReplicatedConsumer({ id: NO_ID, name: config.name, createdUs }, config, start.seq);
     replicated.initial = start.initial;
     const registration: Registration = { replicated, filter };

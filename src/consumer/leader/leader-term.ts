@@ -19,15 +19,7 @@ import { DeadLetterSender } from '../dead/dead-letter-sender.ts';
 import { FEW_CONSUMERS, type Registration } from '../registration.ts';
 import { encodeOperation } from '../state/operations.ts';
 import { HANDOVER_TIMEOUT_MS, SETTLE_TIMEOUT_MS, UNSENT_CHECK_MS } from '../time-limits.ts';
-import type {
-  ConsumerConfig,
-  ConsumerInfo,
-  ConsumerWork,
-  DeadLetterPort,
-  Outlet,
-  WitnessPort,
-  Workload,
-} from '../types.ts';
+import type { ConsumerConfig, ConsumerWork, DeadLetterPort, Outlet, WitnessPort, Workload } from '../types.ts';
 import { Consumer, type ConsumerServices } from './consumer.ts';
 import { DeadlineQueue } from './deadline-queue.ts';
 import { DeliveryScheduler } from './delivery-scheduler.ts';
@@ -304,23 +296,20 @@ export class LeaderTerm {
     for (const { replicated } of [...this.#direct.registrations()]) this.deleteDirect(replicated.name);
   }
 
-  createDirect(config: ConsumerConfig): ConsumerInfo {
+  createDirect(config: ConsumerConfig): void {
     const existing = this.#direct.get(config.name);
     if (existing !== undefined) {
       this.#direct.configure(existing, config);
       this.#refiltered.add(existing);
-      const consumer = this.#consumers.get(existing)!;
-      consumer.configure(config);
-      return consumer.info();
+      this.#consumers.get(existing)!.configure(config);
+      return;
     }
     const { host, runtime, advisories } = this.#services;
     const registration = this.#direct.add(host, config, runtime.wallUs());
     const consumer = new Consumer(registration.replicated, this.#directServices);
     this.#consumers.set(registration, consumer);
-    const info = consumer.info();
     consumer.start();
     advisories.publish(config.name, { kind: 'created' });
-    return info;
   }
 
   /** Returns false if there is no such direct consumer. */

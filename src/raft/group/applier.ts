@@ -4,6 +4,7 @@
  */
 import { clearArray } from '../../base/collections.ts';
 import { InvariantError } from '../../base/errors.ts';
+import type { Sliced } from '../../base/slices.ts';
 import { LogSizes } from './log-sizes.ts';
 import { DigestRing } from './repair/digest-ring.ts';
 import type { Entry, LogIndex, StateMachine } from '../types.ts';
@@ -18,6 +19,14 @@ interface Waiter {
   readonly done: () => void;
 }
 
+/** The entries that the state machine has got with one call. */
+interface Slice {
+  readonly last: LogIndex;
+  readonly bytes: number;
+  /** True if the last entry is Raft's own. */
+  readonly endsUnseen: boolean;
+}
+
 const isNormal = ({ kind }: Entry): boolean => kind === 'normal';
 
 export class Applier {
@@ -27,6 +36,8 @@ export class Applier {
   #head = 0;
   #lastApplied: LogIndex;
   #waiters: Waiter[] = [];
+  /** The slice that the state machine has not finished, and its remaining work. */
+  #unfinished: { readonly slice: Slice; readonly work: Sliced<void> } | undefined;
   #expected: { readonly index: LogIndex; readonly digest: number } | undefined;
   /** Bytes and number of the entries applied since the last checkpoint. */
   bytesSinceCheckpoint = 0;
@@ -46,7 +57,12 @@ export class Applier {
   }
 
   get hasWork(): boolean {
-    return this.#head < this.#queue.length;
+    return this.#head < this.#queue.length || this.#unfinished !== undefined;
+  }
+
+  /** True while the state is somewhere after `lastApplied`, because a slice takes several turns. */
+  get isUnfinished(): boolean {
+    return this.#unfinished !== undefined;
   }
 
   enqueue(entries: readonly Entry[]): void {
@@ -54,6 +70,12 @@ export class Applier {
   }
 
   applySlice(): void {
+    const unfinished = this.#unfinished;
+    if (unfinished === undefined) this.#beginSlice();
+    else if (unfinished.work.next().done === true) this.#endSlice(unfinished.slice);
+  }
+
+  #beginSlice(): void {
     const start = this.#head;
     let bytes = 0;
     let last = this.#lastApplied;
@@ -64,14 +86,21 @@ export class Applier {
       bytes += entry.record.length;
       if (last % DIGEST_EVERY === 0) break;
     }
-    const slice = this.#queue.slice(start, this.#head);
-    const normal = slice.every(isNormal) ? slice : slice.filter(isNormal);
+    const entries = this.#queue.slice(start, this.#head);
+    const normal = entries.every(isNormal) ? entries : entries.filter(isNormal);
     if (this.#head === this.#queue.length) {
       clearArray(this.#queue);
       this.#head = 0;
     }
-    if (normal.length > 0) this.#machine.apply(normal);
-    if (normal.at(-1)?.index !== last) this.#machine.passed?.(last);
+    const slice = { last, bytes, endsUnseen: normal.at(-1)?.index !== last };
+    const work = normal.length > 0 ? this.#machine.apply(normal) : undefined;
+    if (work === undefined) this.#endSlice(slice);
+    else this.#unfinished = { slice, work };
+  }
+
+  #endSlice({ last, bytes, endsUnseen }: Slice): void {
+    this.#unfinished = undefined;
+    if (endsUnseen) this.#machine.passed?.(last);
     this.bytesSinceCheckpoint += bytes;
     this.entriesSinceCheckpoint += last - this.#lastApplied;
     this.#lastApplied = last;
@@ -96,7 +125,8 @@ export class Applier {
    */
   comparableDigests(): (readonly [LogIndex, number])[] {
     const digests = [...this.#digests.all()].filter(([index]) => index % DIGEST_EVERY === 0);
-    if (digests.at(-1)?.[0] !== this.#lastApplied) digests.push([this.#lastApplied, this.#machine.digest()]);
+    if (!this.isUnfinished && digests.at(-1)?.[0] !== this.#lastApplied)
+      digests.push([this.#lastApplied, this.#machine.digest()]);
     return digests;
   }
 
@@ -130,6 +160,7 @@ export class Applier {
   reset(index: LogIndex): void {
     this.#queue = this.#queue.slice(this.#head).filter((entry) => entry.index > index);
     this.#head = 0;
+    this.#unfinished = undefined;
     this.#lastApplied = index;
     this.sizes = new LogSizes(index);
     this.#digests.clear();

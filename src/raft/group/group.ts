@@ -515,7 +515,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
         void this.checkpoint();
         return;
       case 'keepPages':
-        if (!this.isReplacing) this.#keepPages();
+        if (!this.isReplacing && !this.#applier.isUnfinished) this.#keepPages();
         return;
       case 'fetchRecord':
         host.repairRecords(this, [action.index]);
@@ -556,7 +556,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     return this.#applier.hasWork && !this.isReplacing;
   }
 
-  /** Applies some committed entries. Returns true if there are more. */
+  /** Applies some committed entries. Returns true if more can be applied in this turn. */
   applySlice(): boolean {
     if (!this.hasToApply) return false;
     const { runtime } = this.#host;
@@ -564,6 +564,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     const startMs = runtime.monotonicMs();
     applier.applySlice();
     applier.msSinceCheckpoint += runtime.monotonicMs() - startMs;
+    if (applier.isUnfinished) return false;
     this.#keepPages();
     const differsAt = applier.compareExpected();
     if (differsAt !== undefined) this.#reportMismatch(differsAt);

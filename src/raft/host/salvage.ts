@@ -3,6 +3,7 @@
  * and saved as a checkpoint after the last stored entry. Only its root takes effect, so a crash before changes nothing.
  */
 import { isCorruption } from '../../base/errors.ts';
+import { runAtOnce } from '../../base/slices.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { SliceClock } from '../../base/slices.ts';
 import { chainChecksum, chains, isCompacted, makeMembership } from '../../storage/format/index.ts';
@@ -73,7 +74,8 @@ export class Salvage<R> {
     let { index, checksum } = root ?? BEFORE_LOG;
     for await (const entry of this.#entries(index + 1)) {
       if (entry.index !== index + 1 || !chains(entry.record, checksum) || isCompacted(entry.record)) break;
-      if (entry.kind === 'normal') this.#machine.apply([entry]);
+      const work = entry.kind === 'normal' ? this.#machine.apply([entry]) : undefined;
+      if (work !== undefined) runAtOnce(work);
       [index, checksum] = [entry.index, chainChecksum(entry.record)];
     }
     return index === 0 ? undefined : index;

@@ -5,7 +5,7 @@
 import { StorageError, UnavailableError } from '../../base/errors.ts';
 import { silentLogger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { nextSlice } from '../../base/slices.ts';
+import { nextSlice, runInSlices } from '../../base/slices.ts';
 import { makeMembership } from '../../storage/format/index.ts';
 import {
   type GroupInfo,
@@ -119,7 +119,8 @@ export class DiskGroups implements StoredGroups {
     for (let applied = after; applied < through;) {
       const entries = await storage.readEntries((applied + 1) as LogIndex, through, SLICE_BYTES);
       if (entries.length === 0) throw new StorageError('STORAGE_READ', `group ${storage.group}: its log has changed`);
-      machine.apply(entries.filter(({ kind }) => kind === 'normal'));
+      const work = machine.apply(entries.filter(({ kind }) => kind === 'normal'));
+      if (work !== undefined) await runInSlices(work, this.#runtime);
       applied = entries.at(-1)!.index;
       await nextSlice(this.#runtime);
     }

@@ -1,12 +1,13 @@
 /**
  * Applies a log entry with a batch of messages: decides which are stored, and removes the messages that then exceed the
- * stream's limits.
+ * stream's limits. One message may replace millions, or need a search of all subjects, so a batch may take many slices.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { BAD_REQUEST, type ApiError } from '../../base/api-errors.ts';
 import { startsWith } from '../../base/bytes/starts-with.ts';
 import { REDRIVE_ID_PREFIX } from '../../base/dead-letter-headers.ts';
 import { invariant } from '../../base/errors.ts';
+import { runAtOnce, SliceMeter, type Sliced } from '../../base/slices.ts';
 import type { Entry } from '../../raft/index.ts';
 import { LEVEL_OF } from '../apply-level.ts';
 import { BatchStage } from '../batches/batch-stage.ts';
@@ -14,12 +15,12 @@ import { BATCH_HEADER_BYTES, batchCount, ENTRY_PREFIX_BATCH, entryKind } from '.
 import { emptyMessageView, MESSAGE_PREFIX_BYTES, readMessage, type MessageView } from '../messages/message-format.ts';
 import { producedBatchLayout, producedReason, type ProducedMessage } from './produced-batch.ts';
 import { isStub, sequencedBatchLayout, sequencedTimeUs } from './sequenced-batch.ts';
-import { PublishChecks, type PublishVerdict } from '../publish/publish-checks.ts';
+import { PublishChecks, SEARCHING, type PublishVerdict } from '../publish/publish-checks.ts';
 import { MSG_ID, SCHEDULER, STREAM_SOURCE } from '../messages/publish-headers.ts';
 import type { PublishReplies } from '../publish/publish-replies.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import { scheduleOn } from '../schedules/schedule-checks.ts';
-import { collectMatching } from '../store/store-queries.ts';
+import { forEachMatch } from '../store/store-queries.ts';
 import { patternIn } from '../store/subject-filter.ts';
 import { parseProvenance } from '../provenance.ts';
 import type { StoredWatcher, ConsumerMachine, SubmissionException } from '../types.ts';
@@ -49,6 +50,8 @@ export class BatchApplier {
   #headTrimmed = false;
   /** True if the current sequenced batch makes a mirror remember message ids. */
   #keepsIds = false;
+  /** The removals that the latest message has caused, if they may be many. They come before the next message. */
+  #removals: Sliced<void> | undefined;
 
   constructor(state: ReplicatedState, replies: PublishReplies, consumerMachine: () => ConsumerMachine) {
     this.#state = state;
@@ -62,7 +65,8 @@ export class BatchApplier {
    * Applies the batch in `entry`. `exceptions` receives the results that are not simply the next sequence. Returns the
    * first sequence of the batch, or the one it would have had.
    */
-  apply(entry: Entry, timestampUs: TimestampUs, exceptions: SubmissionException[] | undefined): Seq {
+  *apply(entry: Entry, timestampUs: TimestampUs, exceptions: SubmissionException[] | undefined): Sliced<Seq> {
+    const meter = new SliceMeter();
     const { store, dedupe, config } = this.#state;
     const { body } = entry;
     const count = Math.min(batchCount(body), Math.floor((body.length - BATCH_HEADER_BYTES) / MESSAGE_PREFIX_BYTES));
@@ -80,6 +84,11 @@ export class BatchApplier {
       if (readMessage(body, at, body.length, this.#view)) {
         at = this.#view.end;
         verdict = broken ?? this.#publish(timestampUs);
+        if (verdict === SEARCHING) {
+          yield* this.#checks.finishSearch();
+          verdict = this.#publish(timestampUs);
+        }
+        if (this.#removals !== undefined || meter.isOver) yield* this.#afterMessage(meter);
       } else {
         at = body.length;
       }
@@ -99,14 +108,15 @@ export class BatchApplier {
    * Applies the atomic batch in `entry`: stores either all messages, or none and adds the reason to `exceptions`.
    * Returns the first sequence of the batch, or the one it would have had.
    */
-  applyAtomic(entry: Entry, timestampUs: TimestampUs, exceptions: SubmissionException[] | undefined): Seq {
+  *applyAtomic(entry: Entry, timestampUs: TimestampUs, exceptions: SubmissionException[] | undefined): Sliced<Seq> {
+    const meter = new SliceMeter();
     const { store, dedupe, config, digest } = this.#state;
     const { body } = entry;
     const first = store.lastSeq + 1;
     dedupe.expire(timestampUs - config.duplicateWindowMs * 1000);
     this.#headTrimmed = false;
     this.#checks.beginEntry(false);
-    const refusal = this.#checkAtomic(body);
+    const refusal = yield* this.#checkAtomic(body, meter);
     if (refusal !== undefined) {
       digest.mix(refusal.ordinal);
       exceptions?.push({ ordinal: refusal.ordinal, stored: false, reply: this.#replies.error(refusal.error) });
@@ -115,6 +125,7 @@ export class BatchApplier {
       for (let at = BATCH_HEADER_BYTES; readMessage(body, at, body.length, this.#view); at = this.#view.end) {
         this.#checks.admit(this.#view);
         this.#keep(this.#size(), timestampUs);
+        if (this.#removals !== undefined || meter.isOver) yield* this.#afterMessage(meter);
       }
       invariant(this.#hasAssigned(first, batchCount(body)), 'an atomic batch must be stored whole');
     }
@@ -132,14 +143,22 @@ export class BatchApplier {
   }
 
   /** Returns the first message that must not be stored, and the reason. */
-  #checkAtomic(body: Buffer): { readonly ordinal: number; readonly error: ApiError } | undefined {
+  *#checkAtomic(
+    body: Buffer,
+    meter: SliceMeter,
+  ): Sliced<{ readonly ordinal: number; readonly error: ApiError } | undefined> {
     const stage = new BatchStage();
     const count = batchCount(body);
     let at = BATCH_HEADER_BYTES;
     for (let ordinal = 0; ordinal < count; ordinal++, at = this.#view.end) {
       if (!readMessage(body, at, body.length, this.#view)) return { ordinal, error: BAD_REQUEST };
-      const error = this.#checks.checkInBatch(this.#view, this.#size(), stage);
+      let error = this.#checks.checkInBatch(this.#view, this.#size(), stage);
+      if (error === SEARCHING) {
+        yield* this.#checks.finishSearch();
+        error = this.#checks.checkInBatch(this.#view, this.#size(), stage);
+      }
       if (error !== undefined) return { ordinal, error };
+      if (meter.isOver) yield* meter.pause();
     }
     return at === body.length ? undefined : { ordinal: count, error: BAD_REQUEST };
   }
@@ -149,7 +168,8 @@ export class BatchApplier {
    * refuses a message that its own limits don't allow, and all later ones, so that it can continue from there; there
    * are no other checks. Returns the stream's last sequence afterwards. `keepsIds`: a mirror remembers message ids.
    */
-  applySequenced(entry: Entry, keepsIds: boolean): Seq {
+  *applySequenced(entry: Entry, keepsIds: boolean): Sliced<Seq> {
+    const meter = new SliceMeter();
     const { store, digest, config, dedupe, clockUs } = this.#state;
     this.#keepsIds = keepsIds;
     if (keepsIds) dedupe.expire(clockUs - config.duplicateWindowMs * 1000);
@@ -174,6 +194,7 @@ export class BatchApplier {
       const isPassed = layout.firstSeq + ordinal < first;
       if (!isPassed && !isRefused) isRefused = !this.#storeAt(sequencedTimeUs(body, layout, ordinal));
       if (isPassed || isRefused) store.reject();
+      if (this.#removals !== undefined || meter.isOver) yield* this.#afterMessage(meter);
     }
     this.#end(first);
     digest.mix(layout.firstSeq);
@@ -182,7 +203,8 @@ export class BatchApplier {
   }
 
   /** Applies the produced batch in `entry`: each message whose reason is still valid. */
-  applyProduced(entry: Entry, timestampUs: TimestampUs): void {
+  *applyProduced(entry: Entry, timestampUs: TimestampUs): Sliced<void> {
+    const meter = new SliceMeter();
     const { store, digest } = this.#state;
     const { body } = entry;
     const layout = producedBatchLayout(body);
@@ -195,7 +217,9 @@ export class BatchApplier {
       const whole = readMessage(body, at, layout.messagesEnd, this.#view);
       invariant(whole, `the produced batch of entry ${entry.index} is malformed`);
       at = this.#view.end;
-      if (this.#produce(producedReason(body, layout, ordinal), timestampUs)) continue;
+      const isStored = this.#produce(producedReason(body, layout, ordinal), timestampUs);
+      if (this.#removals !== undefined || meter.isOver) yield* this.#afterMessage(meter);
+      if (isStored) continue;
       store.reject();
       digest.mix(ordinal);
     }
@@ -224,8 +248,16 @@ export class BatchApplier {
       store.skipTo(place.seq);
       store.setNextTimestamp(place.timeUs as TimestampUs);
       this.#keep(this.#size(), timestampUs);
+      if (this.#removals !== undefined) runAtOnce(this.#afterMessage(new SliceMeter()));
     }
     this.#end(first);
+  }
+
+  *#afterMessage(meter: SliceMeter): Sliced<void> {
+    const removals = this.#removals;
+    this.#removals = undefined;
+    if (removals !== undefined) yield* removals;
+    if (meter.isOver) yield* meter.pause();
   }
 
   /** Stores a produced message. Returns false if its reason is no longer valid. */
@@ -286,8 +318,22 @@ export class BatchApplier {
     this.#rememberId(seq, timestampUs, needed);
     if (needed && this.#checks.isSchedule) schedules.stored(seq);
     if (this.#checks.headers.has(STREAM_SOURCE)) this.#rememberSource();
-    if (this.#checks.rollup !== 'none') this.#rollUp(seq, needed);
-    if (needed) this.#enforce();
+    const perSubject = needed ? config.maxMsgsPerSubject : 0;
+    const excess = perSubject > 0 ? store.subjects.countOf(store.lastSubject) - perSubject : 0;
+    if (this.#checks.rollup !== 'none' || excess > 1) {
+      this.#removals = this.#removeMany(seq, needed);
+    } else if (needed) {
+      if (excess === 1) this.#removeOldest(store.lastSubject, perSubject);
+      this.#trimHead();
+    }
+  }
+
+  *#removeMany(seq: number, isStored: boolean): Sliced<void> {
+    const { config, store } = this.#state;
+    if (this.#checks.rollup !== 'none') yield* this.#rollUp(seq, isStored);
+    if (!isStored) return;
+    if (config.maxMsgsPerSubject > 0) yield* this.#trimSubject(store.lastSubject, config.maxMsgsPerSubject);
+    this.#trimHead();
   }
 
   #isNeeded({ buffer, subjectStart, headersStart }: MessageView): boolean {
@@ -360,45 +406,42 @@ export class BatchApplier {
   }
 
   /** Removes all earlier messages of the subject, which may have wildcards, or of the whole stream. */
-  #rollUp(seq: number, stored: boolean): void {
+  *#rollUp(seq: number, stored: boolean): Sliced<void> {
     const { store, entryLevel } = this.#state;
     if (this.#checks.rollup === 'all') {
-      if (store.removeBelow(seq) > 0) this.#headTrimmed = true;
+      if ((yield* store.removeBelow(seq)) > 0) this.#headTrimmed = true;
       return;
     }
     const { buffer, subjectStart, headersStart } = this.#view;
     const pattern = entryLevel >= LEVEL_OF.wildcardSubjects ? patternIn(buffer, subjectStart, headersStart) : undefined;
     if (pattern !== undefined) {
-      for (const earlier of collectMatching(store, pattern, { from: 0, below: seq, limit: Infinity }))
-        store.remove(earlier, true);
+      yield* forEachMatch(store, { filter: pattern, from: 0, below: seq }, (earlier) => store.remove(earlier, true));
       return;
     }
     const id = store.subjects.find(buffer, subjectStart, headersStart);
-    if (id >= 0) this.#trimSubject(id, stored ? 1 : 0);
+    if (id >= 0) yield* this.#trimSubject(id, stored ? 1 : 0);
   }
 
-  #enforce(): void {
-    const { config, store } = this.#state;
-    if (config.maxMsgsPerSubject > 0) this.#trimSubject(store.lastSubject, config.maxMsgsPerSubject);
-    if (this.#trimHead()) this.#headTrimmed = true;
+  *#trimSubject(id: number, keep: number): Sliced<void> {
+    const meter = new SliceMeter();
+    for (let left = this.#state.store.subjects.countOf(id) - 1; left >= keep; left--) {
+      this.#removeOldest(id, left);
+      if (meter.isOver) yield* meter.pause();
+    }
   }
 
-  #trimSubject(id: number, keep: number): void {
+  /** Removes the first message of a subject, which then has `left`. */
+  #removeOldest(id: number, left: number): void {
     const { store } = this.#state;
-    let excess = store.subjects.countOf(id) - keep;
-    if (excess <= 0) return;
-    for (; excess > 0; excess--) store.remove(store.positions.first(id), true);
+    store.remove(store.positions.first(id), true);
     // The subject's first message is now known without a search.
-    if (keep === 1) store.subjects.setFirst(id, store.positions.last(id));
+    if (left === 1) store.subjects.setFirst(id, store.positions.last(id));
   }
 
-  /**
-   * Removes messages above the limits from the start of the stream, without a notification for each. Returns true if it
-   * removed any.
-   */
-  #trimHead(): boolean {
+  /** Removes messages above the limits from the start of the stream, without a notification for each. */
+  #trimHead(): void {
     const { config, store, sweep } = this.#state;
-    if (config.discard !== 'old') return false;
+    if (config.discard !== 'old') return;
     const before = store.messages;
     // A publish need not remove many messages at once that a sweep is about to remove anyway.
     const least = sweep === undefined ? 0 : before - MAX_TRIMMED_BESIDE_SWEEP;
@@ -406,7 +449,7 @@ export class BatchApplier {
     while (config.maxBytes > 0 && store.bytes > config.maxBytes && store.messages > Math.max(0, least)) {
       store.remove(store.firstSeq, false);
     }
-    return store.messages < before;
+    if (store.messages < before) this.#headTrimmed = true;
   }
 
   #begin({ index }: Entry, timestampUs: TimestampUs, count: number): void {

@@ -27,7 +27,7 @@ export class LoggedMessages implements StateMachine {
     return Promise.resolve();
   }
 
-  apply(entries: readonly Entry[]): void {
+  apply(entries: readonly Entry[]): undefined {
     if (this.hasCheckpoint) return;
     for (const { body } of entries) if (isBatch(body)) this.#batches.push(Buffer.from(body));
   }

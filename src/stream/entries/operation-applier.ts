@@ -5,6 +5,7 @@
 import { messageDeleteFailed, sequenceNotFound, STREAM_SEALED, type ApiError } from '../../base/api-errors.ts';
 import type { TimestampUs } from '../../base/brand.ts';
 import { InvariantError } from '../../base/errors.ts';
+import { SliceMeter, type Sliced } from '../../base/slices.ts';
 import { LEVEL_OF } from '../apply-level.ts';
 import { forked, forkedAtLevel6 } from '../lineage.ts';
 import { LimitSweep } from '../removal/limit-sweep.ts';
@@ -58,12 +59,12 @@ export class OperationApplier {
     this.#purger = new Purger(options.state, options.consumerMachine);
   }
 
-  apply(operation: LoggedOperation): OperationResult {
+  *apply(operation: LoggedOperation): Sliced<OperationResult> {
     switch (operation.op) {
       case 'configure':
-        return this.#configure(operation.config, operation.revision);
+        return yield* this.#configure(operation.config, operation.revision);
       case 'purge':
-        return this.#purger.apply(operation);
+        return yield* this.#purger.apply(operation);
       case 'deleteMessage':
         return this.#deleteMessage(operation);
       case 'identify':
@@ -81,11 +82,11 @@ export class OperationApplier {
       case 'startAgain':
         return done(this.#restartSequences(operation));
       case 'expire':
-        return done(this.#purger.removeBelow(operation.below, false));
+        return done(yield* this.#purger.removeBelow(operation.below, false));
       case 'expireMessages':
-        return done(this.#removeRuns(operation.runs));
+        return done(yield* this.#removeRuns(operation.runs));
       case 'sweep':
-        this.#sweep.step();
+        yield* this.#sweep.step();
         return done(0);
     }
     // Skipping it would leave this replica with another state than those of a later version.
@@ -112,22 +113,26 @@ export class OperationApplier {
     return before;
   }
 
-  #configure(config: StreamConfig, revision: number): OperationResult {
+  *#configure(config: StreamConfig, revision: number): Sliced<OperationResult> {
     const state = this.#state;
     if (revision <= state.configRevision) return done(0);
     const before = state.config;
     state.config = config;
     state.configRevision = revision;
     this.#consumerMachine().configChanged(config, state.entryLevel);
-    this.#sweep.begin(before);
+    yield* this.#sweep.begin(before);
     this.#configChanged(config);
     return done(0);
   }
 
-  #removeRuns(runs: readonly number[]): number {
+  *#removeRuns(runs: readonly number[]): Sliced<number> {
+    const meter = new SliceMeter();
     let removed = 0;
     for (let at = 0; at + 1 < runs.length; at += 2) {
-      for (let seq = runs[at]!; seq <= runs[at + 1]!; seq++) if (this.#state.store.remove(seq, true)) removed++;
+      for (let seq = runs[at]!; seq <= runs[at + 1]!; seq++) {
+        if (this.#state.store.remove(seq, true)) removed++;
+        if (meter.isOver) yield* meter.pause();
+      }
     }
     return removed;
   }

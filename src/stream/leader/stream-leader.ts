@@ -6,7 +6,7 @@
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { nextSlice } from '../../base/slices.ts';
+import { nextSlice, runInSlices } from '../../base/slices.ts';
 import type { GroupHandle, Term } from '../../raft/index.ts';
 import { headerRules, LEVEL_OF, type RuleSettings } from '../apply-level.ts';
 import type { AbandonReason } from '../batches/atomic-intake.ts';
@@ -214,6 +214,7 @@ export class StreamLeader {
         store,
         propose: (step) => this.#log(rulesAreKnown(LEVEL_OF.purgeFreesIds) ? { ...step, freesIds: true } : step),
         pause: () => nextSlice(runtime),
+        run: (work) => runInSlices(work, runtime),
         messagesPerStep: purgeStep,
         consumers: consumerMachine().registry,
       },

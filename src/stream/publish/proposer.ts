@@ -76,6 +76,8 @@ export class Proposer {
   /** Proposals in order of their log indexes. */
   #inFlight: OpenProposal[] = [];
   /** True once the term is over. Tasks that were waiting for something may still call. */
+  /** The proposal between `take` and `settle`. The term may end while its entry takes several turns. */
+  #applying: OpenProposal | undefined;
   #isOver = false;
   #proposedMessagesLast = false;
   #proposedConcurrently = false;
@@ -208,7 +210,7 @@ export class Proposer {
       if (oldest.index === entry.index && entry.term === this.#term) {
         if (oldest.kind === 'batch') this.#pendingBytes -= bytesOf(oldest.submissions);
         invariant(this.#pendingBytes >= 0, 'a publish must be settled only once');
-        return oldest;
+        return (this.#applying = oldest);
       }
       this.#abandon(oldest);
     }
@@ -217,6 +219,8 @@ export class Proposer {
 
   /** Gives the callers that wait for `proposal` their results. `result`: what the replica returned for its entry. */
   settle(proposal: OpenProposal, result: unknown): void {
+    if (proposal !== this.#applying) return;
+    this.#applying = undefined;
     if (proposal.kind === 'batch') settleSubmissions(proposal.submissions, result as BatchResult);
     else if (proposal.kind === 'operation') proposal.operation.resolve(result);
   }
@@ -225,7 +229,10 @@ export class Proposer {
   end(): void {
     this.#isOver = true;
     const proposals = this.#inFlight;
+    const applying = this.#applying;
     this.#inFlight = [];
+    this.#applying = undefined;
+    if (applying !== undefined) this.#abandon(applying);
     for (const proposal of proposals) this.#abandon(proposal);
     this.#refuseQueued();
   }

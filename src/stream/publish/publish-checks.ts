@@ -32,6 +32,7 @@ import {
   wrongLastSequence,
   type ApiError,
 } from '../../base/api-errors.ts';
+import { runAtOnce, type Sliced } from '../../base/slices.ts';
 import { LEVEL_OF } from '../apply-level.ts';
 import type { BatchStage } from '../batches/batch-stage.ts';
 import { isSourced, type MessageView } from '../messages/message-format.ts';
@@ -58,10 +59,13 @@ import { checkSchedule, checkScheduler, scheduleOn, PURGE_SCHEDULE } from '../sc
 import { parseProvenance } from '../provenance.ts';
 import { canMatch, patternIn, subjectFilter } from '../store/subject-filter.ts';
 import { lastSeqOf } from '../store/store-queries.ts';
+import type { SubjectFilter } from '../types.ts';
 
 const MAX_HEADERS_BYTES = 65_535;
 /** This error reaches no client: the source starts again at the first message that was refused. */
 const SOURCE_HELD = storeFailed('an earlier message of the source was refused');
+/** This verdict reaches no client either: the caller runs `PublishChecks.finishSearch`, and checks the message again. */
+export const SEARCHING = storeFailed('the search for the last message has not ended');
 const EXPECTED_LAST_MSG_ID_UNSUPPORTED = atomicHeaderUnsupported('Nats-Expected-Last-Msg-Id');
 
 const PLUS = 0x2b;
@@ -107,6 +111,8 @@ export class PublishChecks {
   #isPrefix = false;
   /** The earlier messages of the atomic batch that is being checked. */
   #stage: BatchStage | undefined;
+  /** The search for the last message of a filter that takes more than a slice, and then its result. */
+  #search: Sliced<number> | number | undefined;
 
   /**
    * `beforeLog`: checks messages before they are proposed. Only ids stored after `idsAfterUs` count then, and counters
@@ -132,6 +138,12 @@ export class PublishChecks {
     }
     if (config.allowMsgCounter && !this.#counts(view)) return COUNTER_INCREMENT_MISSING;
     return config.discard === 'new' ? this.#checkDiscardNew(view, size) : undefined;
+  }
+
+  /** Call it after the verdict `SEARCHING`. The stream must not change until the message is checked again. */
+  *finishSearch(): Sliced<void> {
+    yield;
+    if (typeof this.#search === 'object') this.#search = yield* this.#search;
   }
 
   /** Call it at the start of each entry: sources whose messages were refused earlier may try again. */
@@ -289,6 +301,7 @@ export class PublishChecks {
     if (headers.has(EXPECTED_LAST_SUBJECT_SEQUENCE)) {
       if (this.#isStaged(view, other)) return WRONG_LAST_SEQUENCE;
       const last = this.#lastOfSubject(view, other);
+      if (last === undefined) return SEARCHING;
       if (headers.sequence(EXPECTED_LAST_SUBJECT_SEQUENCE) !== last) return wrongLastSequence(last);
     } else if (other) {
       return MISSING_EXPECTED_SEQUENCE;
@@ -299,20 +312,31 @@ export class PublishChecks {
     return lastSeq > store.lastSeq ? WRONG_LAST_SEQUENCE : undefined;
   }
 
-  /** Last sequence of the message's own subject, or of the subjects that a header names instead. */
-  #lastOfSubject(view: MessageView, other: boolean): number {
+  /** Last sequence of the message's own subject, or of the subjects that a header names instead. Undefined: see `SEARCHING`. */
+  #lastOfSubject(view: MessageView, other: boolean): number | undefined {
     const { store, entryLevel } = this.#state;
     if (other) {
       const subject = this.headers.text(EXPECTED_LAST_SUBJECT_SEQUENCE_SUBJECT);
       return entryLevel >= LEVEL_OF.strictFilters && !canMatch(subject)
         ? 0
-        : lastSeqOf(store, subjectFilter([subject]));
+        : this.#lastOfFilter(subjectFilter([subject]));
     }
     const { buffer, subjectStart, headersStart } = view;
     const pattern = entryLevel >= LEVEL_OF.wildcardSubjects ? patternIn(buffer, subjectStart, headersStart) : undefined;
     return pattern === undefined
       ? store.positions.lastOfSubject(buffer, subjectStart, headersStart)
-      : lastSeqOf(store, pattern);
+      : this.#lastOfFilter(pattern);
+  }
+
+  #lastOfFilter(filter: SubjectFilter | undefined): number | undefined {
+    const found = this.#search;
+    this.#search = undefined;
+    if (typeof found === 'number') return found;
+    const search = lastSeqOf(this.#state.store, filter);
+    if (this.#beforeLog !== undefined) return runAtOnce(search);
+    const step = search.next();
+    if (step.done !== true) this.#search = search;
+    return step.value;
   }
 
   /** Checks the headers of schedules and of their messages, and those that only the server may write. */

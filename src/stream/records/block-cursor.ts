@@ -5,13 +5,13 @@
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { LogIndex } from '../../raft/index.ts';
+import type { EntryGate } from '../entry-gate.ts';
 import { asInteger } from '../store/block-columns.ts';
 import type { MessageStore } from '../store/message-store.ts';
 import { MatchScan } from '../store/match-scan.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { RecordLoader } from './record-loader.ts';
 import { RecordWalker } from './record-walker.ts';
-import { countFrom } from '../store/store-queries.ts';
 import type { CursorStep, StoredMessage, StreamCursor, SubjectFilter } from '../types.ts';
 
 const NO_BUFFER = Buffer.alloc(0);
@@ -19,6 +19,7 @@ const NO_BUFFER = Buffer.alloc(0);
 export interface CursorSource {
   /** The current message store. A restore replaces it. */
   readonly store: MessageStore;
+  readonly entryGate: EntryGate;
   readonly loader: RecordLoader;
   readonly runtime: Runtime;
 }
@@ -90,11 +91,12 @@ export class BlockCursor implements StreamCursor {
 
   countPending(): number {
     if (this.#store !== this.#source.store) this.#rebind();
-    return countFrom(this.#store, this.#filter, this.position);
+    return this.#store.counts.atOnce(this.#filter, this.position);
   }
 
   advance(): CursorStep {
     if (this.#closed) return 'end';
+    if (this.#source.entryGate.turnsAway(this.#onReady)) return 'wait';
     if (this.#store !== this.#source.store) this.#rebind();
     switch (this.#scan.find()) {
       case 'match':

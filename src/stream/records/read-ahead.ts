@@ -8,10 +8,11 @@ import type { LogIndex } from '../../raft/index.ts';
 import { asInteger } from '../store/block-columns.ts';
 import type { MessageStore } from '../store/message-store.ts';
 import type { SubjectFilter } from '../types.ts';
-import { MatchScan, MAX_SCAN } from '../store/match-scan.ts';
+import { MatchScan } from '../store/match-scan.ts';
 import type { AheadReader } from './read-budget.ts';
 import type { RecordLoader } from './record-loader.ts';
 
+const MAX_SEQS_AHEAD = 50_000;
 const FIRST_BYTES = 128 * 1024;
 const MAX_BYTES = 2 * 1024 * 1024;
 /** Maximum number of records loaded ahead. Small records cost more to read than they contain. */
@@ -98,7 +99,7 @@ export class ReadAhead implements AheadReader {
     this.#loadedThrough = Math.max(this.#loadedThrough, loader.packOf(current)?.last ?? current);
     while (this.#askedBytes < this.#window && this.#asked.length < MAX_RECORDS) {
       // The scan stays near the reader, so that it takes no more of a turn than the reader's own.
-      if (scan.position - from >= MAX_SCAN || scan.find() !== 'match') return;
+      if (scan.position - from >= MAX_SEQS_AHEAD || scan.find() !== 'match') return;
       const block = scan.block!;
       const index = asInteger(block.columns.entries[scan.slot]!) as LogIndex;
       if (index > this.#loadedThrough) {

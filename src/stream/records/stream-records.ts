@@ -14,7 +14,7 @@ import {
   type PageReader,
 } from '../../raft/index.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
-import { BLOCK_PAGES, REMOVAL_PAGES } from '../store/message-store.ts';
+import { BLOCK_PAGES, REMOVAL_PAGES } from '../store/page-prefixes.ts';
 import { pageKey } from '../store/page-tracker.ts';
 import { giveUpCommand } from './give-up-command.ts';
 import { NeededRecords } from './needed-records.ts';
@@ -41,7 +41,8 @@ export class StreamRecords implements KeptRecords {
 
   get indexBytes(): number {
     const { store, dedupe } = this.#state;
-    let bytes = store.subjects.memoryBytes + dedupe.memoryBytes;
+    let bytes =
+      store.subjects.memoryBytes + store.spans.residentBytes + store.counts.residentBytes + dedupe.memoryBytes;
     for (const block of store.table.blocks) bytes += block.residentBytes;
     return bytes;
   }

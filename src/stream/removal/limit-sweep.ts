@@ -4,11 +4,13 @@
  * proposes further steps. The position is replicated, so all replicas do the same steps.
  */
 import type { Seq } from '../../base/brand.ts';
+import { SliceMeter, spend, type Sliced } from '../../base/slices.ts';
 import type { ReplicatedState, Sweep } from '../replicated-state.ts';
 import type { StreamConfig, ConsumerMachine } from '../types.ts';
 
-/** Maximum number of messages checked or removed per step: a few milliseconds of work. */
+/** Maximum number of messages checked or removed per step. All replicas must agree on it. */
 const SEQS_PER_STEP = 16_384;
+const CHECK_EFFORT = 4;
 
 export class LimitSweep {
   readonly #state: ReplicatedState;
@@ -20,27 +22,28 @@ export class LimitSweep {
   }
 
   /** Starts a sweep after the configuration changed from `before` to the current one. */
-  begin(before: StreamConfig): void {
+  *begin(before: StreamConfig): Sliced<void> {
     const { config, store, sweep } = this.#state;
     const perSubject = config.maxMsgsPerSubject;
     const fewer = perSubject > 0 && (before.maxMsgsPerSubject <= 0 || perSubject < before.maxMsgsPerSubject);
     const isUnwanted = config.retention === 'interest' && before.retention !== 'interest';
     const from = fewer || isUnwanted ? store.firstSeq : (sweep?.from ?? store.lastSeq + 1);
     this.#state.sweep = { from, until: store.lastSeq };
-    this.step();
+    yield* this.step();
   }
 
   /** Does the next step, if any. */
-  step(): void {
+  *step(): Sliced<void> {
     const { sweep } = this.#state;
     if (sweep === undefined) return;
-    const left = this.#walk(sweep, SEQS_PER_STEP);
+    const left = yield* this.#walk(sweep, SEQS_PER_STEP);
     const isWithin = left > 0 && this.#trimHead(left);
     if (isWithin) this.#state.sweep = undefined;
   }
 
   /** Checks messages in order of their sequences. Returns the unused part of the budget. */
-  #walk({ from, until }: Sweep, budget: number): number {
+  *#walk({ from, until }: Sweep, budget: number): Sliced<number> {
+    const meter = new SliceMeter();
     const { store } = this.#state;
     const toRemove: number[] = [];
     const shouldRemove = this.#judge();
@@ -49,8 +52,13 @@ export class LimitSweep {
     for (let seq = store.nextLive(from); seq <= until && left > 0; seq = store.nextLive(next), left--) {
       if (shouldRemove(store.subjectOf(seq))) toRemove.push(seq);
       next = seq + 1;
+      spend(CHECK_EFFORT);
+      if (meter.isOver) yield* meter.pause();
     }
-    for (const seq of toRemove) store.remove(seq, true);
+    for (const seq of toRemove) {
+      store.remove(seq, true);
+      if (meter.isOver) yield* meter.pause();
+    }
     this.#state.sweep = { from: left > 0 ? until + 1 : next, until };
     return left;
   }

@@ -6,6 +6,7 @@
  * because their sequences may now name other messages. So a message may come back, but none goes that is intact.
  */
 import type { TimestampUs } from '../../base/brand.ts';
+import { runAtOnce } from '../../base/slices.ts';
 import type { Entry, Pages, Remains } from '../../raft/index.ts';
 import { isCompacted } from '../../storage/format/index.ts';
 import {
@@ -20,7 +21,7 @@ import {
 } from '../entries/entry-format.ts';
 import type { LoggedOperation } from '../entries/operation-applier.ts';
 import { forked } from '../lineage.ts';
-import { BLOCK_PAGES, REMOVAL_PAGES } from '../store/message-store.ts';
+import { BLOCK_PAGES, REMOVAL_PAGES } from '../store/page-prefixes.ts';
 import { pageNumber } from '../store/page-tracker.ts';
 import { CONFIG_PAGE, CONSUMER_PAGES, HEAD_PAGE, type StreamHead } from '../stream-pages.ts';
 import type { StreamReplica } from '../stream-replica.ts';
@@ -127,7 +128,7 @@ export class StreamSalvage {
     const kind = entryKind(entry.body);
     const hasOwnSeqs = kind === ENTRY_SEQUENCED_BATCH || kind === ENTRY_SEQUENCED_BATCH_WITH_IDS;
     if (kind === ENTRY_CONSUMER_OPERATION || isConfiguration(entry) || (hasOwnSeqs && !isCompacted(entry.record))) {
-      this.#stream.replica.apply(entry, false);
+      runAtOnce(this.#stream.replica.apply(entry, false));
     } else if (isBatch(entry.body)) {
       this.#renumber(entry, Infinity);
     }

@@ -8,6 +8,7 @@ import { CLOCK_CHECK_MS } from '../../base/time-limits.ts';
 import { ClockWatch } from '../../base/time/clock-watch.ts';
 import { US_PER_MS } from '../../base/time/units.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
+import { runInSlices } from '../../base/slices.ts';
 import { DeadlineHeap } from '../expiry/deadline-heap.ts';
 import type { MessageReader } from '../records/message-reader.ts';
 import type { ProducedMessage } from '../entries/produced-batch.ts';
@@ -179,9 +180,13 @@ export class ScheduleKeeper {
     const { store, config } = this.#state;
     const transform = transformOf(config.subjectTransform, () => this.#runtime.random());
     const stored = (subject: string): Buffer => transformed(Buffer.from(subject), transform);
-    const lastOn = (subject: string): number => lastSeqOf(store, subjectFilter([subject]));
+    const lastOn = (subject: string): Promise<number> =>
+      runInSlices(lastSeqOf(store, subjectFilter([subject])), this.#runtime);
     // The source may be named as it is stored, or as it is published.
-    const source = schedule.source === '' ? 0 : lastOn(schedule.source) || lastOn(stored(schedule.source).toString());
+    const source =
+      schedule.source === ''
+        ? 0
+        : (await lastOn(schedule.source)) || (await lastOn(stored(schedule.source).toString()));
     const content = source === 0 ? undefined : await this.#reader.read(source);
     if (content === 'unavailable') return content;
     const options = {

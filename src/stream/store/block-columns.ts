@@ -31,6 +31,7 @@ const COLUMN_OVERHEAD_BYTES = 200;
 
 /** Pages are encoded here and then copied, because their length is only known afterwards. */
 const scratch = Buffer.allocUnsafeSlow(256 * 1024);
+let peeked = new Uint32Array(0);
 
 /**
  * Returns the same whole number, as a small integer of V8 where possible. Code that is not optimised yet reads a float as
@@ -53,6 +54,18 @@ export function readBlockHeader(page: Buffer): BlockHeader | undefined {
     dueUs: field(4),
     bytes: field(5),
   };
+}
+
+/** Decodes the subjects of a page into an array that the next call overwrites. It may be longer than the column. */
+export function peekSubjects(page: Buffer): Uint32Array {
+  const slots = page.readUInt32BE(0);
+  if (peeked.length < slots) peeked = new Uint32Array(slots);
+  readRuns(page, startOfColumn(page, SUBJECTS), peeked, slots);
+  return peeked;
+}
+
+function startOfColumn(page: Buffer, column: number): number {
+  return column === 0 ? AT_COLUMNS : page.readUInt32BE(AT_ENDS + (column - 1) * 4);
 }
 
 export class BlockColumns {
@@ -137,9 +150,7 @@ export class BlockColumns {
 
   #filled<T extends Numbers>(column: number, values: T): T {
     const page = this.#page;
-    if (page !== undefined) {
-      readRuns(page, column === 0 ? AT_COLUMNS : page.readUInt32BE(AT_ENDS + (column - 1) * 4), values, values.length);
-    }
+    if (page !== undefined) readRuns(page, startOfColumn(page, column), values, values.length);
     this.#grew?.(values.byteLength + COLUMN_OVERHEAD_BYTES);
     return values;
   }

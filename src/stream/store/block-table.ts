@@ -12,6 +12,7 @@ import { lowerBound } from '../../base/lower-bound.ts';
 import { IndexRanges } from '../../storage/index.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { Block, Slot, type BlockHome } from './block.ts';
+import { BLOCK_PAGES, REMOVAL_PAGES } from './page-prefixes.ts';
 import { PageTracker } from './page-tracker.ts';
 
 /**
@@ -23,7 +24,6 @@ const REBUILDS_AT_ONCE = 4;
 const WORTH_REPORTING = 1 / 16;
 /** In a block of large messages that share would be a good part of a small volume, so this much is enough. */
 const WORTH_REPORTING_BYTES = 4 * 1024 * 1024;
-const ANY_SUBJECT = -1;
 
 export class BlockTable {
   readonly blockPages: PageTracker;
@@ -40,10 +40,10 @@ export class BlockTable {
   readonly #thinned = new Set<Block>();
   #released = new IndexRanges();
 
-  constructor(home: BlockHome, prefixes: { readonly blocks: number; readonly removals: number }) {
+  constructor(home: BlockHome) {
     this.#home = home;
-    this.blockPages = new PageTracker(prefixes.blocks, (id) => this.withId(id)?.page());
-    this.removalPages = new PageTracker(prefixes.removals, (id) => this.withId(id)?.removalsPage());
+    this.blockPages = new PageTracker(BLOCK_PAGES, (id) => this.withId(id)?.page());
+    this.removalPages = new PageTracker(REMOVAL_PAGES, (id) => this.withId(id)?.removalsPage());
   }
 
   get blocks(): readonly Block[] {
@@ -56,6 +56,12 @@ export class BlockTable {
   from(seq: number): Block | undefined {
     const found = this.#found;
     if (found?.isHeld === true && seq >= found.firstSeq && seq <= found.lastSeq) return found;
+    const position = this.positionFrom(seq);
+    return position < this.#blocks.length ? (this.#found = this.#blocks[position]) : undefined;
+  }
+
+  /** The position of that block in `blocks`; their number if there is none. */
+  positionFrom(seq: number): number {
     const blocks = this.#blocks;
     let low = 0;
     let high = blocks.length;
@@ -67,13 +73,13 @@ export class BlockTable {
       if (blocks[middle]!.lastSeq < seq) low = middle + 1;
       else high = middle;
     }
-    return low < blocks.length ? (this.#found = blocks[low]) : undefined;
+    return low;
   }
 
-  /** The last block that starts at or before `seq`. */
-  upTo(seq: number): Block | undefined {
+  /** The position of the last block that starts at or before `seq`; -1 if there is none. */
+  positionUpTo(seq: number): number {
     const blocks = this.#blocks;
-    return blocks[lowerBound(blocks.length, (at) => blocks[at]!.firstSeq <= seq) - 1];
+    return lowerBound(blocks.length, (at) => blocks[at]!.firstSeq <= seq) - 1;
   }
 
   /** The first block with a message from `timestampUs` or later. */
@@ -82,33 +88,17 @@ export class BlockTable {
     return blocks[lowerBound(blocks.length, (at) => blocks[at]!.latestUs < timestampUs)];
   }
 
-  /** The block after `block`; with `subject`, the next one that may have a message with this subject id. */
-  after(block: Block, subject = ANY_SUBJECT): Block | undefined {
-    return this.#nearest(this.#positionOf(block.id) + 1, 1, subject);
+  after(block: Block): Block | undefined {
+    return this.#blocks[this.#positionOf(block.id) + 1];
   }
 
-  before(block: Block, subject = ANY_SUBJECT): Block | undefined {
-    return this.#nearest(this.#positionOf(block.id) - 1, -1, subject);
-  }
-
-  /** The first block that overlaps the sequences [from, below) and passes the test. */
-  firstBetween(from: number, below: number, passes: (block: Block) => boolean): Block | undefined {
-    const blocks = this.#blocks;
-    let at = lowerBound(blocks.length, (position) => blocks[position]!.lastSeq < from);
-    for (; at < blocks.length && blocks[at]!.firstSeq < below; at++) if (passes(blocks[at]!)) return blocks[at];
-    return undefined;
+  before(block: Block): Block | undefined {
+    return this.#blocks[this.#positionOf(block.id) - 1];
   }
 
   withId(id: number): Block | undefined {
     const block = this.#blocks[this.#positionOf(id)];
     return block?.id === id ? block : undefined;
-  }
-
-  /** Number of live messages in the blocks after `block`. */
-  liveAfter(block: Block): number {
-    let live = 0;
-    for (let at = this.#blocks.length - 1; this.#blocks[at] !== block; at--) live += this.#blocks[at]!.live;
-    return live;
   }
 
   // --- Changes ---
@@ -212,14 +202,6 @@ export class BlockTable {
   #positionOf(id: number): number {
     const blocks = this.#blocks;
     return lowerBound(blocks.length, (at) => blocks[at]!.id < id);
-  }
-
-  #nearest(from: number, step: 1 | -1, subject: number): Block | undefined {
-    const blocks = this.#blocks;
-    for (let at = from; at >= 0 && at < blocks.length; at += step) {
-      if (subject === ANY_SUBJECT || blocks[at]!.mayHold(subject)) return blocks[at];
-    }
-    return undefined;
   }
 
   #close(block: Block): void {

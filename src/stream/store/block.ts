@@ -1,14 +1,17 @@
 /**
  * A block: the index of about 2,000 consecutive messages of a stream, whichever log entries brought them. Each message
- * has a slot. Only totals, a summary of the subjects and the removals stay in memory. The columns are in the node's
- * cache while they are used, and otherwise in the block's checkpoint page, which is read synchronously.
+ * has a slot. Only totals and the removals stay in memory, and a summary of the subjects until a span covers the block.
+ * The columns are in the node's cache while they are used, and otherwise in the block's checkpoint page, which is read
+ * synchronously.
  */
 import { invariant } from '../../base/errors.ts';
+import { spend } from '../../base/slices.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { NEVER_EXPIRES, NO_TTL } from '../expiry/message-ttl.ts';
 import type { BlockCache, CachedBlock } from './block-cache.ts';
-import { BlockColumns, readBlockHeader, type BlockHeader } from './block-columns.ts';
+import { BlockColumns, peekSubjects, readBlockHeader, type BlockHeader } from './block-columns.ts';
 import { BlockSubjects, hasBit, setBit } from './block-subjects.ts';
+import { BLOCK_PAGES } from './page-prefixes.ts';
 
 export const US_PER_SECOND = 1_000_000;
 const FIRST_SLOTS = 8;
@@ -20,8 +23,8 @@ const OVERHEAD_BYTES = 500;
 /** Where the blocks of one stream keep their columns. */
 export interface BlockHome {
   readonly cache: BlockCache;
-  /** Reads the page of a block from the last checkpoint. */
-  readPage(id: LogIndex): Buffer;
+  /** Reads a page of the last checkpoint: see `PageReader`. */
+  readPage(prefix: number, page: number): Buffer | undefined;
 }
 
 /** The values of one slot (see `BlockColumns`). One object is reused for many messages. */
@@ -57,7 +60,8 @@ export class Block implements BlockHeader, CachedBlock {
   #removed: Uint8Array | undefined;
   /** Distance from each message to the next one with the same subject; 0 if unknown. Never stored. */
   #links: Uint32Array | undefined;
-  /** Undefined while the block is open for more messages. */
+  #isOpen = true;
+  /** Undefined while the block is open for more messages, and when a span covers it. */
   #subjects: BlockSubjects | undefined;
   #columns: BlockColumns | undefined;
   /** Number of free slots in `#columns`. */
@@ -71,13 +75,14 @@ export class Block implements BlockHeader, CachedBlock {
     this.#home = home;
   }
 
-  /** A closed block from its checkpoint pages, with its columns loaded. Undefined if the pages are invalid. */
+  /** A closed block without a summary from its checkpoint pages. Its columns are loaded. Undefined if the pages are invalid. */
   static restore(id: LogIndex, home: BlockHome, page: Buffer, removals: Uint8Array | undefined): Block | undefined {
     const header = readBlockHeader(page);
     if (header === undefined || (removals?.length ?? 0) > bitBytes(header.slots)) return undefined;
     const block = Object.assign(new Block(id, home), header, { live: header.slots, liveBytes: header.bytes });
     block.#isStored = true;
-    block.#subjects = new BlockSubjects(block.#load(page).subjects, header.slots);
+    block.#isOpen = false;
+    block.#load(page);
     for (let slot = 0; removals !== undefined && slot < Math.min(header.slots, removals.length * 8); slot++) {
       if (hasBit(removals, slot)) block.remove(slot);
     }
@@ -86,7 +91,7 @@ export class Block implements BlockHeader, CachedBlock {
   }
 
   get isOpen(): boolean {
-    return this.#subjects === undefined;
+    return this.#isOpen;
   }
 
   get hasRemovals(): boolean {
@@ -101,7 +106,12 @@ export class Block implements BlockHeader, CachedBlock {
 
   /** The arrays may be longer than `slots`. Get them again after the block has changed. */
   get columns(): BlockColumns {
-    return this.#columns ?? this.#load(this.#page ?? this.#home.readPage(this.id));
+    return this.#columns ?? this.#load(this.#readPage());
+  }
+
+  /** The column of subjects, for a pass over many blocks, which must not fill the cache. Valid until the next call. */
+  peekSubjects(): Uint32Array {
+    return this.#columns?.subjects ?? peekSubjects(this.#readPage());
   }
 
   // --- Finding messages ---
@@ -242,8 +252,17 @@ export class Block implements BlockHeader, CachedBlock {
   /** Ends the appends, and unloads the columns: most blocks are never read again. */
   close(): void {
     invariant(this.isOpen, 'a block must be closed only once');
-    this.#subjects = new BlockSubjects(this.columns.subjects, this.slots);
+    this.#isOpen = false;
+    this.summarise();
     this.unload();
+  }
+
+  summarise(): void {
+    this.#subjects = new BlockSubjects(this.columns.subjects, this.slots);
+  }
+
+  dropSummary(): void {
+    this.#subjects = undefined;
   }
 
   // --- Cache and checkpoint ---
@@ -274,6 +293,11 @@ export class Block implements BlockHeader, CachedBlock {
 
   #hasGaps(): boolean {
     return this.lastSeq - this.firstSeq >= this.slots;
+  }
+
+  #readPage(): Buffer {
+    spend(this.slots);
+    return this.#page ?? this.#home.readPage(BLOCK_PAGES, this.id)!;
   }
 
   #load(page: Buffer): BlockColumns {

@@ -1,11 +1,11 @@
 /**
- * The subjects of a filter that matches only few. A scan then knows from their first and last sequences, and from the
- * summaries of the blocks, which messages it can skip.
+ * The subjects of a filter that matches only few. A scan then knows from their first and last sequences, and from a
+ * sieve, which messages it can skip.
  */
-import type { SubjectFilter } from '../types.ts';
-import type { Block } from './block.ts';
+import { SliceMeter, spend } from '../../base/slices.ts';
+import { BlockSieve } from './block-sieve.ts';
 import type { Ids } from './id-set.ts';
-import type { MessageStore } from './message-store.ts';
+import type { StoreView } from './store-view.ts';
 
 /** With more subjects, looking at each takes longer than scanning for the next message of any. */
 const MAX_SUBJECTS = 1024;
@@ -14,20 +14,23 @@ export class FewSubjects {
   readonly ids: Ids;
   /** Later messages may have subjects that `ids` lacks, or reuse its ids for others. */
   readonly throughSeq: number;
-  readonly #store: MessageStore;
+  readonly sieve: BlockSieve;
+  readonly #listed: number[] = [];
+  readonly #store: StoreView;
   /** A store that was cleared may use sequences again. */
   readonly #clears: number;
 
-  private constructor(store: MessageStore, ids: Ids) {
+  private constructor(store: StoreView, ids: Ids) {
     this.ids = ids;
+    for (let id = ids.next(0); id >= 0; id = ids.next(id + 1)) this.#listed.push(id);
+    this.sieve = new BlockSieve(store, this.#listed);
     this.throughSeq = store.lastSeq;
     this.#store = store;
     this.#clears = store.subjects.clears;
   }
 
-  /** Undefined if the filter matches many subjects, or if finding out would take long. */
-  static of(store: MessageStore, filter: SubjectFilter): FewSubjects | undefined {
-    const ids = store.subjects.selectIfCheap(filter);
+  /** `ids`: the subjects that a filter matches now. Undefined if they are many, or unknown. */
+  static of(store: StoreView, ids: Ids | undefined): FewSubjects | undefined {
     return ids === undefined || ids.size > MAX_SUBJECTS ? undefined : new FewSubjects(store, ids);
   }
 
@@ -36,24 +39,28 @@ export class FewSubjects {
     return seq <= this.throughSeq && this.#clears === this.#store.subjects.clears;
   }
 
-  /** The lowest sequence at or after `from` that may match; at most `throughSeq + 1`. `from` must be known. */
+  /**
+   * Returns a sequence at or after `from` before which none matches, at most `throughSeq + 1`. It is the lowest that may
+   * match, unless finding that takes more than a slice. `from` must be known.
+   */
   skip(from: number): number {
     const { subjects, table } = this.#store;
-    const across: number[] = [];
+    let isInside = false;
     let next = this.throughSeq + 1;
-    for (let id = this.ids.next(0); id >= 0; id = this.ids.next(id + 1)) {
+    for (const id of this.#listed) {
       if (!subjects.isLive(id) || subjects.lastBound(id) < from) continue;
       const first = subjects.lowestSeq(id);
-      if (first < from) across.push(id);
+      isInside ||= first < from;
       next = Math.min(next, first < from ? subjects.lastBound(id) : first);
     }
-    if (across.length === 0) return next;
-    const block = table.firstBetween(from, next, (each) => mayHoldAny(each, across));
-    return block === undefined ? next : Math.max(from, block.firstSeq);
+    spend(this.#listed.length);
+    if (!isInside) return next;
+    const meter = new SliceMeter();
+    for (let at = table.positionFrom(from), { blocks } = table; at < blocks.length; at++) {
+      const block = blocks[at]!;
+      if (block.firstSeq >= next) break;
+      if (meter.isOver || this.sieve.admits(block)) return Math.max(from, block.firstSeq);
+    }
+    return next;
   }
-}
-
-export function mayHoldAny(block: Block, ids: readonly number[]): boolean {
-  for (const id of ids) if (block.mayHold(id)) return true;
-  return false;
 }

@@ -9,6 +9,8 @@ import type { Block } from './block.ts';
 
 /** Takes a few milliseconds, including the pages that are read for it. */
 const SLOTS_PER_CALL = 32_768;
+/** A block without gaps is one run, and costs as much as this many slots of another. */
+const WHOLE_BLOCK_SLOTS = 32;
 
 interface Encoded {
   readonly slots: number;
@@ -40,7 +42,7 @@ export class LiveRuns implements LiveSequences {
           this.#reached = block.firstSeq;
           return undefined;
         }
-        slotsLeft -= block.slots;
+        slotsLeft -= block.live === block.lastSeq - block.firstSeq + 1 ? WHOLE_BLOCK_SLOTS : block.slots;
         encoded = this.#encode(block);
       }
       all.push(encoded.runs);

@@ -1,5 +1,6 @@
 /** Finds the next live message that matches a subject filter. It uses the index only, and loads no record. */
 import { unpooledCopy } from '../../base/bytes/byte-writing.ts';
+import { SliceMeter, spend } from '../../base/slices.ts';
 import { hasWildcards } from '../../base/subjects.ts';
 import type { Block } from './block.ts';
 import { FewSubjects } from './few-subjects.ts';
@@ -7,8 +8,8 @@ import type { MessageStore } from './message-store.ts';
 import { SubjectIdMatcher } from './subject-id-matcher.ts';
 import type { SubjectFilter } from '../types.ts';
 
-/** About the most messages checked in one step, so that other work is not held up. */
-export const MAX_SCAN = 50_000;
+/** A search that has found too many subjects is repeated after this many messages. */
+const SEARCH_AGAIN_AFTER = 50_000;
 const NEAR_MESSAGES = 32;
 /** Finding the filter's subjects takes about as long as checking this many messages. */
 const WORTH_SEARCHING = 512;
@@ -27,6 +28,8 @@ export class MatchScan {
   #few: FewSubjects | undefined;
   /** A search that has found too many subjects is not repeated before this sequence. */
   #searchFrom = 0;
+  /** Messages that were checked in vain since the last match. */
+  #missed = 0;
   /** False once a try to skip messages has gained little. The scan then first checks those that are near. */
   #expectsGap = true;
 
@@ -40,27 +43,29 @@ export class MatchScan {
   }
 
   /**
-   * Moves `position` to the first match at or after it. `end`: there is none below `below`. `paused`: `MAX_SCAN`
-   * messages had none; call again.
+   * Moves `position` to the first match at or after it. `end`: there is none below `below`. `paused`: a slice
+   * of work found none; call again.
    */
   find(below = Infinity): 'match' | 'end' | 'paused' {
     if (this.#literal !== undefined && !this.#jumpToLiteral(this.#literal)) return 'end';
     if (this.#expectsGap) this.#skip();
-    let reach = this.#filter === undefined ? MAX_SCAN : this.#nearMessages();
-    for (let budget = MAX_SCAN; budget > 0;) {
+    let reach = this.#filter === undefined ? Infinity : this.#nearMessages();
+    for (let meter: SliceMeter | undefined; meter?.isOver !== true; reach = Infinity) {
       const block = this.position < below ? this.#enterBlock() : undefined;
       if (block === undefined) return this.#end();
       const from = block.slotFrom(this.position);
       const end = Math.min(block.slots, from + reach);
       this.slot = this.#matchBetween(block, from, end);
+      spend(Math.min(this.slot + 1, end) - from);
       if (this.slot < end) {
+        this.#missed = 0;
         this.position = block.seqAt(this.slot);
         return this.position < below ? 'match' : this.#end();
       }
       this.position = end === block.slots ? block.lastSeq + 1 : block.seqAt(end);
-      budget -= end - from;
+      this.#missed += end - from;
+      meter ??= new SliceMeter();
       this.#skip();
-      reach = MAX_SCAN;
     }
     return 'paused';
   }
@@ -92,13 +97,19 @@ export class MatchScan {
     const from = this.position;
     this.#expectsGap = false;
     if (this.#filter === undefined || this.#literal !== undefined) return;
-    if (this.#few?.knows(from) !== true) {
-      const isWorth = from >= this.#searchFrom && this.#store.lastSeq - from >= WORTH_SEARCHING;
-      this.#few = isWorth ? FewSubjects.of(this.#store, this.#filter) : undefined;
-      if (isWorth && this.#few === undefined) this.#searchFrom = from + MAX_SCAN;
-    }
+    if (this.#few?.knows(from) !== true) this.#few = this.#findFew(this.#filter);
     if (this.#few !== undefined) this.position = this.#few.skip(from);
     this.#expectsGap = this.position - from > this.#nearMessages();
+  }
+
+  /** A filter that often matches needs no lookup, so only a scan that has missed for a while helps to build one. */
+  #findFew(filter: SubjectFilter): FewSubjects | undefined {
+    const { subjects, lastSeq } = this.#store;
+    if (this.position < this.#searchFrom || lastSeq - this.position < WORTH_SEARCHING) return undefined;
+    if (this.#missed < WORTH_SEARCHING) return FewSubjects.of(this.#store, subjects.selectIfKnown(filter));
+    const few = FewSubjects.of(this.#store, subjects.selectIfCheap(filter));
+    if (few === undefined) this.#searchFrom = this.position + SEARCH_AGAIN_AFTER;
+    return few;
   }
 
   /** Checking this many messages takes about as long as one `#skip`. */

@@ -4,27 +4,34 @@
  */
 import type { TimestampUs } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
-import { BULK_PAGES, type LogIndex } from '../../raft/index.ts';
+import { SliceMeter, spend, type Sliced } from '../../base/slices.ts';
+import type { LogIndex } from '../../raft/index.ts';
 import { NO_TTL } from '../expiry/message-ttl.ts';
 import { Slot, type Block, type BlockHome } from './block.ts';
 import { BlockTable } from './block-table.ts';
+import { FilterCounts } from './counts/filter-counts.ts';
+import { DerivedPages } from './derived-pages.ts';
+import { SpanIndex } from './spans/span-index.ts';
+import type { StoreView } from './store-view.ts';
 import { SubjectIndex } from './subject-index.ts';
 import { SubjectPositions } from './subject-positions.ts';
 
-/** First bytes of the keys of this store's checkpoint pages, in the order in which a restore needs them. */
-export const SUBJECT_PAGES = 0x30;
-export const REMOVAL_PAGES = BULK_PAGES;
-export const BLOCK_PAGES = BULK_PAGES + 1;
+const REMOVAL_EFFORT = 3;
 
 /** Called for every removal, before the store forgets the message. */
 export interface RemovalListener {
   removed(seq: number, subject: Buffer, start: number, end: number): void;
 }
 
-export class MessageStore {
+export class MessageStore implements StoreView {
   readonly table: BlockTable;
-  readonly subjects = new SubjectIndex(SUBJECT_PAGES);
+  readonly subjects = new SubjectIndex();
+  readonly spans: SpanIndex;
   readonly positions: SubjectPositions;
+  readonly counts = new FilterCounts(this);
+  readonly derived: DerivedPages;
+  readonly blockSlots: number;
+  readonly spanBlocks: number;
   #messages = 0;
   #bytes = 0;
   #firstSeq = 1;
@@ -47,8 +54,15 @@ export class MessageStore {
 
   constructor(listener: RemovalListener, home: BlockHome) {
     this.#listener = listener;
-    this.table = new BlockTable(home, { blocks: BLOCK_PAGES, removals: REMOVAL_PAGES });
-    this.positions = new SubjectPositions(this.table, this.subjects);
+    ({ blockSlots: this.blockSlots, spanBlocks: this.spanBlocks } = home.cache);
+    this.table = new BlockTable(home);
+    this.spans = new SpanIndex(this.table, home);
+    this.positions = new SubjectPositions(this.table, this.subjects, this.spans);
+    this.derived = new DerivedPages(this, this.counts);
+  }
+
+  get isLong(): boolean {
+    return this.table.blocks.length > this.spanBlocks;
   }
 
   get messages(): number {
@@ -59,7 +73,6 @@ export class MessageStore {
     return this.#bytes;
   }
 
-  /** Lowest live sequence; last + 1 if the stream is empty. */
   get firstSeq(): number {
     return this.#firstSeq;
   }
@@ -167,6 +180,7 @@ export class MessageStore {
     next.position++;
     if (this.#hasLinks && this.subjects.countOf(id) !== 0) this.#link(this.subjects.lastBound(id), seq);
     this.subjects.added(id, seq);
+    if (this.counts.isActive) this.counts.added(id, seq);
     if (this.#messages++ === 0) this.#firstSeq = seq;
     this.#bytes += size;
     return seq;
@@ -226,10 +240,12 @@ export class MessageStore {
   }
 
   /** Removes all messages below `seq` without a notification for each. Returns their number. */
-  removeBelow(seq: number): number {
+  *removeBelow(seq: number): Sliced<number> {
     const before = this.#messages;
+    const meter = new SliceMeter();
     if (seq > this.#lastSeq && !this.#isInBatch) this.#clear();
     while (this.#messages > 0 && this.#firstSeq < seq) {
+      if (meter.isOver) yield* meter.pause();
       const block = this.table.from(this.#firstSeq)!;
       if (block.lastSeq < seq && block !== this.#open) this.#dropBlock(block);
       else this.remove(this.#firstSeq, false);
@@ -323,7 +339,8 @@ export class MessageStore {
   /** Sequence of the live message that has `count` others between `from` and itself; last + 1 if there are fewer. */
   liveAt(from: number, count: number): number {
     let left = count;
-    for (let block = this.table.from(from); block !== undefined; block = this.table.after(block)) {
+    for (let at = this.table.positionFrom(from), { blocks } = this.table; at < blocks.length; at++) {
+      const block = blocks[at]!;
       if (from <= block.firstSeq && left >= block.live) {
         left -= block.live;
         continue;
@@ -372,13 +389,17 @@ export class MessageStore {
     this.#messages--;
     this.#bytes -= size;
     this.#removalHash = (Math.imul(this.#removalHash ^ seq, 0x01000193) + 1) >>> 0;
+    if (this.counts.isActive) this.counts.removed(id, seq);
     this.subjects.removed(id);
+    spend(REMOVAL_EFFORT);
   }
 
   /** Removes all messages in a single step, whatever their number. */
   #clear(): void {
     this.table.clear();
     this.subjects.clear();
+    this.spans.clear();
+    this.counts.cleared();
     this.#removalHash = (Math.imul(this.#removalHash ^ this.#messages, 0x01000193) + 1) >>> 0;
     this.#messages = 0;
     this.#bytes = 0;

@@ -20,11 +20,11 @@ export class SeqList {
     return new SeqList(seqs[0] ?? 0, seqs);
   }
 
-  /** Starts `work`. `findFirst` is called only if that takes more than one slice. */
-  static computed(work: Sliced<Float64Array>, findFirst: () => number, runtime: Runtime): SeqList {
+  /** Starts `work`. `findFirst` runs only if that takes more than one slice. */
+  static *computed(work: Sliced<Float64Array>, findFirst: Sliced<number>, runtime: Runtime): Sliced<SeqList> {
     const step = work.next();
     if (step.done === true) return SeqList.of(step.value);
-    const list = new SeqList(findFirst(), work);
+    const list = new SeqList(yield* findFirst, work);
     list.#ready = runInSlices(list.#slices(), runtime);
     return list;
   }

@@ -1,15 +1,19 @@
 /**
- * Restores a message store from its checkpoint pages. Each block is counted when its page arrives, and its columns are
- * unloaded at once, so a restore needs no more memory than the running stream.
+ * Restores a message store from its checkpoint pages. Unless the checkpoint has what was derived from them
+ * (derived-pages.ts), each block is counted when its page arrives. Its columns are unloaded at once, so a restore needs no
+ * more memory than the running stream.
  */
-import type { LogIndex } from '../../raft/index.ts';
+import { isLocalPage, type LogIndex } from '../../raft/index.ts';
 import { Slot, type Block } from './block.ts';
 import { FormerBlocks } from './former-blocks.ts';
-import { BLOCK_PAGES, REMOVAL_PAGES, SUBJECT_PAGES, type MessageStore } from './message-store.ts';
+import type { MessageStore } from './message-store.ts';
+import { BLOCK_PAGES, REMOVAL_PAGES, SUBJECT_PAGES } from './page-prefixes.ts';
 import { SubjectTally } from './subject-tally.ts';
 
 /** Messages processed between two pauses: about a millisecond of work. */
 const MESSAGES_PER_PAUSE = 20_000;
+/** Taking a page of subjects costs as much as counting a message for each of this many bytes. */
+const SUBJECT_BYTES_PER_MESSAGE = 4;
 
 export class StoreRestore {
   readonly #store: MessageStore;
@@ -20,6 +24,8 @@ export class StoreRestore {
   #lasts: { readonly blocks: (Block | undefined)[]; readonly slots: Uint32Array } | undefined;
   #tally: SubjectTally | undefined;
   #sincePause = 0;
+  /** True if the checkpoint has the figures of the subjects. Undefined while local pages may follow. */
+  #hasFigures: boolean | undefined;
 
   /** Awaits `pause` regularly, so that a large stream doesn't block the event loop. */
   constructor(store: MessageStore, pause: () => Promise<void>) {
@@ -29,8 +35,14 @@ export class StoreRestore {
 
   /** Takes the next page, in the order of the keys. Returns false if it is invalid, or not a page of the store. */
   take(prefix: number, page: number, value: Buffer): boolean {
+    if (isLocalPage(prefix)) {
+      this.#store.derived.restorePage(prefix, page, value);
+      return true;
+    }
+    this.#endLocalPages();
     switch (prefix) {
       case SUBJECT_PAGES:
+        this.#sincePause += value.length / SUBJECT_BYTES_PER_MESSAGE;
         return this.#store.subjects.restorePage(page, value);
       case REMOVAL_PAGES:
         this.#removals.set(page, new Uint8Array(value));
@@ -52,7 +64,9 @@ export class StoreRestore {
   /** Computes the totals after the last page. Returns false if the pages are inconsistent. */
   async finish(): Promise<boolean> {
     const store = this.#store;
+    this.#endLocalPages();
     if (!(await this.#convertFormer()) || this.#removals.size > 0) return false;
+    for (const work = store.derived.finishRestore(); work.next().done !== true;) await this.#pause();
     this.#tally?.flush();
     store.subjects.dropUncounted();
     const totals = { messages: 0, bytes: 0, firstSeq: store.nextLive(0) };
@@ -61,18 +75,30 @@ export class StoreRestore {
       totals.bytes += liveBytes;
     }
     store.restoreTotals(totals);
-    return true;
+    return store.subjects.messagesOf(store.subjects.select(undefined)) === totals.messages;
+  }
+
+  #endLocalPages(): void {
+    this.#hasFigures ??= this.#store.derived.endRestoredPages();
   }
 
   #takeBlock(id: LogIndex, page: Buffer): boolean {
     const block = this.#store.table.restore(id, page, this.#removals.get(id));
     this.#removals.delete(id);
     if (block === undefined) return false;
+    const isCovered = block.lastSeq <= this.#store.spans.through;
+    if (!isCovered) block.summarise();
+    if (!isCovered || block.hasRemovals) this.#sincePause += block.slots;
+    const isValid = this.#hasFigures === true || this.#countBlock(block);
+    block.unload();
+    return isValid;
+  }
+
+  #countBlock(block: Block): boolean {
     const { subjects } = block.columns;
     for (let slot = 0; slot < block.slots; slot++) {
       if (block.isLive(slot) && !this.#count(block, slot, subjects[slot]!)) return false;
     }
-    block.unload();
     return true;
   }
 

@@ -4,16 +4,18 @@
  *
  * A subject takes its own bytes and about 45 bytes of columns and hash slots. `first` is exact until that message is
  * removed. Then it is a lower limit, and the store finds the exact value when needed. `last` marks which of the two it
- * is. Checkpoints only contain the strings (a page per 256 ids): counts and limits follow from the messages.
+ * is. Checkpoints contain the strings (a page per 256 ids). Counts and limits follow from the messages, but a long stream
+ * saves them too (subject-figures.ts).
  *
  * A subject that loses its last message is removed, unless it has one of the first 1,024 ids. Then it becomes dormant:
  * it keeps its id, so that its next message costs little. Dormant subjects give way when new ones need their ids.
  */
 import { copyBytes } from '../../base/bytes/byte-writing.ts';
 import { invariant } from '../../base/errors.ts';
-import type { Sliced } from '../../base/slices.ts';
+import { SliceMeter, spend, type Sliced } from '../../base/slices.ts';
 import { IdSet, type Ids } from './id-set.ts';
 import { InternedStrings } from './interned-strings.ts';
+import { SUBJECT_PAGES } from './page-prefixes.ts';
 import { PageTracker } from './page-tracker.ts';
 import { SubjectSearch } from './subject-search.ts';
 import type { SubjectFilter } from '../types.ts';
@@ -22,7 +24,6 @@ import type { SubjectFilter } from '../types.ts';
 const DORMANT_IDS = 1024;
 /** Ids checked for dormant subjects when a new subject gets a higher id. */
 const IDS_PER_BIRTH = 8;
-const SUBJECTS_PER_SLICE = 16_384;
 const PAGE_BITS = 8;
 export const IDS_PER_PAGE = 1 << PAGE_BITS;
 
@@ -41,7 +42,7 @@ const COLUMNS = { words: 2, floats: 2 };
 
 /** A call of `SubjectIndex.visit` in progress. */
 interface Visit {
-  readonly filter: SubjectFilter | undefined;
+  readonly includes: (id: number) => boolean;
   readonly each: (id: number) => void;
   /** The ids in [next, end) are still to be visited, except those in `changed`. */
   next: number;
@@ -50,9 +51,11 @@ interface Visit {
 }
 
 export class SubjectIndex {
-  readonly pages: PageTracker;
+  readonly pages = new PageTracker(SUBJECT_PAGES, (page) => this.#encodePage(page));
   /** Number of calls of `clear`. */
   clears = 0;
+  /** While this is set, it gets the id of each subject whose messages change. */
+  changed: IdSet | undefined;
   #strings = new InternedStrings(COLUMNS);
   #search = new SubjectSearch(this.#strings);
   #visits: Visit[] = [];
@@ -60,10 +63,6 @@ export class SubjectIndex {
   #live = 0;
   /** Id at which the search for dormant subjects continues. */
   #sweepAt = 0;
-
-  constructor(pagePrefix: number) {
-    this.pages = new PageTracker(pagePrefix, (page) => this.#encodePage(page));
-  }
 
   /** Number of subjects with live messages. */
   get size(): number {
@@ -96,6 +95,7 @@ export class SubjectIndex {
 
   added(id: number, seq: number): void {
     if (this.#visits.length > 0) this.#beforeChange(id);
+    this.changed?.add(id);
     if (this.countOf(id) === 0) this.pages.touch(id >>> PAGE_BITS);
     this.#count(id, 1, seq, seq);
   }
@@ -103,6 +103,7 @@ export class SubjectIndex {
   /** Counts a removed message. If it was the subject's last one, the id must not be used any more. */
   removed(id: number): void {
     if (this.#visits.length > 0) this.#beforeChange(id);
+    this.changed?.add(id);
     const left = this.countOf(id) - 1;
     invariant(left >= 0, 'a subject must not lose more messages than it has');
     if (left === 0) {
@@ -127,6 +128,7 @@ export class SubjectIndex {
   }
 
   setFirst(id: number, seq: number): void {
+    if (this.#visits.length > 0) this.#beforeChange(id);
     this.#strings.setFloat(id, FIRST, seq);
   }
 
@@ -195,6 +197,11 @@ export class SubjectIndex {
     return filter === undefined ? this.#search.all : this.#search.findIfCheap(filter);
   }
 
+  /** Like `selectIfCheap`, but it does no work towards a lookup that is missing. */
+  selectIfKnown(filter: SubjectFilter): Ids | undefined {
+    return this.#search.findIfKnown(filter);
+  }
+
   /** Like `select`, in slices. Afterwards `select` is cheap. */
   *prepare(filter: SubjectFilter | undefined): Sliced<Ids> {
     return filter === undefined ? this.#search.all : yield* this.#search.find(filter);
@@ -216,11 +223,18 @@ export class SubjectIndex {
    * must run all slices.
    */
   *visit(filter: SubjectFilter | undefined, each: (id: number) => void): Sliced<void> {
-    const visit: Visit = { filter, each, next: 0, end: this.idLimit, changed: new IdSet() };
-    this.#visits.push(visit);
-    const ids = yield* this.prepare(filter);
-    while (this.#visitSome(visit, ids)) yield;
-    this.#visits = this.#visits.filter((other) => other !== visit);
+    const includes = (id: number): boolean => filter === undefined || this.matches(id, filter);
+    const visit = this.#beginVisit(includes, each);
+    yield* this.#finishVisit(visit, yield* this.prepare(filter));
+  }
+
+  /** Like `visit`, for the subjects in a set that doesn't change, or for all. It sees them as they are at this call. */
+  visitNow(ids: Ids | undefined, each: (id: number) => void): Sliced<void> {
+    const wanted = ids ?? this.#search.all;
+    return this.#finishVisit(
+      this.#beginVisit((id) => wanted.has(id), each),
+      wanted,
+    );
   }
 
   /** Ids of the matching subjects that have live messages; at most `limit` of them. */
@@ -237,6 +251,7 @@ export class SubjectIndex {
   messagesOf(ids: Ids): number {
     let messages = 0;
     for (let id = ids.next(0); id >= 0; id = ids.next(id + 1)) messages += this.countOf(id);
+    spend(ids.size);
     return messages;
   }
 
@@ -271,6 +286,14 @@ export class SubjectIndex {
     this.#count(id, count, first, last);
   }
 
+  /** Sets the figures of a subject during a restore. `last` is negative if it is only a limit. */
+  restoreFigures(id: number, count: number, first: number, last: number): void {
+    if (this.countOf(id) === 0) this.#live++;
+    this.#strings.setWord(id, COUNT, count);
+    this.#strings.setFloat(id, FIRST, first);
+    this.#strings.setFloat(id, LAST, last);
+  }
+
   /** Removes subjects from a checkpoint that have no messages. */
   dropUncounted(): void {
     for (let id = 0; id < this.#strings.idLimit; id++) if (this.#isDormant(id)) this.#release(id);
@@ -286,22 +309,34 @@ export class SubjectIndex {
     this.#strings.setFloat(id, LAST, last);
   }
 
+  #beginVisit(includes: Visit['includes'], each: Visit['each']): Visit {
+    const visit: Visit = { includes, each, next: 0, end: this.idLimit, changed: new IdSet() };
+    this.#visits.push(visit);
+    return visit;
+  }
+
+  *#finishVisit(visit: Visit, ids: Ids): Sliced<void> {
+    const meter = new SliceMeter();
+    while (this.#visitSome(visit, ids, meter)) yield* meter.pause();
+    this.#visits = this.#visits.filter((other) => other !== visit);
+  }
+
   /** Returns true if subjects are left. */
-  #visitSome(visit: Visit, ids: Ids): boolean {
-    for (let left = SUBJECTS_PER_SLICE; left > 0; left--) {
-      const id = ids.next(visit.next);
-      if (id < 0 || id >= visit.end) return false;
-      if (this.isLive(id) && !visit.changed.has(id)) visit.each(id);
+  #visitSome(visit: Visit, ids: Ids, meter: SliceMeter): boolean {
+    for (let id = ids.next(visit.next); id >= 0 && id < visit.end; id = ids.next(visit.next)) {
+      if (meter.isOver) return true;
       visit.next = id + 1;
+      if (this.isLive(id) && !visit.changed.has(id)) visit.each(id);
+      spend(2);
     }
-    return true;
+    return false;
   }
 
   #beforeChange(id: number): void {
-    for (const { filter, each, next, end, changed } of this.#visits) {
+    for (const { includes, each, next, end, changed } of this.#visits) {
       if (id < next || id >= end || changed.has(id)) continue;
       changed.add(id);
-      if (this.countOf(id) !== 0 && (filter === undefined || this.matches(id, filter))) each(id);
+      if (this.countOf(id) !== 0 && includes(id)) each(id);
     }
   }
 

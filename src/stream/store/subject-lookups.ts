@@ -2,6 +2,7 @@
  * The two kinds of lookup from which a search answers filters (subject-search.ts). Each is built by one pass over the
  * subjects, in slices, and is then kept up to date as subjects come and go.
  */
+import { spend } from '../../base/slices.ts';
 import type { SubjectFilter } from '../types.ts';
 import { IdSet } from './id-set.ts';
 import type { InternedStrings } from './interned-strings.ts';
@@ -9,6 +10,10 @@ import { KeyTable } from './key-table.ts';
 import { NO_KEY, type SubjectPattern } from './subject-pattern.ts';
 
 const SUBJECTS_PER_SLICE = 16_384;
+const TABLE_BYTES_PER_ID = 7;
+/** A bit for each id, with room to grow. */
+const SET_BYTES_PER_ID = 5 / 32;
+const SET_OVERHEAD_BYTES = 1024;
 
 export abstract class Lookup {
   /** Number of the search that last used it. */
@@ -28,6 +33,9 @@ export abstract class Lookup {
 
   abstract get memoryBytes(): number;
 
+  /** The memory that it may take once it is built. */
+  abstract get reservedBytes(): number;
+
   /** Returns `isBuilt`. */
   buildSlice(): boolean {
     for (let left = SUBJECTS_PER_SLICE; left > 0 && !this.isBuilt; left--) {
@@ -36,6 +44,7 @@ export abstract class Lookup {
         this.isBuilt = true;
       } else {
         this.add(id);
+        spend(2);
         this.#builtBelow = id + 1;
       }
     }
@@ -63,8 +72,16 @@ export class ShapeLookup extends Lookup {
     this.#table = new KeyTable(strings.idLimit);
   }
 
+  static bytesFor({ idLimit }: InternedStrings): number {
+    return idLimit * TABLE_BYTES_PER_ID;
+  }
+
   get memoryBytes(): number {
     return this.#table.memoryBytes;
+  }
+
+  get reservedBytes(): number {
+    return ShapeLookup.bytesFor(this.strings);
   }
 
   /** The subjects that may match a pattern which the shape covers. Undefined if there are more than `limit`. */
@@ -104,8 +121,16 @@ export class FilterLookup extends Lookup {
     this.key = key;
   }
 
+  static bytesFor({ idLimit }: InternedStrings): number {
+    return SET_OVERHEAD_BYTES + idLimit * SET_BYTES_PER_ID;
+  }
+
   get memoryBytes(): number {
     return this.ids.memoryBytes;
+  }
+
+  get reservedBytes(): number {
+    return Math.max(this.memoryBytes, FilterLookup.bytesFor(this.strings));
   }
 
   released(id: number): void {

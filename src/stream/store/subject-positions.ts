@@ -1,15 +1,24 @@
 /** Finds the first, last and next message of a subject. Results are kept in the subject index. */
 import { invariant, InvariantError } from '../../base/errors.ts';
+import { spend } from '../../base/slices.ts';
+import type { Block } from './block.ts';
+import { BlockSieve } from './block-sieve.ts';
 import type { BlockTable } from './block-table.ts';
+import type { SpanIndex } from './spans/span-index.ts';
 import type { SubjectIndex } from './subject-index.ts';
+
+/** Comparing this many ids of a block is one unit of effort. */
+const IDS_PER_EFFORT = 32;
 
 export class SubjectPositions {
   readonly #table: BlockTable;
   readonly #subjects: SubjectIndex;
+  readonly #spans: SpanIndex;
 
-  constructor(table: BlockTable, subjects: SubjectIndex) {
+  constructor(table: BlockTable, subjects: SubjectIndex, spans: SpanIndex) {
     this.#table = table;
     this.#subjects = subjects;
+    this.#spans = spans;
   }
 
   /** Last live sequence of the subject in `buffer[start, end)`; 0 if it has no messages. */
@@ -33,8 +42,13 @@ export class SubjectPositions {
     const known = subjects.exactLast(id);
     if (known !== 0) return known;
     const bound = subjects.lastBound(id);
-    for (let block = this.#table.upTo(bound); block !== undefined; block = this.#table.before(block, id)) {
+    const { blocks } = this.#table;
+    const sieve = this.#sieve(id);
+    for (let at = this.#table.positionUpTo(bound); at >= 0; at--) {
+      const block = blocks[at]!;
+      if (!sieve.admits(block)) continue;
       const ids = block.columns.subjects;
+      spend(block.slots / IDS_PER_EFFORT);
       for (let slot = block.slotFrom(bound + 1) - 1; slot >= 0; slot--) {
         if (ids[slot] !== id || !block.isLive(slot)) continue;
         subjects.setLast(id, block.seqAt(slot));
@@ -51,13 +65,31 @@ export class SubjectPositions {
     if (from > bound) return 0;
     if (subjects.countOf(id) === 1 && subjects.exactLast(id) !== 0) return bound;
     const start = Math.max(from, subjects.firstBound(id));
-    let block = this.#table.from(start);
-    for (; block !== undefined && block.firstSeq <= bound; block = this.#table.after(block, id)) {
-      const ids = block.columns.subjects;
-      for (let slot = block.slotFrom(start); slot < block.slots; slot++) {
-        if (ids[slot] === id && block.isLive(slot)) return block.seqAt(slot);
-      }
+    const first = this.#table.from(start);
+    if (first === undefined || first.firstSeq > bound) return 0;
+    // A reader of a frequent subject finds its next message here, and needs no sieve.
+    let found = nextInBlock(first, id, start);
+    if (found !== 0) return found;
+    const { blocks } = this.#table;
+    const sieve = this.#sieve(id);
+    for (let at = this.#table.positionFrom(first.lastSeq + 1); found === 0 && at < blocks.length; at++) {
+      const block = blocks[at]!;
+      if (block.firstSeq > bound) break;
+      if (sieve.admits(block)) found = nextInBlock(block, id, start);
     }
-    return 0;
+    return found;
   }
+
+  #sieve(id: number): BlockSieve {
+    return new BlockSieve({ spans: this.#spans, subjects: this.#subjects }, [id]);
+  }
+}
+
+function nextInBlock(block: Block, id: number, from: number): number {
+  const ids = block.columns.subjects;
+  for (let slot = block.slotFrom(from); slot < block.slots; slot++) {
+    if (ids[slot] === id && block.isLive(slot)) return block.seqAt(slot);
+  }
+  spend(block.slots / IDS_PER_EFFORT);
+  return 0;
 }

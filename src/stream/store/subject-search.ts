@@ -10,7 +10,7 @@
  * lookups, which change the cost of a search and never its result.
  */
 import { Cache } from '../../base/cache.ts';
-import { runAtOnce, type Sliced } from '../../base/slices.ts';
+import { runAtOnce, spend, type Sliced } from '../../base/slices.ts';
 import { hasWildcards, SubjectMatcher } from '../../base/subjects.ts';
 import type { SubjectFilter } from '../types.ts';
 import { IdSet, type Ids } from './id-set.ts';
@@ -22,11 +22,10 @@ import { SubjectPattern } from './subject-pattern.ts';
 const FEW_SUBJECTS = 256;
 /** A lookup of another shape will do if it leaves no more subjects than this to compare. */
 const FEW_CANDIDATES = 64;
-/** A search that leaves more to compare is not cheap. */
+/** A filter that leaves more to compare gets a set of its matches. */
 const MANY_CANDIDATES = 4096;
-/** Together they take less than half the memory of the subjects. */
-const MAX_SHAPES = 4;
-const MAX_FILTERS = 8;
+/** The lookups together may take as much memory as the subjects themselves, or this much. */
+const MIN_LOOKUP_BYTES = 16 * 1024;
 /** A shape gives way only after this many searches without it, so that shapes can't evict each other in turn. */
 const IDLE_SEARCHES = 32;
 /** A filter is wide if it matches `WIDE_SAMPLES` of this many subjects. */
@@ -37,6 +36,9 @@ const GOLDEN_RATIO = 0.618_033_988_75;
 const RECENT_BYTES = 16 * 1024;
 const RESULT_OVERHEAD_BYTES = 300;
 const MAX_PREFIX_BYTES = 64;
+
+/** The kinds of lookup that a search may add. */
+type NewLookup = 'none' | 'shape' | 'any';
 
 export class SubjectSearch {
   /** Every subject. */
@@ -81,7 +83,7 @@ export class SubjectSearch {
    */
   *find(filter: SubjectFilter): Sliced<Ids> {
     for (;;) {
-      const found = this.#search(filter, true)!;
+      const found = this.#search(filter, 'any')!;
       if (!(found instanceof Lookup)) return found;
       found.waiting++;
       while (!found.buildSlice()) yield;
@@ -90,7 +92,7 @@ export class SubjectSearch {
   }
 
   findAtOnce(filter: SubjectFilter): Ids {
-    const found = this.#search(filter, true)!;
+    const found = this.#search(filter, 'any')!;
     return found instanceof Lookup ? runAtOnce(this.find(filter)) : found;
   }
 
@@ -99,16 +101,23 @@ export class SubjectSearch {
    * one more slice of building.
    */
   findIfCheap(filter: SubjectFilter): Ids | undefined {
-    let found = this.#search(filter, false);
+    let found = this.#search(filter, 'shape');
     if (found instanceof Lookup) {
       found.buildSlice();
-      found = this.#search(filter, false);
+      found = this.#search(filter, 'shape');
     }
     return found instanceof Lookup ? undefined : found;
   }
 
-  /** The result, or a lookup that must be built first. Undefined only without `mayCompareAll`. */
-  #search(filter: SubjectFilter, mayCompareAll: boolean): Ids | Lookup | undefined {
+  /** Like `findIfCheap`, but it begins no pass over many subjects. */
+  findIfKnown(filter: SubjectFilter): Ids | undefined {
+    if (this.#strings.size <= MANY_CANDIDATES) return this.findIfCheap(filter);
+    const found = this.#search(filter, 'none');
+    return found instanceof Lookup ? undefined : found;
+  }
+
+  /** The result, or a lookup that must be built first. Undefined if that would be a new one of a kind not allowed. */
+  #search(filter: SubjectFilter, mayAdd: NewLookup): Ids | Lookup | undefined {
     const { subjects } = filter;
     if (!subjects.some(hasWildcards)) return this.#literals(subjects);
     if (subjects.length === 1 && this.#isCommonPrefix(subjects[0]!)) return this.all;
@@ -118,11 +127,10 @@ export class SubjectSearch {
     this.#searches++;
     const isSmall = this.#strings.size <= FEW_SUBJECTS;
     let own = this.#lookups.find((each): each is FilterLookup => each instanceof FilterLookup && each.key === key);
-    const found =
-      own !== undefined || isSmall ? undefined : this.#byShapes(filter, mayCompareAll ? Infinity : MANY_CANDIDATES);
+    const found = own !== undefined || isSmall ? undefined : this.#byShapes(filter, mayAdd);
     if (found instanceof IdSet) this.#remember(key, found);
     if (found !== undefined) return found;
-    if (own === undefined && (mayCompareAll || isSmall)) own = this.#addFilter(filter, key);
+    if (own === undefined && (mayAdd === 'any' || isSmall)) own = this.#addFilter(filter, key);
     return own && (this.#use(own).isBuilt ? own.ids : own);
   }
 
@@ -141,8 +149,8 @@ export class SubjectSearch {
     return ids;
   }
 
-  /** Undefined if the filter is wide, has more than `limit` candidates, or has a shape for which there is no room. */
-  #byShapes(filter: SubjectFilter, limit: number): IdSet | ShapeLookup | undefined {
+  /** Undefined if the filter is wide, has many candidates, or has a shape that gets no lookup. */
+  #byShapes(filter: SubjectFilter, mayAdd: NewLookup): IdSet | ShapeLookup | undefined {
     const ids = this.#literals(filter.subjects.filter((subject) => !hasWildcards(subject)));
     let isWide: boolean | undefined;
     for (const subject of filter.subjects.filter(hasWildcards)) {
@@ -150,13 +158,15 @@ export class SubjectSearch {
       let candidates = this.#candidates(pattern, FEW_CANDIDATES);
       if (candidates === undefined) {
         if ((isWide ??= this.#isWide(filter))) return undefined;
-        const own = this.#lookupFor(pattern);
+        const own = mayAdd === 'none' ? undefined : this.#lookupFor(pattern);
         if (own?.isBuilt === false) return own;
-        candidates = own === undefined ? this.#candidates(pattern, limit) : own.candidates(pattern, limit);
+        candidates =
+          own === undefined ? this.#candidates(pattern, MANY_CANDIDATES) : own.candidates(pattern, MANY_CANDIDATES);
         if (candidates === undefined) return undefined;
       }
       for (const id of candidates) if (this.#strings.matches(id, filter)) ids.add(id);
-      if (ids.size > limit) return undefined;
+      spend(candidates.length);
+      if (ids.size > MANY_CANDIDATES) return undefined;
     }
     return ids;
   }
@@ -192,7 +202,7 @@ export class SubjectSearch {
     const covering = shapes.filter((each) => each.pattern.covers(pattern));
     const existing = covering.find((each) => each.pattern.shape === pattern.shape || !each.isBuilt);
     if (existing !== undefined) return this.#use(existing);
-    if (shapes.length >= MAX_SHAPES && !this.#evict(shapes, IDLE_SEARCHES)) return undefined;
+    if (!this.#makeRoom(ShapeLookup.bytesFor(this.#strings))) return undefined;
     // One lookup for `home.<id>.>` probably serves `home.<id>.*` and `home.<id>.*.state` too.
     const widened = pattern.widened();
     const triesWidened = covering.length === 0 && !this.#isWide(new SubjectMatcher([widened]));
@@ -200,10 +210,7 @@ export class SubjectSearch {
   }
 
   #addFilter(filter: SubjectFilter, key: string): FilterLookup {
-    for (;;) {
-      const filters = this.#lookups.filter((each) => each instanceof FilterLookup);
-      if (filters.length < MAX_FILTERS || !this.#evict(filters, 0)) break;
-    }
+    this.#makeRoom(FilterLookup.bytesFor(this.#strings));
     return this.#add(new FilterLookup(this.#strings, filter, key));
   }
 
@@ -218,16 +225,24 @@ export class SubjectSearch {
     return lookup;
   }
 
-  /** Drops the lookup that was used least recently, unless all were used within `idleSearches` or are awaited. */
-  #evict(lookups: readonly Lookup[], idleSearches: number): boolean {
-    const [oldest] = lookups.filter(({ waiting }) => waiting === 0).sort((a, b) => a.usedAt - b.usedAt);
-    if (oldest === undefined || this.#searches - oldest.usedAt < idleSearches) return false;
-    this.#lookups.splice(this.#lookups.indexOf(oldest), 1);
-    return true;
+  /** Drops the lookups that were used least recently, except awaited ones and busy shapes. False: there is no room. */
+  #makeRoom(bytes: number): boolean {
+    const strings = this.#strings;
+    const used = this.#lookups.reduce((sum, lookup) => sum + lookup.reservedBytes, 0);
+    let excess = used + bytes - Math.max(MIN_LOOKUP_BYTES, strings.memoryBytes);
+    if (excess <= 0) return true;
+    const mayGo = (lookup: Lookup): boolean =>
+      lookup.waiting === 0 && (lookup instanceof FilterLookup || this.#searches - lookup.usedAt >= IDLE_SEARCHES);
+    for (const oldest of this.#lookups.filter(mayGo).sort((a, b) => a.usedAt - b.usedAt)) {
+      this.#lookups.splice(this.#lookups.indexOf(oldest), 1);
+      if ((excess -= oldest.reservedBytes) <= 0) return true;
+    }
+    return false;
   }
 
   /** Counts a change, and drops each lookup whose upkeep since its last use has cost more than building it would. */
   #dropUnused(): void {
+    spend(this.#lookups.length);
     const maxChanges = Math.max(FEW_SUBJECTS, this.#strings.size);
     for (let at = this.#lookups.length - 1; at >= 0; at--) {
       const lookup = this.#lookups[at]!;

@@ -47,10 +47,13 @@ rule(ReplicatedState, {
   without: 'expiries appliedIndex entryLevel lastFork lastMsgId #hashed',
   content: ({ lastMsgId, lastMsgIdBytes }) => lastMsgId.toString('latin1', 0, lastMsgIdBytes),
 });
-rule(MessageStore, { without: 'positions #listener #next #lastSubject #batchCount #hasOwnTimes #batchFirst #open' });
+rule(MessageStore, {
+  without: `positions spans counts derived blockSlots spanBlocks
+    #listener #next #lastSubject #batchCount #hasOwnTimes #batchFirst #open`,
+});
 rule(BlockTable, { without: 'releasedBytes #home #found #sparse #thinned #released' });
 rule(Block, {
-  without: 'removedBytes dueUs #home #removed #links #subjects #columns #freeSlots #page #isStored',
+  without: 'removedBytes dueUs #home #removed #links #isOpen #subjects #columns #freeSlots #page #isStored',
   content(block) {
     const slot = new Slot();
     const live = Array.from({ length: block.slots }, (_, at) => at).filter((at) => block.isLive(at));
@@ -58,7 +61,7 @@ rule(Block, {
   },
 });
 rule(SubjectIndex, {
-  without: 'clears #strings #search #visits #nextGeneration #sweepAt',
+  without: 'clears changed #strings #search #visits #nextGeneration #sweepAt',
   content(subjects) {
     const ids = Array.from({ length: subjects.idLimit }, (_, id) => id).filter((id) => subjects.isLive(id));
     return ids.map((id) => `${id} ${subjects.toString(id)} ${subjects.countOf(id)}`).join();
@@ -75,7 +78,9 @@ rule(DedupeWindow, {
     }).join();
   },
 });
-rule(ConsumerRegistry, { without: 'pages index #host #clock #replica #byId #tracking #sortedNames #persistent' });
+rule(ConsumerRegistry, {
+  without: 'pages index #host #clock #replica #byId #tracking #sortedNames #persistent #marks',
+});
 rule(InterestSweep, { without: '#stream #consumers' });
 rule(ReplicatedConsumer, { without: 'formerFilters' });
 rule(AckPending, {

@@ -77,8 +77,8 @@ export const STREAM_BUGS = {
     what: 'the followers do not apply an entry',
     changes: [
       faulty(StreamReplica, {
-        apply(entry, isOwn) {
-          return entry.index === SKIPPED_ENTRY && !isOwn ? undefined : apply.call(this, entry, isOwn);
+        *apply(entry, isOwn) {
+          return entry.index === SKIPPED_ENTRY && !isOwn ? undefined : yield* apply.call(this, entry, isOwn);
         },
       }),
     ],

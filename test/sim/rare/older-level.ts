@@ -17,7 +17,7 @@ export function holdLevelBack({ world, history }: Stage, level: number, afterMs:
         stream.apply = (entries) => {
           const isKnown = isUpgraded() || entries.every(({ body }) => entryLevel(body) <= level);
           history.check(isKnown, () => `${options.config.name} has an entry that a node of level ${level} can't apply`);
-          apply(entries);
+          return apply(entries);
         };
         return stream;
       },

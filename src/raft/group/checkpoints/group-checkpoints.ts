@@ -104,7 +104,12 @@ export class GroupCheckpoints implements Replayed {
 
   /** True if a checkpoint would differ from the last one. */
   get isOutdated(): boolean {
-    return this.#group.applier.entriesSinceCheckpoint > 0 || this.#group.storage.checkpoints.hasRetiredPages;
+    return this.#group.applier.entriesSinceCheckpoint > 0 || this.isWanted;
+  }
+
+  /** True if a checkpoint is worth taking even without new entries. */
+  get isWanted(): boolean {
+    return this.#group.storage.checkpoints.hasRetiredPages || this.#group.machine.wantsCheckpoint === true;
   }
 
   get checkpointMs(): number {
@@ -112,7 +117,9 @@ export class GroupCheckpoints implements Replayed {
   }
 
   get canCheckpoint(): boolean {
-    return !this.checkpointer.isRunning && this.#group.condition.now === 'sound' && !this.receiver.isReceiving;
+    const { condition, applier } = this.#group;
+    const isBusy = this.checkpointer.isRunning || this.receiver.isReceiving || applier.isUnfinished;
+    return !isBusy && condition.now === 'sound';
   }
 
   /** Adds the received checkpoint to `batch`, which makes it valid. */

@@ -70,7 +70,7 @@ export class GroupUpkeep implements CheckedGroup, ErasingGroup, HeldLog {
     const { lastApplied } = this.#applier;
     this.#quietReviews = lastApplied === this.#reviewedIndex ? this.#quietReviews + 1 : 0;
     this.#reviewedIndex = lastApplied;
-    if (this.storage.checkpoints.hasRetiredPages) this.release('gently');
+    if (this.#checkpoints.isWanted) this.release('gently');
     this.#compactor.retry();
     this.#eraser.review();
   }

@@ -1,10 +1,10 @@
-/** Finds the consumers whose filters match a subject, with a trie of the filters and a cache of recent answers. */
-import { byteString } from '../base/byte-string.ts';
-import { Cache } from '../base/cache.ts';
-import { SubjectTrie } from '../base/matching/subject-trie.ts';
-import { SmallSet } from '../base/small-set.ts';
+/** Finds the values, such as consumers, whose filters match a subject, with a trie of the filters and a cache of recent answers. */
+import { byteString } from '../byte-string.ts';
+import { Cache } from '../cache.ts';
+import { SubjectTrie } from './subject-trie.ts';
+import { SmallSet } from '../small-set.ts';
 
-/** Subjects whose consumers are cached until a filter changes. */
+/** Subjects whose values are cached until a filter changes. */
 const MAX_CACHED_SUBJECTS = 4096;
 
 /** The values that have the same filter. */

@@ -1,0 +1,89 @@
+/** Runs the background work of a message store in slices, on every replica: it builds spans, and moves marks. */
+import { StorageError, UnavailableError } from '../../base/errors.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import { nextSlice, SliceMeter, type Sliced } from '../../base/slices.ts';
+import { COUNT_KEPT_MS } from '../time-limits.ts';
+import type { SubjectFilter } from '../types.ts';
+import type { BlockCache } from './block-cache.ts';
+import type { FilterCounts } from './counts/filter-counts.ts';
+import type { MessageStore } from './message-store.ts';
+
+export class StoreUpkeep {
+  readonly #store: MessageStore;
+  readonly #cache: BlockCache;
+  readonly #runtime: Runtime;
+  /** Each ends a mark that was set for a request. */
+  readonly #timers = new Set<Timer>();
+  #isBuilding = false;
+  #isCounting = false;
+  #isStopped = false;
+
+  constructor(store: MessageStore, cache: BlockCache, runtime: Runtime) {
+    this.#store = store;
+    this.#cache = cache;
+    this.#runtime = runtime;
+    store.counts.onWork = () => {
+      this.schedule();
+    };
+  }
+
+  /** Starts what is due. Call it after the store has changed, and after a checkpoint. */
+  schedule(): void {
+    const { spans, counts } = this.#store;
+    if (this.#isStopped) return;
+    if (!this.#isBuilding && spans.hasWork) {
+      this.#isBuilding = true;
+      const building = this.#cache.spanBuilds.run(() => this.#run(spans.work()));
+      this.#after(building, () => (this.#isBuilding = false));
+    }
+    if (!this.#isCounting && counts.hasWork) {
+      this.#isCounting = true;
+      this.#after(this.#run(moveMarks(counts)), () => (this.#isCounting = false));
+    }
+  }
+
+  /** See `StreamReader.prepareCount`. The mark stays for a while, because the next request often continues there. */
+  async prepareCount(filter: SubjectFilter, from: number): Promise<void> {
+    const user = this.#store.counts.keep(filter);
+    await this.#run(user.moveTo(from));
+    if (this.#isStopped) throw new UnavailableError('closed', 'the state of the stream was deleted or replaced');
+    const timer = this.#runtime.after(COUNT_KEPT_MS, () => {
+      this.#timers.delete(timer);
+      user.close();
+    });
+    this.#timers.add(timer);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const timer of this.#timers) timer.cancel();
+    this.#timers.clear();
+  }
+
+  /** The first slice waits too, because the caller may be in the middle of a change. */
+  async #run(work: Sliced<void>): Promise<void> {
+    do await nextSlice(this.#runtime);
+    while (!this.#isStopped && work.next().done !== true);
+  }
+
+  #after(work: Promise<void>, ended: () => void): void {
+    work.then(
+      () => {
+        ended();
+        this.schedule();
+      },
+      (error: unknown) => {
+        // The reader of pages has reported the failure, and this state will be replaced.
+        if (!(error instanceof UnavailableError || error instanceof StorageError)) throw error;
+      },
+    );
+  }
+}
+
+function* moveMarks(counts: FilterCounts): Sliced<void> {
+  const meter = new SliceMeter();
+  while (counts.hasWork) {
+    yield* counts.work();
+    if (meter.isOver) yield* meter.pause();
+  }
+}
