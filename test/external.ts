@@ -36,10 +36,10 @@ const CHECKED_ON_REFERENCE = [
   'permissions',
   'reload',
   'system-services',
-  'tls.long',
+  'tls',
   'tracing',
   'websocket',
-].map((name) => `conformance/${name}.test`);
+].map((name) => `conformance/${name}.long`);
 
 async function succeeds(command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<boolean> {
   const child = spawn(command, args, { cwd: ROOT, stdio: 'inherit', env: { ...process.env, ...env } });

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { test } from '../harness/computing-test.ts';
-import { sampleOf } from '../harness/seeds.ts';
+import { byTier } from '../harness/seeds.ts';
 import type * as Questioner from '../sim/answers/questioner.ts';
 import { NodeProgram } from '../sim/machine/node-program.ts';
 import { streamOf } from '../sim/machine/simulated-door.ts';
@@ -13,8 +13,8 @@ import { Stage } from '../sim/stage.ts';
 import { CLIENT_PORT, World } from '../sim/world.ts';
 import { TOPICS } from './topics.ts';
 
-/** The first tier runs one of this many scenarios on the cluster. */
-const CLUSTER_SAMPLE = 12;
+/** A tier plays one of this many scenarios, by the number of nodes. */
+const EVERY = byTier({ sample: { 1: 6, 3: 40 }, merge: { 1: 1, 3: 3 }, all: { 1: 1, 3: 1 } });
 
 const program = new NodeProgram<typeof Questioner>(join(import.meta.dirname, '..', 'sim', 'answers', 'questioner.ts'));
 const scenarios = Object.values(TOPICS).flat();
@@ -44,11 +44,11 @@ async function play({ world, questioner }: Servers, at: number): Promise<void> {
   assertNoViolation(world.history);
 }
 
-for (const nodes of [1, 3]) {
+for (const nodes of [1, 3] as const) {
   const fitting = scenarios.filter((each) => !(nodes > 1 ? each.singleServerOnly : each.clusterOnly));
   /** The scenarios share these servers, until one of them fails. */
   let servers: Servers | undefined;
-  for (const scenario of sampleOf(fitting, nodes > 1 ? CLUSTER_SAMPLE : 1)) {
+  for (const scenario of fitting.filter((_, at) => at % EVERY[nodes] === 0)) {
     test(`${nodes > 1 ? 'a cluster' : 'a single server'}: ${scenario.title}`, async () => {
       if (servers?.world.history.violations.length !== 0) servers = await start(nodes);
       await play(servers, scenarios.indexOf(scenario));

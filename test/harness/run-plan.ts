@@ -30,28 +30,32 @@ const SHARED_FOLDERS = [
 
 /** Files of those folders that keep a process of their own: they start others, measure memory, or compute for long. */
 const ALONE = [
+  'cluster-unit/grpc-links',
+  'cluster-unit/real-host',
+  'cluster-unit/tls',
   'jetstream/advisories',
-  'leafnode/cluster-processes.long',
-  'leafnode/credentials.long',
+  'leafnode/cluster-processes',
+  'leafnode/credentials',
   'leafnode/mqtt',
-  'leafnode/operator.long',
+  'leafnode/operator',
   'leafnode/processes',
   'leafnode/transports',
-  'monitoring/alert-faults.long',
+  'monitoring/alert-faults',
   'monitoring/cluster-documents',
   'monitoring/console-browser',
   'monitoring/exporter',
   'mqtt/clients',
-  'sim/faults.long',
-  'sim/kinds.long',
-  'sim/planted-bugs.nightly',
+  'mqtt/listener',
+  'sim/faults',
+  'sim/kinds',
+  'sim/planted-bugs',
   'storage/denied-access',
-  'storage/disk-full.long',
-  'storage/flips.long',
+  'storage/disk-full',
+  'storage/flips',
   'storage/host-chaos',
-  'storage/host-traffic.long',
+  'storage/host-traffic',
   'storage/record-cache',
-].map((name) => `${name}.test.ts`);
+];
 
 /**
  * Beginnings of the names that take longest, in the order of their starts. Started late, they would leave the other
@@ -88,6 +92,8 @@ const LONGEST = [
   'examples/',
 ];
 
+const ENDING = /(\.long|\.nightly)?\.test\.ts$/;
+
 export interface TestProcess {
   /** The path of the only file, or the shared folder. */
   readonly name: string;
@@ -117,7 +123,9 @@ export function selectFiles(files: readonly string[], filters: readonly string[]
 export function planRun(files: readonly string[]): TestProcess[] {
   const byName = new Map<string, string[]>();
   for (const file of files.toSorted()) {
-    const shared = ALONE.includes(file) ? undefined : SHARED_FOLDERS.find((folder) => folder === dirname(file));
+    const shared = ALONE.includes(file.replace(ENDING, ''))
+      ? undefined
+      : SHARED_FOLDERS.find((folder) => folder === dirname(file));
     const name = shared ?? file;
     byName.set(name, [...(byName.get(name) ?? []), file]);
   }

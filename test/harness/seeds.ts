@@ -3,37 +3,41 @@
  * `SIM_SEED=n` runs only that seed, and `SIM_SEEDS=n` (or `SEEDS=n`) the first n.
  */
 import assert from 'node:assert/strict';
+import { crc32c } from '../../src/base/bytes/checksum.ts';
 
 /** 1: before a commit. 2: before a merge. 3: every night. Each tier includes the lower ones. */
 export type Tier = 1 | 2 | 3;
 
 /** The environment variable in which test/run.ts names the tier. */
 export const TIER_VARIABLE = 'TEST_TIER';
-const SAMPLE_SHARE = 1 / 6;
+const SAMPLE_SHARE = 1 / 10;
 const MERGE_SHARE = 1 / 3;
 
-/** Returns `sample` in the first tier, `merge` in the second if it is given, and otherwise `all`. */
-export function byTier<T>({
-  sample,
-  all,
-  merge = all,
-}: {
-  readonly sample: T;
+interface ByTier<T> {
+  readonly sample?: T;
   readonly merge?: T;
   readonly all: T;
-}): T {
+}
+
+/** Returns `sample` in the first tier, `merge` in the second and `all` in the third. A missing one is like the next. */
+export function byTier<T>({ all, merge = all, sample = merge }: ByTier<T>): T {
   return [sample, merge, all][Number(process.env[TIER_VARIABLE] ?? 2) - 1]!;
 }
 
 /** The options for a single test that belongs to a higher tier than its file. */
 export const SECOND_TIER = { skip: byTier<string | false>({ sample: 'in the second tier', all: false }) };
 export const THIRD_TIER = {
-  skip: byTier<string | false>({ sample: 'in the third tier', merge: 'in the third tier', all: false }),
+  skip: byTier<string | false>({ merge: 'in the third tier', all: false }),
 };
 
 /** The first of each `every` items in the first tier, and otherwise all. */
 export function sampleOf<T>(items: readonly T[], every: number): readonly T[] {
   return byTier({ sample: items.filter((_, at) => at % every === 0), all: items });
+}
+
+/** In the first tier, true for about one of `every` titles, and the same ones in each run. Otherwise always true. */
+export function isInSample(title: string, every: number): boolean {
+  return byTier({ sample: crc32c(Buffer.from(title)) % every === 0, all: true });
 }
 
 /** How many of `count` seeds, or runs of a property, belong to this tier. */

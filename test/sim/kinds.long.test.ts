@@ -1,10 +1,23 @@
-/** Tests each kind of random run, and that the runs of clients, moves and copies replay exactly. */
+/** Tests the kinds of random runs: before a merge the main ones, and at night all of them. */
 import { byTier } from '../harness/seeds.ts';
+import { PLANTED_BUGS } from './planted/all.ts';
+import { testFound } from './planted/planted-bug.ts';
 import { testReplay, testRuns } from './runs.ts';
-import { KINDS } from './simulation.ts';
+import { type Kind, KINDS } from './simulation.ts';
 
-// The scenarios are tests by themselves, and get other timings from the fresh seeds of the third tier.
-for (const kind of KINDS) if (kind !== 'scenarios') testRuns(kind, byTier({ sample: 1, merge: 1, all: 3 }));
+const MAIN_KINDS: readonly Kind[] = [
+  'devices',
+  'workers',
+  'models',
+  'moving',
+  'taking',
+  'reading',
+  'deadLetters',
+  'disasters',
+];
+const SEEDS = byTier({ merge: 1, all: 3 });
 
-for (const kind of byTier({ sample: [], merge: ['clients'], all: ['clients', 'moving', 'taking'] } as const))
-  testReplay(kind);
+for (const kind of byTier({ merge: MAIN_KINDS, all: KINDS })) testRuns(kind, SEEDS);
+for (const kind of byTier({ merge: [], all: ['models', 'moving', 'taking'] } as const)) testReplay(kind);
+// It needs no luck to show, and proves that a violation fails a run.
+testFound(PLANTED_BUGS.rashAck);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { CheckpointPolicy } from '../../src/raft/index.ts';
 import { test } from '../harness/computing-test.ts';
+import { isInSample } from '../harness/seeds.ts';
 import { addStream, readStream, streamInfo } from './clients/jetstream.ts';
 import type { History } from './history.ts';
 import type { ServerNode } from './server-node.ts';
@@ -10,6 +11,8 @@ import type { PublishHistory } from './workloads/publish-history.ts';
 import { World, type WorldOptions } from './world.ts';
 
 const SHOWN_LINES = 60;
+/** The first tier plays one of this many scenarios. */
+const SAMPLE_EVERY = 6;
 
 /** `replay`: the command that repeats the run. */
 export function assertNoViolation(history: History, replay = ''): void {
@@ -42,7 +45,7 @@ let collected: Scenario[] | undefined;
 /** Declares a test whose `script` runs on a healthy cluster. `SIM_SEED` chooses other timings for it. */
 export function scenario(title: string, options: ScenarioOptions, script: Scenario['script']): void {
   if (collected !== undefined) collected.push({ title, options, script });
-  else {
+  else if (isInSample(title, SAMPLE_EVERY)) {
     test(title, options, async () => {
       const world = new World({ ...options, seed: Number(process.env['SIM_SEED'] ?? 1) });
       await playScenario(world, { title, options, script });

@@ -1,7 +1,7 @@
 /** A sample of random topologies. `npm run routing` runs more. With PEER, some also run on the reference server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { byTier, searchSeeds, THIRD_TIER } from '../../harness/seeds.ts';
+import { byTier, searchSeeds, SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import { type BatchOptions, runBatch } from './batch.ts';
 import { PLANTED_BUGS } from './planted-bugs.ts';
 
@@ -9,13 +9,13 @@ const MOST_PLANTED_BATCHES = 20;
 const peer = process.env['PEER'];
 const SIMULATED: BatchOptions = {
   seed: 1,
-  topologies: byTier({ sample: 5, all: 25 }),
+  topologies: byTier({ sample: 3, merge: 12, all: 25 }),
   servers: 'simulated',
   patienceMs: 0,
 };
 const REAL: BatchOptions = {
   seed: 1,
-  topologies: byTier({ sample: 2, all: 6 }),
+  topologies: byTier({ sample: 2, merge: 3, all: 6 }),
   nodes: [1, 1],
   servers: 'millrace',
   peer,
@@ -30,8 +30,9 @@ async function assertAgrees(options: BatchOptions): Promise<void> {
 
 test('random topologies of clusters, links, imports and mappings agree with the model', () => assertAgrees(SIMULATED));
 
-test('random topologies on complete servers, with streams and consumers, agree with the model', () =>
-  assertAgrees(REAL));
+test('random topologies on complete servers, with streams and consumers, agree with the model', SECOND_TIER, () =>
+  assertAgrees(REAL),
+);
 
 for (const servers of ['reference', 'mixed'] as const) {
   test(

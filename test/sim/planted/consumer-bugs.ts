@@ -35,7 +35,12 @@ const NEVER_BUSY = faulty(KeyQueues, { isBusy: () => false });
 const SHARED_KEY = faulty(KeyQueues, { isBusy: () => false, take: sound(KeyQueues, 'hold') });
 const BY_SUBJECT = { order: { by: { kind: 'subject' }, window: 1000 } } as const;
 /** Slow disks keep dead letters in flight for long, and the leaders of both streams fail meanwhile. */
-const LETTERS_IN_FLIGHT: Partial<Plan> = { faults: ['crash', 'frozenLeader'], rareEvents: ['failedCall'], syncMs: 30, durationMs: 5000 };
+const LETTERS_IN_FLIGHT: Partial<Plan> = {
+  faults: ['crash', 'frozenLeader'],
+  rareEvents: ['failedCall'],
+  syncMs: 30,
+  durationMs: 5000,
+};
 
 const LEFT_TOO_EARLY = /has left its queue before its dead letter was stored/;
 

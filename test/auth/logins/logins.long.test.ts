@@ -22,7 +22,7 @@ for (const [seed, site] of Object.entries(SITES)) {
   test(`a server with ${site} admits exactly the clients that the model admits, also after reloads`, async () => {
     const { admitted, refused, findings } = await runTrial({
       seed: Number(seed),
-      ...byTier({ sample: { configurations: 2, attempts: 30 }, all: { configurations: 3, attempts: 70 } }),
+      ...byTier({ merge: { configurations: 2, attempts: 30 }, all: { configurations: 3, attempts: 70 } }),
       keyring,
     });
     assert.deepEqual(findings, []);

@@ -7,7 +7,6 @@ import type { LogIndex } from '../../src/raft/index.ts';
 import { ColdRecords } from '../../src/storage/cold-records.ts';
 import { packOfKey } from '../../src/storage/keys.ts';
 import { OpenPack } from '../../src/storage/packs/pack-format.ts';
-import { SECOND_TIER } from '../harness/seeds.ts';
 import { findErased } from '../sim/models/erasure-checker.ts';
 import { GROUP, type TestNode } from './host-cluster.ts';
 import { recordsOn, StreamCluster } from './stream-cluster.ts';
@@ -101,36 +100,32 @@ test('a follower that has been down since before the election does not keep its 
   assert.ok(recordsOn(leader).bytes < 400_000, `${recordsOn(leader).bytes} bytes`);
 });
 
-test(
-  'a power cut at any write of packing, trimming or erasing loses nothing, and the work is finished',
-  SECOND_TIER,
-  async () => {
-    const cluster = await started(1, { compression: 's2' }, { afterEntries: 50_000 });
-    const [node] = cluster.nodes as [TestNode];
-    await cluster.fill(300);
-    await cluster.remove(PURGE_ONE_SUBJECT, (seq) => seq % 3 === 0);
-    await cluster.remove({ op: 'deleteMessage', seq: 301, erase: true }, (seq) => seq === 301);
-    const first = node.disk.syncedBatches;
+test('a power cut at any write of packing, trimming or erasing loses nothing, and the work is finished', async () => {
+  const cluster = await started(1, { compression: 's2' }, { afterEntries: 50_000 });
+  const [node] = cluster.nodes as [TestNode];
+  await cluster.fill(300);
+  await cluster.remove(PURGE_ONE_SUBJECT, (seq) => seq % 3 === 0);
+  await cluster.remove({ op: 'deleteMessage', seq: 301, erase: true }, (seq) => seq === 301);
+  const first = node.disk.syncedBatches;
+  await cluster.rest();
+  await cluster.remove({ op: 'deleteMessage', seq: 1, erase: true }, () => false);
+  await cluster.rest();
+  const { disk } = node;
+  assert.ok(disk.syncedBatches - first > 6 && recordsOn(node).packs.length > 0);
+  for (let batches = first; batches <= disk.syncedBatches; batches++) {
+    cluster.crash(node);
+    node.scriptedDisk = disk.asOf(batches);
+    await cluster.start(node);
     await cluster.rest();
-    await cluster.remove({ op: 'deleteMessage', seq: 1, erase: true }, () => false);
-    await cluster.rest();
-    const { disk } = node;
-    assert.ok(disk.syncedBatches - first > 6 && recordsOn(node).packs.length > 0);
-    for (let batches = first; batches <= disk.syncedBatches; batches++) {
-      cluster.crash(node);
-      node.scriptedDisk = disk.asOf(batches);
-      await cluster.start(node);
-      await cluster.rest();
-      const messages = await cluster.read(node);
-      const isFirstErased = !messages[0]!.startsWith('1 ');
-      assert.deepEqual(messages, [...cluster.expected.values()].slice(Number(isFirstErased)), `${batches} batches`);
-      const erased = isFirstErased ? ['message 301 ', 'message 1 '] : ['message 301 '];
-      assert.deepEqual(await findErased(node.disk, GROUP, erased), [], `${batches} batches`);
-    }
-  },
-);
+    const messages = await cluster.read(node);
+    const isFirstErased = !messages[0]!.startsWith('1 ');
+    assert.deepEqual(messages, [...cluster.expected.values()].slice(Number(isFirstErased)), `${batches} batches`);
+    const erased = isFirstErased ? ['message 301 ', 'message 1 '] : ['message 301 '];
+    assert.deepEqual(await findErased(node.disk, GROUP, erased), [], `${batches} batches`);
+  }
+});
 
-test('a replica that was away during an erasure carries it out when it gets a checkpoint', SECOND_TIER, async () => {
+test('a replica that was away during an erasure carries it out when it gets a checkpoint', async () => {
   const cluster = await started(3);
   await cluster.fill(300);
   await cluster.rest();
@@ -217,38 +212,34 @@ test('a pack that a replica has lost is found missing after a start, without a r
   await assertWhole(cluster, node);
 });
 
-test(
-  'after a start the survey of a long stream goes slowly, reaches its end, and lets new records go first',
-  SECOND_TIER,
-  async () => {
-    const cluster = await started(3);
-    const node = await followerOf(cluster);
-    await cluster.fill(SURVEYED_ENTRIES);
-    await cluster.rest();
-    cluster.crash(node);
-    const lost = recordsOn(node).packs.at(-2)!;
-    node.disk.damage(lost, () => undefined);
-    await cluster.start(node);
-    const steps: (() => void)[] = [];
-    const host = node.host as unknown as NodeView;
-    host.beforeSurveyStep = () => new Promise((resolve) => steps.push(resolve));
-    await cluster.fill(300);
-    await cluster.rest();
-    assert.equal(steps.length, 1);
-    const newest = packOfKey(recordsOn(node).packs.at(-1)!)!;
-    assert.ok(newest.first > SURVEYED_ENTRIES, 'the new records are packed while the survey waits');
-    assert.ok(!recordsOn(node).packs.some((key) => key.equals(lost)), 'the survey has not reached the lost pack');
+test('after a start the survey of a long stream goes slowly, reaches its end, and lets new records go first', async () => {
+  const cluster = await started(3);
+  const node = await followerOf(cluster);
+  await cluster.fill(SURVEYED_ENTRIES);
+  await cluster.rest();
+  cluster.crash(node);
+  const lost = recordsOn(node).packs.at(-2)!;
+  node.disk.damage(lost, () => undefined);
+  await cluster.start(node);
+  const steps: (() => void)[] = [];
+  const host = node.host as unknown as NodeView;
+  host.beforeSurveyStep = () => new Promise((resolve) => steps.push(resolve));
+  await cluster.fill(300);
+  await cluster.rest();
+  assert.equal(steps.length, 1);
+  const newest = packOfKey(recordsOn(node).packs.at(-1)!)!;
+  assert.ok(newest.first > SURVEYED_ENTRIES, 'the new records are packed while the survey waits');
+  assert.ok(!recordsOn(node).packs.some((key) => key.equals(lost)), 'the survey has not reached the lost pack');
 
-    Reflect.deleteProperty(host, 'beforeSurveyStep');
-    void host.beforeSurveyStep().then(steps[0]);
-    await cluster.rest();
-    cluster.links.partition(
-      [node.id],
-      cluster.voters.filter((id) => id !== node.id),
-    );
-    await assertWhole(cluster, node);
-  },
-);
+  Reflect.deleteProperty(host, 'beforeSurveyStep');
+  void host.beforeSurveyStep().then(steps[0]);
+  await cluster.rest();
+  cluster.links.partition(
+    [node.id],
+    cluster.voters.filter((id) => id !== node.id),
+  );
+  await assertWhole(cluster, node);
+});
 
 test('after a start even the first step of a survey waits for those of other groups', async (context) => {
   const cluster = await started(1);

@@ -9,7 +9,6 @@ import { launchBrowser, needsChromium } from '../harness/browser.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { SECOND_TIER } from '../harness/seeds.ts';
 
 const PATIENCE_MS = 60_000;
 const CONFIG = `
@@ -210,7 +209,7 @@ async function checkLooks(page: Page, address: string): Promise<void> {
   assert.equal(colours.size, 2);
 }
 
-test('users see the cluster, and act within their permissions', { skip: needsChromium || SECOND_TIER.skip }, () =>
+test('users see the cluster, and act within their permissions', { skip: needsChromium }, () =>
   withPage(async ({ client: connection, page, address }) => {
     await fillServer(connection);
     await page.goto(address);
@@ -302,7 +301,7 @@ async function endJobAndQueue(page: Page, received: readonly string[]): Promise<
 
 test(
   'a user finds why a consumer is stuck, reads the poison message and sends the dead letters back',
-  { skip: needsChromium || SECOND_TIER.skip },
+  { skip: needsChromium },
   () =>
     withPage(async ({ client: connection, page, address }) => {
       const received = await getStuck(connection);

@@ -49,7 +49,7 @@ async function filled(client: Client, name: string): Promise<KV> {
 describe('the key-value store of the official clients on three nodes', () => {
   const clientOf = clientsOnThreeNodes();
 
-  for (const family of byTier({ sample: [NEWER_FAMILY], all: FAMILIES })) {
+  for (const family of byTier({ merge: [NEWER_FAMILY], all: FAMILIES })) {
     describe(family.name, () => {
       const at = (node: number): Client => clientOf(family, node);
       const bucket = (name: string): string => `${family.prefix}-${name}`;
