@@ -334,7 +334,8 @@ export namespace millrace {
         digest?: (millrace.DigestNotice.$Properties|null);
         nothingLeft?: (millrace.NothingLeft.$Properties|null);
         persistentPages?: (millrace.PersistentPages.$Properties|null);
-        notice?: ("beat"|"journal"|"chunk"|"recordWanted"|"record"|"digest"|"nothingLeft"|"persistentPages");
+        records?: (millrace.RecordsFound.$Properties|null);
+        notice?: ("beat"|"journal"|"chunk"|"recordWanted"|"record"|"digest"|"nothingLeft"|"persistentPages"|"records");
         static encode(message: millrace.RaftFrame.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.RaftFrame & millrace.RaftFrame.$Shape;
     }
@@ -349,7 +350,8 @@ export namespace millrace {
             digest?: (millrace.DigestNotice.$Properties|null);
             nothingLeft?: (millrace.NothingLeft.$Properties|null);
             persistentPages?: (millrace.PersistentPages.$Properties|null);
-            notice?: ("beat"|"journal"|"chunk"|"recordWanted"|"record"|"digest"|"nothingLeft"|"persistentPages");
+            records?: (millrace.RecordsFound.$Properties|null);
+            notice?: ("beat"|"journal"|"chunk"|"recordWanted"|"record"|"digest"|"nothingLeft"|"persistentPages"|"records");
             $unknowns?: Uint8Array[];
         }
         type $Shape = {
@@ -362,9 +364,10 @@ export namespace millrace {
           digest?: millrace.DigestNotice.$Shape|null;
           nothingLeft?: millrace.NothingLeft.$Shape|null;
           persistentPages?: millrace.PersistentPages.$Shape|null;
+          records?: millrace.RecordsFound.$Shape|null;
           $unknowns?: Uint8Array[];
         } & (
-          ({ notice?: undefined; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null }|{ notice?: "beat"; beat: millrace.Beat.$Shape; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null }|{ notice?: "journal"; beat?: null; journal: millrace.JournalCounter.$Shape; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null }|{ notice?: "chunk"; beat?: null; journal?: null; chunk: millrace.SnapshotChunk.$Shape; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null }|{ notice?: "recordWanted"; beat?: null; journal?: null; chunk?: null; recordWanted: millrace.RecordWanted.$Shape; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null }|{ notice?: "record"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record: millrace.RecordFound.$Shape; digest?: null; nothingLeft?: null; persistentPages?: null }|{ notice?: "digest"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest: millrace.DigestNotice.$Shape; nothingLeft?: null; persistentPages?: null }|{ notice?: "nothingLeft"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft: millrace.NothingLeft.$Shape; persistentPages?: null }|{ notice?: "persistentPages"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages: millrace.PersistentPages.$Shape })
+          ({ notice?: undefined; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "beat"; beat: millrace.Beat.$Shape; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "journal"; beat?: null; journal: millrace.JournalCounter.$Shape; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "chunk"; beat?: null; journal?: null; chunk: millrace.SnapshotChunk.$Shape; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "recordWanted"; beat?: null; journal?: null; chunk?: null; recordWanted: millrace.RecordWanted.$Shape; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "record"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record: millrace.RecordFound.$Shape; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "digest"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest: millrace.DigestNotice.$Shape; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "nothingLeft"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft: millrace.NothingLeft.$Shape; persistentPages?: null; records?: null }|{ notice?: "persistentPages"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages: millrace.PersistentPages.$Shape; records?: null }|{ notice?: "records"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records: millrace.RecordsFound.$Shape })
         );
     }
     interface IGroupMessage extends millrace.GroupMessage.$Properties {
@@ -712,6 +715,8 @@ export namespace millrace {
         $unknowns?: Uint8Array[];
         group: number;
         index: number;
+        request: number;
+        entries: millrace.IndexRange.$Properties[];
         identity?: (number|null);
         static encode(message: millrace.RecordWanted.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.RecordWanted & millrace.RecordWanted.$Shape;
@@ -720,6 +725,8 @@ export namespace millrace {
         interface $Properties {
             group?: (number|null);
             index?: (number|null);
+            request?: (number|null);
+            entries?: (millrace.IndexRange.$Properties[]|null);
             identity?: (number|null);
             $unknowns?: Uint8Array[];
         }
@@ -746,6 +753,32 @@ export namespace millrace {
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.RecordFound.$Properties;
+    }
+    interface IRecordsFound extends millrace.RecordsFound.$Properties {
+    }
+    class RecordsFound {
+        constructor(properties?: millrace.RecordsFound.$Properties);
+        $unknowns?: Uint8Array[];
+        group: number;
+        request: number;
+        records: Uint8Array[];
+        covered: millrace.IndexRange.$Properties[];
+        lacking: millrace.IndexRange.$Properties[];
+        identity?: (number|null);
+        static encode(message: millrace.RecordsFound.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.RecordsFound & millrace.RecordsFound.$Shape;
+    }
+    namespace RecordsFound {
+        interface $Properties {
+            group?: (number|null);
+            request?: (number|null);
+            records?: (Uint8Array[]|null);
+            covered?: (millrace.IndexRange.$Properties[]|null);
+            lacking?: (millrace.IndexRange.$Properties[]|null);
+            identity?: (number|null);
+            $unknowns?: Uint8Array[];
+        }
+        type $Shape = millrace.RecordsFound.$Properties;
     }
     interface IDigestNotice extends millrace.DigestNotice.$Properties {
     }

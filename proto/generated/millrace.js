@@ -1694,10 +1694,11 @@ export const millrace = $root.millrace = (() => {
         RaftFrame.prototype.digest = null;
         RaftFrame.prototype.nothingLeft = null;
         RaftFrame.prototype.persistentPages = null;
+        RaftFrame.prototype.records = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(RaftFrame.prototype, "notice", {
-            get: $util.oneOfGetter($oneOfFields = ["beat", "journal", "chunk", "recordWanted", "record", "digest", "nothingLeft", "persistentPages"]),
+            get: $util.oneOfGetter($oneOfFields = ["beat", "journal", "chunk", "recordWanted", "record", "digest", "nothingLeft", "persistentPages", "records"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         RaftFrame.encode = function (message, writer, _depth) {
@@ -1726,6 +1727,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.NothingLeft.encode(message.nothingLeft, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
             if (message.persistentPages != null && $Object.hasOwnProperty.call(message, "persistentPages"))
                 $root.millrace.PersistentPages.encode(message.persistentPages, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
+            if (message.records != null && $Object.hasOwnProperty.call(message, "records"))
+                $root.millrace.RecordsFound.encode(message.records, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -1820,6 +1823,13 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.persistentPages = $root.millrace.PersistentPages.decode(reader, reader.size(), $undefined, _depth + 1, message.persistentPages);
                         message.notice = "persistentPages";
+                        continue;
+                    }
+                case 10: {
+                        if (wireType !== 2)
+                            break;
+                        message.records = $root.millrace.RecordsFound.decode(reader, reader.size(), $undefined, _depth + 1, message.records);
+                        message.notice = "records";
                         continue;
                     }
                 }
@@ -3494,6 +3504,7 @@ export const millrace = $root.millrace = (() => {
     })();
     millrace.RecordWanted = (function() {
         const RecordWanted = function (properties) {
+            this.entries = [];
             if (properties)
                 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                     if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3501,6 +3512,8 @@ export const millrace = $root.millrace = (() => {
         };
         RecordWanted.prototype.group = 0;
         RecordWanted.prototype.index = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        RecordWanted.prototype.request = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        RecordWanted.prototype.entries = $util.emptyArray;
         RecordWanted.prototype.identity = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
@@ -3520,6 +3533,11 @@ export const millrace = $root.millrace = (() => {
                 writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.group);
             if (message.index != null && $Object.hasOwnProperty.call(message, "index") && (typeof message.index === "object" ? message.index.low || message.index.high : message.index !== 0))
                 writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.index);
+            if (message.request != null && $Object.hasOwnProperty.call(message, "request") && (typeof message.request === "object" ? message.request.low || message.request.high : message.request !== 0))
+                writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.request);
+            if (message.entries != null && message.entries.length)
+                for (let i = 0; i < message.entries.length; ++i)
+                    $root.millrace.IndexRange.encode(message.entries[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
             if (message.identity != null && $Object.hasOwnProperty.call(message, "identity"))
                 writer.uint32(/* id 10, wireType 0 =*/80).uint32(message.identity);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -3570,6 +3588,23 @@ export const millrace = $root.millrace = (() => {
                             message.index = value;
                         else
                             delete message.index;
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.request = value;
+                        else
+                            delete message.request;
+                        continue;
+                    }
+                case 4: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.entries && message.entries.length))
+                            message.entries = [];
+                        message.entries.push($root.millrace.IndexRange.decode(reader, reader.size(), $undefined, _depth + 1));
                         continue;
                     }
                 case 10: {
@@ -3713,6 +3748,150 @@ export const millrace = $root.millrace = (() => {
             return message;
         };
         return RecordFound;
+    })();
+    millrace.RecordsFound = (function() {
+        const RecordsFound = function (properties) {
+            this.records = [];
+            this.covered = [];
+            this.lacking = [];
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        RecordsFound.prototype.group = 0;
+        RecordsFound.prototype.request = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        RecordsFound.prototype.records = $util.emptyArray;
+        RecordsFound.prototype.covered = $util.emptyArray;
+        RecordsFound.prototype.lacking = $util.emptyArray;
+        RecordsFound.prototype.identity = null;
+        // OneOf field names bound to virtual getters and setters
+        let $oneOfFields;
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(RecordsFound.prototype, "_identity", {
+            get: $util.oneOfGetter($oneOfFields = ["identity"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+        RecordsFound.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== 0)
+                writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.group);
+            if (message.request != null && $Object.hasOwnProperty.call(message, "request") && (typeof message.request === "object" ? message.request.low || message.request.high : message.request !== 0))
+                writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.request);
+            if (message.records != null && message.records.length)
+                for (let i = 0; i < message.records.length; ++i)
+                    writer.uint32(/* id 3, wireType 2 =*/26).bytes(message.records[i]);
+            if (message.covered != null && message.covered.length)
+                for (let i = 0; i < message.covered.length; ++i)
+                    $root.millrace.IndexRange.encode(message.covered[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+            if (message.lacking != null && message.lacking.length)
+                for (let i = 0; i < message.lacking.length; ++i)
+                    $root.millrace.IndexRange.encode(message.lacking[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+            if (message.identity != null && $Object.hasOwnProperty.call(message, "identity"))
+                writer.uint32(/* id 10, wireType 0 =*/80).uint32(message.identity);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        RecordsFound.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.RecordsFound();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.uint32())
+                            message.group = value;
+                        else
+                            delete message.group;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.request = value;
+                        else
+                            delete message.request;
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.records && message.records.length))
+                            message.records = [];
+                        message.records.push(reader.bytes());
+                        continue;
+                    }
+                case 4: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.covered && message.covered.length))
+                            message.covered = [];
+                        message.covered.push($root.millrace.IndexRange.decode(reader, reader.size(), $undefined, _depth + 1));
+                        continue;
+                    }
+                case 5: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.lacking && message.lacking.length))
+                            message.lacking = [];
+                        message.lacking.push($root.millrace.IndexRange.decode(reader, reader.size(), $undefined, _depth + 1));
+                        continue;
+                    }
+                case 10: {
+                        if (wireType !== 0)
+                            break;
+                        message.identity = reader.uint32();
+                        message._identity = "identity";
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        return RecordsFound;
     })();
     millrace.DigestNotice = (function() {
         const DigestNotice = function (properties) {

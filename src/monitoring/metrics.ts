@@ -64,8 +64,8 @@ export class ServerMetrics implements HostMetrics {
     this.counts.foundDamage += count;
   }
 
-  recordRepaired(): void {
-    this.counts.repairedRecords += 1;
+  recordRepaired(count = 1): void {
+    this.counts.repairedRecords += count;
   }
 
   digestMismatch(): void {

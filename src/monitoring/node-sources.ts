@@ -374,6 +374,7 @@ function assetReadiness(
   const assets: AssetReadiness[] = [];
   const { groups } = service.holder.opener;
   const damaged = new Set(groups.damaged().map(({ assignment }) => assignment));
+  const mending = cluster.host.mendingGroups();
   const isDownEverywhere = outages.review(cluster, (node) => routeWatch?.mayBeUpForOthers(node) === true);
   for (const account of cluster.catalogue.accounts()) {
     for (const assignment of cluster.catalogue.streams(account)) {
@@ -383,7 +384,9 @@ function assetReadiness(
       const isMember = assignment.members.includes(cluster.node);
       if (!isMember && (advice === undefined || local === undefined)) continue;
       const status = local?.instance.status;
-      const problem = status === undefined ? groups.whyClosed(assignment.group) : replicaProblem(cluster, status);
+      const damage = mending.has(assignment.group) ? 'damaged data is being fetched from other replicas' : undefined;
+      const problem =
+        status === undefined ? groups.whyClosed(assignment.group) : (replicaProblem(cluster, status) ?? damage);
       assets.push({
         account,
         stream: assignment.name,

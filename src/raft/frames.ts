@@ -4,7 +4,7 @@
  */
 import type { PersistentPoint } from '../storage/index.ts';
 import type { GroupId, LogIndex } from '../storage/format/index.ts';
-import type { GroupMessage } from './messages.ts';
+import type { GroupMessage, IndexRange } from './messages.ts';
 
 /** Either the messages of many groups, or one notice. */
 export type RaftFrame = readonly GroupMessage[] | NodeFrame;
@@ -41,16 +41,29 @@ export interface SnapshotChunk extends InGroup {
   readonly remainingBytes?: number | undefined;
 }
 
+/** Asks for entries that the sender can't read. */
 export interface RecordWanted extends InGroup {
   readonly kind: 'recordWanted';
+  /** The first of them. Version 0.5 knows no other field, and answers with `RecordFound`. */
   readonly index: LogIndex;
+  /** The answer repeats this number. 0: only `index` is wanted, as a `RecordFound`. */
+  readonly request: number;
+  readonly entries: readonly IndexRange[];
 }
 
 export interface RecordFound extends InGroup {
   readonly kind: 'record';
   readonly index: LogIndex;
-  /** Empty if the sender has no intact copy. Versions before 0.6 stay silent then. */
   readonly record: Buffer;
+}
+
+/** See `Answer` in host/record-answers.ts. */
+export interface RecordsFound extends InGroup {
+  readonly kind: 'records';
+  readonly request: number;
+  readonly records: readonly Buffer[];
+  readonly covered: readonly IndexRange[];
+  readonly lacking: readonly IndexRange[];
 }
 
 /** The sender lost its replica of a memory group in a restart, and has not heard from a leader since. */
@@ -94,6 +107,7 @@ export type NodeFrame =
   | SnapshotChunk
   | RecordWanted
   | RecordFound
+  | RecordsFound
   | NothingLeft
   | PersistentNotice
   | JournalCounter

@@ -13,7 +13,7 @@ export interface HostMetrics {
   scrubbed(bytes: number): void;
   /** This many records, checkpoints or files were found damaged. */
   damageFound(count: number): void;
-  recordRepaired(): void;
+  recordRepaired(count?: number): void;
   digestMismatch(): void;
 }
 

@@ -44,8 +44,10 @@ export const MAJORITY_LOST_AFTER_MS = 4 * FAILOVER_MS;
 export const AWAIT_ALL_MS = 5 * FAILOVER_MS;
 /** Shortest interval between two requests for the same entry. */
 export const REPAIR_AGAIN_MS = NODE_ANSWER_MS;
-/** After asking other replicas for records, the compactor gives them this long to answer. */
-export const REPAIR_PAUSE_MS = NODE_ANSWER_MS;
+/** A node waits this long for silent peers to mend its damage, before it calls itself ready all the same. */
+export const MENDING_PATIENCE_MS = 30 * NODE_ANSWER_MS;
+/** Damage that is found within this time of a log line waits for the next one. */
+export const DAMAGE_LINE_MS = 1_000;
 
 // Upkeep
 

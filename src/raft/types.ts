@@ -533,6 +533,8 @@ export interface RaftHost {
   isStored(id: GroupId): boolean;
   usage(): StoreUsage;
   scrubStatus(): ScrubStatus;
+  /** The groups with known damage that a peer may still mend, and those that may have had data in a file that is cut. */
+  mendingGroups(): ReadonlySet<GroupId>;
   /** Groups stored on this node that are not open. They are kept and reported, and only deleted on request. */
   storedGroups(): Promise<readonly GroupId[]>;
   /** Stops the group on this node, and keeps its data. Resolves when its last writes have ended. */

@@ -8,7 +8,7 @@
  */
 import { openRecord, RECORD_HEADER_BYTES } from './format/record.ts';
 import type { Entry, GroupId, LogIndex } from './format/entry.ts';
-import type { IndexRanges } from './index-ranges.ts';
+import { IndexRanges } from './index-ranges.ts';
 import { getUncached, listRange, type DiskBatch, type KeyValueDisk, UNREADABLE } from './key-value-disk.ts';
 import { entryKey, entryRange, indexOfEntryKey, type Pack } from './keys.ts';
 import type { PackCache } from './packs/pack-store.ts';
@@ -48,6 +48,17 @@ export interface CellContent {
   readonly entries: readonly Entry[];
   /** True if a record or the pack is damaged, or if the pack was replaced since the listing. */
   readonly isDamaged: boolean;
+  /** True if the disk has not returned a damaged part, which may be intact at the next attempt. */
+  readonly isUnreadable: boolean;
+}
+
+export interface FoundStep {
+  /** The intact entries, ascending. */
+  readonly entries: readonly Entry[];
+  /** Entries that the disk may have, but has not returned. */
+  readonly unreadable: IndexRanges;
+  /** Any other entry up to this index is missing, or its bytes are wrong. */
+  readonly through: number;
 }
 
 export interface VerifiedCell {
@@ -108,14 +119,22 @@ export class ColdRecords {
 
   /** True if nothing is stored of the entry, or if the disk returns its bytes and they are wrong. */
   async isProvenBad(index: LogIndex): Promise<boolean> {
-    const version = this.#version;
-    const values: (Buffer | undefined)[] = [];
-    const get = async (key: Buffer): Promise<Buffer | undefined> => values[values.push(await this.#disk.get(key)) - 1];
-    await this.packs.listed();
-    const pack = this.packs.at(index);
-    const loose = this.#open(index, await get(entryKey(this.#group, index)));
-    const found = loose ?? (pack && (await this.packs.read(pack, get))?.entry(index));
-    return found === undefined && !values.includes(UNREADABLE) && !(await this.#hasChangedSince(version));
+    const { entries, unreadable } = await this.readStep(index, index, 0);
+    return entries.length === 0 && unreadable.isEmpty;
+  }
+
+  /** Reads about `maxBytes` of the entries from..through, and tells a failed read from an entry that is not there. */
+  async readStep(from: number, through: number, maxBytes: number): Promise<FoundStep> {
+    await Promise.all([this.packs.listed(), this.#disk.whenIndexed?.(entryRange(this.#group, from, through))]);
+    const found = { entries: [] as Entry[], unreadable: new IndexRanges(), through };
+    for await (const step of this.#walk(from, through, this.#readForScan.bind(this, undefined), () => maxBytes)) {
+      for (const { first, last, content } of step) {
+        if (content.isUnreadable) found.unreadable.addRange(first, last);
+        for (const entry of content.entries) if (entry.index >= first && entry.index <= last) found.entries.push(entry);
+      }
+      return { ...found, through: step.at(-1)!.last };
+    }
+    return found;
   }
 
   /** Adds a loose record that came from another replica to `batch`. */
@@ -172,28 +191,36 @@ export class ColdRecords {
    */
   async readCell({ pack, loose }: Cell, pause?: ScanOptions['pause']): Promise<CellContent> {
     const entries: Entry[] = [];
-    let isDamaged = false;
+    let [isDamaged, isUnreadable] = [false, false];
+    const get = async (key: Buffer): Promise<Buffer | undefined> => {
+      const value = await this.#disk.get(key);
+      isUnreadable ||= value === UNREADABLE;
+      return value;
+    };
     for (const { index, record } of loose) {
-      const stored = record ?? (await this.#disk.get(entryKey(this.#group, index)));
+      const stored = record ?? (await get(entryKey(this.#group, index)));
       const entry = this.#open(index, stored);
       if (entry !== undefined) entries.push(entry);
       else isDamaged ||= stored !== undefined;
     }
-    if (pack === undefined) return { entries, isDamaged };
-    const open = await this.packs.read(pack);
+    if (pack === undefined) return { entries, isDamaged, isUnreadable };
+    const open = await this.packs.read(pack, get);
     await pause?.();
     const shadowed = new Set(entries.map(({ index }) => index));
     for (const index of open?.indexes ?? []) if (!shadowed.has(index)) entries.push(open!.entry(index)!);
-    return { entries: entries.sort((a, b) => a.index - b.index), isDamaged: isDamaged || open === undefined };
+    entries.sort((a, b) => a.index - b.index);
+    return { entries, isDamaged: isDamaged || open === undefined, isUnreadable };
+  }
+
+  async #readForScan(pause: ScanOptions['pause'], cell: Cell): Promise<readonly [CellContent, isMissed: boolean]> {
+    const content = await this.readCell(cell, pause);
+    return [content, content.isDamaged || content.entries.length === 0];
   }
 
   /** Reads the stored ones of `entries`, in order, while others may replace them. A bare index stands for damage. */
   async *scan(entries: IndexRanges, { stepBytes, pause }: ScanOptions = {}): AsyncIterable<(Entry | LogIndex)[]> {
     await this.listable();
-    const read = async (cell: Cell): Promise<readonly [CellContent, boolean]> => {
-      const content = await this.readCell(cell, pause);
-      return [content, content.isDamaged || content.entries.length === 0];
-    };
+    const read = this.#readForScan.bind(this, pause);
     for (const [from, through] of entries.ranges()) {
       for await (const step of this.#walk(from, through, read, stepBytes)) {
         const found: (Entry | LogIndex)[] = [];

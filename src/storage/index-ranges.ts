@@ -1,5 +1,6 @@
 /** A set of log indexes, kept as sorted, disjoint, inclusive ranges. The last range may end at Infinity. */
 import { lowerBound } from '../base/lower-bound.ts';
+import type { LogIndex } from './format/entry.ts';
 
 export class IndexRanges {
   /** The ranges as first, last, first, last, ... in ascending order. */
@@ -8,6 +9,12 @@ export class IndexRanges {
   static from(ranges: Iterable<readonly [number, number]>): IndexRanges {
     const set = new IndexRanges();
     for (const [first, last] of ranges) set.addRange(first, last);
+    return set;
+  }
+
+  static of(indexes: Iterable<number>): IndexRanges {
+    const set = new IndexRanges();
+    for (const index of indexes) set.addRange(index, index);
     return set;
   }
 
@@ -23,6 +30,42 @@ export class IndexRanges {
   /** The lowest range; undefined if the set is empty. */
   get first(): [number, number] | undefined {
     return this.isEmpty ? undefined : [this.#bounds[0]!, this.#bounds[1]!];
+  }
+
+  /** 0 if the set is empty. */
+  get highest(): number {
+    return this.#bounds.at(-1) ?? 0;
+  }
+
+  /** The first `count` indexes. */
+  lowest(count: number): LogIndex[] {
+    const bounds = this.#bounds;
+    const indexes: LogIndex[] = [];
+    for (let at = 0; at < bounds.length && indexes.length < count; at += 2) {
+      for (let index = bounds[at]!; index <= bounds[at + 1]! && indexes.length < count; index++)
+        indexes.push(index as LogIndex);
+    }
+    return indexes;
+  }
+
+  /** Visits each index, so the set must be small. */
+  filter(isKept: (index: LogIndex) => boolean): IndexRanges {
+    return IndexRanges.of(this.lowest(Infinity).filter(isKept));
+  }
+
+  /** The ranges, joined where at most `maxGap` indexes lie between them. */
+  spans(maxGap: number): [number, number][] {
+    const spans: [number, number][] = [];
+    for (const [first, last] of this.ranges()) {
+      const span = spans.at(-1);
+      if (span !== undefined && first - span[1] - 1 <= maxGap) span[1] = last;
+      else spans.push([first, last]);
+    }
+    return spans;
+  }
+
+  has(index: number): boolean {
+    return this.overlaps(index, index);
   }
 
   addRange(first: number, last: number): void {

@@ -20,7 +20,7 @@
  * encryption/ encrypts values on their way to the disk. docs/internals/storage.md has the details.
  */
 export type { CheckpointRoot, PageVersion } from './checkpoint-store.ts';
-export { type Cell, ColdRecords, type ScanOptions, type Replacement } from './cold-records.ts';
+export { type Cell, ColdRecords, type FoundStep, type ScanOptions, type Replacement } from './cold-records.ts';
 export { keepableBytes, spaceMarks } from './disk-space.ts';
 export type { EncryptionOptions } from './encryption/store-lock.ts';
 export type { CipherName } from './encryption/value-cipher.ts';

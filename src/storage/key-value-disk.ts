@@ -50,6 +50,20 @@ export interface FileCheck {
   readonly mended?: string;
 }
 
+/** The entries first..last of a group. */
+export interface EntrySpan {
+  readonly group: GroupId;
+  readonly first: number;
+  readonly last: number;
+}
+
+export interface CutFile {
+  readonly file: string;
+  /** Undefined if the file is missing. */
+  readonly bytes: number | undefined;
+  readonly expectedBytes: number;
+}
+
 export interface KeyValueDisk {
   /**
    * If this is set, calls of `write` may overlap; they take effect and resolve in their order. A second synced write is
@@ -83,6 +97,10 @@ export interface KeyValueDisk {
   erase?(group: GroupId, entries: IndexRanges): Promise<void>;
   /** Reads the files of the index one by one, and mends them. @throws {StorageError} INDEX_DAMAGED if it can't */
   verifyIndex?(): AsyncIterable<FileCheck>;
+  /** The files that were missing or too short when the disk was opened. */
+  readonly cutFiles?: readonly CutFile[];
+  /** The entries whose values lie in the missing parts of `cutFiles`. It reads the whole index, in steps. */
+  cutOffEntries?(): AsyncIterable<readonly EntrySpan[]>;
   usage?(): DiskUsage;
   batch(): DiskBatch;
   /**

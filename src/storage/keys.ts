@@ -25,7 +25,7 @@ import type { NodeId } from '../base/brand.ts';
 import { readSafeInteger, writeSafeInteger } from '../base/bytes/safe-integer.ts';
 import { BULK_PAGES, isLocalPage } from './format/pages.ts';
 import type { GroupId, LogIndex } from './format/entry.ts';
-import type { KeyRange } from './key-value-disk.ts';
+import type { EntrySpan, KeyRange } from './key-value-disk.ts';
 
 const NODE_SPACE = 0;
 const GROUP_SPACE = 1;
@@ -52,13 +52,6 @@ const PERSISTENT_PAGE = 8;
 const PACK = 9;
 const ERASED = 10;
 const LOCAL_PAGE = 11;
-
-/** The entries first..last of a group. */
-export interface EntrySpan {
-  readonly group: GroupId;
-  readonly first: number;
-  readonly last: number;
-}
 
 /** A pack of records (packs/pack-format.ts), as its key describes it. */
 export interface Pack {

@@ -68,6 +68,10 @@ function noticeFields(frame: NodeFrame): object {
     const entries = frame.items.flatMap((item) => (item.kind === 'entry' ? [item.record] : []));
     return { ...frame, pages: frame.items.filter(({ kind }) => kind === 'page'), entries };
   }
+  if (frame.kind === 'recordWanted') return { ...frame, entries: frame.entries.map(rangeFields) };
+  if (frame.kind === 'records') {
+    return { ...frame, covered: frame.covered.map(rangeFields), lacking: frame.lacking.map(rangeFields) };
+  }
   if (frame.kind !== 'persistentPages') return frame;
   return { ...frame, ...frame.point, pages: frame.pages.map(([key, value]) => ({ key, value })) };
 }
@@ -135,6 +139,10 @@ function noticeOf(kind: NodeFrame['kind'], fields: Plain): NodeFrame {
       ...entries.map((record) => ({ kind: 'entry', record })),
     ];
     return { kind, ...rest, items } as unknown as NodeFrame;
+  }
+  if (kind === 'recordWanted') return { kind, ...fields, entries: rangesOf(fields['entries']) } as NodeFrame;
+  if (kind === 'records') {
+    return { kind, ...fields, covered: rangesOf(fields['covered']), lacking: rangesOf(fields['lacking']) } as NodeFrame;
   }
   if (kind === 'persistentPages') {
     const { pages, index, term, checksum, ...inGroup } = fields as Plain & { readonly pages: PlainPage[] };

@@ -102,10 +102,11 @@ export class FrameIntake {
         group.receiveFrame(from, frame);
         return;
       case 'record':
-        void repair.received(group, from, frame.index, Buffer.from(frame.record));
+      case 'records':
+        void repair.received(group, from, frame);
         return;
       case 'recordWanted':
-        void repair.asked(group, from, frame.index);
+        void repair.asked(group, from, frame);
     }
   }
 

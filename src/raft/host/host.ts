@@ -19,6 +19,7 @@ import { DEFAULT_CHECKPOINT_POLICY, type CheckpointPolicy } from '../group/check
 import { worthCheckpointing } from '../group/checkpoints/replay-bound.ts';
 import { worthReleasing } from '../group/upkeep/log-budget.ts';
 import { makeMembership } from '../../storage/format/index.ts';
+import { CutFileCheck } from './cut-file-check.ts';
 import { FirstElections } from './first-elections.ts';
 import { FrameIntake } from './frame-intake.ts';
 import { Group } from '../group/group.ts';
@@ -125,6 +126,7 @@ export class Host implements RaftHost, GroupHost<Group> {
   readonly #peers: Peers;
   readonly #repair: RecordRepair;
   readonly #scrubber: Scrubber;
+  readonly #cutFiles: CutFileCheck;
   readonly #writer: BatchWriter;
   readonly #amnesia: Amnesia;
   readonly #intake: FrameIntake;
@@ -188,6 +190,7 @@ export class Host implements RaftHost, GroupHost<Group> {
       group: (id) => this.#groups.get(id),
       intervalMs: options.scrubIntervalMs ?? (() => 0),
     });
+    this.#cutFiles = new CutFileCheck(this, options.storage, (id) => this.#groups.get(id));
     if (options.storage.wasRebuilt) this.#countMended();
     this.#amnesia = new Amnesia({
       peers: this.#peers,
@@ -371,6 +374,12 @@ export class Host implements RaftHost, GroupHost<Group> {
     return { ...this.#scrubber.status, damagedRecords: this.#repair.damagedCount };
   }
 
+  mendingGroups(): ReadonlySet<GroupId> {
+    const isSuspect = (group: Group): boolean => !group.members.isAlone && this.#cutFiles.suspects(group);
+    const suspects = [...this.#groups.values()].filter(isSuspect).map(({ id }) => id);
+    return new Set([...suspects, ...this.#repair.mendableGroups()]);
+  }
+
   storedGroups(): Promise<readonly GroupId[]> {
     return Promise.resolve(this.#storage.groups().filter((id) => !this.#groups.has(id)));
   }
@@ -421,7 +430,7 @@ export class Host implements RaftHost, GroupHost<Group> {
 
   async shutdown(options: { readonly transferLeaderships: boolean }): Promise<void> {
     const groups = [...this.#groups.values()];
-    const scrubbing = this.#scrubber.stop();
+    const scrubbing = Promise.all([this.#scrubber.stop(), this.#cutFiles.stop()]);
     // A transfer needs ticks, so it would never end on a host that has stopped.
     if (options.transferLeaderships && !this.#stopped) {
       await Promise.all(
@@ -683,6 +692,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     for (const upkeep of upkeeps) upkeep.review();
     for (const [upkeep, how] of worthReleasing(upkeeps)) upkeep.release(how);
     this.#repair.review();
+    this.#cutFiles.review();
     this.#scrubber.review();
     this.#unopened.review();
     this.flows.review();

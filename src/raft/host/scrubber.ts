@@ -18,8 +18,10 @@ import type { GroupId, LogIndex, ScrubStatus } from '../types.ts';
 
 /** However long the interval is, a pass reads 1 MiB a second. */
 const MIN_BYTES_PER_MS = (1024 * 1024) / 1000;
-/** It reads this much faster after its beginning and after each finding, so that a small store is through in seconds. */
+/** It reads this much faster at its beginning, so that a small store is through in seconds. */
 const HURRY = { bytes: 32 * 1024 * 1024, factor: 4 };
+/** After a finding it reads much faster, until this many bytes were whole: more damage is likely. */
+const ALARM = { bytes: 1024 * 1024 * 1024, factor: 32 };
 /** A step counts as this many bytes at least, so that thousands of tiny groups are paced too. */
 const MIN_STEP_BYTES = 8 * 1024;
 const STEPS_PER_GROUP = 2;
@@ -54,6 +56,7 @@ export class Scrubber {
   /** The time at which the bytes read so far are within the pace. */
   #paidMs = 0;
   #hurriedBytes = 0;
+  #alarmedBytes = 0;
   #notedMs: number;
   #working: Promise<void> | undefined;
   #isStopped = false;
@@ -66,7 +69,7 @@ export class Scrubber {
     this.#startMs = this.#notedMs = options.host.runtime.monotonicMs();
   }
 
-  get status(): Omit<ScrubStatus, 'damagedRecords'> {
+  get status(): Pick<ScrubStatus, 'passedUs' | 'overdueMs'> {
     const { host, intervalMs } = this.#options;
     const nowUs = host.runtime.wallUs();
     const { sinceUs, passedUs } = this.#progress ?? { sinceUs: nowUs };
@@ -77,7 +80,7 @@ export class Scrubber {
   /** Call it whenever damage is found that was not known. */
   damageFound(): void {
     this.#isWanted = true;
-    this.#hurriedBytes = HURRY.bytes;
+    this.#alarmedBytes = ALARM.bytes;
   }
 
   /** Call it about once a second. */
@@ -121,6 +124,7 @@ export class Scrubber {
     if (pass.groups.size > 0) return;
     await this.#readArchives(pass);
     this.#pass = undefined;
+    if (!this.#isWanted) this.#alarmedBytes = 0;
     this.#progress = { sinceUs: this.#progress.sinceUs, passedUs: host.runtime.wallUs() };
     host.logger.debug({ ms: Math.round(host.runtime.monotonicMs() - pass.begunMs) }, 'scrub.passed');
     await this.#note();
@@ -167,7 +171,8 @@ export class Scrubber {
         if (step.isCheckpointDamaged === true) return this.#checkpointDamaged(group);
         pass.groups.set(id, step.next);
         this.#progress = { ...this.#progress!, next: { group: id, index: step.next } };
-        await this.#pace(step.bytes, pass);
+        // Damage seldom ends where a step does, so the search goes on at once until it finds intact records.
+        await this.#pace(step.bytes, step.damaged.length === 0 ? pass : undefined);
       }
       return true;
     } catch (error) {
@@ -213,15 +218,17 @@ export class Scrubber {
     }
   }
 
-  /** Waits until the pace allows the next step. @throws {StorageError} STORAGE_CLOSED */
-  async #pace(bytes: number, pass: Pass): Promise<void> {
+  /** Waits until the pace of `pass` allows the next step. @throws {StorageError} STORAGE_CLOSED */
+  async #pace(bytes: number, pass: Pass | undefined): Promise<void> {
     const { host, intervalMs } = this.#options;
     const { runtime } = host;
     host.metrics.scrubbed(bytes);
     const countedBytes = Math.max(bytes, MIN_STEP_BYTES);
-    const minBytesPerMs = MIN_BYTES_PER_MS * (this.#hurriedBytes > 0 ? HURRY.factor : 1);
-    const bytesPerMs = Math.max(minBytesPerMs, (2 * pass.bytes) / intervalMs());
+    const factor = this.#alarmedBytes > 0 ? ALARM.factor : this.#hurriedBytes > 0 ? HURRY.factor : 1;
+    const minBytesPerMs = MIN_BYTES_PER_MS * factor;
+    const bytesPerMs = pass === undefined ? Infinity : Math.max(minBytesPerMs, (2 * pass.bytes) / intervalMs());
     this.#hurriedBytes -= countedBytes;
+    this.#alarmedBytes -= countedBytes;
     // The time of the step itself counts, but a longer delay is not made up for in a burst.
     this.#paidMs = Math.max(this.#paidMs, runtime.monotonicMs() - SCRUB_NAP_MS);
     this.#paidMs += countedBytes / bytesPerMs;

@@ -8,8 +8,10 @@ import type { IndexRanges } from '../index-ranges.ts';
 import {
   getUncached,
   listRange,
+  type CutFile,
   type DiskBatch,
   type DiskUsage,
+  type EntrySpan,
   type FileCheck,
   type RangeListing,
   type KeyRange,
@@ -83,6 +85,14 @@ export class EncryptedDisk implements KeyValueDisk {
 
   async *verifyIndex(): AsyncIterable<FileCheck> {
     yield* this.#inner.verifyIndex?.() ?? [];
+  }
+
+  get cutFiles(): readonly CutFile[] {
+    return this.#inner.cutFiles ?? [];
+  }
+
+  async *cutOffEntries(): AsyncIterable<readonly EntrySpan[]> {
+    yield* this.#inner.cutOffEntries?.() ?? [];
   }
 
   usage(): DiskUsage {

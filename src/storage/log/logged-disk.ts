@@ -13,8 +13,10 @@ import { BatchLog, type LogPosition } from './batch-log.ts';
 import { type Change, type Location } from './batch-record.ts';
 import type { IndexRanges } from '../index-ranges.ts';
 import {
+  type CutFile,
   type DiskBatch,
   type DiskUsage,
+  type EntrySpan,
   type FileCheck,
   type RangeListing,
   type KeyRange,
@@ -22,6 +24,7 @@ import {
   type PutFacts,
   UNREADABLE,
 } from '../key-value-disk.ts';
+import { CutSegments } from './cut-segments.ts';
 import { GuardedReads, type ReadFailureListener } from './guarded-reads.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import type { IndexCopy } from './index-copy.ts';
@@ -99,6 +102,7 @@ export class LoggedDisk implements KeyValueDisk {
   readonly #log: BatchLog;
   readonly #index: ValueIndex;
   readonly #upkeep: LogUpkeep;
+  readonly #cut: CutSegments;
   readonly #unindexed = new UnindexedBatches();
   readonly #read: ReadValue;
   readonly #readUncached: ReadValue;
@@ -117,6 +121,7 @@ export class LoggedDisk implements KeyValueDisk {
     this.#runtime = options.runtime ?? new SystemRuntime();
     this.#log = log;
     this.#index = index;
+    this.#cut = new CutSegments(log, index);
     this.#read = joiningReads(this.#runtime, (location) => this.#readAsLoad(location));
     this.#readUncached = joiningReads(this.#runtime, (location) => this.#log.readUncached(location));
     this.#lastNumber = last;
@@ -144,7 +149,8 @@ export class LoggedDisk implements KeyValueDisk {
       new GuardedReads(runtime, options.onReadFailure),
     );
     const index = await ValueIndex.open(options.database, options.mayBeLarge, options.copy);
-    log.startAfter(index.replayStart.segment);
+    // The number of a segment that is missing must not be given to a new one.
+    log.startAfter(Math.max(index.replayStart.segment, index.expectedLengths().at(-1)?.[0] ?? 0));
     const replay = await findReplay(log, index);
     if (options.mayHaveGaps === false && (replay.batches[0]?.number ?? 0) > index.latest + 1) {
       await log.close();
@@ -278,6 +284,14 @@ export class LoggedDisk implements KeyValueDisk {
   async *verifyIndex(): AsyncIterable<FileCheck> {
     await this.#upkeep.updateCopy();
     yield* this.#options.copy?.verify() ?? [];
+  }
+
+  get cutFiles(): readonly CutFile[] {
+    return this.#cut.files;
+  }
+
+  cutOffEntries(): AsyncIterable<readonly EntrySpan[]> {
+    return this.#cut.entries();
   }
 
   usage(): DiskUsage {

@@ -8,7 +8,8 @@ import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer
 import { unlessReadFails } from '../../base/errors.ts';
 import type { GroupId } from '../format/entry.ts';
 import type { BatchLog, LoggedBatch } from './batch-log.ts';
-import { entriesOfKey, type EntrySpan } from '../keys.ts';
+import type { EntrySpan } from '../key-value-disk.ts';
+import { entriesOfKey } from '../keys.ts';
 import type { ValueIndex } from './value-index.ts';
 
 const SPAN_BYTES = 20;

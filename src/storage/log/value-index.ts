@@ -3,7 +3,8 @@
  * index is updated after the log and without sync: updates lost in a power failure are still in the log. Under its own
  * keys, which begin with ff, the index also keeps:
  *
- *     ff 01 <u32 segment>   how many bytes of values in this segment are still referenced by a key
+ *     ff 01 <u32 segment>   u64 bytes of values in this segment that a key still refers to | u64 where the last value
+ *                           ends, which versions before 0.6 leave out
  *     ff 02                 u64 number of the last batch in the index
  *     ff 03                 u64 number | u32 segment | u32 offset: start of replay; earlier batches are in tables
  *     ff 04 <u64 number>    never stored: a mark in the log (batch-record.ts)
@@ -34,6 +35,7 @@ const LATEST_KEY = Buffer.from([SPACE, 2]);
 const START_KEY = Buffer.from([SPACE, 3]);
 const CHURN_KEY = Buffer.from([SPACE, 6]);
 const COUNT = 1;
+const COUNT_BYTES = 16;
 const CONTENTS = 5;
 const SEGMENT_KEY_BYTES = 6;
 /** Bytes that the database stores for a change, beside its key and value. */
@@ -80,7 +82,9 @@ export class ValueIndex {
   readonly #mayBeLarge: (key: Buffer) => boolean;
   readonly #copy: IndexCopy | undefined;
   readonly #liveBytes = new Map<number, number>();
+  readonly #valuesEnd = new Map<number, number>();
   #freedBytes = 0;
+  readonly #recounted = new Set<number>();
   #churnBytes = 0;
   #bytes = 0;
   #latest = 0;
@@ -107,7 +111,9 @@ export class ValueIndex {
     }
     for await (const [key, value] of database.entries(COUNTS)) {
       const content = openValue(key, value);
-      if (content !== undefined) index.#liveBytes.set(key.readUInt32BE(2), readSafeInteger(content, 0));
+      if (content === undefined) continue;
+      index.#liveBytes.set(key.readUInt32BE(2), readSafeInteger(content, 0));
+      if (content.length >= COUNT_BYTES) index.#valuesEnd.set(key.readUInt32BE(2), readSafeInteger(content, 8));
     }
     const churn = await index.#own(CHURN_KEY);
     index.#bytes = await database.size();
@@ -146,6 +152,20 @@ export class ValueIndex {
 
   liveBytesOf(segment: number): number {
     return this.#liveBytes.get(segment) ?? 0;
+  }
+
+  /** The segments that hold values in use, each with the least length that its file must have. */
+  expectedLengths(): (readonly [segment: number, bytes: number])[] {
+    const used = [...this.#liveBytes].filter(([, bytes]) => bytes > 0);
+    return used.map(([segment, bytes]) => [segment, Math.max(bytes, this.#valuesEnd.get(segment) ?? 0)]);
+  }
+
+  /** No key refers to a value that ends after `bytes` in this closed segment. Stored with the next update. */
+  endsAt(segment: number, bytes: number): void {
+    if (!this.#liveBytes.has(segment)) return;
+    this.#valuesEnd.set(segment, bytes);
+    this.#liveBytes.set(segment, Math.min(bytes, this.liveBytesOf(segment)));
+    this.#recounted.add(segment);
   }
 
   /** Returns the value, or its position in the log. */
@@ -196,7 +216,8 @@ export class ValueIndex {
   async apply(batches: readonly LoggedBatch[]): Promise<void> {
     const locations = await this.#locationsBefore(batches);
     const update = this.#database.batch();
-    const counted = new Set<number>();
+    const counted = new Set(this.#recounted);
+    this.#recounted.clear();
     const lastPuts = this.#lastSmallPuts(batches);
     for (const batch of batches) {
       for (const change of batch.changes) {
@@ -204,7 +225,7 @@ export class ValueIndex {
         if (!isReplaced) this.#apply(update, batch, change, locations, counted);
       }
     }
-    for (const segment of counted) putNumber(update, segmentKey(COUNT, segment), this.liveBytesOf(segment));
+    for (const segment of counted) this.#putCount(update, segment);
     const latest = batches.at(-1)!.number;
     putNumber(update, LATEST_KEY, latest);
     await this.#database.write(update, false);
@@ -265,7 +286,11 @@ export class ValueIndex {
       this.#freedBytes += before.bytes;
       this.#count(before.segment, -before.bytes, counted);
     }
-    if (after !== undefined) this.#count(after.segment, after.bytes, counted);
+    if (after !== undefined) {
+      this.#count(after.segment, after.bytes, counted);
+      const end = Math.max(this.#valuesEnd.get(after.segment) ?? 0, after.offset + after.bytes);
+      this.#valuesEnd.set(after.segment, end);
+    }
     if (after !== undefined) locations.set(name!, after);
     else if (before !== undefined) locations.delete(name!);
     if (after !== undefined) update.put(key, sealLocation(key, after));
@@ -276,6 +301,14 @@ export class ValueIndex {
   #count(segment: number, bytes: number, counted: Set<number>): void {
     this.#liveBytes.set(segment, Math.max(0, this.liveBytesOf(segment) + bytes));
     counted.add(segment);
+  }
+
+  #putCount(update: DiskBatch, segment: number): void {
+    const key = segmentKey(COUNT, segment);
+    const content = Buffer.allocUnsafe(COUNT_BYTES);
+    writeSafeInteger(content, this.liveBytesOf(segment), 0);
+    writeSafeInteger(content, this.#valuesEnd.get(segment) ?? 0, 8);
+    update.put(key, sealValue(key, content));
   }
 
   /** See segment-contents.ts. Undefined if they were never stored. */
@@ -326,6 +359,8 @@ export class ValueIndex {
   /** Removes a deleted segment from the index. */
   async forget(segment: number): Promise<void> {
     this.#liveBytes.delete(segment);
+    this.#valuesEnd.delete(segment);
+    this.#recounted.delete(segment);
     const update = this.#database.batch();
     update.delete(segmentKey(COUNT, segment));
     update.delete(segmentKey(CONTENTS, segment));

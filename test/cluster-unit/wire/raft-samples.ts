@@ -136,7 +136,8 @@ const { record } = entriesAfter(4, 2, group, [Buffer.from('entry')])[0]!;
 /** Notices that end with a field of known length. */
 export const NOTICES: readonly NodeFrame[] = [
   { kind: 'beat', incarnation: 2 ** 52, receiverIncarnation: 0, receiverCounter: 9 },
-  { kind: 'recordWanted', group, identity: 0xffff_ffff, index: far },
+  { kind: 'recordWanted', group, identity: 0xffff_ffff, index: far, request: 0, entries: [] },
+  { kind: 'recordWanted', group, index: far, request: 2 ** 40, entries: [[far, far + 9]] },
   { kind: 'nothingLeft', group, identity: 0 },
   { kind: 'persistentPages', group, point: { index: 0 as LogIndex, term: 0 as Term, checksum: 0 }, pages: [] },
   {
@@ -156,6 +157,7 @@ export const NOTICES: readonly NodeFrame[] = [
 
 export const NOTICES_WITH_RECORDS: readonly NodeFrame[] = [
   { kind: 'record', group, index: far, record },
+  { kind: 'records', group, request: 2 ** 40, records: [record], covered: [[1, far]], lacking: [[2, 3]] },
   { kind: 'chunk', group, transfer: 2 ** 33, number: 0, last: false, items: [] },
   {
     kind: 'chunk',

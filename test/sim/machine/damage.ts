@@ -67,6 +67,15 @@ export function flipText(volume: Volume, text: string): void {
   flushIndex(volume);
 }
 
+/** True if the log or the index has an intact copy of `text`. */
+export function holdsText({ root }: Volume, text: string): boolean {
+  const files = directories(root).flatMap(({ names }) => [...names.values()]);
+  if (files.some((file) => file instanceof File && file.includes(text))) return true;
+  return indexIn(root)
+    .entries(GROUPS)
+    .some(([, value]) => value.includes(text));
+}
+
 /** Makes the index durable, as LevelDB may at any time. A node can't rebuild an empty index from a log with a hole. */
 export function flushIndex({ root }: Volume): void {
   indexIn(root).beginSync()();

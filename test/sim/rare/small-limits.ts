@@ -58,6 +58,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
     MIN_PIECE_BYTES: 2 * KIB,
   },
   'raft/group/checkpoints/checkpointer.ts': { SLICE_BYTES: 256 },
+  'raft/host/record-answers.ts': { MAX_ENTRIES: 3, MAX_SPANS: 2, MAX_SPAN_GAP: 1, ANSWER_BYTES: KIB },
   'raft/group/checkpoints/snapshot-sender.ts': { CHUNK_BYTES: 2 * KIB, MAX_PENDING_BYTES: 8 * KIB },
   'raft/group/checkpoints/snapshot-source.ts': { MAX_PAGES_AT_ONCE: 2 },
   'raft/group/group.ts': { WINDOW_BYTES: 512 },

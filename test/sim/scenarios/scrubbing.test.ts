@@ -6,7 +6,7 @@ import { SECOND_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, settledMembers } from '../clients/jetstream.ts';
 import { groupOf } from '../inspector.ts';
-import { flipText, indexIn } from '../machine/damage.ts';
+import { flipText, holdsText, indexIn } from '../machine/damage.ts';
 import { createStream, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
@@ -191,10 +191,7 @@ scenario(
     node.start();
     await stage.healthy();
     for (const seq of [13, 55]) assert.ok(await api(stage.operator.admin, 'STREAM.MSG.DELETE.S', { seq }));
-    const holds = (seq: number): boolean =>
-      indexIn(node.volume.root)
-        .entries({ from: Buffer.of(1), to: Buffer.of(2) })
-        .some(([, value]) => value.includes(`payload ${seq} `));
+    const holds = (seq: number): boolean => holdsText(node.volume, `payload ${seq} `);
     await stage.eventually('both are erased', () => holds(12) && !holds(13) && !holds(55));
     assert.ok(node.logged.has('record.repaired'));
     assert.deepEqual(await unreadableAlone(stage, node), [13, 55]);

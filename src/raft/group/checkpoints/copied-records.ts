@@ -7,13 +7,16 @@ import { StorageError } from '../../../base/errors.ts';
 import { pause, type Runtime } from '../../../base/runtime.ts';
 import type { GroupStorage, IndexRanges, ScanOptions } from '../../../storage/index.ts';
 import { REPAIR_AGAIN_MS } from '../../time-limits.ts';
+import type { NeededEntry } from '../../kept-records.ts';
 import type { Entry, GroupHandle, LogIndex, StateMachine } from '../../types.ts';
 import type { GroupMembers } from '../group-members.ts';
 import type { Checkpointer } from './checkpointer.ts';
 
 /** A transfer fails after this many attempts to get one record. The next one continues near it. */
 const MAX_ATTEMPTS = 20;
-const NO_NEEDS: readonly LogIndex[] = [];
+/** Missing records are fetched this many at a time, or this many bytes of them. */
+const GAPS_AT_ONCE = { count: 1024, bytes: 1024 * 1024 };
+const NO_NEEDS: readonly NeededEntry[] = [];
 
 export interface CopiedGroup {
   readonly runtime: Runtime;
@@ -49,7 +52,7 @@ export async function* copiedRecords(
     }
     yield read;
   }
-  yield* gaps.fill(await needs.takeBefore((entries.ranges().at(-1)?.[1] ?? 0) + 1));
+  yield* gaps.fill(await needs.takeBefore(entries.highest + 1));
 }
 
 /** Walks through the entries that the last durable checkpoint needs. It needs no old entry that an earlier one doesn't. */
@@ -69,18 +72,18 @@ class Needs {
 
   /** True if it is known without a read that no needed entry is left before `index`. */
   skipsNoneBefore(index: number): boolean {
-    return index <= this.#through && (this.#known[this.#at] ?? Infinity) >= index;
+    return index <= this.#through && (this.#known[this.#at]?.index ?? Infinity) >= index;
   }
 
   pass(index: LogIndex): void {
-    if (this.#known[this.#at] === index) this.#at++;
+    if (this.#known[this.#at]?.index === index) this.#at++;
   }
 
   /** Passes the needed entries before `index`, and returns them. */
-  async takeBefore(index: number): Promise<LogIndex[]> {
-    const taken: LogIndex[] = [];
+  async takeBefore(index: number): Promise<NeededEntry[]> {
+    const taken: NeededEntry[] = [];
     for (;;) {
-      while ((this.#known[this.#at] ?? Infinity) < index) taken.push(this.#known[this.#at++]!);
+      while ((this.#known[this.#at]?.index ?? Infinity) < index) taken.push(this.#known[this.#at++]!);
       if (index <= this.#through) return taken;
       await this.#readNext();
     }
@@ -91,8 +94,7 @@ class Needs {
     while (checkpointer.isRootInFlight) await checkpointer.rootIsReadable();
     const from = (this.#through + 1) as LogIndex;
     const answer = machine.records?.needed(from);
-    const indexes = Array.from(answer?.entries ?? [], ({ index }) => index);
-    this.#known = indexes.filter((index) => index >= from && this.#wanted.overlaps(index, index));
+    this.#known = [...(answer?.entries ?? [])].filter(({ index }) => index >= from && this.#wanted.has(index));
     this.#at = 0;
     this.#through = answer?.through ?? Infinity;
   }
@@ -110,10 +112,17 @@ class GapFiller {
     this.#to = to;
   }
 
-  async *fill(indexes: readonly LogIndex[]): AsyncIterable<readonly CopiedRecord[]> {
-    for (const index of indexes) {
-      const record = await this.#obtain(index);
-      if (record !== undefined) yield [{ index, record }];
+  async *fill(gaps: readonly NeededEntry[]): AsyncIterable<readonly CopiedRecord[]> {
+    for (let at = 0; at < gaps.length;) {
+      const indexes: LogIndex[] = [];
+      for (let bytes = 0; at < gaps.length && indexes.length < GAPS_AT_ONCE.count && bytes < GAPS_AT_ONCE.bytes; at++) {
+        indexes.push(gaps[at]!.index);
+        bytes += gaps[at]!.bytes;
+      }
+      const records = await Promise.all(indexes.map((index) => this.#obtain(index)));
+      yield records.flatMap((record, position) =>
+        record === undefined ? [] : [{ index: indexes[position]!, record }],
+      );
     }
   }
 

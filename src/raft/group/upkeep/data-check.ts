@@ -25,7 +25,7 @@ export interface CheckStep {
   /** The first entry that is not checked yet. */
   readonly next: LogIndex;
   readonly records: number;
-  /** Bytes that were read, or that are being fetched. */
+  /** Bytes that were read. */
   readonly bytes: number;
   /** Needed entries that are missing or damaged. Their repair has begun. */
   readonly damaged: readonly LogIndex[];
@@ -45,9 +45,14 @@ export class DataCheck {
 
   /** The checkpoint counts as a part of the first entry. */
   async *steps(from: LogIndex): AsyncIterable<CheckStep> {
-    if (from === 1 && !(yield* this.#checkPages())) return;
+    if (from !== 1 || (yield* this.#checkPages())) yield* this.recordSteps(from, Infinity);
+  }
+
+  /** Checks the entries from..through, without the checkpoint. */
+  async *recordSteps(from: LogIndex, through: number): AsyncIterable<CheckStep> {
     while (this.#mustWait()) await this.#group.checkpointer.rootIsReadable();
-    const { storage, storedThrough } = this.#group;
+    const { storage } = this.#group;
+    const storedThrough = Math.min(through, this.#group.storedThrough);
     let [first, bytes, records, intact] = [from as number, 0, 0, new IndexRanges()];
     for await (const cell of storage.cold.verify(from, storedThrough)) {
       for (const index of cell.intact) intact.addRange(index, index);
@@ -102,7 +107,6 @@ export class DataCheck {
       lacking.remove(0, through);
       const damaged = found.map(({ index }) => index);
       if (damaged.length > 0) this.#group.fetchRecords(damaged);
-      for (const entry of found) bytes += entry.bytes;
       yield { next: (through + 1) as LogIndex, records: records + damaged.length, bytes, damaged };
       [bytes, records] = [0, 0];
     } while (!lacking.isEmpty);

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { Erasure } from '../../kept-records.ts';
-import type { GroupStorage } from '../../../storage/index.ts';
+import type { GroupStorage, IndexRanges } from '../../../storage/index.ts';
 import type { LogIndex, StateMachine } from '../../types.ts';
 import type { Action } from '../actions.ts';
 import type { Applier } from '../applier.ts';
@@ -110,9 +110,11 @@ export class GroupUpkeep implements CheckedGroup, ErasingGroup, HeldLog {
   }
 
   /** A damaged pack is replaced when all its entries are repaired. */
-  repaired(index: LogIndex): void {
-    const pack = this.storage.cold.packs.at(index);
-    if (pack !== undefined) this.#compactor.recheck(pack.first, pack.last);
+  repaired(entries: IndexRanges): void {
+    for (const [first, last] of entries.ranges()) {
+      for (const pack of this.storage.cold.packs.within(first, last, last - first + 1))
+        this.#compactor.recheck(pack.first, pack.last);
+    }
   }
 
   /** The group's state is being replaced. */

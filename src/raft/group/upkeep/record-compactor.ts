@@ -7,7 +7,6 @@
 import { pause } from '../../../base/runtime.ts';
 import { nextSlice } from '../../../base/slices.ts';
 import { IndexRanges, type KeyRange, packsRange, type Replacement } from '../../../storage/index.ts';
-import { REPAIR_PAUSE_MS } from '../../time-limits.ts';
 import type { NodeView } from '../node-view.ts';
 import type { KeptGroup } from './kept-group.ts';
 import { prepareStep, type StepResult } from './compaction-step.ts';
@@ -204,7 +203,7 @@ export class RecordCompactor {
       if (result.unreadable.length === 0) return this.#mayPause(result) ? PACING.pauseMs : 0;
       if (queue === this.#strict) this.#metDamage = true;
       group.fetchRecords(result.unreadable);
-      return REPAIR_PAUSE_MS;
+      return 0;
     } finally {
       this.#isInStep = false;
       queue.addRange(next, through);
