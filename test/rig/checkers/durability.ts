@@ -12,6 +12,7 @@ export function floodKept({ cluster, load }: { readonly cluster: Cluster; readon
   const nodes = cluster.nodes.map(({ name }) => name);
   const all = [
     clientsServed(acks, nodes, clients),
+    { figures: { 'interrupted reads': load.interruptions.length } },
     replicasKept(acks, nodes, replicas),
     repetitions.length > 0 ? repetitionsRecognised(acks, repetitions) : {},
     readers.size > 0 ? readInOrder(acks, readers) : {},

@@ -8,6 +8,8 @@ const PATIENCE_MS = 30_000;
 const MAX_LATE_BATCHES = 3;
 const NS_PER_MS = 1e6;
 
+type Requester = Pick<RawClient, 'request'>;
+
 /** A stream that has its name as its subject. */
 export interface ReadStream {
   readonly stream: string;
@@ -56,40 +58,58 @@ export class ReplicaRead implements Copy {
   }
 }
 
-/** Reads with a consumer, which the cluster may place on any node. @throws if the cluster doesn't serve it to the end */
-export async function readAsClient(url: string, source: ReadStream): Promise<Copy> {
-  const { stream } = source;
-  const copy = { seqs: [] as number[], ids: [] as number[] };
-  const client = await RawClient.connect(url);
-  try {
-    const config = { ack_policy: 'none', inactive_threshold: PATIENCE_MS * NS_PER_MS };
-    const [answer] = await client.request(
-      `$JS.API.CONSUMER.CREATE.${stream}`,
-      JSON.stringify({ stream_name: stream, config }),
-    );
-    const { name } = JSON.parse(answer!.payload) as { name: string };
-    for (;;) {
-      const { messages, status, isLate } = await batchOf(client, `CONSUMER.MSG.NEXT.${stream}.${name}`, {
-        batch: BATCH,
-        no_wait: true,
-      });
+/** Reads with a consumer, which the cluster may place on any node. Like an ordered consumer, it can continue with a new one. */
+export class ClientRead implements Copy {
+  readonly seqs: number[] = [];
+  readonly ids: number[] = [];
+  readonly #source: ReadStream;
+
+  constructor(source: ReadStream) {
+    this.#source = source;
+  }
+
+  /** Reads after the last message so far. @throws if the cluster doesn't serve this consumer to the end */
+  async continueAt(url: string): Promise<void> {
+    const client = await RawClient.connect(url);
+    try {
+      await this.readWith(client);
+    } finally {
+      client.close();
+    }
+  }
+
+  async readWith(client: Requester): Promise<void> {
+    const { stream } = this.#source;
+    const name = await this.#addConsumer(client);
+    for (let deliveries = 0; ;) {
+      const pull = { batch: BATCH, no_wait: true };
+      const { messages, status, isLate } = await batchOf(client, `CONSUMER.MSG.NEXT.${stream}.${name}`, pull);
       for (const { replyTo, payload } of messages) {
         const [seq, delivery] = replyTo.split('.').slice(-4).map(Number);
-        // An ordered consumer would begin again too. The stream is not to blame.
-        if (delivery !== copy.seqs.length + 1) throw new Error('the consumer was interrupted');
-        copy.seqs.push(seq!);
-        copy.ids.push(source.idOf(payload));
+        // A new leader may repeat deliveries, and a broken link may lose some. The stream is not to blame.
+        if (delivery !== ++deliveries) throw new Error(`delivery ${delivery} came in place of ${deliveries}`);
+        this.seqs.push(seq!);
+        this.ids.push(this.#source.idOf(payload));
       }
-      if (messages.length === 0 && status === '404') return copy;
+      if (messages.length === 0 && status === '404') return;
       if (isLate) throw new Error(`the consumer sends ${messages.length} messages in ${PATIENCE_MS} ms`);
       if (messages.length === 0) throw new Error(`the consumer answers with ${status!}`);
     }
-  } finally {
-    client.close();
+  }
+
+  async #addConsumer(client: Requester): Promise<string> {
+    const { stream } = this.#source;
+    const start = { deliver_policy: 'by_start_sequence', opt_start_seq: (this.seqs.at(-1) ?? 0) + 1 };
+    const config = { ack_policy: 'none', inactive_threshold: PATIENCE_MS * NS_PER_MS, ...start };
+    const request = JSON.stringify({ stream_name: stream, config });
+    const [answer] = await client.request(`$JS.API.CONSUMER.CREATE.${stream}`, request);
+    const { name } = JSON.parse(answer?.payload || '{}') as { name?: string };
+    if (name === undefined) throw new Error(`no consumer: ${answer?.payload ?? 'no answer'}`);
+    return name;
   }
 }
 
-async function batchOf(client: RawClient, call: string, request: object) {
+async function batchOf(client: Requester, call: string, request: object) {
   const isComplete = (answers: readonly Reply[]): boolean =>
     answers.length === BATCH || statusOf(answers.at(-1)) !== undefined;
   const answers = await client.request(`$JS.API.${call}`, JSON.stringify(request), {

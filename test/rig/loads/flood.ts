@@ -12,7 +12,7 @@ import type { Copy } from '../ledger.ts';
 import { SteadyClient } from '../steady-client.ts';
 import type { Rig } from '../trial.ts';
 import { Counters } from './counters.ts';
-import { readAsClient, ReplicaRead } from './final-reads.ts';
+import { ClientRead, ReplicaRead } from './final-reads.ts';
 import { StreamLoad } from './stream-load.ts';
 
 export const PAYLOAD_BYTES = 100;
@@ -41,6 +41,8 @@ export class Flood {
   readonly replicas = new Map<string, Copy>();
   /** Set by `finish`: what a client at each node has got from the whole cluster. Absent if its read failed. */
   readonly clients = new Map<string, Copy>();
+  /** Why the reads of these clients were interrupted. */
+  readonly interruptions: string[] = [];
   /** The messages that each node's ordered consumer has got. */
   readonly readers = new Map<string, Copy>();
   /** Acknowledged messages that were published again, with the sequence in the second answer. */
@@ -50,6 +52,7 @@ export class Flood {
   quota = Infinity;
   readonly #cluster: LocalCluster;
   readonly #quietMs: number;
+  readonly #say: Rig['say'];
   readonly #client: SteadyClient;
   readonly #connections: ReadonlyMap<string, NatsConnection>;
   readonly #random = new Random(1);
@@ -63,10 +66,12 @@ export class Flood {
       client: SteadyClient;
       connections: ReadonlyMap<string, NatsConnection>;
       quietMs: number;
+      say: Rig['say'];
     },
   ) {
     this.#cluster = cluster;
     this.#quietMs = parts.quietMs;
+    this.#say = parts.say;
     this.stream = parts.stream;
     this.#client = parts.client;
     this.#connections = parts.connections;
@@ -85,7 +90,7 @@ export class Flood {
       payloadBytes: PAYLOAD_BYTES,
       timeoutMs: TIMEOUT_MS,
     });
-    const flood = new Flood(cluster, { stream, client, connections, quietMs });
+    const flood = new Flood(cluster, { stream, client, connections, quietMs, say: rig.say });
     rig.atEnd(() => Promise.all(flood.#reading.map((messages) => messages.close())));
     if (scenario === 'order') await flood.#readInOrder();
     if (scenario === 'duplicates') flood.#repeatMessages();
@@ -134,12 +139,24 @@ export class Flood {
     // This comes first, because a connected node may mend what it is asked for.
     await this.#readReplicasAlone();
     await this.counters?.readAll();
+    for (const node of this.#cluster.nodes) if (node.isRunning) await this.#readAsClient(node);
+  }
+
+  /** Repeats an interrupted read from where it was, for as long as a replica may take to catch up. */
+  async #readAsClient({ name, url }: { readonly name: string; readonly url: string }): Promise<void> {
+    const read = new ClientRead(this.stream);
+    const attempt = (): Promise<void> =>
+      read.continueAt(url).catch((error: unknown) => {
+        this.interruptions.push(`the read at ${name} stops after ${read.seqs.length} messages: ${String(error)}`);
+        this.#say(this.interruptions.at(-1)!);
+        throw error;
+      });
     const reader = new SteadyClient({ retryMs: TIMEOUT_MS / 3, patienceMs: CATCH_UP_MS });
-    for (const { name, url, isRunning } of this.#cluster.nodes) {
-      const read = () => readAsClient(url, this.stream);
-      const copy = isRunning ? await reader.persist(`read at ${name}`, read).catch(() => undefined) : undefined;
-      if (copy !== undefined) this.clients.set(name, copy);
-    }
+    const isComplete = await reader.persist(`read at ${name}`, attempt).then(
+      () => true,
+      () => false,
+    );
+    if (isComplete) this.clients.set(name, read);
   }
 
   /**
