@@ -2,6 +2,7 @@
 import { type ApiResponse, routed, type RoutedRequest } from '../../src/api/index.ts';
 import { NodeBackend } from '../../src/jetstream/requests/node-backend.ts';
 import type { Client } from '../sim/clients/client.ts';
+import { sound } from '../sim/faulty.ts';
 import { scenario, type ScenarioOptions } from '../sim/scenario.ts';
 import type { Stage } from '../sim/stage.ts';
 
@@ -12,7 +13,7 @@ const ANSWER_MS = 15_000;
 
 /** The backend of the latest server that has started under each name. A server doesn't show it. */
 const backends = new Map<string, NodeBackend>();
-const start = Reflect.get(NodeBackend.prototype, 'start');
+const start = sound(NodeBackend, 'start');
 NodeBackend.prototype.start = function (this: NodeBackend) {
   backends.set(this.node, this);
   start.call(this);

@@ -14,7 +14,7 @@ import { WorkerLimits } from '../../src/consumer/pull/worker-limits.ts';
 import { Custody } from '../../src/consumer/state/custody.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
 import { seedsUpTo, THIRD_TIER } from '../harness/seeds.ts';
-import { faulty, withFaulty } from '../sim/faulty.ts';
+import { faulty, sound, withFaulty } from '../sim/faulty.ts';
 import { Random } from '../sim/random.ts';
 import { consumerConfig } from './configs.ts';
 import { ConsumerGroup, type ConsumerGroupOptions } from './consumer-group.ts';
@@ -341,7 +341,7 @@ for (const seed of seedsUpTo(RUNS)) {
     new JobHistory(seed).run());
 }
 
-const claimed = Reflect.get(WorkerWatch.prototype, 'claimed');
+const claimed = sound(WorkerWatch, 'claimed');
 const PLANTED = [
   { what: 'workers without limits', bug: faulty(WorkerLimits, { judge: () => 'serve' }), finding: /limit|not alone/ },
   {

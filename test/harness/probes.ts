@@ -8,6 +8,10 @@ import { SMALL_LIMITS } from '../sim/rare/small-limits.ts';
 const CLASS = /^((?:export )?(?:abstract )?class [^]*?\n)\}$/gm;
 const PRIVATE_FIELD = /^ {2}(?:readonly )?(#\w+)[?!]?(?::| =|;)/gm;
 
+export function declarationOf(constant: string): RegExp {
+  return new RegExp(`^(export )?const (?=${constant} =)`, 'm');
+}
+
 /** `path` is relative to src/. */
 export function withProbes(source: string, path: string): string {
   let probed = source.replace(CLASS, (whole, body: string) => {
@@ -18,8 +22,9 @@ export function withProbes(source: string, path: string): string {
     return `${body}'#'() { return super['#'] ? { ...super['#'](), ${own} } : { ${own} }; } }`;
   });
   for (const name of Object.keys(SMALL_LIMITS[path] ?? {})) {
+    if (!declarationOf(name).test(source)) continue;
     const swap = `(value) => ([value, ${name}] = [${name}, value])[0]`;
-    probed = probed.replace(new RegExp(`^(export )?const (?=${name} =)`, 'm'), '$1let ');
+    probed = probed.replace(declarationOf(name), '$1let ');
     probed += `(globalThis.limitProbes ??= new Map()).set('${path} ${name}', ${swap});`;
   }
   return probed;

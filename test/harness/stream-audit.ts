@@ -9,8 +9,6 @@ import type { ReplicatedConsumer } from '../../src/consumer/state/replicated-sta
 import type { StateMachine } from '../../src/raft/index.ts';
 import type { MessageStore } from '../../src/stream/store/message-store.ts';
 import { Stream } from '../../src/stream/stream.ts';
-import type { StreamReplica } from '../../src/stream/stream-replica.ts';
-import type { ConsumerMachine } from '../../src/stream/types.ts';
 
 /** Items that an audit may visit for each applied entry. A large state is audited less often, at the same cost. */
 const ITEMS_PER_ENTRY = 16;
@@ -30,8 +28,8 @@ export class StreamAudit {
   applied(count: number): void {
     this.#credit += count * ITEMS_PER_ENTRY;
     if (this.#credit < 0 || !(this.#machine instanceof Stream)) return;
-    const { store } = (Reflect.get(this.#machine, 'replica') as StreamReplica).state;
-    const { registry } = Reflect.get(this.#machine, 'consumers') as ConsumerMachine;
+    const { store } = this.#machine['replica'].state;
+    const { registry } = this.#machine['consumers'];
     const consumerItems = registry instanceof ConsumerRegistry ? auditConsumers(registry) : 0;
     this.#credit = -(BASE_ITEMS + auditBlocks(store) + auditSubjects(store) + consumerItems);
   }

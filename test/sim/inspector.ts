@@ -30,7 +30,7 @@ import { withFrameFaults } from './machine/frame-faults.ts';
 import type { Process } from './machine/process.ts';
 import type { Volume } from './machine/volume.ts';
 import { LogChecker, PromiseChecker } from './models/checkers.ts';
-import { fieldsOf } from './probed.ts';
+import { privateOf } from './probed.ts';
 import type { ServerNode } from './server-node.ts';
 import type { World } from './world.ts';
 
@@ -182,7 +182,7 @@ export class Inspector {
 }
 
 export function groupOf(handle: GroupHandle): Group {
-  const group = fieldsOf(handle)['#group'];
+  const group = privateOf(handle, '#group');
   assert(group instanceof Group);
   return group;
 }
@@ -218,7 +218,7 @@ function intercept(machine: StateMachine, replica: Replica, { log, watcher }: In
   machine.restore = async (checkpoint) => {
     await restore(checkpoint);
     // A replica that was closed meanwhile keeps its old state.
-    if (fieldsOf(machine)['#isClosed'] === true) return;
+    if (privateOf(machine, '#isClosed') === true) return;
     watcher?.restored?.(replica, checkpoint.appliedIndex);
     log.restored(node, checkpoint.appliedIndex, machine.digest());
   };

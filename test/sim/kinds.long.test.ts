@@ -6,6 +6,7 @@ import { testReplay, testRuns } from './runs.ts';
 import { type Kind, KINDS } from './simulation.ts';
 
 const MAIN_KINDS: readonly Kind[] = [
+  'clients',
   'devices',
   'workers',
   'models',
@@ -18,6 +19,6 @@ const MAIN_KINDS: readonly Kind[] = [
 const SEEDS = byTier({ merge: 1, all: 3 });
 
 for (const kind of byTier({ merge: MAIN_KINDS, all: KINDS })) testRuns(kind, SEEDS);
-for (const kind of byTier({ merge: [], all: ['models', 'moving', 'taking'] } as const)) testReplay(kind);
+for (const kind of byTier({ merge: [], all: ['clients', 'models', 'moving', 'taking'] } as const)) testReplay(kind);
 // It needs no luck to show, and proves that a violation fails a run.
 testFound(PLANTED_BUGS.rashAck);

@@ -8,8 +8,9 @@ import { DigestRing } from '../../src/raft/group/repair/digest-ring.ts';
 import type { GroupHandle } from '../../src/raft/index.ts';
 import { api, settledMembers, streamInfo, type StreamInfo } from './clients/jetstream.ts';
 import { type Fault, outage, SUDDEN_ENDS } from './faults.ts';
+import { groupOf } from './inspector.ts';
 import { DAMAGES, flushIndex } from './machine/damage.ts';
-import { fieldsOf } from './probed.ts';
+import { privateOf } from './probed.ts';
 import type { ServerNode } from './server-node.ts';
 import type { Stage } from './stage.ts';
 
@@ -25,7 +26,7 @@ export const DAMAGE_NAMES = [...Object.keys(DAMAGES), 'lostEnd'] as readonly Dam
 
 /** Until its state is replaced, the replica remembers wrong digests. `mend` ends that, and returns true if it was. */
 export function falsifyDigests(handle: GroupHandle): { mend: () => boolean } {
-  const ring = ['#group', '#applier', '#digests'].reduce<object>((at, name) => fieldsOf(at)[name] as object, handle);
+  const ring = privateOf(privateOf(groupOf(handle), '#applier') as object, '#digests');
   assert(ring instanceof DigestRing);
   const [add, clear] = [ring.add.bind(ring), ring.clear.bind(ring)];
   let wasReplaced = false;

@@ -9,13 +9,23 @@ export function fieldsOf(object: object): Fields {
   return hidden === undefined ? (object as Fields) : Object.assign(hidden, object);
 }
 
+/**
+ * Returns a field whose name begins with `#`, which the type checker can't see from outside. For other hidden fields,
+ * write `object['name']`, which it checks. @throws if the field was renamed, so that no checker goes blind
+ */
+export function privateOf(object: object, name: `#${string}`): unknown {
+  const fields = fieldsOf(object);
+  if (!(name in fields)) throw new Error(`${object.constructor.name} has no field ${name}: update this probe`);
+  return fields[name];
+}
+
 /** Gives constants of the server their small values while `run` runs. `limits`: each as its file and name. */
 export async function withSmallLimits(limits: readonly string[], run: () => Promise<void>): Promise<void> {
   const { limitProbes } = globalThis as { limitProbes?: Map<string, (value: number) => number> };
   const restorers = limits.map((limit) => {
     const [path = '', name = ''] = limit.split(' ');
     const swap = limitProbes?.get(limit);
-    if (swap === undefined) throw new Error(`src/${path} is not loaded from a bundle of the tests`);
+    if (swap === undefined) throw new Error(`src/${path} has no ${name}, or is not loaded from a bundle of the tests`);
     return swap.bind(undefined, swap(SMALL_LIMITS[path]![name]!));
   });
   try {

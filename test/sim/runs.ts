@@ -1,7 +1,7 @@
 /** Declares the tests that do random simulated runs. They name no seeds, but say what their runs must reach. */
 import assert from 'node:assert/strict';
 import { test } from '../harness/computing-test.ts';
-import { type AskedFault, changesAskingFor, flagsOf } from './asked-fault.ts';
+import { type Asked, changesAskingFor, flagsOf } from './asked.ts';
 import { STRICT_ROUNDS } from './disasters/verdict.ts';
 import type { PlanKind } from './plan.ts';
 import { assertNoViolation } from './scenario.ts';
@@ -44,15 +44,16 @@ export function testRuns(kind: Kind, seeds: number): void {
 }
 
 /** Declares a test whose runs have only this fault, until they have reached `counts`. */
-export function testFault(kind: PlanKind, asked: AskedFault, counts: readonly string[]): void {
+export function testFault(kind: PlanKind, asked: Asked, counts: readonly string[]): void {
   test(`${PROMISES[kind][0]} (--${kind}${flagsOf(asked)})`, () => runUntilCounted(kind, { seeds: 1, counts, asked }));
 }
 
 /** Declares a test that two runs have the same log, and the same bytes for each client at the same times. */
-export function testReplay(kind: Kind): void {
-  test(`a seed replays exactly (--${kind})`, async () => {
-    const [first, second] = [await simulate(kind, 1), await simulate(kind, 1)];
-    assertNoViolation(first, `npm run sim -- --seeds 1 --${kind} --verbose`);
+export function testReplay(kind: Kind, asked: Asked = {}): void {
+  test(`a seed replays exactly (--${kind}${flagsOf(asked)})`, async () => {
+    const run = () => simulate(kind, 1, { changes: changesAskingFor(asked) });
+    const [first, second] = [await run(), await run()];
+    assertNoViolation(first, `npm run sim -- --seeds 1 --${kind}${flagsOf(asked)} --verbose`);
     assert.deepEqual(second.lines(), first.lines());
     assert.equal(second.digest, first.digest);
     assert.notEqual(first.digest, 0);
@@ -62,7 +63,7 @@ export function testReplay(kind: Kind): void {
 interface Goal {
   readonly seeds: number;
   readonly counts: readonly string[];
-  readonly asked?: AskedFault;
+  readonly asked?: Asked;
 }
 
 async function runUntilCounted(kind: Kind, { seeds, counts, asked = {} }: Goal): Promise<void> {

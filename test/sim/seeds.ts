@@ -1,6 +1,6 @@
 /** Simulates the seeds that the command line names (run.ts), and prints a report about them. */
 import { parseArgs } from 'node:util';
-import { changesAskingFor, flagsOf } from './asked-fault.ts';
+import { type Asked, changesAskingFor, flagsOf } from './asked.ts';
 import { ROUNDS, STRICT_ROUNDS } from './disasters/verdict.ts';
 import { withAllFaulty } from './faulty.ts';
 import { DAMAGE_NAMES } from './operations.ts';
@@ -35,13 +35,13 @@ const bug = new Map<string | undefined, PlantedBug>(Object.entries(PLANTED_BUGS)
 if (values.plant !== undefined && bug === undefined)
   throw new Error(`--plant: one of ${Object.keys(PLANTED_BUGS).join(', ')}`);
 const flagged = values.taking && values.moving ? 'takingMoving' : KINDS.find((kind) => values[kind]);
-const asked = { fault: oneOf('fault', Object.keys(FAULTS) as FaultName[]), damage: oneOf('damage', DAMAGE_NAMES) };
-const changes = {
-  ...(bug && changesFor(bug)),
-  ...changesAskingFor(asked),
-  ...(values.duration !== undefined && { durationMs: Number(values.duration) }),
-  ...(values.workload && { workloads: values.workload as WorkloadName[] }),
+const asked: Asked = {
+  fault: oneOf('fault', Object.keys(FAULTS) as FaultName[]),
+  damage: oneOf('damage', DAMAGE_NAMES),
+  workloads: values.workload as WorkloadName[] | undefined,
+  durationMs: values.duration === undefined ? undefined : Number(values.duration),
 };
+const changes = { ...(bug && changesFor(bug)), ...changesAskingFor(asked) };
 let seeds = 0;
 const failed: number[] = [];
 const counts = new Map<string, number>();
@@ -76,12 +76,8 @@ async function runSeed(seed: number): Promise<void> {
   }
   failed.push(seed);
   const how = bug === undefined ? `--${kind}` : `--plant ${values.plant}`;
-  const duration = values.duration === undefined ? '' : ` --duration ${values.duration}`;
-  const workloads = (values.workload ?? []).map((name) => ` --workload ${name}`).join('');
   console.log(`seed ${seed}: ${violation}`);
-  console.log(
-    `  replay: npm run sim -- --seeds 1 --from ${seed} ${how}${flagsOf(asked)}${duration}${workloads} --verbose`,
-  );
+  console.log(`  replay: npm run sim -- --seeds 1 --from ${seed} ${how}${flagsOf(asked)} --verbose`);
 }
 
 async function runSeeds(): Promise<void> {

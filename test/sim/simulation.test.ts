@@ -1,4 +1,4 @@
-/** Tests a random run with clients, and that its seed replays exactly. */
+/** Tests a short random run in which nodes lose power, and that its seed replays exactly. */
 import { testReplay } from './runs.ts';
 
-testReplay('clients');
+testReplay('clients', { workloads: ['pipelines'], fault: 'powerCut', durationMs: 1000 });

@@ -14,7 +14,7 @@ import { PublishGate } from '../../../src/router/publish-gate.ts';
 import type { Filter } from '../../../src/mqtt/core/index.ts';
 import { test } from '../../harness/computing-test.ts';
 import { searchSeeds, seedsUpTo, THIRD_TIER } from '../../harness/seeds.ts';
-import { faulty, type Faulty, withFaulty } from '../../sim/faulty.ts';
+import { faulty, type Faulty, sound, withFaulty } from '../../sim/faulty.ts';
 import { assertNoViolation } from '../../sim/scenario.ts';
 import { ADMIN } from './generator.ts';
 import { runTrial } from './trial.ts';
@@ -30,10 +30,10 @@ for (const seed of seedsUpTo(SEEDS)) {
   });
 }
 
-const publishOnce = Reflect.get(Dispatch.prototype, 'publishOnce');
-const replyFor = Reflect.get(ResponseRoutes.prototype, 'replyFor');
-const permit = Reflect.get(PublishGate.prototype, 'permit');
-const deliver = Reflect.get(Share.prototype, 'deliver');
+const publishOnce = sound(Dispatch, 'publishOnce');
+const replyFor = sound(ResponseRoutes, 'replyFor');
+const permit = sound(PublishGate, 'permit');
+const deliver = sound(Share, 'deliver');
 
 const PLANTED: Record<string, { readonly change: Faulty; readonly symptom: RegExp }> = {
   'the subject of a held message is trimmed after its check': {

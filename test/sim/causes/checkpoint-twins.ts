@@ -7,11 +7,11 @@ import { CatalogueMachine } from '../../../src/cluster/catalogue/catalogue-machi
 import { CatalogueState } from '../../../src/cluster/catalogue/catalogue-state.ts';
 import { createConsumers, type Outlet } from '../../../src/consumer/index.ts';
 import type { GroupHandle, LogIndex, Pages, StateMachine } from '../../../src/raft/index.ts';
-import { createStream, type StreamOptions } from '../../../src/stream/stream.ts';
+import { createStream, type Stream, type StreamOptions } from '../../../src/stream/stream.ts';
 import type { StreamReplica } from '../../../src/stream/stream-replica.ts';
 import type { ConsumerMachine } from '../../../src/stream/types.ts';
 import type { Volume } from '../machine/volume.ts';
-import { fieldsOf } from '../probed.ts';
+import { privateOf } from '../probed.ts';
 import type { World } from '../world.ts';
 import { InstantProcess } from './instant-process.ts';
 import { difference, pictureOf } from './picture.ts';
@@ -120,8 +120,8 @@ function twinOf({ machine, handle }: CheckpointedReplica, pages: PageMap, runtim
     const listener = { applied: nothing, statusChanged: nothing, canProposeAgain: nothing, closed: nothing };
     return new CatalogueMachine(new CatalogueState(), listener);
   }
-  const { account, config, revision, createdUs } = fieldsOf(machine)['#options'] as StreamOptions;
-  const { outlet } = fieldsOf(fieldsOf(machine)['consumers'] as object)['#options'] as { outlet: Outlet };
+  const { account, config, revision, createdUs } = privateOf(machine, '#options') as StreamOptions;
+  const { outlet } = privateOf((machine as Stream)['consumers'], '#options') as { outlet: Outlet };
   const status = { ...handle.status, role: 'learner', ready: false, leader: undefined };
   const pageReader = () => (key: Buffer) => pages.get(key.toString('latin1'));
   const around = { runtime, logger: silentLogger };

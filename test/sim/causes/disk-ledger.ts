@@ -16,7 +16,7 @@ import { SimulatedFiles } from '../machine/simulated-files.ts';
 import { simulatedIndexes } from '../machine/simulated-index.ts';
 import type { FileWrite, Volume } from '../machine/volume.ts';
 import type { Complain } from '../models/checkers.ts';
-import { fieldsOf } from '../probed.ts';
+import { privateOf } from '../probed.ts';
 import type { Random } from '../random.ts';
 import type { World } from '../world.ts';
 import { InstantProcess } from './instant-process.ts';
@@ -59,7 +59,7 @@ export class DiskLedger {
   constructor(world: World, { storage, volume, process }: { storage: NodeStorage; volume: Volume; process: Process }) {
     this.volume = volume;
     this.#world = world;
-    const { syncInterval } = fieldsOf(storage)['#options'] as { syncInterval: 'always' | number };
+    const { syncInterval } = privateOf(storage, '#options') as { syncInterval: 'always' | number };
     this.syncsAlways = syncInterval === 'always';
     const { node, durableCounter } = storage;
     const place = { directory: DATA_DIRECTORY, node, clusterName: world.clusterName, encryption: world.encryption };

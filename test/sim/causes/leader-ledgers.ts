@@ -7,7 +7,7 @@ import type { ConsumerSet } from '../../../src/consumer/index.ts';
 import type { Ledger } from '../../../src/consumer/state/ledger.ts';
 import type { ReplicatedConsumer } from '../../../src/consumer/state/replicated-state.ts';
 import type { History } from '../history.ts';
-import { fieldsOf } from '../probed.ts';
+import { privateOf } from '../probed.ts';
 import { difference, type MayDiffer, pictureOf } from './picture.ts';
 
 /** Comparing after each entry would cost more than the rest of a run. */
@@ -48,11 +48,10 @@ export function watchLedgers(consumers: ConsumerSet, history: History): void {
     applyProgress(body, context);
     const { term } = consumers;
     if (term === undefined || ++entries % ENTRIES_PER_COMPARISON !== 0) return;
-    const recorder = fieldsOf(term.recorder);
     const isRecording = (consumer: object): boolean =>
-      ['#dirty', '#inFlight'].some((name) => (recorder[name] as Set<object>).has(consumer));
-    for (const consumer of (fieldsOf(term)['#consumers'] as Map<unknown, object>).values()) {
-      const { ledger } = fieldsOf(consumer)['#core'] as { ledger: Ledger };
+      (['#dirty', '#inFlight'] as const).some((name) => (privateOf(term.recorder, name) as Set<object>).has(consumer));
+    for (const consumer of (privateOf(term, '#consumers') as Map<unknown, object>).values()) {
+      const { ledger } = privateOf(consumer, '#core') as { ledger: Ledger };
       checkCopy(ledger.replicated, history);
       if (isRecording(consumer) || ledger.unconfirmed || ledger.state.config.direct) continue;
       const found = differenceIn(ledger);

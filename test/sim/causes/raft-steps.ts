@@ -12,7 +12,7 @@ import type { AppendEntriesReply, LogIndex, PeerMessage, RequestVote, Term } fro
 import { type Membership, openRecord } from '../../../src/storage/format/index.ts';
 import type { Process } from '../machine/process.ts';
 import type { History } from '../history.ts';
-import { fieldsOf } from '../probed.ts';
+import { privateOf } from '../probed.ts';
 import { isQuorum, watchCore } from './core-steps.ts';
 import type { DiskLedger } from './disk-ledger.ts';
 
@@ -324,7 +324,7 @@ export class RaftSteps {
 
 /** A node names no batch to a peer that has yet to say what it remembers of the node's disk. */
 function isKnownTo(host: Host, { storage }: Group, peer: NodeId): boolean {
-  const peers = fieldsOf(host)['#peers'] as Pick<Peers, 'hasAnswered'>;
+  const peers = privateOf(host, '#peers') as Pick<Peers, 'hasAnswered'>;
   return peers.hasAnswered(peer) && storage.node.unconfirmedStarts.counterFor(peer) === undefined;
 }
 

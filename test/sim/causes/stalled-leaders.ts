@@ -7,7 +7,7 @@ import type { ConsumerSet } from '../../../src/consumer/index.ts';
 import type { Delivering, DeliveryScheduler } from '../../../src/consumer/leader/delivery-scheduler.ts';
 import type { ConsumerHost } from '../../../src/stream/index.ts';
 import type { Process } from '../machine/process.ts';
-import { fieldsOf } from '../probed.ts';
+import { privateOf } from '../probed.ts';
 import type { World } from '../world.ts';
 
 /** docs/rare-cases.md excuses a leader that stalls during so many confirmations in a row. */
@@ -45,7 +45,7 @@ export function watchStalledLeader(
   host.hasLeaderLease = () => (hadLease = hasLeaderLease());
   consumers.statusChanged = (status) => {
     statusChanged(status);
-    const scheduler = consumers.term && (fieldsOf(consumers.term)['#scheduler'] as DeliveryScheduler);
+    const scheduler = consumers.term && (privateOf(consumers.term, '#scheduler') as DeliveryScheduler);
     if (scheduler === undefined || watched.has(scheduler)) return;
     const wake = scheduler.wake.bind(scheduler);
     watched.add(scheduler);

@@ -4,7 +4,7 @@ import { GroupCheckpoints } from '../../../src/raft/group/checkpoints/group-chec
 import type { Group } from '../../../src/raft/group/group.ts';
 import { Host } from '../../../src/raft/host/host.ts';
 import { groupOf } from '../inspector.ts';
-import { fieldsOf } from '../probed.ts';
+import { privateOf } from '../probed.ts';
 import type { Stage } from '../stage.ts';
 
 /** Time for what no client waits for: the last entries on followers, and requests whose clients have given up. */
@@ -40,8 +40,8 @@ export async function checkAtRest({ world, operator, inspector }: Stage, wasCalm
 
 /** The log that was kept for a follower that received a checkpoint stays until the next one, and doesn't count. */
 function unheldEntries(group: Group): number {
-  const checkpoints = fieldsOf(group)['#checkpoints'];
+  const checkpoints = privateOf(group, '#checkpoints');
   assert(checkpoints instanceof GroupCheckpoints);
-  const holds = fieldsOf(checkpoints.sender.holds)['#holds'] as ReadonlyMap<unknown, unknown>;
+  const holds = privateOf(checkpoints.sender.holds, '#holds') as ReadonlyMap<unknown, unknown>;
   return group.core.lastIndex - (holds.size > 0 ? checkpoints.checkpointer.durableIndex : group.core.snapshotIndex);
 }

@@ -5,7 +5,7 @@ import { BatchBudget } from '../../../src/stream/batches/batch-limits.ts';
 import { Stream } from '../../../src/stream/stream.ts';
 import { api, STREAM_NOT_FOUND, streamInfo, tryApi } from '../clients/jetstream.ts';
 import { groupOf, type Replica } from '../inspector.ts';
-import { fieldsOf, withSmallLimits } from '../probed.ts';
+import { privateOf, withSmallLimits } from '../probed.ts';
 import type { Stage } from '../stage.ts';
 import { SETTLING_MS } from './at-rest.ts';
 import { objectsOf } from './server-objects.ts';
@@ -37,7 +37,7 @@ export async function checkDeletion(stage: Stage): Promise<void> {
   }
   const isDeleted = ([object]: readonly [object, string]): boolean => {
     if (object instanceof BatchBudget)
-      return names.includes('BATCH') && ['#open', '#openFast'].some((name) => fieldsOf(object)[name] !== 0);
+      return names.includes('BATCH') && (['#open', '#openFast'] as const).some((name) => privateOf(object, name) !== 0);
     return object instanceof Stream && names.includes(object.config.name);
   };
   for (const node of world.nodes) {

@@ -4,12 +4,13 @@ import { readSafeInteger } from '../../../src/base/bytes/safe-integer.ts';
 import { Host } from '../../../src/raft/host/host.ts';
 import { SCRUB_OPENING_MS } from '../../../src/raft/time-limits.ts';
 import type { NodeStorage } from '../../../src/storage/index.ts';
+import { LoggedDisk } from '../../../src/storage/log/logged-disk.ts';
 import { peerCounterKey } from '../../../src/storage/keys.ts';
 import { LostGroups } from '../../../src/storage/lost-groups.ts';
 import { openValue } from '../../../src/storage/sealed-value.ts';
 import type { Inside } from '../inspector.ts';
 import type { Directory } from '../machine/volume.ts';
-import { fieldsOf } from '../probed.ts';
+import { privateOf } from '../probed.ts';
 import type { Stage } from '../stage.ts';
 import { SETTLING_MS } from './at-rest.ts';
 
@@ -34,7 +35,7 @@ export async function checkHousekeeping({ world, inspector, history }: Stage, sc
     history.check(identities.length >= 2, () => `${node} keeps its identity in ${identities.length} files`);
     await until('leaves little of its log for the next start', () => unsettledShare(inside) <= IDLE_REPLAY);
     // The next process would otherwise take a group for new in which it has made promises.
-    const lostBelow = (groups: LostGroups): unknown => fieldsOf(groups)['#below'];
+    const lostBelow = (groups: LostGroups): unknown => privateOf(groups, '#below');
     await until(
       'stores which groups it may have lost',
       async () => lostBelow(await LostGroups.read(inside.disk)) === lostBelow(storageOf(inside).lostGroups),
@@ -64,7 +65,7 @@ export async function checkHousekeeping({ world, inspector, history }: Stage, sc
 }
 
 function storageOf({ host }: Inside): NodeStorage {
-  return fieldsOf(host)['#storage'] as NodeStorage;
+  return privateOf(host, '#storage') as NodeStorage;
 }
 
 function counterOf({ disk }: Inside, peer: Inside): number {
@@ -74,7 +75,8 @@ function counterOf({ disk }: Inside, peer: Inside): number {
 }
 
 function unsettledShare({ disk }: Inside): number {
-  const upkeep = fieldsOf(fieldsOf(disk)['#upkeep'] ?? {});
-  const { segmentBytes = 1 } = (upkeep['#disk'] ?? {}) as { segmentBytes?: number };
-  return Number(upkeep['#bytesSinceSettled'] ?? 0) / segmentBytes;
+  if (!(disk instanceof LoggedDisk)) return 0;
+  const upkeep = privateOf(disk, '#upkeep') as object;
+  const { segmentBytes } = privateOf(upkeep, '#disk') as { segmentBytes: number };
+  return Number(privateOf(upkeep, '#bytesSinceSettled')) / segmentBytes;
 }

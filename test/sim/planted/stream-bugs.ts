@@ -150,7 +150,7 @@ export const STREAM_BUGS = {
     changes: [
       faulty(Stream, {
         get status() {
-          return { ...(Reflect.get(this, 'group') as Pick<Stream, 'status'>).status, current: true };
+          return { ...this['group'].status, current: true };
         },
       }),
     ],

@@ -15,7 +15,7 @@ import type { StoreGate } from '../../../src/stream/publish/store-gate.ts';
 import { isolate } from '../faults.ts';
 import { faulty, type Faulty, sound } from '../faulty.ts';
 import type { Process } from '../machine/process.ts';
-import { fieldsOf } from '../probed.ts';
+import { privateOf } from '../probed.ts';
 import type { Random } from '../random.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { World } from '../world.ts';
@@ -108,7 +108,7 @@ export class RareEvents {
     const error = this.#error.bind(this);
     const failingCalls = faulty(Calls, {
       async call(to, call, question, timeoutMs) {
-        const isRemote = to !== fieldsOf(this)['#self'];
+        const isRemote = to !== privateOf(this, '#self');
         if (isRemote && fails()) throw error(REFUSALS);
         const answer = await real.call(this, to, call, question, timeoutMs);
         if (isRemote && fails()) throw error(LOST_ANSWERS);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { RescueReport } from '../../../src/cluster/index.ts';
 import { RescueSteps } from '../../../src/cluster/rescue/steps.ts';
-import { faulty, withFaulty } from '../faulty.ts';
+import { faulty, sound, withFaulty } from '../faulty.ts';
 import { addConsumer, api, STREAM_NOT_FOUND, streamInfo, tryApi } from '../clients/jetstream.ts';
 import { COMMAND, day, LONG_MS } from '../disasters/day.ts';
 import { createStream } from '../scenario.ts';
@@ -232,7 +232,7 @@ day(
   },
 );
 
-const ask = Reflect.get(RescueSteps.prototype, 'ask');
+const ask = sound(RescueSteps, 'ask');
 
 for (const step of ['claim', 'prepare', 'commit', 'fence', 'appoint', 'remove', 'reassign', 'release']) {
   for (const [role, at] of [

@@ -1,0 +1,32 @@
+/** Lets a test or the command line ask for parts of a plan, instead of looking for a seed that has them. */
+import type { DamageName } from './operations.ts';
+import type { FaultName, Plan, WorkloadName } from './plan.ts';
+
+export interface Asked {
+  readonly fault?: FaultName | undefined;
+  /** What the fault `damage` does to the disk. */
+  readonly damage?: DamageName | undefined;
+  readonly workloads?: readonly WorkloadName[] | undefined;
+  readonly durationMs?: number | undefined;
+}
+
+export function changesAskingFor({ fault, damage, workloads, durationMs }: Asked): Partial<Plan> {
+  return {
+    ...(fault && { faults: [fault], isCalm: false }),
+    ...(fault === 'newDisks' && { endsWithNewDisk: true }),
+    ...(damage && { damage }),
+    ...(workloads && { workloads }),
+    ...(durationMs !== undefined && { durationMs }),
+  };
+}
+
+/** The flags of `npm run sim` that ask for the same, each after a space. */
+export function flagsOf({ fault, damage, workloads = [], durationMs }: Asked): string {
+  const flags = [
+    ['fault', fault],
+    ['damage', damage],
+    ...workloads.map((name) => ['workload', name]),
+    ['duration', durationMs],
+  ];
+  return flags.map(([flag, value]) => (value === undefined ? '' : ` --${flag} ${value}`)).join('');
+}
