@@ -10,6 +10,7 @@ import { connect as connectLater } from '@nats-io/transport-node';
 import { connect, headers, RequestStrategy, type NatsConnection, type PubAck } from 'nats';
 import { OLDEST_PROTOCOL_VERSION } from '../../src/cluster/wire/versions.ts';
 import { LEVEL_OF } from '../../src/stream/apply-level.ts';
+import { THIRD_TIER } from '../harness/seeds.ts';
 import { nextBeat } from '../harness/pace.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { executableOf } from '../harness/release-builds.ts';
@@ -165,7 +166,8 @@ describe('the stores of all releases', { skip }, () => {
     const isFormer = format < LAST_RELEASE.storeFormats.plain;
     for (const signal of isFormer ? (['SIGTERM', 'SIGKILL'] as const) : (['SIGKILL'] as const)) {
       const server = `${release.version} (${release.commit}), stopped by ${signal}`;
-      test(`the new version opens the complete store of format ${format} from ${server}`, async () => {
+      const tier = signal === 'SIGKILL' ? {} : THIRD_TIER;
+      test(`the new version opens the complete store of format ${format} from ${server}`, tier, async () => {
         await assertOpensStore(release, format, signal);
       });
     }
@@ -269,71 +271,79 @@ describe('a cluster of the last release', { skip }, () => {
     }
   });
 
-  test('nodes are upgraded one by one under load: no publish fails, none is lost, and nothing is rescued', async () => {
-    const servers = await startServers({ nodes: 3, binary });
-    const acked = new Map<number, number>();
-    try {
-      await addNumbers(servers.first);
-      for (const [at, node] of servers.nodes.entries()) {
-        // A client library may drop a message while it reconnects, so the publisher uses a node that keeps running.
-        const connection = await connect({ servers: servers.nodes[(at + 1) % 3]!.url, ignoreClusterUpdates: true });
-        const progress = { isUpgraded: false };
-        const publish = async (): Promise<void> => {
-          while (!progress.isUpgraded) await publishNumbers(connection, acked, 4).then(nextBeat);
-        };
-        const upgrade = async (): Promise<void> => {
-          await node.kill('SIGTERM');
-          node.binary = MILLRACE;
-          node.start();
-          await node.ready();
-        };
-        await Promise.all([publish(), upgrade().finally(() => (progress.isUpgraded = true))]).finally(() =>
-          connection.close(),
-        );
-      }
-      await assertReplicas(servers, 'NUMBERS', acked);
-      for (const node of servers.nodes)
-        assert.doesNotMatch(await node.log(), /rescue\.begun|rescued|appointed|amnesia/, node.name);
-    } finally {
-      await servers.stop('SIGKILL');
-    }
-  });
-
-  for (const interval of ['always', '2m']) {
-    test(`all nodes crash half way through an upgrade, with sync_interval ${interval}: nothing is lost or doubled`, async () => {
-      const servers = await startServers({ nodes: 3, binary, jetstream: `sync_interval: "${interval}"` });
-      const options = { servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 };
-      const [connection, loaded] = [await connect(options), await connectLater(options)];
-      const client = await SteadyStream.start(loaded, 'FILES', 'file');
+  test(
+    'nodes are upgraded one by one under load: no publish fails, none is lost, and nothing is rescued',
+    THIRD_TIER,
+    async () => {
+      const servers = await startServers({ nodes: 3, binary });
+      const acked = new Map<number, number>();
       try {
-        const { streams } = await connection.jetstreamManager(PATIENT);
-        await streams.add({ name: 'ALL', sources: [{ name: 'FILES' }], num_replicas: 3 });
-        await streams.add({ name: 'COPY', mirror: { name: 'FILES' }, num_replicas: 3 });
-        for (const node of servers.nodes) {
-          await client.progress(10);
-          await node.kill('SIGTERM');
-          node.binary = MILLRACE;
-          node.start();
-          await node.ready();
-          if (node !== servers.nodes[1]) continue;
-          await Promise.all(servers.nodes.map((each) => each.kill('SIGKILL')));
-          await servers.start();
+        await addNumbers(servers.first);
+        for (const [at, node] of servers.nodes.entries()) {
+          // A client library may drop a message while it reconnects, so the publisher uses a node that keeps running.
+          const connection = await connect({ servers: servers.nodes[(at + 1) % 3]!.url, ignoreClusterUpdates: true });
+          const progress = { isUpgraded: false };
+          const publish = async (): Promise<void> => {
+            while (!progress.isUpgraded) await publishNumbers(connection, acked, 4).then(nextBeat);
+          };
+          const upgrade = async (): Promise<void> => {
+            await node.kill('SIGTERM');
+            node.binary = MILLRACE;
+            node.start();
+            await node.ready();
+          };
+          await Promise.all([publish(), upgrade().finally(() => (progress.isUpgraded = true))]).finally(() =>
+            connection.close(),
+          );
         }
-        await client.progress(10);
-        const acked = await client.finish();
-        await assertReplicas(servers, 'FILES', acked);
-        const counts = (): Promise<number[]> =>
-          Promise.all(['FILES', 'ALL', 'COPY'].map(async (name) => (await streams.info(name)).state.messages));
-        await waitFor('the source and the mirror', async () => new Set(await counts()).size === 1);
-        for (const node of servers.nodes) assert.doesNotMatch(await node.log(), SIGN_OF_DAMAGE, node.name);
+        await assertReplicas(servers, 'NUMBERS', acked);
+        for (const node of servers.nodes)
+          assert.doesNotMatch(await node.log(), /rescue\.begun|rescued|appointed|amnesia/, node.name);
       } finally {
-        await Promise.allSettled([client.close(), connection.close(), loaded.close()]);
         await servers.stop('SIGKILL');
       }
-    });
+    },
+  );
+
+  for (const interval of ['always', '2m']) {
+    test(
+      `all nodes crash half way through an upgrade, with sync_interval ${interval}: nothing is lost or doubled`,
+      THIRD_TIER,
+      async () => {
+        const servers = await startServers({ nodes: 3, binary, jetstream: `sync_interval: "${interval}"` });
+        const options = { servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 };
+        const [connection, loaded] = [await connect(options), await connectLater(options)];
+        const client = await SteadyStream.start(loaded, 'FILES', 'file');
+        try {
+          const { streams } = await connection.jetstreamManager(PATIENT);
+          await streams.add({ name: 'ALL', sources: [{ name: 'FILES' }], num_replicas: 3 });
+          await streams.add({ name: 'COPY', mirror: { name: 'FILES' }, num_replicas: 3 });
+          for (const node of servers.nodes) {
+            await client.progress(10);
+            await node.kill('SIGTERM');
+            node.binary = MILLRACE;
+            node.start();
+            await node.ready();
+            if (node !== servers.nodes[1]) continue;
+            await Promise.all(servers.nodes.map((each) => each.kill('SIGKILL')));
+            await servers.start();
+          }
+          await client.progress(10);
+          const acked = await client.finish();
+          await assertReplicas(servers, 'FILES', acked);
+          const counts = (): Promise<number[]> =>
+            Promise.all(['FILES', 'ALL', 'COPY'].map(async (name) => (await streams.info(name)).state.messages));
+          await waitFor('the source and the mirror', async () => new Set(await counts()).size === 1);
+          for (const node of servers.nodes) assert.doesNotMatch(await node.log(), SIGN_OF_DAMAGE, node.name);
+        } finally {
+          await Promise.allSettled([client.close(), connection.close(), loaded.close()]);
+          await servers.stop('SIGKILL');
+        }
+      },
+    );
   }
 
-  test('a node of an earlier release is refused, and both sides log why', async () => {
+  test('a node of an earlier release is refused, and both sides log why', THIRD_TIER, async () => {
     const earlier = RELEASES.findLast(({ protocol }) => protocol < OLDEST_PROTOCOL_VERSION)!;
     const servers = await startServers({ nodes: 3, binary: await executableOf(earlier) });
     const [upgraded, old] = servers.nodes as [ServerProcess, ServerProcess];
@@ -353,91 +363,103 @@ describe('a cluster of the last release', { skip }, () => {
     }
   });
 
-  test('a cluster whose disks were rolled back rescues itself, although a node has the last release', async () => {
-    const servers = await startServers({ nodes: 3, binary });
-    const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
-    const acked = new Map<number, number>();
-    try {
-      await addNumbers(first);
-      for (const node of servers.nodes) {
-        await publishSomeAt(servers, node, acked);
-        await stopAndCopy(servers, [node]);
-        if (node !== third) await servers.start();
+  test(
+    'a cluster whose disks were rolled back rescues itself, although a node has the last release',
+    THIRD_TIER,
+    async () => {
+      const servers = await startServers({ nodes: 3, binary });
+      const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
+      const acked = new Map<number, number>();
+      try {
+        await addNumbers(first);
+        for (const node of servers.nodes) {
+          await publishSomeAt(servers, node, acked);
+          await stopAndCopy(servers, [node]);
+          if (node !== third) await servers.start();
+        }
+        third.start();
+        // One at a time, so that the two older disks can't elect a leader before they hear of their loss.
+        for (const node of [first, second]) {
+          await upgradeOnCopy(node);
+          await waitFor(`${node.name} noticing its loss`, async () => (await node.log()).includes('node.amnesia'));
+        }
+        await Promise.all(servers.nodes.map((node) => node.ready()));
+        assert.match(await third.log(), /cluster\.rescued/);
+        await assertReplicas(servers, 'NUMBERS', acked);
+      } finally {
+        await servers.stop('SIGKILL');
       }
-      third.start();
-      // One at a time, so that the two older disks can't elect a leader before they hear of their loss.
-      for (const node of [first, second]) {
-        await upgradeOnCopy(node);
-        await waitFor(`${node.name} noticing its loss`, async () => (await node.log()).includes('node.amnesia'));
+    },
+  );
+
+  test(
+    'a cluster with two histories asks for the upgrade of a node of 0.3.0, and then rescues itself',
+    THIRD_TIER,
+    async () => {
+      const servers = await startServers({ nodes: 3, binary: await executableOf(findRelease('0.3.0')!) });
+      const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
+      const acked = new Map<number, number>();
+      try {
+        await addNumbers(first);
+        await stopAndCopy(servers, [first, second]);
+        await servers.start();
+        await publishSomeAt(servers, third, acked);
+        await stopAndCopy(servers, []);
+
+        for (const node of [first, second]) await upgradeOnCopy(node);
+        await Promise.all([first.ready(), second.ready()]);
+        third.start();
+        const advice = new RegExp(`two histories, and ${third.name} runs version .*: upgrade it first`);
+        await waitFor('the advice', async () => advice.test((await first.log()) + (await second.log())));
+
+        await third.kill('SIGTERM');
+        third.binary = MILLRACE;
+        third.start();
+        await Promise.all(servers.nodes.map((node) => node.ready()));
+        await assertReplicas(servers, 'NUMBERS', acked);
+      } finally {
+        await servers.stop('SIGKILL');
       }
-      await Promise.all(servers.nodes.map((node) => node.ready()));
-      assert.match(await third.log(), /cluster\.rescued/);
-      await assertReplicas(servers, 'NUMBERS', acked);
-    } finally {
-      await servers.stop('SIGKILL');
-    }
-  });
+    },
+  );
 
-  test('a cluster with two histories asks for the upgrade of a node of 0.3.0, and then rescues itself', async () => {
-    const servers = await startServers({ nodes: 3, binary: await executableOf(findRelease('0.3.0')!) });
-    const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
-    const acked = new Map<number, number>();
-    try {
-      await addNumbers(first);
-      await stopAndCopy(servers, [first, second]);
-      await servers.start();
-      await publishSomeAt(servers, third, acked);
-      await stopAndCopy(servers, []);
+  test(
+    'a disk of 0.3.0 sets its messages aside, although the old disks have forgotten that they served without it',
+    THIRD_TIER,
+    async () => {
+      const servers = await startServers({ nodes: 3, binary: await executableOf(findRelease('0.3.0')!) });
+      const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
+      const fill = async (node: ServerProcess, name: string, config: object, count: number): Promise<void> => {
+        const connection = await connect({ servers: node.url });
+        await (await connection.jetstreamManager(PATIENT)).streams.add({ name, ...config });
+        for (let left = count; left > 0; left--) await connection.jetstream(PATIENT).publish(name);
+        await connection.close();
+      };
+      try {
+        await fill(first, 'SHARED', { num_replicas: 3 }, 2);
+        await stopAndCopy(servers, [first, second]);
+        await servers.start();
+        for (const name of ['SHARED', 'LOST']) await fill(third, name, { num_replicas: 3 }, 5);
+        await waitFor('the last disk', async () => (await messagesOn(third)) === 12);
+        for (const node of [third, first, second]) await node.kill('SIGKILL');
 
-      for (const node of [first, second]) await upgradeOnCopy(node);
-      await Promise.all([first.ready(), second.ready()]);
-      third.start();
-      const advice = new RegExp(`two histories, and ${third.name} runs version .*: upgrade it first`);
-      await waitFor('the advice', async () => advice.test((await first.log()) + (await second.log())));
-
-      await third.kill('SIGTERM');
-      third.binary = MILLRACE;
-      third.start();
-      await Promise.all(servers.nodes.map((node) => node.ready()));
-      await assertReplicas(servers, 'NUMBERS', acked);
-    } finally {
-      await servers.stop('SIGKILL');
-    }
-  });
-
-  test('a disk of 0.3.0 sets its messages aside, although the old disks have forgotten that they served without it', async () => {
-    const servers = await startServers({ nodes: 3, binary: await executableOf(findRelease('0.3.0')!) });
-    const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
-    const fill = async (node: ServerProcess, name: string, config: object, count: number): Promise<void> => {
-      const connection = await connect({ servers: node.url });
-      await (await connection.jetstreamManager(PATIENT)).streams.add({ name, ...config });
-      for (let left = count; left > 0; left--) await connection.jetstream(PATIENT).publish(name);
-      await connection.close();
-    };
-    try {
-      await fill(first, 'SHARED', { num_replicas: 3 }, 2);
-      await stopAndCopy(servers, [first, second]);
-      await servers.start();
-      for (const name of ['SHARED', 'LOST']) await fill(third, name, { num_replicas: 3 }, 5);
-      await waitFor('the last disk', async () => (await messagesOn(third)) === 12);
-      for (const node of [third, first, second]) await node.kill('SIGKILL');
-
-      for (const node of [first, second]) await upgradeOnCopy(node, node.binary);
-      await Promise.all([first.ready(), second.ready()]);
-      // It gets the number of LOST, and its limit would leave one of those messages.
-      await fill(first, 'OTHER', { num_replicas: 2, max_msgs: 1 }, 200);
-      for (const node of [first, second, third]) {
-        if (node !== third) await node.kill('SIGTERM');
-        node.binary = MILLRACE;
-        node.start();
-        await node.ready();
+        for (const node of [first, second]) await upgradeOnCopy(node, node.binary);
+        await Promise.all([first.ready(), second.ready()]);
+        // It gets the number of LOST, and its limit would leave one of those messages.
+        await fill(first, 'OTHER', { num_replicas: 2, max_msgs: 1 }, 200);
+        for (const node of [first, second, third]) {
+          if (node !== third) await node.kill('SIGTERM');
+          node.binary = MILLRACE;
+          node.start();
+          await node.ready();
+        }
+        for (const name of ['SHARED', 'LOST'])
+          await waitFor(name, async () => (await third.log()).includes(`5 messages of ${name} are set aside`));
+      } finally {
+        await servers.stop('SIGKILL');
       }
-      for (const name of ['SHARED', 'LOST'])
-        await waitFor(name, async () => (await third.log()).includes(`5 messages of ${name} are set aside`));
-    } finally {
-      await servers.stop('SIGKILL');
-    }
-  });
+    },
+  );
 });
 
 async function messagesOn({ monitorPort }: ServerProcess): Promise<number> {

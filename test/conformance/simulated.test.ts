@@ -14,7 +14,7 @@ import { CLIENT_PORT, World } from '../sim/world.ts';
 import { TOPICS } from './topics.ts';
 
 /** A tier plays one of this many scenarios, by the number of nodes. */
-const EVERY = byTier({ sample: { 1: 6, 3: 40 }, merge: { 1: 1, 3: 3 }, all: { 1: 1, 3: 1 } });
+const EVERY = byTier({ sample: { 1: 6, 3: 40 }, merge: { 1: 1, 3: 5 }, all: { 1: 1, 3: 1 } });
 
 const program = new NodeProgram<typeof Questioner>(join(import.meta.dirname, '..', 'sim', 'answers', 'questioner.ts'));
 const scenarios = Object.values(TOPICS).flat();

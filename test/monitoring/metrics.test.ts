@@ -6,6 +6,7 @@ import { SystemRuntime } from '../../src/base/runtime.ts';
 import { FAMILIES } from '../../src/monitoring/prometheus/index.ts';
 import { Surveyor } from '../../src/monitoring/prometheus/survey.ts';
 import { RefusalCounts } from '../../src/server/refusal-counts.ts';
+import { SECOND_TIER } from '../harness/seeds.ts';
 import { readExposition, type Exposed } from './exposition-rules.ts';
 import { consumerLoad, loads, readiness, replicaLoad, sources, streamLoad, withMonitoring } from './fixture.ts';
 import { needsPromtool } from './promtool.ts';
@@ -213,7 +214,7 @@ test('passing over a message is no progress of a consumer, and delivering it lat
   );
 });
 
-test('10,000 streams make less than 1 MiB, and those in trouble and the busiest have series', async () => {
+test('10,000 streams make less than 1 MiB, and those in trouble and the busiest have series', SECOND_TIER, async () => {
   const lastSeqs = new Map([['S7777', 0]]);
   const names = Array.from({ length: 10_000 }, (_, index) => `S${index}`);
   const from = loads({

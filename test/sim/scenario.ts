@@ -12,7 +12,7 @@ import { World, type WorldOptions } from './world.ts';
 
 const SHOWN_LINES = 60;
 /** The first tier plays one of this many scenarios. */
-const SAMPLE_EVERY = 6;
+const SAMPLE_EVERY = 8;
 
 /** `replay`: the command that repeats the run. */
 export function assertNoViolation(history: History, replay = ''): void {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import { sampleCount } from '../harness/seeds.ts';
+import { sampleCount, SECOND_TIER } from '../harness/seeds.ts';
 import type { Seq } from '../../src/base/brand.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
 import { Erasures } from '../../src/stream/removal/erasures.ts';
@@ -48,7 +48,7 @@ test('each message of a batch has a time of its own, so a start just after one t
   assert.deepEqual([1, 2, 3, 4].map(after), [2, 3, 4, 5]);
 });
 
-test('a checkpoint in the format of an earlier version is restored with the same messages', async () => {
+test('a checkpoint in the format of an earlier version is restored with the same messages', SECOND_TIER, async () => {
   const random = new Random(4);
   const source = await openFixture({ retention: 'interest', allowMsgTtl: true, maxMsgsPerSubject: 40 });
   source.consumerMachine.interest = (subject) => subject !== 's.0';

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import fc from '../harness/properties.ts';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import { markSourced, readMessage, emptyMessageView, type SubmissionOutcome } from '../../src/stream/index.ts';
+import { sampleCount } from '../harness/seeds.ts';
 import {
   encodeMessages,
   FakeRuntime,
@@ -173,6 +174,7 @@ test('a counter is the sum of its sources and its own increments, with any repea
         await feeding.end();
       },
     ),
+    { numRuns: sampleCount(100) },
   );
 });
 

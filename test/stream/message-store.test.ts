@@ -9,6 +9,7 @@ import { REMOVAL_PAGES } from '../../src/stream/store/page-prefixes.ts';
 import { StoreRestore } from '../../src/stream/store/store-restore.ts';
 import { pageKey, pageNumber } from '../../src/stream/store/page-tracker.ts';
 import { subjectFilter } from '../../src/stream/index.ts';
+import { SECOND_TIER } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
 import { matchingSeqs } from './matching-seqs.ts';
 
@@ -125,7 +126,7 @@ test('a store of many small blocks is restored correctly after random removals a
   assert.equal(run.pages.size, 0);
 });
 
-test('a rare subject is found among many large blocks, also after a restore', async () => {
+test('a rare subject is found among many large blocks, also after a restore', SECOND_TIER, async () => {
   const random = new Random(6);
   const run = new StoreRun();
   for (let block = 0; block < 1_200; block++) {

@@ -2,12 +2,13 @@
  * Restores each checkpoint into a twin as soon as it is durable, and compares that with the state from which it was
  * taken. A replica that restores a checkpoint from its disk, or a leader's snapshot, must arrive at that state too.
  */
+import assert from 'node:assert/strict';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { CatalogueMachine } from '../../../src/cluster/catalogue/catalogue-machine.ts';
 import { CatalogueState } from '../../../src/cluster/catalogue/catalogue-state.ts';
 import { createConsumers, type Outlet } from '../../../src/consumer/index.ts';
 import type { GroupHandle, LogIndex, Pages, StateMachine } from '../../../src/raft/index.ts';
-import { createStream, type Stream, type StreamOptions } from '../../../src/stream/stream.ts';
+import { createStream, Stream, type StreamOptions } from '../../../src/stream/stream.ts';
 import type { StreamReplica } from '../../../src/stream/stream-replica.ts';
 import type { ConsumerMachine } from '../../../src/stream/types.ts';
 import type { Volume } from '../machine/volume.ts';
@@ -120,8 +121,9 @@ function twinOf({ machine, handle }: CheckpointedReplica, pages: PageMap, runtim
     const listener = { applied: nothing, statusChanged: nothing, canProposeAgain: nothing, closed: nothing };
     return new CatalogueMachine(new CatalogueState(), listener);
   }
+  assert(machine instanceof Stream);
   const { account, config, revision, createdUs } = privateOf(machine, '#options') as StreamOptions;
-  const { outlet } = privateOf((machine as Stream)['consumers'], '#options') as { outlet: Outlet };
+  const { outlet } = privateOf(machine['consumers'], '#options') as { outlet: Outlet };
   const status = { ...handle.status, role: 'learner', ready: false, leader: undefined };
   const pageReader = () => (key: Buffer) => pages.get(key.toString('latin1'));
   const around = { runtime, logger: silentLogger };

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { RescueReport } from '../../../src/cluster/index.ts';
 import { RescueSteps } from '../../../src/cluster/rescue/steps.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import { faulty, sound, withFaulty } from '../faulty.ts';
 import { addConsumer, api, STREAM_NOT_FOUND, streamInfo, tryApi } from '../clients/jetstream.ts';
 import { COMMAND, day, LONG_MS } from '../disasters/day.ts';
@@ -241,7 +242,7 @@ for (const step of ['claim', 'prepare', 'commit', 'fence', 'appoint', 'remove', 
   ] as const) {
     day(
       `the ${role} loses power after each "${step}" of a rescue: a repetition finishes it`,
-      { nodes: 5 },
+      { nodes: 5, ...(step !== 'commit' && THIRD_TIER) },
       async (day) => {
         const { stage, operator, nodes } = day;
         const [coordinator, emptied, best, ...lost] = nodes;

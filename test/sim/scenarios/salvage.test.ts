@@ -1,6 +1,6 @@
 /** Damages each key and each page of the log of a single server in turn, and continues its streams with the real tool. */
 import assert from 'node:assert/strict';
-import { SECOND_TIER } from '../../harness/seeds.ts';
+import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import { ackConfirmed, api, fetch, type PubAck, readStream, streamInfo } from '../clients/jetstream.ts';
 import { runCommand, urlOf } from '../commands/simulated-tool.ts';
 import { DAMAGES, flipText, flushIndex, indexIn } from '../machine/damage.ts';
@@ -184,7 +184,7 @@ scenario('a damaged catalogue is rebuilt without a command', SINGLE, async (stag
 
 scenario(
   'a single server comes back from the loss of any key',
-  { ...SINGLE, ...SECOND_TIER, isTestOnly: true },
+  { ...SINGLE, ...THIRD_TIER, isTestOnly: true },
   async (stage) => {
     const damaged = await prepare(stage);
     for (const key of keysIn(damaged.sound)) {

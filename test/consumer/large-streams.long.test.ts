@@ -4,7 +4,6 @@ import { test } from 'node:test';
 import { ExhaustedMessages } from '../../src/consumer/state/exhausted-messages.ts';
 import { Random } from '../sim/random.ts';
 import { checkpoint, sortedPages, type Publish } from '../stream/stream-fixture.ts';
-import { SECOND_TIER } from '../harness/seeds.ts';
 import { Leader } from './real-leader.ts';
 
 const KEYS = 36_000;
@@ -97,7 +96,7 @@ test('with many consumers, a purge takes smaller steps, and each consumer hears 
   ]);
 });
 
-test('more pending messages than one search covers are all redelivered or given up', SECOND_TIER, async () => {
+test('more pending messages than one search covers are all redelivered or given up', async () => {
   const leader = await Leader.open();
   await leader.publish(keys(0, KEYS));
   await leader.settled(leader.create({ maxAckPending: -1, maxDeliver: 1, ackWaitMs: 60_000 }));
