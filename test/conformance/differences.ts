@@ -580,7 +580,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: "A stream sends no PubAck for a message from a stream import, except to an inbox that the exporter imports in turn. A mirror or source answers only its origin's flow control.",
+    what: "The PubAck for a message from a stream import goes only to the publisher's account, and only if an import carries its subject there. A mirror or source answers only its origin's flow control.",
     why: 'The reference server publishes in the importing account, on any subject that the exporter names.',
   },
   {
