@@ -531,6 +531,8 @@ export interface RaftHost {
   nameOf(id: GroupId): string | undefined;
   /** True if any data of the group is stored on this node, whether the group is open or not. */
   isStored(id: GroupId): boolean;
+  /** True if a crash or a stop has interrupted `destroyGroup`. */
+  isPartlyDeleted(id: GroupId): boolean;
   usage(): StoreUsage;
   scrubStatus(): ScrubStatus;
   /** The groups with known damage that a peer may still mend, and those that may have had data in a file that is cut. */

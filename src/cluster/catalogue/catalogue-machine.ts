@@ -12,6 +12,7 @@ import { crc32c } from '../../base/bytes/checksum.ts';
 import { StorageError } from '../../base/errors.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../../storage/format/index.ts';
 import type { Entry, GroupId, GroupStatus, LogIndex, PageSink, Remains, StateMachine } from '../../raft/index.ts';
+import { completeCatalogue, type StoredStreams } from './catalogue-completion.ts';
 import { type CatalogueRecord, CatalogueState, type RecordResult } from './catalogue-state.ts';
 import type { StreamAssignment } from '../types.ts';
 
@@ -66,7 +67,7 @@ function decodeRecords(body: Buffer): readonly CatalogueRecord[] {
 
 /** Stops a node whose version is too old to understand its cluster's decisions. */
 function checkVersion(version: number): void {
-  if (version > FORMAT_VERSION) throw new StorageError('STORAGE_READ', `catalogue of version ${version}`);
+  if (version > FORMAT_VERSION) throw new StorageError('STORAGE_OPEN', `catalogue of version ${version}`);
 }
 
 export class CatalogueMachine implements StateMachine {
@@ -226,11 +227,8 @@ export class CatalogueMachine implements StateMachine {
     this.#changed.clear();
   }
 
-  /** See catalogue-salvage.ts. Resolves with those of `labelled` that it has added. */
-  async takeRemains(
-    { checkpoint, entries }: Remains,
-    labelled: readonly StreamAssignment[],
-  ): Promise<StreamAssignment[]> {
+  /** See catalogue-salvage.ts. Resolves with the streams that it has added from their labels. */
+  async takeRemains({ checkpoint, entries }: Remains, stored: StoredStreams): Promise<StreamAssignment[]> {
     const state = this.#state;
     let covered: number = checkpoint?.index ?? 0;
     for await (const [key, page] of checkpoint?.pages ?? []) {
@@ -243,8 +241,7 @@ export class CatalogueMachine implements StateMachine {
       }
     }
     for await (const entry of entries) if (entry.index > covered) this.apply([entry]);
-    const unlisted = labelled.filter(({ group }) => state.streamOfGroup(group) === undefined);
-    return unlisted.filter((assignment) => state.apply({ op: 'create', assignment }).kind === 'applied');
+    return completeCatalogue(state, stored);
   }
 
   close(): void {

@@ -355,6 +355,10 @@ export class Host implements RaftHost, GroupHost<Group> {
     return this.#storage.hasGroup(id);
   }
 
+  isPartlyDeleted(id: GroupId): boolean {
+    return this.#storage.isPartlyDeleted(id);
+  }
+
   usage(): StoreUsage {
     const usage = {
       fileBytes: 0,

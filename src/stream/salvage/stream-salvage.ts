@@ -28,8 +28,11 @@ import type { StreamReplica } from '../stream-replica.ts';
 import type { ConsumerMachine, SalvageReport, StreamConfig } from '../types.ts';
 import { SurvivingBlocks } from './surviving-blocks.ts';
 
-/** Replaces the limits of the first configuration if the current one is lost. The catalogue then supplies that. */
-const NO_LIMITS = { retention: 'limits', maxMsgs: -1, maxBytes: -1, maxAgeMs: 0, maxMsgsPerSubject: -1 } as const;
+/**
+ * Replaces the limits of the first configuration if the current one is lost. The catalogue then supplies that. The
+ * retention stays, because a change to `interest` would remove the messages of a lost consumer.
+ */
+const NO_LIMITS = { maxMsgs: -1, maxBytes: -1, maxAgeMs: 0, maxMsgsPerSubject: -1 } as const;
 
 export interface SalvagedStream {
   readonly replica: StreamReplica;
@@ -72,6 +75,9 @@ export class StreamSalvage {
       else this.#takeCovered(entry, covering);
     }
     if (covering !== undefined) this.#endCovered(covering);
+    // The end of a restore may be among the lost entries, and the stream of an unfinished one would be deleted.
+    const { restoring: _, ...complete } = state.config;
+    state.config = complete;
     const { firstSeq, lastSeq, messages } = state.store;
     const exactThrough = this.#exactThrough ?? lastSeq;
     const fork = { createdUs, life, firstSeq, lastSeq: exactThrough };
@@ -112,7 +118,6 @@ export class StreamSalvage {
     const { replica, consumers } = this.#stream;
     const { state } = replica;
     if (blocks.messages < (head?.messages ?? 0)) this.#exactThrough ??= 0;
-    state.config = config;
     // The leader then copies the configuration from the catalogue.
     state.configRevision = 0;
     state.life = head?.life ?? '';
@@ -120,6 +125,7 @@ export class StreamSalvage {
     state.ancestors = head?.ancestors ?? [];
     if (head?.sources !== undefined) state.sources.restore(head.sources);
     const deliveredSeq = consumers.salvage(consumerPages);
+    state.config = config;
     state.store.skipTo(Math.max(head?.lastSeq ?? 0, blocks.lastSeq, deliveredSeq) + 1);
   }
 
@@ -137,13 +143,16 @@ export class StreamSalvage {
   /** Stores the entry's messages under the next sequences below `endSeq`. */
   #renumber(entry: Entry, endSeq: number): void {
     const { replica } = this.#stream;
-    const { store } = replica.state;
+    const { store, config } = replica.state;
+    // The consumer that is interested in these messages may be lost.
+    replica.state.config = { ...config, restoring: true };
     replica.adopt(entry, (_, isDuplicate) => {
       if (isDuplicate || store.lastSeq + 1 >= endSeq) return undefined;
       this.#exactThrough ??= store.lastSeq;
       this.#renumbered++;
       return { seq: store.lastSeq + 1, timeUs: Math.max(entryTimestamp(entry.body), store.lastTimestampUs + 1) };
     });
+    replica.state.config = config;
   }
 }
 
