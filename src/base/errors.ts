@@ -55,7 +55,7 @@ export async function damageFrom(work: Promise<unknown>): Promise<string | undef
     await work;
     return undefined;
   } catch (error) {
-    if (!isCorruption(error)) throw error;
+    if (!isCorruption(error) && !isFailedRead(error)) throw error;
     return (error as StorageError).message;
   }
 }

@@ -9,14 +9,14 @@
  * to another stream, is set aside first.
  */
 import type { NodeId } from '../base/brand.ts';
-import { damageFrom, isClosedStorage } from '../base/errors.ts';
+import { isClosedStorage, isCorruption, isFailedRead, type StorageError } from '../base/errors.ts';
 import { type Logger, logSentence } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { GroupHandle, GroupId, GroupOptions, RaftHost, SalvagingMachine, StateMachine } from '../raft/index.ts';
 import { holdersOf } from './catalogue/catalogue-state.ts';
 import { labelOf, storedReplica } from './catalogue/stream-label.ts';
 import type { GivingUp, MessageMark, Weight } from './rescue/step-messages.ts';
-import { SET_ASIDE_RETRY_MS } from './time-limits.ts';
+import { REOPEN_MS, SET_ASIDE_RETRY_MS } from './time-limits.ts';
 import type { StoredReplica, StreamAssignment, WatchedCatalogue } from './types.ts';
 
 /**
@@ -70,6 +70,8 @@ export class HeldGroups {
   readonly #orphans = new Set<GroupId>();
   /** Groups that stay closed until an operator has them salvaged, each with its damage. */
   readonly #damaged = new Map<GroupId, string>();
+  /** Damaged groups that are due for another attempt, because the disk may return their data now. */
+  readonly #toRetry = new Set<GroupId>();
   #catalogueIsCurrent = false;
   #isStartingSteps = false;
 
@@ -173,8 +175,8 @@ export class HeldGroups {
     this.#reviewAll();
     for (const group of await host.storedGroups()) {
       // A lower number that the catalogue doesn't know may be that of a deleted stream, or of a lost one. It stays,
-      // unless its deletion has begun, which removes the name first.
-      if (!catalogue.isGone(group) || host.nameOf(group) === undefined) this.#due.add(group);
+      // unless its deletion has begun.
+      if (!catalogue.isGone(group) || host.isPartlyDeleted(group)) this.#due.add(group);
     }
     this.#next();
   }
@@ -284,7 +286,7 @@ export class HeldGroups {
   async #open(assignment: StreamAssignment): Promise<void> {
     const { host, machine, opened } = this.#options;
     const { group, groupName, storage } = assignment;
-    if (this.#damaged.has(group)) return;
+    if (this.#damaged.has(group) && !this.#toRetry.delete(group)) return;
     // An outdated catalogue must not open a group without a name, which is new or partly deleted. Nor must a group
     // continue alone, because it may have other members.
     const others = this.#othersOf(assignment);
@@ -305,20 +307,31 @@ export class HeldGroups {
       others,
       machine: (handle) => machine(assignment, handle),
     });
-    const damage = await damageFrom(opening);
-    if (damage !== undefined) {
-      this.#keepClosed(assignment, damage);
+    try {
+      await opening;
+    } catch (error) {
+      if (!isCorruption(error) && !isFailedRead(error)) throw error;
+      this.#keepClosed(assignment, error as StorageError);
       return;
     }
+    this.#damaged.delete(group);
     opened(assignment);
     if (this.#preferred.has(group)) host.prefer(group);
     // The assignment may have changed meanwhile.
     this.#due.add(group);
   }
 
-  #keepClosed({ group, account, name: stream }: StreamAssignment, damage: string): void {
+  #keepClosed({ group, account, name: stream }: StreamAssignment, error: StorageError): void {
+    const [damage, isKnown] = [error.message, this.#damaged.has(group)];
     this.#damaged.set(group, damage);
     this.#options.leaving(group);
+    if (isFailedRead(error)) {
+      this.#options.runtime.after(REOPEN_MS, () => {
+        if (this.#damaged.has(group)) this.#toRetry.add(group);
+        this.review(group);
+      });
+    }
+    if (isKnown) return;
     const text = `Stream '${account} > ${stream}' has stopped: ${this.whyClosed(group)}`;
     this.#options.logger.error(logSentence(text, { account, stream, damage }), 'stream.damaged');
   }

@@ -1,7 +1,7 @@
 /** The state that a node of a cluster must remember across restarts, and the file that stores it. */
 import type { NodeId } from '../base/brand.ts';
 import { replaceDurably } from '../base/durable-files.ts';
-import { StorageError } from '../base/errors.ts';
+import { StorageError, unlessReadFails } from '../base/errors.ts';
 import type { FileSystem } from '../base/file-system.ts';
 import { systemFiles } from '../base/platform/system-files.ts';
 import type { Ballot, MetaGroup } from './meta/formation-protocol.ts';
@@ -72,14 +72,17 @@ export function fileState(path: string, files = systemFiles): DurableState {
   const copy = `${path}.copy`;
   return {
     async load(isWhole) {
-      const bytes = await readIfThere(files, path);
-      const second = await readIfThere(files, copy);
+      const bytes = await unlessReadFails(readIfThere(files, path), undefined);
+      const second = await unlessReadFails(readIfThere(files, copy), undefined);
       if (bytes !== undefined && isWhole(bytes)) {
         // An earlier version, which knows no copy, may have written the file since.
         if (second?.equals(bytes) !== true) await replaceDurably(files, copy, bytes);
         return bytes;
       }
-      return second !== undefined && isWhole(second) ? second : bytes;
+      if (second !== undefined && isWhole(second)) return second;
+      // If neither file helps, a failed read must not pass for a missing file.
+      await readIfThere(files, copy);
+      return readIfThere(files, path);
     },
     async save(bytes) {
       try {

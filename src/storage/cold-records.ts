@@ -97,6 +97,7 @@ export class ColdRecords {
   #replacing: Promise<void> | undefined;
   /** Highest index given to `put`. Up to there, a record may have been replaced since a listing. */
   #putThrough = 0;
+  readonly #indexMendedFor = new IndexRanges();
 
   constructor(group: GroupId, disk: KeyValueDisk, cache: PackCache) {
     this.#group = group;
@@ -120,7 +121,19 @@ export class ColdRecords {
   /** True if nothing is stored of the entry, or if the disk returns its bytes and they are wrong. */
   async isProvenBad(index: LogIndex): Promise<boolean> {
     const { entries, unreadable } = await this.readStep(index, index, 0);
-    return entries.length === 0 && unreadable.isEmpty;
+    if (entries.length > 0 || !unreadable.isEmpty) return false;
+    return !(await this.mendIndexFor(IndexRanges.of([index]))) || this.isProvenBad(index);
+  }
+
+  /**
+   * Call it for entries that seem to be missing or wrong. The damage may be in the index, whose copy has their records
+   * or positions. Resolves with true if they should be read again, which is once for each entry.
+   */
+  async mendIndexFor(entries: IndexRanges): Promise<boolean> {
+    if (entries.without(this.#indexMendedFor).isEmpty) return false;
+    await this.#disk.mendIndex?.();
+    this.#indexMendedFor.addAll(entries);
+    return true;
   }
 
   /** Reads about `maxBytes` of the entries from..through, and tells a failed read from an entry that is not there. */
@@ -141,6 +154,7 @@ export class ColdRecords {
   put(batch: DiskBatch, { index, record }: Entry): void {
     batch.put(entryKey(this.#group, index), record);
     this.#putThrough = Math.max(this.#putThrough, index);
+    this.#indexMendedFor.remove(index, index);
   }
 
   /** Resolves when `list` knows everything that was written before this call. */

@@ -47,6 +47,8 @@ export async function readIdentity(files: FileSystem, directory: string): Promis
   const text = await readText(files, join(directory, FILE));
   const identity = parseIdentity(text) ?? parseIdentity(await readText(files, join(directory, COPY)));
   if (identity === undefined) {
+    // If neither file helps, a failed read is reported as such. The advice for damage gives the store up.
+    for (const name of [FILE, COPY]) await files.readFile(join(directory, name)).catch(ignoreMissing);
     if (text !== undefined) {
       throw new StorageError(
         'STORAGE_IDENTITY',
@@ -199,7 +201,13 @@ function parseIdentity(text: string | undefined): StoreIdentity | undefined {
 }
 
 async function readText(files: FileSystem, path: string): Promise<string | undefined> {
-  return (await files.readFile(path).catch(ignoreMissing))?.toString();
+  try {
+    return (await files.readFile(path).catch(ignoreMissing))?.toString();
+  } catch (error) {
+    // The file exists, so the directory is not new. It counts as damaged, and its twin takes its place.
+    if ((error as NodeJS.ErrnoException).code === 'EIO') return '';
+    throw error;
+  }
 }
 
 function ignoreMissing(error: NodeJS.ErrnoException): undefined {

@@ -101,6 +101,8 @@ export interface KeyValueDisk {
   readonly cutFiles?: readonly CutFile[];
   /** The entries whose values lie in the missing parts of `cutFiles`. It reads the whole index, in steps. */
   cutOffEntries?(): AsyncIterable<readonly EntrySpan[]>;
+  /** Like `verifyIndex`, without pauses, and covers all damage from before this call. */
+  mendIndex?(): Promise<void>;
   usage?(): DiskUsage;
   batch(): DiskBatch;
   /**

@@ -31,6 +31,7 @@ import { holdsRecords } from './keys.ts';
 import { createLogDirectory, DirectoryFiles, segmentName } from './log/segment-files.ts';
 import { IndexCopy } from './log/index-copy.ts';
 import { LoggedDisk } from './log/logged-disk.ts';
+import { valueCheck, type ValueCheck } from './log/value-check.ts';
 import { NodeStorage, type SyncInterval } from './node-storage.ts';
 import { rebuildIndex, type RebuildOutcome } from './log/rebuild-index.ts';
 import type { Recoding } from './encryption/recode-values.ts';
@@ -124,7 +125,7 @@ async function openStore(options: Options, store: Store): Promise<NodeStorage> {
   await space.beforeOpen();
   const { databaseId, lock } = identity;
   const rebuild = (reason: string, onlyIfExact = false): Promise<RebuildOutcome> =>
-    rebuildIndex({ ...options, databaseId, reason, onlyIfExact });
+    rebuildIndex({ ...options, databaseId, reason, onlyIfExact, hasPeers: options.clusterName !== '' });
   const cipher = storeKey && new ValueCipher(storeKey, encryption!.cipher);
   const parts = { space, databaseId, cipher, plainThrough: lock?.plainThrough };
   let { index } = store;
@@ -176,6 +177,8 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
     databaseId,
     space,
     recoding,
+    isIntact: valueCheck(cipher),
+    isRebuilt: index !== 'new' && index !== 'unproven',
     // Only a new index helps, and only a restart can build one.
     onDamaged: (error) => {
       noteDamage(files, directory);
@@ -220,6 +223,8 @@ async function openDisk(
     readonly databaseId: string;
     readonly space: DiskSpace;
     readonly recoding: Recoding | undefined;
+    readonly isIntact: ValueCheck;
+    readonly isRebuilt: boolean;
     readonly onDamaged: (error: StorageError) => void;
   },
 ): Promise<LoggedDisk> {
@@ -227,6 +232,7 @@ async function openDisk(
   if (options.create) await createLogDirectory(logDirectory, files);
   // LevelDB's lock prevents that a second process uses the directory, so it comes first.
   const database = await indexes.open(join(directory, DATABASE_DIRECTORY), options);
+  const { isIntact, isRebuilt } = options;
   const roomBytes = (): number => options.space.roomBytes;
   try {
     return await LoggedDisk.open({
@@ -234,7 +240,16 @@ async function openDisk(
       runtime,
       segmentBytes: options.space.segmentBytes,
       database,
-      copy: new IndexCopy({ files, database, directory: join(directory, INDEX_COPY_DIRECTORY), roomBytes, logger }),
+      copy: new IndexCopy({
+        files,
+        database,
+        directory: join(directory, INDEX_COPY_DIRECTORY),
+        roomBytes,
+        logger,
+        isIntact,
+        isRebuilt,
+      }),
+      isIntact,
       mayHaveGaps: options.mayHaveGaps,
       databaseMark: crc32c(Buffer.from(options.databaseId)),
       mayBeLarge: holdsRecords,

@@ -11,6 +11,7 @@ import { chainChecksum, chains, isCompacted, openRecord } from './format/record.
 import type { LogIndex, Term } from './format/entry.ts';
 import { type GroupInfo, type GroupStorage, readGroupInfo } from './group-storage.ts';
 import { INITIAL_HARD_STATE, readHardState } from './hard-state.ts';
+import { UNREADABLE } from './key-value-disk.ts';
 import { NO_POINT, type PersistentPoint } from './persistent-store.ts';
 
 export interface RecoveredGroup {
@@ -32,12 +33,15 @@ interface LogFinding {
   readonly top: LogIndex;
   /** Why the log is invalid from some entry on; undefined if it is valid to its end. */
   readonly defect: string | undefined;
+  /** True if the defect is an entry that the disk has not returned. */
+  readonly isUnreadable: boolean;
 }
 
 /**
  * Recovers a group; undefined if nothing is stored of it. If promises may be lost, the group is durably marked as
  * repairing with the next batch, before it sends anything.
- * @throws {StorageError} STORAGE_CORRUPT if the group is damaged and has no other voter to repair it
+ * @throws {StorageError} STORAGE_CORRUPT if the group is damaged and has no other voter to repair it; STORAGE_READ
+ * instead if the disk has not returned an entry, which another attempt may read
  */
 export async function recoverGroup(
   storage: GroupStorage,
@@ -72,7 +76,8 @@ export async function recoverGroup(
   // The log lacks the entries that added the other members.
   const isOutdated = seemsAlone && hasOthers && options.others?.areMembers === true;
   if (alone && defects.length > 0 && storage.storage === 'file') {
-    throw new StorageError('STORAGE_CORRUPT', `group ${storage.group} has no other replica, and ${defects.join(', ')}`);
+    const code = found.isUnreadable ? 'STORAGE_READ' : 'STORAGE_CORRUPT';
+    throw new StorageError(code, `group ${storage.group} has no other replica, and ${defects.join(', ')}`);
   }
   // A memory group loses its memory at every restart. That is no damage.
   if (storage.storage === 'memory') options.logger.info({ group: storage.group }, 'group.beginsAgain');
@@ -129,11 +134,14 @@ async function followLog(storage: GroupStorage, snapshot: SnapshotPoint): Promis
   let { index, term, checksum } = snapshot;
   let top = index;
   let defect: string | undefined;
+  let isUnreadable = false;
   for await (const [at, record] of storage.recordsFrom((index + 1) as LogIndex)) {
     top = at;
     if (defect !== undefined) continue;
     const entry = openRecord(record, { group: storage.group, index: at });
+    isUnreadable = record === UNREADABLE;
     if (at !== index + 1) defect = `entries ${index + 1} to ${at - 1} are missing`;
+    else if (isUnreadable) defect = `the disk does not return entry ${at}`;
     else if (typeof entry === 'string') defect = `entry ${at} is damaged (${entry})`;
     else if (!chains(record, checksum)) defect = `entry ${at} does not follow entry ${index}`;
     else if (entry.term < term) defect = `the term falls at entry ${at}`;
@@ -148,7 +156,7 @@ async function followLog(storage: GroupStorage, snapshot: SnapshotPoint): Promis
       if (membership !== undefined) memberships.push({ index, membership });
     }
   }
-  return { log, memberships, top, defect };
+  return { log, memberships, top, defect, isUnreadable };
 }
 
 /** State of a group without stored data. A memory group may have persistent pages, after which its log continues. */

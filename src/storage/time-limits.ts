@@ -24,6 +24,8 @@ export const PEER_COUNTERS_MS = 2 * HEARTBEAT_MS;
 export const UPKEEP_REVIEW_MS = 1000;
 /** After an erasure the log pauses for a multiple of its duration, up to this time. */
 export const MAX_ERASE_PAUSE_MS = 15_000;
+/** Interval in which the tables are verified that LevelDB has merged. They take room until then. */
+export const MERGE_CHECK_MS = 1000;
 /** A read that takes longer counts as failed. A disk that is merely overloaded answers sooner. */
 export const READ_TIMEOUT_MS = 10_000;
 /** Shortest interval between two log lines about failed reads. */

@@ -25,6 +25,16 @@ export function requestable(entries: IndexRanges): IndexRanges {
 
 /** Covers the beginning of each span of `requested`, at least. Never rejects. */
 export async function answerOf(group: Group, requested: IndexRanges): Promise<Answer> {
+  const answer = await readAnswer(group, requested);
+  const withoutProof = { ...answer, lacking: new IndexRanges() };
+  // Mending the index takes a while, for which the records that are there should not wait.
+  if (answer.records.length > 0) return { ...withoutProof, covered: answer.covered.without(answer.lacking) };
+  const isMended = await group.storage.cold.mendIndexFor(answer.lacking).catch(() => undefined);
+  if (isMended === undefined) return withoutProof;
+  return isMended ? answerOf(group, requested) : answer;
+}
+
+async function readAnswer(group: Group, requested: IndexRanges): Promise<Answer> {
   const { handle, storage } = group;
   const wanted = requestable(requested);
   const spans = wanted.spans(MAX_SPAN_GAP);

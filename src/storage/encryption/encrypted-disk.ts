@@ -95,6 +95,10 @@ export class EncryptedDisk implements KeyValueDisk {
     yield* this.#inner.cutOffEntries?.() ?? [];
   }
 
+  async mendIndex(): Promise<void> {
+    await this.#inner.mendIndex?.();
+  }
+
   usage(): DiskUsage {
     return this.#inner.usage?.() ?? { fileBytes: 0, garbageBytes: 0 };
   }

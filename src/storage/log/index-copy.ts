@@ -8,6 +8,7 @@ import { StorageError } from '../../base/errors.ts';
 import type { FileSystem } from '../../base/file-system.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { FileCheck } from '../key-value-disk.ts';
+import type { ValueCheck } from './value-check.ts';
 import type { IndexDatabase } from './value-index.ts';
 
 export interface IndexCopyOptions {
@@ -17,14 +18,19 @@ export interface IndexCopyOptions {
   /** Bytes that can be written before the node would refuse publishes. */
   readonly roomBytes: () => number;
   readonly logger: Logger;
+  readonly isIntact: ValueCheck;
+  /** True if the index was just made from this copy and the log, so that they have nothing better. */
+  readonly isRebuilt: boolean;
 }
 
 export class IndexCopy {
   readonly #options: IndexCopyOptions;
   #isGivenUp = false;
+  #mayBeBetter: boolean;
 
   constructor(options: IndexCopyOptions) {
     this.#options = options;
+    this.#mayBeBetter = !options.isRebuilt;
   }
 
   /**
@@ -32,9 +38,10 @@ export class IndexCopy {
    * disk is full, and erased data must not stay in an old copy. @throws {StorageError} INDEX_DAMAGED
    */
   async update(): Promise<void> {
-    const { files, database, directory, roomBytes, logger } = this.#options;
+    const { files, database, directory, roomBytes, logger, isIntact } = this.#options;
     try {
-      await database.copyTo(directory, roomBytes());
+      await database.copyTo(directory, roomBytes(), this.#mayBeBetter ? isIntact : undefined);
+      this.#mayBeBetter = true;
       this.#isGivenUp = false;
     } catch (error) {
       if (error instanceof StorageError && error.code === 'INDEX_DAMAGED') throw error;
@@ -42,6 +49,13 @@ export class IndexCopy {
       this.#isGivenUp = true;
       await files.remove(directory);
       await files.syncDirectory(dirname(directory));
+    }
+  }
+
+  /** Like `verify`, without pauses. */
+  async mend(): Promise<void> {
+    for await (const { mended } of this.verify()) {
+      if (mended !== undefined) this.#options.logger.error({ file: mended }, 'index.damagedFileMended');
     }
   }
 

@@ -9,8 +9,11 @@ import { systemFiles } from '../../base/platform/system-files.ts';
 import { invariant, StorageError, type StorageErrorCode } from '../../base/errors.ts';
 import type { DiskBatch, FileCheck, KeyRange } from '../key-value-disk.ts';
 import type { IndexDatabases } from '../store-devices.ts';
+import { MERGE_CHECK_MS } from '../time-limits.ts';
+import type { Table } from './merged-tables.ts';
 import { findDamagedTables, hideTables, markDamagedBlocks, removeHiddenTables } from './table-checksums.ts';
-import { restoreTables, type Table, TableCopy } from './table-copy.ts';
+import { restoreTables, TableCopy } from './table-copy.ts';
+import type { ValueCheck } from './value-check.ts';
 import type { IndexDatabase } from './value-index.ts';
 
 /**
@@ -61,6 +64,7 @@ export class LevelDisk implements IndexDatabase {
   readonly #database: Database;
   readonly #onDamaged: (error: StorageError) => void;
   readonly #copy: TableCopy;
+  #mergeChecks: NodeJS.Timeout | undefined;
   /** Reads that have not begun yet. */
   #reads: GatheredReads | undefined;
   /** One promise for each open iterator, which resolves when it is closed. */
@@ -69,7 +73,11 @@ export class LevelDisk implements IndexDatabase {
   private constructor(database: Database, onDamaged: (error: StorageError) => void) {
     this.#database = database;
     this.#onDamaged = onDamaged;
-    this.#copy = new TableCopy(systemFiles, { directory: database.location, tables: () => tablesOf(database) });
+    this.#copy = new TableCopy(
+      systemFiles,
+      { directory: database.location, tables: () => tablesOf(database) },
+      setImmediate,
+    );
   }
 
   /** See `IndexDatabases.open`. */
@@ -81,7 +89,15 @@ export class LevelDisk implements IndexDatabase {
     if (!options.create) await hideDamagedTables(directory);
     const disk = await LevelDisk.#openUnchecked(directory, options);
     await removeHiddenTables(systemFiles, directory);
+    await disk.#watchMerges();
     return disk;
+  }
+
+  /** The next check begins when this one has ended. `onDamaged` learns of its finding. */
+  async #watchMerges(): Promise<void> {
+    await this.#copy.checkMerges().catch((error: unknown) => this.#noted(error));
+    if (this.#database.status !== 'open') return;
+    this.#mergeChecks = setTimeout(() => void this.#watchMerges(), MERGE_CHECK_MS).unref();
   }
 
   static async #openUnchecked(directory: string, options: OpenOptions): Promise<LevelDisk> {
@@ -113,6 +129,8 @@ export class LevelDisk implements IndexDatabase {
     const repaired = await LevelDisk.#openUnchecked(directory, { create: false });
     try {
       await repaired.compact();
+      // LevelDB reports a failed merge, such as for lack of room, only with the next write.
+      await repaired.#deleteBounds({ from: BEFORE_ALL_KEYS, to: BEHIND_ALL_KEYS });
     } finally {
       await repaired.close();
     }
@@ -168,13 +186,17 @@ export class LevelDisk implements IndexDatabase {
     await Promise.all(this.#iterators);
     await this.flush();
     // LevelDB rewrites a table of its last level only to merge another one into it. These deletions make such a table.
-    const bounds = this.batch();
-    bounds.delete(range.from);
-    bounds.delete(range.to);
-    await this.write(bounds, false);
+    await this.#deleteBounds(range);
     await this.#compact(range);
     await Promise.all(this.#iterators);
     await this.flush();
+  }
+
+  #deleteBounds({ from, to }: KeyRange): Promise<void> {
+    const bounds = this.batch();
+    bounds.delete(from);
+    bounds.delete(to);
+    return this.write(bounds, false);
   }
 
   async size(): Promise<number> {
@@ -234,9 +256,9 @@ export class LevelDisk implements IndexDatabase {
     }
   }
 
-  async copyTo(directory: string, roomBytes: number): Promise<void> {
+  async copyTo(directory: string, roomBytes: number, isIntact?: ValueCheck): Promise<void> {
     try {
-      await this.#copy.update(directory, roomBytes);
+      await this.#copy.update(directory, roomBytes, isIntact);
     } catch (error) {
       throw this.#noted(error);
     }
@@ -250,8 +272,13 @@ export class LevelDisk implements IndexDatabase {
     }
   }
 
-  close(): Promise<void> {
-    return this.#database.close();
+  async close(): Promise<void> {
+    // The next process could not tell that a damaged table was merged.
+    if (this.#mergeChecks !== undefined && this.#database.status === 'open')
+      await this.#copy.checkMerges().catch((error: unknown) => this.#noted(error));
+    await this.#database.close();
+    clearTimeout(this.#mergeChecks);
+    await this.#copy.close();
   }
 
   #noted<E>(error: E): E {

@@ -16,6 +16,7 @@ import type { EntrySpan } from '../key-value-disk.ts';
 import { entriesOfKey, rangesWithUserData } from '../keys.ts';
 import { SegmentCleaner } from './segment-cleaner.ts';
 import { SegmentContents } from './segment-contents.ts';
+import type { ValueCheck } from './value-check.ts';
 import { isSameLocation, type ReplayStart, type ValueIndex } from './value-index.ts';
 
 /** The load is the bytes that users of the disk wrote and read during this many reviews. */
@@ -41,6 +42,7 @@ export interface DiskForUpkeep {
   readonly log: BatchLog;
   readonly index: ValueIndex;
   readonly segmentBytes: number;
+  readonly isIntact: ValueCheck;
   /** End of the batches that are in the index. */
   indexed(): ReplayStart;
   /** Resolves when the changes, and all before them, are durable and in the index. */
@@ -72,7 +74,7 @@ export class LogUpkeep {
   constructor(disk: DiskForUpkeep) {
     this.#disk = disk;
     this.#contents = new SegmentContents(disk.log, disk.index);
-    this.cleaner = new SegmentCleaner(disk.log, disk.index, (changes) => disk.writeThrough(changes));
+    this.cleaner = new SegmentCleaner(disk.log, disk.index, (changes) => disk.writeThrough(changes), disk.isIntact);
   }
 
   /** A batch was appended. `isLoad`: by a user of the disk. */

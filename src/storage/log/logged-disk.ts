@@ -7,6 +7,8 @@
 import { invariant, StorageError } from '../../base/errors.ts';
 import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
+import { Semaphore } from '../../base/semaphore.ts';
+import { nextSlice } from '../../base/slices.ts';
 import type { GroupId } from '../format/entry.ts';
 import { INDEX_GATHERING_MS } from '../time-limits.ts';
 import { BatchLog, type LogPosition } from './batch-log.ts';
@@ -32,6 +34,7 @@ import { joiningReads, type ReadValue } from './joined-reads.ts';
 import { findReplay, REPLAY_SLICE } from './log-replay.ts';
 import { LogUpkeep } from './log-upkeep.ts';
 import { recodeValues, type Recoding } from '../encryption/recode-values.ts';
+import type { ValueCheck } from './value-check.ts';
 import { UnindexedBatches } from './unindexed-batches.ts';
 import { isSameLocation, ValueIndex, type IndexDatabase } from './value-index.ts';
 
@@ -68,6 +71,8 @@ export interface LoggedDiskOptions {
   readonly mayHaveGaps?: boolean;
   /** A conversion of all values before the disk is used. */
   readonly recoding?: Recoding | undefined;
+  /** Default: every value is. */
+  readonly isIntact?: ValueCheck;
   readonly onReadFailure?: ReadFailureListener;
 }
 
@@ -109,6 +114,8 @@ export class LoggedDisk implements KeyValueDisk {
   #lastNumber: number;
   #indexed: LogPosition & { readonly number: number };
   #indexing = false;
+  readonly #mendings = new Semaphore(1);
+  #nextMending: Promise<void> | undefined;
   #failure: StorageError | undefined;
   /** Callers that wait for the index. Those in `#passiveWaiters` don't make it hurry. */
   readonly #progress: (() => void)[] = [];
@@ -132,6 +139,7 @@ export class LoggedDisk implements KeyValueDisk {
       log,
       index,
       segmentBytes: options.segmentBytes ?? SEGMENT_BYTES,
+      isIntact: options.isIntact ?? (() => true),
       indexed: () => this.#indexed,
       writeThrough: (changes) => this.#writeThrough(changes),
       whenSpaceIsFree: () => options.files.whenSpaceIsFree?.(),
@@ -292,6 +300,16 @@ export class LoggedDisk implements KeyValueDisk {
 
   cutOffEntries(): AsyncIterable<readonly EntrySpan[]> {
     return this.#cut.entries();
+  }
+
+  mendIndex(): Promise<void> {
+    // Callers share the next run. One that has begun may be past the damage.
+    return (this.#nextMending ??= this.#mendings.run(async () => {
+      await nextSlice(this.#runtime);
+      this.#nextMending = undefined;
+      await this.#upkeep.updateCopy();
+      await this.#options.copy?.mend();
+    }));
   }
 
   usage(): DiskUsage {

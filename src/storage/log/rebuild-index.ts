@@ -39,6 +39,8 @@ export interface RebuildOptions extends StoreDevices {
   readonly reason: string;
   /** The old index can be opened but lacks data, so it is only replaced by an exact one. */
   readonly onlyIfExact: boolean;
+  /** False: no other node can replace what a table holds, so one that the disk doesn't return stops the start. */
+  readonly hasPeers: boolean;
 }
 
 /** `exact`: nothing is missing. `salvaged`: may lack data. `kept`: the old index is still in place. */
@@ -61,9 +63,18 @@ export async function rebuildIndex(options: RebuildOptions): Promise<RebuildOutc
     const source = usesTables ? 'tables and log' : hasCopy ? 'copy and log' : 'log';
     logger.warn({ directory, keptAs, source, isExact: coverage === 'whole' }, 'index.rebuilt');
     return coverage === 'whole' ? 'exact' : 'salvaged';
+  } catch (cause) {
+    if (!/ENOSPC|No space left/.test(errorChain(cause))) throw cause;
+    const advice = `free as much as ${join(directory, DATABASE_DIRECTORY)} takes, for example by removing ${DAMAGED_PREFIX}*`;
+    throw new StorageError('STORAGE_FULL', `there is no room to rebuild the index: ${advice}`, { cause });
   } finally {
     await removeBoth();
   }
+}
+
+/** LevelDB tells the reason of a failure only in its text. */
+function errorChain(error: unknown): string {
+  return error instanceof Error ? `${error.message} ${errorChain(error.cause)}` : '';
 }
 
 async function followLog(built: string, hasCopy: boolean, options: RebuildOptions): Promise<Coverage> {
@@ -88,13 +99,18 @@ async function followLog(built: string, hasCopy: boolean, options: RebuildOption
  * Makes a database of the damaged one's tables, and returns false if none is of use. It begins with hard links, because
  * tables never change once written.
  */
-async function salvageTables(salvaged: string, { files, indexes, directory }: RebuildOptions): Promise<boolean> {
+async function salvageTables(
+  salvaged: string,
+  { files, indexes, directory, hasPeers }: RebuildOptions,
+): Promise<boolean> {
   const damaged = await findDamaged(files, directory);
   if (damaged === undefined) return false;
   await files.makeDirectory(salvaged);
   for (const name of await files.list(join(directory, damaged))) {
     const path = join(directory, damaged, name);
-    if (name !== LOCK_FILE && (await files.stat(path)).isFile()) await files.link(path, join(salvaged, name));
+    if (name === LOCK_FILE || !(await files.stat(path)).isFile()) continue;
+    if (!hasPeers) await requireReadable(files, path);
+    await files.link(path, join(salvaged, name));
   }
   try {
     await indexes.repair(salvaged);
@@ -108,6 +124,15 @@ async function salvageTables(salvaged: string, { files, indexes, directory }: Re
     if (!(error instanceof StorageError) || error.code !== 'INDEX_DAMAGED') throw error;
   }
   return false;
+}
+
+async function requireReadable(files: FileSystem, path: string): Promise<void> {
+  await files.readFile(path).catch((cause: unknown) => {
+    const advice = 'mend the disk, or move that file away to give up what it holds';
+    throw new StorageError('STORAGE_READ', `the index has no whole copy, and ${path} can't be read: ${advice}`, {
+      cause,
+    });
+  });
 }
 
 /** The database directory. If it was renamed and its replacement is missing, the one that was renamed last. */

@@ -6,6 +6,7 @@
 import { unlessReadFails } from '../../base/errors.ts';
 import type { BatchLog, LogPosition } from './batch-log.ts';
 import type { Change, Location } from './batch-record.ts';
+import type { ValueCheck } from './value-check.ts';
 import { isSameLocation, type ValueIndex } from './value-index.ts';
 
 /** A busy node cleans a segment if at most this part of it is in use. */
@@ -37,6 +38,7 @@ export class SegmentCleaner {
   readonly #index: ValueIndex;
   /** Resolves when the changes are durable and in the index. */
   readonly #write: (changes: readonly Change[]) => Promise<void>;
+  readonly #isIntact: ValueCheck;
   /** Segments without live data, to be deleted. */
   #cleaned: number[] = [];
   /**
@@ -45,7 +47,13 @@ export class SegmentCleaner {
    */
   readonly #stuck = new Map<number, number>();
 
-  constructor(log: BatchLog, index: ValueIndex, write: (changes: readonly Change[]) => Promise<void>) {
+  constructor(
+    log: BatchLog,
+    index: ValueIndex,
+    write: (changes: readonly Change[]) => Promise<void>,
+    isIntact: ValueCheck,
+  ) {
+    this.#isIntact = isIntact;
     this.#log = log;
     this.#index = index;
     this.#write = write;
@@ -164,7 +172,7 @@ export class SegmentCleaner {
     return true;
   }
 
-  /** Undefined if a value is unreadable. */
+  /** Undefined if a value is unreadable or damaged. */
   async #changesFor(living: readonly Candidate[], { recode, mustGo = false }: Moving): Promise<Change[] | undefined> {
     const changes: Change[] = [];
     for (const [key, location] of living) {
@@ -172,6 +180,8 @@ export class SegmentCleaner {
       // After a failed read, the value may still be there, and may be the last copy.
       if (value === undefined && mustGo && (await this.#log.isCutOff(location))) value = Buffer.alloc(location.bytes);
       if (value === undefined) return undefined;
+      // The bytes may have gone wrong on their way, and the disk may still have the right ones.
+      if (!mustGo && recode === undefined && !this.#isIntact(key, value)) return undefined;
       if (recode === undefined) changes.push({ kind: 'move', key, value, from: location });
       else changes.push({ kind: 'bulk', key, value: recode(key, value) ?? value });
     }

@@ -7,9 +7,10 @@
  */
 import { join } from 'node:path';
 import { ByteReader } from '../../base/bytes/byte-cursors.ts';
-import { maskedCrc32c } from '../../base/bytes/checksum.ts';
+import { crc32c, maskedCrc32c } from '../../base/bytes/checksum.ts';
 import { isMissing, writeDurably } from '../../base/durable-files.ts';
 import type { FileSystem } from '../../base/file-system.ts';
+import type { ValueCheck } from './value-check.ts';
 
 const TABLE = '.ldb';
 /** Ends the name of a table that LevelDB must not read. */
@@ -17,6 +18,9 @@ const HIDDEN = '.hidden';
 const FOOTER_BYTES = 48;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
 const TRAILER_BYTES = 5;
+/** A key in a table ends with the kind of its entry, and seven bytes of a sequence number. */
+const KEY_SUFFIX_BYTES = 8;
+const [DELETION, VALUE] = [0, 1];
 const UNCOMPRESSED = 0;
 /** LevelDB reports a block of this type as corrupt, and doesn't look inside. */
 const UNKNOWN_TYPE = 0xff;
@@ -36,6 +40,36 @@ interface DamagedTable {
 
 export function isWholeTable(content: Buffer): boolean {
   return damagedBlocks(content)?.length === 0;
+}
+
+/**
+ * Verifies the values in a whole table by their own checksums, which a merge does not renew. For each block, it yields
+ * a checksum of every wrong entry, by which the entry can be recognised in another table.
+ */
+export function* wrongEntries(table: Buffer, isIntact: ValueCheck): Iterable<readonly number[]> {
+  const footer = new ByteReader(table, table.length - FOOTER_BYTES);
+  const [, index] = [readBlock(footer), readBlock(footer)];
+  if (table[index.end] !== UNCOMPRESSED) return;
+  for (const { start, end } of listedBlocks(table.subarray(index.start, index.end))) {
+    if (table[end] === UNCOMPRESSED) yield wrongEntriesOfBlock(table.subarray(start, end), isIntact);
+  }
+}
+
+/** Each entry has only the part of its key that differs from the key before. */
+function wrongEntriesOfBlock(block: Buffer, isIntact: ValueCheck): number[] {
+  const wrong: number[] = [];
+  let stored = Buffer.alloc(0);
+  for (const entries = new ByteReader(block), end = endOfEntries(block); entries.at < end;) {
+    const [sharedBytes, ownBytes, valueBytes] = [entries.varint(), entries.varint(), entries.varint()];
+    if (stored.length !== sharedBytes + ownBytes) stored = Buffer.concat([stored], sharedBytes + ownBytes);
+    entries.at += block.copy(stored, sharedBytes, entries.at, entries.at + ownBytes);
+    const key = stored.subarray(0, -KEY_SUFFIX_BYTES);
+    const value = block.subarray(entries.at, (entries.at += valueBytes));
+    const kind = stored[key.length];
+    const isRight = kind === VALUE ? isIntact(key, value) : kind === DELETION && valueBytes === 0;
+    if (!isRight) wrong.push(crc32c(value, crc32c(key)));
+  }
+  return wrong;
 }
 
 /** Returns the paths of the tables that are damaged, or that a crash has left unfinished. */
@@ -94,9 +128,14 @@ function damagedBlocks(table: Buffer): Block[] | undefined {
   return [...listedIn(index), ...others].filter((block) => !isIntact(table, block));
 }
 
-/** An index block has an entry for each data block, then offsets of entries, and finally the number of those. */
+/** A block has its entries, then the offsets of some of them, and finally the number of those. */
+function endOfEntries(block: Buffer): number {
+  return block.length - 4 * (block.readUInt32LE(block.length - 4) + 1);
+}
+
+/** An index block has an entry for each data block. */
 function listedBlocks(index: Buffer): Block[] {
-  const entriesEnd = index.length - 4 * (index.readUInt32LE(index.length - 4) + 1);
+  const entriesEnd = endOfEntries(index);
   const blocks: Block[] = [];
   for (const entries = new ByteReader(index); entries.at < entriesEnd;) {
     // The other two are the lengths of the key's shared prefix and of the value.

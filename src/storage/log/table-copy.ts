@@ -2,6 +2,9 @@
  * Copies LevelDB's tables to another directory, and back. A table never changes, so each is copied once. The copy is
  * named after the table's number and checksum, because an older database that is put back uses its numbers again. A
  * list names the tables that belong together, and replacing it switches from one state of the database to the next.
+ *
+ * The old copy may be the last intact one. So before the switch, the new tables must pass LevelDB's checksums and those
+ * of their values, and the tables that were merged into them must have been whole.
  */
 import { dirname, join } from 'node:path';
 import { crc32c } from '../../base/bytes/checksum.ts';
@@ -11,44 +14,57 @@ import type { FileSystem } from '../../base/file-system.ts';
 import { Semaphore } from '../../base/semaphore.ts';
 import type { FileCheck } from '../key-value-disk.ts';
 import { openJson, sealJson } from '../sealed-value.ts';
-import { isWholeTable } from './table-checksums.ts';
+import { MergedTables, type OpenDatabase, type Table } from './merged-tables.ts';
+import { isWholeTable, wrongEntries } from './table-checksums.ts';
+import type { ValueCheck } from './value-check.ts';
 
 const LIST = 'TABLES';
 const LIST_KEY = Buffer.from(LIST);
-
-export interface Table {
-  /** Such as `000012.ldb`. */
-  readonly name: string;
-  readonly bytes: number;
-}
-
-export interface OpenDatabase {
-  readonly directory: string;
-  /** The tables that make up the database now. LevelDB may merge and delete them at any time. */
-  tables(): readonly Table[];
-}
+/** Blocks of 4 KiB whose values are verified in one turn of the event loop. */
+const BLOCKS_PER_TURN = 16;
 
 export class TableCopy {
   readonly #files: FileSystem;
   readonly #database: OpenDatabase;
+  readonly #pause: () => Promise<void>;
+  readonly #merged: MergedTables;
+  /** The wrong entries that the copy has as well, so that it is no better. */
+  readonly #tolerated = new Set<number>();
   readonly #steps = new Semaphore(1);
   /** The names of the copies, by the names of the tables that this process has compared with them. */
   readonly #copies = new Map<string, string>();
 
-  constructor(files: FileSystem, database: OpenDatabase) {
+  /** `pause`: resolves in a later turn of the event loop. */
+  constructor(files: FileSystem, database: OpenDatabase, pause: () => Promise<void>) {
+    this.#pause = pause;
     this.#files = files;
     this.#database = database;
+    this.#merged = new MergedTables(files, database);
+  }
+
+  /** Call it regularly. @throws {StorageError} INDEX_DAMAGED if LevelDB has merged a damaged table */
+  checkMerges(): Promise<void> {
+    return this.#steps.run(() => this.#checkMerges());
+  }
+
+  async #checkMerges(): Promise<void> {
+    const table = await this.#merged.findDamaged();
+    if (table !== undefined) throw damaged(table, 'had a wrong checksum when it was merged');
+  }
+
+  close(): Promise<void> {
+    return this.#steps.run(() => this.#merged.close());
   }
 
   /** See `IndexDatabase.copyTo`. */
-  update(copy: string, roomBytes: number): Promise<void> {
+  update(copy: string, roomBytes: number, isIntact?: ValueCheck): Promise<void> {
     return this.#steps.run(async () => {
       const files = this.#files;
       const listed = (await readList(files, copy)) ?? [];
       for (const [table, name] of this.#copies) if (!listed.includes(name)) this.#copies.delete(table);
       await files.makeDirectory(copy);
       let names: string[] | undefined;
-      while (names === undefined) names = await this.#copyTables(copy, listed, roomBytes);
+      while (names === undefined) names = await this.#copyTables(copy, listed, roomBytes, isIntact);
       if (names.join() !== listed.join()) {
         await files.syncDirectory(copy);
         await replaceDurably(files, join(copy, LIST), sealJson(LIST_KEY, names));
@@ -62,8 +78,14 @@ export class TableCopy {
   }
 
   /** Resolves with the names of all copies. Undefined: LevelDB has deleted a table before it was copied. */
-  async #copyTables(copy: string, listed: readonly string[], roomBytes: number): Promise<string[] | undefined> {
+  async #copyTables(
+    copy: string,
+    listed: readonly string[],
+    roomBytes: number,
+    isIntact?: ValueCheck,
+  ): Promise<string[] | undefined> {
     const tables = this.#database.tables();
+    await this.#checkMerges();
     const lacking = tables.filter(({ name }) => !listed.some((each) => each.startsWith(name)));
     const neededBytes = lacking.reduce((sum, { bytes }) => sum + bytes, 0);
     if (neededBytes > Math.max(0, roomBytes)) throw new StorageError('STORAGE_FULL', 'the disk is nearly full');
@@ -73,10 +95,42 @@ export class TableCopy {
       if (!this.#isInUse(table)) return undefined;
       if (!isWholeTable(content)) throw damaged(table);
       const name = copyName(table.name, content);
-      if (!listed.includes(name)) await writeDurably(this.#files, join(copy, name), content);
+      if (!listed.includes(name)) {
+        const isNoWorse = isIntact === undefined || (await this.#isNoWorse(content, { copy, listed }, isIntact));
+        if (!isNoWorse) throw damaged(table, 'has a wrong value');
+        await writeDurably(this.#files, join(copy, name), content);
+      }
       this.#copies.set(table.name, name);
     }
     return tables.map(({ name }) => this.#copies.get(name)!);
+  }
+
+  /** True if the table has no wrong entry that the old copy lacks, or if there is no such copy. */
+  async #isNoWorse(
+    table: Buffer,
+    old: { readonly copy: string; readonly listed: readonly string[] },
+    isIntact: ValueCheck,
+  ): Promise<boolean> {
+    if (old.listed.length === 0) return true;
+    const wrong = await this.#findWrongEntries(table, isIntact);
+    const isTolerated = (): boolean => wrong.every((entry) => this.#tolerated.has(entry));
+    for (const name of old.listed) {
+      if (isTolerated()) break;
+      const copied = await this.#files.readFile(join(old.copy, name)).catch(nothingIfMissing);
+      if (isWholeTable(copied))
+        for (const entry of await this.#findWrongEntries(copied, isIntact)) this.#tolerated.add(entry);
+    }
+    return isTolerated();
+  }
+
+  async #findWrongEntries(table: Buffer, isIntact: ValueCheck): Promise<number[]> {
+    const wrong: number[] = [];
+    let blocks = 0;
+    for (const ofBlock of wrongEntries(table, isIntact)) {
+      wrong.push(...ofBlock);
+      if (++blocks % BLOCKS_PER_TURN === 0) await this.#pause();
+    }
+    return wrong;
   }
 
   /** See `IndexDatabase.verify`. */
@@ -111,7 +165,10 @@ export class TableCopy {
   }
 }
 
-/** Puts the copied tables into `directory`. Returns false if there are none, or one is missing or damaged. */
+/**
+ * Puts the copied tables into `directory`. Returns false if there are none, or one is missing or damaged. They are hard
+ * links, which take no room, so the caller must have them merged into new tables before the database is used.
+ */
 export async function restoreTables(files: FileSystem, copy: string, directory: string): Promise<boolean> {
   const names = (await readList(files, copy)) ?? [];
   await files.makeDirectory(directory);
@@ -119,7 +176,10 @@ export async function restoreTables(files: FileSystem, copy: string, directory: 
     const table = name.slice(0, name.lastIndexOf('.'));
     const content = await files.readFile(join(copy, name)).catch(nothingIfMissing);
     if (copyName(table, content) !== name) return false;
-    await writeDurably(files, join(directory, table), content);
+    // Some file systems have no links.
+    await files
+      .link(join(copy, name), join(directory, table))
+      .catch(() => writeDurably(files, join(directory, table), content));
   }
   return names.length > 0;
 }
@@ -137,6 +197,6 @@ function nothingIfMissing(error: unknown): Buffer {
   return Buffer.alloc(0);
 }
 
-function damaged({ name }: Table): StorageError {
-  return new StorageError('INDEX_DAMAGED', `the database is damaged: table ${name} has a wrong checksum`);
+function damaged({ name }: Table, defect = 'has a wrong checksum'): StorageError {
+  return new StorageError('INDEX_DAMAGED', `the database is damaged: table ${name} ${defect}`);
 }

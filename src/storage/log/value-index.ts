@@ -27,6 +27,7 @@ import {
   type KeyValueDisk,
 } from '../key-value-disk.ts';
 import { openValue, sealNumber, sealValue } from '../sealed-value.ts';
+import type { ValueCheck } from './value-check.ts';
 
 const SPACE = 0xff;
 const OTHERS_KEYS: KeyRange = { from: Buffer.from([0]), to: Buffer.from([SPACE]) };
@@ -56,9 +57,10 @@ export interface IndexDatabase extends KeyValueDisk {
   size(): Promise<number>;
   /**
    * Makes `directory` a durable copy of everything that was flushed, in place of an earlier copy.
-   * @throws {StorageError} STORAGE_FULL if that takes more than `roomBytes`; INDEX_DAMAGED
+   * @throws {StorageError} STORAGE_FULL if that takes more than `roomBytes`; INDEX_DAMAGED if the new copy would have
+   * damage that the earlier one lacks, as far as the database's checksums and `isIntact` tell
    */
-  copyTo(directory: string, roomBytes: number): Promise<void>;
+  copyTo(directory: string, roomBytes: number, isIntact?: ValueCheck): Promise<void>;
   /**
    * Reads each file of the database and its counterpart in `copy`, and mends one from the other.
    * @throws {StorageError} INDEX_DAMAGED if a damaged file has no whole copy
@@ -69,6 +71,7 @@ export interface IndexDatabase extends KeyValueDisk {
 /** See index-copy.ts. */
 interface IndexCopy {
   update(): Promise<void>;
+  mend(): Promise<void>;
 }
 
 /** Everything up to and including this batch is permanently in the index. */
@@ -199,8 +202,9 @@ export class ValueIndex {
     return values.map((value, at) => value && this.#locationIn(keys[at]!, value));
   }
 
-  /** The keys whose values are in `segment`. It reads the whole index. */
+  /** The keys whose values are in `segment`. It reads the whole index, which it mends first: damage could hide a key. */
   async *keysIn(segment: number): AsyncIterable<readonly [Buffer, Location]> {
+    await this.#copy?.mend();
     for await (const [key, , location] of this.entries(OTHERS_KEYS))
       if (location?.segment === segment) yield [key, location];
   }
