@@ -384,6 +384,19 @@ tests:
             exp_annotations:
               summary: 'n1 has 3 damaged records that no other server has sent it'
               runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk
+  - name: MillraceMessageUnreadable
+    interval: 1m
+    input_series:
+      - series: 'millrace_consumer_unreadable_sequence{instance="n1",account="APP",stream="S",consumer="w"}'
+        values: '_x2 12345678x10'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: MillraceMessageUnreadable
+        exp_alerts:
+          - exp_labels: { severity: critical, account: APP, stream: S, consumer: w }
+            exp_annotations:
+              summary: 'Consumer w of S waits for message 12345678, which no replica can read'
+              runbook_url: http://localhost:9090/user/docs/recovery.md#an-unreadable-message
   - name: MillraceScrubOverdue
     interval: 1m
     input_series:

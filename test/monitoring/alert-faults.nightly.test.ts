@@ -27,6 +27,7 @@ const ONLY_SIMULATED = [
   'MillraceMemoryHigh',
   'MillraceDeadLetters',
   'MillraceDamageNotMended',
+  'MillraceMessageUnreadable',
   'MillraceScrubOverdue',
   'MillraceReplicaDiffered',
   'MillraceMessagesSetAside',

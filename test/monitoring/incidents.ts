@@ -3,6 +3,8 @@
  * and then does what the runbook says.
  */
 import assert from 'node:assert/strict';
+import { StorageError } from '../../src/base/errors.ts';
+import { ColdRecords } from '../../src/storage/index.ts';
 import { StreamDigest } from '../../src/stream/stream-digest.ts';
 import { Authority } from '../harness/certificates.ts';
 import { faulty, withFaulty } from '../sim/faulty.ts';
@@ -11,7 +13,6 @@ import { Device } from '../sim/clients/device.ts';
 import { api, type Delivery, fetch, settledMembers, streamInfo } from '../sim/clients/jetstream.ts';
 import { DutyOperator } from '../sim/disasters/duty-operator.ts';
 import { flipText } from '../sim/machine/damage.ts';
-import { SimulatedFiles } from '../sim/machine/simulated-files.ts';
 import { createStream, restartLeader } from '../sim/scenario.ts';
 import type { ServerNode } from '../sim/server-node.ts';
 import type { Stage } from '../sim/stage.ts';
@@ -387,7 +388,7 @@ const OF_NODES: readonly Incident[] = [
     },
   },
   {
-    title: 'the disk of a single server damages a message, and later refuses to be read',
+    title: 'the disk of a single server damages a message, and later refuses to list its records',
     fires: ['DamageNotMended', 'ScrubOverdue'],
     world: { jetstream: 'scrub_interval: "2m"' },
     async play(scene) {
@@ -397,9 +398,27 @@ const OF_NODES: readonly Incident[] = [
       flipText(scene.first.volume, 'damaged ');
       await scene.minutes(9);
       await scene.call('STREAM.MSG.DELETE.S', { seq: 1, no_erase: true });
-      const refuse = faulty(SimulatedFiles, { readUncached: () => Promise.reject(new Error('EACCES')) });
+      const refuse = faulty(ColdRecords, { listable: () => Promise.reject(new StorageError('STORAGE_READ', 'EIO')) });
       await withFaulty(refuse, () => scene.minutes(21));
       await scene.minutes(3);
+    },
+  },
+  {
+    title: 'the disk of a single server does not return a job for some minutes',
+    fires: ['MessageUnreadable', 'DiskDamaged'],
+    async play(scene) {
+      const { volume } = scene.first;
+      await scene.queue(0);
+      await scene.publish('Q', 1, 'x'.repeat(65_536));
+      await scene.minutes(1);
+      volume.isDamaged = true;
+      volume.readFaults.add({ kind: 'error', ending: '.log' });
+      const pull = () => fetch(scene.world, scene.client, { consumer: 'Q.w', batch: 1, expiresMs: 60_000 });
+      for (let minute = 0; minute < 3; minute++) await Promise.all([pull(), scene.minutes(1)]);
+      volume.readFaults.clear();
+      const [job] = await pull();
+      scene.client.publish(job!.reply, '+ACK');
+      await scene.minutes(62);
     },
   },
 ];

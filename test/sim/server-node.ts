@@ -30,6 +30,9 @@ const RESTART_MS = 100;
 /** Events that report damage. Unless a fault has damaged the node's data, a repair would hide a bug. */
 const DAMAGE = /damaged|digest|brokenChain|unreadable|readFailed|group\.failed|(frame|record)\.refused/i;
 
+/** A follower that a majority needs gets its copy without a record that no reachable replica can read. */
+const INHERITED_DAMAGE = /^(record\.damaged|messages\.unreadable)$/;
+
 /** A node may give up on a disk that fails, or has no room for its small files. */
 export function isDiskFailure(reason: string): boolean {
   return /EIO|ENOSPC/.test(reason);
@@ -39,6 +42,7 @@ export interface NodeSurroundings {
   readonly time: VirtualTime;
   readonly network: Network;
   readonly history: History;
+  readonly nodes: readonly ServerNode[];
 }
 
 export class ServerNode {
@@ -256,7 +260,8 @@ export class ServerNode {
         if ('msg' in fields) this.logged.add(String(fields.msg));
         history.note(this.name, event, { ...bound, ...fields });
         for (const bug of exceptionsInFields(fields)) history.violation(`${this.name} logged ${event}: ${bug}`);
-        if (DAMAGE.test(event) && !this.isDamaged) history.violation(`${this.name} logged ${event}`);
+        const isInherited = INHERITED_DAMAGE.test(event) && this.#around.nodes.some(({ isDamaged }) => isDamaged);
+        if (DAMAGE.test(event) && !this.isDamaged && !isInherited) history.violation(`${this.name} logged ${event}`);
         this.onLog?.(event, { ...bound, ...fields });
       };
       const child = (fields: object): ServerLogger => loggerWith({ ...bound, ...fields });

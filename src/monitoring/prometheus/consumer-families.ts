@@ -15,6 +15,10 @@ export const CONSUMER_FAMILIES: readonly Family[] = [
       'Consumers with due messages that have made no progress for a minute.',
       ({ survey }) => survey.totals.stuckConsumers,
     ],
+    millrace_consumers_waiting_for_unreadable: [
+      'Consumers that wait for a message which no replica can read now.',
+      ({ survey }) => survey.totals.consumersAtUnreadable,
+    ],
     millrace_consumers_without_series: [
       'Consumers without series of their own, because there are too many.',
       ({ survey }) => survey.totals.consumersWithoutSeries,
@@ -31,6 +35,10 @@ export const CONSUMER_FAMILIES: readonly Family[] = [
     millrace_consumer_stuck_seconds: [
       'How long messages have been due while workers made no progress; 0 while they wait on purpose.',
       ({ stuckSeconds }) => stuckSeconds,
+    ],
+    millrace_consumer_unreadable_sequence: [
+      'The message that the consumer waits for, because no replica can read it now; only while there is one.',
+      ({ load }) => load.unreadableSeq,
     ],
     millrace_consumer_delayed_messages: [
       'Messages that wait after a nak with a delay; only for consumers with job settings.',

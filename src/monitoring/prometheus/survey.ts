@@ -67,6 +67,7 @@ export interface Totals {
   /** Consumers led by this server. */
   consumers: number;
   stuckConsumers: number;
+  consumersAtUnreadable: number;
   streamsWithoutSeries: number;
   consumersWithoutSeries: number;
 }
@@ -119,6 +120,7 @@ export class Surveyor {
         const candidate = this.#consumerCandidate(stream, load, own.track);
         totals.consumers++;
         if (candidate.item.stuckSeconds >= STUCK_AFTER_S) totals.stuckConsumers++;
+        if (load.unreadableSeq !== undefined) totals.consumersAtUnreadable++;
         if (load.isLasting) consumers.push(candidate);
       }
     }
@@ -160,7 +162,8 @@ export class Surveyor {
     const track = this.#watch.consumer(of, load);
     const stuckSeconds = this.#watch.stuckSeconds(track, load);
     const waitsForAcks = load.maxAckPending > 0 && load.ackPending >= load.maxAckPending;
-    const weight = weightOf(track, stuckSeconds >= STUCK_AFTER_S || waitsForAcks || isTroubledQueue(load));
+    const isStuck = stuckSeconds >= STUCK_AFTER_S || load.unreadableSeq !== undefined;
+    const weight = weightOf(track, isStuck || waitsForAcks || isTroubledQueue(load));
     return { item: { stream, load, stuckSeconds }, track, weight, size: load.pending };
   }
 }
@@ -222,6 +225,7 @@ function noTotals(): Totals {
     unhealthy: 0,
     consumers: 0,
     stuckConsumers: 0,
+    consumersAtUnreadable: 0,
     streamsWithoutSeries: 0,
     consumersWithoutSeries: 0,
   };

@@ -22,4 +22,4 @@ export {
   type Parameter,
   type Parameters,
 } from './parameter.ts';
-export { bytes, count, duration, integer, interval, limit, time } from './quantities.ts';
+export { bytes, count, duration, integer, interval, limit, parseInteger, time } from './quantities.ts';

@@ -1,10 +1,13 @@
-/** The commands `stream get` and `stream rmm`, which show or delete one stored message. */
+/** The commands `stream get` and `stream rmm`, which show or delete stored messages. */
 import { command } from '../command.ts';
-import { UsageError } from '../failure.ts';
+import { ApiRefusal, UsageError } from '../failure.ts';
 import { MESSAGE_FORM, printerOf } from '../message-form.ts';
 import type { PrintedMessage } from '../output/index.ts';
-import { flag, numberArgument, optional, text, time, toggle } from '../parameters/index.ts';
+import { argument, flag, numberArgument, optional, parseInteger, text, time, toggle } from '../parameters/index.ts';
 import { FORCE, NAME } from './configure.ts';
+
+/** The codes with which a stream in memory, and one in files, says that it lacks a sequence. */
+const NOT_STORED = new Set([10_043, 10_057]);
 
 /** A message in the API's form. */
 export interface MessageGetAnswer {
@@ -76,21 +79,45 @@ export async function shownMessage(stream: string, { message }: MessageGetAnswer
 }
 
 export const DELETE_MESSAGE = command({
-  summary: 'Delete one message of a stream',
+  summary: 'Delete messages of a stream',
   parameters: {
     stream: NAME,
-    seq: numberArgument('SEQ', 'Sequence of the message'),
+    seq: argument('SEQ', 'Sequence of the message, or several as in 5,8-12'),
     erase: toggle('Overwrite its content (default: on)'),
     force: FORCE,
   },
-  examples: ['stream rmm ORDERS 1 --force'],
-  run: async ({ stream, seq, erase, force }, context) => {
+  examples: ['stream rmm ORDERS 1 --force', 'stream rmm ORDERS 5,8-12'],
+  run: async ({ stream, seq: wanted, erase, force }, context) => {
+    const ranges = parseRanges(wanted);
+    const isSingle = !/[,-]/.test(wanted);
+    const what = `${isSingle ? 'message' : 'messages'} ${wanted} of ${stream}`;
     const api = await context.api();
-    await context.confirm(`Delete message ${seq} of ${stream}?`, force);
-    const answer = await api.request<object>(`STREAM.MSG.DELETE.${stream}`, {
-      seq,
-      ...(erase === false && { no_erase: true }),
-    });
-    await context.output.document(answer, () => `Deleted message ${seq} of ${stream}.\n`);
+    await context.confirm(`Delete ${what}?`, force);
+    let answer: object = { success: true };
+    for (const [first, last] of ranges) {
+      for (let seq = first; seq <= last; seq++) {
+        const deletion = api.request<object>(`STREAM.MSG.DELETE.${stream}`, {
+          seq,
+          ...(erase === false && { no_erase: true }),
+        });
+        answer = (await (isSingle ? deletion : deletion.catch(ignoreIfGone))) ?? answer;
+      }
+    }
+    await context.output.document(answer, () => `Deleted ${what}.\n`);
   },
 });
+
+/** @throws {UsageError} */
+function parseRanges(list: string): (readonly [first: number, last: number])[] {
+  return list.split(',').map((part) => {
+    const [, from = part, to = from] = /^(\d+)-(\d+)$/.exec(part) ?? [];
+    const first = parseInteger(from, 1);
+    return [first, parseInteger(to, first)];
+  });
+}
+
+/** A command that was interrupted can be run again. */
+function ignoreIfGone(error: unknown): undefined {
+  if (error instanceof ApiRefusal && NOT_STORED.has(error.code) && !error.message.includes('not permitted')) return;
+  throw error;
+}

@@ -9,6 +9,7 @@ import { Directory, File, type Volume } from './volume.ts';
 
 /** Mean duration of a call that needs no sync. */
 const CALL_MS = 0.05;
+const HANG_POLL_MS = 200;
 
 function failure(code: string, path: string): Error {
   return Object.assign(new Error(`${code}: ${path}`), { code, path });
@@ -61,13 +62,27 @@ export class SimulatedFiles implements FileSystem {
 
   async readFile(path: string): Promise<Buffer> {
     await this.call();
-    return this.#file(path).content();
+    const file = this.#file(path);
+    const content = Buffer.allocUnsafe(file.length);
+    return content.subarray(0, await this.#read(path, file, content, 0));
   }
 
   async readUncached(path: string, offset: number, bytes: number): Promise<Buffer> {
     await this.call();
     const content = Buffer.allocUnsafe(bytes);
-    return content.subarray(0, this.#file(path).read(content, offset));
+    return content.subarray(0, await this.#read(path, this.#file(path), content, offset));
+  }
+
+  /** @throws EIO */
+  async #read(path: string, file: File, into: Buffer, offset: number): Promise<number> {
+    const volume = this.#volume;
+    const fault = volume.faultOfRead(path, file, offset, Math.min(file.length, offset + into.length));
+    if (fault !== undefined) volume.faultyReads++;
+    if (fault?.kind === 'error') throw failure('EIO', path);
+    while (fault?.kind === 'hang' && volume.readFaults.has(fault)) await this.#process.sleep(HANG_POLL_MS);
+    const bytes = file.read(into, offset);
+    if (fault?.kind === 'wrong' && bytes > 0) into[Math.max(0, (fault.place?.from ?? 0) - offset)]! ^= 1;
+    return bytes;
   }
 
   touchNow(path: string): void {
@@ -182,7 +197,7 @@ export class SimulatedFiles implements FileSystem {
         check(mode === 'read' || mode === 'create');
         await this.call();
         this.#volume.reads++;
-        return file.read(buffer, offset);
+        return this.#read(path, file, buffer, offset);
       },
       sync,
       syncData: sync,

@@ -188,6 +188,15 @@ export interface FileWrite {
   readonly isDurable: () => boolean;
 }
 
+/** A fault of reads. Whether it lasts is up to its owner, who removes it from `Volume.readFaults`. */
+export interface ReadFault {
+  /** Undefined: all of every file whose path has this `ending`. */
+  readonly place?: { readonly file: File; readonly from: number; readonly to: number };
+  readonly ending?: string;
+  /** `error`: EIO. `hang`: the read ends when the fault does. `wrong`: the bytes on the disk are right, but not those read. */
+  readonly kind: 'error' | 'hang' | 'wrong';
+}
+
 export class Volume {
   readonly root: Directory;
   /** Equal for a disk and its snapshots. */
@@ -206,6 +215,9 @@ export class Volume {
   syncMs = 1;
   /** Lets the next sync report a failure, after it has made the data durable or without that. */
   failingSync: 'applied' | 'lost' | undefined;
+  readonly readFaults = new Set<ReadFault>();
+  /** Number of reads that have met a fault. */
+  faultyReads = 0;
   /** Returns how much later than usual the process hears of the end of a sync, or of another call. */
   extraMs: ((after: 'sync' | 'call') => number) | undefined;
   /** Called after each complete write to a file, and after each removal. */
@@ -227,6 +239,16 @@ export class Volume {
     const left = new Volume(this.root.clone());
     left.root.losePower(random, keptShare);
     return left;
+  }
+
+  /** The fault that a read of the bytes [from, to) meets. */
+  faultOfRead(path: string, file: File, from: number, to: number): ReadFault | undefined {
+    for (const fault of this.readFaults) {
+      const { place, ending = '' } = fault;
+      if (place === undefined ? path.endsWith(ending) : place.file === file && from < place.to && place.from < to)
+        return fault;
+    }
+    return undefined;
   }
 
   get freeBytes(): number {
