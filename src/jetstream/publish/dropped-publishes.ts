@@ -22,10 +22,13 @@ export class DroppedPublishes {
   }
 
   reporterFor(place: { readonly account: string; readonly stream: string }): ReportDrop {
-    const source = `${place.stream} ${place.account}`;
     return (reason, messages) => {
       this.#refusals.publishes[reason] += messages;
-      this.#log.write('warn', { kind: reason, source }, 'publish.dropped', () => ({ ...place, reason, messages }));
+      this.#log.write('warn', { kind: reason, source: place.account }, 'publish.dropped', () => ({
+        ...place,
+        reason,
+        messages,
+      }));
     };
   }
 }
