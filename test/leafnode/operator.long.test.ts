@@ -79,7 +79,7 @@ test('a link ends when its user is revoked, its signing key is removed, or its a
   const changes = [
     (account: KeyPair) => operator.account('A', account, { ...keys, revocations: { '*': nowSeconds() } }),
     (account: KeyPair) => operator.account('A', account),
-    (account: KeyPair) => operator.account('A', account, keys, { exp: nowSeconds() + 1 }),
+    (account: KeyPair) => operator.account('A', account, keys, { exp: nowSeconds() + 3 }),
   ];
   for (const change of changes) {
     const account = createAccount();
