@@ -622,6 +622,7 @@ export namespace millrace {
         transfer: number;
         position: number;
         missing: millrace.IndexRange.$Properties[];
+        packsFrom: number;
         static encode(message: millrace.InstallSnapshotReply.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.InstallSnapshotReply & millrace.InstallSnapshotReply.$Shape;
     }
@@ -632,6 +633,7 @@ export namespace millrace {
             transfer?: (number|null);
             position?: (number|null);
             missing?: (millrace.IndexRange.$Properties[]|null);
+            packsFrom?: (number|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.InstallSnapshotReply.$Properties;
@@ -654,6 +656,7 @@ export namespace millrace {
         pages: millrace.Page.$Properties[];
         entries: Uint8Array[];
         remainingBytes?: (number|null);
+        packs: millrace.Pack.$Properties[];
         identity?: (number|null);
         static encode(message: millrace.SnapshotChunk.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.SnapshotChunk & millrace.SnapshotChunk.$Shape;
@@ -667,10 +670,35 @@ export namespace millrace {
             pages?: (millrace.Page.$Properties[]|null);
             entries?: (Uint8Array[]|null);
             remainingBytes?: (number|null);
+            packs?: (millrace.Pack.$Properties[]|null);
             identity?: (number|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.SnapshotChunk.$Properties;
+    }
+    interface IPack extends millrace.Pack.$Properties {
+    }
+    class Pack {
+        constructor(properties?: millrace.Pack.$Properties);
+        $unknowns?: Uint8Array[];
+        first: number;
+        last: number;
+        bytes: number;
+        isCompressed: boolean;
+        value: Uint8Array;
+        static encode(message: millrace.Pack.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Pack & millrace.Pack.$Shape;
+    }
+    namespace Pack {
+        interface $Properties {
+            first?: (number|null);
+            last?: (number|null);
+            bytes?: (number|null);
+            isCompressed?: (boolean|null);
+            value?: (Uint8Array|null);
+            $unknowns?: Uint8Array[];
+        }
+        type $Shape = millrace.Pack.$Properties;
     }
     interface IIndexRange extends millrace.IndexRange.$Properties {
     }

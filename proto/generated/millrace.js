@@ -3036,6 +3036,7 @@ export const millrace = $root.millrace = (() => {
         InstallSnapshotReply.prototype.transfer = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         InstallSnapshotReply.prototype.position = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         InstallSnapshotReply.prototype.missing = $util.emptyArray;
+        InstallSnapshotReply.prototype.packsFrom = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         InstallSnapshotReply.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
@@ -3054,6 +3055,8 @@ export const millrace = $root.millrace = (() => {
             if (message.missing != null && message.missing.length)
                 for (let i = 0; i < message.missing.length; ++i)
                     $root.millrace.IndexRange.encode(message.missing[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+            if (message.packsFrom != null && $Object.hasOwnProperty.call(message, "packsFrom") && (typeof message.packsFrom === "object" ? message.packsFrom.low || message.packsFrom.high : message.packsFrom !== 0))
+                writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.packsFrom);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -3130,6 +3133,15 @@ export const millrace = $root.millrace = (() => {
                         message.missing.push($root.millrace.IndexRange.decode(reader, reader.size(), $undefined, _depth + 1));
                         continue;
                     }
+                case 6: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.packsFrom = value;
+                        else
+                            delete message.packsFrom;
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -3160,6 +3172,7 @@ export const millrace = $root.millrace = (() => {
         const SnapshotChunk = function (properties) {
             this.pages = [];
             this.entries = [];
+            this.packs = [];
             if (properties)
                 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                     if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3172,6 +3185,7 @@ export const millrace = $root.millrace = (() => {
         SnapshotChunk.prototype.pages = $util.emptyArray;
         SnapshotChunk.prototype.entries = $util.emptyArray;
         SnapshotChunk.prototype.remainingBytes = null;
+        SnapshotChunk.prototype.packs = $util.emptyArray;
         SnapshotChunk.prototype.identity = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
@@ -3208,6 +3222,9 @@ export const millrace = $root.millrace = (() => {
                     writer.uint32(/* id 6, wireType 2 =*/50).bytes(message.entries[i]);
             if (message.remainingBytes != null && $Object.hasOwnProperty.call(message, "remainingBytes"))
                 writer.uint32(/* id 7, wireType 0 =*/56).uint64(message.remainingBytes);
+            if (message.packs != null && message.packs.length)
+                for (let i = 0; i < message.packs.length; ++i)
+                    $root.millrace.Pack.encode(message.packs[i], writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
             if (message.identity != null && $Object.hasOwnProperty.call(message, "identity"))
                 writer.uint32(/* id 10, wireType 0 =*/80).uint32(message.identity);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -3301,6 +3318,14 @@ export const millrace = $root.millrace = (() => {
                         message._remainingBytes = "remainingBytes";
                         continue;
                     }
+                case 8: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.packs && message.packs.length))
+                            message.packs = [];
+                        message.packs.push($root.millrace.Pack.decode(reader, reader.size(), $undefined, _depth + 1));
+                        continue;
+                    }
                 case 10: {
                         if (wireType !== 0)
                             break;
@@ -3325,6 +3350,130 @@ export const millrace = $root.millrace = (() => {
             return message;
         };
         return SnapshotChunk;
+    })();
+    millrace.Pack = (function() {
+        const Pack = function (properties) {
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        Pack.prototype.first = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        Pack.prototype.last = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        Pack.prototype.bytes = 0;
+        Pack.prototype.isCompressed = false;
+        Pack.prototype.value = $util.newBuffer([]);
+        Pack.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.first != null && $Object.hasOwnProperty.call(message, "first") && (typeof message.first === "object" ? message.first.low || message.first.high : message.first !== 0))
+                writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.first);
+            if (message.last != null && $Object.hasOwnProperty.call(message, "last") && (typeof message.last === "object" ? message.last.low || message.last.high : message.last !== 0))
+                writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.last);
+            if (message.bytes != null && $Object.hasOwnProperty.call(message, "bytes") && message.bytes !== 0)
+                writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.bytes);
+            if (message.isCompressed != null && $Object.hasOwnProperty.call(message, "isCompressed") && message.isCompressed !== false)
+                writer.uint32(/* id 4, wireType 0 =*/32).bool(message.isCompressed);
+            if (message.value != null && $Object.hasOwnProperty.call(message, "value") && message.value.length)
+                writer.uint32(/* id 5, wireType 2 =*/42).bytes(message.value);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        Pack.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.Pack();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.first = value;
+                        else
+                            delete message.first;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.last = value;
+                        else
+                            delete message.last;
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.uint32())
+                            message.bytes = value;
+                        else
+                            delete message.bytes;
+                        continue;
+                    }
+                case 4: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.isCompressed = value;
+                        else
+                            delete message.isCompressed;
+                        continue;
+                    }
+                case 5: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.bytes()).length)
+                            message.value = value;
+                        else
+                            delete message.value;
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        return Pack;
     })();
     millrace.IndexRange = (function() {
         const IndexRange = function (properties) {

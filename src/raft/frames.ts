@@ -2,7 +2,7 @@
  * The frames that the Raft hosts of two nodes exchange: the messages of their groups (messages.ts), and notices that
  * the core never sees. On the wire they are those of proto/raft.proto.
  */
-import type { PersistentPoint } from '../storage/index.ts';
+import type { PersistentPoint, SealedPack } from '../storage/index.ts';
 import type { GroupId, LogIndex } from '../storage/format/index.ts';
 import type { GroupMessage, IndexRange } from './messages.ts';
 
@@ -27,7 +27,8 @@ interface InGroup {
 
 export type SnapshotItem =
   | { readonly kind: 'page'; readonly key: Buffer; readonly value: Buffer }
-  | { readonly kind: 'entry'; readonly record: Buffer };
+  | { readonly kind: 'entry'; readonly record: Buffer }
+  | ({ readonly kind: 'pack' } & SealedPack);
 
 export interface SnapshotChunk extends InGroup {
   readonly kind: 'chunk';

@@ -115,6 +115,8 @@ export interface InstallSnapshotReply extends Addressed {
   readonly position: number;
   /** With `accepted`, the offered entries that the receiver lacks. */
   readonly missing: readonly IndexRange[];
+  /** With `accepted`: the receiver takes whole packs that begin at this index or later. 0: it takes none. */
+  readonly packsFrom: number;
 }
 
 export type PeerMessage =

@@ -12,7 +12,8 @@ import { IndexRanges } from './index-ranges.ts';
 import { getUncached, listRange, type DiskBatch, type KeyValueDisk, UNREADABLE } from './key-value-disk.ts';
 import { entryKey, entryRange, indexOfEntryKey, type Pack } from './keys.ts';
 import type { PackCache } from './packs/pack-store.ts';
-import { PackStore, type NewPack } from './packs/pack-store.ts';
+import type { OpenPack } from './packs/pack-format.ts';
+import { PackStore, type NewPack, type SealedPack } from './packs/pack-store.ts';
 
 const LOOSE_PER_LISTING = 2048;
 const PACKS_PER_LISTING = 512;
@@ -68,9 +69,19 @@ export interface VerifiedCell {
   readonly bytes: number;
 }
 
+/** An intact pack, which has all that is stored of its range. */
+export interface WholePack extends SealedPack {
+  readonly open: OpenPack;
+}
+
+/** A bare index stands for damage. */
+export type Scanned = Entry | WholePack | LogIndex;
+
 export interface ScanOptions {
   /** Asked before each step: about how much it should read. */
   readonly stepBytes?: () => number;
+  /** Packs from this index on are not taken apart, unless they are damaged or only partly wanted. Default: all are. */
+  readonly wholePacksFrom?: number | undefined;
   /** See `readCell`. */
   readonly pause?: () => Promise<void> | undefined;
 }
@@ -231,20 +242,34 @@ export class ColdRecords {
     return [content, content.isDamaged || content.entries.length === 0];
   }
 
-  /** Reads the stored ones of `entries`, in order, while others may replace them. A bare index stands for damage. */
-  async *scan(entries: IndexRanges, { stepBytes, pause }: ScanOptions = {}): AsyncIterable<(Entry | LogIndex)[]> {
+  /** Reads the stored ones of `entries`, in order and in steps, while others may replace them. */
+  async *scan(entries: IndexRanges, { stepBytes, wholePacksFrom, pause }: ScanOptions = {}): AsyncIterable<Scanned[]> {
     await this.listable();
-    const read = this.#readForScan.bind(this, pause);
     for (const [from, through] of entries.ranges()) {
+      const read = async (cell: Cell): Promise<readonly [CellContent | WholePack, boolean]> => {
+        const isWanted = cell.first >= Math.max(next, wholePacksFrom ?? Infinity) && cell.last <= through;
+        const whole = isWanted ? await this.#readWhole(cell) : undefined;
+        return whole === undefined ? this.#readForScan(pause, cell) : [whole, false];
+      };
+      let next = from;
       for await (const step of this.#walk(from, through, read, stepBytes)) {
-        const found: (Entry | LogIndex)[] = [];
+        const found: Scanned[] = [];
         for (const { first, last, content } of step) {
-          if (content.isDamaged) found.push(first as LogIndex);
-          for (const entry of content.entries) if (entry.index >= first && entry.index <= last) found.push(entry);
+          // A listing that ends within a pack may lack loose records of its range.
+          if ('pack' in content && last === content.pack.last) found.push(content);
+          else found.push(...within('pack' in content ? unpacked(content) : content, first, last));
+          next = last + 1;
         }
         yield found;
       }
     }
+  }
+
+  async #readWhole({ pack, loose }: Cell): Promise<WholePack | undefined> {
+    if (pack === undefined || loose.length > 0) return undefined;
+    let value: Buffer | undefined;
+    const open = await this.packs.read(pack, async (key) => (value = await this.#disk.get(key)));
+    return open && { pack, value: value!, open };
   }
 
   /** Like `scan`, but reads from the disk itself, and only tells which entries are intact. */
@@ -324,6 +349,15 @@ export class ColdRecords {
     const entry = record && openRecord(record, { group: this.#group, index });
     return typeof entry === 'string' ? undefined : entry;
   }
+}
+
+function unpacked({ open }: WholePack): CellContent {
+  return { entries: open.indexes.map((index) => open.entry(index)!), isDamaged: false, isUnreadable: false };
+}
+
+function within({ entries, isDamaged }: CellContent, first: number, last: number): Scanned[] {
+  const wanted = entries.filter(({ index }) => index >= first && index <= last);
+  return isDamaged ? [first as LogIndex, ...wanted] : wanted;
 }
 
 /** Returns the position after the cells from `start` on that make up about `maxBytes`. A step has at least one. */

@@ -31,6 +31,13 @@ export interface Staged {
   readonly index: number;
   /** Ranges in which this node has every entry that the checkpoint needs. */
   readonly entries: IndexRanges;
+  /** Set if packs have arrived: `all` if the group stores no others. */
+  readonly packs?: 'all' | 'some' | undefined;
+}
+
+interface StoredStaged extends Partial<Omit<Staged, 'entries'>> {
+  readonly entries: readonly [number, number][];
+  readonly packedEntries?: readonly [number, number][];
 }
 
 export interface GroupInfo {
@@ -180,7 +187,16 @@ export class GroupStorage {
     }
     this.deleteAfter(batch, last);
     // The log continues without the checkpoint, and has just replaced or deleted its entries.
-    if (this.staged !== undefined) this.unstage(batch);
+    if (this.staged !== undefined) this.unstage(batch, entries[0]!.index - 1);
+  }
+
+  /**
+   * The first index at which a pack of a snapshot may begin, because nothing is stored from there on. Undefined: this
+   * group takes none. The packs must have been listed.
+   */
+  get packsFrom(): number | undefined {
+    const { packs } = this.cold;
+    return this.#memory !== undefined || packs.hasVoidPacks ? undefined : Math.max(this.#top, packs.lastIndex) + 1;
   }
 
   /** Stores an entry of a snapshot, or a repaired one. Other entries stay. */
@@ -313,10 +329,17 @@ export class GroupStorage {
   stage(batch: DiskBatch, staged: Staged): void {
     const key = installKey(this.group);
     this.staged = staged;
-    this.dataBatch(batch).put(key, sealJson(key, { index: staged.index, entries: staged.entries.ranges() }));
+    // Version 0.5 discards the packs at its start, so it must find no entries.
+    const entries = {
+      entries: [],
+      [staged.packs === undefined ? 'entries' : 'packedEntries']: staged.entries.ranges(),
+    };
+    this.dataBatch(batch).put(key, sealJson(key, { ...staged, ...entries }));
   }
 
-  unstage(batch: DiskBatch): void {
+  /** The snapshot's packs up to `keptThrough` stay. The log will continue after that, and has no packs. */
+  unstage(batch: DiskBatch, keptThrough: number): void {
+    this.cold.packs.deleteAfter(this.dataBatch(batch), keptThrough);
     this.staged = undefined;
     this.dataBatch(batch).delete(installKey(this.group));
   }
@@ -326,9 +349,13 @@ export class GroupStorage {
     const key = installKey(this.group);
     const value = await this.#data.get(key);
     // Versions before store format 4 stored a bare list. Their entries are requested again.
-    const stored = (value && openJson(key, value)) as { index?: number; entries?: unknown } | undefined;
+    const stored = (value && openJson(key, value)) as StoredStaged | undefined;
     if (stored?.index === undefined) return stored && { index: 0, entries: new IndexRanges() };
-    return { index: stored.index, entries: IndexRanges.from(stored.entries as [number, number][]) };
+    return {
+      index: stored.index,
+      packs: stored.packs,
+      entries: IndexRanges.from(stored.packedEntries ?? stored.entries),
+    };
   }
 
   /** Deletes all entries and checkpoints of a memory group. Its persistent pages stay. */

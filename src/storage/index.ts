@@ -20,7 +20,14 @@
  * encryption/ encrypts values on their way to the disk. docs/internals/storage.md has the details.
  */
 export type { CheckpointRoot, PageVersion } from './checkpoint-store.ts';
-export { type Cell, ColdRecords, type FoundStep, type ScanOptions, type Replacement } from './cold-records.ts';
+export {
+  type Cell,
+  ColdRecords,
+  type FoundStep,
+  type WholePack,
+  type ScanOptions,
+  type Replacement,
+} from './cold-records.ts';
 export { keepableBytes, spaceMarks } from './disk-space.ts';
 export type { EncryptionOptions } from './encryption/store-lock.ts';
 export type { CipherName } from './encryption/value-cipher.ts';
@@ -35,7 +42,7 @@ export { RecordMemory } from './memory/record-memory.ts';
 export { type Durability, NodeStorage } from './node-storage.ts';
 export { openNodeStorage } from './open-node-storage.ts';
 export { encodePack, type PackedEntry } from './packs/pack-format.ts';
-export type { NewPack } from './packs/pack-store.ts';
+export type { NewPack, SealedPack } from './packs/pack-store.ts';
 export { emptyState, type RecoveredGroup, recoverGroup, stateToReload } from './recovery.ts';
 export type { ScrubProgress } from './scrub-note.ts';
 export { SetAsideStore } from './set-aside-store.ts';

@@ -12,6 +12,7 @@ import type { LogIndex, Term } from './format/entry.ts';
 import { type GroupInfo, type GroupStorage, readGroupInfo } from './group-storage.ts';
 import { INITIAL_HARD_STATE, readHardState } from './hard-state.ts';
 import { UNREADABLE } from './key-value-disk.ts';
+import { IndexRanges } from './index-ranges.ts';
 import { NO_POINT, type PersistentPoint } from './persistent-store.ts';
 
 export interface RecoveredGroup {
@@ -86,9 +87,13 @@ export async function recoverGroup(
   const repairing = !alone && (stored?.repairing === true || defects.length > 0 || isOutdated);
   const hardState = atLeastTermOfLog(stored?.hardState, found.log.at(-1)?.term ?? snapshot.term);
   const isForked = repairing && stored?.isForked === true;
-  storage.restoreState({ hardState, repairing, isForked, top: found.top, staged });
+  const { packs } = storage.cold;
   // Packs were trimmed for a state that this replica has given up. The leader sends their records again.
-  if (repairing && typeof root !== 'object') storage.cold.packs.void();
+  if (repairing && typeof root !== 'object' && staged?.packs !== 'all') packs.void();
+  // The next append deletes the packs of an unfinished transfer, and can't wait for their list.
+  if (staged !== undefined) await packs.listed();
+  const kept = staged?.packs !== undefined && packs.hasVoidPacks ? { index: 0, entries: new IndexRanges() } : staged;
+  storage.restoreState({ hardState, repairing, isForked, top: found.top, staged: kept });
   return {
     state: { hardState, snapshot, log: found.log, memberships: found.memberships, commitIndex: snapshot.index },
     repairing,

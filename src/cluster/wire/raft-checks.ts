@@ -46,5 +46,5 @@ export function checkedRanges(ranges: unknown): readonly IndexRange[] {
 export function isSound(notice: NodeFrame): boolean {
   if (notice.kind === 'beat') return notice.incarnation > 0;
   if (notice.kind !== 'chunk') return !('index' in notice) || notice.index > 0;
-  return notice.items.every((item) => item.kind === 'page' || recordBytesAt(item.record, 0) === item.record.length);
+  return notice.items.every((item) => item.kind !== 'entry' || recordBytesAt(item.record, 0) === item.record.length);
 }

@@ -66,7 +66,8 @@ function noticeFields(frame: NodeFrame): object {
   if (frame.kind === 'digest') return { ...frame, purpose: Purpose[frame.purpose] };
   if (frame.kind === 'chunk') {
     const entries = frame.items.flatMap((item) => (item.kind === 'entry' ? [item.record] : []));
-    return { ...frame, pages: frame.items.filter(({ kind }) => kind === 'page'), entries };
+    const packs = frame.items.flatMap((item) => (item.kind === 'pack' ? [{ ...item.pack, value: item.value }] : []));
+    return { ...frame, pages: frame.items.filter(({ kind }) => kind === 'page'), entries, packs };
   }
   if (frame.kind === 'recordWanted') return { ...frame, entries: frame.entries.map(rangeFields) };
   if (frame.kind === 'records') {
@@ -133,10 +134,11 @@ function convertedFields(kind: PeerMessage['kind'], fields: Plain, group: GroupI
 
 function noticeOf(kind: NodeFrame['kind'], fields: Plain): NodeFrame {
   if (kind === 'chunk') {
-    const { pages, entries, ...rest } = fields as { readonly pages: PlainPage[]; readonly entries: Buffer[] };
+    const { pages, entries, packs, ...rest } = fields as { pages: PlainPage[]; entries: Buffer[]; packs: Plain[] };
     const items = [
       ...pages.map((page) => ({ kind: 'page', ...page })),
       ...entries.map((record) => ({ kind: 'entry', record })),
+      ...packs.map(({ value, ...pack }) => ({ kind: 'pack', pack, value })),
     ];
     return { kind, ...rest, items } as unknown as NodeFrame;
   }

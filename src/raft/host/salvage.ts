@@ -103,7 +103,7 @@ export class Salvage<R> {
     const { storage, runtime } = this.#parts;
     const slice = new SliceClock(runtime);
     for await (const step of storage.cold.scan(IndexRanges.from([[from, LAST_INDEX]]))) {
-      for (const found of step) {
+      for (const found of step as (Entry | LogIndex)[]) {
         const { index, term } = typeof found === 'number' ? { index: found, term: 0 } : found;
         this.#index = Math.max(this.#index, storage.cold.packs.at(index)?.last ?? index) as LogIndex;
         this.#term = Math.max(this.#term, term) as Term;

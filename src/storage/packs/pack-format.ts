@@ -93,6 +93,10 @@ export class OpenPack {
     return this.#records.length + this.indexes.length * LOCATION_BYTES;
   }
 
+  has(index: LogIndex): boolean {
+    return this.#positionOf(index) >= 0;
+  }
+
   /** Undefined if the pack has no such entry. */
   entry(index: LogIndex): Entry | undefined {
     const position = this.#positionOf(index);

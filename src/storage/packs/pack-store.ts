@@ -4,6 +4,7 @@
  * when it is first needed.
  */
 import type { Cache } from '../../base/cache.ts';
+import { invariant } from '../../base/errors.ts';
 import { lowerBound } from '../../base/lower-bound.ts';
 import type { GroupId, LogIndex } from '../format/entry.ts';
 import type { DiskBatch, KeyValueDisk } from '../key-value-disk.ts';
@@ -21,6 +22,12 @@ export interface NewPack {
   readonly pack: Pack;
   /** From `encodePack`. */
   readonly content: Buffer;
+}
+
+/** A pack as it is stored, with its checksum. It goes to another replica in this form. */
+export interface SealedPack {
+  readonly pack: Pack;
+  readonly value: Buffer;
 }
 
 export class PackStore {
@@ -69,6 +76,11 @@ export class PackStore {
     return pack !== undefined && pack.first <= index ? (this.#found = pack) : undefined;
   }
 
+  /** The last entry of the last pack; 0 if there is none. */
+  get lastIndex(): number {
+    return this.#packs.at(-1)?.last ?? 0;
+  }
+
   /** The first `limit` packs whose ranges overlap from..through. */
   within(from: number, through: number, limit: number): Pack[] {
     const start = this.#positionOf(from);
@@ -111,6 +123,25 @@ export class PackStore {
       const key = packKey(this.#group, pack);
       batch.put(key, sealValue(key, content));
     }
+  }
+
+  isIntact({ pack, value }: SealedPack): boolean {
+    return pack.first <= pack.last && openValue(packKey(this.#group, pack), value) !== undefined;
+  }
+
+  /** Stores another replica's pack, which must begin after all others. */
+  append(batch: DiskBatch, { pack, value }: SealedPack): void {
+    invariant(pack.first > this.lastIndex, 'packs must not overlap');
+    batch.put(packKey(this.#group, pack), value);
+    this.#packs.push(pack);
+  }
+
+  /** Deletes the packs that reach beyond `index`. */
+  deleteAfter(batch: DiskBatch, index: number): void {
+    const removed = this.#packs.splice(this.#positionOf(index + 1));
+    this.replace(batch, removed, []);
+    for (const pack of removed) this.#cache.delete(pack);
+    this.#found = undefined;
   }
 
   replaced(removed: readonly Pack[], added: readonly NewPack[]): void {

@@ -62,6 +62,7 @@ const reply = {
 const snapshotReply = {
   ...base,
   kind: fc.constant('installSnapshotReply' as const),
+  packsFrom: fc.maxSafeNat(),
   lastIncludedIndex: index,
   transfer: safe,
   position: safe,
@@ -169,6 +170,7 @@ export const NOTICES_WITH_RECORDS: readonly NodeFrame[] = [
     items: [
       { kind: 'page', key: Buffer.from('key'), value: Buffer.from('value') },
       { kind: 'entry', record },
+      { kind: 'pack', pack: { first: far, last: far, bytes: 9, isCompressed: true }, value: Buffer.from('pack') },
     ],
   },
 ];

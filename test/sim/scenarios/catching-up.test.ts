@@ -1,5 +1,6 @@
 /** Tests that a replica catches up beside publishers, and says so only when it has. */
 import assert from 'node:assert/strict';
+import type { LogIndex } from '../../../src/raft/index.ts';
 import { SECOND_TIER } from '../../harness/seeds.ts';
 import { api, outcomeOf, type PubAck, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import { headerOf } from '../clients/message-reader.ts';
@@ -147,3 +148,41 @@ scenario('a copy shows how far it is, and continues under another leader', FROM_
   for (const path of paths) path.bytesPerMs = Infinity;
   assert.equal((await contentOf(stage, 'S', 200)).length, 200);
 });
+
+const PACKED = { ...FROM_CHECKPOINT, inspected: { afterEntries: 50, trailingEntries: 4, packBytes: 32 * KIB } };
+const PACKED_MESSAGES = 600;
+
+/** Fills S with small messages, and resolves when most of them are sent to a node that lacks all but the first. */
+async function copyOfPacks(stage: Stage, start: 'emptied' | 'away') {
+  const { world, operator } = stage;
+  const [leader, , node] = await addStream(stage);
+  await stage.operator.admin.request('S', 'first');
+  node.kill();
+  if (start === 'emptied') node.replaceDisk();
+  await fill(stage, leader, PACKED_MESSAGES, 1500);
+  await world.sleep(5000);
+  const path = Object.assign(world.network.path(leader.host, node.host), { bytesPerMs: 400, sentBytes: 0 });
+  node.start();
+  await stage.eventually('most is sent', () => path.sentBytes > 0.8 * PACKED_MESSAGES * 1500);
+  assert.equal(await operator.areHealthy([node]), false);
+  return { node, path };
+}
+
+for (const start of ['emptied', 'away'] as const) {
+  scenario(
+    `a node that was ${start} gets packs as they are, and keeps them through a power cut`,
+    PACKED,
+    async (stage) => {
+      const { node, path } = await copyOfPacks(stage, start);
+      node.cutPower();
+      node.start();
+      await stage.healthy();
+      // What was in flight is sent again.
+      assert.ok(path.sentBytes < 1.55 * PACKED_MESSAGES * 1500, `${path.sentBytes} bytes were sent`);
+      const { host, handle } = stage.inspector.replicaOn('S', node);
+      assert.ok(handle.packOf(100 as LogIndex) !== undefined && handle.packOf(500 as LogIndex) !== undefined);
+      const { records, damaged } = await host.care(handle.id)!.checkRecords(1 as LogIndex, Infinity);
+      assert.ok(records > PACKED_MESSAGES && damaged.length === 0);
+    },
+  );
+}

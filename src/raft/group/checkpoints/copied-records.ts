@@ -5,7 +5,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { StorageError } from '../../../base/errors.ts';
 import { pause, type Runtime } from '../../../base/runtime.ts';
-import type { GroupStorage, IndexRanges, ScanOptions } from '../../../storage/index.ts';
+import type { GroupStorage, IndexRanges, ScanOptions, WholePack } from '../../../storage/index.ts';
 import { REPAIR_AGAIN_MS } from '../../time-limits.ts';
 import type { NeededEntry } from '../../kept-records.ts';
 import type { Entry, GroupHandle, LogIndex, StateMachine } from '../../types.ts';
@@ -27,7 +27,8 @@ export interface CopiedGroup {
   readonly members: Pick<GroupMembers, 'isNeededForMajority'>;
 }
 
-export type CopiedRecord = Pick<Entry, 'index' | 'record'>;
+type SingleRecord = Pick<Entry, 'index' | 'record'>;
+export type CopiedRecord = SingleRecord | WholePack;
 
 /** Reads the records among `entries` for the follower `to`, in steps. @throws {StorageError} if a needed one is unavailable */
 export async function* copiedRecords(
@@ -41,18 +42,33 @@ export async function* copiedRecords(
     let read: CopiedRecord[] = [];
     for (const found of step) {
       if (typeof found === 'number') continue;
-      const missed = needs.skipsNoneBefore(found.index) ? NO_NEEDS : await needs.takeBefore(found.index);
+      const index = 'pack' in found ? found.pack.first : found.index;
+      const missed = needs.skipsNoneBefore(index) ? NO_NEEDS : await needs.takeBefore(index);
       if (missed.length > 0) {
         yield read;
         read = [];
         yield* gaps.fill(missed);
       }
-      needs.pass(found.index);
-      read.push(found);
+      if ('pack' in found) {
+        read.push(...(await completed(found, await needs.takeBefore(found.pack.last + 1), gaps)));
+      } else {
+        needs.pass(index);
+        read.push(found);
+      }
     }
     yield read;
   }
   yield* gaps.fill(await needs.takeBefore(entries.highest + 1));
+}
+
+/** Returns the pack, or its records with those that it lacks, if it was made while these were missing. */
+async function completed(whole: WholePack, needed: readonly NeededEntry[], gaps: GapFiller): Promise<CopiedRecord[]> {
+  const { open } = whole;
+  const lacking = needed.filter(({ index }) => !open.has(index));
+  if (lacking.length === 0) return [whole];
+  const records: SingleRecord[] = open.indexes.map((index) => open.entry(index)!);
+  for await (const filled of gaps.fill(lacking)) records.push(...filled);
+  return records.sort((a, b) => a.index - b.index);
 }
 
 /** Walks through the entries that the last durable checkpoint needs. It needs no old entry that an earlier one doesn't. */
@@ -112,7 +128,7 @@ class GapFiller {
     this.#to = to;
   }
 
-  async *fill(gaps: readonly NeededEntry[]): AsyncIterable<readonly CopiedRecord[]> {
+  async *fill(gaps: readonly NeededEntry[]): AsyncIterable<readonly SingleRecord[]> {
     for (let at = 0; at < gaps.length;) {
       const indexes: LogIndex[] = [];
       for (let bytes = 0; at < gaps.length && indexes.length < GAPS_AT_ONCE.count && bytes < GAPS_AT_ONCE.bytes; at++) {

@@ -8,9 +8,9 @@ import type { CopyProgress } from '../../../base/copy-progress.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import { openRecord, type SnapshotPoint } from '../../../storage/format/index.ts';
 import type { GroupView } from '../group-view.ts';
-import type { IndexRange, InstallSnapshot, InstallSnapshotReply } from '../../messages.ts';
+import type { InstallSnapshot, InstallSnapshotReply } from '../../messages.ts';
 import type { NodeView } from '../node-view.ts';
-import { type GroupStorage, IndexRanges, type WriteBatch } from '../../../storage/index.ts';
+import { type GroupStorage, IndexRanges, type SealedPack, type WriteBatch } from '../../../storage/index.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../../types.ts';
 import type { SnapshotChunk, SnapshotItem } from '../../frames.ts';
 import type { Checkpointer } from './checkpointer.ts';
@@ -38,11 +38,19 @@ interface Reception extends Answered {
   readonly missing: IndexRanges;
   /** True if entries of the checkpoint are stored already, from this transfer or an earlier one. */
   isStaged: boolean;
+  /** True if a chunk could not be stored. */
+  isOvertaken?: boolean;
   next: number;
   lastHeardMs: number;
   readonly meter: CopyMeter;
   /** True when all pages and entries are on disk, and the core decides. */
   complete: boolean;
+}
+
+interface VerifiedChunk {
+  readonly items: readonly SnapshotItem[];
+  readonly entries: readonly Entry[];
+  readonly packs: readonly SealedPack[];
 }
 
 export class SnapshotReceiver {
@@ -91,7 +99,21 @@ export class SnapshotReceiver {
     // The group's own unfinished checkpoint is no longer needed.
     this.#checkpointer.abandon();
     this.#storage.checkpoints.begin(true);
-    return [this.#reply(reception, 'accepted', this.#storage.staged?.index ?? 0, missing.ranges())];
+    return [{ kind: 'run', actions: this.#accept(reception) }];
+  }
+
+  async *#accept(reception: Reception): AsyncGenerator<Action> {
+    const storage = this.#storage;
+    const isListed = await storage.cold.packs.listed().then(
+      () => true,
+      () => false,
+    );
+    if (this.#reception !== reception) return;
+    const packsFrom = (isListed ? storage.packsFrom : undefined) ?? 0;
+    yield this.#reply(reception, 'accepted', storage.staged?.index ?? 0, {
+      missing: reception.missing.ranges(),
+      packsFrom,
+    });
   }
 
   /** The entries that need not be sent again. An earlier checkpoint may need more of them than a later one. */
@@ -105,8 +127,11 @@ export class SnapshotReceiver {
     if (reception?.from !== from || reception.transfer !== chunk.transfer) return this.#refuse(from, chunk, group);
     if (reception.complete || chunk.number < reception.next) return NO_ACTIONS;
     const entries = openEntries(this.#storage.group, chunk.items, reception.point.index);
+    const packs = chunk.items.filter((item) => item.kind === 'pack');
+    const isSound = (item: SealedPack): boolean =>
+      item.pack.last <= reception.point.index && this.#storage.cold.packs.isIntact(item);
     // A lost chunk is never sent again, so a gap ends the transfer.
-    if (entries === undefined || chunk.number > reception.next) {
+    if (entries === undefined || !packs.every(isSound) || chunk.number > reception.next) {
       this.giveUp();
       return [this.#reply(reception, 'refused', reception.next)];
     }
@@ -117,8 +142,11 @@ export class SnapshotReceiver {
       {
         kind: 'write',
         change: (batch) => {
-          if (this.#reception === reception && !this.#hasLostEntries(reception))
-            this.#store(batch, chunk.items, entries, reception);
+          if (this.#reception !== reception) return;
+          // The log has grown since the offer.
+          if (packs.length > 0 && packs[0]!.pack.first < (this.#storage.packsFrom ?? Infinity))
+            reception.isOvertaken = true;
+          if (!this.#hasLostEntries(reception)) this.#store(batch, { items: chunk.items, entries, packs }, reception);
         },
         durable: () => (this.#reception === reception ? this.#stored(reception, chunk) : NO_ACTIONS),
       },
@@ -135,17 +163,20 @@ export class SnapshotReceiver {
   }
 
   /** An append that waited for the disk deletes the stored entries after its own (found by a random simulation run). */
-  #hasLostEntries({ isStaged }: Reception): boolean {
-    return isStaged && this.#storage.staged === undefined;
+  #hasLostEntries({ isStaged, isOvertaken = false }: Reception): boolean {
+    return isOvertaken || (isStaged && this.#storage.staged === undefined);
   }
 
-  #store(batch: WriteBatch, items: readonly SnapshotItem[], entries: readonly Entry[], reception: Reception): void {
+  #store(batch: WriteBatch, { items, entries, packs }: VerifiedChunk, reception: Reception): void {
     const storage = this.#storage;
     const pages = storage.checkpoints.writeInto(storage.dataBatch(batch));
     const staged = this.#stagedFor(reception.point);
     const [start = 1] = reception.missing.first ?? [];
-    staged.addRange(start, entries.at(-1)?.index ?? 0);
-    storage.stage(batch, { index: reception.point.index, entries: staged });
+    staged.addRange(start, Math.max(entries.at(-1)?.index ?? 0, packs.at(-1)?.pack.last ?? 0));
+    const whose = storage.cold.packs.lastIndex === 0 ? 'all' : 'some';
+    const stagedPacks = storage.staged?.packs ?? (packs.length > 0 ? whose : undefined);
+    storage.stage(batch, { index: reception.point.index, entries: staged, packs: stagedPacks });
+    for (const pack of packs) storage.cold.packs.append(batch, pack);
     reception.isStaged = true;
     for (const item of items) if (item.kind === 'page') pages.put(item.key, item.value);
     for (const entry of entries) storage.putEntry(batch, entry);
@@ -168,7 +199,7 @@ export class SnapshotReceiver {
     const storage = this.#storage;
     this.#reception = undefined;
     storage.checkpoints.complete(storage.dataBatch(batch), { ...snapshot, digest: reception?.digest ?? 0 });
-    storage.unstage(batch);
+    storage.unstage(batch, snapshot.index);
     if (!keepLog) storage.deleteAfter(batch, snapshot.index);
   }
 
@@ -200,14 +231,24 @@ export class SnapshotReceiver {
     answered: Answered,
     stage: InstallSnapshotReply['stage'],
     position: number,
-    missing: readonly IndexRange[] = [],
+    wishes: Pick<InstallSnapshotReply, 'missing' | 'packsFrom'> = { missing: [], packsFrom: 0 },
   ): Action {
     const { from: to, transfer, term, point } = answered;
     const from = this.#node.node;
     const lastIncludedIndex = point.index;
     return {
       kind: 'send',
-      message: { kind: 'installSnapshotReply', from, to, term, stage, lastIncludedIndex, transfer, position, missing },
+      message: {
+        kind: 'installSnapshotReply',
+        from,
+        to,
+        term,
+        stage,
+        lastIncludedIndex,
+        transfer,
+        position,
+        ...wishes,
+      },
     };
   }
 }

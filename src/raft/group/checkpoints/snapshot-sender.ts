@@ -163,7 +163,7 @@ export class SnapshotSender {
         if (reply.position > transfer.root.index && reply.position <= lastApplied) {
           return [...this.#end(transfer, false), { kind: 'checkpoint' }];
         }
-        return this.#begin(transfer, IndexRanges.from(reply.missing));
+        return this.#begin(transfer, reply);
       case 'progress':
         this.#acknowledge(transfer, reply.position);
         return this.#continue(transfer);
@@ -182,13 +182,15 @@ export class SnapshotSender {
     }
   }
 
-  #begin(transfer: Transfer, missing: IndexRanges): Actions {
-    const entries = entriesOf(transfer.root).and(missing);
+  #begin(transfer: Transfer, { missing, packsFrom }: InstallSnapshotReply): Actions {
+    const entries = entriesOf(transfer.root).and(IndexRanges.from(missing));
+    const wholePacksFrom = packsFrom === 0 ? undefined : packsFrom;
     transfer.source = new SnapshotSource(this.#node.runtime, {
       storage: this.#parts.storage,
       pages: transfer.pages,
       entries,
-      readRecords: (options) => copiedRecords(this.#parts, { entries, to: transfer.to }, options),
+      readRecords: (options) =>
+        copiedRecords(this.#parts, { entries, to: transfer.to }, { ...options, wholePacksFrom }),
     });
     return this.#continue(transfer);
   }

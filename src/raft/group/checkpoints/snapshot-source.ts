@@ -69,7 +69,8 @@ export class SnapshotSource {
     while (count < this.#read.length && bytes < maxBytes) bytes += bytesOf(this.#read[count++]!);
     // A rest that is too small for a chunk of its own goes with this one.
     if (bytesOfAll(this.#read) < 1.5 * maxBytes) [count, bytes] = [this.#read.length, bytesOfAll(this.#read)];
-    const items = this.#read.slice(0, count);
+    // The order in which they arrive.
+    const items = this.#read.slice(0, count).sort((a, b) => Number(a.kind === 'pack') - Number(b.kind === 'pack'));
     this.#read = this.#read.slice(count);
     return { items, bytes, last: this.#read.length === 0 && this.#isAllRead };
   }
@@ -104,19 +105,23 @@ export class SnapshotSource {
     const pause = (): Promise<void> | undefined => (slice.isOver() ? slice.next() : undefined);
     for await (const step of this.#content.readRecords({ stepBytes: () => this.#stepBytes, pause })) {
       const items: SnapshotItem[] = [];
-      for (const { index, record } of step) {
-        items.push({ kind: 'entry', record });
-        this.#entryBytes += record.length;
-        this.#lastIndex = index;
-        this.#firstIndex ??= this.#lastIndex;
+      for (const found of step) {
+        const isPack = 'pack' in found;
+        items.push(
+          isPack ? { kind: 'pack', pack: found.pack, value: found.value } : { kind: 'entry', record: found.record },
+        );
+        this.#firstIndex ??= isPack ? found.pack.first : found.index;
+        this.#lastIndex = isPack ? found.pack.last : found.index;
       }
+      this.#entryBytes += bytesOfAll(items);
       yield items;
     }
   }
 }
 
 function bytesOf(item: SnapshotItem): number {
-  return item.kind === 'entry' ? item.record.length : item.key.length + item.value.length;
+  if (item.kind === 'entry') return item.record.length;
+  return item.value.length + (item.kind === 'page' ? item.key.length : 0);
 }
 
 export function bytesOfAll(items: readonly SnapshotItem[]): number {
