@@ -90,7 +90,8 @@ export class IndexRanges {
 
   /** True if the set contains an index in first..last. */
   overlaps(first: number, last: number): boolean {
-    return (this.#bounds[this.#startFor(first)] ?? Infinity) <= last;
+    const start = this.#bounds[this.#startFor(first)];
+    return start !== undefined && start <= last;
   }
 
   remove(first: number, last: number): void {

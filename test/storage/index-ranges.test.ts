@@ -27,3 +27,8 @@ test('ranges that are added and removed leave the same indexes as in a plain set
     );
   }
 });
+
+test('a range without an end overlaps only the indexes from its start on', () => {
+  const ranges = IndexRanges.from([[3, 6]]);
+  assert.deepEqual([ranges.overlaps(6, Infinity), ranges.overlaps(7, Infinity)], [true, false]);
+});
