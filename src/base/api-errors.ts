@@ -66,6 +66,10 @@ export const SOURCE_MESSAGE_SIZE_TOO_SMALL = apiError(400, 10046, 'stream source
 export const INSUFFICIENT_STORAGE = apiError(500, 10047, 'insufficient storage resources available');
 export const streamCreateFailed = (text: string): ApiError => apiError(500, 10049, text);
 export const streamFailed = (text: string): ApiError => apiError(500, 10051, text);
+/** The ends of two such errors, by which the MQTT broker tells them apart. */
+export const UNREADABLE = { unavailable: 'can not be read now', lost: 'is damaged on all replicas' } as const;
+export const messageUnreadable = (seq: number, why: keyof typeof UNREADABLE): ApiError =>
+  streamFailed(`message ${seq} ${UNREADABLE[why]}`);
 export const invalidStreamConfig = (text: string): ApiError => apiError(500, 10052, text);
 export const MESSAGE_TOO_LARGE = apiError(400, 10054, 'message size exceeds maximum allowed');
 export const MIRROR_NOT_UPDATABLE = apiError(400, 10055, 'stream mirror configuration can not be updated');

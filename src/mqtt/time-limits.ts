@@ -61,6 +61,8 @@ export const STREAM_CHECK_MS = 250;
 export const NEW_STREAM_MS = 1000;
 export const READ_POLL_MS = 20;
 export const PAGE_HEARTBEAT_MS = 1000;
+/** Pause before a retained message is asked for again that no replica could read. */
+export const UNREADABLE_RETRY_MS = 1000;
 
 assertAscending({ MAX_REPEAT_MS, DUPLICATE_WINDOW_MS });
 assertAscending({ SHARE_TICK_MS, SHARE_STALL_MS });

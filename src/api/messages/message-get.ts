@@ -1,6 +1,6 @@
 /** Handles STREAM.MSG.GET. It reads on the leader, and so sees every message that was acknowledged before. */
 import { strings } from '../../base/api-decoder.ts';
-import { BAD_REQUEST, MESSAGE_NOT_FOUND, streamFailed } from '../../base/api-errors.ts';
+import { BAD_REQUEST, MESSAGE_NOT_FOUND, messageUnreadable } from '../../base/api-errors.ts';
 import { withReadableSource } from '../../base/headers/added-headers.ts';
 import { headerValue } from '../../base/headers/header-block.ts';
 import { FEW_MESSAGES_HEADER } from '../../base/mqtt-session-api.ts';
@@ -48,9 +48,8 @@ export const MESSAGE_GET: Endpoint = {
       case 'notFound':
         return failure(MESSAGE_NOT_FOUND);
       case 'unavailable':
-        return failure(streamFailed(`message ${found.seq} can not be read now`));
       case 'lost':
-        return failure(streamFailed(`message ${found.seq} can not be read: it is damaged on all replicas`));
+        return failure(messageUnreadable(found.seq, found.kind));
     }
   },
 };

@@ -9,7 +9,8 @@ import { SHORT_POLL_MS } from '../../base/time-limits.ts';
 import { candidatesAmong, type Filter, type Outgoing, outgoing, widestSubjects } from '../core/index.ts';
 import { type BrokerContext, wallMs } from '../context.ts';
 import type { RetainedMessage, RetainedMessages } from '../store/retained.ts';
-import { asStoreError } from '../store/store-error.ts';
+import { asStoreError, StoreError } from '../store/store-error.ts';
+import { UNREADABLE_RETRY_MS } from '../time-limits.ts';
 import type { MessagePage } from '../store/streams.ts';
 import type { Deliveries } from './deliveries.ts';
 import type { Device } from './device.ts';
@@ -20,6 +21,9 @@ const BACKLOG_BYTES = 256 * 1024;
 const UNACKNOWLEDGED_BYTES = 1024 * 1024;
 /** One read serves at most this many filters, with texts of this length together. */
 const READ = { filters: 500, textBytes: 32 * 1024 };
+
+/** A read that hangs is found unavailable only after about this many requests have timed out. */
+const MAX_TIMEOUTS = 3;
 
 export interface SubscriptionStart {
   /** The newest retained message at that time. */
@@ -84,13 +88,15 @@ export class RetainedFeed {
 
   /** Each filter that matches a message gets a copy of its own. */
   async #send(starts: ReadonlyMap<Filter, SubscriptionStart>): Promise<void> {
-    const { retained, device, deliveries } = this.#parts;
+    const { device, deliveries } = this.#parts;
     const filters = [...starts.keys()];
     const subjects = widestSubjects(filters.flatMap((filter) => filter.subjects));
     const candidates = candidatesAmong(filters);
     const lastSeq = Math.max(...Array.from(starts.values(), (start) => start.lastSeq));
     for (let fromSeq: number | undefined = 1; filters.length > 0 && fromSeq !== undefined && (await this.#hasRoom());) {
-      const { messages, nextSeq }: MessagePage<RetainedMessage> = await retained.page(subjects, { fromSeq, lastSeq });
+      const page: MessagePage<RetainedMessage> | undefined = await this.#page(subjects, { fromSeq, lastSeq });
+      if (page === undefined) return;
+      const { messages, nextSeq }: MessagePage<RetainedMessage> = page;
       for (const message of messages) {
         const { subject, seq } = message;
         for (const filter of candidates(subject)) {
@@ -104,6 +110,20 @@ export class RetainedFeed {
       }
       fromSeq = nextSeq;
     }
+  }
+
+  /**
+   * The client has its SUBACK, and would not subscribe again after a disconnect. So it waits for a message that can't be
+   * read now. Undefined: the client has gone. @throws {StoreError}
+   */
+  async #page(...asked: Parameters<RetainedMessages['page']>): Promise<MessagePage<RetainedMessage> | undefined> {
+    for (let timeouts = 0; !this.#parts.device.closed;) {
+      const page = await this.#parts.retained.page(...asked).catch(asStoreError);
+      if (!(page instanceof StoreError)) return page;
+      if (!page.isUnreadable('unavailable') && (!page.isPassing || ++timeouts > MAX_TIMEOUTS)) throw page;
+      await pause(this.#context.runtime, UNREADABLE_RETRY_MS);
+    }
+    return undefined;
   }
 
   /** Waits until the client has taken the last page. False: it has gone. */

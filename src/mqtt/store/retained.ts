@@ -232,12 +232,17 @@ export class RetainedMessages {
     return this.#gets.run(async () => {
       const found: RetainedMessage[] = [];
       for (const selector of selectors) {
-        const stored = await this.#streams.get(RETAINED, selector);
+        const stored = await this.#streams.get(RETAINED, selector).catch(noneIfLost);
         if (stored !== undefined) found.push(...retainedOf(stored));
       }
       return found;
     }, payloadBytes);
   }
+}
+
+/** A consumer passes over such a message too. */
+function noneIfLost(error: unknown): undefined {
+  if (!asStoreError(error).isUnreadable('lost')) throw error;
 }
 
 /** Empty for the mark of a deletion. */

@@ -1,4 +1,5 @@
 /** The error for a failed request from the MQTT broker to its streams. */
+import { UNREADABLE } from '../../base/api-errors.ts';
 
 /** The codes of the JetStream API that the broker tells apart. */
 export const API_CODE = {
@@ -9,6 +10,7 @@ export const API_CODE = {
   noRoom: 10023,
   messageNotFound: 10037,
   sequenceNotFound: 10043,
+  streamFailed: 10051,
   messageTooLarge: 10054,
   deleteFailed: 10057,
   streamExists: 10058,
@@ -32,6 +34,11 @@ export class StoreError extends Error {
   /** True if a disk, a storage limit or a node's memory is full, which may change. */
   get lacksRoom(): boolean {
     return this.code === API_CODE.noRoom || this.code === API_CODE.accountFull;
+  }
+
+  /** True if the stream has the message, and no replica can read it: for now, or as all of them have found it damaged. */
+  isUnreadable(why: keyof typeof UNREADABLE): boolean {
+    return this.code === API_CODE.streamFailed && this.message.endsWith(UNREADABLE[why]);
   }
 
   /** False if a stream has refused, so that trying again at once is of no use. */

@@ -1,4 +1,5 @@
 /** Names and creates the MQTT broker's five streams in one account, and reads single messages from them. */
+import { messageUnreadable } from '../../base/api-errors.ts';
 import { fromByteString } from '../../base/byte-string.ts';
 import {
   FEW_MESSAGES_HEADER,
@@ -206,10 +207,13 @@ export class Streams {
   async #readPage(stream: string, subjects: readonly string[], { fromSeq, headersOnly }: PageSettings): Promise<Page> {
     const { runtime, router } = this.#context;
     const name = randomToken(runtime, 12);
+    let unreadableSeq: number | undefined;
     // A consumer that has delivered nothing may be slow, or its messages may have been replaced since it was created.
     const page = new Page(async () => {
       const info = await this.link.call<Progress>(`CONSUMER.INFO.${stream}.${name}`).catch(asStoreError);
-      if (!(info instanceof StoreError) && hasNothing(info)) page.end(true);
+      if (info instanceof StoreError) return;
+      unreadableSeq = info.millrace?.unreadable_seq;
+      if (hasNothing(info) || unreadableSeq !== undefined) page.end(unreadableSeq === undefined);
     });
     const unsubscribe = router.subscribeInPlace(this.link.account.name, DELIVER_PREFIX + name, page);
     const timeoutMs = this.#context.options().apiTimeoutMs;
@@ -241,7 +245,8 @@ export class Streams {
       unsubscribe();
       this.link.call(`CONSUMER.DELETE.${stream}.${name}`).catch(asStoreError);
     }
-    return page;
+    if (unreadableSeq === undefined || page.messages.length > 0) return page;
+    throw new StoreError(API_CODE.streamFailed, messageUnreadable(unreadableSeq, 'unavailable').description);
   }
 
   async #infoFromLeader(stream: string): Promise<StreamInfo> {
@@ -340,6 +345,7 @@ function messageFromJson({ seq, time, subject, hdrs = '', data = '' }: MessageJs
 interface Progress {
   readonly num_pending: number;
   readonly delivered: { readonly consumer_seq: number };
+  readonly millrace?: { readonly unreadable_seq?: number };
 }
 
 function hasNothing({ num_pending: waiting, delivered }: Progress): boolean {
