@@ -33,6 +33,13 @@ const DAMAGE = /damaged|digest|brokenChain|unreadable|readFailed|group\.failed|(
 /** A follower that a majority needs gets its copy without a record that no reachable replica can read. */
 const INHERITED_DAMAGE = /^(record\.damaged|messages\.unreadable)$/;
 
+/** All that a running node may log because its disk has failed reads. */
+const FAILED_READ = /^(storage\.readFailed|snapshot\.unreadable|group\.damagedLeaderHandsOver|record\.refused)$/;
+
+function hasFaultyDisk({ volume }: ServerNode): boolean {
+  return volume.isDamaged || volume.faultyReads > 0;
+}
+
 /** A node may give up on a disk that fails, or has no room for its small files. */
 export function isDiskFailure(reason: string): boolean {
   return /EIO|ENOSPC/.test(reason);
@@ -260,8 +267,10 @@ export class ServerNode {
         if ('msg' in fields) this.logged.add(String(fields.msg));
         history.note(this.name, event, { ...bound, ...fields });
         for (const bug of exceptionsInFields(fields)) history.violation(`${this.name} logged ${event}: ${bug}`);
-        const isInherited = INHERITED_DAMAGE.test(event) && this.#around.nodes.some(({ isDamaged }) => isDamaged);
-        if (DAMAGE.test(event) && !this.isDamaged && !isInherited) history.violation(`${this.name} logged ${event}`);
+        const isInherited = INHERITED_DAMAGE.test(event) && this.#around.nodes.some(hasFaultyDisk);
+        const isRead = FAILED_READ.test(event) && this.volume.faultyReads > 0;
+        if (DAMAGE.test(event) && !this.isDamaged && !isInherited && !isRead)
+          history.violation(`${this.name} logged ${event}`);
         this.onLog?.(event, { ...bound, ...fields });
       };
       const child = (fields: object): ServerLogger => loggerWith({ ...bound, ...fields });

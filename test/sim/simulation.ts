@@ -5,6 +5,7 @@
 import { answerPlanOf, askForAnswers } from './answers/answers.ts';
 import { checkCauses } from './causes/causes.ts';
 import { type DisasterPlan, disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
+import { playRandomCell } from './disk-faults/sweep.ts';
 import { Drills } from './drills.ts';
 import { playEpilogue } from './epilogue/epilogue.ts';
 import { Storm } from './faults.ts';
@@ -29,8 +30,8 @@ const CALM_MS = 400;
 /** Rare events end with the last storm, or this long after the last one could have begun. */
 const RARE_AFTERMATH_MS = 2000;
 
-export type Kind = PlanKind | 'disasters' | 'scenarios' | 'answers';
-export const KINDS: readonly Kind[] = [...PLAN_KINDS, 'disasters', 'scenarios', 'answers'];
+export type Kind = PlanKind | 'disasters' | 'scenarios' | 'answers' | 'disks';
+export const KINDS: readonly Kind[] = [...PLAN_KINDS, 'disasters', 'scenarios', 'answers', 'disks'];
 const OF_ODD_SEEDS: readonly Kind[] = ['clients', 'answers', 'clients', 'scenarios'];
 const OF_EVEN_SEEDS = KINDS.filter((kind) => !OF_ODD_SEEDS.includes(kind));
 
@@ -53,6 +54,7 @@ export async function simulate(kind: Kind, seed: number, options: RunOptions = {
   const { changes, disaster, prepare } = options;
   const turn = Math.floor(seed / (2 * OF_ODD_SEEDS.length));
   if (kind === 'scenarios') return replayScenarios({ seed, turn }, prepare);
+  if (kind === 'disks') return playRandomCell(seed, prepare);
   if (kind === 'answers') {
     const plan = answerPlanOf(seed, turn);
     const world = new World(plan);

@@ -1,8 +1,9 @@
 /** Damages each key and each page of the log of a single server in turn, and continues its streams with the real tool. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import { ackConfirmed, api, fetch, type PubAck, readStream, streamInfo } from '../clients/jetstream.ts';
-import { runCommand, urlOf } from '../commands/simulated-tool.ts';
+import { runCommand, scratch, urlOf } from '../commands/simulated-tool.ts';
 import { DAMAGES, flipText, flushIndex, indexIn } from '../machine/damage.ts';
 import type { Volume } from '../machine/volume.ts';
 import { createStream, restart, scenario } from '../scenario.ts';
@@ -181,6 +182,39 @@ scenario('a damaged catalogue is rebuilt without a command', SINGLE, async (stag
   assert.equal(await continueStream(stage, damaged, 'the catalogue'), 0);
   assert.match((await stage.operator.admin.request('added', ''))!.payload, /"seq":112/);
 });
+
+scenario(
+  'a salvaged catalogue deletes no stream, and gives none the limits that it began with',
+  { ...SINGLE, isTestOnly: true },
+  async (stage) => {
+    const { world, operator } = stage;
+    const [node] = world.nodes as [ServerNode];
+    const backup = join(scratch, `salvage-${world.random.below(2 ** 30)}`);
+    await createStream(stage, 'S', { max_msgs: 1 });
+    for (const line of [`stream backup S ${backup}`, 'stream rm S --force', `stream restore ${backup}`]) {
+      const { code, text } = await runCommand(world, line);
+      assert.equal(code, 0, text);
+    }
+    assert.ok(await api(operator.admin, 'STREAM.UPDATE.S', { name: 'S', max_msgs: 1000 }));
+    for (const payload of PAYLOADS) await operator.admin.request('S', payload);
+    await world.sleep(5000);
+    await restart(stage, [node]);
+    node.kill();
+    flushIndex(node.volume);
+    const damaged = { node, sound: node.volume.copy(), events: new Set<string>() };
+    node.onLog = (event) => damaged.events.add(event);
+    // The restored stream is group 3. Without its root, it has to be salvaged too.
+    await startWith(stage, damaged, (volume) => {
+      const catalogue = [ROOT, ENTRY, PAGE].flatMap((tag) => keysOf(damaged.sound, 1, tag));
+      for (const key of [...catalogue, Buffer.of(1, 0, 0, 0, 3, ROOT)]) removing(key)(volume);
+    });
+    assert.ok(damaged.events.has('catalogue.salvaged'));
+    await rescue(stage);
+    await restart(stage, [node]);
+    await world.sleep(2000);
+    assert.deepEqual(await payloadsOf(stage), PAYLOADS);
+  },
+);
 
 scenario(
   'a single server comes back from the loss of any key',

@@ -1,0 +1,64 @@
+/**
+ * Lists the cells of the sweep of disk faults: each thing that a node stores, with each fault, on a node in each role.
+ * The method is that of "Redundancy Does Not Imply Fault Tolerance" (FAST 2017).
+ */
+
+/** Where the messages lie that the fault hits. `tail`: in the Raft log, after the last checkpoint. */
+export const MESSAGE_PLACES = ['record', 'pack', 'tail'] as const;
+export const SMALL_FILES = [
+  'identity.json',
+  'identity.copy.json',
+  'cluster-state',
+  'cluster-state.copy',
+  'scrub',
+] as const;
+/** Values in the index. Its simulated twin has no files: test/storage/index-faults.ts has the faults of those. */
+export const VALUES = [
+  'small record',
+  'position',
+  'page',
+  'root',
+  'vote',
+  'description',
+  'journal',
+  'catalogue',
+] as const;
+export const TARGETS = [...MESSAGE_PLACES, ...SMALL_FILES, ...VALUES] as const;
+
+/** These leave the stored bytes as they are. `misread`: for a while, reads return wrong bytes. */
+export const READ_FAULTS = ['passing error', 'lasting error', 'hang', 'misread'] as const;
+export const FAULTS = [...READ_FAULTS, 'flip', 'zeros', 'short', 'missing'] as const;
+
+/**
+ * In a cluster, one peer of the faulty leader has missed the messages, and needs a copy. The other one has them, and in
+ * the last role is away for a while.
+ */
+export const ROLES = ['single server', 'follower', 'leader', 'leader with a peer away'] as const;
+
+export type Target = (typeof TARGETS)[number];
+export type Fault = (typeof FAULTS)[number];
+
+export interface Cell {
+  readonly target: Target;
+  readonly fault: Fault;
+  readonly role: (typeof ROLES)[number];
+}
+
+export function isAmong<T extends string>(names: readonly T[], name: string): name is T {
+  return (names as readonly string[]).includes(name);
+}
+
+function isPossible({ target, fault, role }: Cell): boolean {
+  if (target.startsWith('cluster-state') && role === 'single server') return false;
+  // An only replica takes wrong bytes for proof, as it must for a flipped bit.
+  if (fault === 'misread' && role === 'single server' && isAmong(MESSAGE_PLACES, target)) return false;
+  return !isAmong(VALUES, target) || !isAmong(READ_FAULTS, fault);
+}
+
+export const CELLS: readonly Cell[] = TARGETS.flatMap((target) =>
+  FAULTS.flatMap((fault) => ROLES.map((role) => ({ target, fault, role }))),
+).filter(isPossible);
+
+export function titleOf({ target, fault, role }: Cell): string {
+  return `disk faults: ${target}, ${fault}, ${role}`;
+}
