@@ -266,6 +266,14 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} has {{ $value }} damaged records that no other server has sent it"
             runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk
+        - alert: MillraceMessageUnreadable
+          expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_unreadable_sequence)
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: Consumer {{ $labels.consumer }} of {{ $labels.stream }} waits for message {{ $value | printf "%.0f" }}, which no replica can read
+            runbook_url: http://localhost:9090/user/docs/recovery.md#an-unreadable-message
         - alert: MillraceScrubOverdue
           expr: millrace_storage_scrub_overdue_seconds > 0
           for: 15m
