@@ -313,6 +313,24 @@ export const MACHINE_FAULTS = {
     );
   },
 
+  /** For a while, the disk of one node or of all fails every read of the log, or lets it hang. Only copies are hit too. */
+  async readErrors(storm) {
+    const { world, random, history } = storm.stage;
+    const fail = async ({ name, volume }: ServerNode): Promise<void> => {
+      const fault = { kind: random.pick(['error', 'error', 'hang'] as const), ending: '.log' };
+      const before = volume.faultyReads;
+      history.note('DISK', `of ${name} fails reads`, { kind: fault.kind });
+      volume.readFaults.add(fault);
+      await storm.lasts();
+      volume.readFaults.delete(fault);
+      if (volume.faultyReads > before) history.count('reads failed');
+    };
+    // A node that opens its groups meanwhile takes the errors for damage, which only a minority may have.
+    const serving = world.nodes.filter(({ starts }) => world.nowMs - starts.at(-1)!.atMs > STARTING_MS);
+    const failOn = (node: ServerNode): Promise<void> => storm.withNode(fail, [node]);
+    await (random.chance(0.3) ? Promise.all(serving.map(failOn)) : storm.withNode(fail, serving));
+  },
+
   slowDisk: (storm) => slowDown(storm, storm.stage.random.pick([30, 200, 1000]), storm.durationMs()),
 
   /**

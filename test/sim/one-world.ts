@@ -28,7 +28,7 @@ const CALM = { isCalm: true, faults: [], rareEvents: [], drills: undefined, cloc
 const KEEPING_MEMORY: readonly FaultName[] = [
   ...(['partition', 'cutPair', 'oneWayCut', 'delay', 'thinLink', 'badFrames', 'brokenLinks'] as const),
   ...(['freeze', 'freezeAll', 'scarceTime', 'frozenLeader', 'slowDisk', 'memoryPressure', 'clockJump'] as const),
-  ...(['moveLeaders', 'moveMetaLeader', 'reload', 'lookAround', 'loneCrash'] as const),
+  ...(['moveLeaders', 'moveMetaLeader', 'reload', 'lookAround', 'loneCrash', 'readErrors'] as const),
 ];
 /** An impatient operator may leave a stream with one replica, which these would take away. */
 const NEEDING_REPLICAS: readonly FaultName[] = ['newDisks', 'rescale', 'replaceReplica'];
@@ -108,7 +108,7 @@ export function widened(
     ending: random.pick(['deletion', 'purge'] as const),
     // It restarts all nodes at once, and would have to wait half a minute for the pull requests of drills.
     takesCensus: !usesMemory && random.chance(0.4) && (plan.drills ?? []).length === 0,
-    scrubsOften: faults.includes('rot') || random.chance(0.2),
+    scrubsOften: faults.includes('rot') || faults.includes('readErrors') || random.chance(0.2),
   };
   if (!random.chance(CALM_SHARE) || plan.clocksBehindMs > 0 || plan.mayLoseMemory) return wide;
   const calmLimits = smallLimits.filter((limit) => !limit.includes('BALANCING'));

@@ -99,13 +99,14 @@ const TWO_HOURS_MS = 7_200_000;
 /** The faults under which clients are held to their deadlines. */
 const IN_SERVICE: readonly FaultName[] = [
   ...(['crash', 'powerCut', 'blackout', 'crashLoop', 'plannedStop', 'freeze', 'slowDisk', 'fullDisk'] as const),
+  ...(['readErrors', 'readErrors'] as const),
   ...(['partition', 'cutPair', 'oneWayCut', 'delay', 'thinLink', 'clockJump'] as const),
   ...(['newDisks', 'moveLeaders', 'moveMetaLeader', 'rescale', 'replaceReplica', 'removeNode'] as const),
 ];
 const ENDING_PROCESSES: readonly FaultName[] = ['crash', 'powerCut', 'blackout', 'blackoutAfterElection', 'failedSync'];
 const ROUGH: readonly FaultName[] = [
   ...ENDING_PROCESSES,
-  ...(['damage', 'slowDisk', 'clockLeap', 'badFrames', 'partition', 'oneWayCut', 'moveLeaders'] as const),
+  ...(['damage', 'readErrors', 'slowDisk', 'clockLeap', 'badFrames', 'partition', 'oneWayCut', 'moveLeaders'] as const),
 ];
 /** After these, a deposed leader may not know yet that it is deposed. */
 const ISOLATING: readonly FaultName[] = ['partition', 'oneWayCut', 'badFrames', 'crash', 'moveLeaders', 'clockLeap'];

@@ -7,6 +7,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import type { GroupId, LogIndex } from '../../../src/raft/index.ts';
 import { openHardState, type StoredHardState } from '../../../src/storage/hard-state.ts';
 import { type DiskBatch, type NodeStorage, openNodeStorage } from '../../../src/storage/index.ts';
+import { UNREADABLE } from '../../../src/storage/key-value-disk.ts';
 import * as keys from '../../../src/storage/keys.ts';
 import { decodeChanges, readBatchHeader } from '../../../src/storage/log/batch-record.ts';
 import type { OpenNodeStorageOptions } from '../../../src/storage/open-node-storage.ts';
@@ -191,6 +192,7 @@ export class DiskLedger {
     disk.get = async (key) => {
       const endedCounter = this.#endedCounter;
       const value = await get(key);
+      if (value === UNREADABLE && this.volume.faultyReads > 0) return value;
       const name = key.toString('latin1');
       const isSettled = (this.#changedBy.get(name) ?? 0) <= endedCounter;
       if (isGroupKey(key) && isSettled && this.isKnown && !isSame(value, this.#latest(name))) {
