@@ -315,6 +315,8 @@ class StreamConsumers implements ConsumerSet {
   }
 
   #propose(operation: ConsumerOperation): Promise<unknown> {
+    // A consumer must have started before it changes, or its clients would not hear of the change.
+    if ('name' in operation) this.term?.find(operation.name);
     return this.#host.proposeOperation(encodeOperation(operation));
   }
 

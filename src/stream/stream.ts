@@ -315,6 +315,7 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
 
   *#applyAll(entries: readonly Entry[]): Sliced<void> {
     const { replica } = this;
+    while (!this.consumers.registry.pages.preserveSome()) yield;
     const meter = new SliceMeter();
     for (const entry of entries) {
       if (meter.isOver) yield* meter.pause();

@@ -424,6 +424,8 @@ export interface ReplicatedConsumers {
   /** The consumers' part of a checkpoint: see `beginCheckpoint` in raft's `StateMachine`. */
   readonly pages: {
     begin(): void;
+    /** Does a slice of the work that keeps the frozen state. No entry may be applied until it has returned true. */
+    preserveSome(): boolean;
     write(sink: PageSink, maxBytes: number): boolean;
     end(durable: boolean): void;
   };

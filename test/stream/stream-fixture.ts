@@ -115,6 +115,7 @@ export class RecordingConsumers implements ConsumerMachine {
     digest: 0,
     pages: {
       begin: () => this.events.push('begin'),
+      preserveSome: () => true,
       write: (sink) => {
         for (const [key, value] of this.pagesWritten) sink.put(key, value);
         return true;

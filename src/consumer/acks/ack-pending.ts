@@ -230,18 +230,18 @@ export class AckPending {
 
   clone(): AckPending {
     const copy = new AckPending();
-    for (let at = this.#head; at < this.#tail; at++) {
-      const attempts = this.#attempts[at]!;
-      if (attempts === 0) continue;
-      const to = copy.add(
-        this.seqAt(at),
-        this.firstDeliveryAt(at),
-        this.deliveredMsAt(at),
-        attempts,
-        this.#messageUs[at],
-      );
-      copy.witnessAt(to, this.witnessesAt(at), this.lastDeliveryAt(at));
-    }
+    if (this.#size === 0) return copy;
+    const [head, tail] = [this.#head, this.#tail];
+    copy.#seqs = this.#seqs.slice(head, tail);
+    copy.#firstDeliveries = this.#firstDeliveries.slice(head, tail);
+    copy.#lastDeliveries = this.#lastDeliveries.slice(head, tail);
+    copy.#witnesses = this.#witnesses.slice(head, tail);
+    copy.#deliveredMs = this.#deliveredMs.slice(head, tail);
+    copy.#messageUs = this.#messageUs.slice(head, tail);
+    copy.#attempts = this.#attempts.slice(head, tail);
+    copy.#tail = tail - head;
+    copy.#size = copy.#peak = this.#size;
+    copy.#redelivered = this.#redelivered;
     return copy;
   }
 

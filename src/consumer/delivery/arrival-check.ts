@@ -19,8 +19,9 @@ export class ArrivalCheck {
     this.consumerId = state.id;
     this.through = Math.min(state.deliveredConsumerSeq, held.firstConsumerSeq - 1);
     const lists = new Set<string>();
-    for (let at = pending.head; at < pending.tail; at++)
-      if (this.#covers(state, at)) lists.add(pending.witnessesAt(at));
+    for (let at = pending.head, last = NO_WITNESSES; at < pending.tail; at++) {
+      if (pending.witnessesAt(at) !== last && this.#covers(state, at)) lists.add((last = pending.witnessesAt(at)));
+    }
     for (const list of lists) {
       if (only !== undefined && list !== only) continue;
       for (const witness of list.split(WITNESS_SEPARATOR)) this.unanswered.add(witness);

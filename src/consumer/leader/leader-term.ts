@@ -8,7 +8,7 @@ import { emptyStamp } from '../../base/delivery-stamp.ts';
 import { ignoreLostLeadership } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { pause, waitAtMost, type Runtime } from '../../base/runtime.ts';
-import { runInSlices, type Sliced } from '../../base/slices.ts';
+import { nextSlice, runInSlices, SliceMeter, spend, type Sliced } from '../../base/slices.ts';
 import type { Term } from '../../raft/index.ts';
 import { type ConsumerHost, emptyStoredMessage, LEVEL_OF } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
@@ -32,6 +32,8 @@ const EMPTY = Buffer.alloc(0);
 /** The first message to a pinned client may wait for the record of its pin, for the disk, and for its own record. */
 const SETTLE_ROUNDS = 4;
 const ADVISORIES_PER_SLICE = 256;
+/** Starting a consumer takes as long as copying this many of its pending messages. */
+const START_EFFORT = 256;
 
 /** Services that a leader's term uses and that outlive it. */
 export interface TermServices {
@@ -55,6 +57,8 @@ export class LeaderTerm {
   readonly #consumers = new Map<Registration, Consumer>();
   /** Contains all consumers that may wait for acks of messages which their filter no longer matches. */
   readonly #refiltered = new Set<Registration>();
+  /** Consumers of earlier terms that wait for their turn to start. One that is needed starts at once. */
+  readonly #unstarted = new Set<Registration>();
   readonly #direct = new DirectConsumers();
   readonly recorder: ProgressRecorder;
   readonly #deadlines: DeadlineQueue;
@@ -133,28 +137,60 @@ export class LeaderTerm {
     };
   }
 
-  /** Starts deliveries, and continues what the previous leader had not finished. */
+  /** Starts deliveries, and continues what the previous leader had not finished. Many consumers start in slices. */
   begin(): void {
-    for (const registration of this.#services.registry.registrations()) this.#lead(registration, true);
-    this.#checkArrivals(undefined);
+    for (const registration of this.#services.registry.registrations()) {
+      this.#noteSettings(registration.replicated.config);
+      this.#unstarted.add(registration);
+    }
+    // No message may expire before such a consumer has had its say.
+    this.#inherit([...this.#unstarted].filter(({ replicated }) => replicated.config.jobs?.deadLetter?.onExpired));
+    if (!this.#startSome()) void this.#startRest();
+    this.continueSweep();
+  }
+
+  async #startRest(): Promise<void> {
+    do await nextSlice(this.#services.runtime);
+    while (!this.#startSome());
+  }
+
+  /** Returns true if all consumers have started. */
+  #startSome(): boolean {
+    const meter = new SliceMeter();
+    const some: Registration[] = [];
+    for (const registration of this.#unstarted) {
+      if (meter.isOver) break;
+      some.push(registration);
+      spend(START_EFFORT + registration.replicated.pending.size);
+    }
+    this.#inherit(some);
+    return this.#unstarted.size === 0;
+  }
+
+  #inherit(registrations: readonly Registration[]): void {
+    if (registrations.length === 0) return;
+    for (const registration of registrations) this.#unstarted.delete(registration);
+    this.#checkArrivals(
+      undefined,
+      registrations.map((registration) => this.#lead(registration, true)),
+    );
     // Resume the filter changes for which the previous leader was still waiting for acks.
-    for (const { replicated } of this.#services.registry.registrations()) {
+    for (const { replicated } of registrations) {
       if (replicated.formerFilters === undefined) continue;
       this.skippedMessages.deliverSkipped(replicated.name).catch(ignoreLostLeadership);
     }
-    this.continueSweep();
   }
 
   /** See `ConsumerTerm.witnessesChanged`. */
   witnessesChanged(lost?: string): void {
     if (lost === undefined) this.#inquiry?.ask();
-    else this.#checkArrivals(lost);
+    else this.#checkArrivals(lost, this.replicated());
   }
 
   /** Asks whether the pending deliveries have arrived: all, or those that went to the witness `only`. */
-  #checkArrivals(only: string | undefined): void {
+  #checkArrivals(only: string | undefined, consumers: Iterable<Consumer>): void {
     if (this.#inquiry === undefined) return;
-    for (const consumer of this.replicated()) {
+    for (const consumer of consumers) {
       const check = consumer.core.checkArrivals(only);
       if (check !== undefined) this.#inquiry.add(consumer, check);
     }
@@ -164,6 +200,7 @@ export class LeaderTerm {
   /** Another node leads now, or this one stops. */
   end(): void {
     this.recorder.close();
+    this.#unstarted.clear();
     const consumers = [...this.#consumers];
     this.#consumers.clear();
     for (const [{ replicated }, consumer] of consumers) {
@@ -177,14 +214,16 @@ export class LeaderTerm {
 
   /** The stream is about to be deleted. */
   streamDeleted(): void {
+    const names = [...this.#consumers.keys(), ...this.#unstarted].map(({ replicated }) => replicated.name);
     const consumers = [...this.#consumers.values()];
     this.#consumers.clear();
+    this.#unstarted.clear();
     for (const consumer of consumers) consumer.deleted();
-    void runInSlices(this.#adviseDeleted(consumers), this.#services.runtime);
+    void runInSlices(this.#adviseDeleted(names), this.#services.runtime);
   }
 
-  *#adviseDeleted(consumers: readonly Consumer[]): Sliced<void> {
-    for (const [at, { name }] of consumers.entries()) {
+  *#adviseDeleted(names: readonly string[]): Sliced<void> {
+    for (const [at, name] of names.entries()) {
       if (at > 0 && at % ADVISORIES_PER_SLICE === 0) yield;
       this.#services.advisories.publish(name, { kind: 'deleted' });
     }
@@ -227,7 +266,7 @@ export class LeaderTerm {
 
   /** See `ConsumerTerm.dueInMs`. */
   dueInMs(freshMs: number): number {
-    let dueInMs = this.#deletions > 0 ? 0 : Infinity;
+    let dueInMs = this.#deletions + this.#unstarted.size > 0 ? 0 : Infinity;
     for (const consumer of this.#consumers.values()) dueInMs = Math.min(dueInMs, consumer.dueInMs(freshMs));
     return dueInMs;
   }
@@ -245,6 +284,7 @@ export class LeaderTerm {
   /** Finds replicated and direct consumers. */
   find(name: string): Consumer | undefined {
     const registration = this.#services.registry.get(name) ?? this.#direct.get(name);
+    if (registration !== undefined && this.#unstarted.has(registration)) this.#inherit([registration]);
     return registration && this.#consumers.get(registration);
   }
 
@@ -284,6 +324,7 @@ export class LeaderTerm {
       case 'deleted':
         this.#consumers.get(registration)?.deleted();
         this.#consumers.delete(registration);
+        this.#unstarted.delete(registration);
         this.#refiltered.delete(registration);
         if (isOwn) advisories.publish(name, { kind: 'deleted' });
     }

@@ -1,17 +1,21 @@
 /**
  * Supplies the consumers' part of a checkpoint: it tracks which pages changed, and freezes the state that the
  * checkpoint writes. A page is encoded when it is written, or just before its consumer changes while the checkpoint is
- * still being written.
+ * still being written. Consumers that track very many messages are encoded first and in slices, while the stream applies
+ * no entry.
  */
+import type { Sliced } from '../../base/slices.ts';
 import type { PageSink } from '../../raft/index.ts';
 import type { SeqList } from '../../stream/index.ts';
 import { NO_LIST } from '../delivery/start-position.ts';
-import { LIST_PAGE_SEQS, encodeConsumer, encodeList } from './consumer-page.ts';
+import { LIST_PAGE_SEQS, encodeConsumer, encodeInSlices, encodeList } from './consumer-page.ts';
 import type { RedriveRecord } from './redrive-record.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
 
 const PAGE = { globals: 0, consumer: 1, list: 2, redrives: 3 } as const;
 const ID_BYTES = 4;
+/** Encoding a consumer with more tracked messages takes over a millisecond. */
+const MANY_TRACKED = 8192;
 
 export const GLOBALS_KEY = Buffer.from([PAGE.globals]);
 /** This page exists only after a redrive, which needs apply level 5 on all nodes. */
@@ -62,6 +66,8 @@ export class CheckpointPages {
   /** Consumers of the frozen state whose pages are not encoded yet. */
   readonly #toEncode = new Set<ReplicatedConsumer>();
   #encoded: PendingPage[] = [];
+  /** Encodes the large consumers of the frozen state. */
+  #encodingLarge: Sliced<void> | undefined;
   /** New lists of the frozen state, each with the number of its next page. A list never changes. */
   #lists: { readonly id: number; readonly list: SeqList; chunk: number }[] = [];
 
@@ -104,7 +110,12 @@ export class CheckpointPages {
     this.#newLists = new Set();
     this.#deleted = [];
     this.#toEncode.clear();
-    for (const consumer of this.#frozen.changed) this.#toEncode.add(consumer);
+    const large: ReplicatedConsumer[] = [];
+    for (const consumer of this.#frozen.changed) {
+      if (consumer.pending.size + consumer.exhausted.size > MANY_TRACKED) large.push(consumer);
+      else this.#toEncode.add(consumer);
+    }
+    this.#encodingLarge = large.length > 0 ? this.#encodeLarge(large) : undefined;
     this.#encoded = [{ key: GLOBALS_KEY, value: this.#encodeGlobals() }];
     if (this.#redrives !== undefined) this.#encoded.push({ key: REDRIVES_KEY, value: this.#redrives.encode() });
     this.#frozenRedrives = this.#redrives;
@@ -113,8 +124,15 @@ export class CheckpointPages {
     this.#lists = Array.from(this.#frozen.newLists, ({ id, initial }) => ({ id, list: initial, chunk: 0 }));
   }
 
+  /** See `ReplicatedConsumers.pages`. */
+  preserveSome(): boolean {
+    if (this.#encodingLarge?.next().done === true) this.#encodingLarge = undefined;
+    return this.#encodingLarge === undefined;
+  }
+
   /** Writes up to about `maxBytes`. Returns true when all pages are written. */
   write(sink: PageSink, maxBytes: number): boolean {
+    if (!this.preserveSome()) return false;
     let bytes = 0;
     while (bytes < maxBytes) {
       const list = this.#lists.at(-1)?.list;
@@ -136,6 +154,7 @@ export class CheckpointPages {
   end(durable: boolean): void {
     const frozen = this.#frozen;
     this.#frozen = undefined;
+    this.#encodingLarge = undefined;
     this.#toEncode.clear();
     this.#encoded = [];
     this.#lists = [];
@@ -155,12 +174,25 @@ export class CheckpointPages {
   restored(): void {
     this.#redrives = undefined;
     this.#frozen = undefined;
+    this.#encodingLarge = undefined;
     this.#changed = new Set();
     this.#newLists = new Set();
     this.#deleted = [];
     this.#toEncode.clear();
     this.#encoded = [];
     this.#lists = [];
+  }
+
+  *#encodeLarge(consumers: readonly ReplicatedConsumer[]): Sliced<void> {
+    for (const consumer of consumers) {
+      while (!consumer.initial.isReady) {
+        consumer.initial.advance();
+        yield;
+      }
+      const value = yield* encodeInSlices(consumer);
+      this.#encoded.push({ key: consumerKey(consumer.id), value });
+      yield;
+    }
   }
 
   /** Lists come first, because the page of a consumer needs the length of its list. */

@@ -2,6 +2,7 @@
 import type { TimestampUs } from '../../base/brand.ts';
 import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
 import { invariant } from '../../base/errors.ts';
+import { runAtOnce, SliceMeter, spend, type Sliced } from '../../base/slices.ts';
 import { CompactReader, CompactWriter } from './compact-bytes.ts';
 import { Custody } from './custody.ts';
 import { JobState } from './job-state.ts';
@@ -29,6 +30,12 @@ const RESETS = 'resets ';
 export const LIST_PAGE_SEQS = 16_384;
 
 export function encodeConsumer(state: ReplicatedConsumer): Buffer {
+  return runAtOnce(encodeInSlices(state));
+}
+
+/** The consumer must not change between the slices. */
+export function* encodeInSlices(state: ReplicatedConsumer): Sliced<Buffer> {
+  const meter = new SliceMeter();
   const writer = new CompactWriter();
   const version = versionFor(state);
   writer.byte(version);
@@ -49,9 +56,11 @@ export function encodeConsumer(state: ReplicatedConsumer): Buffer {
   for (const [seq, attempts] of state.exhausted) {
     writer.number(seq);
     writer.number(attempts);
+    spend(1);
+    if (meter.isOver) yield* meter.pause();
   }
-  encodePending(writer, state);
-  if (version === VERSION_WITH_WITNESSES) encodeWitnesses(writer, state);
+  yield* encodePending(writer, state, meter);
+  if (version === VERSION_WITH_WITNESSES) yield* encodeWitnesses(writer, state, meter);
   if (version >= VERSION_WITH_CUSTODY) encodeWithCustody(writer, state);
   else state.jobs?.encode(writer);
   for (const text of state.sentTimes) writer.text(text);
@@ -91,10 +100,12 @@ function decodeWithCustody(reader: CompactReader, state: ReplicatedConsumer): vo
 }
 
 /** Each list of witnesses is numbered where it first occurs, and only written there. */
-function encodeWitnesses(writer: CompactWriter, { pending }: ReplicatedConsumer): void {
+function* encodeWitnesses(writer: CompactWriter, { pending }: ReplicatedConsumer, meter: SliceMeter): Sliced<void> {
   const numbers = new Map<string, number>();
   for (let at = pending.head; at < pending.tail; at++) {
     if (pending.attemptsAt(at) === 0) continue;
+    spend(2);
+    if (meter.isOver) yield* meter.pause();
     const list = pending.witnessesAt(at);
     writer.signed(pending.lastDeliveryAt(at) - pending.firstDeliveryAt(at));
     writer.number(numbers.get(list) ?? numbers.size);
@@ -113,7 +124,7 @@ function decodeWitnesses(reader: CompactReader, { pending }: ReplicatedConsumer)
   }
 }
 
-function encodePending(writer: CompactWriter, { pending }: ReplicatedConsumer): void {
+function* encodePending(writer: CompactWriter, { pending }: ReplicatedConsumer, meter: SliceMeter): Sliced<void> {
   writer.number(pending.size);
   let lastSeq = 0;
   let lastDelivery = 0;
@@ -121,6 +132,8 @@ function encodePending(writer: CompactWriter, { pending }: ReplicatedConsumer): 
   for (let at = pending.head; at < pending.tail; at++) {
     const attempts = pending.attemptsAt(at);
     if (attempts === 0) continue;
+    spend(2);
+    if (meter.isOver) yield* meter.pause();
     writer.number(pending.seqAt(at) - lastSeq);
     writer.signed(pending.firstDeliveryAt(at) - lastDelivery);
     writer.signed(pending.deliveredMsAt(at) - lastMs);

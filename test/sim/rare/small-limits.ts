@@ -31,6 +31,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'consumer/position-marks.ts': { LASTING_DELIVERIES: 1 },
   'consumer/registration.ts': { FEW_CONSUMERS: 1 },
   'consumer/state/ascending-set.ts': { MIN_CAPACITY: 2 },
+  'consumer/state/checkpoint-pages.ts': { MANY_TRACKED: 1 },
   'consumer/state/consumer-page.ts': { LIST_PAGE_SEQS: 2 },
   'consumer/state/ledger.ts': { MANY_STEPS: 2 },
   'consumer/time-limits.ts': { INACTIVITY_JITTER_MAX_MS: 101 },
