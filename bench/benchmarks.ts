@@ -30,6 +30,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   floor: { file: 'floor.ts', usage: '[CASE]', summary: 'awaited publishes, beside a bare server' },
   start: { file: 'start.ts', summary: 'processor time until a server greets its first client' },
   failover: { file: 'failover.ts', usage: '[PART…]', summary: 'what clients notice when their leader changes' },
+  history: { file: 'history.ts', summary: 'the same with 120,000,000 messages and 200 consumers; has bounds' },
   scale: { file: 'scale.ts', summary: '1,000 replicated streams' },
   consumers: { file: 'consumers.ts', summary: '10,000 consumers on one node' },
   large: { file: 'large.ts', usage: '[purge|subjects]', summary: 'one large stream' },

@@ -4,7 +4,8 @@
  */
 import type { Sliced } from '../base/slices.ts';
 
-const SLICE = { items: 4096, characters: 128 * 1024 };
+const SLICE_ITEMS = 4096;
+const SLICE_CHARACTERS = 128 * 1024;
 /** Half a surrogate pair, which can't occur in a client's text. */
 const MARK = '\ud801';
 
@@ -67,7 +68,7 @@ function* joinedSlices(items: Iterable<string | undefined>): Iterable<string> {
   for (const item of items) {
     if (item !== undefined) texts.push(item);
     characters += item?.length ?? 0;
-    if (++count < SLICE.items && characters < SLICE.characters) continue;
+    if (++count < SLICE_ITEMS && characters < SLICE_CHARACTERS) continue;
     yield texts.join(',');
     [texts, count, characters] = [[], 0, 0];
   }

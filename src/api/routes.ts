@@ -41,7 +41,7 @@ import { STREAM_UPDATE } from './streams/stream-update.ts';
 
 const API_PREFIX = '$JS.API.';
 
-const ENDPOINTS: readonly Endpoint[] = [
+export const ENDPOINTS: readonly Endpoint[] = [
   ACCOUNT_INFO,
   ACCOUNT_PURGE,
   STREAM_CREATE,

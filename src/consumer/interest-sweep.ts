@@ -4,11 +4,13 @@
  * so that every replica removes the same messages, and no step blocks the event loop for long.
  */
 import type { Seq } from '../base/brand.ts';
+import { spend } from '../base/slices.ts';
 import { type ConsumerHost, LEVEL_OF } from '../stream/index.ts';
 import type { Registration, RegistrationIndex } from './registration.ts';
 
 /** Number of sequences checked per step. */
 const STEP_SEQS = 2048;
+const CHECK_EFFORT = 4;
 const NO_SUBJECT = Buffer.alloc(0);
 
 interface Consumers {
@@ -47,6 +49,7 @@ export class InterestSweep {
     let seq = Math.max(this.next, this.#stream.state().firstSeq);
     if (level >= LEVEL_OF.sweepSkipsGaps) seq = this.#stream.nextLive(seq as Seq);
     const end = Math.min(this.through + 1, seq + STEP_SEQS);
+    spend(Math.max(0, end - seq) * CHECK_EFFORT);
     for (; seq < end; seq++) {
       if (this.#stream.isLive(seq as Seq) && this.#isFree(seq)) this.#stream.removeMessage(seq as Seq);
     }

@@ -12,7 +12,8 @@
  *     leader/stream-leader.ts     takes publishes and operations; publish/proposer.ts makes entries of them.
  *     entries/entry-format.ts     the layout of an entry; messages/message-format.ts has that of a message.
  *     stream-replica.ts           applies entries, with entries/batch-applier.ts and publish/publish-checks.ts.
- *     store/message-store.ts      the index of sequences, subjects and sizes.
+ *     store/message-store.ts      the index of sequences, subjects and sizes; store/derived-pages.ts lists what is
+ *                                 derived from it, so that a long history is never read as a whole.
  *     records/block-cursor.ts     reads messages in order, from the records.
  *     stream-pages.ts             writes the state to a checkpoint, and restores it.
  *     apply-level.ts              how the rules for applying can change while older nodes are in the cluster.

@@ -19,14 +19,21 @@ export function privateOf(object: object, name: `#${string}`): unknown {
   return fields[name];
 }
 
-/** Gives constants of the server their small values while `run` runs. `limits`: each as its file and name. */
-export async function withSmallLimits(limits: readonly string[], run: () => Promise<void>): Promise<void> {
+/**
+ * Gives constants of the server their small values while `run` runs. `limits`: each as its file and name. `values` has
+ * other values for some of them, under the same names.
+ */
+export async function withSmallLimits(
+  limits: readonly string[],
+  run: () => Promise<void>,
+  values: Readonly<Record<string, number>> = {},
+): Promise<void> {
   const { limitProbes } = globalThis as { limitProbes?: Map<string, (value: number) => number> };
   const restorers = limits.map((limit) => {
     const [path = '', name = ''] = limit.split(' ');
     const swap = limitProbes?.get(limit);
     if (swap === undefined) throw new Error(`src/${path} has no ${name}, or is not loaded from a bundle of the tests`);
-    return swap.bind(undefined, swap(SMALL_LIMITS[path]![name]!));
+    return swap.bind(undefined, swap(values[limit] ?? SMALL_LIMITS[path]![name]!));
   });
   try {
     await run();

@@ -133,7 +133,7 @@ test('one lookup serves the many shapes that begin with the same literal tokens'
   assert.deepEqual([keys.index.memoryBytes, Math.max(...filters.slice(1).map(({ compared }) => compared))], [bytes, 1]);
 });
 
-test('lookups take at most half the memory of the subjects, and go when no filter uses them', () => {
+test('lookups take less memory than the subjects, and go when no filter uses them', () => {
   const keys = new Keys();
   for (let number = 0; number < 25_000; number++) keys.put(`k.more${number}.a`);
   const plain = keys.index.memoryBytes;

@@ -256,7 +256,7 @@ export class Dispatcher {
   /** True if a client can receive a message now. */
   #hasClient(): boolean {
     // A client may be pinned only when there is a message for it.
-    if (this.#ledger.state.config.priorityPolicy === 'pinned_client' && !this.#messageWaits()) {
+    if (this.#ledger.state.config.priorityPolicy === 'pinned_client' && this.#isAsked() && !this.#messageWaits()) {
       this.#endNoWaitRequests();
       return false;
     }

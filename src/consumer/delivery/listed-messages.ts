@@ -5,11 +5,10 @@
  */
 import type { Seq } from '../../base/brand.ts';
 import { lowerBound } from '../../base/lower-bound.ts';
-import { runInSlices, type Sliced } from '../../base/slices.ts';
+import { runInSlices, SliceMeter, spend, type Sliced } from '../../base/slices.ts';
 import type { SeqList, StreamReader } from '../../stream/index.ts';
 
 const CHUNK_BITS = 12;
-const CHUNKS_PER_SLICE = 8;
 
 export class ListedMessages {
   /** Resolves when `isPrepared` is true, or after `close`. */
@@ -94,7 +93,11 @@ export class ListedMessages {
       if (this.#isClosed) return;
       this.#list.advance();
     }
-    while (!this.#isClosed && this.#countChunk()) if (this.#live.length % CHUNKS_PER_SLICE === 0) yield;
+    const meter = new SliceMeter();
+    while (!this.#isClosed && this.#countChunk()) {
+      spend(1 << CHUNK_BITS);
+      if (meter.isOver) yield* meter.pause();
+    }
     this.#isPrepared = true;
   }
 

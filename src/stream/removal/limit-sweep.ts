@@ -37,7 +37,7 @@ export class LimitSweep {
     const { sweep } = this.#state;
     if (sweep === undefined) return;
     const left = yield* this.#walk(sweep, SEQS_PER_STEP);
-    const isWithin = left > 0 && this.#trimHead(left);
+    const isWithin = left > 0 && (yield* this.#trimHead(left));
     if (isWithin) this.#state.sweep = undefined;
   }
 
@@ -95,14 +95,18 @@ export class LimitSweep {
   /**
    * Removes at most `budget` messages from the start of the stream. Returns true if the stream is within its limits.
    */
-  #trimHead(budget: number): boolean {
+  *#trimHead(budget: number): Sliced<boolean> {
     const { config, store } = this.#state;
     if (config.discard !== 'old') return true;
     const before = store.messages;
     const isOver = (): boolean =>
       (config.maxMsgs > 0 && store.messages > config.maxMsgs) ||
       (config.maxBytes > 0 && store.bytes > config.maxBytes && store.messages > 0);
-    while (before - store.messages < budget && isOver()) store.remove(store.firstSeq, false);
+    const meter = new SliceMeter();
+    while (before - store.messages < budget && isOver()) {
+      store.remove(store.firstSeq, false);
+      if (meter.isOver) yield* meter.pause();
+    }
     if (store.messages < before) this.#consumerMachine().messagesRemovedBelow(store.firstSeq as Seq);
     return !isOver();
   }

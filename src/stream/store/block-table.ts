@@ -8,6 +8,7 @@
  * per block with removals, which is all that a removal changes.
  */
 import { invariant } from '../../base/errors.ts';
+import { SliceMeter, spend, type Sliced } from '../../base/slices.ts';
 import { lowerBound } from '../../base/lower-bound.ts';
 import { IndexRanges } from '../../storage/index.ts';
 import type { LogIndex } from '../../raft/index.ts';
@@ -20,6 +21,7 @@ import { PageTracker } from './page-tracker.ts';
  * compiled.
  */
 const REBUILDS_AT_ONCE = 4;
+const RETIREMENT_EFFORT = 8;
 /** The entries of a block are reported as released when this share of its live bytes was removed. */
 const WORTH_REPORTING = 1 / 16;
 /** In a block of large messages that share would be a good part of a small volume, so this much is enough. */
@@ -143,11 +145,18 @@ export class BlockTable {
     this.#blocks.splice(position, 1);
   }
 
-  clear(): void {
+  /** Removes all blocks. They can be read until the last slice. */
+  *clear(): Sliced<void> {
+    const meter = new SliceMeter();
+    for (const block of this.#blocks) {
+      this.#prepareRetirement(block);
+      spend(RETIREMENT_EFFORT);
+      if (meter.isOver) yield* meter.pause();
+    }
     this.#released.addRange(1, Infinity);
     for (const block of this.#blocks) {
       this.releasedBytes += block.liveBytes;
-      this.#retire(block);
+      block.isHeld = false;
     }
     this.#blocks = [];
   }
@@ -215,11 +224,15 @@ export class BlockTable {
 
   /** Call it while the block is still in the table, so that a checkpoint in progress can preserve its pages. */
   #retire(block: Block): void {
+    block.isHeld = false;
+    this.#prepareRetirement(block);
+  }
+
+  #prepareRetirement(block: Block): void {
     this.blockPages.touch(block.id);
     if (block.hasRemovals) this.removalPages.touch(block.id);
     this.#sparse.delete(block);
     this.#thinned.delete(block);
-    block.isHeld = false;
     block.unload();
   }
 

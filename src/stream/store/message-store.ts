@@ -4,7 +4,7 @@
  */
 import type { TimestampUs } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
-import { SliceMeter, spend, type Sliced } from '../../base/slices.ts';
+import { runAtOnce, SliceMeter, spend, type Sliced } from '../../base/slices.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { NO_TTL } from '../expiry/message-ttl.ts';
 import { Slot, type Block, type BlockHome } from './block.ts';
@@ -243,7 +243,7 @@ export class MessageStore implements StoreView {
   *removeBelow(seq: number): Sliced<number> {
     const before = this.#messages;
     const meter = new SliceMeter();
-    if (seq > this.#lastSeq && !this.#isInBatch) this.#clear();
+    if (seq > this.#lastSeq && !this.#isInBatch) yield* this.#clear();
     while (this.#messages > 0 && this.#firstSeq < seq) {
       if (meter.isOver) yield* meter.pause();
       const block = this.table.from(this.#firstSeq)!;
@@ -256,7 +256,7 @@ export class MessageStore implements StoreView {
   /** Removes all messages and restarts the sequences at 1. Not allowed while a batch is open. */
   restartSequences(): void {
     invariant(!this.#isInBatch, 'sequences must not restart within a batch');
-    this.#clear();
+    runAtOnce(this.#clear());
     this.#lastSeq = 0;
     this.#firstSeq = 1;
     this.#lastTimestampUs = 0 as TimestampUs;
@@ -395,8 +395,8 @@ export class MessageStore implements StoreView {
   }
 
   /** Removes all messages in a single step, whatever their number. */
-  #clear(): void {
-    this.table.clear();
+  *#clear(): Sliced<void> {
+    yield* this.table.clear();
     this.subjects.clear();
     this.spans.clear();
     this.counts.cleared();

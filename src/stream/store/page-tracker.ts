@@ -10,6 +10,8 @@ import type { PageSink } from '../../raft/index.ts';
 const KEY_BYTES = 7;
 const LONG_KEY_BYTES = KEY_BYTES + 8;
 const MAX_SHORT_PAGE = 2 ** 48 - 1;
+/** Finding a page empty and deleting it takes about as long as writing this many bytes. */
+const EMPTY_PAGE_BYTES = 1024;
 
 /** The keys of a structure's pages are `prefix | u48 page`, so that a restore reads them in order. */
 export class PageTracker {
@@ -100,13 +102,9 @@ export class PageTracker {
   #put(sink: PageSink, budget: WriteBudget, page: number, value: Buffer | undefined): void {
     this.#written.push(page);
     const unstored = this.#unstored.delete(page);
-    if (value !== undefined) {
-      budget.left -= KEY_BYTES + value.length;
-      sink.put(pageKey(this.#prefix, page), value);
-    } else if (!unstored) {
-      budget.left -= KEY_BYTES;
-      sink.delete(pageKey(this.#prefix, page));
-    }
+    budget.left -= value === undefined ? EMPTY_PAGE_BYTES : KEY_BYTES + value.length;
+    if (value !== undefined) sink.put(pageKey(this.#prefix, page), value);
+    else if (!unstored) sink.delete(pageKey(this.#prefix, page));
   }
 }
 

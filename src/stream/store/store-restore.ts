@@ -3,6 +3,7 @@
  * (derived-pages.ts), each block is counted when its page arrives. Its columns are unloaded at once, so a restore needs no
  * more memory than the running stream.
  */
+import type { Sliced } from '../../base/slices.ts';
 import { isLocalPage, type LogIndex } from '../../raft/index.ts';
 import { Slot, type Block } from './block.ts';
 import { FormerBlocks } from './former-blocks.ts';
@@ -14,6 +15,8 @@ import { SubjectTally } from './subject-tally.ts';
 const MESSAGES_PER_PAUSE = 20_000;
 /** Taking a page of subjects costs as much as counting a message for each of this many bytes. */
 const SUBJECT_BYTES_PER_MESSAGE = 4;
+/** Taking a block without decoding it is this many times quicker. */
+const COVERED_DISCOUNT = 16;
 
 export class StoreRestore {
   readonly #store: MessageStore;
@@ -66,16 +69,23 @@ export class StoreRestore {
     const store = this.#store;
     this.#endLocalPages();
     if (!(await this.#convertFormer()) || this.#removals.size > 0) return false;
-    for (const work = store.derived.finishRestore(); work.next().done !== true;) await this.#pause();
+    await this.#run(store.derived.finishRestore());
     this.#tally?.flush();
-    store.subjects.dropUncounted();
+    const counted = await this.#run(store.subjects.finishRestore());
     const totals = { messages: 0, bytes: 0, firstSeq: store.nextLive(0) };
     for (const { live, liveBytes } of store.table.blocks) {
       totals.messages += live;
       totals.bytes += liveBytes;
     }
     store.restoreTotals(totals);
-    return store.subjects.messagesOf(store.subjects.select(undefined)) === totals.messages;
+    return counted === totals.messages;
+  }
+
+  async #run<T>(work: Sliced<T>): Promise<T> {
+    for (let step = work.next(); ; step = work.next()) {
+      if (step.done === true) return step.value;
+      await this.#pause();
+    }
   }
 
   #endLocalPages(): void {
@@ -88,7 +98,7 @@ export class StoreRestore {
     if (block === undefined) return false;
     const isCovered = block.lastSeq <= this.#store.spans.through;
     if (!isCovered) block.summarise();
-    if (!isCovered || block.hasRemovals) this.#sincePause += block.slots;
+    this.#sincePause += isCovered && !block.hasRemovals ? block.slots / COVERED_DISCOUNT : block.slots;
     const isValid = this.#hasFigures === true || this.#countBlock(block);
     block.unload();
     return isValid;

@@ -294,9 +294,17 @@ export class SubjectIndex {
     this.#strings.setFloat(id, LAST, last);
   }
 
-  /** Removes subjects from a checkpoint that have no messages. */
-  dropUncounted(): void {
-    for (let id = 0; id < this.#strings.idLimit; id++) if (this.#isDormant(id)) this.#release(id);
+  /** Removes the subjects of a checkpoint that have no messages. Resolves with the number of messages of the others. */
+  *finishRestore(): Sliced<number> {
+    const meter = new SliceMeter();
+    let messages = 0;
+    for (let id = 0; id < this.#strings.idLimit; id++) {
+      if (this.#isDormant(id)) this.#release(id);
+      else messages += this.countOf(id);
+      spend(1);
+      if (meter.isOver) yield* meter.pause();
+    }
+    return messages;
   }
 
   #count(id: number, count: number, first: number, last: number): void {

@@ -7,6 +7,7 @@
 const KIB = 1024;
 
 export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, number>> | undefined>> = {
+  'api/long-json.ts': { SLICE_ITEMS: 2 },
   'base/matching/filter-index.ts': { MAX_CACHED_SUBJECTS: 2 },
   'base/slices.ts': { SLICE_EFFORT: 8 },
   'cluster/catalogue/catalogue-writer.ts': { RECORDS_PER_ENTRY: 1 },
@@ -21,7 +22,9 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'consumer/core/dispatcher.ts': { MAX_UNRECORDED_BYTES: 64 },
   'consumer/dead/dead-letter-intake.ts': { SEARCHED_PER_SLICE: 2 },
   'consumer/dead/dead-letter-sender.ts': { MAX_BATCH_LETTERS: 2 },
+  'consumer/delivery/listed-messages.ts': { CHUNK_BITS: 2 },
   'consumer/delivery/redelivery.ts': { MIN_CUT: 2 },
+  'consumer/interest-sweep.ts': { STEP_SEQS: 16 },
   'consumer/leader/consumer.ts': { RECORDED_PER_PULL_SLICE: 2, RECORDED_PER_PUSH_SLICE: 3 },
   'consumer/leader/delivery-scheduler.ts': { SLICE_MESSAGES: 2, TURN_MESSAGES: 3 },
   'consumer/leader/leader-term.ts': { ADVISORIES_PER_SLICE: 1 },
@@ -40,6 +43,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'jetstream/dead/letter-pages.ts': { MAX_PAGE_JOBS: 2, STEPS_PER_SLICE: 2 },
   'jetstream/publish/open-submission.ts': { INITIAL_MESSAGE_BYTES: 16, INITIAL_REPLY_BYTES: 16, INITIAL_MESSAGES: 1 },
   'jetstream/publish/stream-ingest.ts': { MAX_SUBMISSION_BYTES: 256 },
+  'jetstream/requests/archives/snapshot-session.ts': { SLICE_BYTES: 4 * KIB },
   'jetstream/requests/remote-gets.ts': { GETS_PER_FRAME: 1 },
   'jetstream/time-limits.ts': { BALANCING_PERIOD_MS: 1500 },
   'jetstream/upkeep/leader-moves.ts': { MIN_LOAD: 1 },
@@ -116,10 +120,12 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'stream/store/block-cache.ts': { BLOCK_SLOTS: 8 },
   'stream/store/counts/counting.ts': { QUICK_SUBJECTS: 1 },
   'stream/store/counts/filter-counts.ts': { MAX_GROUPS: 2 },
+  'stream/store/few-subjects.ts': { MAX_SUBJECTS: 4 },
   'stream/store/id-set.ts': { MAX_LISTED: 2 },
   'stream/store/live-runs.ts': { SLOTS_PER_CALL: 4 },
   'stream/store/match-scan.ts': { SEARCH_AGAIN_AFTER: 3, NEAR_MESSAGES: 1, WORTH_SEARCHING: 1 },
   'stream/store/sliced-sort.ts': { SORTED_PER_SLICE: 2, COMPARED_PER_SLICE: 2 },
+  'stream/store/slot-table.ts': { SHARD_AT: 256 },
   'stream/store/sorted-distinct.ts': { MAX_COMPARED: 2, VALUES_PER_SLICE: 2, WORDS_PER_SLICE: 1 },
   'stream/store/spans/span-builder.ts': { PAGE_BYTES: 8, CELLS_FOR_A_SET: 2, PAIRS_PER_STEP: 4, FIRST_PAIRS: 1 },
   'stream/store/spans/span-index.ts': { MAX_UNSTORED: 1 },
