@@ -144,8 +144,8 @@ function startWorkers(connection: NatsConnection): SteadyClient {
       if (answer.done === true || !answer.value.respond()) throw new Error('no message came');
     };
     const begin = (): void => {
- client.repeat(WORK_EVERY_MS, () => client.persist('pull', work));
-};
+      client.repeat(WORK_EVERY_MS, () => client.persist('pull', work));
+    };
     client.inBackground(delay((WORK_EVERY_MS * number) / CONSUMERS).then(begin));
   }
   return client;

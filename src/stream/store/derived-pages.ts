@@ -37,7 +37,8 @@ export class DerivedPages {
 
   /** True if a checkpoint would save the next start much work, or lets more spans be built. */
   wantsCheckpoint(outlivesProcess: boolean): boolean {
-    return this.#store.spans.awaitsCheckpoint || (outlivesProcess && this.#store.isLong && !this.#figures.isSaved);
+    const hasUnsaved = !this.#figures.isSaved || this.#filterCounts.isWorthSaving;
+    return this.#store.spans.awaitsCheckpoint || (outlivesProcess && this.#store.isLong && hasUnsaved);
   }
 
   /** `outlivesProcess`: false if no start will read the checkpoint. */
@@ -48,6 +49,7 @@ export class DerivedPages {
     spans.beginCheckpoint();
     this.#figures.begin(isWanted);
     this.#counts = isWanted ? this.#filterCounts.save() : [];
+    this.#filterCounts.isWorthSaving = false;
   }
 
   /** Returns true when all pages are written. */

@@ -5,8 +5,13 @@ import type { StoreView } from '../store-view.ts';
 import { reach } from './counting.ts';
 import type { Anchor, MarkedCount } from './marked-count.ts';
 
+/** A count that took more than about half a second should outlive a crash. */
+const SLICES_WORTH_SAVING = 256;
+
 /** The counts of all filters. */
 export interface CountOwner {
+  /** True if a mark that took long to find is in no checkpoint yet. */
+  isWorthSaving: boolean;
   /** Each call needs its `close`. */
   open(filter: SubjectFilter): MarkedCount;
   close(count: MarkedCount): void;
@@ -48,8 +53,11 @@ export class CountUser implements KeptCount {
     if (this.#isClosed) return;
     // The work keeps the count open, even if this user is closed meanwhile.
     const count = this.#owner.open(this.#filter);
-    const anchor = yield* reach(this.#store, count, seq);
-    this.#setMarkUnlessClosed(anchor);
+    const work = reach(this.#store, count, seq);
+    let [step, slices] = [work.next(), 1];
+    for (; step.done !== true; step = work.next(), slices++) yield;
+    this.#setMarkUnlessClosed(step.value);
+    if (slices > SLICES_WORTH_SAVING) this.#owner.isWorthSaving = true;
     this.#owner.close(count);
   }
 

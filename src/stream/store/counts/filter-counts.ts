@@ -41,6 +41,7 @@ export class FilterCounts implements CountOwner {
   #restored: CountUser[] = [];
   /** Called when `hasWork` may have become true. */
   onWork: (() => void) | undefined;
+  isWorthSaving = false;
 
   constructor(store: StoreView) {
     this.#store = store;
