@@ -43,3 +43,4 @@ export type { Shortage, StoreGate } from './publish/store-gate.ts';
 export { transformOf } from './publish/subject-rewriter.ts';
 export { leastTtl, raisedTtl } from './expiry/ttl-rewriter.ts';
 export { LoggedMessages } from './entries/logged-messages.ts';
+export { IdSet } from './store/id-set.ts';

@@ -171,6 +171,10 @@ export abstract class StreamReads implements StreamReader, CursorSource {
     return runInSlices(work, this.runtime).then(() => this.entryGate.whenOpen());
   }
 
+  subjectIdOf(seq: Seq): number {
+    return this.store.subjectOf(seq);
+  }
+
   subjectOf(seq: Seq): Buffer | undefined {
     const id = this.store.subjectOf(seq);
     return id < 0 ? undefined : this.store.subjects.bytesOf(id);

@@ -203,6 +203,8 @@ export interface StreamReader {
   prepareFilter(filter: SubjectFilter | undefined): Promise<unknown> | undefined;
   /** Subject of the live message at `seq`, without reading the message; undefined if there is none. */
   subjectOf(seq: Seq): Buffer | undefined;
+  /** A small number for that subject, which is its own as long as it has messages; -1 if there is no such message. */
+  subjectIdOf(seq: Seq): number;
 }
 
 export interface SubjectCounts {

@@ -5,6 +5,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { archivedMessages } from '../../src/tool/streams/archives.ts';
 import { keptMessages } from '../../src/tool/streams/backup-content.ts';
 import { readBackup } from '../../src/tool/streams/backup-files.ts';
 import { PATIENT } from '../harness/patience.ts';
@@ -125,3 +126,35 @@ test('a stream that only grows needs no increment to complete its backup', { ski
   assert.equal((await readBackup(join(directory, 'LOG'))).parts.length, 1);
   await stage.removeAll();
 });
+
+for (const history of [1, 3]) {
+  test(`a standard archive has a current value of each key, with a history of ${history}`, { skip }, async () => {
+    const [name, client, bucket] = [`STANDARD${history}`, await stage.client(), new Bucket()];
+    const keys = keysOf(200, (at) => `${name}.${at}`);
+    await stage.output(`stream add ${name} --subjects ${name}.* --max-msgs-per-subject ${history}`);
+    for (let round = 0; round < history; round++) await bucket.put(keys, VALUE_BYTES);
+    const current = bucket.liveAt(bucket.keys.length)[0]!;
+    const chunks = client.subscribe(`chunks.${name}`);
+    const request = { deliver_subject: chunks.getSubject(), chunk_size: 64 * 1024, window_size: 64 * 1024 };
+    await client.request(`$JS.API.STREAM.SNAPSHOT.${name}`, JSON.stringify(request), PATIENT);
+    // All keys are replaced after each chunk, which no reader could catch up with, and a new one is added.
+    async function* archive(): AsyncGenerator<Uint8Array> {
+      for await (const chunk of chunks) {
+        if (chunk.data.length === 0) return;
+        yield chunk.data;
+        for (let round = 0; round < history; round++)
+          await bucket.put([...keys, `${name}.new${bucket.keys.length}`], VALUE_BYTES);
+        chunk.respond();
+      }
+    }
+    const saved = new Set<string>();
+    for await (const some of archivedMessages(archive(), name)) {
+      for (const { seq, subject } of some) if (seq >= current) saved.add(subject.toString());
+    }
+    assert.deepEqual(
+      keys.filter((key) => !saved.has(key)),
+      [],
+    );
+    await stage.removeAll();
+  });
+}

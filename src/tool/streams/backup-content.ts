@@ -18,7 +18,8 @@ export async function checkBackup(directory: string, backup: Backup, context: Co
   let messages = 0;
   for await (const kept of keptMessages(directory, backup)) messages += kept.length;
   const { state, exact, config } = backup.parts.at(-1)!;
-  if (messages === state.messages) return messages;
+  // A standard archive of a busy bucket has newer values too.
+  if (messages === state.messages || (exact === undefined && messages > state.messages)) return messages;
   const problem = `the backup of ${config.name!} has ${formatCount(messages)} messages, and the stream had ${formatCount(state.messages)}`;
   if (exact !== undefined) throw new ToolError(problem);
   context.note(`Incomplete: ${problem}. It changed meanwhile, and only Millrace 0.3 or later can make up for that.`);

@@ -4,6 +4,8 @@
  *
  * So an archive equals the stream's state at its start only if it has as many messages as that state. An increment
  * repeats this for ever later states, until one is complete. That one is its cut, and nothing was pinned for it.
+ *
+ * A standard archive has no increment to make up for it, so it goes on by itself until it has every key of a bucket.
  */
 import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import { byteString } from '../../../base/byte-string.ts';
@@ -21,6 +23,7 @@ import {
 } from '../../../api/index.ts';
 import type { RouteHandle, Router } from '../../../router/index.ts';
 import { BACKUP_ACK_TIMEOUT_MS, BACKUP_INTEREST_MS } from '../../time-limits.ts';
+import { MissedKeys } from './missed-keys.ts';
 
 /** How many bytes are compressed at once. */
 const BLOCK_BYTES = 128 * 1024;
@@ -89,6 +92,10 @@ export class SnapshotSession {
   /** The writer collects this much before it is sent. */
   #flushBytes = BLOCK_BYTES;
   #flushes = 0;
+  /** The sequence of the archive's last message so far. */
+  #writtenSeq = 0;
+  /** Only for a standard archive of a stream with keys. */
+  #keys: MissedKeys | undefined;
   /** Charged to the budget, beyond the fixed amount for each session. */
   #chargedBytes = 0;
   #chunks = 0;
@@ -160,10 +167,7 @@ export class SnapshotSession {
     });
     let cut: Cut;
     try {
-      cut =
-        request.cut === 'end'
-          ? await this.#catchUp(cursor, identity)
-          : { ...start, exact: await this.#readUpTo(cursor, start.lastSeq), live: [] };
+      cut = request.cut === 'end' ? await this.#readIncrement(cursor, identity) : await this.#readWhole(cursor, start);
     } finally {
       cursor.close();
     }
@@ -186,8 +190,37 @@ export class SnapshotSession {
     return { lastSeq: state.lastSeq, document };
   }
 
-  /** Reads in rounds, each up to the stream's end at its start, until one has missed no message. */
-  async #catchUp(cursor: StreamCursor, identity: string): Promise<Cut> {
+  async #readWhole(cursor: StreamCursor, start: Moment): Promise<Cut> {
+    const { local, request } = this.#options;
+    const { retention, maxMsgsPerSubject, allowRollupHdrs } = local.stream.config;
+    const hasKeys = retention === 'limits' && (maxMsgsPerSubject > 0 || allowRollupHdrs);
+    const isStandard = request.cut === undefined && request.startSeq === 0;
+    const keys = (this.#keys = hasKeys && isStandard ? new MissedKeys(local.stream) : undefined);
+    const exact = await this.#readUpTo(cursor, start.lastSeq);
+    if (!exact && keys !== undefined) {
+      cursor.seek((start.lastSeq + 1) as Seq);
+      // The value of an object is many messages, so an object store needs all that are newer.
+      const isWhole = maxMsgsPerSubject <= 0 && (await this.#catchUp(cursor, start.document.identity)) !== undefined;
+      if (!isWhole)
+        await keys.makeUp(Math.max(start.lastSeq, this.#writtenSeq) as Seq, (seq) => this.#readOne(cursor, seq));
+    }
+    return { ...start, exact, live: [] };
+  }
+
+  async #readOne(cursor: StreamCursor, seq: Seq): Promise<boolean> {
+    cursor.seek(seq);
+    await this.#read(cursor, seq);
+    return this.#writtenSeq === seq;
+  }
+
+  async #readIncrement(cursor: StreamCursor, identity: string): Promise<Cut> {
+    const cut = await this.#catchUp(cursor, identity);
+    if (cut === undefined) throw failed('the stream replaces its messages faster than the backup receives them');
+    return cut;
+  }
+
+  /** Reads in rounds, each up to the stream's end at its start, until one has missed no message. Undefined: none has. */
+  async #catchUp(cursor: StreamCursor, identity: string): Promise<Cut | undefined> {
     const { local, runtime } = this.#options;
     const { stream } = local;
     const sequences = stream.liveSequences();
@@ -208,7 +241,7 @@ export class SnapshotSession {
       leastBehind = Math.min(leastBehind, behind);
       if (hasSent) await this.#prepareToHoldBack();
     }
-    throw failed('the stream replaces its messages faster than the backup receives them');
+    return undefined;
   }
 
   /** Makes room for as much of the next rounds as the memory budget allows. */
@@ -228,7 +261,12 @@ export class SnapshotSession {
 
   /** `lastSeq` is the stream's present end. Resolves with false if a message was removed before it was read. */
   async #readUpTo(cursor: StreamCursor, lastSeq: Seq): Promise<boolean> {
-    let unread = cursor.countPending();
+    return cursor.countPending() === (await this.#read(cursor, lastSeq));
+  }
+
+  /** Adds the messages up to `lastSeq` to the archive, and resolves with their number. */
+  async #read(cursor: StreamCursor, lastSeq: Seq): Promise<number> {
+    let count = 0;
     let sliceEnd = this.#writer.bytes + SLICE_BYTES;
     while (cursor.position <= lastSeq) {
       // Prepared before `advance`, because the event that ends the wait may happen immediately.
@@ -244,12 +282,14 @@ export class SnapshotSession {
         continue;
       }
       this.#writer.message(cursor.view);
-      unread--;
+      this.#keys?.saved(cursor.view);
+      this.#writtenSeq = cursor.view.seq;
+      count++;
       if (this.#writer.bytes < Math.min(sliceEnd, this.#flushBytes)) continue;
       await (this.#writer.bytes < this.#flushBytes ? nextSlice(this.#options.runtime) : this.#flush());
       sliceEnd = this.#writer.bytes + SLICE_BYTES;
     }
-    return unread === 0;
+    return count;
   }
 
   /** Compresses the collected data, and sends all full chunks. */
