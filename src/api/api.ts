@@ -27,6 +27,7 @@ import { AccountLocks } from './account-locks.ts';
 import type { ApiBackend, ApiResponse } from './backend.ts';
 import { failure } from './call.ts';
 import type { Answer, ApiTotals, Call, Endpoint } from './call.ts';
+import { unmetCondition } from './conditions.ts';
 import { mayRepeat, type RoutedRequest } from './routes.ts';
 import { STREAM_INFO } from './streams/stream-info.ts';
 import { assignedConfig } from './streams/stream-info-json.ts';
@@ -281,6 +282,8 @@ export class Api {
   ): Promise<Answer | undefined> {
     const local = this.#backend.replicas.localStream(call.account, call.args[0]!);
     if (local?.stream.status.role !== 'leader' || !local.stream.status.ready) return undefined;
+    const unmet = unmetCondition(call, this.#backend.catalogue.stream(call.account, call.args[0]!));
+    if (unmet !== undefined) return failure(unmet);
     const answer = await endpoint.handle(Object.assign({}, call, local, { assignment }));
     if (answer.kind === 'raw') return answer;
     return { progress: { group: assignment.group, appliedIndex: local.stream.appliedIndex }, ...answer };

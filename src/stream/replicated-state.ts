@@ -3,6 +3,7 @@
  * ids, and the log's clock.
  */
 import type { Seq, TimestampUs } from '../base/brand.ts';
+import { countedBytes } from '../base/message-size.ts';
 import { copyBytes } from '../base/bytes/byte-writing.ts';
 import { crc32c } from '../base/bytes/checksum.ts';
 import type { LogIndex } from '../raft/index.ts';
@@ -99,8 +100,7 @@ export class ReplicatedState {
    * and a checksum.
    */
   messageBytes(subject: number, headers: number, payload: number): number {
-    if (this.#config.storage === 'memory') return 16 + subject + headers + payload;
-    return (headers === 0 ? 30 : 34) + subject + headers + payload;
+    return countedBytes(this.#config.storage, subject, headers, payload);
   }
 
   setLastMsgId(source: Buffer, start: number, end: number): void {

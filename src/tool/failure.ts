@@ -56,6 +56,10 @@ export function isNoResponders(error: unknown): boolean {
   return error instanceof Error && (error.name === 'NoResponders' || isNoResponders(error.cause));
 }
 
+export function isForbidden(error: unknown): boolean {
+  return error instanceof Error && (error.name === 'PermissionViolationError' || isForbidden(error.cause));
+}
+
 export function isVolumeFull(error: unknown): boolean {
   return error instanceof Error && ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '');
 }

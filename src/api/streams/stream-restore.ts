@@ -3,7 +3,8 @@
  * The last answer, to the message after the last chunk, is the same as for STREAM.CREATE.
  *
  * With `into_mirror`, which the reference server does not have, a mirror that exists takes the messages after its last
- * one, and the consumers with their positions. Streams move from another server in such steps.
+ * one, and the consumers with their positions, which replace those of the same name. Streams move from another server
+ * in such steps. With `trial`, the stream is deleted instead of being made visible: a merge finds out whether it fits.
  */
 import { flag, int64, list, mapOf, struct, text, uint64 } from '../../base/api-decoder.ts';
 import {
@@ -49,7 +50,14 @@ const STATE = struct('StreamState', {
 });
 const REQUEST = {
   rootType: 'JSApiStreamRestoreRequest',
-  fields: { config: struct('StreamConfig', STREAM_CONFIG_REQUEST.fields), state: STATE, into_mirror: flag },
+  fields: {
+    config: struct('StreamConfig', STREAM_CONFIG_REQUEST.fields),
+    state: STATE,
+    into_mirror: flag,
+    /** Changes nothing. Versions before 0.6, which keep a mirror's consumers, refuse it. */
+    replaces_consumers: flag,
+    trial: flag,
+  },
 } as const;
 
 /** Type of the answer to the message after the last chunk. */
@@ -57,7 +65,7 @@ const FINAL_RESPONSE_TYPE = 'stream_create_response';
 
 /** `config` undefined: the archive is for a mirror that exists. */
 type Prepared =
-  | { readonly ok: true; readonly config: StreamConfig | undefined }
+  | { readonly ok: true; readonly config: StreamConfig | undefined; readonly isTrial?: boolean }
   | { readonly ok: false; readonly error: ApiError };
 type Begun = { readonly assignment: StreamAssignment } | { readonly refusal: Answer };
 
@@ -71,13 +79,16 @@ export const STREAM_RESTORE: Endpoint = {
     const prepared = prepare(call);
     if (!prepared.ok) return failure(prepared.error);
     if (call.backend.memory.budget.shares.archives.isUsedUp) return failure(INSUFFICIENT_RESOURCES);
-    const { config } = prepared;
+    const { config, isTrial = false } = prepared;
     const begun =
       config === undefined ? await findMirror(call) : await call.locks.run(call.account, () => begin(call, config));
     if ('refusal' in begun) return begun.refusal;
     const { assignment } = begun;
     const deliverSubject = call.backend.archives.receive(assignment, {
-      complete: () => (config === undefined ? finalAnswer(call, assignment) : complete(call, assignment, config)),
+      complete: () => {
+        if (config === undefined) return finalAnswer(call, assignment);
+        return isTrial ? discard(call, assignment) : complete(call, assignment, config);
+      },
       refuse: (problem) => encodeError(FINAL_RESPONSE_TYPE, restoreFailed(problem)),
       interrupted: () => encodeError(FINAL_RESPONSE_TYPE, JETSTREAM_UNAVAILABLE),
     });
@@ -97,7 +108,9 @@ function prepare(call: Call): Prepared {
   const request = toStreamConfigRequest({ ...json, name });
   const plain = normaliseStreamConfig(request, configLimits(call.backend, call.account, request.numReplicas), false);
   if (!plain.ok) return plain;
-  return withStreamSettings(plain.config, heldInBackup(json.metadata), (level) => call.backend.knowsSettings(level));
+  const held = heldInBackup(json.metadata);
+  const settled = withStreamSettings(plain.config, held, (level) => call.backend.knowsSettings(level));
+  return settled.ok ? { ...settled, isTrial: body.value.trial === true } : settled;
 }
 
 async function findMirror({ backend, account, args }: Call): Promise<Begun> {
@@ -142,6 +155,19 @@ async function complete(call: Call, assignment: StreamAssignment, config: Stream
     if (result.kind !== 'applied') return undefined;
     backend.advisories.streamAction(account, config.name, 'create');
     return await finalAnswer(call, result.assignment);
+  } catch (error) {
+    if (error instanceof UnavailableError) return undefined;
+    throw error;
+  }
+}
+
+/** Ends a trial. The answer waits for the deletion, so that the name and the room are free again. */
+async function discard({ backend, account }: Call, { name, group }: StreamAssignment): Promise<Buffer | undefined> {
+  const { catalogue, meta } = backend.cluster;
+  try {
+    if (catalogue.stream(account, name)?.group !== group) return undefined;
+    await meta.writer.change({ kind: 'deleteStream', account, name });
+    return encodeSuccess(FINAL_RESPONSE_TYPE, {});
   } catch (error) {
     if (error instanceof UnavailableError) return undefined;
     throw error;

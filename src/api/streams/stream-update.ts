@@ -24,6 +24,7 @@ import {
 import type { StreamConfig } from '../../stream/index.ts';
 import { failure } from '../call.ts';
 import type { Answer, Call, Endpoint } from '../call.ts';
+import { unmetCondition } from '../conditions.ts';
 import { askForConsumers } from '../consumers/consumer-list.ts';
 import { CONSUMERS_TIMEOUT_MS } from '../time-limits.ts';
 import { assignedConfig } from './stream-info-json.ts';
@@ -62,6 +63,8 @@ async function update(call: Call, wanted: StreamConfig): Promise<Updated> {
   await backend.cluster.meta.writer.barrier();
   const existing = backend.catalogue.stream(account, wanted.name);
   if (existing === undefined) return { refusal: failure(STREAM_NOT_FOUND) };
+  const unmet = unmetCondition(call, existing);
+  if (unmet !== undefined) return { refusal: failure(unmet) };
   if (backend.clustered && !existing.members.some((member) => backend.isUp(member))) {
     return { refusal: failure(STREAM_OFFLINE) };
   }

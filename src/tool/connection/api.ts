@@ -2,7 +2,8 @@
  * Sends the tool's requests to the JetStream API. The client library has methods for most of them, but adds and removes
  * fields of the answers. Here an answer stays as the server sent it, so that --json can print it.
  */
-import type { NatsConnection } from '@nats-io/transport-node';
+import type { MsgHdrs, NatsConnection } from '@nats-io/transport-node';
+import { IF_CREATED_HEADER, IF_MIRROR_HEADER } from '../../base/call-conditions.ts';
 import { ApiRefusal, describe, isNoResponders, ToolError } from '../failure.ts';
 
 interface Answer {
@@ -32,7 +33,11 @@ export interface ApiOptions {
   readonly name?: string | undefined;
   /** Called with each request and each answer, for --trace. */
   readonly trace?: (line: string) => void;
+  readonly condition?: Condition;
 }
+
+/** What the sender has seen of a stream (base/call-conditions.ts). */
+export type Condition = { readonly created: string } | { readonly isMirror: true };
 
 export class ApiClient {
   readonly connection: NatsConnection;
@@ -41,14 +46,22 @@ export class ApiClient {
   readonly #prefix: string;
   readonly #timeoutMs: number;
   readonly #trace: (line: string) => void;
+  readonly #options: ApiOptions;
 
-  constructor(connection: NatsConnection, { prefix, timeoutMs, inboxPrefix, name, trace }: ApiOptions) {
+  constructor(connection: NatsConnection, options: ApiOptions) {
+    const { prefix, timeoutMs, inboxPrefix, name, trace } = options;
+    this.#options = options;
     this.#name = name;
     this.#trace = trace ?? ((): void => undefined);
     this.connection = connection;
     this.inboxPrefix = inboxPrefix;
     this.#prefix = prefix;
     this.#timeoutMs = timeoutMs;
+  }
+
+  /** Returns a client whose calls about a stream are refused once that no longer meets the condition. */
+  onlyIf(condition: Condition): ApiClient {
+    return new ApiClient(this.connection, { ...this.#options, condition });
   }
 
   /** Whether the server is Millrace: others refuse requests that ask for more than they know. */
@@ -69,7 +82,8 @@ export class ApiClient {
    */
   async request<T>(call: string, body?: unknown): Promise<T & { readonly type: string }> {
     const payload = body === undefined ? '' : JSON.stringify(body);
-    const options = { timeout: this.#timeoutMs };
+    const { condition } = this.#options;
+    const options = { timeout: this.#timeoutMs, ...(condition && { headers: await headersOf(condition) }) };
     this.#trace(`>>> ${this.#prefix}.${call} ${payload}`);
     const message = await this.connection
       .request(`${this.#prefix}.${call}`, payload, options)
@@ -109,6 +123,13 @@ export class ApiClient {
     if (silent.length > 0) throw this.#explained(new ToolError(noAnswerFrom(silent)));
     return found;
   }
+}
+
+async function headersOf(condition: Condition): Promise<MsgHdrs> {
+  const made = (await import('@nats-io/transport-node')).headers();
+  if ('created' in condition) made.set(IF_CREATED_HEADER, condition.created);
+  else made.set(IF_MIRROR_HEADER, 'true');
+  return made;
 }
 
 interface Named {

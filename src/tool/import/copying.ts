@@ -67,7 +67,9 @@ export class MirrorCopy {
   async step(): Promise<number> {
     const { from, to } = this.#sides;
     const { name, way } = this.move;
-    const [state, { state: held }] = await Promise.all([sourceState(from, this.move), streamInfo(to, name)]);
+    const [state, { state: held, config }] = await Promise.all([sourceState(from, this.move), streamInfo(to, name)]);
+    // Another run has opened it.
+    if (config.mirror === undefined) return 0;
     const missing = state.last_seq - held.last_seq;
     if (missing < 0) {
       throw new ToolError(`${name} has more messages here than at the source: ${held.last_seq}, not ${state.last_seq}`);
@@ -140,9 +142,10 @@ export async function load(
     readonly consumers: readonly BackupConsumer[];
     readonly messages: Messages;
   },
+  options: { readonly replaces_consumers?: true } = {},
 ): Promise<StreamInfo> {
   try {
-    return await sendArchive(to, name, { state: {}, into_mirror: true }, keptAlive(encodeArchive(content)));
+    return await sendArchive(to, name, { state: {}, into_mirror: true, ...options }, keptAlive(encodeArchive(content)));
   } catch (error) {
     const code = apiCode(error);
     if (code === INVALID_JSON) {

@@ -14,6 +14,7 @@ import {
   closeSharedQueues,
   pausesOf,
   holdDeliveries,
+  isClosed,
   refusePublishes,
   reopen,
   withPause,
@@ -21,7 +22,7 @@ import {
 import { streamInfo } from '../streams/configure.ts';
 import { sendArchive } from '../streams/send-archive.ts';
 import { openSnapshot } from '../streams/snapshot.ts';
-import { marked } from '../streams/unfinished.ts';
+import { marked, unfinishedOf } from '../streams/unfinished.ts';
 import { FINISHING_PAUSE_MS } from '../time-limits.ts';
 import { formatCountOf } from '../units.ts';
 import { compareAll, compareSome, difference } from './comparison.ts';
@@ -58,6 +59,10 @@ export class Finish {
   readonly #wholes: readonly Move[];
   readonly #consumers = new Map<string, readonly BackupConsumer[]>();
   readonly #compared = new Map<string, number>();
+  /** The last sequence of each complete copy. */
+  readonly #copiedSeqs = new Map<string, number>();
+  /** The number of messages with which each copy was opened. */
+  readonly #counts = new Map<string, number>();
   /** Names of streams that are open on the target. */
   readonly #opened = new Set<string>();
   #drained = false;
@@ -87,7 +92,7 @@ export class Finish {
       for (const takes of [true, false]) {
         await mapConcurrently(
           this.#copies.filter(({ move }) => takesFromOthers(move.config) === takes),
-          (copy) => this.#complete(copy),
+          (copy) => this.#unlessOpen(copy.move, () => this.#complete(copy)),
         );
       }
       const finished: Finished[] = [];
@@ -108,16 +113,32 @@ export class Finish {
     return [...this.#copies.map(({ move }) => move), ...this.#wholes].map(({ name }) => name);
   }
 
+  /** Runs a step for a copy. If that fails because another run has opened the copy meanwhile, the work is done. */
+  async #unlessOpen({ name }: Move, step: () => Promise<void>): Promise<void> {
+    try {
+      if (!this.#opened.has(name)) await step();
+    } catch (error) {
+      if (!(await this.#isOpenHere(name).catch(() => false))) throw error;
+      this.#opened.add(name);
+      this.#context.note(`Another import has finished ${name}.`);
+    }
+  }
+
   /** Stops deliveries first. Publishers continue until earlier messages are copied, so their pause is short. */
   async #closeSource(): Promise<void> {
     const { from } = this.#sides;
     const { holds, drainMs } = this.#options;
     if (holds) await mapConcurrently(this.#names, (name) => holdDeliveries(from, name));
-    await Promise.all([this.#drain(drainMs), mapConcurrently(this.#copies, (copy) => this.#copyMeanwhile(copy))]);
-    await mapConcurrently(this.#copies, async (copy) => {
-      await copy.step();
-      await removeGone(this.#sides, copy.move);
-    });
+    await Promise.all([
+      this.#drain(drainMs),
+      mapConcurrently(this.#copies, (copy) => this.#unlessOpen(copy.move, () => this.#copyMeanwhile(copy))),
+    ]);
+    await mapConcurrently(this.#copies, (copy) =>
+      this.#unlessOpen(copy.move, async () => {
+        await copy.step();
+        await removeGone(this.#sides, copy.move);
+      }),
+    );
     await closeSharedQueues(from, this.#names);
     await mapConcurrently(this.#names, (name) => refusePublishes(from, name));
   }
@@ -149,6 +170,8 @@ export class Finish {
       try {
         if (await this.#isOpenHere(name)) return;
         await reopen(this.#sides.from, name);
+        // Another run looks at the source after it has opened the copy, so one of the two sees the other.
+        if (await this.#isOpenHere(name)) await this.#closeAgain(name);
       } catch {
         closed.push(name);
       }
@@ -156,6 +179,17 @@ export class Finish {
     if (closed.length === 0) return;
     const advice = `still closed at the source: ${closed.join(', ')}; "stream reopen" opens them`;
     throw new ToolError(`${describe(reason)}; ${advice}`, { cause: reason });
+  }
+
+  async #closeAgain(name: string): Promise<void> {
+    if (this.#options.holds) await holdDeliveries(this.#sides.from, name);
+    await refusePublishes(this.#sides.from, name);
+  }
+
+  /** False if another run that has failed, or a program, has opened the source or added to it since it was copied. */
+  async #isStillClosed(name: string): Promise<boolean> {
+    const { config, state } = await streamInfo(this.#sides.from, name);
+    return (isClosed(config) || config.sealed) && state.last_seq === (this.#copiedSeqs.get(name) ?? state.last_seq);
   }
 
   async #isOpenHere(name: string): Promise<boolean> {
@@ -187,6 +221,8 @@ export class Finish {
       this.#context.note(`${name} is in use at the source, and was copied as it was a moment ago`);
     const compare = comparesAll && problem === undefined ? compareAll : compareSome;
     this.#compared.set(name, await compare(this.#sides, name));
+    const { state } = await streamInfo(this.#sides.to.onlyIf({ isMirror: true }), name);
+    this.#copiedSeqs.set(name, state.last_seq);
   }
 
   /** @throws {ToolError} after Ctrl-C */
@@ -198,24 +234,46 @@ export class Finish {
     for (let round = 0; round < ROUNDS || this.#options.closes; round++) if ((await copy.step()) === 0) return;
   }
 
-  /** Turns the mirror into a normal stream. Its consumers wait until then, because another run would replace them. */
+  /** Turns the mirror into a normal stream, unless another run has done so. */
   async #open(move: Move): Promise<Finished> {
+    const { name } = move;
+    const { to } = this.#sides;
+    await this.#unlessOpen(move, () => this.#promote(move));
+    const { config, state } = await streamInfo(to, name);
+    if (unfinishedOf(config)?.work === 'import') await reopen(to, name);
+    if (this.#options.closes && !(await this.#isStillClosed(name))) {
+      await this.#closeAgain(name);
+      if (!(await this.#isStillClosed(name))) {
+        const after = this.#copiedSeqs.get(name)!;
+        throw new ToolError(
+          `${name} was reopened at the source meanwhile, and its messages after ${after} are only there`,
+        );
+      }
+    }
+    const consumers = this.#consumers.get(name)?.length ?? state.consumer_count;
+    return {
+      stream: name,
+      messages: this.#counts.get(name) ?? state.messages,
+      consumers,
+      compared: this.#compared.get(name) ?? 0,
+    };
+  }
+
+  /** The consumers wait until the stream is open, because another run would replace them. */
+  async #promote(move: Move): Promise<void> {
     const { name, config } = move;
     const consumers = this.#consumers.get(name) ?? [];
-    const { to } = this.#sides;
     const pauses = pausesOf(consumers.map((each) => ({ name: each.name, config: (each.json as ConsumerInfo).config })));
     const paused = consumers.map((each) => ({ ...each, json: withPause(each.json) }));
     await setPositions(this.#sides, move, paused);
+    if (this.#options.closes && !(await this.#isStillClosed(name))) {
+      throw new ToolError(`${name} was reopened at the source meanwhile`);
+    }
     const wanted = paused.length > 0 ? marked(config, { work: 'import', pauses }) : config;
-    const { state } = await to.request<StreamInfo>(`STREAM.UPDATE.${name}`, wanted);
+    const mirror = this.#sides.to.onlyIf({ isMirror: true });
+    const { state } = await mirror.request<StreamInfo>(`STREAM.UPDATE.${name}`, wanted);
+    this.#counts.set(name, state.messages);
     this.#opened.add(name);
-    if (paused.length > 0) await reopen(to, name);
-    return {
-      stream: name,
-      messages: state.messages,
-      consumers: consumers.length,
-      compared: this.#compared.get(name) ?? 0,
-    };
   }
 
   async #takeWhole({ name, config }: Move): Promise<Finished> {

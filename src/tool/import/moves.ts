@@ -1,10 +1,12 @@
 /** Plans an import: finds the streams to copy, the progress of earlier attempts, and conflicts. It changes nothing. */
-import type { JetStreamAccountStats, StreamInfo, StreamState } from '@nats-io/jetstream';
+import type { ConsumerInfo, JetStreamAccountStats, StreamInfo, StreamState } from '@nats-io/jetstream';
 import { SubjectOverlap } from '../../base/matching/subject-overlap.ts';
 import { noAnswerFrom, type ApiClient } from '../connection/index.ts';
 import { apiCode, MESSAGE_NOT_FOUND, ToolError } from '../failure.ts';
-import { isClosed } from '../streams/closed-stream.ts';
+import { mapConcurrently } from '../map-concurrently.ts';
+import { consumersOf, isClosed, isLasting } from '../streams/closed-stream.ts';
 import { servingStreams, streamInfo } from '../streams/configure.ts';
+import { tryPausing, tryRestoring, tryUpdating } from '../streams/permissions.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
 import type { MessageGetAnswer } from '../streams/stored-message.ts';
 import { isCopied, unfinishedOf } from '../streams/unfinished.ts';
@@ -69,9 +71,30 @@ export async function planMoves({ from, to }: Sides, selection: Selection): Prom
     else moves.push(move);
   }
   const coming = moves.filter(({ standing }) => standing !== 'done');
-  problems.push(...overlaps(coming, here), ...(await lackOfRoom(to, coming)));
+  problems.push(...overlaps(coming, here), ...(await lackOfRoom({ from, to }, coming)));
   if (problems.length > 0) throw new ToolError(problems.join('; '));
+  await mapConcurrently(coming, (move) => tryFinishing({ from, to }, move));
   return moves;
+}
+
+/** Tries the permissions for the last steps, which come after the source was closed. */
+async function tryFinishing({ from, to }: Sides, { name, way, state }: Move): Promise<void> {
+  if (!to.isOurs) return;
+  if (way !== 'linked' || state.consumer_count > 0) await tryRestoring(to, name);
+  if (way === 'whole') return;
+  await tryUpdating(to, name);
+  const consumers = state.consumer_count > 0 ? await movingConsumers(from, name) : [];
+  if (consumers.length > 0)
+    await tryPausing(
+      to,
+      name,
+      consumers.map((consumer) => consumer.name),
+    );
+}
+
+/** The consumers that come along. The clients of ordered ones know their position, and create a new one. */
+export async function movingConsumers(api: ApiClient, stream: string): Promise<readonly ConsumerInfo[]> {
+  return (await consumersOf(api, stream)).filter(isLasting);
 }
 
 /**
@@ -168,22 +191,42 @@ export function overlaps(
   });
 }
 
-async function lackOfRoom(to: ApiClient, coming: readonly Move[]): Promise<readonly string[]> {
-  const { limits, storage, memory } = await to.request<JetStreamAccountStats>('INFO');
+async function lackOfRoom({ from, to }: Sides, coming: readonly Move[]): Promise<readonly string[]> {
+  const account = await to.request<JetStreamAccountStats>('INFO');
+  // An account with tiers has no limits in general.
+  if (account.tiers !== undefined) return [];
+  const { limits } = account;
   const news = coming.filter(({ standing }) => standing === 'new');
+  // A copy has no limits, so the stream reserves its max_bytes only when it is opened.
+  const [stored, reserved] = [
+    ({ state }: Move) => state.bytes,
+    ({ config }: Move) => Math.max(0, config.max_bytes ?? 0),
+  ];
+  const unopened = coming.filter(({ standing }) => standing !== 'paused');
   const lacks = [
-    ['files', limits.max_storage, storage, sizeOf(news, 'file')],
-    ['memory', limits.max_memory, memory, sizeOf(news, 'memory')],
+    ['files', limits.max_storage, account.storage, sizeOf(news, 'file', stored)],
+    ['memory', limits.max_memory, account.memory, sizeOf(news, 'memory', stored)],
+    ['files for max_bytes', limits.max_storage, account.reserved_storage, sizeOf(unopened, 'file', reserved)],
+    ['memory for max_bytes', limits.max_memory, account.reserved_memory, sizeOf(unopened, 'memory', reserved)],
   ] as const;
-  return lacks.flatMap(([what, limit, used, needed]) => {
+  const problems = lacks.flatMap(([what, limit, used, needed]) => {
     const free = Math.max(0, limit - used);
     return limit < 0 || needed <= free
       ? []
       : `not enough room: ${formatBytes(needed)} of ${what} needed, ${formatBytes(free)} free`;
   });
+  if (limits.max_streams > 0 && news.length > 0 && account.streams + news.length > limits.max_streams) {
+    problems.push(`the account may have only ${limits.max_streams} streams`);
+  }
+  for (const { name, config, state } of limits.max_consumers > 0 ? unopened : []) {
+    const moving = state.consumer_count > limits.max_consumers ? (await movingConsumers(from, name)).length : 0;
+    if (Math.max(moving, config.max_consumers ?? 0) <= limits.max_consumers) continue;
+    problems.push(`${name} needs more than the ${limits.max_consumers} consumers that the account allows a stream`);
+  }
+  return problems;
 }
 
-function sizeOf(moves: readonly Move[], storage: string): number {
+function sizeOf(moves: readonly Move[], storage: string, bytesOf: (move: Move) => number): number {
   const ofKind = moves.filter(({ config }) => config.storage === storage);
-  return ofKind.reduce((sum, { state, config }) => sum + state.bytes * Math.max(1, config.num_replicas ?? 1), 0);
+  return ofKind.reduce((sum, move) => sum + bytesOf(move) * Math.max(1, move.config.num_replicas ?? 1), 0);
 }

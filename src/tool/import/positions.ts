@@ -1,12 +1,13 @@
 /** Transfers consumers during an import, with their configuration, position and unacknowledged messages. */
 import type { ConsumerInfo, StreamState } from '@nats-io/jetstream';
 import type { ApiClient } from '../connection/index.ts';
+import { apiCode, INVALID_JSON, ToolError } from '../failure.ts';
 import { archivedMessages, isUnreadable, type BackupConsumer } from '../streams/archives.ts';
-import { consumersOf, formerPauses, isClients, withoutPause } from '../streams/closed-stream.ts';
+import { consumersOf, formerPauses, withoutPause } from '../streams/closed-stream.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { openSnapshot } from '../streams/snapshot.ts';
 import { load } from './copying.ts';
-import type { Move, Sides } from './moves.ts';
+import { movingConsumers, type Move, type Sides } from './moves.ts';
 import { singleMessage } from './single-messages.ts';
 
 /** A snapshot starts with the consumers, so a small part of it is enough. */
@@ -15,7 +16,7 @@ const NO_STATE = { last_seq: 0 } as StreamState;
 
 /** Reads the consumers of clients, with the pauses that they had before the stream was closed. */
 export async function positionsOf(api: ApiClient, name: string): Promise<readonly BackupConsumer[]> {
-  const infos = (await consumersOf(api, name)).filter((info) => isClients(info) && !isOrdered(info));
+  const infos = await movingConsumers(api, name);
   if (infos.length === 0) return [];
   const archived = (await archivedConsumers(api, name)) ?? infos.map(archivedFrom);
   const pauses = formerPauses((await streamInfo(api, name)).config);
@@ -23,11 +24,6 @@ export async function positionsOf(api: ApiClient, name: string): Promise<readonl
   return archived
     .filter((consumer) => wanted.has(consumer.name))
     .map((consumer) => ({ ...consumer, json: adapted(withoutPause(consumer.json, pauses[consumer.name])) }));
-}
-
-/** True for ordered consumers. Their clients know the position, and create a new one. */
-function isOrdered({ config }: ConsumerInfo): boolean {
-  return (config.ack_policy as string) === 'none' && (config.durable_name ?? '') === '';
 }
 
 /** Undefined if the server's snapshots have another format. */
@@ -68,18 +64,30 @@ function adapted(json: object): object {
   return { config: { ...config, num_replicas: 0 }, ...rest };
 }
 
-/** Creates the consumers on the mirror. They replace those of an earlier attempt. */
+/** Creates the consumers on the mirror. They replace those of an earlier attempt, but never those of an open stream. */
 export async function setPositions(
   { to }: Sides,
   move: Pick<Move, 'name'>,
   consumers: readonly BackupConsumer[],
 ): Promise<void> {
   if (consumers.length === 0) return;
-  const wanted = new Set(consumers.map(({ name }) => name));
-  const old = (await consumersOf(to, move.name)).filter(({ name }) => wanted.has(name));
-  await Promise.all(old.map(({ name }) => to.request(`CONSUMER.DELETE.${move.name}.${name}`)));
   const whole = await Promise.all(consumers.map((consumer) => withoutMissing(to, move.name, consumer)));
-  await load(to, move, { state: NO_STATE, consumers: whole, messages: nothing() });
+  const content = { state: NO_STATE, consumers: whole, messages: nothing() };
+  try {
+    await load(to, move, content, { replaces_consumers: true });
+  } catch (error) {
+    if (!(error instanceof ToolError) || apiCode(error.cause) !== INVALID_JSON) throw error;
+    await deleteNamesakes(to, move.name, consumers);
+    await load(to, move, content);
+  }
+}
+
+/** A server before 0.6 neither replaces consumers nor knows conditions, so another run may open the copy meanwhile. */
+async function deleteNamesakes(to: ApiClient, stream: string, consumers: readonly BackupConsumer[]): Promise<void> {
+  const wanted = new Set(consumers.map(({ name }) => name));
+  const old = (await consumersOf(to, stream)).filter(({ name }) => wanted.has(name));
+  if ((await streamInfo(to, stream)).config.mirror === undefined) return;
+  await Promise.all(old.map(({ name }) => to.request(`CONSUMER.DELETE.${stream}.${name}`)));
 }
 
 interface Progress {

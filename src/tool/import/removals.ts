@@ -11,7 +11,9 @@ import { sourceState, type Move, type Sides } from './moves.ts';
 /** Number of concurrent requests. */
 const AT_ONCE = 256;
 
-export async function removeGone({ from, to }: Sides, move: Move): Promise<void> {
+/** Fails once another run has opened the copy, whose messages are then its own. */
+export async function removeGone({ from, to: target }: Sides, move: Move): Promise<void> {
+  const to = target.onlyIf({ isMirror: true });
   const { name } = move;
   const [source, held] = await Promise.all([sourceState(from, move), streamInfo(to, name)]);
   const { first_seq: first, messages } = source;

@@ -237,7 +237,7 @@ async function restoreAll(all: Map<string, Restoration>, report: Report): Promis
   const gate = [...all].filter(([stream]) => stream === MQTT_GATE_STREAM);
   const others = [...all].filter(([stream]) => stream !== MQTT_GATE_STREAM);
   for (const [stream, restoration] of gate) await report.attempt(stream, () => restoration.reserve());
-  for (const [stream, restoration] of others) await report.attempt(stream, () => restoration.hold());
+  for (const [stream, restoration] of others) await report.attempt(stream, () => restoration.holdEarly());
   const isMqtt = ([stream]: readonly [string, unknown]): boolean => stream.startsWith(MQTT_STREAM_PREFIX);
   const { failed } = report;
   for (const [stream, restoration] of [...others.filter(isMqtt), ...gate, ...others.filter((each) => !isMqtt(each))]) {

@@ -28,8 +28,13 @@ export interface BackupConsumer {
 /** The state of a consumer in an archive (api/consumers/archived-consumer.ts). */
 export interface ArchivedProgress {
   readonly delivered: { readonly consumer_seq: number; readonly stream_seq: number };
-  readonly pending?: Readonly<Record<string, unknown>>;
+  readonly ack_floor?: { readonly consumer_seq: number; readonly stream_seq: number };
+  /** `Timestamp` is not 0 if the worker has given the message back. */
+  readonly pending?: Readonly<Record<string, { readonly Sequence: number; readonly Timestamp: number }>>;
+  readonly redelivered?: Readonly<Record<string, number>>;
   readonly _millrace?: {
+    readonly highest_delivered?: number;
+    readonly delayed?: readonly number[];
     readonly passed_over?: readonly number[];
     readonly dead?: readonly { readonly stream_seq: number; readonly reason: string }[];
   };

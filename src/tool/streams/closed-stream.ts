@@ -75,11 +75,20 @@ export function formerPauses(config: StreamDocument): Pauses {
   return { ...formerOf(config)?.pauses, ...unfinishedOf(config)?.pauses };
 }
 
-/** False for consumers that servers have created for mirrors and sources. */
-export function isClients({ config }: Pick<ConsumerInfo, 'config'>): boolean {
-  const { metadata = {}, ack_policy: policy } = config;
-  const isServers = Object.keys(metadata).some((key) => /^_nats\.(mirror|src)\./.test(key));
-  return !isServers && (policy as string) !== 'flow_control';
+/** True for consumers that servers have created for mirrors and sources. */
+export function isServers({ config: { metadata = {} } }: Pick<ConsumerInfo, 'config'>): boolean {
+  return Object.keys(metadata).some((key) => /^_nats\.(mirror|src)\./.test(key));
+}
+
+/** False for the consumers of mirrors and sources. */
+export function isClients(consumer: Pick<ConsumerInfo, 'config'>): boolean {
+  return !isServers(consumer) && (consumer.config.ack_policy as string) !== 'flow_control';
+}
+
+/** False for ordered consumers and those of mirrors, which their owners create again. */
+export function isLasting(consumer: Pick<ConsumerInfo, 'config'>): boolean {
+  const { ack_policy: policy, durable_name: durable = '' } = consumer.config;
+  return isClients(consumer) && ((policy as string) !== 'none' || durable !== '');
 }
 
 export function consumersOf(api: ApiClient, stream: string): Promise<readonly ConsumerInfo[]> {
@@ -95,15 +104,23 @@ export async function holdDeliveries(api: ApiClient, stream: string): Promise<vo
     throw new ToolError('this server is too old to hold back deliveries: stop the clients, and give --no-pause');
   }
   const { config } = await api.request<StreamInfo>(`STREAM.INFO.${stream}`);
-  const pauses = { ...formerPauses(config), ...pausesOf(running) };
+  const pauses = usersPauses(config, running);
   const former = formerOf(config);
-  await api.request(
+  // A sealed stream with schedules or delete markers refuses every update.
+  const isNoted = unfinishedOf(config) !== undefined && JSON.stringify(pauses) === JSON.stringify(formerPauses(config));
+  if (!isNoted) await api.request(
     `STREAM.UPDATE.${stream}`,
     former === undefined
       ? marked(config, { work: 'close', ...unfinishedOf(config), pauses })
       : withFormer(api, config, { ...former, pauses }),
   );
   await Promise.all(running.map(({ name }) => pause(api, stream, name, FOR_EVER)));
+}
+
+/** The pauses that users have set, whether or not `holdDeliveries` has replaced them. */
+export function usersPauses(config: StreamDocument, consumers: readonly ConsumerInfo[]): Pauses {
+  const running = consumers.filter((each) => isClients(each) && !isOurPause(each.config.pause_until));
+  return { ...formerPauses(config), ...pausesOf(running) };
 }
 
 export function pausesOf(consumers: readonly Pick<ConsumerInfo, 'name' | 'config'>[]): Pauses {

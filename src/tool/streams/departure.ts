@@ -12,8 +12,7 @@ import { doneThrough, encodeArchive, encodeFileStore, isUnreadable } from './arc
 import type { ArchiveContent, ArchivedProgress, BackupConsumer, Messages } from './archives.ts';
 import type { Run } from './backup-chains.ts';
 import { contentOf } from './backup-content.ts';
-import { isClosed, openConfig } from './closed-stream.ts';
-import { isLasting } from './holdings.ts';
+import { isClosed, isLasting, openConfig } from './closed-stream.ts';
 import type { StreamDocument } from './stream-config.ts';
 
 /** The minor versions of `nats-server` 2 that brought metadata, and the archive that Millrace writes. */

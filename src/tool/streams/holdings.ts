@@ -3,27 +3,26 @@
  * copied into a *holding stream*: its messages with their sequences, and then one message for each consumer. Only then
  * may it be deleted. The restored stream names its holdings as ancestors, which is the proof that they may go too.
  */
-import type { ConsumerConfig, StreamInfo, StreamState } from '@nats-io/jetstream';
-import { MQTT_SESSIONS_STREAM } from '../../base/mqtt-session-api.ts';
+import type { ConsumerConfig, StreamInfo } from '@nats-io/jetstream';
 import { shortHash } from '../../base/short-hash.ts';
 import type { ApiClient } from '../connection/index.ts';
-import { apiCode, ApiRefusal, NAME_IN_USE, ToolError } from '../failure.ts';
+import { apiCode, ApiRefusal, isForbidden, NAME_IN_USE, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
 import { NEWCOMER_DRAIN_MS } from '../time-limits.ts';
 import {
   archivedMessages,
-  doneThrough,
   encodeArchive,
   type ArchiveContent,
   type ArchiveHead,
   type BackupConsumer,
   type Messages,
 } from './archives.ts';
-import { awaitAcks, formerPauses, holdDeliveries, isClients, withoutPause } from './closed-stream.ts';
+import { awaitAcks, consumersOf, formerPauses, holdDeliveries, isLasting, isServers, usersPauses, withoutPause } from './closed-stream.ts';
 import { findStream, streamInfo } from './configure.ts';
+import type { Newer } from './merge/merged-content.ts';
 import { sendArchive } from './send-archive.ts';
-import { openSnapshot } from './snapshot.ts';
+import { openSnapshot, type Snapshot } from './snapshot.ts';
 import type { StreamDocument } from './stream-config.ts';
-import { HOLDING_PREFIX, marked, unfinishedOf, type UnfinishedRestore } from './unfinished.ts';
+import { HOLDING_PREFIX, marked, unfinishedOf, unmarked, type UnfinishedRestore } from './unfinished.ts';
 
 /** Begins the subject of a holding stream, by which it is found. It is sealed, so no client publishes there. */
 const SUBJECTS = '$MILLRACE.MERGING.';
@@ -33,12 +32,14 @@ const NAME_CHARS = 60;
 /** More than a server counts for a message beside its content. */
 const MESSAGE_OVERHEAD_BYTES = 128;
 
+const CHANGED_BY_SEALING = ['sealed', 'max_age', 'discard', 'deny_delete', 'deny_purge', 'allow_rollup_hdrs'] as const;
+
 type Held = NonNullable<UnfinishedRestore['holds']>;
 
 export interface Holding extends Held {
   readonly name: string;
   readonly restore: UnfinishedRestore;
-  /** Only if it has no messages, and the server had no room for it. */
+  /** Defined if there is no such stream: there was nothing to keep, or only consumers, for which the server had no room. */
   readonly unsaved?: readonly BackupConsumer[];
 }
 
@@ -50,7 +51,6 @@ export interface Displaced extends ArchiveContent {
 
 interface ConsumerJson {
   readonly config: ConsumerConfig;
-  readonly state: { readonly delivered: { readonly consumer_seq: number } };
 }
 
 export function holdingName(stream: string, created: string): string {
@@ -74,36 +74,43 @@ export function oldestFirst(holdings: readonly Holding[]): Holding[] {
 
 /** No program can undo this, so the stream acknowledges no message that its holding would miss. */
 export async function seal(api: ApiClient, newcomer: StreamInfo, restore: UnfinishedRestore): Promise<void> {
-  const { config } = await stillThere(api, newcomer);
+  const { config, created, state } = await stillThere(api, newcomer);
   if (unfinishedOf(config)?.work === 'restore' || config.mirror !== undefined) return;
-  const pauses = formerPauses(config);
-  await api.request(`STREAM.UPDATE.${config.name}`, marked({ ...config, sealed: true }, { ...restore, pauses }));
+  const unsealed = Object.fromEntries(CHANGED_BY_SEALING.map((option) => [option, config[option]]));
+  const pauses = state.messages > 0 ? usersPauses(config, await consumersOf(api, config.name)) : formerPauses(config);
+  const sealed = marked({ ...config, sealed: true }, { ...restore, pauses, unsealed });
+  await api.onlyIf({ created }).request(`STREAM.UPDATE.${config.name}`, sealed);
 }
 
-/** @throws {ToolError} if a program or another restore has replaced the stream */
+/** The configuration of a newcomer as its users have set it. Undefined: version 0.5 has sealed it, and kept no note. */
+function unsealedConfig(config: StreamDocument): StreamDocument | undefined {
+  const mark = unfinishedOf(config);
+  return mark?.work === 'restore' ? mark.unsealed && { ...unmarked(config), ...mark.unsealed } : unmarked(config);
+}
+
+/** @throws {ApiRefusal} STREAM_NOT_FOUND, if a program or another restore has replaced the stream */
 async function stillThere(api: ApiClient, { config, created }: StreamInfo): Promise<StreamInfo> {
   const info = await findStream(api, config.name);
   if (info?.created === created) return info;
-  throw new ToolError(`${config.name} was deleted or replaced meanwhile`);
+  throw new ApiRefusal(`${config.name} was deleted or replaced meanwhile`, STREAM_NOT_FOUND);
 }
 
-/** Seals a newcomer, and copies it. Undefined: it has nothing to keep. */
+/** Seals a newcomer, and copies it. `drains`: its workers first get the time to finish their jobs. */
 export async function holdNewcomer(
   api: ApiClient,
   newcomer: StreamInfo,
   restore: UnfinishedRestore,
-): Promise<Holding | undefined> {
+  drains = true,
+): Promise<Holding> {
   const { stream } = restore;
   await seal(api, newcomer, restore);
-  const { config, state: before, created } = await stillThere(api, newcomer);
+  const sealed = await stillThere(api, newcomer);
+  const { config, state: before, created } = sealed;
+  const same = api.onlyIf({ created });
   const hasOwn = config.mirror === undefined && before.messages > 0;
   // A job that is done after it was copied would come again.
-  if (hasOwn) await holdDeliveries(api, stream).then(() => awaitAcks(api, stream, NEWCOMER_DRAIN_MS));
-  const head: ArchiveHead = { consumers: [] };
-  const { snapshot, chunks } = await openSnapshot(api, stream, { consumers: true, startSeq: before.last_seq + 1 });
-  for await (const _ of archivedMessages(chunks, `the snapshot of ${stream}`, head));
-  const pauses = formerPauses(snapshot.config);
-  const consumers = head.consumers.map(({ name, json }) => ({ name, json: withoutPause(json, pauses[name]) }));
+  if (hasOwn && drains) await holdDeliveries(same, stream).then(() => awaitAcks(same, stream, NEWCOMER_DRAIN_MS));
+  const { snapshot, consumers } = await headOf(same, sealed);
   const state =
     config.mirror === undefined ? snapshot.state : { ...snapshot.state, messages: 0, bytes: 0, last_seq: 0 };
   async function* messages(): Messages {
@@ -113,17 +120,18 @@ export async function holdNewcomer(
   return hold(api, { config, created, state, consumers, messages: messages() }, restore);
 }
 
-/** Copies the content of a newcomer into a holding stream. Undefined: it has nothing to keep. */
-export async function hold(
-  api: ApiClient,
-  displaced: Displaced,
-  restore: UnfinishedRestore,
-): Promise<Holding | undefined> {
+/** Copies the content of a newcomer into a holding stream, if it has any. */
+export async function hold(api: ApiClient, displaced: Displaced, restore: UnfinishedRestore): Promise<Holding> {
   const { created, state } = displaced;
-  const consumers = displaced.consumers.filter(({ json }) => isLasting(json as ConsumerJson));
-  if (state.messages + consumers.length === 0) return undefined;
-  const holds = { created, lastSeq: state.last_seq, messages: state.messages };
+  const consumers = displaced.consumers.filter(({ json }) => isCarried(json as ConsumerJson));
+  const holds = {
+    created,
+    lastSeq: state.last_seq,
+    messages: state.messages,
+    config: unsealedConfig(displaced.config),
+  };
   const holding: Holding = { ...holds, name: holdingName(restore.stream, created), restore };
+  if (state.last_seq + consumers.length === 0) return { ...holding, unsaved: [] };
   const timestampUs = Math.max(Date.parse(created), Date.parse(state.last_ts)) * 1000 + 1000;
   const notes = consumers.map((consumer, at) => {
     const parts = {
@@ -149,7 +157,7 @@ export async function hold(
     const same = earlier.find(({ name }) => name === holding.name);
     if (same !== undefined) return same;
     // An account at its limits must not keep a restore from replacing an empty stream.
-    if (state.messages > 0 || !(error instanceof ApiRefusal)) throw error;
+    if (state.messages > 0 || !(error instanceof ApiRefusal || isForbidden(error))) throw error;
     return { ...holding, unsaved: consumers };
   }
 }
@@ -164,12 +172,12 @@ export function holdingConfig(
   return {
     name: holdingName(stream, created),
     subjects: [`${SUBJECTS}${shortHash(stream)}.${shortHash(created)}`],
-    ...{ sealed: true, storage, num_replicas: replicas, max_bytes: maxBytes > 0 ? bytes : -1 },
+    ...{ sealed: true, storage, num_replicas: replicas, max_bytes: maxBytes > 0 ? Math.max(1, bytes) : -1 },
     ...(placement !== undefined && { placement }),
   };
 }
 
-async function* messagesOf(api: ApiClient, stream: string, startSeq = 0): Messages {
+export async function* messagesOf(api: ApiClient, stream: string, startSeq = 0): Messages {
   const { chunks } = await openSnapshot(api, stream, { consumers: false, startSeq });
   yield* archivedMessages(chunks, `the snapshot of ${stream}`);
 }
@@ -185,64 +193,48 @@ async function* allMessagesOf(api: ApiClient, stream: string): Messages {
   if (count < messages) throw new ToolError(`only ${count} of the ${messages} messages of ${stream} could be read`);
 }
 
-/** Adds a holding to the content of a backup. Of two consumers or MQTT sessions with one name, the backup's stays. */
-export async function merged(api: ApiClient, content: ArchiveContent, holding: Holding): Promise<ArchiveContent> {
-  const offset = content.state.last_seq;
-  const consumers = [...(holding.unsaved ?? [])];
-  if (holding.unsaved === undefined) {
-    for await (const some of messagesOf(api, holding.name, holding.lastSeq + 1))
-      for (const { payload } of some) consumers.push(JSON.parse(payload.toString()) as BackupConsumer);
+/** The content of a holding, for a merge. */
+export async function newerIn(api: ApiClient, holding: Holding): Promise<Newer> {
+  const { name, lastSeq, unsaved } = holding;
+  const consumers = [...(unsaved ?? [])];
+  for await (const some of unsaved === undefined ? messagesOf(api, name, lastSeq + 1) : [])
+    for (const { payload } of some) consumers.push(JSON.parse(payload.toString()) as BackupConsumer);
+  async function* read(): Messages {
+    if (holding.messages > 0) yield* through(allMessagesOf(api, name), lastSeq);
   }
-  const taken = new Set(content.consumers.map(({ name }) => name));
-  const added = consumers.filter(({ name }) => !taken.has(name));
-  const kept = content.consumers.map(({ name, json }) => {
-    const namesake = consumers.find((each) => each.name === name);
-    return { name, json: namesake === undefined ? json : continued(json, namesake.json, offset) };
-  });
-  async function* messages(): Messages {
-    const sessions = holding.restore.stream === MQTT_SESSIONS_STREAM ? new Set<string>() : undefined;
-    for await (const some of content.messages) {
-      if (sessions !== undefined) for (const { subject } of some) sessions.add(subject.toString('latin1'));
-      yield some;
-    }
-    if (holding.messages === 0) return;
-    for await (const some of allMessagesOf(api, holding.name)) {
-      const own = some.filter(({ seq }) => seq <= holding.lastSeq);
-      const news = own.filter(({ subject }) => sessions?.has(subject.toString('latin1')) !== true);
-      yield news.map((message) => ({ ...message, seq: offset + message.seq }));
-    }
+  return { ...holding, consumers, read };
+}
+
+/** The content of a newcomer, which may still change. It is read anew each time. */
+export async function newerOf(api: ApiClient, newcomer: StreamInfo): Promise<Newer> {
+  const { name, mirror } = newcomer.config;
+  const { snapshot, consumers } = await headOf(api.onlyIf({ created: newcomer.created }), newcomer);
+  const { messages, last_seq: lastSeq } = mirror === undefined ? snapshot.state : { messages: 0, last_seq: 0 };
+  async function* read(): Messages {
+    if (messages > 0) yield* through(messagesOf(api, name, 1), lastSeq);
   }
-  const state: StreamState = { ...content.state, last_seq: offset + holding.lastSeq };
-  return {
-    ...content,
-    state,
-    consumers: [...kept, ...added.map(({ name, json }) => ({ name, json: moved(json, offset) }))],
-    messages: messages(),
-  };
+  return { created: newcomer.created, config: unsealedConfig(snapshot.config), lastSeq, messages, consumers, read };
 }
 
-/** False for ordered consumers and those of mirrors, which their owners create again. */
-export function isLasting(consumer: Pick<ConsumerJson, 'config'>): boolean {
-  const { ack_policy: policy, durable_name: durable = '' } = consumer.config;
-  return isClients(consumer) && ((policy as string) !== 'none' || durable !== '');
+/** The present state of a newcomer, and its consumers with the pauses that users have set. */
+async function headOf(
+  api: ApiClient,
+  { config: { name }, state }: StreamInfo,
+): Promise<{ readonly snapshot: Snapshot; readonly consumers: readonly BackupConsumer[] }> {
+  const head: ArchiveHead = { consumers: [] };
+  const { snapshot, chunks } = await openSnapshot(api, name, { consumers: true, startSeq: state.last_seq + 1 });
+  for await (const _ of archivedMessages(chunks, `the snapshot of ${name}`, head));
+  const pauses = formerPauses(snapshot.config);
+  const consumers = head.consumers.map((each) => ({ ...each, json: withoutPause(each.json, pauses[each.name]) }));
+  return { snapshot, consumers: consumers.filter(({ json }) => isCarried(json as ConsumerJson)) };
 }
 
-/** A consumer that has done all of the backup skips what its namesake has done, if both want the same messages. */
-function continued(json: object, namesake: object, offset: number): object {
-  const [own, other] = [json as ConsumerJson, namesake as ConsumerJson];
-  const filterOf = ({ config }: ConsumerJson): string => String(config.filter_subjects ?? config.filter_subject);
-  const isAlike = filterOf(own) === filterOf(other) && (other.config.deliver_policy as string) === 'all';
-  if (!isAlike || doneThrough(own) < offset) return json;
-  const position = { consumer_seq: own.state.delivered.consumer_seq, stream_seq: offset + doneThrough(other) };
-  return { config: own.config, state: { delivered: position, ack_floor: position } };
+async function* through(messages: Messages, lastSeq: number): Messages {
+  for await (const some of messages) yield some.filter(({ seq }) => seq <= lastSeq);
 }
 
-/** A consumer of all messages starts with the backup's. Any other continues at its first unacknowledged one. */
-function moved(json: object, offset: number): object {
-  const { config, state } = json as ConsumerJson;
-  const position =
-    (config.deliver_policy as string) === 'all'
-      ? { consumer_seq: 0, stream_seq: 0 }
-      : { consumer_seq: state.delivered.consumer_seq, stream_seq: offset + doneThrough(json) };
-  return { config, state: { delivered: position, ack_floor: position } };
+/** Servers create their own consumers for mirrors and sources again, but not one that a user has made for that. */
+function isCarried(consumer: ConsumerJson): boolean {
+  const { ack_policy: policy } = consumer.config;
+  return isLasting(consumer) || ((policy as string) === 'flow_control' && !isServers(consumer));
 }

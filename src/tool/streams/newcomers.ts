@@ -11,7 +11,7 @@ import type { Backup } from './backup-files.ts';
 import { findStream } from './configure.ts';
 import { openSnapshot } from './snapshot.ts';
 import type { StreamDocument } from './stream-config.ts';
-import { unfinishedOf } from './unfinished.ts';
+import { HOLDING_PREFIX, unfinishedOf } from './unfinished.ts';
 
 /** An identity, and the last sequence that a stream has from it (stream/lineage.ts). */
 export type Ancestor = readonly [identity: string, lastSeq: number];
@@ -24,7 +24,8 @@ export interface Lineage {
 /** The kind of stream that a restore finds under its name. */
 export type Occupant =
   | { readonly kind: 'none' }
-  | { readonly kind: 'newcomer'; readonly info: StreamInfo }
+  /** `holdings`: the names of those whose content it has, because a restore that failed has put it back. */
+  | { readonly kind: 'newcomer'; readonly info: StreamInfo; readonly holdings: readonly string[] }
   /** A newcomer with messages, which needs `--merge`. */
   | { readonly kind: 'written'; readonly info: StreamInfo }
   /** It has the backup's messages already. */
@@ -40,8 +41,10 @@ export async function occupantOf(
   const info = await findStream(api, wanted.name!);
   if (info === undefined) return { kind: 'none' };
   if (!api.isOurs || info.created === backup.created) return { kind: 'other' };
-  const ancestors = await ancestorsOf(api, info);
-  if (wasRestored(info, ancestors, backup)) return { kind: 'restored', info, ancestors };
+  const all = await ancestorsOf(api, info);
+  if (wasRestored(info, all, backup)) return { kind: 'restored', info, ancestors: all };
+  const holdings = all.map(([identity]) => identity).filter((identity) => identity.startsWith(HOLDING_PREFIX));
+  const ancestors = all.filter(([identity]) => !holdings.includes(identity));
   if (!isNewcomer(info, ancestors, backup)) return { kind: 'other' };
   const { config, state } = info as { readonly config: StreamDocument; readonly state: StreamState };
   const isUsed = state.last_seq > 0;
@@ -49,11 +52,11 @@ export async function occupantOf(
   const copies = [config, wanted].some(({ mirror, sources = [] }) => mirror !== undefined || sources.length > 0);
   if (isUsed && copies) return { kind: 'other' };
   const isBegun = unfinishedOf(config)?.work === 'restore';
-  if (merges || isBegun || wanted.name!.startsWith(MQTT_STREAM_PREFIX)) return { kind: 'newcomer', info };
+  if (merges || isBegun || wanted.name!.startsWith(MQTT_STREAM_PREFIX)) return { kind: 'newcomer', info, holdings };
   const subjectsOf = ({ subjects = [] }: StreamDocument): string => subjects.toSorted().join(' ');
   // It has been in use long enough to be rescued, or is meant for something else.
   if (ancestors.length > 1 || subjectsOf(config) !== subjectsOf(wanted)) return { kind: 'other' };
-  return { kind: isUsed ? 'written' : 'newcomer', info };
+  return isUsed ? { kind: 'written', info } : { kind: 'newcomer', info, holdings };
 }
 
 /**

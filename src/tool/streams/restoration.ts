@@ -1,16 +1,21 @@
 /**
  * Restores one stream: checks the backup, deals with an existing stream of that name, and sends the archive. It keeps no
  * state of its own from one step to the next that the cluster doesn't have, so any run can finish an earlier one.
+ *
+ * A stream in the way is sealed only after the merge was planned (merge/merged-content.ts) and tried (merge/trial.ts).
+ * If a later step fails all the same, it is put back.
  */
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo } from '@nats-io/jetstream';
+import { MQTT_STREAM_PREFIX } from '../../base/mqtt-session-api.ts';
 import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
-import { AdvisedError, apiCode, NAME_IN_USE, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
+import { AdvisedError, apiCode, describe, isForbidden, NAME_IN_USE, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
 import { harmlessLine } from '../output/index.ts';
 import { RESTORE_AGAIN_MS } from '../time-limits.ts';
 import { formatCountOf } from '../units.ts';
+import { encodeArchive } from './archives.ts';
 import { restoreCommand, timeOf, type Chains, type Run } from './backup-chains.ts';
 import { contentOf } from './backup-content.ts';
 import { checkFiles } from './backup-damage.ts';
@@ -21,22 +26,30 @@ import {
   holdingName,
   holdingsOf,
   holdNewcomer,
+  newerIn,
+  newerOf,
   oldestFirst,
   seal,
   type Holding,
 } from './holdings.ts';
 import { leftFolders, leftFolderText, removeLeftFolder, type LeftFolder } from './left-folders.ts';
+import { lackingAtFirst, lackingNewer } from './merge/comparison.ts';
+import { exceededLimit, merge, type Merged, type Newer } from './merge/merged-content.ts';
+import { changedOptions, InexactMerge } from './merge/options.ts';
+import { tryMerge } from './merge/trial.ts';
 import { identityOf, isAfter, occupantOf, type Occupant } from './newcomers.ts';
 import { Rehearsal } from './restore-rehearsal.ts';
-import { InterruptedRestore } from './send-archive.ts';
-import { sendBackup } from './send-backup.ts';
+import { InterruptedRestore, sendArchive } from './send-archive.ts';
+import { contentFor, sendBackup, withAncestors } from './send-backup.ts';
 import type { StreamDocument } from './stream-config.ts';
-import type { UnfinishedRestore } from './unfinished.ts';
+import { unfinishedOf, type UnfinishedRestore } from './unfinished.ts';
 
 /** The answer of a server before 0.5 to a deletion with a condition. */
 const EMPTY_REQUEST_EXPECTED = 10038;
 /** Rarely, a program creates the stream again just after its deletion, or an election interrupts the restore. */
 const MAX_ATTEMPTS = 5;
+/** The room of a deleted stream is free a moment later, so a restore that lacks room is tried this often. */
+const ATTEMPTS_FOR_ROOM = 3;
 
 export interface RestoreJob {
   readonly config: StreamDocument;
@@ -53,9 +66,17 @@ export class Restoration {
   readonly #mark: UnfinishedRestore;
   #occupant: Occupant = { kind: 'none' };
   #holdings: Holding[] = [];
+  /** Holdings whose content was put back into the newcomer, by a run that ended before it had deleted them. */
+  readonly #spent: Holding[] = [];
   #folders: readonly LeftFolder[] = [];
   #departure: Departure | undefined;
   #knowsConditions = true;
+  /** The creation time of the newcomer for which the merge was tried. */
+  #tried: string | undefined;
+  /** True once this run may have sealed a newcomer. */
+  #hasBegun = false;
+  /** The merge that was sent last. */
+  #merged: Merged | undefined;
 
   constructor(job: RestoreJob, context: Context) {
     this.#job = job;
@@ -70,6 +91,8 @@ export class Restoration {
     if (rehearsal.hasServer) await this.#survey();
     const messages = await this.#tryOut(rehearsal);
     await this.#departure?.askServer();
+    if (this.#occupant.kind === 'newcomer') await this.#tryMerge(this.#occupant.info);
+    else if (this.#occupant.kind === 'none' && this.#holdings.length > 0) await this.#plan([]);
     if (this.#occupant.kind === 'newcomer')
       this.#context.note(`${this.#name} was created again. A restore keeps its messages and consumers.`);
     for (const { name } of this.#holdings)
@@ -84,10 +107,17 @@ export class Restoration {
     if (this.#occupant.kind === 'newcomer') await this.#tryOut(await Rehearsal.begin(this.#context));
   }
 
-  /** Keeps a newcomer from changing while other streams are restored. A mirror can't be sealed, and is deleted. */
-  async hold(): Promise<void> {
+  /**
+   * Stops a newcomer that would act on the other streams while they are restored: one of the MQTT broker, or one that
+   * copies others. A mirror can't be sealed, and is deleted. Any other stays in service until its turn.
+   */
+  async holdEarly(): Promise<void> {
     if (this.#occupant.kind !== 'newcomer') return;
     const { info } = this.#occupant;
+    const { mirror, sources = [] } = info.config;
+    if (mirror === undefined && sources.length === 0 && !this.#name.startsWith(MQTT_STREAM_PREFIX)) return;
+    await this.#tryMerge(info);
+    this.#hasBegun = true;
     const api = await this.#context.api();
     if (info.config.mirror === undefined) return seal(api, info, this.#mark);
     await this.#preserve(api);
@@ -96,7 +126,7 @@ export class Restoration {
     this.#occupant = { kind: 'none' };
   }
 
-  /** Like `hold`, but first creates the stream if there is none. */
+  /** Like `holdEarly`, but first creates the stream if there is none. */
   async reserve(): Promise<void> {
     const api = await this.#context.api();
     if (this.#occupant.kind === 'none' && api.isOurs) {
@@ -104,7 +134,7 @@ export class Restoration {
       await api.request(`STREAM.CREATE.${this.#name}`, this.#job.config).catch(() => undefined);
       await this.#look(true);
     }
-    await this.hold();
+    await this.holdEarly();
   }
 
   /** Call it after `check`. @throws {ToolError} */
@@ -115,36 +145,33 @@ export class Restoration {
       this.#context.note(`${this.#name} was restored before, and stays as it is.`);
       return this.#cleanUp(api, occupant);
     }
-    const restored = await this.#sendUntilAccepted(api).catch((error: unknown) => {
-      throw this.#advised(error);
+    const restored = await this.#sendUntilAccepted(api).catch(async (error: unknown) => {
+      const isBack = await this.#putBack(api).catch(() => false);
+      throw isBack ? this.#refusal(error) : this.#advised(error);
     });
     const kept = this.#holdings.reduce((sum, { messages }) => sum + messages, 0);
     const info = await this.#cleanUp(api, restored);
     if (kept > 0) this.#context.note(`Merged ${formatCountOf(kept, 'newer message')} into ${this.#name}.`);
+    this.#noteChanges();
     return info;
   }
 
   async #sendUntilAccepted(api: ApiClient): Promise<Restored> {
     for (let attempt = 1; ; attempt++) {
-      const before = this.#occupant;
       try {
-        await this.#preserve(api);
-        const makeWay = before.kind === 'newcomer' ? () => this.#delete(api, before.info) : undefined;
-        const holdings = before.kind === 'newcomer' || before.kind === 'none' ? this.#holdings : [];
-        const info = await sendBackup(
-          this.#job.config,
-          { ...this.#job.run, holdings, makeWay, departure: this.#departure },
-          this.#context,
-        );
-        return { info, ancestors: holdings.map(({ name }) => [name, 0]) };
+        // Since the check, other streams were restored, and a program may have stored messages in this one.
+        const now = attempt === 1 && this.#occupant.kind === 'newcomer' ? await this.#look(true) : undefined;
+        return now?.kind === 'restored' ? now : await this.#send(api);
       } catch (error) {
+        const before = this.#occupant;
         const isInterrupted = error instanceof InterruptedRestore;
-        const mayPass = isInterrupted || (apiCode(error) === NAME_IN_USE && before.kind !== 'restored');
+        const lacksRoom =
+          this.#hasBegun && attempt < ATTEMPTS_FOR_ROOM && /insufficient|resource limits/.test(describe(error));
+        const isReplaced = apiCode(error) === NAME_IN_USE || apiCode(error) === STREAM_NOT_FOUND;
+        const mayPass = isInterrupted || lacksRoom || (isReplaced && before.kind !== 'restored');
         if (!mayPass || attempt === MAX_ATTEMPTS) throw error;
-        if (isInterrupted) {
-          this.#context.note(`The restore of ${this.#name} was interrupted, and begins again.`);
-          await delay(RESTORE_AGAIN_MS);
-        }
+        if (isInterrupted) this.#context.note(`The restore of ${this.#name} was interrupted, and begins again.`);
+        if (isInterrupted || lacksRoom) await delay(RESTORE_AGAIN_MS);
         const occupant = await this.#look(this.#job.merges || before.kind === 'newcomer');
         // An election may have come between the last step and its answer, or an earlier run has just ended.
         if (occupant.kind === 'restored') return occupant;
@@ -153,19 +180,113 @@ export class Restoration {
     }
   }
 
+  async #send(api: ApiClient): Promise<Restored> {
+    const { kind } = this.#occupant;
+    const newcomer = this.#occupant.kind === 'newcomer' ? this.#occupant.info : undefined;
+    if (newcomer !== undefined) await this.#tryMerge(newcomer);
+    this.#hasBegun ||= newcomer !== undefined;
+    await this.#preserve(api);
+    const holdings = kind === 'newcomer' || kind === 'none' ? this.#holdings.filter(hasContent) : [];
+    const names = holdings.map(({ name }) => name);
+    const plan = (this.#merged = holdings.length > 0 ? await this.#plan([]) : undefined);
+    const merged = plan && { content: await plan.content(), holdings: names };
+    const makeWay = newcomer && (() => this.#delete(api, newcomer));
+    const source = { ...this.#job.run, merged, makeWay, departure: this.#departure };
+    const info = await sendBackup(plan?.config ?? this.#job.config, source, this.#context);
+    const lacking = plan && merged ? lackingAtFirst(info, plan, merged.content.state.last_seq) : 0;
+    return { info, ancestors: names.map((name) => [name, 0]), lacking };
+  }
+
+  /** Plans the merge of the holdings, and of what is not in one yet. @throws {InexactMerge} */
+  async #plan(others: readonly Newer[]): Promise<Merged> {
+    const { config, run } = this.#job;
+    const api = await this.#context.api();
+    const newers = [...others];
+    for (const holding of this.#holdings) newers.push(await newerIn(api, holding));
+    newers.sort((a, b) => Date.parse(a.created) - Date.parse(b.created));
+    const configs = { saved: run.backup.parts.at(-1)!.config, wanted: config };
+    return merge(configs, () => contentFor(this.#name, run), newers);
+  }
+
+  /** Changes nothing. @throws {ToolError} if the merge could not be exact, or would fail */
+  async #tryMerge(newcomer: StreamInfo): Promise<void> {
+    // After the seal, only a merge or a failure brings the stream back into service.
+    if (this.#tried === newcomer.created || unfinishedOf(newcomer.config)?.work === 'restore') return;
+    const api = await this.#context.api();
+    try {
+      const others = this.#holds(newcomer.created) ? [] : [await newerOf(api, newcomer)];
+      await tryMerge(api, newcomer, await this.#plan(others));
+      this.#tried = newcomer.created;
+    } catch (error) {
+      const isPassing = error instanceof InterruptedRestore || apiCode(error) === STREAM_NOT_FOUND;
+      throw isPassing ? error : this.#refusal(error);
+    }
+  }
+
+  /** Gives a newcomer that has made way its place back, with all that it had. Resolves with false if it has not. */
+  async #putBack(api: ApiClient): Promise<boolean> {
+    if (!this.#hasBegun && this.#holdings.length === 0) return false;
+    const occupant = await this.#look(true);
+    const sealed = occupant.kind === 'newcomer' ? occupant.info : undefined;
+    if (sealed ? unfinishedOf(sealed.config)?.work !== 'restore' : occupant.kind !== 'none') return false;
+    if (sealed && !this.#holds(sealed.created)) this.#keep(await holdNewcomer(api, sealed, this.#mark, false));
+    const holding = sealed ? this.#holdings.find(({ created }) => created === sealed.created) : this.#holdings.at(-1);
+    if (holding?.config === undefined) return false;
+    const newer = await newerIn(api, holding);
+    const state = { ...this.#job.run.backup.parts.at(-1)!.state, last_seq: holding.lastSeq };
+    if (sealed) await this.#delete(api, sealed);
+    for (let attempt = 1; ; attempt++) {
+      const content = withAncestors({ state, consumers: newer.consumers, messages: newer.read() }, [[holding.name, 0]]);
+      try {
+        await sendArchive(api, this.#name, { config: holding.config, state }, encodeArchive(content));
+        break;
+      } catch (error) {
+        if (attempt === ATTEMPTS_FOR_ROOM || apiCode(error) === NAME_IN_USE) throw error;
+        await delay(RESTORE_AGAIN_MS);
+      }
+    }
+    if ((await lackingNewer(api, this.#name, newer, 0)) > 0) return false;
+    await this.#remove(api, holding);
+    this.#holdings = this.#holdings.filter((each) => each !== holding);
+    return true;
+  }
+
+  /** The error for a merge that has left the running stream in service. */
+  #refusal(error: unknown): unknown {
+    if (error instanceof AdvisedError) return error;
+    const reason = new ToolError(`${this.#name} can't be merged with its backup: ${describe(error)}`, { cause: error });
+    return new AdvisedError(reason, `${this.#name} stays in service. To have both: ${this.#commandForBoth}`);
+  }
+
   #advised(error: unknown): unknown {
+    if (error instanceof AdvisedError) return error;
     const names = this.#holdings.filter(({ unsaved }) => unsaved === undefined).map(({ name }) => name);
-    if (names.length > 0 || this.#occupant.kind === 'newcomer') {
+    if (names.length > 0 || this.#hasBegun) {
       const place = names.length > 0 ? names.join(', ') : `${this.#name}, which may be sealed`;
-      return new AdvisedError(error, `The newer messages are kept in ${place}. To finish, run this command again.`);
+      const remedy =
+        error instanceof InexactMerge
+          ? `For the backup's: ${this.#commandForBoth}`
+          : 'To finish, run this command again.';
+      return new AdvisedError(error, `The newer messages are kept in ${place}. ${remedy}`);
     }
     if (apiCode(error) !== NAME_IN_USE) return error;
+    const rule = 'Only a stream that was created anew after the backup makes way.';
+    return new AdvisedError(error, `${rule} To have both: ${this.#commandForBoth}`);
+  }
+
+  #noteChanges(): void {
+    const { config, size } = this.#merged ?? {};
+    if (config === undefined || size === undefined) return;
+    const changed = changedOptions(this.#job.config, config).join(', ');
+    if (changed !== '') this.#context.note(`${this.#name} keeps these options of the running stream: ${changed}.`);
+    const exceeded = exceededLimit(config, size);
+    if (exceeded !== undefined)
+      this.#context.note(`The ${exceeded} of ${this.#name} has dropped the oldest messages of the backup.`);
+  }
+
+  get #commandForBoth(): string {
     const other = `${this.#name}_OLD`;
-    const subjects = /^(KV|OBJ)_/.test(other) ? '' : ` --subjects ${other}`;
-    return new AdvisedError(
-      error,
-      `Only a stream that was created anew after the backup makes way. To have both: ${this.#command} --name ${other}${subjects}`,
-    );
+    return `${this.#command} --name ${other}${/^(KV|OBJ)_/.test(other) ? '' : ` --subjects ${other}`}`;
   }
 
   get #command(): string {
@@ -208,6 +329,9 @@ export class Restoration {
     const merges = mayMerge || this.#holdings.some(({ messages }) => messages > 0);
     const occupant = await occupantOf(await this.#context.api(), config, { backup: run.backup, merges });
     this.#occupant = occupant;
+    const isSpent = ({ name }: Holding): boolean => occupant.kind === 'newcomer' && occupant.holdings.includes(name);
+    this.#spent.push(...this.#holdings.filter(isSpent));
+    this.#holdings = this.#holdings.filter((holding) => !isSpent(holding));
     if (occupant.kind !== 'written') return occupant;
     const isRenamed = this.#name !== run.backup.parts.at(-1)!.config.name;
     throw new AdvisedError(
@@ -216,14 +340,22 @@ export class Restoration {
     );
   }
 
-  /** A seal can't be undone, so the room for a holding must be certain before. */
+  /** Verifies the backup, and estimates whether the account has room for it and for a holding. */
   #tryOut(rehearsal: Rehearsal): Promise<number> {
     const { config, run } = this.#job;
     const newcomer = this.#occupant.kind === 'newcomer' ? this.#occupant.info : undefined;
     const needsHolding = newcomer !== undefined && newcomer.state.messages > 0 && !this.#holds(newcomer.created);
     const { bytes = 0 } = newcomer?.state ?? {};
     const holding = needsHolding ? { config: holdingConfig(newcomer, this.#name, bytes), bytes } : undefined;
-    return rehearsal.restore(config, run, { replaces: newcomer !== undefined, holding });
+    // The running stream's subjects stay, and another stream may have taken those that it has given up.
+    const isChosen = String(config.subjects) !== String(run.backup.parts.at(-1)!.config.subjects);
+    const subjects =
+      newcomer !== undefined && newcomer.state.last_seq > 0 && !isChosen ? newcomer.config.subjects : undefined;
+    const wanted = { ...config, ...(subjects && { subjects }) };
+    return rehearsal.restore(wanted, run, { replaces: newcomer !== undefined, holding }).catch((error: unknown) => {
+      const isInService = holding !== undefined && unfinishedOf(newcomer!.config)?.work !== 'restore';
+      throw isInService ? this.#refusal(error) : error;
+    });
   }
 
   #holds(created: string): boolean {
@@ -232,18 +364,24 @@ export class Restoration {
 
   /** Afterwards, the newcomer and each folder that an earlier version has left are in holding streams. */
   async #preserve(api: ApiClient): Promise<void> {
-    const keep = (holding: Holding | undefined): void => {
-      if (holding !== undefined) this.#holdings = oldestFirst([...this.#holdings, holding]);
-    };
+    for (const holding of this.#spent.splice(0)) await this.#remove(api, holding);
     const occupant = this.#occupant;
     if (occupant.kind === 'newcomer' && !this.#holds(occupant.info.created))
-      keep(await holdNewcomer(api, occupant.info, this.#mark));
+      this.#keep(await holdNewcomer(api, occupant.info, this.#mark));
     for (const { directory, backup, created } of this.#folders) {
       if (this.#holds(created)) continue;
       this.#context.note(`Taking along ${directory}, which an interrupted restore has left.`);
       const { config } = backup.parts.at(-1)!;
-      keep(await hold(api, { ...(await contentOf(directory, backup)), config, created }, this.#mark));
+      this.#keep(await hold(api, { ...(await contentOf(directory, backup)), config, created }, this.#mark));
     }
+  }
+
+  #keep(holding: Holding): void {
+    this.#holdings = oldestFirst([...this.#holdings, holding]);
+  }
+
+  async #remove(api: ApiClient, { name, unsaved }: Holding): Promise<void> {
+    if (unsaved === undefined) await api.request(`STREAM.DELETE.${name}`).catch(ignoreMissing);
   }
 
   /** Another run may have put the restored stream in the newcomer's place. A server before 0.5 can't rule that out. */
@@ -256,29 +394,56 @@ export class Restoration {
     }
   }
 
+  /** @throws {ToolError} if the stream lacks messages of the backup, or of a holding that it was made from */
+  async #compare(api: ApiClient, holdings: readonly Holding[], known: number): Promise<void> {
+    const afterSeq = this.#job.run.backup.parts.at(-1)!.state.last_seq;
+    let lacking = known;
+    for (const holding of holdings.filter(({ messages }) => messages > 0)) {
+      const comparing = newerIn(api, holding).then((newer) => lackingNewer(api, this.#name, newer, afterSeq));
+      // Another run has compared the holding, and deleted it.
+      lacking = Math.max(lacking, (await comparing.catch(ignoreMissing)) ?? 0);
+    }
+    if (lacking === 0) return;
+    const names = holdings.filter(({ unsaved }) => unsaved === undefined).map(({ name }) => name);
+    throw new AdvisedError(
+      new ToolError(`${this.#name} lacks ${formatCountOf(lacking, 'message')} after its merge`),
+      `The backup is unchanged, and all newer messages are kept in ${names.join(', ') || this.#name}. "stream rm" gives them up.`,
+    );
+  }
+
   /** Removes what the stream has got. @throws {ToolError} if something is left, because it was restored without that */
-  async #cleanUp(api: ApiClient, { info, ancestors }: Restored): Promise<StreamInfo> {
+  async #cleanUp(api: ApiClient, { info, ancestors, lacking = 0 }: Restored): Promise<StreamInfo> {
     const has = (name: string): boolean => ancestors.some(([identity]) => identity === name);
+    await this.#compare(
+      api,
+      this.#holdings.filter(({ name }) => has(name)),
+      lacking,
+    );
     const advice: string[] = [];
     for (const folder of this.#folders) {
       if (has(holdingName(this.#name, folder.created))) await removeLeftFolder(folder);
       else advice.push(leftFolderText(folder));
     }
-    for (const { name, messages, unsaved } of this.#holdings) {
-      if (!has(name) && messages > 0) advice.push(`Publish those of the stream ${name} again, and then delete it.`);
-      else if (unsaved === undefined) {
-        await api.request(`STREAM.DELETE.${name}`).catch((error: unknown) => {
-          if (apiCode(error) !== STREAM_NOT_FOUND) throw error;
-        });
-      }
+    for (const holding of this.#holdings) {
+      const { name, messages } = holding;
+      if (has(name) || messages === 0) await this.#remove(api, holding);
+      else advice.push(`Publish those of the stream ${name} again, and then delete it.`);
     }
     if (advice.length === 0) return info;
     throw new AdvisedError(new ToolError(`${this.#name} was restored without its newer messages`), advice.join('\n'));
   }
 }
 
-type Restored = Pick<Occupant & { readonly kind: 'restored' }, 'info' | 'ancestors'>;
+interface Restored extends Pick<Occupant & { readonly kind: 'restored' }, 'info' | 'ancestors'> {
+  /** See `lackingAtFirst`. */
+  readonly lacking?: number;
+}
 
-function isForbidden(error: unknown): boolean {
-  return error instanceof Error && (error.name === 'PermissionViolationError' || isForbidden(error.cause));
+function hasContent({ lastSeq, unsaved }: Holding): boolean {
+  return lastSeq > 0 || unsaved?.length !== 0;
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (apiCode(error) !== STREAM_NOT_FOUND) throw error;
+  return undefined;
 }

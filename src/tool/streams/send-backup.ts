@@ -8,14 +8,13 @@ import { contentOf, hasSources } from './backup-content.ts';
 import { readPart } from './backup-files.ts';
 import { BucketRenaming } from './bucket-renaming.ts';
 import type { Departure } from './departure.ts';
-import { merged, type Holding } from './holdings.ts';
 import { identityOf, type Ancestor, type Lineage } from './newcomers.ts';
 import { sendArchive } from './send-archive.ts';
 import type { StreamDocument } from './stream-config.ts';
 
 interface Source extends Pick<Run, 'directory' | 'backup'> {
-  /** Their content follows that of the backup. */
-  readonly holdings?: readonly Holding[];
+  /** The content to send in the backup's place, and the names of the holdings that are part of it. */
+  readonly merged?: { readonly content: ArchiveContent; readonly holdings: readonly string[] } | undefined;
   /** Undefined unless the backup must be fitted to another kind of server. */
   readonly departure?: Departure | undefined;
   /** Deletes the stream that has the name now. */
@@ -46,24 +45,27 @@ export async function sendBackup(config: StreamDocument, source: Source, context
 
 /** A full backup that needs no change is sent as it is, so it may also have the format of other tools. */
 async function archiveOf(api: ApiClient, stream: string, source: Source): Promise<AsyncIterable<Buffer>> {
-  const { directory, backup, holdings = [], departure } = source;
+  const { directory, backup, merged, departure } = source;
   const { config, identity, state } = backup.parts.at(-1)!;
   const renaming = BucketRenaming.between(config, stream);
   if (departure !== undefined)
     return departure.encode(await contentOf(directory, backup), (content) => renaming?.content(content) ?? content);
   // By these, a later run knows what the stream has got. No mirror or source has copied from such an identity.
-  const marks = holdings.map(({ name }): Ancestor => [name, 0]);
+  const marks = (merged?.holdings ?? []).map((name): Ancestor => [name, 0]);
   if (identity === undefined && api.isOurs) marks.push([identityOf(backup), state.last_seq]);
   if (backup.parts.length === 1 && !hasSources(backup) && !renaming && marks.length === 0) {
     return readPart(directory, backup.parts[0]);
   }
-  const saved = await contentOf(directory, backup);
-  let content = renaming?.content(saved) ?? saved;
-  for (const holding of holdings) content = await merged(api, content, holding);
-  return encodeArchive(withAncestors(content, marks));
+  return encodeArchive(withAncestors(merged?.content ?? (await contentFor(stream, source)), marks));
 }
 
-function withAncestors(content: ArchiveContent, marks: readonly Ancestor[]): ArchiveContent {
+/** The content of a backup, as the stream of this name gets it. */
+export async function contentFor(stream: string, { directory, backup }: Source): Promise<ArchiveContent> {
+  const saved = await contentOf(directory, backup);
+  return BucketRenaming.between(backup.parts.at(-1)!.config, stream)?.content(saved) ?? saved;
+}
+
+export function withAncestors(content: ArchiveContent, marks: readonly Ancestor[]): ArchiveContent {
   if (marks.length === 0) return content;
   const { earlier = [] }: Lineage = content.lineage ?? {};
   return { ...content, lineage: { ancestors: [], sources: [], ...content.lineage, earlier: [...marks, ...earlier] } };

@@ -24,7 +24,15 @@ export interface UnfinishedRestore {
   readonly backup: string;
   readonly at: string;
   /** Only on a holding stream: the creation time and the end of the stream that it has taken the content of. */
-  readonly holds?: { readonly created: string; readonly lastSeq: number; readonly messages: number };
+  readonly holds?: {
+    readonly created: string;
+    readonly lastSeq: number;
+    readonly messages: number;
+    /** Its configuration before it was sealed. Undefined: version 0.5 has sealed it. */
+    readonly config?: StreamDocument | undefined;
+  };
+  /** Only on the stream that makes way: the former values of the options that sealing changes. */
+  readonly unsealed?: StreamDocument;
 }
 
 /** `close`: the consumers are paused, but publishes are still stored. `import`: a copy's consumers are paused. */

@@ -7,10 +7,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client } from '../clients/client.ts';
 import { addConsumer, addStream, api, type ConsumerInfo, fetch, readStream, streamInfo } from '../clients/jetstream.ts';
-import { createStream } from '../scenario.ts';
+import { createStream, scenario } from '../scenario.ts';
 import type { Stage } from '../stage.ts';
-import { Crew, killedAtEachRequest, type Trial } from './killed-command.ts';
-import { urlOf } from './simulated-tool.ts';
+import { Crew, killedAtEachRequest, Trial } from './killed-command.ts';
+import { runCommand, urlOf } from './simulated-tool.ts';
 
 const CONFIGS = { LOG: { num_replicas: 3 }, JOBS: { num_replicas: 3, retention: 'workqueue' } } as const;
 const WORKER = { ack_wait: 1e9 };
@@ -142,6 +142,59 @@ killedAtEachRequest('an import that switches, while clients use both sides', asy
   await assertWhole(trial, crew);
   crew.assertHasAll('WHOLE', await payloadsOf(stage, 'WHOLE'));
   assert.equal(await crew.publish(sides[0], 'LOG'), false);
+});
+
+killedAtEachRequest('an import that switches, and is overtaken by a second one', async (trial) => {
+  const { stage } = trial;
+  const [crew, old] = [new Crew(stage), stage.client('old', { user: 'other' })];
+  await furnish(stage, crew, old);
+  await createStream(stage, 'NEWS', { retention: 'interest' }, old);
+  assert.ok(await addConsumer(old, 'NEWS.reader', {}));
+  await crew.fill(old, 'NEWS', 3);
+  crew.keepWorking(stage.client('new'), 'JOBS.worker');
+  await trial.overtake(() => `import --from ${urlOf(stage.world, 'other')} --switch`);
+  await assertWhole(trial, crew);
+  assert.equal((await api<ConsumerInfo>(stage.operator.admin, 'CONSUMER.INFO.NEWS.reader'))?.num_pending, 3);
+  for (const name of ['LOG', 'JOBS', 'NEWS']) assert.equal(await crew.publish(old, name), false);
+});
+
+killedAtEachRequest('a merge that is overtaken by a second one', async (trial) => {
+  const [crew, program] = [new Crew(trial.stage), trial.stage.client('program')];
+  const backups = await backUpAndLose(trial, crew);
+  for (const [name, config] of Object.entries(CONFIGS)) {
+    await createStream(trial.stage, name, config, program);
+    await crew.fill(program, name, 3);
+  }
+  assert.ok(await addConsumer(program, 'JOBS.worker', WORKER));
+  crew.keepWorking(program, 'JOBS.worker');
+  await trial.overtake(() => `server restore ${trial.directory(backups)} --merge`);
+  await assertWhole(trial, crew);
+});
+
+const ROOM = { nodes: 1, isTestOnly: true } as const;
+scenario('a merge that finds its room taken after the trial puts the running stream back', ROOM, async (stage) => {
+  const { world, operator } = stage;
+  const [{ admin }, trial, crew] = [operator, new Trial(stage, 0), new Crew(stage)];
+  const backup = trial.directory();
+  await createStream(stage, 'LOG', { max_bytes: 500e6 });
+  await crew.fill(admin, 'LOG', 2);
+  await trial.run(`stream backup LOG ${backup}`);
+  assert.ok(await api(admin, 'STREAM.DELETE.LOG'));
+  await createStream(stage, 'LOG', { max_bytes: 100e6, max_age: 1e15, allow_msg_schedules: true });
+  assert.ok(await addConsumer(admin, 'LOG.reader', {}));
+  await crew.fill(admin, 'LOG', 3);
+  const { config } = (await streamInfo(admin, 'LOG'))!;
+  const delay = (_: number, head: string): Promise<unknown> | undefined =>
+    head.startsWith('HPUB $JS.API.STREAM.UPDATE.LOG') ? createStream(stage, 'GREEDY', { max_bytes: 800e6 }) : undefined;
+  const { code, text } = await runCommand(world, `stream restore ${backup} --merge`, { delay });
+  assert.deepEqual([code, /insufficient[^]*LOG stays in service/.test(text)], [1, true], text);
+  assert.deepEqual((await streamInfo(admin, 'LOG'))?.config, config);
+  await crew.fill(admin, 'LOG', 1);
+  assert.equal((await fetch(world, admin, { consumer: 'LOG.reader', batch: 9, expiresMs: 100 })).length, 4);
+  assert.ok(await api(admin, 'STREAM.DELETE.GREEDY'));
+  await trial.run(`stream restore ${backup} --merge`);
+  crew.assertHasAll('LOG', await payloadsOf(stage, 'LOG'));
+  assert.doesNotMatch(JSON.stringify(await api(admin, 'STREAM.LIST')), /MERGING/);
 });
 
 killedAtEachRequest('an import of closed streams from a backup', async (trial) => {

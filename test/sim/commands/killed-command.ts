@@ -20,7 +20,7 @@ const STRIDE = process.env['SIM_SEED'] === undefined ? 8 : 1;
 /** One world, in which one command is killed. */
 export class Trial {
   readonly stage: Stage;
-  /** False if the command had ended before the request at which it was to be killed. */
+  /** False if the command had ended before the request at which it was to be killed or overtaken. */
   wasKilled = false;
   readonly #request: number;
 
@@ -45,10 +45,21 @@ export class Trial {
 
   /** Runs a command until its death. Resolves with its exit code if it has ended before. */
   async kill(line: string): Promise<number | undefined> {
-    const { code } = await runCommand(this.stage.world, line, this.#request);
+    const { code } = await runCommand(this.stage.world, line, { killedAfter: this.#request });
     this.wasKilled = code === undefined;
     await this.stage.world.sleep(PAUSES_MS[(this.#request + SEED) % PAUSES_MS.length]!);
     return code;
+  }
+
+  /** Holds a command before one of its requests, while a second run of it does all the work. The first may then fail. */
+  async overtake(lineOf: () => string): Promise<void> {
+    let overtaking: Promise<unknown> | undefined;
+    const delay = (count: number): Promise<unknown> | undefined =>
+      count === this.#request ? (overtaking = runCommand(this.stage.world, lineOf())) : undefined;
+    await runCommand(this.stage.world, lineOf(), { delay });
+    this.wasKilled = (await overtaking) !== undefined;
+    await this.stage.world.sleep(PAUSES_MS[1]!);
+    await this.run(lineOf());
   }
 
   /** Kills a command, and runs it again. `lineOf` is called for each run, so that it can name a new directory. */

@@ -41,12 +41,23 @@ export function urlOf(world: World, user = 'app'): string {
   return `nats://${user}:secret@${world.random.pick(world.nodes).host}:${CLIENT_PORT}`;
 }
 
-/** `killedAfter`: the number of the last message that leaves the process. No answer to that one is read. */
-export function runCommand(world: World, line: string, killedAfter = Infinity): Promise<ToolRun> {
+export interface Mishaps {
+  /** The number of the last message that leaves the process. No answer to that one is read. */
+  readonly killedAfter?: number;
+  /** Called for each message, with its number and its first line. It and all later ones wait for the result. */
+  readonly delay?: (count: number, head: string) => Promise<unknown> | undefined;
+}
+
+export function runCommand(
+  world: World,
+  line: string,
+  { killedAfter = Infinity, delay }: Mishaps = {},
+): Promise<ToolRun> {
   const own = new Process(HOST, world.time, world.random.fork());
   world.history.note('TOOL', line);
   return new Promise((resolve, reject) => {
     let [text, sent] = ['', 0];
+    let delayed: Promise<unknown> | undefined;
     const end = (code: number | undefined): void => {
       if (!own.isAlive) return;
       own.stop();
@@ -58,7 +69,14 @@ export function runCommand(world: World, line: string, killedAfter = Infinity): 
       for (let at = 0; at < bytes.length && own.isAlive;) {
         const [head, payloadBytes] = COMMAND.exec(bytes.toString('latin1', at, at + LONGEST_LINE))!;
         const next = at + head.length + (payloadBytes === undefined ? 0 : Number(payloadBytes) + 2);
-        send(bytes.subarray(at, next));
+        const message = bytes.subarray(at, next);
+        delayed ??= payloadBytes === undefined ? undefined : delay?.(sent + 1, head);
+        if (delayed === undefined) send(message);
+        else {
+          void delayed.then(() => {
+            send(message);
+          });
+        }
         at = next;
         if (payloadBytes === undefined || ++sent < killedAfter) continue;
         world.history.note('TOOL', `sends its last message: ${head.trim()}`);

@@ -1,6 +1,6 @@
 /**
  * Sends the parts of an archive to the leader of the stream being restored, on this node or another. Repeating a part
- * does no harm: messages have fixed sequences, and an existing consumer was restored before.
+ * does no harm: messages have fixed sequences, and a consumer comes with its position.
  */
 import { CONSUMER_EXISTS } from '../../../base/api-errors.ts';
 import { NoRoomError, UnavailableError } from '../../../base/errors.ts';
@@ -86,7 +86,17 @@ export class RestoreTarget {
     const at = { backend: this.#backend, account: instance.account, stream: instance, consumers };
     const read = readArchivedConsumer(at, name, json);
     if (!read.ok) return read.problem;
-    const result = await consumers.restoreArchived(read.consumer);
+    const isMirror = instance.config.restoring !== true;
+    // The catalogue learns first that a mirror is opened, so the two entries below come before that in the stream's log.
+    const listed = this.#cluster.catalogue.stream(instance.account, instance.config.name)?.config;
+    if (isMirror && (listed?.mirror === undefined || instance.config.mirror === undefined)) {
+      return 'the stream is no longer a mirror';
+    }
+    // They are proposed together: a stream that is opened between them would drop the consumer's messages.
+    const [, result] = await Promise.all([
+      isMirror && consumers.delete(name),
+      consumers.restoreArchived(read.consumer),
+    ]);
     if (result.ok || result.error === CONSUMER_EXISTS) return undefined;
     return `consumer ${name}: ${result.error.description}`;
   }

@@ -1,0 +1,9 @@
+/**
+ * The headers that make an API call about a stream conditional on the state that its sender saw. With them, the second
+ * of two overlapping commands can't undo the first. Other servers, and versions before 0.6, ignore them.
+ */
+
+/** The stream's creation time. A stream of that name with another one counts as not found. */
+export const IF_CREATED_HEADER = 'Millrace-If-Created';
+/** The stream must be a mirror. One that has become a normal stream answers as to a restore: its name is in use. */
+export const IF_MIRROR_HEADER = 'Millrace-If-Mirror';

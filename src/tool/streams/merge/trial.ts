@@ -1,0 +1,97 @@
+/**
+ * Tries a merge on the server, while the running stream stays in service. After the user's permissions, the whole
+ * result is loaded into a hidden stream, which the server discards. That takes as much room as the merge, and shows
+ * whether the consumers fit together.
+ */
+import type { ConsumerConfig, StreamInfo } from '@nats-io/jetstream';
+import type { ApiClient } from '../../connection/index.ts';
+import { apiCode, INVALID_JSON, NAME_IN_USE } from '../../failure.ts';
+import { encodeArchive, type ArchivedProgress, type BackupConsumer, type Messages } from '../archives.ts';
+import { consumersOf, isClients, withPause } from '../closed-stream.ts';
+import { holdingConfig, holdingName } from '../holdings.ts';
+import { tryCall, tryDeleting, tryPausing, tryReading, tryRestoring, tryUpdating } from '../permissions.ts';
+import { sendArchive } from '../send-archive.ts';
+import type { StreamDocument } from '../stream-config.ts';
+import type { Merged } from './merged-content.ts';
+import { limitOf } from './options.ts';
+
+/** The answer to a restore whose archive was refused. */
+const RESTORE_FAILED = 10062;
+/** About what a holding stream needs for a consumer. */
+const CONSUMER_BYTES = 2048;
+
+/** @throws {Error} with the reason if the merge would fail */
+export async function tryMerge(api: ApiClient, newcomer: StreamInfo, merged: Merged): Promise<void> {
+  const { name } = newcomer.config;
+  const hasMessages = newcomer.state.messages > 0;
+  await tryReplacing(api, name, merged.config);
+  if (hasMessages) await tryHolding(api, newcomer);
+  const content = await merged.content();
+  const consumers = content.consumers.map(idle);
+  // An empty stream is put back if its restore fails, which is cheaper than sending each backup twice.
+  if (!hasMessages && newcomer.state.consumer_count === 0) return;
+  const archive = encodeArchive({ ...content, consumers, messages: hasMessages ? content.messages : nothing() });
+  const config = trialConfig(newcomer, merged.config);
+  await sendArchive(api, config.name!, { config, state: content.state, trial: true }, archive).catch(
+    (error: unknown) => {
+      // A server before 0.6 knows no trials, and the name is in use if another run has come further.
+      if (apiCode(error) === INVALID_JSON || apiCode(error) === NAME_IN_USE) return;
+      // An empty stream needs no holding stream, so only its consumers count.
+      if (hasMessages || apiCode(error) === RESTORE_FAILED) throw error;
+    },
+  );
+}
+
+async function tryReplacing(api: ApiClient, name: string, config: StreamDocument): Promise<void> {
+  await tryDeleting(api, name);
+  await tryUpdating(api, name);
+  await tryRestoring(api, name);
+  // A server checks the configuration before it looks at the name.
+  await api.request(`STREAM.RESTORE.${name}`, { config, state: {} }).catch((error: unknown) => {
+    if (apiCode(error) !== NAME_IN_USE) throw error;
+  });
+}
+
+async function tryHolding(api: ApiClient, { config: { name }, created }: StreamInfo): Promise<void> {
+  const holding = holdingName(name, created);
+  await tryCall(api, 'STREAM.NAMES', { subject: holding });
+  await tryReading(api, holding);
+  await tryDeleting(api, holding);
+  const consumers = (await consumersOf(api, name)).filter(isClients);
+  await tryPausing(
+    api,
+    name,
+    consumers.map((consumer) => consumer.name),
+  );
+}
+
+/**
+ * The trial has the name of the holding stream. Beside the running stream, it reserves as much as the holding stream and
+ * the result will together.
+ */
+function trialConfig(newcomer: StreamInfo, config: StreamDocument): StreamDocument {
+  const { name, subjects } = holdingConfig(newcomer, newcomer.config.name, 0);
+  const { republish: _republish, subject_transform: _transform, mirror: _mirror, sources: _sources, ...own } = config;
+  const { bytes, consumer_count: consumers } = newcomer.state;
+  const growth = Math.max(0, limitOf(config.max_bytes) - Math.max(0, newcomer.config.max_bytes));
+  const maxBytes = Math.min(limitOf(config.max_bytes), bytes + consumers * CONSUMER_BYTES + growth);
+  return {
+    ...own,
+    name: name!,
+    subjects: subjects!,
+    mirror_direct: false,
+    metadata: {},
+    max_bytes: maxBytes === Infinity ? -1 : maxBytes,
+  };
+}
+
+/** A consumer of the trial neither delivers nor stores dead letters. */
+function idle({ name, json }: BackupConsumer): BackupConsumer {
+  const { config, state } = json as { readonly config: ConsumerConfig; readonly state: ArchivedProgress };
+  const jobs = state._millrace && { ...state._millrace, dead: [] };
+  return { name, json: withPause({ config: { ...config, metadata: {} }, state: { ...state, _millrace: jobs } }) };
+}
+
+async function* nothing(): Messages {
+  // No messages.
+}
