@@ -9,7 +9,16 @@ import { AdvisedError, apiCode, describe, STREAM_NOT_FOUND, ToolError } from '..
 import { mapConcurrently } from '../map-concurrently.ts';
 import type { Column } from '../output/index.ts';
 import { argument, flag } from '../parameters/index.ts';
-import { applyKeep, backUp, checkKeep, KEEP, makeRoom, withChainLock, type BackupOptions } from '../streams/backup.ts';
+import {
+  applyKeep,
+  backUp,
+  checkKeep,
+  KEEP,
+  makeRoom,
+  READ_ALL,
+  withChainLock,
+  type BackupOptions,
+} from '../streams/backup.ts';
 import { finishRenames, leftOut, runAt, setAside, streamChainsIn, timeOf } from '../streams/backup-chains.ts';
 import { holdsBackup, readBackup } from '../streams/backup-files.ts';
 import { LOCK, withLock } from '../streams/backup-lock.ts';
@@ -75,20 +84,21 @@ const BACKUP_PARAMETERS = {
   directory: argument('DIRECTORY', 'Directory of the backup; it is created if it does not exist'),
   check: flag('Let the server verify all messages first'),
   keep: KEEP,
+  readAll: READ_ALL,
 } as const;
 
 export const BACKUP = command({
   summary: 'Back up all streams of the account with their consumers',
   parameters: { ...BACKUP_PARAMETERS, incremental: flag('Add new messages to the backup in the directory') },
   examples: ['account backup ./backup', 'account backup ./backup --incremental'],
-  run: (input, context) => backUpAccount({ ...input, verifies: input.keep !== undefined }, context),
+  run: (input, context) => backUpAccount({ ...input, verifies: input.keep !== undefined || input.readAll }, context),
 });
 
-/** Unlike `account backup`, this always reads the backup again to verify it. */
+/** Unlike `account backup`, this always reads again what it has written. */
 export const VERIFIED_BACKUP = command({
   summary: 'Back up the changes of all streams of the account since the last backup, and verify it',
   details:
-    'Fails if anything is damaged or missing. Earlier backups stay, unless --keep is given. For other accounts, run it with a user and a directory for each.',
+    'Fails if what it has written is damaged, or an earlier file is missing or changed. Only --read-all reads all of those. Earlier backups stay, unless --keep is given. For other accounts, run it with a user and a directory for each.',
   parameters: BACKUP_PARAMETERS,
   examples: ['server backup ./backup', 'server backup ./backup --keep 30d'],
   run: (input, context) => backUpAccount({ ...input, incremental: true, verifies: true }, context),

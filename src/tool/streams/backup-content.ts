@@ -26,6 +26,27 @@ export async function checkBackup(directory: string, backup: Backup, context: Co
   return messages;
 }
 
+/**
+ * Verifies the last increment of a backup without reading the earlier parts. Those had all messages up to their cut, so
+ * it must have the live ones after that. Returns the number of messages that the backup restores.
+ * @throws {ToolError} if it is damaged, or differs from its cut
+ */
+export async function checkIncrement(directory: string, { parts }: Backup): Promise<number> {
+  const [before, part] = parts.slice(-2) as [BackupPart, BackupPart];
+  const { first_seq: firstSeq, last_seq: lastSeq, messages } = part.state;
+  const from = Math.max(firstSeq, before.state.last_seq + 1);
+  let expected = Math.max(0, lastSeq + 1 - from);
+  for (const [first, last] of await removedAt(directory, part))
+    expected -= Math.max(0, last + 1 - Math.max(first, from));
+  const isKept = keeper(from, await removedAt(directory, part));
+  let found = 0;
+  for await (const some of messagesOf(directory, part)) found += some.filter(({ seq }) => isKept(seq)).length;
+  if (found === expected) return messages;
+  throw new ToolError(
+    `${part.file} has ${formatCount(found)} new messages, and the stream had ${formatCount(expected)}`,
+  );
+}
+
 function messagesOf(
   directory: string,
   part: BackupPart,

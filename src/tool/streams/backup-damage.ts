@@ -1,11 +1,15 @@
 /**
- * Checks the files of a backup before it is restored. If one is damaged, it looks for the latest backup run whose files
- * are intact.
+ * Checks the files of a backup before it is restored or continued. For a restore, it also looks for the latest backup
+ * run whose files are intact.
  */
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { AdvisedError, describe } from '../failure.ts';
 import { restoreCommand, runAt, timeOf, type Chains, type Run } from './backup-chains.ts';
-import { readPart, type BackupFile } from './backup-files.ts';
+import { CONFIG_FILE, INCREMENTS_FILE, readPart, type Backup, type BackupFile } from './backup-files.ts';
+
+/** Reading this much takes a small part of the time that the command needs to start. */
+const ALWAYS_READ_BYTES = 4 * 1024 * 1024;
 
 /** For each file that was read: why it is unusable, or undefined. Runs of one chain share most of their files. */
 type Findings = Map<string, string | undefined>;
@@ -22,6 +26,20 @@ export async function checkFiles(run: Run, chains: Chains): Promise<void> {
       ? 'No earlier backup of this stream is whole.'
       : `The last backup that is whole: ${restoreCommand(chains.directory)} --at ${timeOf(whole)}`,
   );
+}
+
+/**
+ * Checks the files of a chain before a run adds to it, at a cost that doesn't grow with them. A file is read only if its
+ * size is wrong, if it was changed after the last run, or if the whole chain is small.
+ * @throws {ToolError} if a file is missing or its checksum is wrong
+ */
+export async function checkCheaply(directory: string, { parts }: Backup): Promise<void> {
+  const lastRun = await stat(join(directory, parts.length > 1 ? INCREMENTS_FILE : CONFIG_FILE));
+  const isSmall = parts.reduce((sum, { bytes = Infinity }) => sum + bytes, 0) <= ALWAYS_READ_BYTES;
+  for (const part of parts) {
+    const { size, mtimeMs } = await stat(join(directory, part.file));
+    if (isSmall || size !== part.bytes || mtimeMs > lastRun.mtimeMs) await readThrough(directory, part);
+  }
 }
 
 async function lastWholeBefore(run: Run, chains: Chains, findings: Findings): Promise<Run | undefined> {

@@ -11,6 +11,7 @@ import { AdvisedError, describe, isVolumeFull, ToolError, UsageError } from '../
 import { argument, duration, flag } from '../parameters/index.ts';
 import { formatBytes, formatCountOf } from '../units.ts';
 import { chainsOf, expired, finishRenames, removeOlder, succeed, type Chains } from './backup-chains.ts';
+import { checkCheaply } from './backup-damage.ts';
 import {
   DATA_FILE,
   discardPart,
@@ -35,6 +36,8 @@ export const KEEP = duration('Delete the chains that were set aside longer ago t
   placeholder: 'AGE',
 });
 
+export const READ_ALL = flag('Read the earlier runs back too, and begin a new chain if they are damaged');
+
 export const BACKUP = command({
   summary: 'Back up a stream to a directory',
   parameters: {
@@ -44,6 +47,7 @@ export const BACKUP = command({
     check: flag('Let the server verify all messages first'),
     incremental: flag('Add new messages to the backup in the directory'),
     keep: KEEP,
+    readAll: READ_ALL,
   },
   examples: ['stream backup ORDERS ./orders-backup --consumers', 'stream backup ORDERS ./orders-backup --incremental'],
   run: async (input, context) => {
@@ -51,7 +55,7 @@ export const BACKUP = command({
     checkKeep(input);
     const info = await streamInfo(await context.api(), input.stream);
     noteUnfinished([info], context);
-    const options = { ...input, directory: resolve(directory), verifies: keep !== undefined };
+    const options = { ...input, directory: resolve(directory), verifies: keep !== undefined || input.readAll };
     if (keep !== undefined) await makeRoom(options.directory, keep, context);
     const { config, state, bytes, added, damage } = await backUp(info, options, context);
     await context.output.document({ config, state, bytes, directory }, () => {
@@ -110,8 +114,10 @@ export interface BackupOptions extends Omit<Wanted, 'stream'> {
   /** Ends with its own name, not with a slash or dot. */
   readonly directory: string;
   readonly incremental: boolean;
-  /** Reads the backup again. A chain that has increments, or replaces another, is read in any case. */
+  /** Reads a full backup again. An increment, and a chain that replaces another, are read in any case. */
   readonly verifies: boolean;
+  /** Also reads the earlier parts of a chain that gets an increment. */
+  readonly readAll: boolean;
 }
 
 interface BackupResult extends Snapshot {
@@ -202,7 +208,9 @@ async function addToChain(job: Job, context: Context): Promise<BackupResult | Ch
   const part = await receiveIncrement(directory, before, job, context);
   if (typeof part === 'string') return { reason: part };
   const backup: Backup = { created, parts: [...before.parts, part] };
-  const messages = await verify(directory, backup, context).catch(damaged);
+  const messages = await (
+    job.readAll ? verify(directory, backup, context) : verifyAdded(directory, before, backup)
+  ).catch(damaged);
   if (typeof messages !== 'number') {
     await discardPart(directory, before.parts.length);
     return messages;
@@ -220,6 +228,12 @@ async function replaceChain(job: Job, { reason, isDamage }: ChainEnd, context: C
   const aside = await succeed(directory);
   context.note(`${stream}: began a new chain, and kept the former one as ${aside!}: ${reason}`);
   return { ...result, damage: isDamage && `the former chain is damaged: ${reason}` };
+}
+
+async function verifyAdded(directory: string, before: Backup, backup: Backup): Promise<number> {
+  await checkCheaply(directory, before);
+  const { checkIncrement } = await import('./backup-content.ts');
+  return checkIncrement(directory, backup);
 }
 
 export async function verify(directory: string, backup: Backup, context: Context): Promise<number> {
