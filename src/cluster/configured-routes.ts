@@ -128,6 +128,11 @@ export class ConfiguredRoutes {
     ];
   }
 
+  /** The routes whose names have no address. */
+  unresolved(): string[] {
+    return this.#routesToOthers().flatMap((route) => (addressesOf(route).length === 0 ? route.name : []));
+  }
+
   #routesToOthers(): Route[] {
     return this.#resolved.filter((route) => !(isOneNode(route) && this.#ownNames.has(route.name)));
   }

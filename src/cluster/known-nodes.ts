@@ -9,6 +9,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import { ANOTHER_CLUSTER, ClusterIdentity, formerClusterId, INVITATION } from './cluster-identity.ts';
 import { ConfiguredRoutes, type Resolve } from './configured-routes.ts';
+import { isMistake, UNRESOLVED } from './link-failures.ts';
 import { FRAME, type Description, type Links } from './links.ts';
 import { FORGET_REMOVED_MS, PROBE_MS, PROBE_WHEN_COMPLETE_MS, SLOW_PROBE_MS } from './time-limits.ts';
 import type { NodeInfo } from './types.ts';
@@ -132,6 +133,32 @@ export class KnownNodes {
   missing(): string[] {
     const away = [...this.#known.values()].filter(({ node, jetstream }) => jetstream && !this.#reached(node));
     return [...this.#routes.silentRoutes(), ...away.map(({ node }) => node).sort()];
+  }
+
+  /** Why routes and known nodes are not reached, as `<route or node>: <cause>`. */
+  obstacles(): string[] {
+    const { links } = this.#options;
+    const routes = [...this.#routes.addresses()].filter(([, node]) => !this.#reached(node)).map(([address]) => address);
+    const failed = [...this.#routes.unresolved(), ...routes].filter((route) => this.#failures.has(route));
+    const away = [...this.#known.values()].filter(({ node }) => !this.#reached(node));
+    return [
+      ...failed.map((route) => `${route}: ${this.#failures.get(route)!}`),
+      ...away.flatMap((peer) => {
+        const cause = this.#sharedAddress(peer) ?? links.failureOf(peer.node);
+        return cause === undefined || failed.includes(peer.address) ? [] : `${peer.node}: ${cause}`;
+      }),
+    ];
+  }
+
+  /** A configuration that was copied from node to node often keeps its `advertise`. */
+  #sharedAddress({ node, address }: Description): string | undefined {
+    const isShared = address === this.#self.address && !address.startsWith(':');
+    return isShared && node !== this.#self.node ? `it advertises the same address as this node, ${address}` : undefined;
+  }
+
+  #noteFailure(address: string, reason: string, level: 'info' | 'warn' | 'error'): void {
+    if (this.#failures.get(address) !== reason) this.#options.logger[level]({ address, reason }, 'route.failed');
+    this.#failures.set(address, reason);
   }
 
   /** See `ClusterNode.foreignRoutes`. */
@@ -291,6 +318,7 @@ export class KnownNodes {
     this.#timer = undefined;
     const routesVersion = this.#routesVersion;
     await this.#routes.refresh();
+    for (const route of this.#routes.unresolved()) this.#noteFailure(route, UNRESOLVED, 'info');
     const greetings: Promise<void>[] = [];
     // A founder also greets nodes that have connected to it, because these may not know their own names yet.
     const isFounder = this.#self.jetstream && this.#self.metaId === '';
@@ -371,9 +399,8 @@ export class KnownNodes {
       const former = formerClusterId(reason);
       if (former !== undefined && former === this.#self.metaId) this.#options.excluded();
       if (reason === INVITATION && remembered === undefined) this.#options.invited();
-      const level = reason === ANOTHER_CLUSTER && remembered === undefined ? 'error' : 'info';
-      if (this.#failures.get(address) !== reason) this.#options.logger[level]({ address, reason }, 'route.failed');
-      this.#failures.set(address, reason);
+      const level = reason === ANOTHER_CLUSTER ? 'error' : isMistake(reason) ? 'warn' : 'info';
+      this.#noteFailure(address, reason, remembered === undefined ? level : 'info');
       return;
     }
     const peer = nodes[0]!;

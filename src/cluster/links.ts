@@ -112,6 +112,8 @@ export interface Links {
 
   isUp(node: NodeId): boolean;
   lastContactMs(node: NodeId): number | undefined;
+  /** Why the last attempt to link with the node has failed. Undefined: none has since the link last worked. */
+  failureOf(node: NodeId): string | undefined;
   /**
    * Sends a frame, which is not copied. Frames to one node on one link arrive in order; those of one turn are sent
    * together. Returns false if the node is unreachable or the queue is full.

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { goDurationText } from '../base/time/go-duration.ts';
 import { STORE_FOLDER } from '../base/store-files.ts';
+import { adviseOnCertificates } from './certificate-advice.ts';
 import type { OptionsDraft } from './draft.ts';
 import { withDefaultDomains } from './default-domains.ts';
 import { checkGateway } from './gateway.ts';
@@ -191,6 +192,7 @@ function check(options: ServerOptions, draft: OptionsDraft, problems: Problems):
     );
   }
   checkPayload(options, draft, problems);
+  adviseOnCertificates(options, draft, problems);
   checkGateway(draft.gateway, draft.cluster.name, problems);
 }
 

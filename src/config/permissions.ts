@@ -52,6 +52,10 @@ function rules(mayNameQueue: boolean): Reader<SubjectRules> {
     const draft: Draft<SubjectRules> = {};
     if (reading.value.kind === 'map') readSection(reading.value, lists, draft, reading.problems, `${reading.name}.`);
     else draft.allow = list(reading);
+    if (draft.allow?.length === 0 && draft.deny?.includes('>') !== true) {
+      const text = `${reading.name}: an empty list of allowed subjects allows all; to allow none, write deny: ">"`;
+      reading.problems.advise(reading.position, text);
+    }
     return { allow: draft.allow?.length === 0 ? undefined : draft.allow, deny: draft.deny ?? [] };
   };
 }

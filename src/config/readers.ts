@@ -2,7 +2,7 @@
  * Reads single values of the configuration, and checks their types, units and limits. If a value is invalid, a reader
  * reports the problem and returns undefined.
  */
-import { parseDurationMs } from '../base/time/go-duration.ts';
+import { parseDurationMs, parseLongDurationMs } from '../base/time/go-duration.ts';
 import { MAX_TIMER_MS } from '../base/time/units.ts';
 import { withoutLogins } from '../base/withheld.ts';
 import type { Position, Problems } from './problems.ts';
@@ -128,7 +128,9 @@ export function storageSize(bounds: Bounds): Reader<number> {
 }
 
 /** Returns milliseconds. With `seconds: 'allowed'`, a plain integer means seconds, and gives a warning. */
-export function duration(options: Bounds & { readonly seconds?: 'allowed' }): Reader<number> {
+export function duration(
+  options: Bounds & { readonly seconds?: 'allowed'; readonly days?: 'allowed' },
+): Reader<number> {
   return (reading) => {
     const { name, value, position, problems } = reading;
     if (value.kind === 'integer' && options.seconds === 'allowed') {
@@ -139,7 +141,7 @@ export function duration(options: Bounds & { readonly seconds?: 'allowed' }): Re
       wrongKind(reading, 'a duration such as "10s"');
       return undefined;
     }
-    const milliseconds = parseDurationMs(value.value);
+    const milliseconds = (options.days === undefined ? parseDurationMs : parseLongDurationMs)(value.value);
     if (milliseconds === undefined) {
       problems.error(position, `${name}: "${value.value}" is not a duration such as "100ms", "10s" or "1h30m"`);
       return undefined;

@@ -155,7 +155,7 @@ export const JETSTREAM = {
   /** Time in which the server reads all that it stores once, in search of damage. 0: never. */
   scrubIntervalMs: option(
     'scrub_interval',
-    duration({ max: Number.MAX_SAFE_INTEGER, seconds: 'allowed' }),
+    duration({ max: Number.MAX_SAFE_INTEGER, seconds: 'allowed', days: 'allowed' }),
     24 * 3_600_000,
     { show: goDurationText },
   ),

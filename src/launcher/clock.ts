@@ -6,7 +6,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { TimeQuestion, TimeReport, WorkerQuestion } from '../base/launch-protocol.ts';
-import { parseDurationMs } from '../base/time/go-duration.ts';
+import { parseLongDurationMs } from '../base/time/go-duration.ts';
 import { DAY_MS } from '../base/time/units.ts';
 import type { AdvanceOptions, ServerNode } from './api.ts';
 import { expect, warn, workerTimeoutOf } from './options.ts';
@@ -54,7 +54,7 @@ export class Clock {
   }
 
   async advance(nodes: readonly TimedNode[], duration: string | number, options: AdvanceOptions = {}): Promise<void> {
-    const byMs = typeof duration === 'string' ? millisecondsOf(duration) : duration;
+    const byMs = typeof duration === 'string' ? parseLongDurationMs(duration) : duration;
     const isValid = typeof byMs === 'number' && byMs >= 0 && this.skippedMs + byMs <= MAX_SKIPPED_MS;
     expect(
       isValid,
@@ -167,12 +167,4 @@ function spend(patience: Patience, ms: number): void {
   warn(
     'advanceTime no longer waits for workers to finish, since new work keeps arriving; workerTimeoutMs waits longer',
   );
-}
-
-/** Reads a duration as in a configuration, which may begin with days. */
-function millisecondsOf(text: string): number | undefined {
-  const [, days, rest] = /^(\d+(?:\.\d+)?)d(\d.*)?$/.exec(text) ?? [];
-  if (days === undefined) return parseDurationMs(text);
-  const restMs = parseDurationMs(rest ?? '0s');
-  return restMs === undefined ? undefined : Number(days) * DAY_MS + restMs;
 }

@@ -77,6 +77,7 @@ export class Authority {
     names = 'DNS:localhost,IP:127.0.0.1',
     rsa = false,
     days = 2,
+    usage = '',
   } = {}): CertificateFiles {
     const file = (ending: string): string => join(this.directory, `${this.#issued}.${ending}`);
     this.#issued++;
@@ -88,7 +89,7 @@ export class Authority {
     ];
     const newKey = rsa ? RSA_KEY : EC_KEY;
     openssl('req', ...newKey, '-multivalue-rdn', '-utf8', '-keyout', keyFile, '-out', request, '-subj', subject);
-    writeFileSync(extensions, names === '' ? '' : `subjectAltName=${names}`);
+    writeFileSync(extensions, [names && `subjectAltName=${names}`, usage && `extendedKeyUsage=${usage}`].join('\n'));
     const by = [...this.#signing(), '-sha256', '-days', String(days), '-extfile', extensions];
     openssl('x509', '-req', '-in', request, '-out', certFile, ...by);
     return { certFile, keyFile, certificate: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };

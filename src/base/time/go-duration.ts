@@ -2,7 +2,7 @@
  * Parses and formats durations in Go's notation, such as `1.5s`, `2m30s` or `500ms`, which clients and configuration
  * files use.
  */
-import { NS_PER_MS } from './units.ts';
+import { DAY_MS, NS_PER_MS } from './units.ts';
 
 const UNIT_NS: Readonly<Record<string, number>> = {
   ns: 1,
@@ -26,6 +26,14 @@ export function parseDurationNs(text: string): number | undefined {
 /** Milliseconds, possibly with a fraction; undefined if `text` is not a duration. */
 export function parseDurationMs(text: string): number | undefined {
   return parseDuration(text, NS_PER_MS);
+}
+
+/** Like `parseDurationMs`, but the text may begin with days, as in `1d12h`. */
+export function parseLongDurationMs(text: string): number | undefined {
+  const [, days, rest] = /^(\d+(?:\.\d+)?)d(\d.*)?$/.exec(text) ?? [];
+  if (days === undefined) return parseDurationMs(text);
+  const restMs = parseDurationMs(rest ?? '0s');
+  return restMs === undefined ? undefined : Number(days) * DAY_MS + restMs;
 }
 
 function parseDuration(text: string, resultUnitNs: number): number | undefined {

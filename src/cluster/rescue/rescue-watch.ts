@@ -7,6 +7,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { LEADERLESS_MS } from '../../base/time-limits.ts';
 import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
+import { isMistake } from '../link-failures.ts';
 import type { MetaEntry } from '../meta/meta-entry.ts';
 import { RESCUE_AFTER_MS, RESCUE_WATCH_MS, SURVEY_AGAIN_MS } from '../time-limits.ts';
 import { type Condition, type Diagnosis, nodesThatAre } from './diagnosis.ts';
@@ -17,6 +18,7 @@ const COMMAND = '"millrace server rescue"';
 const NO_OPERATOR =
   'the command needs a user of the system account: first add one to the configuration of this node, and reload it';
 const ABOUT_TO_RESCUE = 'the cluster is about to rescue itself';
+const MAX_OBSTACLES = 8;
 const STATES: readonly (readonly [Condition, string])[] = [
   ['silent', 'no answer from'],
   ['empty', 'empty store on'],
@@ -31,6 +33,8 @@ export interface RescueWatchOptions {
   readonly logger: Logger;
   /** See `PeerOptions.hasOperator`. */
   readonly hasOperator: () => boolean;
+  /** See `KnownNodes.obstacles`. */
+  readonly obstacles: () => readonly string[];
   readonly tick: () => void;
   /** Returns a text that changes whenever a node connects, disconnects or restarts. */
   readonly processes: () => string;
@@ -86,9 +90,16 @@ export class RescueWatch {
 
   #plainAdvice(group: GroupId): string | undefined {
     const missing = group === META_GROUP ? this.#options.entry.awaitedFounders() : undefined;
-    if (missing === undefined) return this.#advice.get(group);
-    if (missing.length === 0) return undefined;
-    return `a new cluster needs all its nodes, and waits for ${missing.join(', ')}; if they never had data and will not come, run ${COMMAND}`;
+    if (missing?.length === 0) return undefined;
+    const advice = missing
+      ? `a new cluster needs all its nodes, and waits for ${missing.join(', ')}`
+      : this.#advice.get(group);
+    if (advice === undefined && group !== META_GROUP) return undefined;
+    const obstacles = this.#options.obstacles().slice(0, MAX_OBSTACLES);
+    // Such a node runs, and has its data.
+    const mistakes = obstacles.filter(isMistake);
+    if (missing === undefined && mistakes.length > 0) return `other nodes can't be reached (${mistakes.join('; ')})`;
+    return advice !== undefined && obstacles.length > 0 ? `${advice}; ${obstacles.join('; ')}` : advice;
   }
 
   get needsOperator(): boolean {

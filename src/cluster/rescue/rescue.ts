@@ -66,6 +66,7 @@ export class ClusterRescue implements Rescue {
         void forked.review();
         void this.#inherited.review();
       },
+      obstacles: () => options.knownNodes.obstacles(),
       processes: () => this.#answering().map(processOf).join(),
       look: () => this.#look(this.#answering()),
       rescue: async () => {

@@ -12,9 +12,11 @@ import { invariant } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { listenOn } from '../../base/platform/listen-host.ts';
 import { GrowingLimit } from '../../base/time/growing-limit.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { realTime, type Runtime } from '../../base/runtime.ts';
+import { US_PER_MS } from '../../base/time/units.ts';
 import { type PendingLimits, PendingConnections } from '../../base/pending-connections.ts';
 import { parseAddress } from '../addresses.ts';
+import { causeOf } from '../link-failures.ts';
 import type { Description } from '../links.ts';
 import type { LinkOptions, PeerTlsOptions } from '../options.ts';
 import { type Endpoint, type EndpointHandler, helloOf, type Intake, type IntakeEvents, Refusal } from './endpoint.ts';
@@ -146,7 +148,7 @@ export class GrpcEndpoint implements Endpoint {
           timeout.cancel();
           const nodes = reply === undefined ? undefined : decodeNodes(reply);
           if (nodes !== undefined) resolve(nodes);
-          else reject(new Error(error === null ? 'malformed answer' : reasonOf(error)));
+          else reject(new Error(error === null ? 'malformed answer' : this.#reasonOf(error)));
         });
         const limitMs = this.#greetLimit.ms;
         const timeout = this.#runtime.after(limitMs, () => {
@@ -193,7 +195,7 @@ export class GrpcEndpoint implements Endpoint {
       if (open) on.packet(packet);
     });
     call.on('error', (error: grpc.ServiceError) => {
-      ended(reasonOf(error));
+      ended(this.#reasonOf(error));
     });
     call.on('end', () => {
       ended('stream ended');
@@ -225,6 +227,14 @@ export class GrpcEndpoint implements Endpoint {
     const end = (): void => void socket.destroy();
     this.#certified.set(end, certificate);
     socket.once('close', () => this.#certified.delete(end));
+  }
+
+  #reasonOf({ code, details }: grpc.ServiceError): string {
+    if (code === grpc.status.PERMISSION_DENIED) return details;
+    // Without the time that grpc-js adds, equal reasons have equal texts.
+    const text = details.replace(/ \(\d{4}-\d\d-\d\dT[^)]*\)/g, '');
+    const certificateFlaw = this.#credentials?.ownFlaw(realTime(this.#runtime).wallUs() / US_PER_MS);
+    return causeOf(text, { hasTls: this.#credentials !== undefined, certificateFlaw });
   }
 
   #client(address: string, presented?: (certificate: Buffer) => void): grpc.Client {
@@ -309,11 +319,6 @@ function callerOf(
 function binaryValue(metadata: grpc.Metadata, key: string): Buffer | undefined {
   const value = metadata.get(key)[0];
   return Buffer.isBuffer(value) ? value : undefined;
-}
-
-/** Removes the time that grpc-js adds to its error texts, so that equal reasons have equal texts. */
-function reasonOf(error: grpc.ServiceError): string {
-  return error.details.replace(/ \(\d{4}-\d\d-\d\dT[^)]*\)/g, '');
 }
 
 /** Converts a Refusal into a gRPC status. Any other error is a bug. */

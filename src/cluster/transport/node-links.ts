@@ -88,6 +88,10 @@ export class NodeLinks implements Links {
     return this.#peers.get(node)?.lastContactMs;
   }
 
+  failureOf(node: NodeId): string | undefined {
+    return this.#peers.get(node)?.lastReason;
+  }
+
   send(to: NodeId, link: LinkName, kind: number, body: Buffer): boolean {
     if (body.length > MAX_FRAME_BYTES) return false;
     this.#options.memoryBudget?.allocated(body.length * FRAME_COPIES);
@@ -206,7 +210,8 @@ export class NodeLinks implements Links {
     const mismatch = protocolMismatch(hello);
     if (mismatch !== undefined) throw refusal(mismatch);
     const clusterName = this.#clusterName || hello.cluster;
-    if (hello.cluster !== '' && hello.cluster !== clusterName) throw refusal('this is another cluster');
+    if (hello.cluster !== '' && hello.cluster !== clusterName)
+      throw refusal('this is another cluster: cluster.name differs');
     if (hello.to !== '' && hello.to !== this.#options.node) throw routineRefusal(`this is ${this.#options.node}`);
     const from = { ...hello.from, address: completeAddress(hello.from.address, remoteHost) };
     // A second server with the same name must not replace a working one. If the first one was restarted instead, its

@@ -1,7 +1,9 @@
 /** The TLS certificates with which nodes authenticate each other. They can be reloaded while links stay connected. */
+import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext, type PeerCertificate, type SecureContext } from 'node:tls';
 import * as grpc from '@grpc/grpc-js';
+import { certificateFlaw, coversPod, NODE_PURPOSES, usageFlaw } from '../../base/certificate-flaws.ts';
 import type { PeerTlsOptions } from '../options.ts';
 
 /** Server name for a connection without a known name, because TLS allows no IP address in its place. */
@@ -35,6 +37,12 @@ export class PeerCredentials {
     this.#server.reload(options);
   }
 
+  /** Why peers will refuse this node's certificate, if that shows it. */
+  ownFlaw(nowMs: number): string | undefined {
+    const [own] = [this.#options.context.cert ?? []].flat();
+    return own === undefined ? undefined : certificateFlaw(new X509Certificate(own), NODE_PURPOSES, nowMs);
+  }
+
   /** Whether the present options allow a peer with this trusted certificate, in DER. */
   admits(certificate: Buffer | undefined): boolean {
     const { admits } = this.#options;
@@ -52,6 +60,9 @@ export class PeerCredentials {
     const credentials = grpc.credentials.createFromSecureContext(this.#context, {
       checkServerIdentity: (_asked: string, certificate: PeerCertificate) => {
         if (!this.admits(certificate.raw)) return new Error(NOT_PINNED);
+        // The peer could not open its half of the link, and would be turned away without a word.
+        const flaw = usageFlaw(certificate.ext_key_usage, NODE_PURPOSES);
+        if (flaw !== undefined) return new Error(`its certificate ${flaw}`);
         presented?.(certificate.raw);
         if (!this.#checksNames) return undefined;
         const problems = names.map((name) => nameProblem(name, certificate));
@@ -62,16 +73,9 @@ export class PeerCredentials {
   }
 }
 
-/**
- * Returns undefined if the certificate is valid for this name. Node.js refuses wildcards for names of two labels, which
- * are public domains elsewhere. Here `*.nats-headless` is how certificates name the pods of a StatefulSet.
- */
+/** Returns undefined if the certificate is valid for this name. */
 function nameProblem(name: string, certificate: PeerCertificate): Error | undefined {
-  const problem = checkServerIdentity(name, certificate);
-  const [, service] = /^[^.]+\.([^.]+)$/.exec(name) ?? [];
-  if (problem === undefined || service === undefined || isIP(name) !== 0) return problem;
-  const names = (certificate.subjectaltname ?? '').split(', ');
-  return names.includes(`DNS:*.${service}`) ? undefined : problem;
+  return coversPod(certificate.subjectaltname, name) ? undefined : checkServerIdentity(name, certificate);
 }
 
 class ReloadableServerCredentials extends grpc.ServerCredentials {

@@ -112,6 +112,10 @@ export class PeerLink {
     return this.#outlet?.instance;
   }
 
+  get lastReason(): string | undefined {
+    return this.#lastReason;
+  }
+
   get lastContactMs(): number | undefined {
     return this.#lastContactMs === undefined ? undefined : this.#runtime.monotonicMs() - this.#lastContactMs;
   }

@@ -42,7 +42,8 @@ export interface ReloadedParts {
 export function reload(parts: ReloadedParts, read: () => LoadedOptions): string | undefined {
   const { logger } = parts.log;
   try {
-    const options = withRunningPorts(parts.state.options, read().options, (name) => parts.listeners.port(name));
+    const loaded = read();
+    const options = withRunningPorts(parts.state.options, loaded.options, (name) => parts.listeners.port(name));
     const plan = planReload(parts.state.options, options);
     if (plan.kind === 'refuse') throw new Error(plan.reason);
     apply(parts, options);
@@ -52,6 +53,7 @@ export function reload(parts: ReloadedParts, read: () => LoadedOptions): string 
         'config.changed',
       );
     }
+    for (const warning of [...loaded.warnings, ...loaded.advice]) logger.warn(logSentence(warning), 'config.warning');
     const digest = options.configDigest;
     logger.info(logSentence(`Reloaded server configuration (${digest})`, { digest }), 'config.reloaded');
     return undefined;

@@ -1,5 +1,7 @@
 /** Opens the tool's connection with the client library. This file is loaded only when a command needs a connection. */
 import { readFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
+import { checkServerIdentity } from 'node:tls';
 import {
   connect,
   credsAuthenticator,
@@ -66,11 +68,32 @@ async function libraryOptions(
   const { tls } = settings;
   if (tls !== undefined) {
     options.tls = { handshakeFirst: tls.handshakeFirst, rejectUnauthorized: tls.rejectUnauthorized };
+    const check = identityCheck(settings.servers);
+    if (check !== undefined) Object.assign(options.tls, { checkServerIdentity: check });
     if (tls.certFile !== undefined) options.tls.certFile = tls.certFile;
     if (tls.keyFile !== undefined) options.tls.keyFile = tls.keyFile;
     if (tls.caFile !== undefined) options.tls.caFile = tls.caFile;
   }
   return options;
+}
+
+/**
+ * The library names no host for a server that it calls by address, and Node.js then checks the certificate for
+ * `localhost`. Undefined: all servers have names.
+ */
+function identityCheck(servers: readonly string[]): typeof checkServerIdentity | undefined {
+  const hosts = servers.map((server) =>
+    server
+      .replace(/^\w+:\/\//, '')
+      .replace(/:\d+$/, '')
+      .replace(/^\[(.*)\]$/, '$1'),
+  );
+  const unnamed = hosts.filter((host) => isIP(host) !== 0 || host === 'localhost');
+  if (unnamed.every((host) => host === 'localhost')) return undefined;
+  return (asked, certificate) => {
+    const problems = (asked === 'localhost' ? unnamed : [asked]).map((host) => checkServerIdentity(host, certificate));
+    return problems.includes(undefined) ? undefined : problems[0];
+  };
 }
 
 /** Reads a credentials or seed file, and converts it to UTF-8. */

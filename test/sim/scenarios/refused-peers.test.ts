@@ -4,7 +4,7 @@ import { scenario } from '../scenario.ts';
 
 const EDITS: readonly (readonly [reason: string, from: string, to: string])[] = [
   ["the cluster's user or password is wrong", 'user: node', 'user: stranger'],
-  ['this is another cluster', 'name: simulated', 'name: other'],
+  ['this is another cluster: cluster.name differs', 'name: simulated', 'name: other'],
   [
     'the greeting is invalid: an item of server_tags has more than 4096 characters',
     'system_account',

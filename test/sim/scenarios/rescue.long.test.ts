@@ -338,7 +338,7 @@ day(
     assert.notEqual(await operator.health(a, { ready: true }), 'ok');
     b.start();
     await day.stage.world.sleep(LONG_MS);
-    await day.healthSays(b, /waits for 192\.0\.2\.3:6222; .*run "millrace server rescue"/);
+    await day.healthSays(b, /waits for 192\.0\.2\.3:6222; 192\.0\.2\.3:6222: (?!.*rescue)/);
     assert.deepEqual([await operator.health(b, { ready: true }), b.logged.has('cluster.waitsForNodes')], ['ok', true]);
     assert.equal((await day.rescue(b)).founds, true);
     await day.healthy();
