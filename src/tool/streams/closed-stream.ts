@@ -108,12 +108,13 @@ export async function holdDeliveries(api: ApiClient, stream: string): Promise<vo
   const former = formerOf(config);
   // A sealed stream with schedules or delete markers refuses every update.
   const isNoted = unfinishedOf(config) !== undefined && JSON.stringify(pauses) === JSON.stringify(formerPauses(config));
-  if (!isNoted) await api.request(
-    `STREAM.UPDATE.${stream}`,
-    former === undefined
-      ? marked(config, { work: 'close', ...unfinishedOf(config), pauses })
-      : withFormer(api, config, { ...former, pauses }),
-  );
+  if (!isNoted)
+    await api.request(
+      `STREAM.UPDATE.${stream}`,
+      former === undefined
+        ? marked(config, { work: 'close', ...unfinishedOf(config), pauses })
+        : withFormer(api, config, { ...former, pauses }),
+    );
   await Promise.all(running.map(({ name }) => pause(api, stream, name, FOR_EVER)));
 }
 

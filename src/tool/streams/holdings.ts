@@ -16,7 +16,16 @@ import {
   type BackupConsumer,
   type Messages,
 } from './archives.ts';
-import { awaitAcks, consumersOf, formerPauses, holdDeliveries, isLasting, isServers, usersPauses, withoutPause } from './closed-stream.ts';
+import {
+  awaitAcks,
+  consumersOf,
+  formerPauses,
+  holdDeliveries,
+  isLasting,
+  isServers,
+  usersPauses,
+  withoutPause,
+} from './closed-stream.ts';
 import { findStream, streamInfo } from './configure.ts';
 import type { Newer } from './merge/merged-content.ts';
 import { sendArchive } from './send-archive.ts';
