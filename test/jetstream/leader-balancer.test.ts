@@ -29,6 +29,7 @@ class Cluster {
   readonly balancers = new Map<NodeId, LeaderBalancer>();
   readonly disabled = new Set<NodeId>();
   moves = 0;
+  #countedUntilMs = 0;
   readonly #time = new VirtualTime();
   readonly #handlers = new Map<NodeId, () => unknown>();
   readonly #listeners = new Map<NodeId, (from: NodeId, frame: Buffer) => void>();
@@ -55,10 +56,14 @@ class Cluster {
   }
 
   async run(periods: number): Promise<void> {
-    for (let step = 0; step < periods * 10; step++) {
-      for (const stream of this.streams) stream.lastSeq += (stream.rate * BALANCING_PERIOD_MS) / 10_000;
-      await this.#time.run(BALANCING_PERIOD_MS / 10);
-    }
+    await this.#time.run(periods * BALANCING_PERIOD_MS);
+    for (const stream of this.streams) stream.lastSeq = this.#lastSeqOf(stream);
+    this.#countedUntilMs = this.#time.nowMs;
+  }
+
+  /** Messages arrive evenly, so that a measurement doesn't depend on the random length of its period. */
+  #lastSeqOf({ lastSeq, rate }: Stream): number {
+    return lastSeq + (rate * (this.#time.nowMs - this.#countedUntilMs)) / 1000;
   }
 
   #partsOf(node: NodeId): object {
@@ -81,7 +86,7 @@ class Cluster {
   }
 
   #replica(node: NodeId, stream: Stream): object {
-    const { group, term, leader, config, lastSeq, lagging } = stream;
+    const { group, term, leader, config, lagging } = stream;
     const leads = leader === node;
     const others = leads ? NODES.filter((other) => other !== node) : [];
     const peers = others.map((other) => ({ node: other, keepsUp: other !== lagging }));
@@ -91,7 +96,7 @@ class Cluster {
       this.moves++;
       return Promise.resolve(true);
     };
-    const instance = { status, config, state: () => ({ lastSeq }), transferLeadership };
+    const instance = { status, config, state: () => ({ lastSeq: this.#lastSeqOf(stream) }), transferLeadership };
     return { assignment: { group, members: NODES }, instance, consumers: { deliveriesInTerm: 0 } };
   }
 }
