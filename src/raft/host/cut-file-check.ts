@@ -3,15 +3,14 @@
  * The scrubber would find them too, but only at its pace. This damage is known, so nothing here waits.
  */
 import { isClosedStorage, UnavailableError } from '../../base/errors.ts';
-import { nextSlice } from '../../base/slices.ts';
+import { SliceClock } from '../../base/slices.ts';
 import { IndexRanges, type NodeStorage } from '../../storage/index.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
 import { DataCheck } from '../group/upkeep/data-check.ts';
-import type { GroupId, LogIndex } from '../types.ts';
+import type { GroupId } from '../types.ts';
 
-/** Suspect entries that are this close to each other are checked in one walk. */
-const MAX_SPAN_GAP = 256;
+const ENTRIES_AT_ONCE = 1024;
 
 export class CutFileCheck {
   readonly #host: GroupHost<Group>;
@@ -79,15 +78,16 @@ export class CutFileCheck {
       for (const file of disk.cutFiles ?? []) this.#host.logger.error({ ...file }, 'storage.fileCut');
   }
 
-  /** Removes from `entries` what it has checked. Resolves with false if it was interrupted. */
+  /** Hands the needed ones of `entries` to the repair, and empties that set. Resolves with false if it was interrupted. */
   async #check(group: Group, entries: IndexRanges): Promise<boolean> {
     try {
-      for (const [first, last] of entries.spans(MAX_SPAN_GAP)) {
-        for await (const { next } of new DataCheck(group.upkeep).recordSteps(first as LogIndex, last)) {
-          entries.remove(0, next - 1);
-          await nextSlice(this.#host.runtime);
-          if (this.#isStopped) return false;
-        }
+      const [check, slice] = [new DataCheck(group.upkeep), new SliceClock(this.#host.runtime)];
+      while (!entries.isEmpty) {
+        const { needed, through } = await check.neededOf(IndexRanges.of(entries.lowest(ENTRIES_AT_ONCE)));
+        this.#host.repairRecords(group, needed);
+        entries.remove(0, through);
+        if (slice.isOver()) await slice.next();
+        if (this.#isStopped) return false;
       }
       return true;
     } catch (error) {

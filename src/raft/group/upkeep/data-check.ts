@@ -45,14 +45,9 @@ export class DataCheck {
 
   /** The checkpoint counts as a part of the first entry. */
   async *steps(from: LogIndex): AsyncIterable<CheckStep> {
-    if (from !== 1 || (yield* this.#checkPages())) yield* this.recordSteps(from, Infinity);
-  }
-
-  /** Checks the entries from..through, without the checkpoint. */
-  async *recordSteps(from: LogIndex, through: number): AsyncIterable<CheckStep> {
+    if (from === 1 && !(yield* this.#checkPages())) return;
     while (this.#mustWait()) await this.#group.checkpointer.rootIsReadable();
-    const { storage } = this.#group;
-    const storedThrough = Math.min(through, this.#group.storedThrough);
+    const { storage, storedThrough } = this.#group;
     let [first, bytes, records, intact] = [from as number, 0, 0, new IndexRanges()];
     for await (const cell of storage.cold.verify(from, storedThrough)) {
       for (const index of cell.intact) intact.addRange(index, index);
