@@ -1,5 +1,5 @@
 /** Implements `FileSystem` with the files of the operating system. */
-import { constants, readvSync, writeFileSync, writev, writevSync } from 'node:fs';
+import { constants, fdatasyncSync, readvSync, writeFileSync, writev, writevSync } from 'node:fs';
 import { link, mkdir, readdir, readFile, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import type { FileSystem, OpenFile, OpenMode } from '../file-system.ts';
 import { spaceOf } from './free-space.ts';
@@ -80,9 +80,16 @@ class SystemFile implements OpenFile {
     return this.#handle.sync();
   }
 
-  /** Once ext4 is shut down, every read fails, even an empty one. */
+  /** Once ext4 is shut down, every read, write and sync fails, even an empty one. The read is the cheapest. */
   checkMounted(): void {
-    readvSync(this.#handle.fd, NO_BYTES, 0);
+    const { fd } = this.#handle;
+    try {
+      readvSync(fd, NO_BYTES, 0);
+    } catch {
+      // A volume that only fails reads has kept what was written.
+      writevSync(fd, NO_BYTES, 0);
+      fdatasyncSync(fd);
+    }
   }
 
   truncate(bytes: number): Promise<void> {
