@@ -11,7 +11,7 @@ import { STREAM_FIELDS } from '../../../src/base/config/stream-fields.ts';
 import { subjectsCollide } from '../../../src/base/subjects.ts';
 import { CONSUMER_RULES, mergedConfig, STREAM_RULES } from '../../../src/tool/streams/merge/options.ts';
 import { test } from '../../harness/computing-test.ts';
-import { byTier, seedsUpTo } from '../../harness/seeds.ts';
+import { seedsUpTo } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, streamInfo } from '../clients/jetstream.ts';
 import { Random } from '../random.ts';
@@ -133,55 +133,51 @@ function matching(name: string, options: Options, messages: readonly Stored[]): 
   return wanted.map(({ id }) => `${name} ${id}`);
 }
 
-forEachSeed(
-  'a merge is the backup and then the newer messages, or changes nothing',
-  byTier({ sample: 30, merge: 30, all: 150 }),
-  async (trial) => {
-    const { stream, client, seed } = trial;
-    const saved = await trial.lose();
-    const newer = await twice(stream, client, () => stream.play(2 * seed + 1, saved));
-    const before = await stream.description();
-    const line = `stream restore ${trial.backup} --merge`;
-    const isPromised = await trial.run(`${line} --dry-run`);
-    assert.equal(await stream.description(), before);
-    if (!(await trial.run(line))) {
-      // Where not even the consumers of an empty stream could be tried, it is put back.
-      const withoutTimes = (text: string): string => text.replaceAll(/"\d{4}-.*Z"/g, '');
-      const [was, is] = [before, await stream.description()].map((text) => (isPromised ? withoutTimes(text) : text));
-      assert.ok(!isPromised || newer.messages.length === 0, 'the dry run has passed');
-      assert.equal(is, was);
-      return false;
-    }
-    const result = await stream.messages();
-    if (newer.lastSeq === 0) assert.deepEqual(result, saved.messages);
-    else await assertMessages(trial, saved, newer, result);
-    assert.deepEqual((await api<{ streams: string[] }>(client, 'STREAM.NAMES'))!.streams, ['S']);
+forEachSeed('a merge is the backup and then the newer messages, or changes nothing', 150, async (trial) => {
+  const { stream, client, seed } = trial;
+  const saved = await trial.lose();
+  const newer = await twice(stream, client, () => stream.play(2 * seed + 1, saved));
+  const before = await stream.description();
+  const line = `stream restore ${trial.backup} --merge`;
+  const isPromised = await trial.run(`${line} --dry-run`);
+  assert.equal(await stream.description(), before);
+  if (!(await trial.run(line))) {
+    // Where not even the consumers of an empty stream could be tried, it is put back.
+    const withoutTimes = (text: string): string => text.replaceAll(/"\d{4}-.*Z"/g, '');
+    const [was, is] = [before, await stream.description()].map((text) => (isPromised ? withoutTimes(text) : text));
+    assert.ok(!isPromised || newer.messages.length === 0, 'the dry run has passed');
+    assert.equal(is, was);
+    return false;
+  }
+  const result = await stream.messages();
+  if (newer.lastSeq === 0) assert.deepEqual(result, saved.messages);
+  else await assertMessages(trial, saved, newer, result);
+  assert.deepEqual((await api<{ streams: string[] }>(client, 'STREAM.NAMES'))!.streams, ['S']);
 
-    const owed = [...saved.left, ...newer.left];
-    for (const [name, options] of saved.consumers) {
-      if (!newer.consumers.has(name)) owed.push(...matching(name, options, newer.messages));
-    }
-    for (const [name, options] of newer.consumers) {
-      const isFromStart = !saved.consumers.has(name) && (options['deliver_policy'] ?? 'all') === 'all';
-      if (isFromStart) owed.push(...matching(name, options, saved.messages));
-    }
-    const got = await stream.drain();
-    const isStored = (job: string): boolean => result.some(({ id }) => job.endsWith(` ${id}`));
-    assert.deepEqual(
-      owed.filter((job) => isStored(job) && !got.includes(job)),
-      [],
-      'never delivered',
-    );
-    assert.deepEqual(
-      [...saved.finished, ...newer.finished].filter((job) => got.includes(job)),
-      [],
-      'delivered again',
-    );
-    return true;
-  },
-);
+  const owed = [...saved.left, ...newer.left];
+  for (const [name, options] of saved.consumers) {
+    if (!newer.consumers.has(name)) owed.push(...matching(name, options, newer.messages));
+  }
+  for (const [name, options] of newer.consumers) {
+    const isFromStart = !saved.consumers.has(name) && (options['deliver_policy'] ?? 'all') === 'all';
+    if (isFromStart) owed.push(...matching(name, options, saved.messages));
+  }
+  const got = await stream.drain();
+  const isStored = (job: string): boolean => result.some(({ id }) => job.endsWith(` ${id}`));
+  assert.deepEqual(
+    owed.filter((job) => isStored(job) && !got.includes(job)),
+    [],
+    'never delivered',
+  );
+  assert.deepEqual(
+    [...saved.finished, ...newer.finished].filter((job) => got.includes(job)),
+    [],
+    'delivered again',
+  );
+  return true;
+});
 
-forEachSeed('a restore is the backup, or changes nothing', 15, async (trial) => {
+forEachSeed('a restore is the backup, or changes nothing', 30, async (trial) => {
   const saved = await trial.lose();
   const before = await trial.stream.description();
   if (!(await trial.run(`stream restore ${trial.backup}`))) {
@@ -193,22 +189,18 @@ forEachSeed('a restore is the backup, or changes nothing', 15, async (trial) => 
   return true;
 });
 
-forEachSeed(
-  'an import is its source, or changes nothing',
-  byTier({ sample: 15, merge: 15, all: 45 }),
-  async (trial, { operator: { admin } }) => {
-    const source = new StreamLife(trial.world, admin);
-    const life = await twice(source, admin, () => source.play(trial.seed));
-    const before = [await source.description(), await trial.stream.description()];
-    if (!(await trial.run(`import --from ${urlOf(trial.world)} --switch --drain 1ms`))) {
-      assert.deepEqual([await source.description(), await trial.stream.description()], before);
-      return false;
-    }
-    assert.deepEqual(await trial.stream.messages(), life.messages);
-    assert.deepEqual((await trial.stream.drain()).sort(), life.left.toSorted());
-    return true;
-  },
-);
+forEachSeed('an import is its source, or changes nothing', 45, async (trial, { operator: { admin } }) => {
+  const source = new StreamLife(trial.world, admin);
+  const life = await twice(source, admin, () => source.play(trial.seed));
+  const before = [await source.description(), await trial.stream.description()];
+  if (!(await trial.run(`import --from ${urlOf(trial.world)} --switch --drain 1ms`))) {
+    assert.deepEqual([await source.description(), await trial.stream.description()], before);
+    return false;
+  }
+  assert.deepEqual(await trial.stream.messages(), life.messages);
+  assert.deepEqual((await trial.stream.drain()).sort(), life.left.toSorted());
+  return true;
+});
 
 test('a merge refuses the options that it does not list, and any that is added later', () => {
   const unlisted = (table: object, rules: object): string[] =>
