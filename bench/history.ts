@@ -40,6 +40,7 @@ const ATTEMPT_MS = 200;
 /** Before each change. A returning node makes its peers more patient, and they need some seconds to forget that. */
 const WARM_UP_MS = 5_000;
 const AFTERMATH_MS = 5_000;
+const CALM = { seconds: 5, cores: 0.2 };
 const PATIENCE_MS = 3_600_000;
 const MOST_PAUSE_RATIO = 1.5;
 
@@ -103,9 +104,9 @@ async function fill(servers: Servers, messages: number): Promise<number> {
 
 async function addConsumers(node: ServerProcess, lastSeq: number): Promise<void> {
   const { consumers } = await api<{ consumers: string[] | null }>(node, `CONSUMER.NAMES.${STREAM}`);
-  for (const name of consumers ?? []) await api(node, `CONSUMER.DELETE.${STREAM}.${name}`);
   const beginMs = performance.now();
   for (let number = 0; number < CONSUMERS; number++) {
+    if (consumers?.includes(`C${number}`)) continue;
     const isBehind = number < CONSUMERS / 2;
     const config = {
       durable_name: `C${number}`,
@@ -116,7 +117,15 @@ async function addConsumers(node: ServerProcess, lastSeq: number): Promise<void>
     };
     await api(node, `CONSUMER.CREATE.${STREAM}.C${number}`, { stream_name: STREAM, config });
   }
-  console.log(`  creating ${CONSUMERS} consumers took ${((performance.now() - beginMs) / 1000).toFixed(1)} s`);
+  console.log(`  creating the missing consumers took ${((performance.now() - beginMs) / 1000).toFixed(1)} s`);
+}
+
+/** New replicas build their spans, and all count for new consumers. The benchmark is about the time after that. */
+async function isCalm({ nodes }: Servers): Promise<boolean> {
+  const used = (): Promise<number[]> => Promise.all(nodes.map((node) => node.cpuSeconds()));
+  const before = await used();
+  await delay(CALM.seconds * 1000);
+  return (await used()).every((seconds, at) => seconds - before[at]! < CALM.seconds * CALM.cores);
 }
 
 function startPublisher(connection: NatsConnection): SteadyClient {
@@ -185,6 +194,7 @@ async function measure(binary: string, messages: number, storeRoot?: string): Pr
   const servers = await startServers({ nodes: 3, binary, env, ...(storeRoot !== undefined && { storeRoot }) });
   try {
     await addConsumers(servers.first, await fill(servers, messages));
+    await waitFor('calm nodes', () => isCalm(servers), PATIENCE_MS);
     const results = new Map<string, Observed[]>();
     for (const [kind, change] of Object.entries(CHANGES)) {
       const all: Observed[] = [];
