@@ -115,7 +115,9 @@ async function addConsumers(node: ServerProcess, lastSeq: number): Promise<void>
       deliver_policy: 'by_start_sequence',
       opt_start_seq: 1 + (isBehind ? Math.floor(lastSeq * (0.25 + number / CONSUMERS)) : lastSeq),
     };
-    await api(node, `CONSUMER.CREATE.${STREAM}.C${number}`, { stream_name: STREAM, config });
+    const create = (): Promise<object> =>
+      api(node, `CONSUMER.CREATE.${STREAM}.C${number}`, { stream_name: STREAM, config });
+    await waitFor('a consumer', create, PATIENCE_MS);
   }
   console.log(`  creating the missing consumers took ${((performance.now() - beginMs) / 1000).toFixed(1)} s`);
 }
