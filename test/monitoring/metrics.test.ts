@@ -66,7 +66,14 @@ const everything = sources({
             { kind: 'source', name: 'A', api: '', lag: 7, silentMs: undefined, error: 'stream not found' },
           ],
           consumers: () => [
-            consumerLoad(AWKWARD, { pending: 9, ackPending: 4, redelivered: 3, waiting: 2, jobs: JOBS }),
+            consumerLoad(AWKWARD, {
+              pending: 9,
+              ackPending: 4,
+              redelivered: 3,
+              waiting: 2,
+              jobs: JOBS,
+              unreadableSeq: 7,
+            }),
           ],
         }),
       }),

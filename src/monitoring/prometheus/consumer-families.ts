@@ -15,10 +15,6 @@ export const CONSUMER_FAMILIES: readonly Family[] = [
       'Consumers with due messages that have made no progress for a minute.',
       ({ survey }) => survey.totals.stuckConsumers,
     ],
-    millrace_consumers_waiting_for_unreadable: [
-      'Consumers that wait for a message which no replica can read now.',
-      ({ survey }) => survey.totals.consumersAtUnreadable,
-    ],
     millrace_consumers_without_series: [
       'Consumers without series of their own, because there are too many.',
       ({ survey }) => survey.totals.consumersWithoutSeries,

@@ -67,7 +67,6 @@ export interface Totals {
   /** Consumers led by this server. */
   consumers: number;
   stuckConsumers: number;
-  consumersAtUnreadable: number;
   streamsWithoutSeries: number;
   consumersWithoutSeries: number;
 }
@@ -120,7 +119,6 @@ export class Surveyor {
         const candidate = this.#consumerCandidate(stream, load, own.track);
         totals.consumers++;
         if (candidate.item.stuckSeconds >= STUCK_AFTER_S) totals.stuckConsumers++;
-        if (load.unreadableSeq !== undefined) totals.consumersAtUnreadable++;
         if (load.isLasting) consumers.push(candidate);
       }
     }
@@ -225,7 +223,6 @@ function noTotals(): Totals {
     unhealthy: 0,
     consumers: 0,
     stuckConsumers: 0,
-    consumersAtUnreadable: 0,
     streamsWithoutSeries: 0,
     consumersWithoutSeries: 0,
   };
