@@ -2,7 +2,7 @@
 
 export const UNRESOLVED = 'the name does not resolve';
 
-/** What this node knows of its own side. */
+/** Describes this node's own end of a link. */
 export interface OwnSide {
   readonly hasTls: boolean;
   /** See `certificateFlaw`. */

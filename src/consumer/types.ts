@@ -451,7 +451,7 @@ export interface ConsumerTerm extends LedConsumers {
    * count, nor do the ack waits of first deliveries from the last `freshMs`, which their workers are about to answer.
    */
   dueInMs(freshMs: number): number;
-  /** What the workers of each consumer have to do. The key stands for the consumer during this term. */
+  /** Returns the work that waits for each consumer's workers. The key identifies the consumer during this term. */
   workloads(): [consumer: object, Workload][];
   /** True if a message that expires would become a dead letter at once. */
   readonly actsOnExpiry: boolean;

@@ -33,7 +33,7 @@ interface TimedNode extends Pick<ServerNode, 'name' | 'state'> {
 
 /** How workers are waited for during one call. */
 interface Patience extends Omit<WorkerQuestion, 'generation'> {
-  /** What is left of the time for further generations. At 0, the traffic counts as steady. */
+  /** The remaining time for further generations. At 0, the traffic counts as steady. */
   spareMs: number;
 }
 

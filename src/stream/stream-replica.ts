@@ -39,7 +39,7 @@ import { pageKey } from './store/page-tracker.ts';
 import { StoreUpkeep } from './store/store-upkeep.ts';
 import type { StoredWatcher, StreamConfig, ConsumerMachine, SubmissionException } from './types.ts';
 
-/** Of many consumers, only those that a removed message concerns hear of it. */
+/** Limits the effort for one removal: with many consumers, the stream notifies only those that it concerns. */
 const MAX_NOTIFICATION_EFFORT = 256;
 
 export interface StreamReplicaOptions {

@@ -4,7 +4,7 @@ import type { FaultName, Plan, WorkloadName } from './plan.ts';
 
 export interface Asked {
   readonly fault?: FaultName | undefined;
-  /** What the fault `damage` does to the disk. */
+  /** Chooses how the fault `damage` harms the disk. */
   readonly damage?: DamageName | undefined;
   readonly workloads?: readonly WorkloadName[] | undefined;
   readonly durationMs?: number | undefined;

@@ -62,7 +62,7 @@ export interface Plan extends ModelPlan {
   readonly drills?: readonly DrillName[] | undefined;
   /** Each storm draws from these. A name that is listed twice is twice as likely. */
   readonly faults: readonly FaultName[];
-  /** What the fault `damage` does. Undefined: it draws anew each time. */
+  /** Chooses how the fault `damage` harms the disk. Undefined: the fault picks a kind at random each time. */
   readonly damage?: DamageName;
   /** Factor for the duration of each fault, and for the pause before it. */
   readonly faultScale: number;

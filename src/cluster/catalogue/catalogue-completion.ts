@@ -17,7 +17,7 @@ export interface StoredStreams {
 export function completeCatalogue(state: CatalogueState, { labelled, nextGroup }: StoredStreams): StreamAssignment[] {
   // A group that the catalogue seems never to have had would be given up.
   state.apply({ op: 'reserve', nextGroup });
-  // Of two streams with one name, the earlier one was deleted.
+  // If two streams have the same name, a client has deleted the earlier one.
   const isNewest = ({ account, name, group }: StreamAssignment): boolean =>
     group > (state.stream(account, name)?.group ?? 0);
   const added: StreamAssignment[] = [];

@@ -7,7 +7,7 @@ import { DUE_WORK_POLL_MS } from '../time-limits.ts';
 /** Each wait in vain shortens the next one to this share, so that all together take three times the first. */
 const PATIENCE_LEFT = 2 / 3;
 
-/** What the waits have shown about the workers of one consumer. */
+/** Remembers how the workers of one consumer behaved during earlier waits. */
 class Workers {
   /** The last attempt that was waited for in vain, and the number of such waits, by the sequence of the message. */
   readonly ignored = new Map<number, { readonly attempt: number; readonly waits: number }>();

@@ -36,7 +36,7 @@ export interface ApiOptions {
   readonly condition?: Condition;
 }
 
-/** What the sender has seen of a stream (base/call-conditions.ts). */
+/** The state of a stream that the sender expects the server to find (base/call-conditions.ts). */
 export type Condition = { readonly created: string } | { readonly isMirror: true };
 
 export class ApiClient {

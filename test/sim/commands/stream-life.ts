@@ -37,7 +37,7 @@ export class StreamLife {
     this.#client = client;
   }
 
-  /** The same seed gives the same life. `earlier`: a life whose options are changed a little. */
+  /** Plays the life that `seed` determines. With `earlier`, it changes the options of that life a little. */
   async play(seed: number, earlier?: Life): Promise<Life> {
     const [random, client] = [new Random(seed), this.#client];
     const create = (options: Options): Promise<unknown> => addStream(client, 'S', { subjects: ['s.*'], ...options });

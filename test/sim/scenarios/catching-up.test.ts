@@ -177,7 +177,7 @@ for (const start of ['emptied', 'away'] as const) {
       node.cutPower();
       node.start();
       await stage.healthy();
-      // What was in flight is sent again.
+      // The leader sends the chunks again that were in flight.
       assert.ok(path.sentBytes < 1.55 * PACKED_MESSAGES * 1500, `${path.sentBytes} bytes were sent`);
       const { host, handle } = stage.inspector.replicaOn('S', node);
       assert.ok(handle.packOf(100 as LogIndex) !== undefined && handle.packOf(500 as LogIndex) !== undefined);

@@ -24,7 +24,7 @@ export interface Newer {
 
 export interface Merged {
   readonly config: StreamDocument;
-  /** What the stream gets, before its limits on the whole apply. Undefined: only consumers were added. */
+  /** The merged size, before the stream's overall limits apply. Undefined: the merge adds only consumers. */
   readonly size: Size | undefined;
   content(): Promise<ArchiveContent>;
 }
@@ -97,7 +97,7 @@ async function withMessages(configs: Configs, older: Merged, given: Newer): Prom
   return { config, size: totalOf(subjects), content: () => Promise.resolve({ ...head, messages: messages() }) };
 }
 
-/** Of two MQTT sessions with one name, the backup's stays. */
+/** If two MQTT sessions have the same name, the merge keeps the one from the backup. */
 async function withoutSessionsOf(older: Merged, newer: Newer): Promise<Newer> {
   const sessions = new Set<string>();
   for await (const some of (await older.content()).messages) {

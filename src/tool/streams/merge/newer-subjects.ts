@@ -24,7 +24,7 @@ export interface Size {
 
 /** Show it the newer messages, and then the backup's. Its memory follows the subjects of the newer ones. */
 export class NewerSubjects {
-  /** Of the newer messages, and of the backup's that are left. */
+  /** The sizes of the newer messages, and of the backup's remaining ones. */
   readonly newer: Size = { messages: 0, bytes: 0 };
   readonly older: Size = { messages: 0, bytes: 0 };
   /** A subject that both have, and one whose limit replaces a message of the backup. */
