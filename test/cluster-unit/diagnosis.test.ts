@@ -5,6 +5,7 @@ import { CatalogueMachine } from '../../src/cluster/catalogue/catalogue-machine.
 import { CatalogueState } from '../../src/cluster/catalogue/catalogue-state.ts';
 import { assess, mayRescueItself, type Situation, unknownGroups } from '../../src/cluster/rescue/situation.ts';
 import type { NodeSurvey } from '../../src/cluster/rescue/step-messages.ts';
+import { UNNAMED_NODE } from '../../src/cluster/types.ts';
 import { type Entry, type GroupId, type LogEnd, META_GROUP, type Standing, type Term } from '../../src/raft/index.ts';
 import { RECORD_HEADER_BYTES } from '../../src/storage/format/index.ts';
 import { nodeId } from './link-harness.ts';
@@ -56,6 +57,11 @@ test('a whole majority needs no rescue, unless its only possible winner needs th
   const [older, lost] = [standing('whole', 1, 40), standing('behind', 1, 10)];
   assert.deepEqual(situationOf([older, standing('whole', 1, 50), lost]).stopped, []);
   assert.equal(situationOf([older, standing('whole', 1, 50, NODES.slice(1)), lost]).stopped.length, 1);
+});
+
+test('the stream of a single server that has just got a name needs no rescue, however long it takes to load', () => {
+  const loading = { ...standing('whole', 1, 90, [UNNAMED_NODE]), mayCampaign: false };
+  assert.deepEqual(situationOf([loading]).stopped, []);
 });
 
 test('stored groups that the catalogue has lost are reported, and their ids are not given again', () => {

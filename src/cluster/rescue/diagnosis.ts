@@ -5,6 +5,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { isMajority } from '../../base/majority.ts';
 import { type GroupId, type LogEnd, META_GROUP, type Standing } from '../../raft/index.ts';
+import { UNNAMED_NODE } from '../types.ts';
 import type { NodeSurvey } from './step-messages.ts';
 import { standingOf, type Surveys } from './survey.ts';
 
@@ -98,6 +99,8 @@ export function hasCopy(group: GroupId, { open, closed }: NodeSurvey): boolean {
 
 function canLead(candidate: Replica, replicas: readonly Replica[], surveys: Surveys): boolean {
   const { node, voterSets, mayCampaign, awaitsMajority, end } = candidate;
+  // A single server that has got a name continues such a group alone as soon as it is loaded (../renaming.ts).
+  if (node !== UNNAMED_NODE && voterSets.flat().join() === UNNAMED_NODE) return true;
   const votes = (voter: NodeId): boolean => {
     if (awaitsMajority) return surveys.has(voter);
     const replica = replicas.find((one) => one.node === voter);
