@@ -319,6 +319,24 @@ describe('the log', () => {
     assert.equal(cluster.applied('n3').length, 20);
   });
 
+  test('members whose state machines are busy commit all the same, and apply those entries later from their disks', () => {
+    let canApply = true;
+    const cluster = ledByFirst(3, { core: { limits: { windowBytes: 100, canApply: () => canApply } } });
+    canApply = false;
+    const values = Array.from({ length: 20 }, (_, at) => `v${at}`);
+    for (const value of values) {
+      cluster.propose('n1', value);
+      cluster.run();
+    }
+    cluster.heartbeat('n1');
+    const follower = cluster.core('n2');
+    assert.deepEqual([follower.commitIndex, follower.isApplyHeld, cluster.applied('n2')], [21, true, []]);
+    canApply = true;
+    cluster.step('n2', { kind: 'canApply' });
+    cluster.run();
+    assert.deepEqual([follower.isApplyHeld, cluster.applied('n2')], [false, values]);
+  });
+
   test('the number of unanswered messages to a follower is limited (thesis §10.2.1)', () => {
     const cluster = ledByFirst(3, { core: { limits: { maxInflightMessages: 3 } } });
     for (let at = 0; at < 10; at++) cluster.propose('n1', `v${at}`);

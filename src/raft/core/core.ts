@@ -138,6 +138,9 @@ export class RaftCore {
         if (input.to === this.#member.node) this.#member.loadedToApply(input.entries, effects);
         else this.#asLeader()?.replicator.loaded(input.to, input.entries, effects);
         return;
+      case 'canApply':
+        this.#member.handOut(effects);
+        return;
       case 'compact':
         this.#member.compactTo(input.index);
         return;
@@ -216,6 +219,11 @@ export class RaftCore {
 
   get commitIndex(): LogIndex {
     return this.#member.commitIndex;
+  }
+
+  /** True if committed entries wait for the input `canApply`. */
+  get isApplyHeld(): boolean {
+    return this.#member.isApplyHeld;
   }
 
   /** Index of the last entry passed on in `apply`. */

@@ -40,6 +40,8 @@ export type RaftInput =
     }
   /** Answers a `load`. It may contain fewer entries than requested; none means that they can't be read now. */
   | { readonly kind: 'loaded'; readonly to: NodeId; readonly entries: readonly Entry[] }
+  /** `CoreLimits.canApply` is true again. */
+  | { readonly kind: 'canApply' }
   /** A durable checkpoint covers the log up to `index`: entries up to there can no longer be loaded. */
   | { readonly kind: 'compact'; readonly index: LogIndex }
   /** The entries up to `index` were applied a while ago, and need not stay in memory. */
@@ -120,6 +122,8 @@ export interface CoreLimits {
   readonly maxInflightMessages: number;
   /** False while the node has too much in flight from all groups together. Heartbeats then carry no entries. */
   readonly hasRoom: (node: NodeId) => boolean;
+  /** False while too many entries wait for the state machine. Later ones then wait in the log, where they take no memory. */
+  readonly canApply: () => boolean;
   /** Bytes of entries kept in memory after they were stored. */
   readonly windowBytes: number;
   /** A learner that lacks at most this many entries may become a voter. */
@@ -133,6 +137,7 @@ export const DEFAULT_LIMITS: CoreLimits = {
   maxInflightBytes: 8 * 1024 * 1024,
   maxInflightMessages: 64,
   hasRoom: () => true,
+  canApply: () => true,
   windowBytes: 8 * 1024 * 1024,
   catchUpEntries: 64,
   maxHeldBytes: 512 * 1024,

@@ -57,6 +57,8 @@ export class MemberState {
   #commitIndex = 0 as LogIndex;
   /** Index of the last entry passed on to be applied. */
   #applyIndex = 0 as LogIndex;
+  /** See `CoreLimits.canApply`. */
+  isApplyHeld = false;
   #loadingToApply = false;
   readonly #repairNumber: () => number;
   /** Number of the current repair; 0 for none. */
@@ -269,7 +271,9 @@ export class MemberState {
 
   /** Passes on committed entries to be applied. Those no longer in memory are loaded first. */
   handOut(effects: Effects): void {
-    if (this.#loadingToApply || this.#applyIndex >= this.#commitIndex) return;
+    const isDue = !this.#loadingToApply && this.#applyIndex < this.#commitIndex;
+    this.isApplyHeld = isDue && !this.limits.canApply();
+    if (!isDue || this.isApplyHeld) return;
     const from = (this.#applyIndex + 1) as LogIndex;
     const entries = this.log.slice(from, this.#commitIndex, Number.POSITIVE_INFINITY);
     if (entries !== undefined) {

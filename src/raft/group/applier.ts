@@ -27,6 +27,11 @@ interface Slice {
   readonly endsUnseen: boolean;
 }
 
+/** A follower that restores a large checkpoint applies nothing for minutes, while its leader commits more. */
+const MAX_QUEUED_BYTES = 32 * 1024 * 1024;
+/** Memory of the objects that describe an entry. */
+const ENTRY_BYTES = 200;
+
 const isNormal = ({ kind }: Entry): boolean => kind === 'normal';
 
 export class Applier {
@@ -34,6 +39,7 @@ export class Applier {
   readonly #digests = new DigestRing();
   #queue: Entry[] = [];
   #head = 0;
+  #queuedBytes = 0;
   #lastApplied: LogIndex;
   #waiters: Waiter[] = [];
   /** The slice that the state machine has not finished, and its remaining work. */
@@ -65,8 +71,15 @@ export class Applier {
     return this.#unfinished !== undefined;
   }
 
+  get hasRoom(): boolean {
+    return this.#queuedBytes + (this.#queue.length - this.#head) * ENTRY_BYTES < MAX_QUEUED_BYTES;
+  }
+
   enqueue(entries: readonly Entry[]): void {
-    for (const entry of entries) this.#queue.push(entry);
+    for (const entry of entries) {
+      this.#queue.push(entry);
+      this.#queuedBytes += entry.record.length;
+    }
   }
 
   applySlice(): void {
@@ -86,16 +99,22 @@ export class Applier {
       bytes += entry.record.length;
       if (last % DIGEST_EVERY === 0) break;
     }
+    this.#queuedBytes -= bytes;
     const entries = this.#queue.slice(start, this.#head);
     const normal = entries.every(isNormal) ? entries : entries.filter(isNormal);
-    if (this.#head === this.#queue.length) {
-      clearArray(this.#queue);
-      this.#head = 0;
-    }
+    this.#dropTaken();
     const slice = { last, bytes, endsUnseen: normal.at(-1)?.index !== last };
     const work = normal.length > 0 ? this.#machine.apply(normal) : undefined;
     if (work === undefined) this.#endSlice(slice);
     else this.#unfinished = { slice, work };
+  }
+
+  /** A queue that never runs empty must free its entries too. */
+  #dropTaken(): void {
+    if (2 * this.#head < this.#queue.length) return;
+    if (this.#head === this.#queue.length) clearArray(this.#queue);
+    else this.#queue.splice(0, this.#head);
+    this.#head = 0;
   }
 
   #endSlice({ last, bytes, endsUnseen }: Slice): void {
@@ -158,8 +177,10 @@ export class Applier {
 
   /** The state machine's state was replaced by a checkpoint at `index`: drops the entries that it covers. */
   reset(index: LogIndex): void {
-    this.#queue = this.#queue.slice(this.#head).filter((entry) => entry.index > index);
-    this.#head = 0;
+    const later = this.#queue.slice(this.#head).filter((entry) => entry.index > index);
+    this.#queue = [];
+    this.#head = this.#queuedBytes = 0;
+    this.enqueue(later);
     this.#unfinished = undefined;
     this.#lastApplied = index;
     this.sizes = new LogSizes(index);

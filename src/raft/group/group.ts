@@ -128,7 +128,12 @@ export class Group implements HandledGroup, GroupForUpkeep {
       repairNumber: () => 1 + Math.floor(runtime.random() * REPAIR_NUMBERS),
       firstRecord: () => (this.history.mayHaveLostEnd ? this.machine.forkRecord?.() : undefined),
       electionTimeoutMinMs: timing.electionTimeoutMinMs,
-      limits: { windowBytes: WINDOW_BYTES, hasRoom: (peer) => flows.to(peer).hasRoom },
+      limits: {
+        windowBytes: WINDOW_BYTES,
+        hasRoom: (peer) => flows.to(peer).hasRoom,
+        // A leader's own proposals are bounded until they are applied.
+        canApply: () => this.isLeader || this.#applier.hasRoom,
+      },
     });
   }
 
@@ -404,6 +409,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
   process(): void {
     const effects = this.#effects;
     const core = this.#core;
+    if (core.isApplyHeld && this.#applier.hasRoom) this.step({ kind: 'canApply' });
     if (effects.restartElectionTimer) {
       effects.restartElectionTimer = false;
       this.#clock.restartElectionTimer(core.leader);
@@ -565,6 +571,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     applier.applySlice();
     applier.msSinceCheckpoint += runtime.monotonicMs() - startMs;
     if (applier.isUnfinished) return false;
+    if (this.#core.isApplyHeld) this.#host.markDirty(this);
     this.#keepPages();
     const differsAt = applier.compareExpected();
     if (differsAt !== undefined) this.#reportMismatch(differsAt);

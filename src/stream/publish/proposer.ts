@@ -75,9 +75,9 @@ export class Proposer {
   #operations: QueuedOperation[] = [];
   /** Proposals in order of their log indexes. */
   #inFlight: OpenProposal[] = [];
-  /** True once the term is over. Tasks that were waiting for something may still call. */
   /** The proposal between `take` and `settle`. The term may end while its entry takes several turns. */
   #applying: OpenProposal | undefined;
+  /** True once the term is over. Tasks that were waiting for something may still call. */
   #isOver = false;
   #proposedMessagesLast = false;
   #proposedConcurrently = false;

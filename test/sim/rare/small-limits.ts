@@ -56,7 +56,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'mqtt/store/streams.ts': { PAGE_MESSAGES: 2 },
   'raft/core/log-window.ts': { INITIAL_CHECKSUMS: 2 },
   'raft/core/rounds.ts': { MAX_OPEN_ROUNDS: 2, MAX_WAITING_READS: 2 },
-  'raft/group/applier.ts': { DIGEST_EVERY: 4, SLICE_BYTES: 256 },
+  'raft/group/applier.ts': { DIGEST_EVERY: 4, SLICE_BYTES: 256, MAX_QUEUED_BYTES: 1 },
   'raft/group/catch-up/catch-up-window.ts': {
     MIN_WINDOW_BYTES: 16 * KIB,
     FIRST_WINDOW_BYTES: 16 * KIB,
