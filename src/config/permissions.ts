@@ -41,7 +41,7 @@ function subjects(mayNameQueue: boolean): Reader<readonly string[]> {
   };
 }
 
-/** A plain list of subjects is the list of allowed ones. An empty list restricts nothing. */
+/** A plain list of subjects is the list of allowed ones. */
 function rules(mayNameQueue: boolean): Reader<SubjectRules> {
   const list = subjects(mayNameQueue);
   const lists = section<Draft<SubjectRules>>([
@@ -52,11 +52,7 @@ function rules(mayNameQueue: boolean): Reader<SubjectRules> {
     const draft: Draft<SubjectRules> = {};
     if (reading.value.kind === 'map') readSection(reading.value, lists, draft, reading.problems, `${reading.name}.`);
     else draft.allow = list(reading);
-    if (draft.allow?.length === 0 && draft.deny?.includes('>') !== true) {
-      const text = `${reading.name}: an empty list of allowed subjects allows all; to allow none, write deny: ">"`;
-      reading.problems.advise(reading.position, text);
-    }
-    return { allow: draft.allow?.length === 0 ? undefined : draft.allow, deny: draft.deny ?? [] };
+    return { allow: draft.allow, deny: draft.deny ?? [] };
   };
 }
 
@@ -111,5 +107,23 @@ export const permissions: Reader<PermissionOptions> = ({ name, value, position, 
   const draft: Draft<PermissionOptions> = {};
   readSection(value, permissionSection, draft, problems, `${name}.`);
   const { publish = ANYTHING, subscribe = ANYTHING, responses: answers } = draft;
-  return withResponses({ publish, subscribe, responses: answers });
+  const read = withResponses({
+    publish: ignoringEmpty(publish),
+    subscribe: ignoringEmpty(subscribe),
+    responses: answers,
+  });
+  for (const side of ['publish', 'subscribe'] as const) {
+    const { allow, deny } = read[side];
+    if (draft[side]?.allow?.length !== 0 || allow !== undefined || deny.includes('>')) continue;
+    problems.advise(
+      position,
+      `${name}.${side}: an empty list of allowed subjects allows all; to allow none, write deny: ">"`,
+    );
+  }
+  return read;
 };
+
+/** An empty list of allowed subjects restricts nothing, as on the reference server. */
+function ignoringEmpty({ allow, deny }: SubjectRules): SubjectRules {
+  return { allow: allow?.length === 0 ? undefined : allow, deny };
+}

@@ -48,17 +48,19 @@ test('an invalid configuration fails the start, with all errors on stderr', () =
     );
   }));
 
-test('SIGHUP applies all changes of the file, or none of them', () =>
+test('SIGHUP applies all changes of the file, or none of them, and warns of likely mistakes', () =>
   withProcesses(async (start, directory) => {
     const file = join(directory, 'server.conf');
     writeFileSync(file, 'max_payload: 1KB\n');
     const server = start('-p', '-1', '-c', 'server.conf');
     await server.logged('Server is ready');
 
-    writeFileSync(file, 'max_payload: 2KB\n');
+    const emptyList = 'authorization { users: [{ user: u, password: p, permissions { publish: [] } }] }';
+    writeFileSync(file, `max_payload: 2KB\n${emptyList}\n`);
     server.signal('SIGHUP');
     await server.logged('Reloaded server configuration (sha256:');
     assert.match(server.stderr, /Reloaded: max_payload = 2048/);
+    assert.match(server.stderr, /\[WRN\] .*an empty list of allowed subjects allows all/);
 
     writeFileSync(file, 'max_payload: 3KB\nmax_pending: 1MB\n');
     server.signal('SIGHUP');
