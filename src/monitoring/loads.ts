@@ -110,6 +110,8 @@ export interface ReplicaLoad extends StreamSummary {
   readonly groupName: string;
   readonly isReplicated: boolean;
   readonly role: ReplicaRole;
+  /** False if the stream has no leader that this server can reach. */
+  readonly hasLeader: boolean;
   /** Why the replica is not healthy. Undefined: it is. */
   readonly problem: string | undefined;
   /** 0: no limit. */

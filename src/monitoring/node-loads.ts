@@ -171,6 +171,7 @@ function replicaLoad(node: RunningJetStream, local: LocalStream): ReplicaLoad {
     groupName: assignment.groupName,
     isReplicated: assignment.members.length > 1,
     role: ROLES[status.role],
+    hasLeader: contactProblem(cluster, status) === undefined,
     problem: replicaProblem(cluster, status),
     maxMessages: Math.max(0, config.maxMsgs),
     refusesWhenFull: config.discard === 'new',

@@ -186,6 +186,7 @@ export function replicaLoad(more: Partial<ReplicaLoad> = {}): ReplicaLoad {
     isReplicated: true,
     leads: role === 'leader',
     role,
+    hasLeader: true,
     problem: undefined,
     messages: 5,
     bytes: 500,

@@ -13,7 +13,7 @@ const START_US = 1e15;
 
 /** A node with streams S0, S1, … of ten consumers each. Only the last stream gets messages: ten per second. */
 function simulatedNode(streams: number) {
-  const node = { nowMs: 0, reads: 0, leads: true };
+  const node = { nowMs: 0, reads: 0, leads: true, hasLeader: true };
   let due: { readonly atMs: number; readonly task: () => void } | undefined;
   let scheduled = (): void => undefined;
   const wallUs = (): TimestampUs => (START_US + node.nowMs * 1000) as TimestampUs;
@@ -21,7 +21,7 @@ function simulatedNode(streams: number) {
     const [lastSeq, activeUs] = i === streams - 1 ? [node.nowMs / 100, wallUs()] : [0, 0 as TimestampUs];
     node.reads++;
     return replicaLoad({
-      ...{ account: 'A', name: `S${i}`, lastSeq, messages: 7, activeUs, leads: node.leads },
+      ...{ account: 'A', name: `S${i}`, lastSeq, messages: 7, activeUs, leads: node.leads, hasLeader: node.hasLeader },
       *progress(only) {
         for (const name of only === undefined ? '0123456789'.split('') : [only]) {
           node.reads++;
@@ -91,6 +91,38 @@ test('a late sample fills the intervals that it missed, and a time under another
   node.leads = true;
   await pass(2);
   assert.deepEqual(latest('S0', '', 7)[0], [10, 10, 10, null, null, null, 10]);
+});
+
+test("the cluster's backlog has a gap while a stream has no leader, and is never 0 for that reason", async () => {
+  const [member, outsider] = [simulatedNode(1), simulatedNode(0)];
+  const pass = (): Promise<unknown> => Promise.all([member.pass(1), outsider.pass(1)]);
+  await pass();
+  await pass();
+  Object.assign(member.node, { leads: false, hasLeader: false });
+  await pass();
+  Object.assign(member.node, { leads: true, hasLeader: true });
+  await pass();
+  const rows = [outsider, member].map(({ history }) => {
+    const lines = history.ofNode().map((line) => line.slice(-3));
+    return { intervalMs: SAMPLE_INTERVAL_MS, lines, serversUp: [2, 2, 2] };
+  });
+  assert.deepEqual(linesOfCluster(rows), [
+    [2000, 2000, 2000],
+    [0, 0, 0],
+    [20, null, 20],
+    [10, null, 10],
+  ]);
+  assert.equal(lacksServer(rows), false);
+});
+
+test('a follower adds 0 to the backlog, because its leader counts the consumers', async () => {
+  const { node, history, pass } = simulatedNode(1);
+  node.leads = false;
+  await pass(2);
+  assert.deepEqual(
+    history.ofNode().map((line) => line.at(-1)),
+    [1000, 0, 0, 0],
+  );
 });
 
 test('with 10,000 streams and 100,000 consumers the work of an interval is bounded, and the busy ones are found', async () => {

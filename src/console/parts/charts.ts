@@ -36,7 +36,7 @@ export class Charts {
     const lines = 'stream' in this.#charted ? linesOfAsset(rows) : linesOfCluster(rows);
     update(this.#note, lacksServer(rows) && 'These sums lack the past of a server that has stopped or restarted.');
     const length = lines[0]?.length ?? 0;
-    const firstKnown = lines.at(-1)?.findIndex((value) => value !== null) ?? -1;
+    const firstKnown = lines[0]?.findIndex((_, at) => lines.some((line) => line[at] !== null)) ?? -1;
     const start = Math.max(0, Math.min(firstKnown < 0 ? length : firstKnown, length - MIN_SAMPLES));
     const [nowMs, intervalMs] = [Date.now(), rows[0]?.intervalMs ?? 0];
     const seconds = Array.from(

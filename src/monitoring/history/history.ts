@@ -19,6 +19,8 @@ const MAX_CONSUMERS = 256;
 const SWEPT_PER_INTERVAL = 1000;
 /** Sampling pauses this many times as long as it took, up to a limit. Counting a backlog can be slow. */
 const PAUSE_FACTOR = 20;
+/** Leaves a gap in the chart. */
+const UNKNOWN_BACKLOG: readonly number[] = [NaN, NaN];
 
 export interface HistoryParts {
   readonly runtime: Pick<Runtime, 'after' | 'defer' | 'monotonicMs' | 'wallUs'>;
@@ -43,7 +45,7 @@ export class History {
   #completeSlot = 0;
   #sweep: Iterator<void> | undefined;
   /** Unprocessed messages and outstanding acks of all consumers, as the last complete sweep counted them. */
-  #backlog: readonly number[] = [NaN, NaN];
+  #backlog = UNKNOWN_BACKLOG;
 
   constructor(parts: HistoryParts) {
     this.#parts = parts;
@@ -136,6 +138,7 @@ export class History {
   /** Offers a series to each stream and consumer, and adds up the backlog. Yields after each of them. */
   *#sweepAll(): Generator<void> {
     let [unprocessed, outstanding] = [0, 0];
+    let isComplete = true;
     for (const stream of this.#parts.loads.replicas()) {
       if (stream.leads) {
         const { account, name } = stream;
@@ -146,10 +149,13 @@ export class History {
           this.#offer(this.#consumers, { account, stream: name, consumer: progress.name }, consumerSample(progress));
           yield;
         }
+      } else if (!stream.hasLeader && stream.consumerCount > 0) {
+        // Only leaders count, so no server adds these consumers to the cluster's sum.
+        isComplete = false;
       }
       yield;
     }
-    this.#backlog = [unprocessed, outstanding];
+    this.#backlog = isComplete ? [unprocessed, outstanding] : UNKNOWN_BACKLOG;
   }
 
   #offer(table: SeriesTable, charted: Charted, sample: ActiveSample): void {
