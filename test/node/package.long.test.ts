@@ -40,6 +40,12 @@ test('the packed package runs a cluster and the commands, with only its own depe
   const directory = temporaryDirectory('package');
   const binary = install(directory);
   assert.ok(readdirSync(join(directory, 'package')).includes('NOTICE'));
+  const monitoring = readdirSync(join(directory, 'package', 'deploy', 'monitoring'), {
+    recursive: true,
+    encoding: 'utf8',
+  });
+  assert.ok(monitoring.includes('alerts.yml'));
+  assert.ok(monitoring.includes(join('dashboards', 'cluster.json')));
   // Compiled code is kept there.
   const env = { ...process.env, TMPDIR: directory };
   await withServers({ nodes: 2, binary, env }, async (servers) => {
