@@ -92,10 +92,11 @@ export class TableCopy {
     for (const table of tables) {
       if (this.#copies.has(table.name)) continue;
       const content = await this.#read(join(this.#database.directory, table.name), table);
-      if (!this.#isInUse(table)) return undefined;
-      if (!isWholeTable(content)) throw damaged(table);
       const name = copyName(table.name, content);
+      // A table with the checksum of its copy is whole. After a start, nearly all have one.
       if (!listed.includes(name)) {
+        if (!this.#isInUse(table)) return undefined;
+        if (!isWholeTable(content)) throw damaged(table);
         const isNoWorse = isIntact === undefined || (await this.#isNoWorse(content, { copy, listed }, isIntact));
         if (!isNoWorse) throw damaged(table, 'has a wrong value');
         await writeDurably(this.#files, join(copy, name), content);
