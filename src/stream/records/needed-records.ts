@@ -3,6 +3,7 @@
  * messages out of them. A stub, which is a prefix without content, replaces each of those, so that every live message
  * keeps its position.
  */
+import { spend } from '../../base/slices.ts';
 import type { Entry, LogIndex, NeededEntries, NeededEntry } from '../../raft/index.ts';
 import { BATCH_HEADER_BYTES, batchCount, ENTRY_HEADER_BYTES } from '../entries/entry-format.ts';
 import { MESSAGE_PREFIX_BYTES } from '../messages/message-format.ts';
@@ -13,6 +14,7 @@ import { hasBit } from '../store/block-subjects.ts';
 /** A record is compressed in any stream if it has many stubs, which are mostly zeros, and they are this share of it. */
 const MAX_STUB_SHARE = 1 / 4;
 const MANY_STUBS = 64;
+const PAGE_EFFORT = 512;
 
 export interface CheckpointedBlock {
   readonly page: Buffer;
@@ -39,8 +41,9 @@ export class NeededRecords implements NeededEntries {
   /** A step of compaction often asks for only a tenth of a block. */
   *#entriesFrom(from: LogIndex): Iterable<NeededEntry> {
     const { entries } = this.#columns;
-    for (let first = firstAtLeast(entries, entries.length, from), end = first + 1; first < entries.length; end++) {
-      if (end < entries.length && entries[end] === entries[first]) continue;
+    spend(PAGE_EFFORT + entries.length);
+    for (let first = firstAtLeast(entries, entries.length, from); first < entries.length;) {
+      const end = firstAtLeast(entries, entries.length, entries[first]! + 1);
       const needed = this.#measure(first, end);
       if (needed !== undefined) yield needed;
       first = end;

@@ -71,7 +71,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'raft/group/proposal-meter.ts': { MAX_UNCOMMITTED_BYTES: KIB },
   'raft/group/repair/digest-ring.ts': { SIZE: 8 },
   'raft/group/upkeep/compaction-plan.ts': { MAX_PACKED_RECORDS: 4, MAX_READ_PACKS: 2, PACKS_PER_PLAN: 1 },
-  'raft/group/upkeep/compaction-step.ts': { MAX_ANSWERS: 2, MAX_NEEDED: 8 },
+  'raft/group/upkeep/compaction-step.ts': { MAX_NEEDED: 8 },
   'raft/group/upkeep/log-budget.ts': { SMALL_LOG_BYTES: KIB, WORTH_RELEASING_BYTES: 2 * KIB, MAX_NODE_BYTES: 32 * KIB },
   'raft/group/upkeep/record-compactor.ts': { DELETES_PER_BATCH: 4 },
   'raft/host/batch-writer.ts': { MAX_BATCH_BYTES: 1 },

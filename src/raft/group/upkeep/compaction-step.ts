@@ -2,6 +2,7 @@
  * Prepares one step of compacting a group's stored records. For a window of entries, it reads what the state machine
  * needs and what is stored, and builds the replacement that compaction-plan.ts asks for. It writes nothing.
  */
+import { SliceMeter } from '../../../base/slices.ts';
 import { nothingNeeded, type KeptRecords, type NeededEntries, type NeededEntry } from '../../kept-records.ts';
 import {
   type Cell,
@@ -15,8 +16,7 @@ import {
 import type { LogIndex } from '../../types.ts';
 import { isTiny, JOINED_PACKS_PER_PLAN, planCompaction, type Rewrite } from './compaction-plan.ts';
 
-/** A window ends after this many answers of the state machine, or needed entries: about 2 ms of work. */
-const MAX_ANSWERS = 32;
+/** A window ends after this many needed entries, or when the state machine's answers have taken a slice. */
 const MAX_NEEDED = 2048;
 
 export interface StepRequest {
@@ -84,6 +84,7 @@ class WindowNeeds {
   constructor({ cold: { packs }, records, from, through, packBytes }: StepRequest) {
     this.from = packs.at(from)?.first ?? from;
     const outsidePacks = (index: number): number => packs.at(index)?.last ?? index;
+    const meter = new SliceMeter();
     let end = through;
     // Listing tiny records takes time, so the window has few more of them than one plan joins.
     let tinyBytesLeft = (JOINED_PACKS_PER_PLAN + 1 / 4) * packBytes;
@@ -98,7 +99,7 @@ class WindowNeeds {
       }
       this.#answers.push(answer);
       known = answer.through;
-      if (this.#answers.length >= MAX_ANSWERS || this.entries.length >= MAX_NEEDED) end = Math.min(end, known);
+      if (meter.isOver || this.entries.length >= MAX_NEEDED) end = Math.min(end, known);
     }
     this.through = outsidePacks(end);
   }
