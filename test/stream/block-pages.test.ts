@@ -28,6 +28,20 @@ test('a column of any safe integers is read as it was written', () => {
   );
 });
 
+test('words come back from their runs, also after the largest steps up and down', () => {
+  const word = fc.oneof(fc.nat(3), fc.nat(100), fc.integer({ min: 0, max: 2 ** 32 - 1 }));
+  fc.assert(
+    fc.property(fc.array(word, { maxLength: 50 }), (numbers) => {
+      const encoded = Buffer.alloc(numbers.length * MAX_BYTES_PER_NUMBER);
+      const end = writeRuns(encoded, 0, Uint32Array.from(numbers), numbers.length);
+      const decoded = new Uint32Array(numbers.length);
+      readRuns(encoded.subarray(0, end), 0, decoded, numbers.length);
+      assert.deepEqual([...decoded], numbers);
+    }),
+    SEEDED,
+  );
+});
+
 test('the summary of a block admits each of its subjects and few others, in at most a byte per message', () => {
   const random = new Random(2);
   for (const range of [1, 17, 5000, 5_000_000]) {

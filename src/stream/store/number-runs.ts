@@ -16,7 +16,8 @@ export const MAX_BYTES_PER_NUMBER = 8;
 const REPEATS = 1;
 const NEGATIVE = 2;
 const MORE = 0x80;
-const LOW_STEPS = 32;
+const LOW_STEP_BITS = 5;
+const LOW_STEPS = 1 << LOW_STEP_BITS;
 
 /** Writes `values[0, count)`, which must be safe integers that are not negative. Returns where they end. */
 export function writeRuns(target: Buffer, start: number, values: Numbers, count: number): number {
@@ -37,6 +38,35 @@ export function writeRuns(target: Buffer, start: number, values: Numbers, count:
 
 /** Fills `values[0, count)` from the runs that begin at `start`. */
 export function readRuns(source: Buffer, start: number, values: Numbers, count: number): void {
+  if (values instanceof Uint32Array) readWords(source, start, values, count);
+  else readFloats(source, start, values, count);
+}
+
+/**
+ * Subject ids come in no order, so each is a run of its own, and decoding them is most of a search. Arithmetic modulo 2^32
+ * gives the same words several times faster, and needs no branch for the sign, which a processor can't predict.
+ */
+function readWords(source: Buffer, start: number, values: Uint32Array, count: number): void {
+  let value = 0;
+  for (let at = 0, from = start; at < count;) {
+    const first = source[from++]!;
+    let step = (first >>> 2) & (LOW_STEPS - 1);
+    for (let byte = first, shift = LOW_STEP_BITS; byte >= MORE; shift += 7) {
+      byte = source[from++]!;
+      step |= (byte & 0x7f) << shift;
+    }
+    const sign = -((first & NEGATIVE) >>> 1) | 0;
+    step = ((step ^ sign) - sign) | 0;
+    values[at++] = value = (value + step) | 0;
+    if ((first & REPEATS) === 0) continue;
+    const reader = new ByteReader(source, from);
+    const end = Math.min(count, at - 1 + reader.varint());
+    from = reader.at;
+    while (at < end) values[at++] = value = (value + step) | 0;
+  }
+}
+
+function readFloats(source: Buffer, start: number, values: Float64Array, count: number): void {
   const reader = new ByteReader(source, start);
   let value = 0;
   for (let at = 0; at < count;) {

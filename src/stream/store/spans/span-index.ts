@@ -60,6 +60,7 @@ export class SpanIndex {
 
   /** A bit for each cell of the span that may have a message of the ascending `ids`. */
   cellsOf(span: Span, ids: readonly number[]): Uint8Array {
+    if (ids.length === 1 && span.latest?.id === ids[0]) return span.latest!.cells;
     const cells = new Uint8Array(CELL_SET_BYTES);
     for (let from = 0, to = 0; from < ids.length; from = to) {
       const page = span.pageOf(ids[from]!);
@@ -73,6 +74,7 @@ export class SpanIndex {
       span.addCells(page, content, ids.slice(from, to), cells);
       spend(PAGE_EFFORT);
     }
+    if (ids.length === 1) span.latest = { id: ids[0]!, cells };
     return cells;
   }
 

@@ -33,6 +33,8 @@ export class Span {
   unstored: readonly Buffer[] | undefined;
   /** True once a page could not be read. */
   isDamaged = false;
+  /** The cells of the id that was last asked for alone. A subject's reader asks again for each message, and ahead. */
+  latest: { readonly id: number; readonly cells: Uint8Array } | undefined;
 
   constructor(number: number, layout: SpanLayout, unstored?: readonly Buffer[]) {
     this.number = number;
