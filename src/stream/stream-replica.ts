@@ -28,7 +28,6 @@ import {
 import { PersistentState } from './persistent-pages.ts';
 import { OperationApplier, type LoggedOperation } from './entries/operation-applier.ts';
 import type { AgeClock } from './expiry/expiry-index.ts';
-import type { BatchResult } from './publish/proposer.ts';
 import type { PublishReplies } from './publish/publish-replies.ts';
 import type { RecordLoader } from './records/record-loader.ts';
 import { StreamRecords } from './records/stream-records.ts';
@@ -37,10 +36,17 @@ import type { BlockHome } from './store/block.ts';
 import type { RemovalListener } from './store/message-store.ts';
 import { pageKey } from './store/page-tracker.ts';
 import { StoreUpkeep } from './store/store-upkeep.ts';
-import type { StoredWatcher, StreamConfig, ConsumerMachine, SubmissionException } from './types.ts';
+import type { StoredWatcher, StreamConfig, ConsumerMachine } from './types.ts';
 
 /** Limits the effort for one removal: with many consumers, the stream notifies only those that it concerns. */
 const MAX_NOTIFICATION_EFFORT = 256;
+
+const WITHOUT_RESULT = { done: true, value: undefined } as const;
+
+/** Nearly every entry is done at once, and needs no generator around it. */
+export type Applied =
+  | { readonly done: true; readonly value: unknown }
+  | { readonly done: false; readonly rest: Sliced<unknown> };
 
 export interface StreamReplicaOptions {
   readonly config: StreamConfig;
@@ -99,10 +105,25 @@ export class StreamReplica {
   }
 
   /**
-   * Applies an entry. `isOwn`: whether this node proposed it in its current term. Returns the result for the proposer:
-   * a `BatchResult` for publishes, otherwise that of the operation.
+   * Applies an entry, or its first slice. `isOwn`: whether this node proposed it in its current term. The result is for the
+   * proposer: a `BatchResult` for publishes, otherwise that of the operation.
    */
-  *apply(entry: Entry, isOwn: boolean): Sliced<unknown> {
+  apply(entry: Entry, isOwn: boolean): Applied {
+    const work = this.#workFor(entry, isOwn);
+    const step = work?.next() ?? WITHOUT_RESULT;
+    if (step.done !== true) return { done: false, rest: this.#continue(work!, isOwn) };
+    this.#finish(isOwn);
+    return step;
+  }
+
+  *#continue(work: Sliced<unknown>, isOwn: boolean): Sliced<unknown> {
+    const result = yield* work;
+    this.#finish(isOwn);
+    return result;
+  }
+
+  /** Undefined if the entry is applied already. */
+  #workFor(entry: Entry, isOwn: boolean): Sliced<unknown> | undefined {
     const { state } = this;
     const { body } = entry;
     const kind = entryKind(body);
@@ -111,37 +132,24 @@ export class StreamReplica {
     }
     const timestampUs = this.#begin(entry);
     this.#batches.watcher = isOwn && state.config.republish !== undefined ? this.#watcher : undefined;
-    if (kind === ENTRY_BATCH || kind === ENTRY_ATOMIC_BATCH || kind === ENTRY_PREFIX_BATCH) {
-      const exceptions: SubmissionException[] | undefined = isOwn ? [] : undefined;
-      const firstSeq =
-        kind === ENTRY_ATOMIC_BATCH
-          ? yield* this.#batches.applyAtomic(entry, timestampUs, exceptions)
-          : yield* this.#batches.apply(entry, timestampUs, exceptions);
-      this.#finish(isOwn);
-      return exceptions && ({ firstSeq, exceptions } satisfies BatchResult);
-    }
+    if (kind === ENTRY_BATCH || kind === ENTRY_PREFIX_BATCH) return this.#batches.apply(entry, timestampUs, isOwn);
     const context = { timestampUs, level: state.entryLevel, ownProposal: isOwn };
-    let result: unknown;
     switch (kind) {
+      case ENTRY_ATOMIC_BATCH:
+        return this.#batches.applyAtomic(entry, timestampUs, isOwn);
       case ENTRY_SEQUENCED_BATCH:
       case ENTRY_SEQUENCED_BATCH_WITH_IDS:
-        result = yield* this.#batches.applySequenced(entry, kind === ENTRY_SEQUENCED_BATCH_WITH_IDS);
-        break;
+        return this.#batches.applySequenced(entry, kind === ENTRY_SEQUENCED_BATCH_WITH_IDS);
       case ENTRY_PRODUCED_BATCH:
-        yield* this.#batches.applyProduced(entry, timestampUs);
-        break;
+        return this.#batches.applyProduced(entry, timestampUs);
       case ENTRY_OPERATION:
-        result = yield* this.#operations.apply(JSON.parse(entryPayload(body).toString()) as LoggedOperation);
-        break;
+        return this.#operations.apply(JSON.parse(entryPayload(body).toString()) as LoggedOperation);
       case ENTRY_CONSUMER_OPERATION:
-        result = yield* this.#consumerMachine().applyOperation(entryPayload(body), context);
-        break;
+        return this.#consumerMachine().applyOperation(entryPayload(body), context);
       case ENTRY_CONSUMER_PROGRESS:
         this.#consumerMachine().applyProgress(entryPayload(body), context);
-        break;
+        return undefined;
     }
-    this.#finish(isOwn);
-    return result;
   }
 
   /** See `BatchApplier.adopt`. */

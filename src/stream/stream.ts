@@ -54,6 +54,7 @@ import { StreamSalvage } from './salvage/stream-salvage.ts';
 import type { SourcePosition } from './source-positions.ts';
 import { RETIRED_PAGES } from './store/former-row.ts';
 import { LiveRuns } from './store/live-runs.ts';
+import type { OpenProposal, Proposer } from './publish/proposer.ts';
 import { StreamReads } from './stream-reads.ts';
 import { StreamReplica, type StreamReplicaOptions } from './stream-replica.ts';
 import { StreamDigest } from './stream-digest.ts';
@@ -115,6 +116,12 @@ export interface StreamEvents {
 
 export function createStream(options: StreamOptions): SalvagingMachine<SalvageReport> & StreamInstance {
   return new Stream(options);
+}
+
+/** Applying continues at position `next` of the entries, after the `rest` of the one before. */
+interface Pause {
+  readonly next: number;
+  readonly rest?: Sliced<void>;
 }
 
 export class Stream extends StreamReads implements SalvagingMachine<SalvageReport>, StreamInstance, ConsumerHost {
@@ -309,28 +316,46 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
   // --- For the Raft group ---
 
   apply(entries: readonly Entry[]): Sliced<void> | undefined {
-    const work = this.#applyAll(entries);
-    return work.next().done === true ? undefined : work;
+    const pause = this.#applyFrom(entries, 0);
+    if (pause === undefined) return undefined;
+    const work = this.#applyAfter(entries, pause);
+    // An unfinished entry closes the gate in this turn.
+    work.next();
+    return work;
   }
 
-  *#applyAll(entries: readonly Entry[]): Sliced<void> {
+  *#applyAfter(entries: readonly Entry[], first: Pause): Sliced<void> {
+    for (let pause: Pause | undefined = first; pause !== undefined; pause = this.#applyFrom(entries, pause.next)) {
+      if (pause.rest === undefined) yield;
+      else yield* pause.rest;
+    }
+  }
+
+  /** Applies the entries from position `start` on, for one slice. Undefined: all are applied. */
+  #applyFrom(entries: readonly Entry[], start: number): Pause | undefined {
     const { replica } = this;
-    while (!this.consumers.registry.pages.preserveSome()) yield;
+    if (start === 0 && !this.consumers.registry.pages.preserveSome()) return { next: 0 };
     const meter = new SliceMeter();
-    for (const entry of entries) {
-      if (meter.isOver) yield* meter.pause();
+    for (let at = start; at < entries.length; at++) {
+      if (meter.isOver) return { next: at };
+      const entry = entries[at]!;
       this.clock.applied(entryTimestamp(entry.body));
-      const leader = this.#leader;
-      const proposal = leader?.proposer.take(entry);
-      const work = replica.apply(entry, proposal !== undefined);
-      const first = work.next();
-      const result = first.done === true ? first.value : yield* this.entryGate.closedDuring(work);
-      if (proposal !== undefined) leader?.proposer.settle(proposal, result);
+      const proposer = this.#leader?.proposer;
+      const proposal = proposer?.take(entry);
+      const applied = replica.apply(entry, proposal !== undefined);
+      if (!applied.done) return { next: at + 1, rest: this.#finishEntry(applied.rest, proposer, proposal) };
+      if (proposal !== undefined) proposer?.settle(proposal, applied.value);
     }
     this.#noteHeld();
     this.#waiters.applied(replica.state.appliedIndex);
     this.#leader?.applied();
     replica.upkeep.schedule();
+    return undefined;
+  }
+
+  *#finishEntry(rest: Sliced<unknown>, proposer?: Proposer, proposal?: OpenProposal): Sliced<void> {
+    const result = yield* this.entryGate.closedDuring(rest);
+    if (proposal !== undefined) proposer?.settle(proposal, result);
   }
 
   /** A replica whose checkpoint ends at one of Raft's own entries names that index to readers. */

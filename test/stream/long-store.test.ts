@@ -275,8 +275,8 @@ function filled(): LongStore {
 test("one subject's history reads the blocks of its messages, and a page of each span", async () => {
   const long = filled();
   long.settle();
-  await long.restart();
   for (const subject of ['rare.0', 'rare.*']) {
+    await long.restart();
     long.reads.clear();
     assert.deepEqual(matchingSeqs(long.store, new SubjectMatcher([subject])), [801, 2401, 4001, 5601]);
     assert.ok(long.reads.get(BLOCK_PAGES)! <= 5, `${long.reads.get(BLOCK_PAGES)} blocks`);

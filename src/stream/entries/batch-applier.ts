@@ -15,6 +15,7 @@ import { BATCH_HEADER_BYTES, batchCount, ENTRY_PREFIX_BATCH, entryKind } from '.
 import { emptyMessageView, MESSAGE_PREFIX_BYTES, readMessage, type MessageView } from '../messages/message-format.ts';
 import { producedBatchLayout, producedReason, type ProducedMessage } from './produced-batch.ts';
 import { isStub, sequencedBatchLayout, sequencedTimeUs } from './sequenced-batch.ts';
+import type { BatchResult } from '../publish/proposer.ts';
 import { PublishChecks, SEARCHING, type PublishVerdict } from '../publish/publish-checks.ts';
 import { MSG_ID, SCHEDULER, STREAM_SOURCE } from '../messages/publish-headers.ts';
 import type { PublishReplies } from '../publish/publish-replies.ts';
@@ -61,11 +62,9 @@ export class BatchApplier {
     this.#consumerMachine = consumerMachine;
   }
 
-  /**
-   * Applies the batch in `entry`. `exceptions` receives the results that are not simply the next sequence. Returns the
-   * first sequence of the batch, or the one it would have had.
-   */
-  *apply(entry: Entry, timestampUs: TimestampUs, exceptions: SubmissionException[] | undefined): Sliced<Seq> {
+  /** Applies the batch in `entry`. Only its proposer (`isOwn`) needs a result. */
+  *apply(entry: Entry, timestampUs: TimestampUs, isOwn: boolean): Sliced<BatchResult | undefined> {
+    const exceptions: SubmissionException[] | undefined = isOwn ? [] : undefined;
     const meter = new SliceMeter();
     const { store, dedupe, config } = this.#state;
     const { body } = entry;
@@ -101,14 +100,12 @@ export class BatchApplier {
     }
     invariant(this.#hasAssigned(first, count - refused), 'each accepted message must get the next sequence');
     this.#end(first);
-    return first as Seq;
+    return exceptions && { firstSeq: first as Seq, exceptions };
   }
 
-  /**
-   * Applies the atomic batch in `entry`: stores either all messages, or none and adds the reason to `exceptions`.
-   * Returns the first sequence of the batch, or the one it would have had.
-   */
-  *applyAtomic(entry: Entry, timestampUs: TimestampUs, exceptions: SubmissionException[] | undefined): Sliced<Seq> {
+  /** Like `apply`, but stores either all messages, or none. The reason is then the only exception. */
+  *applyAtomic(entry: Entry, timestampUs: TimestampUs, isOwn: boolean): Sliced<BatchResult | undefined> {
+    const exceptions: SubmissionException[] | undefined = isOwn ? [] : undefined;
     const meter = new SliceMeter();
     const { store, dedupe, config, digest } = this.#state;
     const { body } = entry;
@@ -130,7 +127,7 @@ export class BatchApplier {
       invariant(this.#hasAssigned(first, batchCount(body)), 'an atomic batch must be stored whole');
     }
     this.#end(first);
-    return first as Seq;
+    return exceptions && { firstSeq: first as Seq, exceptions };
   }
 
   /**

@@ -134,7 +134,8 @@ export class StreamSalvage {
     const kind = entryKind(entry.body);
     const hasOwnSeqs = kind === ENTRY_SEQUENCED_BATCH || kind === ENTRY_SEQUENCED_BATCH_WITH_IDS;
     if (kind === ENTRY_CONSUMER_OPERATION || isConfiguration(entry) || (hasOwnSeqs && !isCompacted(entry.record))) {
-      runAtOnce(this.#stream.replica.apply(entry, false));
+      const applied = this.#stream.replica.apply(entry, false);
+      if (!applied.done) runAtOnce(applied.rest);
     } else if (isBatch(entry.body)) {
       this.#renumber(entry, Infinity);
     }

@@ -77,8 +77,9 @@ export const STREAM_BUGS = {
     what: 'the followers do not apply an entry',
     changes: [
       faulty(StreamReplica, {
-        *apply(entry, isOwn) {
-          return entry.index === SKIPPED_ENTRY && !isOwn ? undefined : yield* apply.call(this, entry, isOwn);
+        apply(entry, isOwn) {
+          const isSkipped = entry.index === SKIPPED_ENTRY && !isOwn;
+          return isSkipped ? { done: true, value: undefined } : apply.call(this, entry, isOwn);
         },
       }),
     ],
