@@ -14,7 +14,7 @@ export type Sliced<T> = Generator<undefined, T, undefined>;
 type SliceRuntime = Pick<Runtime, 'defer' | 'monotonicMs'>;
 
 /** The effort of one slice. A unit is about the time of a look at one subject or message that is not in the processor's cache. */
-const SLICE_EFFORT = 32_768;
+const SLICE_EFFORT = 16_384;
 
 /** All effort of this process so far. Unlike a variable, an array takes a large number without allocating. */
 const spent = new Float64Array(1);
