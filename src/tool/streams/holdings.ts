@@ -4,6 +4,7 @@
  * may it be deleted. The restored stream names its holdings as ancestors, which is the proof that they may go too.
  */
 import type { ConsumerConfig, StreamInfo } from '@nats-io/jetstream';
+import type { ArchivedMessage } from '../../archive/index.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { apiCode, ApiRefusal, isForbidden, NAME_IN_USE, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
@@ -35,7 +36,7 @@ import { HOLDING_PREFIX, marked, unfinishedOf, unmarked, type UnfinishedRestore 
 
 /** Begins the subject of a holding stream, by which it is found. It is sealed, so no client publishes there. */
 const SUBJECTS = '$MILLRACE.MERGING.';
-const CONSUMER_SUBJECT = Buffer.from('$MILLRACE.CONSUMER');
+const CONSUMER_SUBJECT = '$MILLRACE.CONSUMER';
 /** So much of a stream's name fits into that of its holding stream, whatever its characters. */
 const NAME_CHARS = 60;
 /** More than a server counts for a message beside its content. */
@@ -141,17 +142,8 @@ export async function hold(api: ApiClient, displaced: Displaced, restore: Unfini
   };
   const holding: Holding = { ...holds, name: holdingName(restore.stream, created), restore };
   if (state.last_seq + consumers.length === 0) return { ...holding, unsaved: [] };
-  const timestampUs = Math.max(Date.parse(created), Date.parse(state.last_ts)) * 1000 + 1000;
-  const notes = consumers.map((consumer, at) => {
-    const parts = {
-      subject: CONSUMER_SUBJECT,
-      headers: Buffer.alloc(0),
-      payload: Buffer.from(JSON.stringify(consumer)),
-    };
-    return { ...parts, seq: state.last_seq + 1 + at, timestampUs };
-  });
-  const bytes = notes.reduce((sum, { payload }) => sum + payload.length + MESSAGE_OVERHEAD_BYTES, state.bytes);
-  const config = marked(holdingConfig(displaced, restore.stream, bytes), { ...restore, holds });
+  const { notes, bytes } = notesOf(consumers, displaced);
+  const config = marked(holdingConfig(displaced, restore.stream, state.bytes + bytes), { ...restore, holds });
   async function* messages(): Messages {
     yield* displaced.messages;
     yield notes;
@@ -169,6 +161,22 @@ export async function hold(api: ApiClient, displaced: Displaced, restore: Unfini
     if (state.messages > 0 || !(error instanceof ApiRefusal || isForbidden(error))) throw error;
     return { ...holding, unsaved: consumers };
   }
+}
+
+/** The messages in which a holding keeps the consumers, after all others, and a limit for their size. */
+export function notesOf(
+  consumers: readonly BackupConsumer[],
+  { created, state }: Pick<Displaced, 'created' | 'state'>,
+): { readonly notes: ArchivedMessage[]; readonly bytes: number } {
+  const timestampUs = Math.max(Date.parse(created), Date.parse(state.last_ts)) * 1000 + 1000;
+  const notes = consumers.map((consumer, at) => ({
+    subject: Buffer.from(`${CONSUMER_SUBJECT}.${at}`),
+    headers: Buffer.alloc(0),
+    payload: Buffer.from(JSON.stringify(consumer)),
+    seq: state.last_seq + 1 + at,
+    timestampUs,
+  }));
+  return { notes, bytes: notes.reduce((sum, { payload }) => sum + payload.length + MESSAGE_OVERHEAD_BYTES, 0) };
 }
 
 /** It has no limit that could remove a message. Some accounts require one for the size. */

@@ -215,7 +215,7 @@ export class Restoration {
     const api = await this.#context.api();
     try {
       const others = this.#holds(newcomer.created) ? [] : [await newerOf(api, newcomer)];
-      await tryMerge(api, newcomer, await this.#plan(others));
+      await tryMerge(api, newcomer, await this.#plan(others), others[0]?.consumers ?? []);
       this.#tried = newcomer.created;
     } catch (error) {
       const isPassing = error instanceof InterruptedRestore || apiCode(error) === STREAM_NOT_FOUND;

@@ -1,14 +1,14 @@
 /**
  * Tries a merge on the server, while the running stream stays in service. After the user's permissions, the whole
- * result is loaded into a hidden stream, which the server discards. That takes as much room as the merge, and shows
- * whether the consumers fit together.
+ * result is loaded into a hidden stream, which the server discards. With the notes that a holding has of the consumers,
+ * that takes as much room as the merge. It also shows whether the consumers fit together.
  */
 import type { ConsumerConfig, StreamInfo } from '@nats-io/jetstream';
 import type { ApiClient } from '../../connection/index.ts';
 import { apiCode, INVALID_JSON, NAME_IN_USE } from '../../failure.ts';
 import { encodeArchive, type ArchivedProgress, type BackupConsumer, type Messages } from '../archives.ts';
 import { consumersOf, isClients, withPause } from '../closed-stream.ts';
-import { holdingConfig, holdingName } from '../holdings.ts';
+import { holdingConfig, holdingName, notesOf } from '../holdings.ts';
 import { tryCall, tryDeleting, tryPausing, tryReading, tryRestoring, tryUpdating } from '../permissions.ts';
 import { sendArchive } from '../send-archive.ts';
 import type { StreamDocument } from '../stream-config.ts';
@@ -17,11 +17,14 @@ import { limitOf } from './options.ts';
 
 /** The answer to a restore whose archive was refused. */
 const RESTORE_FAILED = 10062;
-/** About what a holding stream needs for a consumer. */
-const CONSUMER_BYTES = 2048;
 
-/** @throws {Error} with the reason if the merge would fail */
-export async function tryMerge(api: ApiClient, newcomer: StreamInfo, merged: Merged): Promise<void> {
+/** `held`: the consumers that its holding would keep. @throws {Error} with the reason if the merge would fail */
+export async function tryMerge(
+  api: ApiClient,
+  newcomer: StreamInfo,
+  merged: Merged,
+  held: readonly BackupConsumer[],
+): Promise<void> {
   const { name } = newcomer.config;
   const hasMessages = newcomer.state.messages > 0;
   await tryReplacing(api, name, merged.config);
@@ -30,8 +33,14 @@ export async function tryMerge(api: ApiClient, newcomer: StreamInfo, merged: Mer
   const consumers = content.consumers.map(idle);
   // An empty stream is put back if its restore fails, which is cheaper than sending each backup twice.
   if (!hasMessages && newcomer.state.consumer_count === 0) return;
-  const archive = encodeArchive({ ...content, consumers, messages: hasMessages ? content.messages : nothing() });
-  const config = trialConfig(newcomer, merged.config);
+  const end = { ...content.state, last_ts: newcomer.state.last_ts };
+  const extra = notesOf(hasMessages ? held : [], { created: newcomer.created, state: end });
+  async function* messages(): Messages {
+    if (hasMessages) yield* content.messages;
+    yield extra.notes;
+  }
+  const archive = encodeArchive({ ...content, consumers, messages: messages() });
+  const config = trialConfig(newcomer, merged.config, extra);
   await sendArchive(api, config.name!, { config, state: content.state, trial: true }, archive).catch(
     (error: unknown) => {
       // A server before 0.6 knows no trials, and the name is in use if another run has come further.
@@ -69,19 +78,21 @@ async function tryHolding(api: ApiClient, { config: { name }, created }: StreamI
  * The trial has the name of the holding stream. Beside the running stream, it reserves as much as the holding stream and
  * the result will together.
  */
-function trialConfig(newcomer: StreamInfo, config: StreamDocument): StreamDocument {
+function trialConfig(newcomer: StreamInfo, config: StreamDocument, extra: ReturnType<typeof notesOf>): StreamDocument {
   const { name, subjects } = holdingConfig(newcomer, newcomer.config.name, 0);
   const { republish: _republish, subject_transform: _transform, mirror: _mirror, sources: _sources, ...own } = config;
-  const { bytes, consumer_count: consumers } = newcomer.state;
   const growth = Math.max(0, limitOf(config.max_bytes) - Math.max(0, newcomer.config.max_bytes));
-  const maxBytes = Math.min(limitOf(config.max_bytes), bytes + consumers * CONSUMER_BYTES + growth);
+  const maxBytes = Math.min(limitOf(config.max_bytes), newcomer.state.bytes + growth) + extra.bytes;
+  const orNone = (limit: number): number => (limit === Infinity ? -1 : limit);
   return {
     ...own,
     name: name!,
     subjects: subjects!,
     mirror_direct: false,
     metadata: {},
-    max_bytes: maxBytes === Infinity ? -1 : maxBytes,
+    max_bytes: orNone(maxBytes),
+    max_msgs: orNone(limitOf(config.max_msgs) + extra.notes.length),
+    max_msg_size: -1,
   };
 }
 
@@ -90,8 +101,4 @@ function idle({ name, json }: BackupConsumer): BackupConsumer {
   const { config, state } = json as { readonly config: ConsumerConfig; readonly state: ArchivedProgress };
   const jobs = state._millrace && { ...state._millrace, dead: [] };
   return { name, json: withPause({ config: { ...config, metadata: {} }, state: { ...state, _millrace: jobs } }) };
-}
-
-async function* nothing(): Messages {
-  // No messages.
 }
