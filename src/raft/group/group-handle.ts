@@ -95,7 +95,10 @@ export class Handle implements GroupHandle {
   }
 
   get #hasRoom(): boolean {
-    return this.#proposals.hasRoom && !this.#group.feed.holdsProposals;
+    if (!this.#group.feed.holdsProposals) return this.#proposals.hasRoom;
+    // A hold may begin and end between two turns of this group, and the state machine must hear of its end.
+    this.#couldPropose = false;
+    return false;
   }
 
   propose(record: Buffer): LogIndex | undefined {
