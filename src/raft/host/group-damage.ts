@@ -11,7 +11,7 @@ import { IndexRanges } from '../../storage/index.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
 import { DataCheck } from '../group/upkeep/data-check.ts';
-import { FAILING_DISK_MS, MENDING_PATIENCE_MS, REPAIR_AGAIN_MS } from '../time-limits.ts';
+import { DAMAGE_LINE_MS, FAILING_DISK_MS, MENDING_PATIENCE_MS, REPAIR_AGAIN_MS } from '../time-limits.ts';
 import type { Entry, LogIndex, RecordOutcome } from '../types.ts';
 import { DamageReport } from './damage-report.ts';
 import { type Answer, answerOf, requestable } from './record-answers.ts';
@@ -65,6 +65,12 @@ export class GroupDamage {
 
   get count(): number {
     return this.#entries.size;
+  }
+
+  /** True if all is mended, and the next damage need not be judged by this one. */
+  get isOver(): boolean {
+    const isIdle = this.#entries.isEmpty && this.#request === undefined && !this.#isRequestDue && this.#writes === 0;
+    return isIdle && this.#nowMs - this.#changedMs > DAMAGE_LINE_MS && this.#nowMs - this.#helpedMs > FAILING_DISK_MS;
   }
 
   /** Number of entries that a peer may still send. Peers that stay silent don't count for long. */

@@ -18,7 +18,6 @@ const MAX_PENDING_BYTES = 16 * 1024 * 1024;
 
 export class RecordRepair {
   readonly #host: GroupHost<Group>;
-  /** A group stays here until it closes, because its next damage is judged by the last. */
   readonly #damage = new Map<Group, GroupDamage>();
   #retriedMs = -Infinity;
 
@@ -60,7 +59,7 @@ export class RecordRepair {
     if (isRetryDue) this.#retriedMs = nowMs;
     for (const [group, damage] of this.#damage) {
       damage.review();
-      if (!group.isInUse) this.#damage.delete(group);
+      if (!group.isInUse || damage.isOver) this.#damage.delete(group);
       else if (isRetryDue && damage.count > 0) damage.retry().catch(this.#retryFailed);
     }
   }

@@ -227,8 +227,8 @@ export class Scrubber {
     const factor = this.#alarmedBytes > 0 ? ALARM.factor : this.#hurriedBytes > 0 ? HURRY.factor : 1;
     const minBytesPerMs = MIN_BYTES_PER_MS * factor;
     const bytesPerMs = pass === undefined ? Infinity : Math.max(minBytesPerMs, (2 * pass.bytes) / intervalMs());
-    this.#hurriedBytes -= countedBytes;
-    this.#alarmedBytes -= countedBytes;
+    this.#hurriedBytes = Math.max(0, this.#hurriedBytes - countedBytes);
+    this.#alarmedBytes = Math.max(0, this.#alarmedBytes - countedBytes);
     // The time of the step itself counts, but a longer delay is not made up for in a burst.
     this.#paidMs = Math.max(this.#paidMs, runtime.monotonicMs() - SCRUB_NAP_MS);
     this.#paidMs += countedBytes / bytesPerMs;
