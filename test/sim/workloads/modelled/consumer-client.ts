@@ -237,8 +237,9 @@ export class ConsumerClient {
   // ---- what replicas show --------------------------------------------------------------------------------------
 
   /** Checks that an up-to-date replica has exactly the state that follows from the log. */
-  inspect({ consumers, handle }: Replica): void {
-    const info = consumers.info(this.config.name);
+  inspect(replica: Replica): void {
+    const { handle } = replica;
+    const info = exactInfo(replica, this.config.name);
     const reference = this.#reference;
     if (info === undefined || reference === undefined) {
       if (info !== reference) this.#complain(`it is ${info === undefined ? 'missing' : 'still there'} on a replica`);
@@ -493,4 +494,22 @@ function ofFormerLife(ackSubject: string): string {
     .split('.')
     .map((token, at) => (at === TIME_TOKEN ? FORMER_TIME_NS : token))
     .join('.');
+}
+
+/** A client's request waits for a count that takes several slices. A check can't wait, so it has the stream count at once. */
+function exactInfo({ consumers, instance: stream }: Replica, name: string): ConsumerInfo | undefined {
+  const quickly = stream.countFrom.bind(stream);
+  stream.countFrom = (filter, position) => {
+    const known = quickly(filter, position);
+    if (known !== undefined) return known;
+    const cursor = stream.openCursor({ position, filter, onReady: () => undefined });
+    const count = cursor.countPending();
+    cursor.close();
+    return count;
+  };
+  try {
+    return consumers.info(name);
+  } finally {
+    Reflect.deleteProperty(stream, 'countFrom');
+  }
 }
