@@ -5,7 +5,7 @@
  * A peer that is slow or dead leaves its window full, so nothing is read for it, and it holds up no proposal.
  */
 import type { Runtime } from '../../../base/runtime.ts';
-import { MAX_PROPOSAL_HOLD_MS } from '../../time-limits.ts';
+import { CATCH_UP_IDLE_MS, MAX_PROPOSAL_HOLD_MS } from '../../time-limits.ts';
 import type { CatchUpWindow } from './catch-up-window.ts';
 
 const PUBLISHERS_SHARE = 1 / 2;
@@ -15,8 +15,8 @@ export class CatchUpShare {
   readonly #window: Pick<CatchUpWindow, 'isPeerWaiting'>;
   #reads = 0;
   #lastReadMs = 0;
-  /** Bytes that may still be proposed during reads. */
-  #allowedBytes = 0;
+  /** Bytes that may still be proposed during reads. Negative after a proposal that was larger. */
+  #tokens = 0;
   readonly #held = new Set<() => void>();
 
   constructor(runtime: Pick<Runtime, 'monotonicMs'>, window: Pick<CatchUpWindow, 'isPeerWaiting'>) {
@@ -26,25 +26,27 @@ export class CatchUpShare {
 
   /** This node begins to read a piece for the peer. Call `endRead` afterwards. */
   beginRead(): void {
+    const nowMs = this.#runtime.monotonicMs();
+    if (nowMs - this.#lastReadMs > CATCH_UP_IDLE_MS) this.#tokens = 0;
     this.#reads++;
-    this.#lastReadMs = this.#runtime.monotonicMs();
+    this.#lastReadMs = nowMs;
   }
 
   endRead(bytes: number): void {
     this.#reads--;
     // Publishers save up for two pieces at most.
-    this.#allowedBytes = Math.min(Math.max(bytes, this.#allowedBytes), this.#allowedBytes + bytes * PUBLISHERS_SHARE);
+    this.#tokens = Math.min(Math.max(bytes, this.#tokens), this.#tokens + bytes * PUBLISHERS_SHARE);
     for (const resume of this.#held) resume();
     this.#held.clear();
   }
 
   proposed(bytes: number): void {
-    if (this.#isPeerKeptWaiting) this.#allowedBytes -= bytes;
+    if (this.#isPeerKeptWaiting) this.#tokens -= bytes;
   }
 
   /** True if proposals must wait. `resume` is then called when the next read ends. */
   holdsProposals(resume: () => void): boolean {
-    if (this.#allowedBytes >= 0 || !this.#isPeerKeptWaiting) return false;
+    if (this.#tokens >= 0 || !this.#isPeerKeptWaiting) return false;
     this.#held.add(resume);
     return true;
   }
