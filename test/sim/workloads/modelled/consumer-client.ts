@@ -2,6 +2,7 @@
  * The simulated clients of one consumer. They pull, send all kinds of acks, pause and reset it, and check its
  * guarantees.
  */
+import { MessageSource } from '../../../../src/consumer/delivery/message-source.ts';
 import type { Seq, TimestampUs } from '../../../../src/base/brand.ts';
 import { RECEIPT_PREFIX } from '../../../../src/base/worker-receipt.ts';
 import type { ConsumerConfig, ConsumerInfo } from '../../../../src/consumer/index.ts';
@@ -496,20 +497,16 @@ function ofFormerLife(ackSubject: string): string {
     .join('.');
 }
 
-/** A client's request waits for a count that takes several slices. A check can't wait, so it has the stream count at once. */
-function exactInfo({ consumers, instance: stream }: Replica, name: string): ConsumerInfo | undefined {
-  const quickly = stream.countFrom.bind(stream);
-  stream.countFrom = (filter, position) => {
-    const known = quickly(filter, position);
-    if (known !== undefined) return known;
-    const cursor = stream.openCursor({ position, filter, onReady: () => undefined });
-    const count = cursor.countPending();
-    cursor.close();
-    return count;
+/** A client's request waits for a count that takes several slices. A check can't wait, so it has the consumer count at once. */
+function exactInfo({ consumers }: Replica, name: string): ConsumerInfo | undefined {
+  const { prototype } = MessageSource;
+  const usual = Object.getOwnPropertyDescriptor(prototype, 'numPendingAtMost')!;
+  prototype.numPendingAtMost = function (this: MessageSource) {
+    return this.numPending();
   };
   try {
     return consumers.info(name);
   } finally {
-    Reflect.deleteProperty(stream, 'countFrom');
+    Object.defineProperty(prototype, 'numPendingAtMost', usual);
   }
 }
