@@ -33,11 +33,14 @@ export async function tryMerge(
   const consumers = content.consumers.map(idle);
   // An empty stream is put back if its restore fails, which is cheaper than sending each backup twice.
   if (!hasMessages && newcomer.state.consumer_count === 0) return;
-  const end = { ...content.state, last_ts: newcomer.state.last_ts };
-  const extra = notesOf(hasMessages ? held : [], { created: newcomer.created, state: end });
+  const extra = notesOf(hasMessages ? held : [], { created: newcomer.created, state: content.state });
   async function* messages(): Messages {
-    if (hasMessages) yield* content.messages;
-    yield extra.notes;
+    let timestampUs = 0;
+    for await (const some of hasMessages ? content.messages : []) {
+      timestampUs = some.at(-1)?.timestampUs ?? timestampUs;
+      yield some;
+    }
+    yield extra.notes.map((note) => ({ ...note, timestampUs: Math.max(note.timestampUs, timestampUs) }));
   }
   const archive = encodeArchive({ ...content, consumers, messages: messages() });
   const config = trialConfig(newcomer, merged.config, extra);
