@@ -6,18 +6,18 @@ import { SkippedTests } from './skipped-tests.ts';
 test('skipped tests are listed by reason, and only a missing tool counts as a lack', () => {
   const events = new EventEmitter();
   const skipped = new SkippedTests(events as unknown as Pick<TestsStream, 'on'>);
-  events.emit('test:pass', { file: '/root/a.test.mjs' });
-  events.emit('test:pass', { file: '/root/a.test.mjs', skip: 'an intended difference' });
+  events.emit('test:pass', { file: '/built/a.test.mjs' });
+  events.emit('test:pass', { file: '/built/a.test.mjs', skip: 'an intended difference' });
   assert.equal(skipped.lacksSomething, false);
 
-  for (const name of ['c', 'b', 'c']) events.emit('test:pass', { file: `/root/${name}.test.mjs`, skip: 'needs PEER' });
+  for (const name of ['c', 'b', 'c']) events.emit('test:pass', { file: `/built/${name}.test.mjs`, skip: 'needs PEER' });
   assert.equal(skipped.lacksSomething, true);
-  assert.deepEqual(skipped.lines('/root'), ['      1  an intended difference (a)', '      3  needs PEER (b, c)']);
+  assert.deepEqual(skipped.lines('/built'), ['      1  an intended difference (a)', '      3  needs PEER (b, c)']);
 });
 
 test('a test that shared code declares is listed by its title', () => {
   const events = new EventEmitter();
   const skipped = new SkippedTests(events as unknown as Pick<TestsStream, 'on'>);
-  events.emit('test:pass', { file: '/root/shared/chunk-1.mjs', name: 'a mirror waits', skip: 'in the second tier' });
-  assert.deepEqual(skipped.lines('/root'), ['      1  in the second tier ("a mirror waits")']);
+  events.emit('test:pass', { file: '/built/shared/chunk-1.mjs', name: 'a mirror waits', skip: 'in the second tier' });
+  assert.deepEqual(skipped.lines('/built'), ['      1  in the second tier ("a mirror waits")']);
 });
