@@ -76,6 +76,19 @@ test('all that is due has happened when advanceTime resolves', async (t) => {
     messages.stop();
   });
 
+  await t.test('a worker that is between two jobs at the call is waited for', async () => {
+    await manager.streams.add({ name: 'S', subjects: ['s'] });
+    await manager.consumers.add('S', { durable_name: 'c', ack_policy: 'explicit' });
+    for (let job = 0; job < 3; job++) await stream.publish('s');
+    const consumer = await stream.consumers.get('S', 'c');
+    const work = async (): Promise<unknown> => (await consumer.next())!.ackAck();
+    await work();
+    const second = delay(100).then(work);
+    await server.advanceTime('1h', { workerTimeoutMs: 1500 });
+    assert.equal((await manager.consumers.info('S', 'c')).ack_floor.stream_seq, 2);
+    await second;
+  });
+
   await t.test('a worker that takes one job at a time finishes its backlog, and the jobs that it adds', async () => {
     await manager.streams.add({ name: 'S', subjects: ['s.*'] });
     await manager.consumers.add('S', { name: 'c', ack_policy: 'explicit' });

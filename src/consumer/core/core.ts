@@ -577,12 +577,11 @@ export class ConsumerCore {
   }
 
   workload(): Workload {
-    const { state, redelivery } = this.ledger;
     const isUnasked = this.dispatcher.push === undefined && this.#pulls.size === 0;
     return {
       open: openDeliveries(this.ledger),
-      awaitsPull: isUnasked && (redelivery.size > 0 || this.#source.numPending() > 0),
-      lastAckUs: state.lastAckUs,
+      awaitsPull: isUnasked && (this.ledger.redelivery.size > 0 || this.#source.numPending() > 0),
+      lastAckUs: this.#acks.lastUs ?? 0,
       lastSeq: this.#lastSeq(),
     };
   }

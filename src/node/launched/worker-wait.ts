@@ -6,6 +6,8 @@ import { DUE_WORK_POLL_MS } from '../time-limits.ts';
 
 /** Each wait in vain shortens the next one to this share, so that all together take three times the first. */
 const PATIENCE_LEFT = 2 / 3;
+/** The share of the timeout for a pull after an ack that came before the wait. Tests often ack one job and leave the rest. */
+const PATIENCE_AFTER_ACK = 1 / 4;
 
 /** Remembers how the workers of one consumer behaved during earlier waits. */
 class Workers {
@@ -14,6 +16,8 @@ class Workers {
   /** Waits in vain for messages that had not been ignored before, since the last ack. */
   silences = 0;
   lastAckUs = 0;
+  /** The last ack after which a pull was waited for. */
+  followedAckUs = 0;
   /** The stream's last sequence when the present generation began, and the messages waited for since. */
   backlog = { generation: -1, throughSeq: 0, seen: new Set<number>() };
 
@@ -53,7 +57,8 @@ interface Awaited extends OpenDelivery {
 interface Watch {
   readonly workers: Workers;
   awaited: readonly Awaited[];
-  hasAnswered: boolean;
+  /** How long the next pull is waited for. A worker that pulls one message at a time has none between two of them. */
+  pullPatienceMs: number;
 }
 
 export class WorkerWait {
@@ -90,7 +95,10 @@ export class WorkerWait {
         const patienceMs = timeoutMs * (isFixed ? 1 : workers.patienceFor(seq));
         return workers.ignored.get(seq)?.attempt === delivery.attempt ? [] : { ...delivery, seq, patienceMs };
       });
-      if (awaited.length > 0) watches.set(consumer, { workers, awaited, hasAnswered: false });
+      const { awaitsPull, lastAckUs } = workload;
+      const afterAckMs = timeoutMs * (isFixed ? 1 : PATIENCE_AFTER_ACK) - (this.#runtime.wallUs() - lastAckUs) / 1000;
+      const pullPatienceMs = awaitsPull && lastAckUs !== workers.followedAckUs ? Math.min(afterAckMs, timeoutMs) : 0;
+      if (awaited.length > 0 || pullPatienceMs > 0) watches.set(consumer, { workers, awaited, pullPatienceMs });
     }
     return watches;
   }
@@ -101,7 +109,9 @@ export class WorkerWait {
     for (let heardMs = beganMs; watches.size > 0;) {
       await pause(this.#runtime, DUE_WORK_POLL_MS);
       const [nowMs, workloads] = [this.#runtime.monotonicMs(), this.#workloads()];
-      for (const [consumer, watch] of watches) if (takeAnswers(watch, workloads.get(consumer))) heardMs = nowMs;
+      for (const [consumer, watch] of watches) {
+        if (takeAnswers(watch, workloads.get(consumer))) [heardMs, watch.pullPatienceMs] = [nowMs, timeoutMs];
+      }
       // The launcher decides how long workers may keep the clock waiting, so it gets a report now and then.
       if (heardMs - beganMs > timeoutMs) return;
       for (const [consumer, watch] of watches) {
@@ -109,9 +119,10 @@ export class WorkerWait {
         const late = watch.awaited.filter(({ patienceMs }) => patienceMs <= nowMs - heardMs);
         if (late.length > 0 && workload !== undefined) watch.workers.giveUp(late, workload.open);
         if (late.length > 0) watch.awaited = watch.awaited.filter(({ patienceMs }) => patienceMs > nowMs - heardMs);
-        // A worker that pulls one message at a time is between two of them.
-        const willPull = watch.hasAnswered && workload?.awaitsPull === true && nowMs - heardMs < timeoutMs;
-        if (watch.awaited.length === 0 && !willPull) watches.delete(consumer);
+        const willPull = workload?.awaitsPull === true && nowMs - heardMs < watch.pullPatienceMs;
+        if (watch.awaited.length > 0 || willPull) continue;
+        watch.workers.followedAckUs = workload?.lastAckUs ?? 0;
+        watches.delete(consumer);
       }
     }
   }
@@ -125,7 +136,6 @@ function takeAnswers(watch: Watch, workload: Workload | undefined): boolean {
     const now = workload?.open.get(delivery.seq);
     return now?.attempt === delivery.attempt ? { ...delivery, ...now } : [];
   });
-  watch.hasAnswered = true;
   watch.workers.silences = 0;
   return true;
 }
