@@ -35,9 +35,7 @@ function holdStreams(node: ClusterNode): void {
         },
       });
     },
-    opened: ({ group }) => {
-      node.groupStatusChanged(group, node.host.group(group)!.status);
-    },
+    opened: ignore,
     leaving: ignore,
     mayOpen: () => true,
   });
@@ -152,6 +150,16 @@ test('a single server without a name takes one, although it crashes at each step
     await cluster.stop('n1');
     for (const number of [1, 2, 3]) await start(cluster, number);
     await scaleToAll(cluster);
+  }));
+
+test('a stream that takes longer to load than the catalogue gets the new name too', () =>
+  RealCluster.run(1, async (cluster) => {
+    await fillSingle(cluster, UNNAMED_NODE);
+    const node = await cluster.start(1);
+    await node.catalogueIsCurrent();
+    holdStreams(node);
+    const { group } = node.catalogue.stream('A', 'S')!;
+    await until('the stream has a leader', () => node.host.group(group)?.status.ready === true);
   }));
 
 test('a node that crashes while it leaves its empty cluster joins after its restart', () =>

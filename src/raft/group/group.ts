@@ -139,16 +139,10 @@ export class Group implements HandledGroup, GroupForUpkeep {
 
   // --- Start ---
 
-  /**
-   * Restores the state machine and starts the core. `silentSinceMs`: see `UnopenedGroups`.
-   * @throws {StorageError} STORAGE_CORRUPT, as `StateMachine.restore` may.
-   */
-  async start(recovered: RecoveredGroup | undefined, silentSinceMs: number | undefined): Promise<void> {
-    if (recovered !== undefined) await this.#recover(recovered);
-    this.#startCore(recovered && silentSinceMs);
-  }
-
-  async #recover({ hasCheckpoint, state, isDamaged, hasLostEnd }: RecoveredGroup): Promise<void> {
+  /** Restores the state machine. @throws {StorageError} STORAGE_CORRUPT, as `StateMachine.restore` may. */
+  async restore(recovered: RecoveredGroup | undefined): Promise<void> {
+    if (recovered === undefined) return;
+    const { hasCheckpoint, state, isDamaged, hasLostEnd } = recovered;
     this.history.isDamaged = isDamaged;
     if (this.storage.storage === 'file') {
       const { expectsLoss, wasInterrupted } = this.storage.node;
@@ -168,7 +162,8 @@ export class Group implements HandledGroup, GroupForUpkeep {
     }
   }
 
-  #startCore(silentSinceMs?: number): void {
+  /** Starts the core, after the state was restored. `silentSinceMs`: see `UnopenedGroups`. */
+  start(silentSinceMs?: number): void {
     this.#condition.note('loaded');
     const now = this.#host.runtime.monotonicMs();
     this.members.refresh(false);
@@ -210,7 +205,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
         // Only now: until the restore was complete, readers saw the old state.
         if (persistent === undefined) this.#repair.memoryDropped();
       }
-      this.#startCore();
+      this.start();
     } catch (error) {
       this.#host.groupFailed(this, error);
     }

@@ -276,11 +276,14 @@ export class Host implements RaftHost, GroupHost<Group> {
       if (recovered === undefined) storage.putHardState(batch, INITIAL_HARD_STATE);
       if (group.core.repairing) storage.setRepairing(batch, true);
     });
-    await group.start(recovered, this.#unopened.silentSinceMs(options.id)).catch((error: unknown) => {
+    const silentSinceMs = recovered && this.#unopened.silentSinceMs(options.id);
+    await group.restore(recovered).catch((error: unknown) => {
       group.close();
       throw error;
     });
+    // Before its start: whoever hears of the group's first status must find the group here.
     this.#groups.set(options.id, group);
+    group.start(silentSinceMs);
     if (recovered !== undefined) this.#firstElections.add(group);
     this.#meet(group.members.relatives);
     this.markDirty(group);
