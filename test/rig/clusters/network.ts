@@ -1,80 +1,106 @@
-/** A network between local nodes in which links can be cut or slowed down. Each node is reached through a relay. */
+/**
+ * A network between local nodes in which links can be cut or slowed down. Each node is reached through a relay. The
+ * relays have a thread of their own, or each long garbage collection of the rig would cut all links and cause an election.
+ */
 import { readdirSync, readlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import type { Socket } from 'node:net';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
 import type { ServerProcess } from '../../harness/server-process.ts';
-import { Relay } from '../../../src/base/platform/relay.ts';
+import type { Change, Order, RelaySettings, Report } from './relay-thread.ts';
 
+/** The thread loads its TypeScript by itself, because the rig also runs as a part of bundled tests. */
+const THREAD_FILES = [createRequire(import.meta.url).resolve('tsx/cjs'), join(import.meta.dirname, 'relay-thread.ts')];
+const THREAD_PROGRAM = THREAD_FILES.map((file) => `require(${JSON.stringify(file)});`).join('');
+const CHANGE_PATIENCE_MS = 60_000;
 /** A line of /proc/net/tcp for an open connection: its local port, its remote port and its inode. */
 const ESTABLISHED = /: \w+:(\w+) \w+:(\w+) 01(?: +\S+){5} +(\d+)/g;
 
 export class Network {
-  readonly #delayMs: number;
-  readonly #relays: { readonly node: string; readonly relay: Relay }[] = [];
+  readonly #thread: Worker;
+  readonly #changes = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  readonly #awaitedPorts = new Map<string, (port: number) => void>();
   #nodes: readonly ServerProcess[] = [];
   /** The latest read of the table of sockets, and the one that has not begun yet. */
   #owners = Promise.resolve<Owners>(new Map());
   #nextOwners: Promise<Owners> | undefined;
+  #isClosed = false;
 
   /** `delayMs`: the time that bytes take in each direction. */
   constructor(delayMs = 0) {
-    this.#delayMs = delayMs;
+    const workerData: RelaySettings = { delayMs, changes: this.#changes };
+    this.#thread = new Worker(THREAD_PROGRAM, { eval: true, execArgv: [], workerData });
+    this.#thread.on('message', (report: Report) => {
+      if (report.kind === 'opened') this.#awaitedPorts.get(report.node)!(report.port);
+      else void this.#nameOrigin(report.ports);
+    });
   }
 
   /** Starts the relay for a node, and resolves with its port. It is the option `relay` of `startServers`. */
-  readonly relay = async (node: string, clusterPort: number): Promise<number> => {
-    const relay = await Relay.to(clusterPort, { delayMs: this.#delayMs, originOf: (socket) => this.#ownerOf(socket) });
-    this.#relays.push({ node, relay });
-    return relay.port;
+  readonly relay = (node: string, clusterPort: number): Promise<number> => {
+    this.#order({ kind: 'open', node, clusterPort });
+    return new Promise((resolve) => this.#awaitedPorts.set(node, resolve));
   };
 
   /** Names the running nodes. Connections that they opened earlier are closed, so that each link has known ends. */
   identify(nodes: readonly ServerProcess[]): void {
     this.#nodes = nodes;
-    for (const { relay } of this.#relays) relay.disconnect();
+    this.#change({ kind: 'disconnect' });
   }
 
   /** Cuts one node off from all others, or two nodes from each other. */
   cut(...names: readonly string[]): void {
-    for (const { node, relay } of this.#relays) {
-      relay.hold((origin) => names.every((name) => name === node || name === origin));
-    }
+    this.#change({ kind: 'cut', names });
   }
 
   /** Cuts the links between these nodes and the others, instead of any earlier cut. */
   split(side: readonly string[]): void {
-    for (const { node, relay } of this.#relays) {
-      relay.hold((origin) => origin === undefined || side.includes(origin) !== side.includes(node));
-    }
+    this.#change({ kind: 'split', names: side });
   }
 
   /** Closes all links, so that the nodes notice at once, and lets no new one through. */
   dissolve(): void {
-    for (const { relay } of this.#relays) {
-      relay.hold();
-      relay.disconnect();
-    }
+    this.#change({ kind: 'dissolve' });
   }
 
   heal(): void {
-    for (const { relay } of this.#relays) relay.release();
+    this.#change({ kind: 'heal' });
   }
 
   close(): void {
-    for (const { relay } of this.#relays) relay.close();
+    this.#isClosed = true;
+    void this.#thread.terminate();
+  }
+
+  #order(order: Order): void {
+    this.#thread.postMessage(order);
+  }
+
+  /** Returns when the change is in effect, because checkers go by the time of a fault. */
+  #change(change: Change): void {
+    if (this.#isClosed) return;
+    const before = Atomics.load(this.#changes, 0);
+    this.#order(change);
+    const outcome = Atomics.wait(this.#changes, 0, before, CHANGE_PATIENCE_MS);
+    if (outcome === 'timed-out') throw new Error(`the relays have not carried out the change "${change.kind}"`);
+  }
+
+  async #nameOrigin(ports: string): Promise<void> {
+    this.#order({ kind: 'origin', ports, origin: await this.#ownerOf(ports) });
   }
 
   /**
    * Resolves with the node that has opened the connection. All nodes have the same address, so only the kernel knows.
    * Its table of sockets is slow to read on a busy machine, so the connections that arrive meanwhile share the next read.
    */
-  async #ownerOf({ remotePort, localPort }: Socket): Promise<string | undefined> {
+  async #ownerOf(ports: string): Promise<string | undefined> {
     if (this.#nodes.length === 0) return undefined;
     this.#nextOwners ??= this.#owners.then(() => {
       this.#nextOwners = undefined;
       return (this.#owners = readOwners(this.#nodes));
     });
-    return (await this.#nextOwners).get(`${remotePort} ${localPort}`);
+    return (await this.#nextOwners).get(ports);
   }
 }
 
