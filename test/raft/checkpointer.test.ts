@@ -21,7 +21,7 @@ test('the pages of a checkpoint count as readable once its root is on disk', asy
     writePages: () => true,
   } as unknown as StateMachine;
   const condition = new ReplicaCondition();
-  condition.note('loaded');
+  condition.note('restored');
   const checkpointer = new Checkpointer(storage, machine, new ManualRuntime(), condition);
 
   checkpointer.begin({ index: 5 as LogIndex } as SnapshotPoint);

@@ -39,7 +39,7 @@ export class CountingMachine implements StateMachine {
   followersMayLag = (): boolean => false;
   /** A restore does not end before this promise resolves. */
   restoreGate: Promise<void> = Promise.resolve();
-  #restoring = false;
+  isRestoring = false;
   /** Entries whose records are no longer needed. Tests add to it. */
   readonly dead = new Set<LogIndex>();
   /** Index of each body's entry; 0 for a body from the persistent pages. */
@@ -55,7 +55,7 @@ export class CountingMachine implements StateMachine {
   }
 
   apply(entries: readonly Entry[]): undefined {
-    if (this.#restoring) throw new Error(`entry ${entries[0]!.index} came while the machine was being restored`);
+    if (this.isRestoring) throw new Error(`entry ${entries[0]!.index} came while the machine was being restored`);
     for (const entry of entries) {
       this.bodies.push(entry.body.toString('utf8'));
       this.indexes.push(entry.index);
@@ -143,15 +143,19 @@ export class CountingMachine implements StateMachine {
   }): Promise<void> {
     const bodies: string[] = [];
     let indexes: LogIndex[] | undefined;
-    this.#restoring = true;
+    if (this.isRestoring) throw new Error('two restores overlap');
+    this.isRestoring = true;
     this.#digest = 0;
-    for await (const [key, value] of checkpoint.pages) {
-      if (key.toString('latin1') === 'digest') this.#digest = Number(value.toString('utf8'));
-      else if (key.toString('latin1') === 'indexes') indexes = JSON.parse(String(value)) as LogIndex[];
-      else bodies.push(...(JSON.parse(value.toString('utf8')) as string[]));
+    try {
+      for await (const [key, value] of checkpoint.pages) {
+        if (key.toString('latin1') === 'digest') this.#digest = Number(value.toString('utf8'));
+        else if (key.toString('latin1') === 'indexes') indexes = JSON.parse(String(value)) as LogIndex[];
+        else bodies.push(...(JSON.parse(value.toString('utf8')) as string[]));
+      }
+      await this.restoreGate;
+    } finally {
+      this.isRestoring = false;
     }
-    await this.restoreGate;
-    this.#restoring = false;
     this.bodies = bodies;
     this.indexes = [];
     this.#bodyIndexes = indexes ?? bodies.map(() => 0 as LogIndex);

@@ -339,6 +339,27 @@ test('a replica that is rebuilt for longer than its idle group stays active wake
   assert.deepEqual(wrong.machine!.bodies, leader.machine!.bodies);
 });
 
+test('a replica that is discarded while it restores a leader’s checkpoint ends that first, and then gets another', async () => {
+  const cluster = await HostCluster.started({ nodes: 3, checkpoints: EAGER });
+  const leader = await cluster.untilLeader();
+  const late = cluster.nodes.find((node) => node !== leader)!;
+  cluster.empty(late);
+  await cluster.publish(...Array.from({ length: 40 }, (_, at) => `m${at}`));
+  let restore = (): void => undefined;
+  late.restoreGate = new Promise((resolve) => (restore = resolve));
+  await cluster.start(late);
+  await cluster.until('the checkpoint is being restored', () => late.machine!.isRestoring);
+  const discarded = late.host!.care(GROUP)!.discard();
+  await cluster.time.run(1000);
+  restore();
+  await cluster.settle('the replica is discarded', discarded);
+  await cluster.publish('after');
+  await cluster.untilEqual();
+  await cluster.until('it counts again', () => !late.group!.status.repairing);
+  assert.deepEqual(late.machine!.bodies, leader.machine!.bodies);
+  assert.equal(late.machine!.restored, 3, 'the first checkpoint, the empty state, and the second checkpoint');
+});
+
 test('a leader whose state differs from the majority’s is rebuilt, and another node leads', async () => {
   const cluster = await HostCluster.started({ nodes: 3, checkpoints: EAGER });
   await cluster.publish(...Array.from({ length: 15 }, (_, at) => `m${at}`));

@@ -1,6 +1,6 @@
 /**
  * Tells which log entries of consumers have promised something to a client. A history that has only other entries, such
- * as deliveries, can be given up without a loss (raft/group/repair/history-status.ts).
+ * as deliveries, can be given up without a loss (raft/group/repair/fork-status.ts).
  */
 import { consumerConfigsEqual, withPause } from '../config/index.ts';
 import type { ConsumerConfig } from '../types.ts';

@@ -42,12 +42,15 @@ export type Action =
   | { readonly kind: 'reportRead'; readonly error: unknown }
   /** This replica's state differs from the majority's since the entry at `index`. */
   | { readonly kind: 'quarantine'; readonly index: LogIndex }
-  /** Leaves the quorum durably, then reloads the state. */
+  /** Leaves the quorum durably, then reloads the state. Does nothing if the state is being replaced already. */
   | { readonly kind: 'rebuild' }
-  /** Rebuilds the state from the valid part of the log and, if necessary, from a leader's checkpoint. */
-  | { readonly kind: 'reloadState'; readonly isDamaged: boolean }
-  /** Starts a memory group again that no member remembers, with its persistent pages or with nothing. */
-  | { readonly kind: 'restartAfterMemoryLoss' }
+  /** A received checkpoint has turned out to be damaged when it was restored. */
+  | { readonly kind: 'restoreFailed'; readonly error: unknown }
+  /**
+   * Rebuilds the state from the valid part of the log and, if necessary, from a leader's checkpoint. `withPages`: a
+   * memory group that no member remembers starts again, with its persistent pages if it has any.
+   */
+  | { readonly kind: 'reloadState'; readonly withPages: boolean }
   | { readonly kind: 'transferLeadership' }
   /** Stops the group on this node. */
   | { readonly kind: 'fail'; readonly error: unknown };

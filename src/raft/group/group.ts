@@ -4,7 +4,7 @@
  */
 import { clearArray } from '../../base/collections.ts';
 import type { NodeId } from '../../base/brand.ts';
-import { invariant, isCorruption } from '../../base/errors.ts';
+import { invariant, isCorruption, type StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { afterReads } from '../../base/runtime.ts';
 import { identityOfGroup } from '../identity.ts';
@@ -27,8 +27,8 @@ import { LeaderContact } from './leader-contact.ts';
 import { MessageUrgency } from './message-urgency.ts';
 import type { AppendEntries, PeerMessage } from '../messages.ts';
 import { loadEntries } from './record-access.ts';
+import { ForkStatus, type Loss } from './repair/fork-status.ts';
 import { GroupRepair } from './repair/group-repair.ts';
-import { HistoryStatus, type Loss } from './repair/history-status.ts';
 import { ReplicaCondition } from './replica-condition.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { GroupUpkeep, type GroupForUpkeep } from './upkeep/group-upkeep.ts';
@@ -52,7 +52,8 @@ export class Group implements HandledGroup, GroupForUpkeep {
   readonly handle: Handle;
   readonly upkeep: GroupUpkeep;
   readonly feed: FollowerFeed;
-  readonly history: HistoryStatus;
+  readonly condition = new ReplicaCondition();
+  readonly forkStatus: ForkStatus;
   readonly #host: GroupHost<Group>;
   readonly #logger: Logger;
   #core: RaftCore;
@@ -65,7 +66,6 @@ export class Group implements HandledGroup, GroupForUpkeep {
   readonly #status: StatusReporter;
   readonly #urgency: MessageUrgency;
   readonly #contact = new LeaderContact();
-  readonly #condition = new ReplicaCondition();
   /** `lastApplied` at the previous call of `evictOldEntries`. */
   #evictable = 0 as LogIndex;
   /**
@@ -73,7 +73,6 @@ export class Group implements HandledGroup, GroupForUpkeep {
    * it.
    */
   #beginning = 0 as LogIndex;
-  startedAfterMemoryLoss = false;
   /** Belongs to `GroupQueue`. */
   queues = 0;
 
@@ -88,14 +87,14 @@ export class Group implements HandledGroup, GroupForUpkeep {
     this.#logger = logger;
     this.#core = this.#makeCore(state);
     const { membership, snapshotIndex, lastEntry } = this.#core;
-    this.history = new HistoryStatus(lastEntry);
+    this.forkStatus = new ForkStatus(lastEntry);
     this.members = new GroupMembers(host, () => this.#core.membership, options.others?.nodes ?? []);
     this.handle = new Handle(host, this);
     const machine = options.machine(this.handle);
     this.machine = machine;
     const applier = new Applier(machine, snapshotIndex);
     this.#applier = applier;
-    const condition = this.#condition;
+    const { condition } = this;
     const checkpoints = new GroupCheckpoints(host, {
       name,
       storage,
@@ -126,7 +125,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
       group: this.id,
       state,
       repairNumber: () => 1 + Math.floor(runtime.random() * REPAIR_NUMBERS),
-      firstRecord: () => (this.history.mayHaveLostEnd ? this.machine.forkRecord?.() : undefined),
+      firstRecord: () => (this.condition.log === 'whole' ? undefined : this.machine.forkRecord?.()),
       electionTimeoutMinMs: timing.electionTimeoutMinMs,
       limits: {
         windowBytes: WINDOW_BYTES,
@@ -139,32 +138,35 @@ export class Group implements HandledGroup, GroupForUpkeep {
 
   // --- Start ---
 
-  /** Restores the state machine. @throws {StorageError} STORAGE_CORRUPT, as `StateMachine.restore` may. */
-  async restore(recovered: RecoveredGroup | undefined): Promise<void> {
-    if (recovered === undefined) return;
+  /**
+   * Restores the state machine. Returns the damage if the checkpoint has one that another member can repair.
+   * @throws {StorageError} STORAGE_CORRUPT, as `StateMachine.restore` may.
+   */
+  async restore(recovered: RecoveredGroup | undefined): Promise<StorageError | undefined> {
+    if (recovered === undefined) return undefined;
     const { hasCheckpoint, state, isDamaged, hasLostEnd } = recovered;
-    this.history.isDamaged = isDamaged;
+    if (isDamaged) this.condition.noteOfLog('damage');
     if (this.storage.storage === 'file') {
       const { expectsLoss, wasInterrupted } = this.storage.node;
-      this.history.mayHaveLostEnd = hasLostEnd || expectsLoss || (wasInterrupted && this.#entriesMayLag);
+      if (hasLostEnd || expectsLoss || (wasInterrupted && this.#entriesMayLag)) this.condition.noteOfLog('doubt');
       // The former leader of a memory group has lost its log, and may not be able to campaign.
       this.#clock.recovered(state.hardState.votedFor);
     } else {
-      this.#repair.memoryLoss.found();
-      this.startedAfterMemoryLoss = !this.#core.repairing;
+      this.#repair.memoryLoss.found(this);
     }
-    if (!hasCheckpoint) return;
     try {
-      await this.#checkpoints.restoreOwn(state.snapshot.index);
+      if (hasCheckpoint) await this.#checkpoints.restoreOwn(state.snapshot.index);
+      return undefined;
     } catch (error) {
       if (this.members.isAlone || !isCorruption(error)) throw error;
-      this.#performAll(this.#repair.checkpointDamaged(error));
+      return error as StorageError;
     }
   }
 
-  /** Starts the core, after the state was restored. `silentSinceMs`: see `UnopenedGroups`. */
-  start(silentSinceMs?: number): void {
-    this.#condition.note('loaded');
+  /** Starts the core. `silentSinceMs`: see `UnopenedGroups`. `damage` is the result of `restore`. */
+  start(silentSinceMs?: number, damage?: StorageError): void {
+    if (damage === undefined) this.condition.note('restored');
+    else this.#performAll(this.#repair.restoreFailed(damage));
     const now = this.#host.runtime.monotonicMs();
     this.members.refresh(false);
     const alone = this.members.isAlone;
@@ -178,7 +180,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
    * Replaces the state with what is left: the valid part of the log, the persistent pages (`withPages`), or nothing.
    */
   async #reloadState(withPages: boolean): Promise<void> {
-    this.#condition.note('load');
+    this.condition.note('load');
     // A checkpoint that a leader offers meanwhile would share its version with the one made from the persistent pages.
     this.#checkpoints.receiver.giveUp();
     this.#contact.forget();
@@ -203,7 +205,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
         // The term and vote may not be on disk yet.
         this.#effects.hardState = this.#core.hardState;
         // Only now: until the restore was complete, readers saw the old state.
-        if (persistent === undefined) this.#repair.memoryDropped();
+        if (persistent === undefined) this.#repair.memoryDropped(this);
       }
       this.start();
     } catch (error) {
@@ -218,11 +220,11 @@ export class Group implements HandledGroup, GroupForUpkeep {
   }
 
   get isInUse(): boolean {
-    return this.#condition.now !== 'closed';
+    return this.condition.state !== 'closed';
   }
 
   get takesInputs(): boolean {
-    return this.#condition.takesInputs;
+    return this.condition.takesInputs;
   }
 
   get isLeader(): boolean {
@@ -249,12 +251,11 @@ export class Group implements HandledGroup, GroupForUpkeep {
   }
 
   get isReplacing(): boolean {
-    return this.#condition.now !== 'sound' || this.#installs();
+    return this.condition.state !== 'sound';
   }
 
-  /** True if a received checkpoint will take effect with the next batch. */
-  #installs(): boolean {
-    return this.#effects.install !== undefined;
+  get startedAfterMemoryLoss(): boolean {
+    return this.#repair.memoryLoss.hasBegunAgain;
   }
 
   /** The group's part in the limit of replay time after a restart. */
@@ -313,9 +314,9 @@ export class Group implements HandledGroup, GroupForUpkeep {
   #protectsLogFrom({ kind, from, term }: PeerMessage): boolean {
     if ((kind !== 'appendEntries' && kind !== 'installSnapshot') || term < this.#core.currentTerm) return false;
     // The core still has the log that is being discarded. It would acknowledge those entries, and append to them.
-    if (this.#condition.isDistrusted) return true;
+    if (this.condition.state === 'discarding') return true;
     // See `GroupCare.ignoredLeader`.
-    return this.storage.isForked && this.storage.storage === 'file' && !this.history.admits(from);
+    return this.storage.isForked && this.storage.storage === 'file' && !this.forkStatus.admits(from);
   }
 
   #receiveEntries(message: AppendEntries): void {
@@ -374,20 +375,23 @@ export class Group implements HandledGroup, GroupForUpkeep {
   /** This node may have lost promises, and has marked all of its groups as repairing on disk. */
   promisesLost({ isNews, isOld }: Loss): void {
     const { repairing, lastEntry } = this.#core;
-    this.#performAll(this.#repair.marked(isOld || (isNews && !repairing && this.history.lossFound(lastEntry))));
+    this.#performAll(this.#repair.marked(isOld || (isNews && !repairing && this.forkStatus.lossFound(lastEntry))));
   }
 
-  /** See `GroupCare.fence` and `GroupCare.discard`. `durable` is called when the change is on disk. */
+  /**
+   * See `GroupCare.fence` and `GroupCare.discard`. `durable` is called when the change is on disk. A state that is being
+   * replaced can't be discarded.
+   */
   leaveQuorum(how: 'fence' | 'discard', durable: () => void): void {
     this.#performAll(how === 'fence' ? [this.#repair.mark()] : this.#repair.rebuildState('voidLog'));
     this.put(() => undefined, durable);
   }
 
-  /** Prepares a replica that is about to be appointed. A memory group without data continues from its persistent pages. */
+  /** Before an appointment: a memory group without data continues from its persistent pages. */
   async prepareToLead(): Promise<void> {
+    if (this.isReplacing) return;
     this.#checkpoints.receiver.giveUp();
     if (this.storage.storage === 'memory' && this.#core.lastIndex === 0) await this.#reloadState(true);
-    this.history.mayHaveLostEnd = true;
   }
 
   outcomeOfRepair(index: LogIndex): Promise<RecordOutcome> {
@@ -456,7 +460,9 @@ export class Group implements HandledGroup, GroupForUpkeep {
   #statusChanged(): void {
     const { persistent, sender } = this.#checkpoints;
     this.#effects.statusChanged = false;
-    if (this.#contact.isCurrent && !this.#core.repairing) this.history.caughtUp();
+    if (!this.#core.repairing && !this.isReplacing) {
+      this.condition.noteOfLog(this.#contact.isCurrent ? 'caughtUp' : 'counts');
+    }
     this.members.refresh(this.#core.leader !== undefined);
     if (persistent !== undefined) this.#performAll(persistent.keepMembership(this.#core.membership));
     if (this.isLeader) sender.keepOnly(this.#core.peers);
@@ -509,8 +515,9 @@ export class Group implements HandledGroup, GroupForUpkeep {
         return;
       case 'snapshotReceived':
         this.step({ kind: 'snapshotReceived', from: action.from, snapshot: action.snapshot });
-        // The core committed more than the checkpoint covers meanwhile, and ignored it.
-        if (!this.#installs()) this.#checkpoints.receiver.giveUp();
+        // The core ignores the checkpoint if it has meanwhile committed more than that covers.
+        if (this.#effects.install === undefined) this.#checkpoints.receiver.giveUp();
+        else this.condition.note('install');
         return;
       case 'checkpoint':
         void this.checkpoint();
@@ -534,13 +541,11 @@ export class Group implements HandledGroup, GroupForUpkeep {
       case 'rebuild':
         this.#performAll(this.#repair.rebuildState());
         return;
-      case 'reloadState':
-        this.history.isDamaged = action.isDamaged;
-        void this.#reloadState(false);
+      case 'restoreFailed':
+        this.#performAll(this.#repair.restoreFailed(action.error));
         return;
-      case 'restartAfterMemoryLoss':
-        this.startedAfterMemoryLoss = true;
-        void this.#reloadState(true);
+      case 'reloadState':
+        void this.#reloadState(action.withPages);
         return;
       case 'transferLeadership':
         void this.handle.transferLeadership();
@@ -620,7 +625,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
 
   /** Adds everything that must be stored to `batch`. */
   collect(batch: WriteBatch): GroupWrite {
-    this.history.appended(this.#effects.append, this.machine);
+    this.forkStatus.appended(this.#effects.append, this.machine);
     return this.#disk.collect(batch, this.#entriesMayLag, this.#install);
   }
 
@@ -664,7 +669,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
   /** The host closes the group: from now on it applies, answers and writes nothing. */
   close(): void {
     if (!this.isInUse) return;
-    this.#condition.note('close');
+    this.condition.close();
     this.handle.close();
     this.feed.close();
     this.#checkpoints.sender.stop();

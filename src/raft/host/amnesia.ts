@@ -9,7 +9,7 @@ import { isMajority } from '../../base/majority.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { CoreOptions } from '../core/input.ts';
 import type { Membership } from '../../storage/format/index.ts';
-import type { Loss } from '../group/repair/history-status.ts';
+import type { Loss } from '../group/repair/fork-status.ts';
 import { AWAIT_ALL_MS } from '../time-limits.ts';
 import type { Peers } from './peers.ts';
 import { emptyState, type NodeStorage, type RecoveredGroup } from '../../storage/index.ts';

@@ -33,11 +33,11 @@ export class GroupMaintainer implements GroupCare {
   }
 
   standing(): Standing {
-    const { core, storage, history, mayVote } = this.#group;
+    const { core, storage, condition, forkStatus, mayVote } = this.#group;
     const { membership, hardState } = core;
     const { index, term } = storage.persistent.point;
     return {
-      condition: !core.repairing ? 'whole' : history.isDamaged ? 'damaged' : 'behind',
+      condition: !core.repairing ? 'whole' : condition.log === 'damaged' ? 'damaged' : 'behind',
       end: this.entryAt(core.lastIndex)!,
       pagesEnd: { index, term },
       term: Math.max(hardState.term, hardState.voteFloor) as Term,
@@ -45,17 +45,17 @@ export class GroupMaintainer implements GroupCare {
       mayVote: mayVote && !core.repairing,
       mayCampaign: mayVote && core.mayCampaign,
       awaitsMajority: core.awaitsMajority,
-      fork: storage.isForked ? history.fork : undefined,
+      fork: storage.isForked ? forkStatus.fork : undefined,
     };
   }
 
   get ignoredLeader(): NodeId | undefined {
-    const { storage, history } = this.#group;
-    return storage.isForked ? history.ignoredLeader : undefined;
+    const { storage, forkStatus } = this.#group;
+    return storage.isForked ? forkStatus.ignoredLeader : undefined;
   }
 
   follow(leader: NodeId): void {
-    this.#group.history.trust(leader);
+    this.#group.forkStatus.trust(leader);
   }
 
   entryAt(index: LogIndex): LogEnd | undefined {
@@ -98,16 +98,21 @@ export class GroupMaintainer implements GroupCare {
 
   fence(): Promise<void> {
     // The rescue compares the logs before it appoints a leader.
-    this.#group.history.trust('anyLeader');
+    this.#group.forkStatus.trust('anyLeader');
     return new Promise((resolve) => {
       this.#group.leaveQuorum('fence', resolve);
     });
   }
 
-  discard(): Promise<void> {
-    this.#host.logger.warn({ group: this.#group.id, ...this.#group.core.lastEntry }, 'group.discarded');
-    return new Promise((resolve) => {
-      this.#group.leaveQuorum('discard', resolve);
+  async discard(): Promise<void> {
+    const group = this.#group;
+    while (group.isReplacing) {
+      if (!group.isInUse) throw new UnavailableError('closed', `group ${group.id} is closed`);
+      await group.condition.changed();
+    }
+    this.#host.logger.warn({ group: group.id, ...group.core.lastEntry }, 'group.discarded');
+    await new Promise<void>((resolve) => {
+      group.leaveQuorum('discard', resolve);
     });
   }
 
@@ -116,9 +121,8 @@ export class GroupMaintainer implements GroupCare {
     // The appointment was repeated, and another member may lead by now.
     if (group.core.currentTerm > latestTerm + VOTE_LEAP) return;
     await group.prepareToLead();
-    if (!group.takesInputs || group.isReplacing) {
-      throw new UnavailableError('closed', `group ${group.id}: its state is being replaced`);
-    }
+    if (group.isReplacing) throw new UnavailableError('closed', `group ${group.id}: its state is being replaced`);
+    group.condition.noteOfLog('doubt');
     const membership = makeMembership(members);
     this.#host.logger.warn({ group: group.id, ...group.core.lastEntry, voters: membership.voters }, 'group.appointed');
     // Rolled-back disks have forgotten their latest terms, which must not be used again.

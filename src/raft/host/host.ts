@@ -265,7 +265,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     // The leader sends such a replica all that it lacks, so it counts once, however many records that are.
     if (recovered?.isDamaged === true) this.#countMended();
     const group = new Group(this, options, storage, this.#amnesia.stateOf(options, recovered, membership));
-    if (recovered === undefined) group.history.mayHaveLostEnd = this.#amnesia.mayHaveHeld(options.id);
+    if (recovered === undefined && this.#amnesia.mayHaveHeld(options.id)) group.condition.noteOfLog('doubt');
     group.put((batch) => {
       // Both writes go into one batch: if one of them is missing later, the group is damaged.
       const label = options.storage === 'file' ? options.label : undefined;
@@ -277,13 +277,13 @@ export class Host implements RaftHost, GroupHost<Group> {
       if (group.core.repairing) storage.setRepairing(batch, true);
     });
     const silentSinceMs = recovered && this.#unopened.silentSinceMs(options.id);
-    await group.restore(recovered).catch((error: unknown) => {
+    const damage = await group.restore(recovered).catch((error: unknown) => {
       group.close();
       throw error;
     });
     // Before its start: whoever hears of the group's first status must find the group here.
     this.#groups.set(options.id, group);
-    group.start(silentSinceMs);
+    group.start(silentSinceMs, damage);
     if (recovered !== undefined) this.#firstElections.add(group);
     this.#meet(group.members.relatives);
     this.markDirty(group);

@@ -197,6 +197,7 @@ export class Scrubber {
     const { host } = this.#options;
     const { members, status } = group;
     if (members.isAlone) return true;
+    if (group.isReplacing) return false;
     if (group.isLeader) group.perform({ kind: 'transferLeadership' });
     else if (status.current && status.leader !== undefined && members.all.every((node) => host.isAlive(node))) {
       this.#damagedCheckpoints.delete(group);

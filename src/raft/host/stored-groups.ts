@@ -17,7 +17,7 @@ import {
   recoverGroup,
   type WriteBatch,
 } from '../../storage/index.ts';
-import { FORK_OF_EARLIER_PROCESS } from '../group/repair/history-status.ts';
+import { FORK_OF_EARLIER_PROCESS } from '../group/repair/fork-status.ts';
 import type {
   GroupHandle,
   GroupId,

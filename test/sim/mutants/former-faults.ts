@@ -34,8 +34,8 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
   [
     'a memory replica drops the entries of a new leader',
     'raft/group/repair/memory-loss.ts',
-    '[group.hasNothing ?',
-    '[mutant(ID, group.hasNothing, true) ?',
+    'begins = group.hasNothing',
+    'begins = mutant(ID, group.hasNothing, true)',
   ],
   [
     'a node that wakes up ends a pull before it has read its message',

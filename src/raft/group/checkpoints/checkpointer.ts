@@ -117,7 +117,7 @@ export class Checkpointer {
   get hasGarbage(): boolean {
     // Readers of a state that is being replaced still need its pages. And until the root is durable, the pages that it
     // replaces are those of the valid checkpoint.
-    const isUnread = this.#pinned.length === 0 && this.#condition.now === 'sound' && !this.isRootInFlight;
+    const isUnread = this.#pinned.length === 0 && this.#condition.state === 'sound' && !this.isRootInFlight;
     return isUnread && this.#storage.checkpoints.hasGarbage;
   }
 
@@ -128,7 +128,7 @@ export class Checkpointer {
   /** Freezes the state machine's current state as a checkpoint. `point` is the last entry that it has applied. */
   begin(point: SnapshotPoint): void {
     invariant(!this.isRunning, 'a checkpoint must end before the next one begins');
-    invariant(this.#condition.now === 'sound', 'a state that is being replaced must not be saved');
+    invariant(this.#condition.state === 'sound', 'a state that is being replaced must not be saved');
     const startMs = this.#runtime.monotonicMs();
     this.#machine.beginCheckpoint();
     this.#storage.checkpoints.begin(false);

@@ -119,14 +119,13 @@ export class GroupCheckpoints implements Replayed {
   get canCheckpoint(): boolean {
     const { condition, applier } = this.#group;
     const isBusy = this.checkpointer.isRunning || this.receiver.isReceiving || applier.isUnfinished;
-    return !isBusy && condition.now === 'sound';
+    return !isBusy && condition.state === 'sound';
   }
 
   /** Adds the received checkpoint to `batch`, which makes it valid. */
   install(batch: WriteBatch, { snapshot, keepLog }: NonNullable<Effects['install']>): void {
     this.receiver.install(batch, snapshot, keepLog);
     this.checkpointer.replaced(snapshot.index);
-    this.#group.condition.note('install');
   }
 
   /** Restores the state from this node's own checkpoint. @throws {StorageError} STORAGE_CORRUPT if it is damaged */
@@ -146,10 +145,10 @@ export class GroupCheckpoints implements Replayed {
     try {
       await this.#restore(appliedIndex);
     } catch (error) {
-      yield isCorruption(error) ? { kind: 'rebuild' } : { kind: 'fail', error };
+      yield { kind: isCorruption(error) ? 'restoreFailed' : 'fail', error };
       return;
     }
-    this.#group.condition.note('installed');
+    this.#group.condition.note('restored');
     yield { kind: 'turn' };
     yield { kind: 'keepPages' };
   }

@@ -70,38 +70,44 @@ export class GroupRepair {
   }
 
   /** The checkpoint of a replicated group is damaged: the leader will send another one. */
-  checkpointDamaged(error: unknown): Actions {
+  restoreFailed(error: unknown): Actions {
     this.#group.logger.error({ error }, 'group.checkpointDamaged');
-    return this.rebuildState();
+    this.#group.condition.note('restoreFailed');
+    return [this.#discard('keepLog')];
+  }
+
+  /** Gives up a sound state. One that is being replaced needs no repair. */
+  rebuildState(log: 'keepLog' | 'voidLog' = 'keepLog'): Actions {
+    const { condition } = this.#group;
+    if (condition.state !== 'sound') return NO_ACTIONS;
+    condition.note('distrust');
+    return [this.#discard(log)];
   }
 
   /** Durably removes this replica from the quorum, then rebuilds its state from the beginning. */
-  rebuildState(log: 'keepLog' | 'voidLog' = 'keepLog'): Actions {
+  #discard(log: 'keepLog' | 'voidLog'): Action {
     const { storage, checkpoints, condition } = this.#group;
-    if (condition.isDistrusted) return NO_ACTIONS;
-    condition.note('distrust');
     checkpoints.receiver.giveUp();
-    return [
-      {
-        kind: 'write',
-        change: (batch) => {
-          storage.setRepairing(batch, true);
-          checkpoints.checkpointer.forget(batch);
-          if (log === 'keepLog') return;
-          storage.setRepairing(batch, true, false);
-          storage.voidLog(batch);
-        },
-        durable: () => [{ kind: 'reloadState', isDamaged: log === 'keepLog' && storage.storage === 'file' }],
+    if (storage.storage === 'file') condition.noteOfLog(log === 'keepLog' ? 'damage' : 'voided');
+    return {
+      kind: 'write',
+      change: (batch) => {
+        storage.setRepairing(batch, true);
+        checkpoints.checkpointer.forget(batch);
+        if (log === 'keepLog') return;
+        storage.setRepairing(batch, true, false);
+        storage.voidLog(batch);
       },
-    ];
+      durable: () => [{ kind: 'reloadState', withPages: false }],
+    };
   }
 
   /**
    * The log and state of a memory group were dropped. Its log may start again with other entries at the same indexes.
    */
-  memoryDropped(): void {
+  memoryDropped(group: GroupView): void {
     this.#group.storage.clearMemory();
-    this.memoryLoss.found();
+    this.memoryLoss.found(group);
   }
 
   /** The host has marked all groups as repairing on disk: tells the core. */

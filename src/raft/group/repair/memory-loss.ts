@@ -18,18 +18,28 @@ import { type GroupStorage, isLater, type PersistentPoint } from '../../../stora
 import type { PersistentNotice } from '../../frames.ts';
 import { MajorityLoss } from './majority-loss.ts';
 
+type Phase =
+  /** This process has lost nothing of the group. */
+  | 'intact'
+  /** The replica waits for a leader, or for all voters to report the same loss. */
+  | 'emptied'
+  /** Later pages from another member are being written to disk. */
+  | 'takingPages'
+  /** The end of the repair is being written to disk. */
+  | 'beginning'
+  /** The replica counts as a full member again, although no leader has repaired it. */
+  | 'begun';
+
 export class MemoryLoss {
   readonly #node: NodeView;
   readonly #storage: GroupStorage;
   readonly #logger: Logger;
   readonly #majority: MajorityLoss;
-  /** Members that reported the same loss; undefined if this replica has lost nothing. */
-  #empty: Set<NodeId> | undefined;
+  #phase: Phase = 'intact';
+  /** Members that reported the same loss. */
+  readonly #empty = new Set<NodeId>();
   /** Positions of the members' persistent pages. */
   readonly #points = new Map<NodeId, PersistentPoint>();
-  #begins = false;
-  /** True while later pages from another member are being written to disk. */
-  #takes = false;
 
   constructor(node: NodeView, storage: GroupStorage, logger: Logger) {
     this.#node = node;
@@ -38,22 +48,26 @@ export class MemoryLoss {
     this.#majority = new MajorityLoss(node);
   }
 
+  get hasBegunAgain(): boolean {
+    return this.#phase === 'begun';
+  }
+
   /** The log and state of a memory group are lost, after a restart or because this replica dropped them. */
-  found(): void {
-    this.#empty = new Set();
+  found({ core }: GroupView): void {
+    this.#phase = core.repairing ? 'emptied' : 'begun';
+    this.#empty.clear();
     this.#points.clear();
   }
 
   /** `from` reports the position of its persistent pages, or sends the pages. */
   persistentAt(from: NodeId, { point, pages }: PersistentNotice, group: GroupView): Actions {
-    if (this.#empty === undefined || !group.hasNothing) return NO_ACTIONS;
+    if (this.#phase === 'intact' || !group.hasNothing) return NO_ACTIONS;
     this.#points.set(from, point);
     const { persistent } = this.#storage;
     if (isLater(persistent.point, point)) return [{ kind: 'run', actions: this.#sendPages(from) }];
-    if (pages.length === 0 || !isLater(point, persistent.point) || !group.core.repairing || this.#begins)
-      return NO_ACTIONS;
+    if (pages.length === 0 || !isLater(point, persistent.point) || !this.#isWaiting(group)) return NO_ACTIONS;
     const copies = pages.map(([key, value]) => [Buffer.from(key), Buffer.from(value)] as const);
-    this.#takes = true;
+    this.#phase = 'takingPages';
     return [
       {
         kind: 'write',
@@ -61,7 +75,7 @@ export class MemoryLoss {
           persistent.put(batch, point, { isWhole: true, pages: copies });
         },
         durable: () => {
-          this.#takes = false;
+          if (this.#phase === 'takingPages') this.#phase = 'emptied';
           return NO_ACTIONS;
         },
       },
@@ -70,23 +84,27 @@ export class MemoryLoss {
 
   nothingLeftAt(from: NodeId, group: GroupView): Actions {
     this.#majority.reported(from);
-    const empty = this.#empty;
-    if (empty === undefined || !group.core.repairing || !group.hasNothing || this.#begins) return NO_ACTIONS;
-    empty.add(from);
+    if (!this.#isWaiting(group)) return NO_ACTIONS;
+    this.#empty.add(from);
     // A node that is just joining doesn't know the voters, and isn't one.
     if (!group.members.isVoter) return NO_ACTIONS;
     const others = group.members.voterSets.flat().filter((voter) => voter !== this.#node.node);
     // An older report says nothing: a leader may have repaired that voter since.
-    if (!others.every((voter) => empty.has(voter) && this.#majority.hasNothing(voter))) return NO_ACTIONS;
+    if (!others.every((voter) => this.#empty.has(voter) && this.#majority.hasNothing(voter))) return NO_ACTIONS;
     // The report about a voter's persistent pages may still be on its way.
     if (!others.every((voter) => this.#points.has(voter))) return NO_ACTIONS;
     const own = this.#storage.persistent.point;
     return others.some((voter) => isLater(this.#points.get(voter)!, own)) ? NO_ACTIONS : [this.#begin(group)];
   }
 
+  /** A replica that has begun waits again if it is put under repair before the group has a leader. */
+  #isWaiting({ core, hasNothing, isReplacing }: GroupView): boolean {
+    return (this.#phase === 'emptied' || this.#phase === 'begun') && core.repairing && hasNothing && !isReplacing;
+  }
+
   /** Starts the group again, when this replica durably counts as a full member. */
   #begin(group: GroupView): Action {
-    this.#begins = true;
+    this.#phase = 'beginning';
     this.#logger.warn({}, 'group.beginsAgainEmpty');
     return {
       kind: 'write',
@@ -94,9 +112,10 @@ export class MemoryLoss {
         this.#storage.setRepairing(batch, false);
       },
       durable: () => {
-        this.#begins = false;
         // The others may have elected a leader meanwhile, which would count on the entries that it has sent here.
-        return [group.hasNothing ? { kind: 'restartAfterMemoryLoss' } : this.#stayInRepair(group)];
+        const begins = group.hasNothing && !group.isReplacing;
+        this.#phase = begins ? 'begun' : 'emptied';
+        return [begins ? { kind: 'reloadState', withPages: true } : this.#stayInRepair(group)];
       },
     };
   }
@@ -105,7 +124,7 @@ export class MemoryLoss {
     return {
       kind: 'write',
       change: (batch) => {
-        this.#storage.setRepairing(batch, group.core.repairing);
+        if (group.core.repairing) this.#storage.setRepairing(batch, true);
       },
     };
   }
@@ -113,8 +132,9 @@ export class MemoryLoss {
   /** Called with every beat: drops the data if the group can't continue with it, and reports a loss to the others. */
   beat(group: GroupView): Actions {
     if (this.#storage.storage !== 'memory') return NO_ACTIONS;
-    const drop = this.#majority.mustDrop(group, this.#empty !== undefined) ? this.drop(group) : NO_ACTIONS;
-    if (this.#empty === undefined || !group.hasNothing) return drop;
+    const wasEmptied = this.#phase !== 'intact';
+    const drop = this.#majority.mustDrop(group, wasEmptied) ? this.drop(group) : NO_ACTIONS;
+    if (!wasEmptied || !group.hasNothing) return drop;
     return [...drop, ...this.#tell(group)];
   }
 
@@ -140,9 +160,8 @@ export class MemoryLoss {
 
   /** Sends the persistent pages to `to`. If they get lost, it asks again with its next beat. */
   async *#sendPages(to: NodeId): AsyncGenerator<Action> {
-    // While newer pages are being written, those on disk don't match the position known in memory (found by a random
-    // simulation run).
-    if (this.#takes || this.#node.pendingBulkBytes(to) > 0) return;
+    // While newer pages are being written, those on disk don't match the position known in memory.
+    if (this.#phase === 'takingPages' || this.#node.pendingBulkBytes(to) > 0) return;
     const { group, persistent } = this.#storage;
     const { point } = persistent;
     try {

@@ -1,6 +1,6 @@
 /**
- * Tracks whether a replica's log may have lost its last entries, as on a disk that was rolled back, and whether new
- * entries were written before the loss was noticed. In that case the log has forked from that of its peers.
+ * Tracks whether a replica wrote new entries before it noticed that its log had lost its end, as on a disk that was
+ * rolled back. In that case the log has forked from that of its peers, and no leader may simply overwrite it.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { Entry, Fork, LogEnd, LogIndex, StateMachine, Term } from '../../types.ts';
@@ -16,14 +16,7 @@ export interface Loss {
   readonly isOld: boolean;
 }
 
-export class HistoryStatus {
-  /**
-   * True if committed entries may be missing that no other replica has either. If this replica leads next, its state
-   * machine is told. Hearing from another leader clears this.
-   */
-  mayHaveLostEnd = false;
-  /** True if the checkpoint or a part of the log was lost, until the replica is repaired. */
-  isDamaged = false;
+export class ForkStatus {
   readonly #openedAt: LogEnd;
   #hasWrites = false;
   #fork = FORK_OF_EARLIER_PROCESS;
@@ -66,11 +59,5 @@ export class HistoryStatus {
     if (index === this.#openedAt.index && term === this.#openedAt.term) return false;
     this.#fork = { from: this.#openedAt, hasWrites: this.#hasWrites };
     return true;
-  }
-
-  /** The replica has applied everything that a leader had committed. */
-  caughtUp(): void {
-    this.mayHaveLostEnd = false;
-    this.isDamaged = false;
   }
 }
