@@ -335,6 +335,10 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     return this.#links.pendingBytes(to, 'traffic');
   }
 
+  hasBacklog(from: NodeId): boolean {
+    return this.#backlogs.get(from)?.isWaiting === true;
+  }
+
   async stop(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;

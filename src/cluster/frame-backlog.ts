@@ -42,10 +42,13 @@ export class FrameBacklog {
     this.#runtime = runtime;
   }
 
+  get isWaiting(): boolean {
+    return this.#interests.length > 0 || this.#head < this.#frames.length;
+  }
+
   /** Handles a frame, now or later. Returns false if it or an earlier one is malformed. */
   receive(kind: number, body: Buffer): boolean {
-    const isWaiting = this.#interests.length > 0 || this.#head < this.#frames.length;
-    if (kind !== FRAME.interest && !(isWaiting && reliesOnInterest(kind))) {
+    if (kind !== FRAME.interest && !(this.isWaiting && reliesOnInterest(kind))) {
       return this.#handlers.frame(this.#from, kind, body) && this.#isSound;
     }
     this.#frames.push({ kind, body });

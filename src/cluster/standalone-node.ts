@@ -152,6 +152,10 @@ export class StandaloneNode implements ClusterNode {
     return 0;
   }
 
+  hasBacklog(): boolean {
+    return false;
+  }
+
   async stop(): Promise<void> {
     await this.host.shutdown({ transferLeaderships: false });
   }

@@ -437,6 +437,8 @@ export interface ClusterNode {
   isResponsive(node: NodeId): boolean;
   /** Bytes that wait to be sent to `to` on the traffic link. */
   pendingTraffic(to: NodeId): number;
+  /** True if traffic that has arrived from the node may still wait behind changes of its interest. */
+  hasBacklog(from: NodeId): boolean;
 
   /** Stops the node, after transferring its leaderships. */
   stop(): Promise<void>;

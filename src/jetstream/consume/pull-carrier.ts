@@ -47,7 +47,7 @@ export interface ConsumerWay {
 }
 
 export interface PullCarrierOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'leaders' | 'calls'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'leaders' | 'calls' | 'hasBacklog'>;
   readonly route: LeaderRoute;
   readonly router: Pick<Router, 'watchInboxes' | 'receiverHere' | 'publish' | 'flushSoon'>;
   readonly runtime: Runtime;
@@ -250,7 +250,7 @@ export class PullCarrier {
 
   /**
    * Reviews the next inboxes, for the changes of which this node gets no notice. It follows the reads, because after a
-   * stall the messages of an expired request may wait there.
+   * stall the messages of an expired request may wait there, or in the backlog of its leader's frames.
    */
   readonly #sweep = (): void => {
     const { cluster, route, runtime } = this.#options;
@@ -261,7 +261,7 @@ export class PullCarrier {
         if (this.#open.isWatching) this.#sweepLater();
         return;
       }
-      if (!this.#isWanted(pulls)) continue;
+      if (!this.#isWanted(pulls) || (pulls.leader !== undefined && cluster.hasBacklog(pulls.leader))) continue;
       const { group } = pulls.address;
       this.#standIn(pulls, runtime.monotonicMs());
       if (cluster.catalogue.streamOfGroup(group) === undefined) this.#orphan(pulls);

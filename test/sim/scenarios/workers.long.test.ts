@@ -432,3 +432,24 @@ scenario('a node that wakes up passes on a waiting message before it ends its re
   mend();
   assert.equal((await fetched).length, 1);
 });
+
+scenario(
+  'a request outlasts the subscriptions that its former leader sent before its message',
+  { nodes: 3 },
+  async (stage) => {
+    const { world } = stage;
+    await stage.addStream('S', { subjects: ['job'], num_replicas: 3 });
+    await stage.addConsumer('S.c', { ack_policy: 'none' });
+    const leader = await leaderOf(stage);
+    const [home, successor] = world.nodes.filter((node) => node !== leader);
+    const [worker, publisher] = [home!, leader].map((node) => stage.client('client', { node, stays: true }));
+    const fetched = fetch(world, worker!, { consumer: 'S.c', batch: 1, expiresMs: 500 });
+    await world.sleep(100);
+    home!.freeze(700);
+    for (let at = 0; at < 5_000; at++) publisher!.subscribe(`other.${at}`, () => undefined);
+    await store(stage, publisher!);
+    await world.sleep(50);
+    await api(publisher!, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: successor!.name } });
+    assert.equal((await fetched).length, 1);
+  },
+);
