@@ -2,6 +2,7 @@
  * Runs a publisher and a worker on three new streams during an operation such as an upgrade, and counts what went
  * wrong.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { messagesKept } from '../../checkers/messages.ts';
 import { StreamLoad } from '../../loads/stream-load.ts';
@@ -10,6 +11,11 @@ import { SteadyClient, timeOfDay } from '../../steady-client.ts';
 const STREAMS = 3;
 const PAUSE_MS = 100;
 const PATIENCE_MS = 300_000;
+/**
+ * A client that loses its first connection tries the same server again, but only after its pause between two attempts,
+ * which is at most this long. It drops what it is given during that pause (docs/rare-cases.md).
+ */
+const RECONNECT_WAIT_MS = 3_000;
 
 export interface LoadReport {
   readonly acknowledged: number;
@@ -27,6 +33,7 @@ export async function startLoad({
   publisher,
   worker,
 }: Readonly<Record<'publisher' | 'worker', NatsConnection>>): Promise<() => Promise<LoadReport>> {
+  const reconnectsAtOnce = delay(RECONNECT_WAIT_MS);
   const client = new SteadyClient({ retryMs: PAUSE_MS, whereabouts: whereaboutsOf(publisher) });
   const plan = { publishers: [publisher], workers: [worker], publishes: 'awaited', pauseMs: PAUSE_MS } as const;
   const streams: StreamLoad[] = [];
@@ -37,7 +44,7 @@ export async function startLoad({
   // A new installation may refuse the first attempts to create streams.
   client.takeTally();
   for (const stream of streams) stream.startPublishing();
-  await progress();
+  await Promise.all([progress(), reconnectsAtOnce]);
 
   return async () => {
     await progress().catch(async (error: unknown) => {
