@@ -81,6 +81,7 @@ class Bench {
       },
       pendingTraffic: () => this.pendingBytes,
       isResponsive: (node: NodeId) => !this.down.has(node),
+      hasBacklog: () => false,
       nodes: () => [{ node: OTHER, lastContactMs: SILENCE_MS }],
       onStall: () => undefined,
       catalogueIsCurrent: () => (isCatalogueLost ? new Promise(() => undefined) : Promise.resolve()),

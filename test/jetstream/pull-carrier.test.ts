@@ -80,6 +80,7 @@ class Bench {
         onChange: (listener: () => void) => this.#leaderListeners.push(listener),
       },
       isResponsive: (node: NodeId) => !this.silent.has(node),
+      hasBacklog: () => false,
       pendingTraffic: () => 0,
       send: (to: NodeId, _kind: number, frame: Buffer) => this.#noteSent(to, frame),
       calls: { call: () => new Promise<void>((resolve) => this.echoes.push(resolve)) },
