@@ -4,6 +4,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { NatsConnection } from '@nats-io/transport-node';
+import { RECONNECT_WAIT_MS } from '../../../../src/base/time-limits.ts';
+import { SECOND_MS } from '../../../../src/base/time/units.ts';
 import { messagesKept } from '../../checkers/messages.ts';
 import { StreamLoad } from '../../loads/stream-load.ts';
 import { SteadyClient, timeOfDay } from '../../steady-client.ts';
@@ -15,7 +17,7 @@ const PATIENCE_MS = 300_000;
  * A client that loses its first connection tries the same server again, but only after its pause between two attempts,
  * which is at most this long. It drops what it is given during that pause (docs/rare-cases.md).
  */
-const RECONNECT_WAIT_MS = 3_000;
+const LONGEST_PAUSE_MS = RECONNECT_WAIT_MS + SECOND_MS;
 
 export interface LoadReport {
   readonly acknowledged: number;
@@ -33,7 +35,7 @@ export async function startLoad({
   publisher,
   worker,
 }: Readonly<Record<'publisher' | 'worker', NatsConnection>>): Promise<() => Promise<LoadReport>> {
-  const reconnectsAtOnce = delay(RECONNECT_WAIT_MS);
+  const reconnectsAtOnce = delay(LONGEST_PAUSE_MS);
   const client = new SteadyClient({ retryMs: PAUSE_MS, whereabouts: whereaboutsOf(publisher) });
   const plan = { publishers: [publisher], workers: [worker], publishes: 'awaited', pauseMs: PAUSE_MS } as const;
   const streams: StreamLoad[] = [];
