@@ -20,6 +20,7 @@ import { RunningTests } from './harness/running-tests.ts';
 import { TIER_VARIABLE } from './harness/seeds.ts';
 import { SkippedTests } from './harness/skipped-tests.ts';
 import { bundleTests, programOf } from './harness/test-bundle.ts';
+import { V8_OPTIONS } from './harness/v8-options.ts';
 
 const FILE_TIMEOUTS_MS = { 1: 900_000, 2: 900_000, 3: 7_200_000 };
 /** More than there are cores: many files wait for elections and time-outs of the servers that they start. */
@@ -49,8 +50,8 @@ const bundled = await bundleTests(
   files.map((file) => join(root, file)),
 );
 const programs = planRun(files).map((planned) => programOf(bundled, planned));
-// The runner gives its own options to the processes of the tests, which don't need to compile anything.
-process.execArgv = [];
+// The runner gives its own options to the processes of the tests, which don't need the loader of TypeScript.
+process.execArgv = [...V8_OPTIONS];
 // With this variable, each of the many processes would first read all certificates of Node.js. Tests bring their own.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 process.env[TIER_VARIABLE] = String(tier);

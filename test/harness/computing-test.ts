@@ -4,10 +4,6 @@
  * their tests run first, and node:test only reports the outcomes. With `TEST_TITLE`, only the tests run whose title contains it.
  */
 import { test as report } from 'node:test';
-import { setFlagsFromString } from 'node:v8';
-
-/** A flag of V8. Much code becomes hot, but not for long. With less inlining, optimising it pays sooner. */
-export const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=200';
 
 interface Declared {
   readonly title: string;
@@ -27,7 +23,6 @@ export function test(title: string, ...rest: [Declared['body']] | [Options, Decl
 }
 
 async function runAll(): Promise<void> {
-  setFlagsFromString(LESS_INLINING);
   process.once('exit', failUnsettled);
   const outcomes: Promise<void>[] = [];
   for (const { body } of declared) {

@@ -49,8 +49,6 @@ const ALONE = [
   'sim/faults',
   'sim/kinds',
   'sim/planted-bugs',
-  'sim/scenarios/rescue',
-  'sim/scenarios/workers',
   'storage/denied-access',
   'storage/disk-full',
   'storage/flips',
