@@ -1,7 +1,7 @@
 /** Damages each key and each page of the log of a single server in turn, and continues its streams with the real tool. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import { ackConfirmed, api, fetch, type PubAck, readStream, streamInfo } from '../clients/jetstream.ts';
 import { runCommand, scratch, urlOf } from '../commands/simulated-tool.ts';
 import { DAMAGES, flipText, flushIndex, indexIn } from '../machine/damage.ts';
@@ -233,7 +233,7 @@ scenario(
 
 scenario(
   'a single server comes back from random damage',
-  { ...SINGLE, ...SECOND_TIER, isTestOnly: true },
+  { ...SINGLE, ...THIRD_TIER, isTestOnly: true },
   async (stage) => {
     const damaged = await prepare(stage);
     for (let round = 0; round < 20; round++) {

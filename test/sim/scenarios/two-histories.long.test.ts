@@ -1,6 +1,7 @@
 /** Tests what a cluster sets aside when rolled-back disks have served before a newer one returned. */
 import assert from 'node:assert/strict';
 import type { RescueReport } from '../../../src/cluster/index.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { addConsumer, api, streamInfo } from '../clients/jetstream.ts';
 import { COMMAND, day, type Day, LONG_MS } from '../disasters/day.ts';
@@ -276,7 +277,7 @@ day('without room to set messages aside, the rescue waits for a person', { jetst
 
 day(
   'a source takes no message twice, although its origin forks a hundred times while it is away',
-  { nodes: 1, jetstream: RELAXED },
+  { nodes: 1, jetstream: RELAXED, ...THIRD_TIER },
   async (day) => {
     const { ledger, client } = day;
     const [only] = day.nodes;
