@@ -39,7 +39,7 @@ const CHECKED_ON_REFERENCE = [
   'tls',
   'tracing',
   'websocket',
-].map((name) => `conformance/${name}.long`);
+].map((name) => `conformance/${name}.`);
 
 async function succeeds(command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<boolean> {
   const child = spawn(command, args, { cwd: ROOT, stdio: 'inherit', env: { ...process.env, ...env } });

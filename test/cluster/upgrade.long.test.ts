@@ -173,26 +173,30 @@ describe('the stores of all releases', { skip }, () => {
     }
   }
 
-  test('settings that an old server stored and ignored stay without effect, and it refuses the new store', async () => {
-    const old = await executableOf(RELEASES.findLast(({ applyLevel }) => applyLevel < LEVEL_OF.settingsInMetadata)!);
-    const servers = await startServers({ nodes: 1, binary: old });
-    const { first: server } = servers;
-    const connection = await connect({ servers: server.url, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
-    const restart = async (binary: string): Promise<void> => {
-      await server.kill('SIGTERM');
-      server.binary = binary;
-      await servers.start();
-    };
-    try {
-      await storeOldKeys(connection);
-      await restart(MILLRACE);
-      await assertSettingsWork(connection);
-      await assert.rejects(restart(old), /the data has format 4/);
-    } finally {
-      await connection.close();
-      await servers.stop('SIGKILL');
-    }
-  });
+  test(
+    'settings that an old server stored and ignored stay without effect, and it refuses the new store',
+    THIRD_TIER,
+    async () => {
+      const old = await executableOf(RELEASES.findLast(({ applyLevel }) => applyLevel < LEVEL_OF.settingsInMetadata)!);
+      const servers = await startServers({ nodes: 1, binary: old });
+      const { first: server } = servers;
+      const connection = await connect({ servers: server.url, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
+      const restart = async (binary: string): Promise<void> => {
+        await server.kill('SIGTERM');
+        server.binary = binary;
+        await servers.start();
+      };
+      try {
+        await storeOldKeys(connection);
+        await restart(MILLRACE);
+        await assertSettingsWork(connection);
+        await assert.rejects(restart(old), /the data has format 4/);
+      } finally {
+        await connection.close();
+        await servers.stop('SIGKILL');
+      }
+    },
+  );
 });
 
 describe('a cluster of the last release', { skip }, () => {

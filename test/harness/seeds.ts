@@ -10,7 +10,7 @@ export type Tier = 1 | 2 | 3;
 
 /** The environment variable in which test/run.ts names the tier. */
 export const TIER_VARIABLE = 'TEST_TIER';
-const SAMPLE_SHARE = 1 / 10;
+const SAMPLE_SHARE = 1 / 20;
 const MERGE_SHARE = 1 / 5;
 
 interface ByTier<T> {

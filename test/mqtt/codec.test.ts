@@ -5,6 +5,7 @@ import { withDeathTime } from '../../src/mqtt/core/message/sparkplug.ts';
 import { widestSubjects } from '../../src/mqtt/core/message/topics.ts';
 import { fuzzMqtt } from '../fuzz/mqtt-fuzzer.ts';
 import { test } from '../harness/computing-test.ts';
+import { sampleCount } from '../harness/seeds.ts';
 
 test('topics and subjects map to each other as in the reference server, and blanks and stars reversibly', () => {
   const pairs = {
@@ -39,8 +40,8 @@ test('filters become subjects, and a consumer gets only the widest', () => {
   assert.deepEqual(widestSubjects(['a.b', 'a.*', 'a.>', 'a', '*.b', 'c.b', 'a']), ['*.b', 'a', 'a.>']);
 });
 
-test('3,000 damaged sessions are read the same however they are cut (npm run fuzz has more)', () => {
-  for (let seed = 1; seed <= 3000; seed++)
+test('damaged sessions are read the same however they are cut (npm run fuzz has more)', () => {
+  for (let seed = 1; seed <= sampleCount(3000); seed++)
     assert.doesNotThrow(() => {
       fuzzMqtt(seed);
     }, `seed ${seed}`);

@@ -1,6 +1,7 @@
 /** Tests a connection's bytes and their limits: refusals, bad packets, pipelining, and clients that read slowly. */
 import assert from 'node:assert/strict';
 import { shortHash } from '../../src/base/short-hash.ts';
+import { THIRD_TIER } from '../harness/seeds.ts';
 import { scenario } from '../sim/scenario.ts';
 import { connect, knock, login, Probe, type ProbeSettings, QUIET_MS } from './probe.ts';
 
@@ -114,7 +115,7 @@ scenario(
 
 scenario(
   'a backlog of large messages waits in its stream, and reaches a slow client whole and in order, beside stuck ones with #',
-  { nodes: 3, mqtt: '' },
+  { nodes: 3, mqtt: '', ...THIRD_TIER },
   async (stage) => {
     const devices = await Promise.all([0, 1].map((at) => connect(stage, `slow${at}`, { at })));
     for (const device of devices) await device.subscribe({ t: 1 });

@@ -1,6 +1,6 @@
 /** Tests who gets a message, and how: topics, QoS, retained messages, the features of version 5, and NATS clients. */
 import assert from 'node:assert/strict';
-import { SECOND_TIER } from '../harness/seeds.ts';
+import { THIRD_TIER } from '../harness/seeds.ts';
 import { api, streamInfo } from '../sim/clients/jetstream.ts';
 import { createStream, scenario } from '../sim/scenario.ts';
 import { connect, expectNothingLeft, LASTING, listen, login, QUIET_MS, textOf } from './probe.ts';
@@ -90,25 +90,29 @@ scenario(
   },
 );
 
-scenario('a session has 100 filters of QoS 1, and a new one gets nothing from before', ONE, async (stage) => {
-  const [probe, keeper] = [
-    await connect(stage, 'many', { ...LASTING, properties: { receiveMaximum: 1 } }),
-    await connect(stage, 'keeper'),
-  ];
-  for (let at = 0; at < 100; at++) assert.deepEqual(await probe.subscribe({ [`f/${at}/#`]: 1 }), [1]);
-  await keeper.subscribe({ old: 1 });
-  for (const topic of ['f/0', 'f/99/x', 'old']) await keeper.publish(topic, 'early', { qos: 1 });
-  const first = await probe.next('publish');
-  await probe.subscribe({ old: 1 });
-  await keeper.publish('old', 'late', { qos: 1 });
-  assert.deepEqual(await probe.messages(), [], 'the receive maximum is 1');
-  probe.wire.send({ cmd: 'puback', messageId: first.messageId! });
-  assert.deepEqual(await probe.messages(), ['f/99/x=early q1', 'old=late q1']);
-});
+scenario(
+  'a session has 100 filters of QoS 1, and a new one gets nothing from before',
+  { ...ONE, ...THIRD_TIER },
+  async (stage) => {
+    const [probe, keeper] = [
+      await connect(stage, 'many', { ...LASTING, properties: { receiveMaximum: 1 } }),
+      await connect(stage, 'keeper'),
+    ];
+    for (let at = 0; at < 100; at++) assert.deepEqual(await probe.subscribe({ [`f/${at}/#`]: 1 }), [1]);
+    await keeper.subscribe({ old: 1 });
+    for (const topic of ['f/0', 'f/99/x', 'old']) await keeper.publish(topic, 'early', { qos: 1 });
+    const first = await probe.next('publish');
+    await probe.subscribe({ old: 1 });
+    await keeper.publish('old', 'late', { qos: 1 });
+    assert.deepEqual(await probe.messages(), [], 'the receive maximum is 1');
+    probe.wire.send({ cmd: 'puback', messageId: first.messageId! });
+    assert.deepEqual(await probe.messages(), ['f/99/x=early q1', 'old=late q1']);
+  },
+);
 
 scenario(
   'retained messages: replaced, deleted, 10,000 at once, and never after a newer live one',
-  { ...ONE, ...SECOND_TIER },
+  { ...ONE, ...THIRD_TIER },
   async (stage) => {
     const [publisher, probe] = [await connect(stage, 'pub'), await connect(stage, 'sub')];
     await probe.subscribe({ 'r/a': 2 });

@@ -1,5 +1,6 @@
 /** Tests what houses and fleets do to a broker: frozen nodes, full stores, silent workers, many filters, and bridges. */
 import assert from 'node:assert/strict';
+import { THIRD_TIER } from '../harness/seeds.ts';
 import { streamInfo } from '../sim/clients/jetstream.ts';
 import { scenario } from '../sim/scenario.ts';
 import type { ServerNode } from '../sim/server-node.ts';
@@ -70,7 +71,7 @@ scenario('a change of leader closes no connection', THREE, async (stage) => {
 
 scenario(
   'an absent and a silent session lose their oldest messages, and the store stays open to others',
-  { ...ONE, jetstream: SMALL_STORE },
+  { ...ONE, jetstream: SMALL_STORE, ...THIRD_TIER },
   async (stage) => {
     for (const [name, filter] of [
       ['absent', 'flood'],
@@ -154,28 +155,32 @@ for (const [where, at] of [
   ['the same', 1],
   ['another', 2],
 ] as const) {
-  scenario(`a silent member on ${where} node keeps only a few messages of its group`, THREE, async (stage) => {
-    const settings = { version: 5, properties: { receiveMaximum: 10 } } as const;
-    const [healthy, silent] = [
-      await connect(stage, 'healthy', { ...settings, at: 1 }),
-      await connect(stage, 'silent', { ...settings, at }),
-    ];
-    for (const member of [healthy, silent]) await member.subscribe({ '$share/g/jobs': 1 });
-    const publisher = await connect(stage, 'publisher');
-    for (const number of range(2500)) publisher.send('jobs', String(number), { qos: 1 });
-    const done = new Set<string>();
-    const reach = (count: number) =>
-      stage.eventually(
-        () => `${count} jobs are done, not ${done.size}`,
-        async () => {
-          for (const { payload } of await healthy.drain()) done.add(payload.toString());
-          return done.size >= count;
-        },
-      );
-    await reach(2480);
-    silent.wire.close();
-    await reach(2500);
-  });
+  scenario(
+    `a silent member on ${where} node keeps only a few messages of its group`,
+    { ...THREE, ...(where === 'the same' && THIRD_TIER) },
+    async (stage) => {
+      const settings = { version: 5, properties: { receiveMaximum: 10 } } as const;
+      const [healthy, silent] = [
+        await connect(stage, 'healthy', { ...settings, at: 1 }),
+        await connect(stage, 'silent', { ...settings, at }),
+      ];
+      for (const member of [healthy, silent]) await member.subscribe({ '$share/g/jobs': 1 });
+      const publisher = await connect(stage, 'publisher');
+      for (const number of range(2500)) publisher.send('jobs', String(number), { qos: 1 });
+      const done = new Set<string>();
+      const reach = (count: number) =>
+        stage.eventually(
+          () => `${count} jobs are done, not ${done.size}`,
+          async () => {
+            for (const { payload } of await healthy.drain()) done.add(payload.toString());
+            return done.size >= count;
+          },
+        );
+      await reach(2480);
+      silent.wire.close();
+      await reach(2500);
+    },
+  );
 }
 
 // ---- one order ----------------------------------------------------------------------------------------------------
@@ -263,30 +268,34 @@ scenario('the last retained value of QoS 0 outlasts the death of another node', 
 
 // ---- many filters -------------------------------------------------------------------------------------------------
 
-scenario('a session has 12,000 filters of QoS 1, gets their retained messages, and resumes', ONE, async (stage) => {
-  const topicOf = (number: number): string => `house/room${number >> 4}/sensor/value${number}/state`;
-  const sensor = await connect(stage, 'sensor');
-  for (const number of range(1200)) sensor.send(topicOf(10 * number), '21', { retain: true });
-  await sensor.publish('house/room0/sensor/other/state', 'x', { qos: 1, retain: true });
-  const app = await connect(stage, 'app', LASTING);
-  const packets = range(24).map((packet) =>
-    app.wire.encode({
-      cmd: 'subscribe',
-      messageId: packet + 1,
-      subscriptions: range(500).map((at) => ({ topic: topicOf(500 * packet + at), qos: 1 })),
-    }),
-  );
-  app.wire.write(Buffer.concat(packets));
-  for (const packet of range(24)) {
-    const { messageId, granted } = await app.next('suback');
-    assert.deepEqual([messageId, new Set(granted as number[])], [packet + 1, new Set([1])]);
-  }
-  assert.equal(new Set(await app.messages()).size, 1200);
-  await app.disconnect();
-  for (const topic of ['house/room0/sensor/other/state', topicOf(11_999)])
-    await sensor.publish(topic, '22', { qos: 1 });
-  assert.deepEqual(await (await connect(stage, 'app', LASTING)).messages(), [`${topicOf(11_999)}=22 q1`]);
-});
+scenario(
+  'a session has 12,000 filters of QoS 1, gets their retained messages, and resumes',
+  { ...ONE, ...THIRD_TIER },
+  async (stage) => {
+    const topicOf = (number: number): string => `house/room${number >> 4}/sensor/value${number}/state`;
+    const sensor = await connect(stage, 'sensor');
+    for (const number of range(1200)) sensor.send(topicOf(10 * number), '21', { retain: true });
+    await sensor.publish('house/room0/sensor/other/state', 'x', { qos: 1, retain: true });
+    const app = await connect(stage, 'app', LASTING);
+    const packets = range(24).map((packet) =>
+      app.wire.encode({
+        cmd: 'subscribe',
+        messageId: packet + 1,
+        subscriptions: range(500).map((at) => ({ topic: topicOf(500 * packet + at), qos: 1 })),
+      }),
+    );
+    app.wire.write(Buffer.concat(packets));
+    for (const packet of range(24)) {
+      const { messageId, granted } = await app.next('suback');
+      assert.deepEqual([messageId, new Set(granted as number[])], [packet + 1, new Set([1])]);
+    }
+    assert.equal(new Set(await app.messages()).size, 1200);
+    await app.disconnect();
+    for (const topic of ['house/room0/sensor/other/state', topicOf(11_999)])
+      await sensor.publish(topic, '22', { qos: 1 });
+    assert.deepEqual(await (await connect(stage, 'app', LASTING)).messages(), [`${topicOf(11_999)}=22 q1`]);
+  },
+);
 
 scenario('max_filters refuses further filters', { nodes: 1, mqtt: 'max_filters: 2' }, async (stage) => {
   assert.deepEqual(await (await connect(stage, 'app', { version: 5 })).subscribe({ a: 0, b: 1, c: 0 }), [0, 1, 0x97]);

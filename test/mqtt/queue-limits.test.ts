@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { commonLevel } from '../../src/mqtt/sessions/queue-limits.ts';
-import { SECOND_TIER } from '../harness/seeds.ts';
+import { SECOND_TIER, THIRD_TIER } from '../harness/seeds.ts';
 import { api, streamInfo } from '../sim/clients/jetstream.ts';
 import { scenario } from '../sim/scenario.ts';
 import type { Stage } from '../sim/stage.ts';
@@ -34,7 +34,7 @@ const LIMITS: Record<string, { readonly app?: string; readonly stream?: object; 
 for (const [limit, { app = '', stream, overlap }] of Object.entries(LIMITS)) {
   scenario(
     `absent sessions leave room, and short queues whole, within ${limit}`,
-    { nodes: 1, mqtt: '', app, ...(stream === undefined && SECOND_TIER) },
+    { nodes: 1, mqtt: '', app, ...(stream === undefined && (overlap ? THIRD_TIER : SECOND_TIER)) },
     async (stage) => {
       const { admin } = stage.operator;
       for (let n = 0; n < 8; n++)

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { IPublishPacket } from 'mqtt-packet';
 import { shortHash } from '../../src/base/short-hash.ts';
-import { SECOND_TIER } from '../harness/seeds.ts';
+import { THIRD_TIER } from '../harness/seeds.ts';
 import { addConsumer, api, streamInfo } from '../sim/clients/jetstream.ts';
 import { createStream, restart, restartLeader, scenario } from '../sim/scenario.ts';
 import type { Stage } from '../sim/stage.ts';
@@ -373,7 +373,7 @@ scenario(
 
 scenario(
   '300 devices with two filters reconnect at once, and operators can list, inspect and remove them',
-  { ...THREE, ...SECOND_TIER },
+  { ...THREE, ...THIRD_TIER },
   async (stage) => {
     const arrive = (round: number) =>
       Promise.all(

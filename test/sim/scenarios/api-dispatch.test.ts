@@ -7,7 +7,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { MemoryBudget } from '../../../src/base/memory-budget.ts';
 import type { LogIndex } from '../../../src/raft/index.ts';
 import { type ApiCluster, apiScenario, callTo, errCode, jsonOf } from '../../api/api-cluster.ts';
-import { SECOND_TIER } from '../../harness/seeds.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import { NS_PER_MS, settledMembers } from '../clients/jetstream.ts';
 
 const ONE = { nodes: 1 };
@@ -150,7 +150,7 @@ apiScenario(
   },
 );
 
-apiScenario('lists of names have pages of 1024', { ...ONE, ...SECOND_TIER, isTestOnly: true }, async (cluster) => {
+apiScenario('lists of names have pages of 1024', { ...ONE, ...THIRD_TIER, isTestOnly: true }, async (cluster) => {
   const { writer } = cluster.backend('n1').cluster.meta;
   await cluster.call('n1', 'STREAM.CREATE.S0000', { name: 'S0000' });
   const { config } = cluster.backend('n1').catalogue.stream('APP', 'S0000')!;

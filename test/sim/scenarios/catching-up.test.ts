@@ -1,7 +1,7 @@
 /** Tests that a replica catches up beside publishers, and says so only when it has. */
 import assert from 'node:assert/strict';
 import type { LogIndex } from '../../../src/raft/index.ts';
-import { SECOND_TIER } from '../../harness/seeds.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import { api, outcomeOf, type PubAck, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import { headerOf } from '../clients/message-reader.ts';
 import { groupOf } from '../inspector.ts';
@@ -89,7 +89,7 @@ scenario('a replica that falls far behind is unhealthy, and answers no direct ge
 
 scenario(
   'a follower gains on publishers that write faster than its leader reads',
-  { ...FROM_LOG, ...SECOND_TIER },
+  { ...FROM_LOG, ...THIRD_TIER },
   async (stage) => {
     const { world, operator } = stage;
     const [leader, , away] = await addStream(stage);
@@ -105,49 +105,57 @@ scenario(
   },
 );
 
-scenario('a leader reads the log for a follower with few reads of its disk', FROM_LOG, async (stage) => {
-  const [leader, , away] = await addStream(stage);
-  away.kill();
-  await fill(stage, leader, 400, 2 * KIB);
-  leader.kill();
-  leader.start();
-  await stage.eventually('the leader is back', () => stage.operator.areHealthy([leader]));
-  const readers = stage.world.nodes.filter((node) => node !== away);
-  await stage.world.sleep(12_000);
-  const reads = (): number => readers.reduce((sum, { volume }) => sum + volume.reads, 0);
-  const before = reads();
-  away.start();
-  await stage.healthy();
-  assert.ok(reads() - before < 40, `${reads() - before} reads`);
-});
+scenario(
+  'a leader reads the log for a follower with few reads of its disk',
+  { ...FROM_LOG, ...THIRD_TIER },
+  async (stage) => {
+    const [leader, , away] = await addStream(stage);
+    away.kill();
+    await fill(stage, leader, 400, 2 * KIB);
+    leader.kill();
+    leader.start();
+    await stage.eventually('the leader is back', () => stage.operator.areHealthy([leader]));
+    const readers = stage.world.nodes.filter((node) => node !== away);
+    await stage.world.sleep(12_000);
+    const reads = (): number => readers.reduce((sum, { volume }) => sum + volume.reads, 0);
+    const before = reads();
+    away.start();
+    await stage.healthy();
+    assert.ok(reads() - before < 40, `${reads() - before} reads`);
+  },
+);
 
-scenario('a copy shows how far it is, and continues under another leader', FROM_CHECKPOINT, async (stage) => {
-  const { world, operator } = stage;
-  const [leader, other, emptied] = await addStream(stage);
-  await fill(stage, leader, 200, 20 * KIB);
-  emptied.kill();
-  emptied.replaceDisk();
-  const paths = [leader, other].map(({ host }) => world.network.path(host, emptied.host));
-  for (const path of paths) Object.assign(path, { bytesPerMs: 1000, sentBytes: 0 });
-  emptied.start();
-  const copy = await stage.eventually('half is copied', async () => {
-    const replicas = (await streamInfo(operator.admin, 'S'))?.cluster?.replicas;
-    const found = replicas?.find(({ name }) => name === emptied.name)?.copy;
-    return found !== undefined && found.bytes > 2000 * KIB && found;
-  });
-  assert.ok(Math.abs(copy.bytes + copy.remaining_bytes - 4000 * KIB) < 400 * KIB, JSON.stringify(copy));
-  assert.ok(copy.remaining_time > 1e9 && copy.remaining_time < 3e9, JSON.stringify(copy));
-  assert.equal(await operator.areHealthy([emptied]), false);
-  assert.match(operator.problem, /copying, [3-6]\d% of [45] MiB, about [1-3] s left/);
-  // The next leader's checkpoint is the older one.
-  await groupOf(stage.inspector.replicaOn('S', leader).handle).checkpoint();
-  await api(operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: other.name } });
-  await stage.healthy();
-  const sentBytes = paths[0]!.sentBytes + paths[1]!.sentBytes;
-  assert.ok(sentBytes < 5000 * KIB, `${sentBytes} bytes were sent`);
-  for (const path of paths) path.bytesPerMs = Infinity;
-  assert.equal((await contentOf(stage, 'S', 200)).length, 200);
-});
+scenario(
+  'a copy shows how far it is, and continues under another leader',
+  { ...FROM_CHECKPOINT, ...THIRD_TIER },
+  async (stage) => {
+    const { world, operator } = stage;
+    const [leader, other, emptied] = await addStream(stage);
+    await fill(stage, leader, 200, 20 * KIB);
+    emptied.kill();
+    emptied.replaceDisk();
+    const paths = [leader, other].map(({ host }) => world.network.path(host, emptied.host));
+    for (const path of paths) Object.assign(path, { bytesPerMs: 1000, sentBytes: 0 });
+    emptied.start();
+    const copy = await stage.eventually('half is copied', async () => {
+      const replicas = (await streamInfo(operator.admin, 'S'))?.cluster?.replicas;
+      const found = replicas?.find(({ name }) => name === emptied.name)?.copy;
+      return found !== undefined && found.bytes > 2000 * KIB && found;
+    });
+    assert.ok(Math.abs(copy.bytes + copy.remaining_bytes - 4000 * KIB) < 400 * KIB, JSON.stringify(copy));
+    assert.ok(copy.remaining_time > 1e9 && copy.remaining_time < 3e9, JSON.stringify(copy));
+    assert.equal(await operator.areHealthy([emptied]), false);
+    assert.match(operator.problem, /copying, [3-6]\d% of [45] MiB, about [1-3] s left/);
+    // The next leader's checkpoint is the older one.
+    await groupOf(stage.inspector.replicaOn('S', leader).handle).checkpoint();
+    await api(operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: other.name } });
+    await stage.healthy();
+    const sentBytes = paths[0]!.sentBytes + paths[1]!.sentBytes;
+    assert.ok(sentBytes < 5000 * KIB, `${sentBytes} bytes were sent`);
+    for (const path of paths) path.bytesPerMs = Infinity;
+    assert.equal((await contentOf(stage, 'S', 200)).length, 200);
+  },
+);
 
 const PACKED = { ...FROM_CHECKPOINT, inspected: { afterEntries: 50, trailingEntries: 4, packBytes: 32 * KIB } };
 const PACKED_MESSAGES = 600;
@@ -171,7 +179,7 @@ async function copyOfPacks(stage: Stage, start: 'emptied' | 'away') {
 for (const start of ['emptied', 'away'] as const) {
   scenario(
     `a node that was ${start} gets packs as they are, and keeps them through a power cut`,
-    PACKED,
+    { ...PACKED, ...(start === 'away' && THIRD_TIER) },
     async (stage) => {
       const { node, path } = await copyOfPacks(stage, start);
       node.cutPower();

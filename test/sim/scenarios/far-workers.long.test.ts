@@ -1,5 +1,6 @@
 /** Changes of leader for workers whose pull requests take a longer way than that of a default client on a node. */
 import assert from 'node:assert/strict';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { DefaultConsume } from '../clients/default-consume.ts';
 import { api, type Delivery, deliveryOf, NS_PER_MS, settledMembers } from '../clients/jetstream.ts';
@@ -135,22 +136,26 @@ scenario('a worker behind a leaf node notices no change of leader', HUB, async (
   await jobs.allDrills(stage.world.nodes[0]!);
 });
 
-scenario('a worker behind a leaf node goes on when the node that has its link ends', HUB, async (stage) => {
-  const [first, second, third] = stage.world.nodes;
-  const jobs = await Jobs.create(stage);
-  await jobs.consume(behindLeaf(stage), DOMAIN_API);
-  // The link moves on to the next node each time.
-  const rounds = [
-    ['kill', first!, true],
-    ['stop', second!, true],
-    ['kill', third!, false],
-    ['stop', first!, false],
-  ] as const;
-  for (const [name, linked, leads] of rounds) {
-    await jobs.moveLeader(linked, leads);
-    await jobs.drill(name, linked, RELINK_MS);
-  }
-});
+scenario(
+  'a worker behind a leaf node goes on when the node that has its link ends',
+  { ...HUB, ...THIRD_TIER },
+  async (stage) => {
+    const [first, second, third] = stage.world.nodes;
+    const jobs = await Jobs.create(stage);
+    await jobs.consume(behindLeaf(stage), DOMAIN_API);
+    // The link moves on to the next node each time.
+    const rounds = [
+      ['kill', first!, true],
+      ['stop', second!, true],
+      ['kill', third!, false],
+      ['stop', first!, false],
+    ] as const;
+    for (const [name, linked, leads] of rounds) {
+      await jobs.moveLeader(linked, leads);
+      await jobs.drill(name, linked, RELINK_MS);
+    }
+  },
+);
 
 scenario(
   'a leaf node holds pull requests while it has no link, and ends them with their counts',
@@ -198,7 +203,7 @@ scenario(
 
 scenario(
   'a worker at a hub pulls again at once when the leader in a cluster of spokes changes',
-  { nodes: 3, jetstream: 'domain: core', settings: remotes([OUTSIDER], 'account: APP') },
+  { nodes: 3, jetstream: 'domain: core', settings: remotes([OUTSIDER], 'account: APP'), ...THIRD_TIER },
   async (stage) => {
     const hub = stage.world.addOutsider('hub', OUTSIDER, LISTENS);
     hub.start();

@@ -4,6 +4,7 @@ import { ClusteredNode } from '../../../src/cluster/clustered-node.ts';
 import type { NodeInfo } from '../../../src/cluster/index.ts';
 import { FORGET_REMOVED_MS } from '../../../src/cluster/time-limits.ts';
 import { DeliveryWitness } from '../../../src/jetstream/consume/delivery-witness.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import { addConsumer, addStream, api, fetch } from '../clients/jetstream.ts';
 import { objectsOf } from '../epilogue/server-objects.ts';
 import { restart, scenario } from '../scenario.ts';
@@ -46,17 +47,21 @@ scenario('a node without JetStream is forgotten after it has left, and can retur
   await stage.eventually('all nodes know the guest', () => world.nodes.every((node) => infoAt(node, guest)));
 });
 
-scenario('two nodes without JetStream link again after a long cut between them', { nodes: 3 }, async (stage) => {
-  const { world } = stage;
-  const [one, other] = [addGuest(stage, 'one', '192.0.2.8'), addGuest(stage, 'other', '192.0.2.9')];
-  const areLinked = () => infoAt(one, other)?.up === true;
-  await stage.eventually('the guests are linked', areLinked);
-  const mends = [world.network.cut(one.host, other.host), world.network.cut(other.host, one.host)];
-  await world.sleep(3 * FORGET_REMOVED_MS);
-  assert.equal(areLinked(), false);
-  for (const mend of mends) mend();
-  await stage.eventually('the guests are linked again', areLinked);
-});
+scenario(
+  'two nodes without JetStream link again after a long cut between them',
+  { nodes: 3, ...THIRD_TIER },
+  async (stage) => {
+    const { world } = stage;
+    const [one, other] = [addGuest(stage, 'one', '192.0.2.8'), addGuest(stage, 'other', '192.0.2.9')];
+    const areLinked = () => infoAt(one, other)?.up === true;
+    await stage.eventually('the guests are linked', areLinked);
+    const mends = [world.network.cut(one.host, other.host), world.network.cut(other.host, one.host)];
+    await world.sleep(3 * FORGET_REMOVED_MS);
+    assert.equal(areLinked(), false);
+    for (const mend of mends) mend();
+    await stage.eventually('the guests are linked again', areLinked);
+  },
+);
 
 scenario(
   'a node without a replica forgets deleted consumers, and remembers the others',

@@ -1,6 +1,7 @@
 /** Tests that known damage is mended at once and by ranges, and that a node is healthy only afterwards. */
 import assert from 'node:assert/strict';
 import { RecordRepair } from '../../../src/raft/host/record-repair.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import { settledMembers } from '../clients/jetstream.ts';
 import { faulty, sound, withAllFaulty } from '../faulty.ts';
 import { Directory, type File } from '../machine/volume.ts';
@@ -67,7 +68,7 @@ function lacking({ volume }: ServerNode): number[] {
 for (const how of ['short', 'missing'] as const) {
   scenario(
     `a node that starts with a ${how} segment is healthy only when it has mended that`,
-    OPTIONS,
+    { ...OPTIONS, ...(how === 'missing' && THIRD_TIER) },
     async (stage) => {
       const [, , node] = await fill(stage);
       await stop(stage, node);
@@ -93,7 +94,7 @@ for (const how of ['short', 'missing'] as const) {
 
 scenario(
   'nodes that lack the same data do not wait for each other, and mend it when its holder is back',
-  OPTIONS,
+  { ...OPTIONS, ...THIRD_TIER },
   async (stage) => {
     const [holder, ...damaged] = await fill(stage);
     for (const node of [holder, ...damaged]) await stop(stage, node);
@@ -112,7 +113,7 @@ scenario(
 
 scenario(
   'a leader with a short segment refills a node in one copy, with the help of the third',
-  OPTIONS,
+  { ...OPTIONS, ...THIRD_TIER },
   async (stage) => {
     const { world } = stage;
     const [leader, , emptied] = await fill(stage);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { BALANCING_PERIOD_MS } from '../../../src/jetstream/time-limits.ts';
 import { META_GROUP } from '../../../src/raft/index.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import { api, settledMembers, tryApi } from '../clients/jetstream.ts';
 import { withSmallLimits } from '../probed.ts';
 import { createStream, restart, scenario } from '../scenario.ts';
@@ -85,32 +86,35 @@ scenario('new streams get different leaders', { nodes: 3 }, async (stage) => {
 
 const QUICK_BALANCING = ['jetstream/time-limits.ts BALANCING_PERIOD_MS', 'jetstream/upkeep/leader-moves.ts MIN_LOAD'];
 
-scenario('a node that has restarted gets a share of the load, but no chosen leader moves', { nodes: 3 }, (stage) =>
-  withSmallLimits(QUICK_BALANCING, async () => {
-    const { world, random, operator } = stage;
-    const [streams, [late, chosen]] = [['A', 'B', 'C', 'CHOSEN'], random.shuffled(world.nodes)];
-    const leaderOf = async (stream: string) => (await membersOf(stage, stream))[0];
-    const leaders = () => Promise.all(streams.map(leaderOf));
-    await restart(stage, world.nodes);
-    for (const name of streams) await createStream(stage, name, { num_replicas: 3 });
-    late!.kill();
-    await world.sleep(2000);
-    await restart(stage, [late!]);
-    for (const preferred of [late!.name, chosen!.name]) {
-      await api(operator.admin, 'STREAM.LEADER.STEPDOWN.CHOSEN', { placement: { preferred } });
-      await membersOf(stage, 'CHOSEN', ([leader]) => leader === preferred);
-    }
-    assert.ok(!(await leaders()).includes(late!.name));
-    const load = async (periods: number): Promise<void> => {
-      for (let round = 0; round < (periods * BALANCING_PERIOD_MS) / 200; round++) {
-        await world.sleep(200);
-        for (const name of streams) assert.match((await operator.admin.request(name, 'x'))!.payload, /"seq":[1-9]/);
+scenario(
+  'a node that has restarted gets a share of the load, but no chosen leader moves',
+  { nodes: 3, ...THIRD_TIER },
+  (stage) =>
+    withSmallLimits(QUICK_BALANCING, async () => {
+      const { world, random, operator } = stage;
+      const [streams, [late, chosen]] = [['A', 'B', 'C', 'CHOSEN'], random.shuffled(world.nodes)];
+      const leaderOf = async (stream: string) => (await membersOf(stage, stream))[0];
+      const leaders = () => Promise.all(streams.map(leaderOf));
+      await restart(stage, world.nodes);
+      for (const name of streams) await createStream(stage, name, { num_replicas: 3 });
+      late!.kill();
+      await world.sleep(2000);
+      await restart(stage, [late!]);
+      for (const preferred of [late!.name, chosen!.name]) {
+        await api(operator.admin, 'STREAM.LEADER.STEPDOWN.CHOSEN', { placement: { preferred } });
+        await membersOf(stage, 'CHOSEN', ([leader]) => leader === preferred);
       }
-    };
-    await load(6);
-    const balanced = await leaders();
-    assert.deepEqual([new Set(balanced).size, balanced.at(-1)], [3, chosen!.name]);
-    await load(3);
-    assert.deepEqual(await leaders(), balanced);
-  }),
+      assert.ok(!(await leaders()).includes(late!.name));
+      const load = async (periods: number): Promise<void> => {
+        for (let round = 0; round < (periods * BALANCING_PERIOD_MS) / 200; round++) {
+          await world.sleep(200);
+          for (const name of streams) assert.match((await operator.admin.request(name, 'x'))!.payload, /"seq":[1-9]/);
+        }
+      };
+      await load(6);
+      const balanced = await leaders();
+      assert.deepEqual([new Set(balanced).size, balanced.at(-1)], [3, chosen!.name]);
+      await load(3);
+      assert.deepEqual(await leaders(), balanced);
+    }),
 );

@@ -47,7 +47,7 @@ const CHANGING = {
 
 /** All other options must change. So a new one fails this test until it has joined `CHANGING`. */
 const UNCHANGED = [
-  // Simulated servers have neither TLS nor files beside their store. conformance/tls.long.test.ts renews certificates.
+  // Simulated servers have neither TLS nor files beside their store. conformance/tls.nightly.test.ts renews certificates.
   'tls, cluster tls, websocket tls, MQTT tls, leafnodes tls, resolver_tls',
   'pid_file, ports_file_dir, log_file, remote_syslog, syslog, log_format, console',
   // These exclude the accounts of this configuration. test/auth/ reloads them.

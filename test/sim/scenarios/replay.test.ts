@@ -1,5 +1,6 @@
 /** Replays at the original pace keep their schedule. */
 import assert from 'node:assert/strict';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import { api, type Delivery, deliveryOf, settledMembers } from '../clients/jetstream.ts';
 import { scenario, type ScenarioOptions } from '../scenario.ts';
 import type { Stage } from '../stage.ts';
@@ -63,14 +64,18 @@ scenario(
   },
 );
 
-scenario('a replay goes on after a pause where it stopped, also at another leader', EXACT_CLOCKS, async (stage) => {
-  const { world } = stage;
-  const run = await replay(stage, { ack_policy: 'none' }, () => undefined);
-  await world.sleep(1_000);
-  await api(run.client, 'CONSUMER.PAUSE.S.C', { pause_until: '2100-01-01T00:00:00Z' });
-  await world.sleep(1_000);
-  run.leader.kill();
-  await world.sleep(3_000);
-  await api(run.client, 'CONSUMER.PAUSE.S.C');
-  assertNear(await run.latenessMs(), 4_000);
-});
+scenario(
+  'a replay goes on after a pause where it stopped, also at another leader',
+  { ...EXACT_CLOCKS, ...THIRD_TIER },
+  async (stage) => {
+    const { world } = stage;
+    const run = await replay(stage, { ack_policy: 'none' }, () => undefined);
+    await world.sleep(1_000);
+    await api(run.client, 'CONSUMER.PAUSE.S.C', { pause_until: '2100-01-01T00:00:00Z' });
+    await world.sleep(1_000);
+    run.leader.kill();
+    await world.sleep(3_000);
+    await api(run.client, 'CONSUMER.PAUSE.S.C');
+    assertNear(await run.latenessMs(), 4_000);
+  },
+);

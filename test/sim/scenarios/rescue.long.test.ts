@@ -19,7 +19,7 @@ for (const [order, delayMs] of [
 ] as const) {
   day(
     `two of three disks are emptied, and the data starts ${order}: no second cluster, and one command`,
-    {},
+    delayMs > 0 ? THIRD_TIER : {},
     async (day) => {
       const {
         stage,
@@ -117,7 +117,7 @@ day(
 for (const newest of [0, 1, 2]) {
   day(
     `after snapshots of different times, the cluster continues by itself from the newest, on n${newest + 1}`,
-    {},
+    newest > 0 ? THIRD_TIER : {},
     async (day) => {
       const order = [1, 2, 3].map((step) => day.nodes[(newest + step) % 3]!);
       const advisories: string[] = [];
@@ -366,7 +366,7 @@ day('a new cluster whose last node starts late accepts its first stream of three
 
 day(
   'a source that has read the lost end of a rescued stream misses none of its new messages',
-  { nodes: 5 },
+  { nodes: 5, ...THIRD_TIER },
   async (day) => {
     const [kept, ...emptied] = await day.create('S', 10);
     await createStream(day.stage, 'COPY', { num_replicas: 5, sources: [{ name: 'S' }] });
@@ -558,7 +558,7 @@ day(
 
 day(
   'after the rescue of its origin, a mirror that is ahead stops, and one that is behind goes on',
-  { nodes: 5 },
+  { nodes: 5, ...THIRD_TIER },
   async (day) => {
     const { stage, client } = day;
     const holders = await day.create('S', 10);

@@ -245,19 +245,23 @@ scenario(
   },
 );
 
-scenario('each node of a cluster comes back without half of its keys', { ...SINGLE, nodes: 3 }, async (stage) => {
-  const { world, operator, random } = stage;
-  await createStream(stage, 'S', { num_replicas: 3 });
-  for (const payload of PAYLOADS) await operator.admin.request('S', payload);
-  await world.sleep(5000);
-  for (const node of world.nodes) {
-    await restart(stage, [node]);
-    node.kill();
-    node.volume.isDamaged = true;
-    for (const key of keysIn(node.volume)) if (random.chance(0.5)) removing(key)(node.volume);
-    flushIndex(node.volume);
-    await comeBack(stage, node);
-    await stage.eventually('the replicas agree', () => operator.replicasAgree());
-  }
-  assert.deepEqual(await payloadsOf(stage), PAYLOADS);
-});
+scenario(
+  'each node of a cluster comes back without half of its keys',
+  { ...SINGLE, nodes: 3, ...THIRD_TIER },
+  async (stage) => {
+    const { world, operator, random } = stage;
+    await createStream(stage, 'S', { num_replicas: 3 });
+    for (const payload of PAYLOADS) await operator.admin.request('S', payload);
+    await world.sleep(5000);
+    for (const node of world.nodes) {
+      await restart(stage, [node]);
+      node.kill();
+      node.volume.isDamaged = true;
+      for (const key of keysIn(node.volume)) if (random.chance(0.5)) removing(key)(node.volume);
+      flushIndex(node.volume);
+      await comeBack(stage, node);
+      await stage.eventually('the replicas agree', () => operator.replicasAgree());
+    }
+    assert.deepEqual(await payloadsOf(stage), PAYLOADS);
+  },
+);

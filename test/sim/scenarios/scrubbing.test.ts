@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { LogIndex } from '../../../src/raft/index.ts';
 import { REPAIR_REVIEW_MS } from '../../../src/raft/time-limits.ts';
-import { SECOND_TIER } from '../../harness/seeds.ts';
+import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, settledMembers } from '../clients/jetstream.ts';
 import { groupOf } from '../inspector.ts';
@@ -88,7 +88,7 @@ scenario(
 
 scenario(
   'damage that is found while the peers are away is mended when they are back',
-  { nodes: 3, ...SCRUBBING, ...SECOND_TIER, inspected: PACKED },
+  { nodes: 3, ...SCRUBBING, ...THIRD_TIER, inspected: PACKED },
   async (stage) => {
     const [, node] = (await fill(stage)) as [ServerNode, ServerNode];
     flipText(node.volume, 'payload 10 ');
@@ -104,7 +104,7 @@ scenario(
 
 scenario(
   'much damage is mended as fast as the peers answer, once they are back',
-  { nodes: 3, ...SCRUBBING, ...SECOND_TIER, inspected: PACKED },
+  { nodes: 3, ...SCRUBBING, ...THIRD_TIER, inspected: PACKED },
   async (stage) => {
     const [, node] = (await fill(stage, (seq) => `payload ${seq} `.padEnd(30_000, '.'))) as [ServerNode, ServerNode];
     const mend = cutOff(stage, node);

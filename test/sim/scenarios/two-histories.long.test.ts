@@ -38,7 +38,7 @@ for (const jetstream of ['', RELAXED]) {
   const who = jetstream === RELAXED ? 'by itself' : 'by a command, as its dry run says';
   day(
     `two histories give one number to streams of two accounts: the cluster sets one aside ${who}`,
-    { jetstream, accounts: OTHER_ACCOUNT },
+    { jetstream, accounts: OTHER_ACCOUNT, ...(jetstream === '' && THIRD_TIER) },
     async (day) => {
       const { stage, operator } = day;
       const [a, , newest] = day.nodes;
@@ -133,23 +133,27 @@ day('a stream that the old disks have deleted is set aside, with the messages th
   assert.deepEqual(await setAside(day), { 'APP/S': 30 });
 });
 
-day('old disks that have outgrown their lost writes, and were restarted, are still found out', {}, async (day) => {
-  const [a, b, newest] = day.nodes;
-  await day.create('S', 10);
-  await split(
-    day,
-    () => day.fill('S', 3),
-    () => day.fill('S', 40),
-  );
-  day.cutPower([a, b]);
-  day.start([a, b]);
-  await day.fill('S', 1);
-  newest.start();
-  await day.healthSays(a, /another history on n3/);
-  await day.rescue(a);
-  await day.healthy();
-  assert.deepEqual([await day.count('S'), await setAside(day)], [51, { 'APP/S': 3 }]);
-});
+day(
+  'old disks that have outgrown their lost writes, and were restarted, are still found out',
+  THIRD_TIER,
+  async (day) => {
+    const [a, b, newest] = day.nodes;
+    await day.create('S', 10);
+    await split(
+      day,
+      () => day.fill('S', 3),
+      () => day.fill('S', 40),
+    );
+    day.cutPower([a, b]);
+    day.start([a, b]);
+    await day.fill('S', 1);
+    newest.start();
+    await day.healthSays(a, /another history on n3/);
+    await day.rescue(a);
+    await day.healthy();
+    assert.deepEqual([await day.count('S'), await setAside(day)], [51, { 'APP/S': 3 }]);
+  },
+);
 
 day('the jobs of a queue are set aside, although the other history has done all of its own', {}, async (day) => {
   const { stage, client } = day;
@@ -173,7 +177,7 @@ day('the jobs of a queue are set aside, although the other history has done all 
 
 day(
   'a replica whose old disk believes itself alone gives way to those that the stream has got since',
-  { nodes: 5 },
+  { nodes: 5, ...THIRD_TIER },
   async (day) => {
     const { stage, client } = day;
     const [only] = (await day.create('S', 10, { num_replicas: 1 })) as [ServerNode];
@@ -201,79 +205,91 @@ day(
 
 for (const isRestarted of [false, true]) {
   const old = isRestarted ? 'old disks that were restarted' : 'old disks';
-  day(`${old} set their history aside if the members that came later need no rescue`, { nodes: 5 }, async (day) => {
-    const { stage, client } = day;
-    const pair = (await day.create('S', 10)).slice(0, 2);
-    const others = day.nodes.filter((node) => !pair.includes(node));
-    // After a planned stop, a node knows its streams without a meta leader.
-    for (const node of pair) node.beginStop('stop');
-    await stage.eventually('both have stopped', () => pair.every((node) => !node.isRunning));
-    const disks = pair.map(({ volume }) => volume.copy());
-    day.start(pair);
-    await day.healthy();
-    await api(client, 'STREAM.UPDATE.S', { ...(await streamInfo(client, 'S'))!.config, num_replicas: 5 });
-    await day.members('S');
-    await day.fill('S', 5);
-    day.cutPower();
-    day.mount(pair, disks);
-    day.start(pair);
-    await day.fill('S', 2);
-    if (isRestarted) day.cutPower(pair);
-    day.start(isRestarted ? day.nodes : others);
-    await day.healthy();
-    await stage.eventually('the replicas agree', () => stage.operator.replicasAgree());
-    const kept = (await day.operator.readSetAside()).map(({ payloads }) => payloads.length);
-    assert.deepEqual([await day.count('S'), kept, day.hasLogged('rescue.begun')], [15, [2, 2], false]);
-  });
+  day(
+    `${old} set their history aside if the members that came later need no rescue`,
+    { nodes: 5, ...THIRD_TIER },
+    async (day) => {
+      const { stage, client } = day;
+      const pair = (await day.create('S', 10)).slice(0, 2);
+      const others = day.nodes.filter((node) => !pair.includes(node));
+      // After a planned stop, a node knows its streams without a meta leader.
+      for (const node of pair) node.beginStop('stop');
+      await stage.eventually('both have stopped', () => pair.every((node) => !node.isRunning));
+      const disks = pair.map(({ volume }) => volume.copy());
+      day.start(pair);
+      await day.healthy();
+      await api(client, 'STREAM.UPDATE.S', { ...(await streamInfo(client, 'S'))!.config, num_replicas: 5 });
+      await day.members('S');
+      await day.fill('S', 5);
+      day.cutPower();
+      day.mount(pair, disks);
+      day.start(pair);
+      await day.fill('S', 2);
+      if (isRestarted) day.cutPower(pair);
+      day.start(isRestarted ? day.nodes : others);
+      await day.healthy();
+      await stage.eventually('the replicas agree', () => stage.operator.replicasAgree());
+      const kept = (await day.operator.readSetAside()).map(({ payloads }) => payloads.length);
+      assert.deepEqual([await day.count('S'), kept, day.hasLogged('rescue.begun')], [15, [2, 2], false]);
+    },
+  );
 }
 
-day('an old disk gives up its catalogue if the nodes that stayed need no rescue', { nodes: 5 }, async (day) => {
-  const { stage } = day;
-  const [old, newer] = [day.nodes.slice(0, 3), day.nodes.slice(3)];
-  const removed = old.slice(1);
-  await day.create('S', 3);
-  const disks = old.map(({ volume }) => volume.copy());
-  for (const node of removed) {
-    node.kill();
-    await stage.eventually(`${node.name} is removed`, () =>
-      api(stage.operator.system, 'SERVER.REMOVE', { peer: node.name }),
-    );
-    await stage.world.sleep(5000);
-  }
-  await day.fill('S', 2);
-  day.cutPower();
-  day.mount(old, disks);
-  day.start(old);
-  await day.create('LATE', 4);
-  day.cutPower(removed);
-  for (const node of removed) day.operator.gone.add(node);
-  day.start(newer);
-  await stage.eventually('the catalogue is given up', () => old[0]!.logged.has('group.discarded'));
-  await day.healthy();
-  assert.deepEqual([await day.count('S'), await setAside(day)], [5, { 'APP/LATE': 4 }]);
-  assert.equal(day.hasLogged('rescue.begun'), false);
-});
+day(
+  'an old disk gives up its catalogue if the nodes that stayed need no rescue',
+  { nodes: 5, ...THIRD_TIER },
+  async (day) => {
+    const { stage } = day;
+    const [old, newer] = [day.nodes.slice(0, 3), day.nodes.slice(3)];
+    const removed = old.slice(1);
+    await day.create('S', 3);
+    const disks = old.map(({ volume }) => volume.copy());
+    for (const node of removed) {
+      node.kill();
+      await stage.eventually(`${node.name} is removed`, () =>
+        api(stage.operator.system, 'SERVER.REMOVE', { peer: node.name }),
+      );
+      await stage.world.sleep(5000);
+    }
+    await day.fill('S', 2);
+    day.cutPower();
+    day.mount(old, disks);
+    day.start(old);
+    await day.create('LATE', 4);
+    day.cutPower(removed);
+    for (const node of removed) day.operator.gone.add(node);
+    day.start(newer);
+    await stage.eventually('the catalogue is given up', () => old[0]!.logged.has('group.discarded'));
+    await day.healthy();
+    assert.deepEqual([await day.count('S'), await setAside(day)], [5, { 'APP/LATE': 4 }]);
+    assert.equal(day.hasLogged('rescue.begun'), false);
+  },
+);
 
-day('without room to set messages aside, the rescue waits for a person', { jetstream: RELAXED }, async (day) => {
-  const [a, , newest] = day.nodes;
-  await day.create('S', 10);
-  await split(
-    day,
-    () => day.fill('S', 20),
-    () => day.fill('S', 1),
-  );
-  newest.volume.foreignBytes = newest.volume.freeBytes - 24 * 2 ** 20;
-  newest.start();
-  await day.stage.world.sleep(2 * LONG_MS);
-  for (const node of day.nodes) await day.healthSays(node, /n3 lacks \d+ bytes to set aside/);
-  const [, lacking] = /n3 lacks (\d+) bytes/.exec((await day.operator.request(a, [])) as string)!;
-  assert.deepEqual([day.hasLogged('rescue.begun'), (await day.ledger.heldBy('n3', newest.volume)).size], [false, 30]);
-  // The node's own files grow a little meanwhile.
-  newest.volume.foreignBytes -= Number(lacking) + 2 ** 16;
-  await day.stage.world.sleep(LONG_MS);
-  await day.healthy();
-  assert.deepEqual(await setAside(day), { 'APP/S': 20 });
-});
+day(
+  'without room to set messages aside, the rescue waits for a person',
+  { jetstream: RELAXED, ...THIRD_TIER },
+  async (day) => {
+    const [a, , newest] = day.nodes;
+    await day.create('S', 10);
+    await split(
+      day,
+      () => day.fill('S', 20),
+      () => day.fill('S', 1),
+    );
+    newest.volume.foreignBytes = newest.volume.freeBytes - 24 * 2 ** 20;
+    newest.start();
+    await day.stage.world.sleep(2 * LONG_MS);
+    for (const node of day.nodes) await day.healthSays(node, /n3 lacks \d+ bytes to set aside/);
+    const [, lacking] = /n3 lacks (\d+) bytes/.exec((await day.operator.request(a, [])) as string)!;
+    assert.deepEqual([day.hasLogged('rescue.begun'), (await day.ledger.heldBy('n3', newest.volume)).size], [false, 30]);
+    // The node's own files grow a little meanwhile.
+    newest.volume.foreignBytes -= Number(lacking) + 2 ** 16;
+    await day.stage.world.sleep(LONG_MS);
+    await day.healthy();
+    assert.deepEqual(await setAside(day), { 'APP/S': 20 });
+  },
+);
 
 day(
   'a source takes no message twice, although its origin forks a hundred times while it is away',

@@ -1,5 +1,6 @@
 /** Busy workers of every kind, on a node that stays up, while their stream is away. */
 import assert from 'node:assert/strict';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import {
   api,
@@ -106,35 +107,39 @@ const OUTAGES: Record<string, readonly [replicas: number, outage: Outage]> = {
 };
 
 for (const [what, [replicas, outage]] of Object.entries(OUTAGES)) {
-  scenario(`workers go on at once, and lose no attempt, when ${what}`, { nodes: 3 }, async (stage) => {
-    const { world } = stage;
-    await stage.addStream('S', { subjects: ['job'], num_replicas: replicas });
-    const first = await leaderOf(stage);
-    const [home, third] = world.nodes.filter((node) => node !== first) as [ServerNode, ServerNode];
-    const leader = what.includes('own node leads') ? home : first;
-    const kinds = Object.keys(WORKER_KINDS) as WorkerKind[];
-    const crew = await Promise.all(kinds.map((kind) => Worker.start(stage, 'S', kind, home)));
-    const publisher = stage.client('publisher', { node: home, stays: true });
-    for (let round = 0; round < 2; round++) {
-      await stage.healthy();
-      await moveLeader(stage, leader);
-      const stored = await Promise.all(Array.from({ length: BACKLOG }, () => store(stage, publisher)));
-      await world.sleep(15 * stage.random.next());
-      await outage(stage, { leader, home, third });
-      const seqs = [...stored, await store(stage, publisher)];
-      const waiting = (): string[] =>
-        crew.filter(({ got }) => !seqs.every((seq) => got.has(seq))).map(({ client }) => client.name);
-      await world.within(
-        RESUME_MS,
-        () => `${waiting().join(', ')} get all jobs`,
-        () => waiting().length === 0,
+  scenario(
+    `workers go on at once, and lose no attempt, when ${what}`,
+    { nodes: 3, ...(what.endsWith('for 45 s') && THIRD_TIER) },
+    async (stage) => {
+      const { world } = stage;
+      await stage.addStream('S', { subjects: ['job'], num_replicas: replicas });
+      const first = await leaderOf(stage);
+      const [home, third] = world.nodes.filter((node) => node !== first) as [ServerNode, ServerNode];
+      const leader = what.includes('own node leads') ? home : first;
+      const kinds = Object.keys(WORKER_KINDS) as WorkerKind[];
+      const crew = await Promise.all(kinds.map((kind) => Worker.start(stage, 'S', kind, home)));
+      const publisher = stage.client('publisher', { node: home, stays: true });
+      for (let round = 0; round < 2; round++) {
+        await stage.healthy();
+        await moveLeader(stage, leader);
+        const stored = await Promise.all(Array.from({ length: BACKLOG }, () => store(stage, publisher)));
+        await world.sleep(15 * stage.random.next());
+        await outage(stage, { leader, home, third });
+        const seqs = [...stored, await store(stage, publisher)];
+        const waiting = (): string[] =>
+          crew.filter(({ got }) => !seqs.every((seq) => got.has(seq))).map(({ client }) => client.name);
+        await world.within(
+          RESUME_MS,
+          () => `${waiting().join(', ')} get all jobs`,
+          () => waiting().length === 0,
+        );
+      }
+      assert.deepEqual(
+        crew.filter(({ highestAttempt }) => highestAttempt > 1).map(({ client }) => client.name),
+        [],
       );
-    }
-    assert.deepEqual(
-      crew.filter(({ highestAttempt }) => highestAttempt > 1).map(({ client }) => client.name),
-      [],
-    );
-  });
+    },
+  );
 }
 
 /** Creates the stream and a push consumer for one job at a time, and returns what a subscriber on a follower gets. */
