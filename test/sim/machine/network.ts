@@ -15,6 +15,8 @@ const PACKET_OVERHEAD_BYTES = 64;
 const THIN_STEP_MS = 50;
 /** After a cut, TCP sends again within the time that the cut lasted, and within this one. */
 const MAX_RETRANSMIT_MS = 1000;
+/** TCP repeats a lost packet quickly if a later one shows the gap, and otherwise after a timeout, which doubles. */
+const LOSS = { quickShare: 0.5, quickMs: 10, timeoutMs: 200 };
 
 /** The way from one machine to another. Faults may overlap, so each kind is counted or summed. */
 export class Path {
@@ -24,6 +26,8 @@ export class Path {
   cuts = 0;
   extraDelayMs = 0;
   bytesPerMs = Infinity;
+  /** Share of the packets that TCP has to send again, below 1. The data behind such a packet waits for it. */
+  lossChance = 0;
   /** Time between two reads of a busy receiver, which gets its data in bursts. 0: it reads at once. */
   burstMs = 0;
   /** Pipes that share `bytesPerMs`, and until when each is sending. */
@@ -61,6 +65,8 @@ export class Socket {
   readonly #port: number;
   #segments: Segment[] = [];
   #queuedBytes = 0;
+  /** When the latest lost packet gets through. Data that is written until then travels with it. */
+  #repeatedAtMs = 0;
   #whenRoom: (() => void)[] = [];
   #isMoving = false;
   #isPaused = false;
@@ -136,7 +142,9 @@ export class Socket {
   #send(content: Segment['content']): void {
     const { time } = this.#network;
     const bytes = typeof content === 'string' ? 0 : content.length;
-    const dueMs = Math.max(this.#network.arrivalMs(this), this.#segments.at(-1)?.dueMs ?? 0);
+    if (time.nowMs >= this.#repeatedAtMs) this.#repeatedAtMs = time.nowMs + this.#network.lossDelayMs(this);
+    const arrivalMs = this.#network.arrivalMs(this) + (this.#repeatedAtMs - time.nowMs);
+    const dueMs = Math.max(arrivalMs, this.#segments.at(-1)?.dueMs ?? 0);
     this.#segments.push({ content, dueMs, unsentBytes: bytes + PACKET_OVERHEAD_BYTES });
     this.#moveIn(dueMs - time.nowMs);
   }
@@ -292,6 +300,16 @@ export class Network {
     const { extraDelayMs, burstMs } = this.path(socket.host, socket.peer.host);
     const atMs = this.time.nowMs + extraDelayMs + this.delayMs * (0.5 + this.#random.next());
     return burstMs === 0 ? atMs : Math.ceil(atMs / burstMs) * burstMs;
+  }
+
+  /** For sockets: how long TCP has to repeat a packet that is sent now. */
+  lossDelayMs(socket: Socket): number {
+    const { lossChance } = this.path(socket.host, socket.peer.host);
+    const random = this.#random;
+    if (lossChance === 0 || !random.chance(lossChance)) return 0;
+    let delayMs = random.chance(LOSS.quickShare) ? LOSS.quickMs : LOSS.timeoutMs;
+    while (random.chance(lossChance)) delayMs += delayMs + LOSS.timeoutMs;
+    return delayMs;
   }
 
   /** For sockets: sends a part of a segment over a thin path, and returns how long that takes. Connections share evenly. */

@@ -28,12 +28,19 @@ export class SimulatedFiles implements FileSystem {
 
   /** Resolves after the time of one call. */
   call(): Promise<void> {
-    return this.#process.sleep(CALL_MS * 2 * this.#process.random() + (this.#volume.extraMs?.('call') ?? 0));
+    const { stall, slowCallMs, extraMs } = this.#volume;
+    if (stall?.of === 'all') return stall.ended.then(() => this.call());
+    return this.#process.sleep(CALL_MS * 2 * this.#process.random() + slowCallMs + (extraMs?.('call') ?? 0));
   }
 
   /** Calls `done` after the time of one sync. @throws EIO */
   async sync(done: () => void): Promise<void> {
     await this.#process.sleep(this.#volume.syncMs * (0.5 + this.#process.random()));
+    while (this.#volume.stall !== undefined) {
+      await this.#volume.stall.ended;
+      // The process may have ended meanwhile, or be frozen.
+      await this.#process.sleep(0);
+    }
     const { failingSync } = this.#volume;
     this.#volume.failingSync = undefined;
     if (failingSync !== 'lost') done();

@@ -197,6 +197,9 @@ export interface ReadFault {
   readonly kind: 'error' | 'hang' | 'wrong';
 }
 
+/** The calls that a sick disk holds up. `syncs`: the system's cache still serves reads and plain writes. */
+export type DiskCalls = 'all' | 'syncs';
+
 export class Volume {
   readonly root: Directory;
   /** Equal for a disk and its snapshots. */
@@ -213,6 +216,10 @@ export class Volume {
   reads = 0;
   /** Mean duration of a sync. */
   syncMs = 1;
+  /** Added to each call that needs no sync. */
+  slowCallMs = 0;
+  /** While this is set, no sync ends, and with `all` no other asynchronous call either. */
+  stall: { readonly of: DiskCalls; readonly ended: Promise<void> } | undefined;
   /** Lets the next sync report a failure, after it has made the data durable or without that. */
   failingSync: 'applied' | 'lost' | undefined;
   readonly readFaults = new Set<ReadFault>();
