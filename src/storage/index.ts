@@ -48,5 +48,6 @@ export type { ScrubProgress } from './scrub-note.ts';
 export { SetAsideStore } from './set-aside-store.ts';
 export type { IndexDatabases, StoreDevices } from './store-devices.ts';
 export { systemDevices } from './system-devices.ts';
+export { DISK_STALL_MS } from './time-limits.ts';
 export { openVolatileStorage } from './volatile-storage.ts';
 export { WriteBatch } from './write-batch.ts';

@@ -8,6 +8,7 @@ import { invariant, StorageError } from '../base/errors.ts';
 import type { VolumeSpace } from '../base/file-system.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
+import type { DiskWait } from './disk-wait.ts';
 import type { GroupId } from './format/entry.ts';
 import { putHardState, readHardState } from './hard-state.ts';
 import { Journal, type JournalGap } from './journal.ts';
@@ -64,6 +65,8 @@ export interface NodeStorageOptions {
   readonly syncInterval: SyncInterval;
   readonly runtime: Runtime;
   readonly logger: Logger;
+  /** Undefined for a storage without files. */
+  readonly wait?: DiskWait;
   /** Returns true while publishes should be refused for lack of space. Default: never. */
   readonly lowOnSpace?: () => boolean;
   /** Default: not known. */
@@ -193,6 +196,19 @@ export class NodeStorage {
 
   get failure(): StorageError | undefined {
     return this.#failure;
+  }
+
+  /**
+   * For how long the disk has left a request unanswered; see `DiskWait.ms`. Waiting for space doesn't count. After a
+   * pause of the process, timers run before the disk's answers are read, so a timer should ask through `afterReads`.
+   */
+  get diskWaitMs(): number {
+    return this.#options.wait?.ms ?? 0;
+  }
+
+  /** True while `diskWaitMs` is at least `DISK_STALL_MS`. */
+  get isDiskStalled(): boolean {
+    return this.#options.wait?.isStalled ?? false;
   }
 
   get lowOnSpace(): boolean {

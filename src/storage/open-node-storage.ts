@@ -7,6 +7,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { describeDeniedAccess } from './denied-access.ts';
 import { DiskSpace } from './disk-space.ts';
+import { DiskWait } from './disk-wait.ts';
 import { forgetDamage, noteDamage, wasFoundDamaged } from './log/damage-note.ts';
 import { encryptionOfValues, reportEncrypted } from './encryption/encrypt-store.ts';
 import { EncryptedDisk } from './encryption/encrypted-disk.ts';
@@ -171,7 +172,9 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
   const recoding =
     cipher === undefined || plainThrough === undefined ? undefined : encryptionOfValues(plainThrough, cipher, options);
   let storage: NodeStorage | undefined;
+  const wait = new DiskWait(runtime);
   const disk = await openDisk(options, {
+    wait,
     create: index === 'new',
     mayHaveGaps: index !== 'unproven',
     databaseId,
@@ -198,6 +201,7 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
       syncInterval: options.syncInterval ?? 'always',
       runtime,
       logger,
+      wait,
       lowOnSpace: () => space.isLow,
       space: () => space.seen,
       closedAt: await readClosedAt(files, directory),
@@ -222,6 +226,7 @@ async function openDisk(
     readonly mayHaveGaps: boolean;
     readonly databaseId: string;
     readonly space: DiskSpace;
+    readonly wait: DiskWait;
     readonly recoding: Recoding | undefined;
     readonly isIntact: ValueCheck;
     readonly isRebuilt: boolean;
@@ -236,7 +241,7 @@ async function openDisk(
   const roomBytes = (): number => options.space.roomBytes;
   try {
     return await LoggedDisk.open({
-      files: new DirectoryFiles(logDirectory, files, options.space),
+      files: new DirectoryFiles(logDirectory, files, options.space, options.wait),
       runtime,
       segmentBytes: options.space.segmentBytes,
       database,

@@ -9,6 +9,11 @@ export const SPACE_FRESH_MS = 20;
 export const SPACE_RETRY_MS = 100;
 export const SPACE_POLL_MS = 1000;
 
+// Stalls
+
+/** A disk counts as stalled while a request has waited for this long. See disk-wait.ts. */
+export const DISK_STALL_MS = 500;
+
 // The batch log
 
 /**

@@ -5,7 +5,9 @@
 import { dirname, join } from 'node:path';
 import type { FileSystem, OpenFile } from '../../base/file-system.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
+import { SystemRuntime } from '../../base/runtime.ts';
 import type { DiskSpace } from '../disk-space.ts';
+import { DiskWait } from '../disk-wait.ts';
 import type { Location } from './batch-record.ts';
 
 /** One segment of the log. */
@@ -68,13 +70,13 @@ export async function createLogDirectory(directory: string, files = systemFiles)
 export class DirectoryFiles implements SegmentFiles {
   readonly #directory: string;
   readonly #files: FileSystem;
-  readonly #shared: SharedSpace;
+  readonly #shared: Shared;
 
   /** Without `space`, a write fails if there is no space. */
-  constructor(directory: string, files = systemFiles, space?: DiskSpace) {
+  constructor(directory: string, files = systemFiles, space?: DiskSpace, wait = new DiskWait(new SystemRuntime())) {
     this.#directory = directory;
     this.#files = files;
-    this.#shared = { space };
+    this.#shared = { space, wait };
   }
 
   async whenSpaceIsFree(): Promise<void> {
@@ -100,7 +102,15 @@ export class DirectoryFiles implements SegmentFiles {
   }
 
   async create(segment: number): Promise<SegmentFile> {
-    const path = this.#path(segment);
+    const slot = this.#shared.wait.beginWrite();
+    try {
+      return await this.#create(this.#path(segment));
+    } finally {
+      this.#shared.wait.endWrite(slot);
+    }
+  }
+
+  async #create(path: string): Promise<SegmentFile> {
     const plain = await this.#files.open(path, 'create');
     const synced: OpenFile[] = [];
     try {
@@ -156,22 +166,23 @@ export class DirectoryFiles implements SegmentFiles {
 }
 
 /** Shared by all files of a log. `space` becomes undefined when the log closes. */
-interface SharedSpace {
+interface Shared {
   space: DiskSpace | undefined;
+  readonly wait: DiskWait;
 }
 
 class Segment implements SegmentFile {
   readonly #plain: OpenFile;
   /** Handles for synced writes that are not in use. */
   readonly #synced: OpenFile[];
-  readonly #shared: SharedSpace;
+  readonly #shared: Shared;
   /** Number of ended writes through `#plain`, and how many of them are synced. */
   #writes = 0;
   #syncedWrites = 0;
   /** The latest sync through `#plain`. These run one at a time, and after a failure all fail. */
   #lastSync = Promise.resolve();
 
-  constructor(plain: OpenFile, synced: OpenFile[], shared: SharedSpace) {
+  constructor(plain: OpenFile, synced: OpenFile[], shared: Shared) {
     this.#plain = plain;
     this.#synced = synced;
     this.#shared = shared;
@@ -187,11 +198,14 @@ class Segment implements SegmentFile {
     try {
       for (;;) {
         let failure: Error | undefined;
+        const slot = this.#shared.wait.beginWrite();
         try {
           failure = shortfall(isQuick ? file.writeNow(buffers, offset) : await file.write(buffers, offset), bytes);
         } catch (error) {
           if (!isNoRoom(error)) throw error;
           failure = error;
+        } finally {
+          this.#shared.wait.endWrite(slot);
         }
         if (failure === undefined) break;
         await this.#makeRoom(failure);
@@ -223,7 +237,12 @@ class Segment implements SegmentFile {
   async #syncPlain(): Promise<void> {
     const writes = this.#writes;
     if (writes === this.#syncedWrites) return;
-    await this.#plain.syncData();
+    const slot = this.#shared.wait.beginWrite();
+    try {
+      await this.#plain.syncData();
+    } finally {
+      this.#shared.wait.endWrite(slot);
+    }
     this.#checkFileSystem();
     this.#syncedWrites = writes;
   }
@@ -238,10 +257,15 @@ class Segment implements SegmentFile {
   async read(offset: number, bytes: number): Promise<Buffer> {
     const buffer = Buffer.allocUnsafeSlow(bytes);
     let read = 0;
-    while (read < bytes) {
-      const bytesRead = await this.#plain.read(buffer.subarray(read), offset + read);
-      if (bytesRead === 0) break;
-      read += bytesRead;
+    this.#shared.wait.beginRead();
+    try {
+      while (read < bytes) {
+        const bytesRead = await this.#plain.read(buffer.subarray(read), offset + read);
+        if (bytesRead === 0) break;
+        read += bytesRead;
+      }
+    } finally {
+      this.#shared.wait.endRead();
     }
     return buffer.subarray(0, read);
   }
