@@ -26,6 +26,8 @@ export interface JetStreamServiceOptions {
   readonly maxPendingBytes: number;
   /** Layout of the subjects on which clients answer consumers. */
   readonly replyLayout: 'short' | 'long';
+  /** Whether clients may get deliveries from another JetStream, through a leaf link of any node. */
+  readonly mayBeLinked: () => boolean;
   readonly serverVersion: string;
   readonly systemAccount: string;
   /**

@@ -27,6 +27,8 @@ export class AnnouncedInterest implements InterestWatcher {
   readonly #options: AnnouncedInterestOptions;
   /** The number of members last sent, by `subject` or `subject queue`. */
   readonly #announced = new Map<string, number>();
+  /** The subjects that this side's streams want. Subscribers and further links may want the same ones. */
+  readonly #ofStreams = new Set<string>();
   readonly #endings: (() => void)[] = [];
   #ended = false;
 
@@ -41,7 +43,9 @@ export class AnnouncedInterest implements InterestWatcher {
       account.watch(this),
       services.watch(peer, {
         changed: (subject, wanted) => {
-          this.#announce(subject, undefined, wanted ? 1 : 0);
+          if (wanted) this.#ofStreams.add(subject);
+          else this.#ofStreams.delete(subject);
+          this.#announcePlain(subject, account.exact(subject));
         },
         review: () => {
           for (const interest of account.interests()) if (interest.handlers.length > 0) this.interestChanged(interest);
@@ -61,7 +65,7 @@ export class AnnouncedInterest implements InterestWatcher {
 
   interestChanged(interest: Interest): void {
     const { filter } = interest;
-    this.#announce(filter, undefined, this.#isWanted(interest) ? 1 : 0);
+    this.#announcePlain(filter, interest);
     for (const group of interest.queues.values())
       this.#announce(filter, group.name, group.wantedBy(this.#options.peer));
   }
@@ -80,6 +84,11 @@ export class AnnouncedInterest implements InterestWatcher {
       else this.#announceFrom(filters, to);
     };
     runtime.defer(announceNext);
+  }
+
+  #announcePlain(subject: string, interest: Interest | undefined): void {
+    const isWanted = this.#ofStreams.has(subject) || (interest !== undefined && this.#isWanted(interest));
+    this.#announce(subject, undefined, isWanted ? 1 : 0);
   }
 
   #announce(subject: string, queue: string | undefined, members: number): void {

@@ -1,5 +1,6 @@
 /** Writes messages and interest to a leaf link. */
 import { copyBytes, writeDecimal } from '../base/bytes/byte-writing.ts';
+import { ACK_PREFIX } from '../consumer/index.ts';
 import type { Message, ProtocolWriter } from '../protocol/index.ts';
 
 const SPACE = 0x20;
@@ -15,7 +16,6 @@ const UPPER_S = 0x53;
 const UPPER_G = 0x47;
 /** Room for the verb, two sizes of at most ten digits, marks, blanks and line ends. */
 const FRAMING_BYTES = 48;
-const ACK_PREFIX = Buffer.from('$JS.ACK.');
 
 /**
  * Writes LMSG, or HMSG if the message has headers and `withHeaders` is true. Everything is copied. If a stored message

@@ -33,6 +33,7 @@ import { LinkStage } from './link-stage.ts';
 import { commonRules, ownDomainRules, type LinkSettings, type SharedAccount } from './link-settings.ts';
 import { isAckReply, writeMessage } from './link-writer.ts';
 import { LOOP_SUBJECTS, type LoopGuard } from './loop-guard.ts';
+import { NamesakeAcks } from './namesake-acks.ts';
 import type { OwnServices } from './own-services.ts';
 import { isCaptured, STORED_MARK, withStoredMark } from './stored-mark.ts';
 import { SubjectGate } from './subject-gate.ts';
@@ -95,6 +96,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   /** Interest of the other side: number of members by `subject` or `subject queue`. */
   readonly #wanted = new Map<string, number>();
   readonly #answers: AllowedAnswers | undefined;
+  readonly #acks: NamesakeAcks;
   readonly #startUs: TimestampUs;
   readonly #source: Source;
   /** Undefined unless the other side is the hub. */
@@ -118,6 +120,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     this.#outgoing = new SubjectGate(common, ownDomainRules(parts.shared), ...settings.outgoing);
     this.#incoming = new SubjectGate(common, ...settings.incoming);
     this.#answers = identity?.responses && new AllowedAnswers(runtime, identity.responses);
+    this.#acks = new NamesakeAcks(parts.services);
     this.#startUs = runtime.wallUs();
     this.#account = parts.router.account(settings.account);
     this.leaf = new LeafPeer(this, {
@@ -213,6 +216,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   }
 
   mayLeave(message: Message): boolean {
+    if (this.#acks.isOwn(message)) return false;
     return this.#outgoing.passes(message.addressBuffer, message.addressStart, message.addressEnd);
   }
 
@@ -243,12 +247,14 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     const isMarked =
       this.#parts.marksStored &&
       (isCaptured(this.#account, message) || (publisher instanceof OpenLink && publisher.isStored));
+    const ackMarkAt = this.#acks.unmark(message);
     traffic.outBytes += writeMessage(
       writer,
       message,
       isMarked ? withStoredMark(groups) : groups,
       this.settings.far.headers,
     );
+    this.#acks.restore(message, ackMarkAt);
     transport.added(message, writer.pendingBytes - pending, isOwn);
     this.#requested(message);
     this.#pulls?.sent(message);
@@ -276,6 +282,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     // Stored messages keep the headers with which they once asked for a trace.
     if (!isDelivery && message.payloadStart > message.headersStart && this.#publishIfTraced(message)) return;
     const isStored = isDelivery && uncoverSubject(message);
+    if (isDelivery) this.#acks.mark(message);
     if (this.#pulls?.admits(message) === false) return;
     if (isStored) this.#parts.router.deliverFromLink(this.#source, message, this.#isKnownSubject);
     else this.#parts.router.path.publish(this.#source, message, this.#isKnownSubject);

@@ -54,6 +54,11 @@ export class OwnServices {
     });
   }
 
+  hasStream(name: string): boolean {
+    const { cluster, account } = this.#options;
+    return cluster?.catalogue.stream(account, name) !== undefined;
+  }
+
   /** True if `peer` is told about the handlers of this interest. */
   announcesTo(peer: LeafPeer, { filter, handlers }: Interest): boolean {
     if (!peer.reach.handlers) return false;

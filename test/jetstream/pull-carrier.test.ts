@@ -102,6 +102,7 @@ class Bench {
       turnEnd,
       runtime,
       domain: '',
+      mayBeLinked: () => false,
       memoryBudget: { limitBytes },
       localConsumers: () => undefined,
     });

@@ -12,7 +12,14 @@ import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { CLAIM_PREFIX } from '../../base/worker-receipt.ts';
 import { TRAFFIC, type ClusterNode, type TrafficKind } from '../../cluster/index.ts';
-import { ackKind, parsePullRequest, repeatedNak, requestTimeout, type ConsumerSet } from '../../consumer/index.ts';
+import {
+  ackKind,
+  isForeignAck,
+  parsePullRequest,
+  repeatedNak,
+  requestTimeout,
+  type ConsumerSet,
+} from '../../consumer/index.ts';
 import { META_GROUP, type GroupId } from '../../raft/index.ts';
 import { noRespondersStatus } from '../../protocol/index.ts';
 import type { Flushable, Publisher, Router, ServiceHandler, TurnEnd } from '../../router/index.ts';
@@ -45,6 +52,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   readonly #cluster: ClusterNode;
   readonly #route: LeaderRoute;
   readonly #addresses: AddressReader;
+  readonly #mayBeLinked: () => boolean;
   readonly #router: Router;
   readonly #turnEnd: TurnEnd;
   readonly #local: LocalConsumers;
@@ -73,6 +81,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     readonly route: LeaderRoute;
     /** JetStream domain. Empty: none. */
     readonly domain: string;
+    readonly mayBeLinked: () => boolean;
     readonly router: Router;
     readonly turnEnd: TurnEnd;
     readonly runtime: Runtime;
@@ -82,6 +91,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     this.#cluster = options.cluster;
     this.#route = options.route;
     this.#addresses = new AddressReader(options.domain);
+    this.#mayBeLinked = options.mayBeLinked;
     this.#router = options.router;
     this.#turnEnd = options.turnEnd;
     this.#maxLinkBytes = Math.min(MAX_LINK_BYTES, options.memoryBudget.limitBytes * MAX_LINK_SHARE_OF_MEMORY);
@@ -151,6 +161,8 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   handle(publication: ForwardedParts, publisher: Publisher): boolean {
     const address = this.#addresses.read(publication, publisher.account);
     if (address === undefined) return false;
+    const { buffer, subjectStart, subjectEnd } = publication;
+    if (address.kind === 'ack' && isForeignAck(buffer, subjectStart, subjectEnd) && this.#mayBeLinked()) return false;
     const both = this.#pulls && splitAckAndPull(address, publication);
     if (both !== undefined) return this.handle(both.ack, publisher) && this.pull(both.pull, publisher);
     const assignment = this.#cluster.catalogue.stream(publisher.account, address.stream);

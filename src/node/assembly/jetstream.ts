@@ -65,6 +65,7 @@ export function createJetStream(
     domain,
     maxPendingBytes: options.maxPendingBytes,
     replyLayout: options.featureFlags.js_ack_fc_v2 ? 'long' : 'short',
+    mayBeLinked: () => domain !== '' || parts.state.options.leafNodes !== undefined,
     serverVersion: COMPATIBLE_VERSION,
     systemAccount: options.security.systemAccount,
     accounts,

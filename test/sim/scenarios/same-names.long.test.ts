@@ -1,0 +1,73 @@
+/** Streams and consumers that have the same names on a hub and on its edges. */
+import assert from 'node:assert/strict';
+import type { Client } from '../clients/client.ts';
+import { ackConfirmed, addConsumer, api, type ConsumerInfo, streamInfo } from '../clients/jetstream.ts';
+import type { Message } from '../clients/message-reader.ts';
+import { createStream, scenario } from '../scenario.ts';
+import { apiOf, HUB, originIn, startEdge } from '../sites.ts';
+import type { Stage } from '../stage.ts';
+
+const SITES = ['hub', 'west', 'east'] as const;
+type Site = (typeof SITES)[number];
+
+/** The hub has the stream S, and each edge a mirror of that name. Returns a client at each site. */
+async function mirrored(stage: Stage, payloads: readonly string[]): Promise<Record<Site, Client>> {
+  const hub = stage.operator.admin;
+  const west = stage.client('west', { node: startEdge(stage.world, 'west'), stays: true });
+  const east = stage.client('east', { node: startEdge(stage.world, 'east'), stays: true });
+  await createStream(stage, 'S');
+  for (const edge of [west, east]) await createStream(stage, 'S', { mirror: originIn('hub', 'S') }, edge);
+  for (const payload of payloads) await hub.request('S', payload);
+  for (const edge of [west, east]) await holds(stage, edge, payloads.length);
+  return { hub, west, east };
+}
+
+async function holds(stage: Stage, client: Client, messages: number): Promise<void> {
+  await stage.eventually(`the stream of ${client.name} holds ${messages} messages`, async () => {
+    return (await streamInfo(client, 'S'))?.state.messages === messages;
+  });
+}
+
+function pull(client: Client, domain: Site, consumer: string): Promise<Message> {
+  const reply = client.newInbox();
+  return new Promise((resolve) => {
+    client.subscribe(reply, resolve);
+    client.publish(`${apiOf(domain)}.CONSUMER.MSG.NEXT.${consumer}`, '', { reply });
+  });
+}
+
+scenario("mirrors with their origin's name copy more than a window", { ...HUB, nodes: 1 }, async (stage) => {
+  await mirrored(stage, new Array<string>(30).fill('x'.repeat(100_000)));
+});
+
+for (const nodes of [1, 3]) {
+  const title = `an ack counts only where its message came from, although mirrors have sent the same (hub of ${nodes})`;
+  scenario(title, { ...HUB, nodes }, async (stage) => {
+    const clients = await mirrored(stage, ['job']);
+    const ways: [worker: Site, origin: Site][] = [
+      ['hub', 'hub'],
+      ['west', 'west'],
+      ['west', 'hub'],
+      ['west', 'east'],
+    ];
+    for (const [worker, origin] of ways) {
+      const consumer = `S.${worker}-${origin}`;
+      for (const site of SITES) await addConsumer(clients[site], consumer, {});
+      for (const site of SITES) if (site !== origin) await pull(clients[site], site, consumer);
+      assert.ok(await ackConfirmed(clients[worker], await pull(clients[worker], origin, consumer)), consumer);
+      await stage.world.sleep(200);
+      for (const site of SITES) {
+        const info = await api<ConsumerInfo>(clients[site], `CONSUMER.INFO.${consumer}`);
+        assert.equal(info?.num_ack_pending, site === origin ? 0 : 1, `${consumer} at ${site}`);
+      }
+    }
+  });
+}
+
+scenario('acks pass a hub that has deleted its own stream of that name', { ...HUB, nodes: 1 }, async (stage) => {
+  const { hub, west, east } = await mirrored(stage, ['job']);
+  await addConsumer(east, 'S.C', {});
+  await api(hub, 'STREAM.DELETE.S');
+  await stage.world.sleep(200);
+  assert.ok(await ackConfirmed(west, await pull(west, 'east', 'S.C')));
+});
