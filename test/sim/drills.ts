@@ -14,8 +14,8 @@ import { PublishHistory } from './workloads/publish-history.ts';
 const STREAM = 'TIMED';
 const BEAT_MS = 100;
 /** Allows for two elections in a row, and is shorter than the silence after which a link is given up. */
-const FAILOVER_MS = 2500;
-const HANDOVER_MS = 500;
+export const FAILOVER_MS = 2500;
+export const HANDOVER_MS = 500;
 
 interface Drill {
   readonly limitMs: number;

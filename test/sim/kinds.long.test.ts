@@ -8,7 +8,7 @@ import { type Kind, KINDS } from './simulation.ts';
 const MAIN_KINDS: readonly Kind[] = ['clients', 'devices', 'workers', 'disasters'];
 const SEEDS = byTier({ merge: 1, all: 3 });
 
-for (const kind of byTier({ merge: MAIN_KINDS, all: KINDS })) testRuns(kind, SEEDS);
+for (const kind of byTier({ merge: MAIN_KINDS, all: KINDS.filter((each) => each !== 'sick') })) testRuns(kind, SEEDS);
 for (const kind of byTier({ merge: [], all: ['clients', 'models', 'moving', 'taking'] } as const)) testReplay(kind);
 // It needs no luck to show, and proves that a violation fails a run.
 testFound(PLANTED_BUGS.rashAck);

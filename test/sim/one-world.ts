@@ -57,11 +57,12 @@ function fitsBeside(workloads: readonly WorkloadName[], name: WorkloadName): boo
 }
 
 /** Returns the settings that the plan needs in the nodes' configuration. */
-export function settingsFor({ workloads, scrubsOften }: Plan): Partial<WorldOptions> {
+export function settingsFor({ workloads, scrubsOften, timesDevices, nodes }: Plan): Partial<WorldOptions> {
   return {
     ...(workloads.some((name) => WITH_BROKER.includes(name)) && {
       mqtt: workloads.includes('sleepers') ? SLEEPER_SETTINGS : '',
     }),
+    ...(timesDevices && { mqtt: `stream_replicas: ${nodes}` }),
     ...(scrubsOften && { jetstream: 'scrub_interval: 3s' }),
     ...(workloads.includes('quotas') && { accounts: THRIFTY_ACCOUNT }),
     ...(workloads.includes('branch') && { settings: BRANCH_SETTINGS, appUsers: BRANCH_USER }),

@@ -7,6 +7,7 @@ import { SMALL_CHECKPOINTS, widened } from './one-world.ts';
 import { type DamageName, OPERATIONS } from './operations.ts';
 import { Random } from './random.ts';
 import type { RareEvent } from './rare/rare-events.ts';
+import { type AilmentName, drawAilments } from './sick/sickness.ts';
 import { archives } from './workloads/archives.ts';
 import { batches } from './workloads/batches.ts';
 import { branch } from './workloads/branch.ts';
@@ -64,6 +65,10 @@ export interface Plan extends ModelPlan {
   readonly faults: readonly FaultName[];
   /** Chooses how the fault `damage` harms the disk. Undefined: the fault picks a kind at random each time. */
   readonly damage?: DamageName;
+  /** If set, the run has no storms. Each of these befalls another node, and lasts while clients are timed (sick/). */
+  readonly ailments?: readonly AilmentName[];
+  /** True: MQTT devices are among those clients. */
+  readonly timesDevices?: boolean;
   /** Factor for the duration of each fault, and for the pause before it. */
   readonly faultScale: number;
   /** New storms begin for this long. */
@@ -239,6 +244,23 @@ const replays = like(models, (plan) => ({
   faults: LEADERLESS,
 }));
 
+/** A few runs outlast the rounds of the balancer, and the minute after which a silent link is closed. */
+const sick = like(clients, (_plan, random) => {
+  const nodes = random.chance(0.35) ? 5 : 3;
+  return {
+    nodes,
+    ailments: drawAilments(random, nodes),
+    timesDevices: random.chance(0.4),
+    drills: undefined,
+    faults: [],
+    checkpoints: random.pick([...SMALL_CHECKPOINTS, undefined, undefined, undefined]),
+    ...(random.chance(0.1)
+      ? { durationMs: 70_000, workloads: ['observer'] }
+      : { durationMs: 6000, workloads: [random.pick(Object.keys(MIXED_WORKLOADS) as WorkloadName[])] }),
+    ...(random.chance(0.2) && { ending: 'deletion' }),
+  };
+});
+
 const KINDS = {
   clients,
   devices: onlyWith('devices'),
@@ -255,6 +277,7 @@ const KINDS = {
   reading: like(anyModels, ({ faults }) => ({ workloads: ['replicaReads'], faults: [...faults, 'frozenLeader'] })),
   jobs: like(anyModels, (_plan, random) => ({ jobs: drawJobSettings(random) })),
   replays,
+  sick,
   // The search for an earlier copy of a dead letter allows for clocks that differ by seconds, not by hours.
   deadLetters: like(models, ({ faults }) => ({
     streams: [],
@@ -287,7 +310,9 @@ export function planOf(kind: PlanKind, seed: number, changes: Partial<Plan> = {}
   const drawn = KINDS[kind](random.fork(), seed);
   const narrow = { ...drawn, limits: drawLimits(random.fork()), firstSeq: drawFirstSeq(random.fork()) };
   const all = { faults: Object.keys(FAULTS) as FaultName[], workloads: Object.keys(WORKLOADS) as WorkloadName[] };
-  const plan = { ...(changes.isPlain ? narrow : widened(narrow, random.fork(), all)), ...changes };
+  // Rare events and further faults would leave no majority healthy.
+  const staysNarrow = changes.isPlain === true || drawn.ailments !== undefined;
+  const plan = { ...(staysNarrow ? narrow : widened(narrow, random.fork(), all)), ...changes };
   if (plan.mayLoseMemory || plan.streams.every(({ storage }) => storage === 'file')) return plan;
   // A memory stream keeps its messages only if its nodes restart one at a time.
   return { ...plan, faults: plan.faults.map((name) => (ENDING_PROCESSES.includes(name) ? 'loneCrash' : name)) };

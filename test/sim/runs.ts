@@ -27,6 +27,7 @@ const PROMISES: Readonly<Record<Kind, readonly [promise: string, ...counts: stri
   reading: ['no replica answers a linearizable read with an old state', 'gets at followers'],
   jobs: ['job queues keep the order of their keys and the times of their retries', 'modelled deliveries'],
   replays: ['a busy consumer without acks delivers no message twice', 'modelled deliveries'],
+  sick: ['a sick minority holds up no client of the healthy nodes', 'timed orders', 'timed new streams'],
   deadLetters: [
     'every job is done or has exactly one dead letter',
     'dead letters',

@@ -7,6 +7,7 @@ import { DAMAGE_NAMES } from './operations.ts';
 import { type FaultName, FAULTS, type WorkloadName } from './plan.ts';
 import { PLANTED_BUGS } from './planted/all.ts';
 import { changesFor, type PlantedBug, symptomIn } from './planted/planted-bug.ts';
+import { AILMENT_NAMES } from './sick/sickness.ts';
 import { type Kind, KINDS, kindOfSeed, simulate } from './simulation.ts';
 import type { World } from './world.ts';
 
@@ -26,6 +27,7 @@ const { values } = parseArgs({
     workload: { type: 'string', multiple: true },
     fault: { type: 'string' },
     damage: { type: 'string' },
+    ailment: { type: 'string' },
     plant: { type: 'string' },
     verbose: { type: 'boolean', default: false },
     traffic: { type: 'boolean', default: false },
@@ -35,9 +37,11 @@ const bug = new Map<string | undefined, PlantedBug>(Object.entries(PLANTED_BUGS)
 if (values.plant !== undefined && bug === undefined)
   throw new Error(`--plant: one of ${Object.keys(PLANTED_BUGS).join(', ')}`);
 const flagged = values.taking && values.moving ? 'takingMoving' : KINDS.find((kind) => values[kind]);
+if (values.ailment !== undefined && flagged !== 'sick') throw new Error('--ailment needs --sick');
 const asked: Asked = {
   fault: oneOf('fault', Object.keys(FAULTS) as FaultName[]),
   damage: oneOf('damage', DAMAGE_NAMES),
+  ailment: oneOf('ailment', AILMENT_NAMES),
   workloads: values.workload as WorkloadName[] | undefined,
   durationMs: values.duration === undefined ? undefined : Number(values.duration),
 };
@@ -47,7 +51,7 @@ const failed: number[] = [];
 const counts = new Map<string, number>();
 const durations = new Map<string, number[]>();
 
-function oneOf<Name extends string>(flag: 'fault' | 'damage', names: readonly Name[]): Name | undefined {
+function oneOf<Name extends string>(flag: 'fault' | 'damage' | 'ailment', names: readonly Name[]): Name | undefined {
   const name = names.find((each) => each === values[flag]);
   if (name === undefined && values[flag] !== undefined) throw new Error(`--${flag}: one of ${names.join(', ')}`);
   return name;

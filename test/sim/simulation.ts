@@ -20,6 +20,7 @@ import { holdLevelBack } from './rare/older-level.ts';
 import { RareEvents } from './rare/rare-events.ts';
 import { replayScenarios } from './replayed-scenarios.ts';
 import { isDiskFailure, type ServerNode } from './server-node.ts';
+import { SickRun, tagNodes } from './sick/sick-run.ts';
 import { Stage } from './stage.ts';
 import { modelledStreams } from './workloads/modelled/modelled-streams.ts';
 import { loadOptionalCode, World } from './world.ts';
@@ -33,7 +34,7 @@ const RARE_AFTERMATH_MS = 2000;
 export type Kind = PlanKind | 'disasters' | 'scenarios' | 'answers' | 'disks';
 export const KINDS: readonly Kind[] = [...PLAN_KINDS, 'disasters', 'scenarios', 'answers', 'disks'];
 const OF_ODD_SEEDS: readonly Kind[] = ['clients', 'answers', 'clients', 'scenarios'];
-const OF_EVEN_SEEDS = KINDS.filter((kind) => !OF_ODD_SEEDS.includes(kind));
+const OF_EVEN_SEEDS = KINDS.filter((kind) => !OF_ODD_SEEDS.includes(kind) && kind !== 'sick');
 
 /** The default mix. */
 export function kindOfSeed(seed: number): Kind {
@@ -111,6 +112,7 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
     };
   }
   rare.attach();
+  if (plan.ailments !== undefined) tagNodes(world.nodes);
   for (const node of world.nodes) node.start();
   await stage.healthy();
   const drills = plan.drills && (await Drills.setUp(stage));
@@ -119,7 +121,8 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   const checks = await Promise.all(workloads.map((start) => start(stage)));
   world.isCalm = plan.isCalm === true;
   for (const name of plan.drills ?? []) await drills?.run(name);
-  await rage(stage, plan, rare);
+  if (plan.ailments === undefined) await rage(stage, plan, rare);
+  else checks.push(await new SickRun(stage, plan, plan.ailments).play());
 
   world.isCalm = false;
   stage.endFaults();

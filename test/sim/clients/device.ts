@@ -4,6 +4,7 @@
  */
 import type { IPublishPacket, Packet } from 'mqtt-packet';
 import type { Timer } from '../../../src/base/runtime.ts';
+import type { ServerNode } from '../server-node.ts';
 import type { World } from '../world.ts';
 import { type ConnectSettings, MqttWire } from './mqtt-wire.ts';
 
@@ -24,6 +25,8 @@ interface Open {
 
 export interface DeviceOptions {
   readonly version: 4 | 5;
+  /** The only node to which it connects. Default: any, each time. */
+  readonly node?: ServerNode;
   readonly filters?: readonly { readonly topic: string; readonly qos: 0 | 1 | 2 }[];
   readonly will?: ConnectSettings['will'];
   /** Default: `PACKET_IDS`. */
@@ -112,7 +115,7 @@ export class Device {
     const { random, nodes } = this.#world;
     const wire = new MqttWire(
       this.#world,
-      { node: random.pick(nodes), name: this.name, version },
+      { node: this.#options.node ?? random.pick(nodes), name: this.name, version },
       {
         packet: (packet) => {
           this.#take(packet, wire);
