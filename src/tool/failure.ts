@@ -60,6 +60,12 @@ export function isForbidden(error: unknown): boolean {
   return error instanceof Error && (error.name === 'PermissionViolationError' || isForbidden(error.cause));
 }
 
+/** For the `catch` of a call on a file. Undefined: the file doesn't exist. @throws any other error, which leaves that open */
+export function ignoreAbsence(error: unknown): undefined {
+  if (!['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+  return undefined;
+}
+
 export function isVolumeFull(error: unknown): boolean {
   return error instanceof Error && ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '');
 }

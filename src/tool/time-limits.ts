@@ -1,6 +1,6 @@
 /** Timeouts and intervals of the command-line tool. */
 import { assertAscending, CLIENT_TIMEOUT_MS, NODE_ANSWER_MS } from '../base/time-limits.ts';
-import { HOUR_MS, MINUTE_MS } from '../base/time/units.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../base/time/units.ts';
 
 // All commands
 
@@ -42,6 +42,8 @@ export const ABANDONED_RESTORE_MS = 15_000;
 export const NEWCOMER_DRAIN_MS = 2_000;
 /** Longest wait for the last answer, as the server first builds the stream. */
 export const RESTORE_END_TIMEOUT_MS = 10 * MINUTE_MS;
+/** Regular runs read each file of the current chain again within this time. */
+export const REREAD_WITHIN_MS = 7 * DAY_MS;
 export const LOCK_TOUCH_MS = 1000;
 /** How long the lock of a run on another machine lasts without being touched. */
 export const LOCK_LEASE_MS = 20_000;

@@ -158,25 +158,3 @@ for (const history of [1, 3]) {
     await stage.removeAll();
   });
 }
-
-test('a run reads only what it adds to a large chain, unless it is told to read all', { skip }, async () => {
-  const directory = join(root, 'hourly');
-  await stage.add('HOURLY');
-  await new Bucket().put(
-    keysOf(1500, () => 'HOURLY'),
-    VALUE_BYTES,
-  );
-  await stage.backUp(`server backup ${directory}`);
-  // The disk changes a byte, and no time of the file.
-  const file = join(directory, 'HOURLY', 'stream.tar.s2');
-  const [content, { mtimeMs }] = [fs.readFileSync(file), fs.statSync(file)];
-  content[content.length >> 1]! ^= 1;
-  fs.writeFileSync(file, content);
-  fs.utimesSync(file, mtimeMs / 1000 - 1, mtimeMs / 1000 - 1);
-  await stage.publish('HOURLY', 'new');
-  assert.match(await stage.output(`server backup ${directory}`), /HOURLY +1,501/);
-  const { code, stderr } = await stage.run(`server backup ${directory} --read-all`);
-  assert.deepEqual([code, stderr.includes('began a new chain')], [1, true]);
-  await stage.output(`server restore ${directory} --dry-run`);
-  await stage.removeAll();
-});

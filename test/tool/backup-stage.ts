@@ -82,7 +82,7 @@ export class BackupStage {
   }
 }
 
-/** Lists a directory of backups, with `*` for the time of each chain that was set aside. */
+/** Lists a directory of backups, with `*` for the time of each chain that was retired. */
 export function chainNames(directory: string): string {
   return readdirSync(directory)
     .sort()

@@ -60,7 +60,7 @@ describe('backups and version 0.2', { skip: missingReleases() }, () => {
     assert.doesNotMatch(await old.output('stream ls --names'), /MERGING/);
   });
 
-  test('the old tool restores the current chain, and one that was set aside', async () => {
+  test('the old tool restores the current chain, and one that was retired', async () => {
     const directory = join(root, 'new');
     await current.add('N', 'a b c');
     for (const seq of [2, 4]) {
@@ -74,8 +74,8 @@ describe('backups and version 0.2', { skip: missingReleases() }, () => {
     await current.output(`server backup ${directory}`);
     await oldTool(atOld, `server restore ${directory}`);
     assert.equal(await old.content('N'), '1:new');
-    const aside = join(directory, readdirSync(directory).sort()[1]!);
-    await oldTool(atOld, `stream restore ${aside} --name ASIDE --subjects aside`);
-    assert.equal(await old.content('ASIDE'), '1:a 3:c 5:d');
+    const retired = join(directory, readdirSync(directory).sort()[1]!);
+    await oldTool(atOld, `stream restore ${retired} --name RETIRED --subjects retired`);
+    assert.equal(await old.content('RETIRED'), '1:a 3:c 5:d');
   });
 });

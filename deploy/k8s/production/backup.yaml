@@ -1,5 +1,6 @@
 # All streams of the account APP, every night: what is new since the last time. The volume should lie elsewhere than those
 # of the nodes. Every run of the last 30 days can be restored.
+# The runs also read the earlier files again, each within a week.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -38,6 +39,7 @@ spec:
             - name: backup
               image: millrace
               args: [server, backup, /backup, --keep=30d]
+              terminationMessagePolicy: FallbackToLogsOnError
               env:
                 - { name: NATS_URL, value: 'tls://millrace:4222' }
                 - { name: NATS_CA, value: /etc/millrace-tls/ca.crt }

@@ -73,7 +73,7 @@ type Found = Pick<SavedStream, 'directory' | 'backup' | 'config'>;
 /** @throws {ToolError} if there is none, or the backup of a chosen stream is unfinished or unreadable */
 async function readBackups(directory: string, chosen: readonly string[], context: Context): Promise<readonly Found[]> {
   const isSingle = await holdsBackup(directory);
-  const all = isSingle ? new Map([[directory, { directory, ended: [] }]]) : await chainsIn(directory);
+  const all = isSingle ? new Map([[directory, { directory, retired: [] }]]) : await chainsIn(directory);
   const found: Found[] = [];
   for (const [name, chains] of all) {
     if (!(await hasChain(chains))) continue;

@@ -1,7 +1,7 @@
 /** The commands `account backup` and `account restore`, for all streams of an account, with one directory for each. */
 import { mkdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { StreamInfo } from '@nats-io/jetstream';
+import type { StreamInfo, StreamState } from '@nats-io/jetstream';
 import { MQTT_GATE_STREAM, MQTT_STREAM_PREFIX } from '../../base/mqtt-session-api.ts';
 import { command } from '../command.ts';
 import type { Context } from '../context.ts';
@@ -9,19 +9,12 @@ import { AdvisedError, apiCode, describe, STREAM_NOT_FOUND, ToolError } from '..
 import { mapConcurrently } from '../map-concurrently.ts';
 import type { Column } from '../output/index.ts';
 import { argument, flag } from '../parameters/index.ts';
-import {
-  applyKeep,
-  backUp,
-  checkKeep,
-  KEEP,
-  makeRoom,
-  READ_ALL,
-  withChainLock,
-  type BackupOptions,
-} from '../streams/backup.ts';
-import { finishRenames, leftOut, runAt, setAside, streamChainsIn, timeOf } from '../streams/backup-chains.ts';
-import { holdsBackup, readBackup } from '../streams/backup-files.ts';
-import { LOCK, withLock } from '../streams/backup-lock.ts';
+import { backUp, READ_ALL, type BackupOptions } from '../streams/backup.ts';
+import { finishRenames, leftOut, retire, streamChainsIn, timeOf, type Chains } from '../streams/backup-chains.ts';
+import { runToRestore } from '../streams/backup-damage.ts';
+import { discardUnfinished, holdsBackup, isDamage, isUnfinished, readListing } from '../streams/backup-files.ts';
+import { applyKeep, checkKeep, KEEP, makeRoom } from '../streams/backup-keep.ts';
+import { LOCK, withChainLock, withLock } from '../streams/backup-lock.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { leftFolders, leftFolderText } from '../streams/left-folders.ts';
 import { Rehearsal } from '../streams/restore-rehearsal.ts';
@@ -29,6 +22,8 @@ import type { Restoration, RestoreJob } from '../streams/restoration.ts';
 import { restorationOf, RESTORE_OPTIONS } from '../streams/restore.ts';
 import { noteUnfinished } from '../streams/unfinished.ts';
 import { formatCount } from '../units.ts';
+import { saveInOrder } from './backup-order.ts';
+import { levelWithMirrors } from './queue-mirrors.ts';
 
 interface Row {
   readonly stream: string;
@@ -45,14 +40,21 @@ const COLUMNS: readonly Column<Row>[] = [
 /** The outcome for each stream. One that fails doesn't hold up the others. */
 class Report {
   readonly #context: Context;
-  readonly #rows: Row[] = [];
+  readonly #rows = new Map<string, Row>();
 
   constructor(context: Context) {
     this.#context = context;
   }
 
+  /** A stream has one row, which keeps its first problem. */
   add(row: Row): void {
-    this.#rows.push(row);
+    const before = this.#rows.get(row.stream);
+    this.#rows.set(row.stream, { ...before, ...row, error: before?.error ?? row.error });
+  }
+
+  fail(stream: string, error: unknown): void {
+    this.add({ stream, error: describe(error) });
+    if (error instanceof AdvisedError) this.#context.note(`${stream}: ${error.advice}`);
   }
 
   /** Runs `work`. If that fails, the stream gets a row with the problem, and the result is undefined. */
@@ -61,20 +63,19 @@ class Report {
       return await work();
     } catch (error) {
       if (this.#context.brokenOff) throw error;
-      this.add({ stream, error: describe(error) });
-      if (error instanceof AdvisedError) this.#context.note(`${stream}: ${error.advice}`);
+      this.fail(stream, error);
       return undefined;
     }
   }
 
   get failed(): ReadonlySet<string> {
-    return new Set(this.#rows.filter(({ error }) => error !== undefined).map(({ stream }) => stream));
+    return new Set([...this.#rows.values()].filter(({ error }) => error !== undefined).map(({ stream }) => stream));
   }
 
   /** @throws {ToolError} if a stream failed */
   async show(): Promise<void> {
     const { output } = this.#context;
-    const rows = this.#rows.sort((a, b) => (a.stream < b.stream ? -1 : 1));
+    const rows = [...this.#rows.values()].sort((a, b) => (a.stream < b.stream ? -1 : 1));
     await output.document(rows, () => output.table(COLUMNS, rows, 'No streams.'));
     if (this.failed.size > 0) throw new ToolError(`${this.failed.size} of ${rows.length} streams failed`);
   }
@@ -98,13 +99,16 @@ export const BACKUP = command({
 export const VERIFIED_BACKUP = command({
   summary: 'Back up the changes of all streams of the account since the last backup, and verify it',
   details:
-    'Fails if what it has written is damaged, or an earlier file is missing or changed. Only --read-all reads all of those. Earlier backups stay, unless --keep is given. For other accounts, run it with a user and a directory for each.',
+    'It reads back what it has written and a share of the earlier files, each of them within seven runs or a week, and fails if one is damaged or missing. Earlier backups stay, unless --keep is given. For other accounts, run it with a user and a directory for each.',
   parameters: BACKUP_PARAMETERS,
   examples: ['server backup ./backup', 'server backup ./backup --keep 30d'],
   run: (input, context) => backUpAccount({ ...input, incremental: true, verifies: true }, context),
 });
 
-type AccountBackup = Omit<BackupOptions, 'consumers'> & { readonly keep: number | undefined };
+type AccountBackup = Omit<BackupOptions, 'consumers' | 'rereads'> & {
+  readonly keep: number | undefined;
+  readonly readAll: boolean;
+};
 
 async function backUpAccount(input: AccountBackup, context: Context): Promise<void> {
   const { directory, keep } = input;
@@ -117,27 +121,38 @@ async function backUpAccount(input: AccountBackup, context: Context): Promise<vo
     // A list in pages can skip a stream while others are deleted, so each one with a backup is asked for by name.
     const saved = input.incremental ? [...(await streamChainsIn(directory)).keys()] : [];
     const infos = await mapConcurrently([...new Set([...listed, ...saved])], (name) =>
-      report.attempt(name, () => infoOrSetAside(name, directory, context)),
+      report.attempt(name, () => infoOrRetire(name, directory, context)),
     );
-    const streams = mirrorsFirst(infos.filter((info) => info !== undefined));
+    const streams = infos.filter((info) => info !== undefined);
     noteUnfinished(streams, context);
     for (const folder of await leftFolders(directory)) context.note(leftFolderText(folder));
-    if (keep !== undefined && streams.length > 0) await makeRoomForAll(directory, keep, streams, report, context);
-    for (const info of streams) {
+    const doubted =
+      keep !== undefined && streams.length > 0 ? await makeRoomForAll(directory, keep, report, context) : [];
+    const save = async (info: StreamInfo, isRepeated: boolean): Promise<StreamState | undefined> => {
       const stream = info.config.name;
-      const options = { ...input, directory: join(directory, stream), consumers: true };
+      const rereads = input.readAll || doubted.includes(stream) ? 'all' : 'share';
+      const options: BackupOptions = {
+        ...input,
+        directory: join(directory, stream),
+        consumers: true,
+        rereads,
+        ...(isRepeated && { incremental: true, check: false, rereads: 'nothing' }),
+      };
       const result = await report.attempt(stream, () => backUp(info, options, context));
-      if (result !== undefined) report.add({ stream, messages: result.messages, error: result.damage });
-    }
+      if (result !== undefined) report.add({ stream, messages: result.messages });
+      if (result?.problem !== undefined) report.fail(stream, result.problem);
+      return result?.state;
+    };
+    await saveInOrder(streams, save, context);
     if (keep !== undefined && streams.length === 0)
       context.note('The account has no streams, so --keep deletes nothing.');
-    else if (keep !== undefined) await keepOnly(directory, keep, report.failed, context);
+    else if (keep !== undefined) await keepOnly(directory, keep, report, context);
     await report.show();
   });
 }
 
 /** Undefined: the stream no longer exists. Its chain then ends, so that a restore doesn't bring it back unasked. */
-async function infoOrSetAside(stream: string, parent: string, context: Context): Promise<StreamInfo | undefined> {
+async function infoOrRetire(stream: string, parent: string, context: Context): Promise<StreamInfo | undefined> {
   const directory = join(parent, stream);
   // Not every name of a directory can be part of a subject.
   if (/[\s*>]/.test(stream)) return undefined;
@@ -148,59 +163,48 @@ async function infoOrSetAside(stream: string, parent: string, context: Context):
   }
   await withChainLock(directory, async () => {
     await finishRenames(directory);
+    if (await isUnfinished(directory)) await discardUnfinished(directory);
     if (!(await holdsBackup(directory))) {
       // A first backup that failed has left its directory empty. Any other is not ours, and stays.
       await rmdir(directory).catch(() => undefined);
       return;
     }
     // A user may keep the backup of a single stream here under another name.
-    const name = (await readBackup(directory).catch(() => undefined))?.parts[0].config.name ?? stream;
-    if (name !== stream) return;
-    context.note(`${stream} no longer exists; kept its backup as ${await setAside(directory, Date.now())}`);
+    const listing = await readListing(directory).catch((error: unknown) => {
+      if (!isDamage(error)) throw error;
+    });
+    if (listing && listing.backup.parts[0].config.name !== stream) return;
+    context.note(`${stream} no longer exists; kept its backup as ${await retire(directory, Date.now())}`);
   });
   return undefined;
 }
 
-/** A mirror that is saved after its origin may be ahead of it, and would stop after a restore of both. */
-function mirrorsFirst(streams: readonly StreamInfo[]): readonly StreamInfo[] {
-  const origins = new Map(streams.map(({ config }) => [config.name, config.mirror?.name]));
-  const depthOf = ({ config }: StreamInfo): number => {
-    const way = new Set<string>();
-    for (let name: string | undefined = config.name; name !== undefined && !way.has(name); name = origins.get(name))
-      way.add(name);
-    return way.size;
-  };
-  return streams.toSorted((a, b) => depthOf(b) - depthOf(a));
+/** Returns the chains of the streams for which `--keep` has work. Those of a stream that has failed are left alone. */
+async function expiredIn(directory: string, keepMs: number, { failed }: Report): Promise<[string, Chains][]> {
+  const all = [...(await streamChainsIn(directory))];
+  return all.filter(
+    ([name, { retired }]) => !failed.has(name) && retired.some(({ endMs }) => endMs < Date.now() - keepMs),
+  );
 }
 
-/** The chains of a stream that is gone have no successor to wait for. Those of one that didn't answer are left alone. */
-async function makeRoomForAll(
-  directory: string,
-  keepMs: number,
-  streams: readonly StreamInfo[],
-  report: Report,
-  context: Context,
-): Promise<void> {
-  const existing = new Set(streams.map(({ config }) => config.name));
-  const { failed } = report;
-  for (const [name, chains] of await streamChainsIn(directory)) {
-    if (failed.has(name)) continue;
-    const mayHaveSuccessor = existing.has(name) || (await holdsBackup(chains.directory).catch(() => true));
-    const making = mayHaveSuccessor ? makeRoom(chains.directory, keepMs, context) : applyKeep(chains, keepMs, context);
-    await making.catch((error: unknown) => {
-      context.note(`Could not make room in the backups of ${name}: ${describe(error)}`);
+/** Resolves with the streams in whose chains it has met a problem. */
+async function makeRoomForAll(directory: string, keepMs: number, report: Report, context: Context): Promise<string[]> {
+  const doubted: string[] = [];
+  for (const [name, chains] of await expiredIn(directory, keepMs, report))
+    if (!(await makeRoom(chains.directory, keepMs, context))) doubted.push(name);
+  return doubted;
+}
+
+async function keepOnly(directory: string, keepMs: number, report: Report, context: Context): Promise<void> {
+  for (const [name, chains] of await expiredIn(directory, keepMs, report)) {
+    await report.attempt(name, async () => {
+      const problem = await applyKeep(chains.directory, keepMs, context);
+      if (problem !== undefined) throw new AdvisedError(problem, 'If that chain stays unusable, delete its directory.');
+      const last = chains.retired.at(-1)!.directory;
+      if (!(await holdsBackup(chains.directory)) && (await holdsBackup(last)))
+        context.note(`${name} no longer exists. Its last chain stays until you delete ${last}`);
     });
   }
-}
-
-async function keepOnly(
-  directory: string,
-  keepMs: number,
-  failed: ReadonlySet<string>,
-  context: Context,
-): Promise<void> {
-  for (const [name, chains] of await streamChainsIn(directory))
-    if (!failed.has(name)) await applyKeep(chains, keepMs, context);
 }
 
 export const RESTORE = command({
@@ -213,7 +217,9 @@ export const RESTORE = command({
     const report = new Report(context);
     const runs = await runsAt(directory, at, report, context);
     const all = new Map<string, Restoration>();
-    for (const { name, run, chains } of runs) {
+    const saved = runs.map(({ run }) => run);
+    for (const { name, run: own, chains } of runs) {
+      const run = levelWithMirrors(own, saved);
       const { config } = run.backup.parts.at(-1)!;
       all.set(name, await restorationOf({ config, run, chains, merges: merge }, context));
     }
@@ -272,7 +278,7 @@ async function runsAt(
   const runs: Chosen[] = [];
   for (const [name, chains] of all) {
     await report.attempt(name, async () => {
-      const run = await runAt(chains, at === undefined ? Infinity : Date.parse(at));
+      const run = await runToRestore(chains, at);
       if (run === undefined) context.note(`Left out ${name}, which has only later backups.`);
       else if (run.isGone) context.note(leftOut(name, run));
       else runs.push({ name, run, chains });

@@ -1,19 +1,34 @@
 /**
  * Manages the directories of a stream's backup chains, each a full backup with its increments. `STREAM` has the current
- * one. A chain that ends is *set aside* as `STREAM.<time>`, and only `removeOlder` deletes it. Its successor is written
+ * one. A chain that ends is *retired* as `STREAM.<time>`, and only backup-keep.ts deletes it. Its successor is written
  * as `STREAM.new`, so a run that is killed may leave that behind, or `STREAM.old` if it was of a version before 0.3.
  */
 import { readdir, rename } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { systemFiles } from '../../base/platform/system-files.ts';
-import { ToolError } from '../failure.ts';
-import { CONFIG_FILE, DATA_FILE, holdsBackup, isThere, readBackup, removeChain, type Backup } from './backup-files.ts';
+import { ignoreAbsence, ToolError } from '../failure.ts';
+import {
+  CONFIG_FILE,
+  DATA_FILE,
+  chainFilesIn,
+  discardUnfinished,
+  filesIn,
+  holdsBackup,
+  holdsChainFiles,
+  isDamage,
+  isThere,
+  readBackup,
+  readListing,
+  removeIfEmpty,
+  type Backup,
+} from './backup-files.ts';
+import { confirmLock } from './backup-lock.ts';
 
 /** Has no colons, which some file systems refuse. */
-const SET_ASIDE = /^(.+)\.(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)$/;
+const RETIRED = /^(.+)\.(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)$/;
 const LEFT_BEHIND = /^(.+)\.(?:new|old)$/;
 
-export interface EndedChain {
+export interface RetiredChain {
   readonly directory: string;
   /** When its successor began, or a run found that the stream was gone. */
   readonly endMs: number;
@@ -24,7 +39,7 @@ export interface Chains {
   /** Of the current chain; it may not exist. */
   readonly directory: string;
   /** Oldest first. */
-  readonly ended: readonly EndedChain[];
+  readonly retired: readonly RetiredChain[];
 }
 
 /** One run of a backup: a chain without the parts after it. */
@@ -33,20 +48,22 @@ export interface Run {
   readonly backup: Backup;
   /** True if its chain had ended without a successor at the time that was asked for. */
   readonly isGone: boolean;
+  /** True if `backup` names another state than its archives do. */
+  readonly isAdjusted?: boolean;
 }
 
 /** Returns the chains in a directory by the name of their current one, sorted. */
 export async function chainsIn(parent: string): Promise<ReadonlyMap<string, Chains>> {
-  const all = new Map<string, { directory: string; ended: EndedChain[] }>();
+  const all = new Map<string, { directory: string; retired: RetiredChain[] }>();
   const entries = (await readdir(parent, { withFileTypes: true })).filter((entry) => !entry.isFile());
   for (const entry of entries.map(({ name }) => name).sort()) {
     const isLeftBehind = LEFT_BEHIND.test(entry) && (await holdsBackup(join(parent, entry)));
-    const [, stem, hour, minute, second] = (isLeftBehind ? LEFT_BEHIND : SET_ASIDE).exec(entry) ?? [];
+    const [, stem, hour, minute, second] = (isLeftBehind ? LEFT_BEHIND : RETIRED).exec(entry) ?? [];
     const name = stem ?? entry;
-    const chains = all.get(name) ?? { directory: join(parent, name), ended: [] };
+    const chains = all.get(name) ?? { directory: join(parent, name), retired: [] };
     all.set(name, chains);
     if (hour !== undefined)
-      chains.ended.push({ directory: join(parent, entry), endMs: Date.parse(`${hour}:${minute!}:${second!}`) });
+      chains.retired.push({ directory: join(parent, entry), endMs: Date.parse(`${hour}:${minute!}:${second!}`) });
   }
   return all;
 }
@@ -58,16 +75,22 @@ export async function chainsIn(parent: string): Promise<ReadonlyMap<string, Chai
  */
 export async function streamChainsIn(parent: string): Promise<ReadonlyMap<string, Chains>> {
   const all = new Map([...(await chainsIn(parent))].filter(([name]) => !name.includes('.')));
-  const found = await readdir(join(parent, 'lost+found')).catch(() => []);
+  const found = (await readdir(join(parent, 'lost+found')).catch(ignoreForeign)) ?? [];
   // Files that fsck has recovered are named after their inodes: #1234.
-  if (found.every((name) => name.startsWith('#')) && all.get('lost+found')?.ended.length === 0)
+  if (found.every((name) => name.startsWith('#')) && all.get('lost+found')?.retired.length === 0)
     all.delete('lost+found');
   return all;
 }
 
+/** Like `ignoreAbsence`, for a directory that may belong to another user. */
+function ignoreForeign(error: unknown): undefined {
+  if (!['EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) ignoreAbsence(error);
+  return undefined;
+}
+
 export async function chainsOf(directory: string): Promise<Chains> {
-  const all = await chainsIn(dirname(directory)).catch(() => undefined);
-  return { directory, ended: all?.get(basename(directory))?.ended ?? [] };
+  const all = await chainsIn(dirname(directory)).catch(ignoreForeign);
+  return { directory, retired: all?.get(basename(directory))?.retired ?? [] };
 }
 
 /** Returns the directory that has the current chain, also after a run was killed between two renames. */
@@ -78,10 +101,10 @@ async function currentOf({ directory }: Chains): Promise<string | undefined> {
 
 /** False for a directory that has nothing to do with backups. An empty one is that of a backup that failed. */
 export async function hasChain(chains: Chains): Promise<boolean> {
-  const files = await readdir(chains.directory).catch(() => undefined);
-  const isBegun = files !== undefined && (files.length === 0 || files.some((file) => file.startsWith(DATA_FILE)));
-  if (basename(chains.directory) === 'lost+found' && !files?.includes(DATA_FILE)) return chains.ended.length > 0;
-  return isBegun || chains.ended.length > 0 || (await currentOf(chains).catch(() => undefined)) !== undefined;
+  const files = await readdir(chains.directory).catch(ignoreForeign);
+  const isBegun = files !== undefined && (files.length === 0 || (await chainFilesIn(chains.directory)).length > 0);
+  if (basename(chains.directory) === 'lost+found' && !files?.includes(DATA_FILE)) return chains.retired.length > 0;
+  return isBegun || chains.retired.length > 0 || (await currentOf(chains).catch(ignoreForeign)) !== undefined;
 }
 
 /**
@@ -89,18 +112,28 @@ export async function hasChain(chains: Chains): Promise<boolean> {
  * @throws {ToolError} if the chain that should have it is unreadable
  */
 export async function runAt(chains: Chains, atMs: number): Promise<Run | undefined> {
-  const earlier = chains.ended.findLast(({ endMs }) => endMs <= atMs);
-  const directory = chains.ended.find(({ endMs }) => endMs > atMs)?.directory ?? (await currentOf(chains));
+  const earlier = chains.retired.findLast(({ endMs }) => endMs <= atMs);
+  const directory = chains.retired.find(({ endMs }) => endMs > atMs)?.directory ?? (await currentOf(chains));
   if (directory !== undefined) {
-    const { created, parts } = await readBackup(directory);
-    const last = parts.findLastIndex(({ time, exact }) => exact !== false && Date.parse(time) <= atMs);
-    if (last >= 0)
-      return { directory, backup: { created, parts: [parts[0], ...parts.slice(1, last + 1)] }, isGone: false };
+    const { backup, damage } = await readListing(directory);
+    // The times of the runs after the damage are unknown.
+    if (damage !== undefined && atMs > Date.parse(backup.parts.at(-1)!.time)) throw new ToolError(damage);
+    const run = runsOf(directory, backup).findLast((each) => Date.parse(timeOf(each)) <= atMs);
+    if (run !== undefined) return run;
     if (atMs === Infinity) throw new ToolError(`${directory} lacks the increment that completes it`);
-  } else if (earlier === undefined || (await isThere(join(chains.directory, DATA_FILE)))) {
+  } else if (earlier === undefined || (await holdsChainFiles(chains.directory))) {
     throw new ToolError(`${join(chains.directory, CONFIG_FILE)}: no such file`);
   }
   return earlier && { directory: earlier.directory, backup: await readBackup(earlier.directory), isGone: true };
+}
+
+/** Returns the runs of a chain, oldest first. */
+export function runsOf(directory: string, { created, parts }: Backup): Run[] {
+  return parts.flatMap(({ exact }, at): Run[] =>
+    exact === false
+      ? []
+      : [{ directory, backup: { created, parts: [parts[0], ...parts.slice(1, at + 1)] }, isGone: false }],
+  );
 }
 
 export function timeOf({ backup }: Run): string {
@@ -109,8 +142,16 @@ export function timeOf({ backup }: Run): string {
 
 /** The command that restores the backup in a directory, as a shell takes it. */
 export function restoreCommand(directory: string): string {
-  const path = /^[\w./+-]+$/.test(directory) ? directory : `'${directory.replaceAll("'", `'\\''`)}'`;
-  return `millrace stream restore ${path}`;
+  return `millrace stream restore ${quoted(directory)}`;
+}
+
+/** The command by which a person ends the current chain. */
+export function retireCommand(directory: string): string {
+  return `mv ${quoted(directory)} ${quoted(retiredName(directory, Date.now()))}`;
+}
+
+function quoted(path: string): string {
+  return /^[\w./+-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 }
 
 /** Tells the user how to restore a stream that was gone. */
@@ -119,50 +160,49 @@ export function leftOut(stream: string, run: Run): string {
 }
 
 /** Renames the chain in `from`, and returns its new directory. */
-export async function setAside(directory: string, endMs: number, from = directory): Promise<string> {
-  const aside = `${directory}.${new Date(endMs).toISOString().replaceAll(':', '-')}`;
-  if (await isThere(aside)) return setAside(directory, endMs + 1, from);
-  await renameDurably(from, aside);
-  return aside;
+export async function retire(directory: string, endMs: number, from = directory): Promise<string> {
+  const retired = retiredName(directory, endMs);
+  if (await isThere(retired)) return retire(directory, endMs + 1, from);
+  await renameDurably(from, retired);
+  return retired;
+}
+
+function retiredName(directory: string, endMs: number): string {
+  return `${directory}.${new Date(endMs).toISOString().replaceAll(':', '-')}`;
 }
 
 /** Makes the complete chain in `<directory>.new` the current one. Returns where the former one is, if there was one. */
 export async function succeed(directory: string): Promise<string | undefined> {
   const next = `${directory}.new`;
-  const isEmpty = (await readdir(directory).catch(() => [])).length === 0;
-  const aside = isEmpty ? undefined : await setAside(directory, await beginOf(next));
+  const isEmpty = (await filesIn(directory)).length === 0;
+  const retired = isEmpty ? undefined : await retire(directory, await beginOf(next));
   await renameDurably(next, directory);
-  return aside;
+  return retired;
 }
 
 /** Completes the renames of a run that was killed. It deletes only a successor that was never complete. */
 export async function finishRenames(directory: string): Promise<void> {
   const [next, former] = [`${directory}.new`, `${directory}.old`];
   if (await holdsBackup(next)) await succeed(directory);
-  else await removeChain(next);
+  else await discardUnfinished(next).then(() => removeIfEmpty(next));
   if (!(await isThere(join(former, DATA_FILE)))) return;
-  if (await isThere(directory)) await setAside(directory, await beginOf(directory).catch(() => Date.now()), former);
+  if (await isThere(directory)) await retire(directory, await beginOf(directory), former);
   else await renameDurably(former, directory);
 }
 
+/** If the chain's record is damaged, the present time is the safe answer: its predecessor is then kept longer. */
 async function beginOf(directory: string): Promise<number> {
-  const { parts } = await readBackup(directory);
-  return Date.parse((parts.find(({ exact }) => exact !== false) ?? parts[0]).time);
+  try {
+    const { parts } = (await readListing(directory)).backup;
+    return Date.parse((parts.find(({ exact }) => exact !== false) ?? parts[0]).time);
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    return Date.now();
+  }
 }
 
 async function renameDurably(from: string, to: string): Promise<void> {
+  await confirmLock(from);
   await rename(from, to);
   await systemFiles.syncDirectory(dirname(to));
-}
-
-/** Returns the chains that were set aside more than `keepMs` ago. */
-export function expired({ ended }: Chains, keepMs: number): readonly EndedChain[] {
-  return ended.filter(({ endMs }) => endMs < Date.now() - keepMs);
-}
-
-/** Deletes the chains that were set aside more than `keepMs` ago, and returns their directories. */
-export async function removeOlder(chains: Chains, keepMs: number): Promise<readonly string[]> {
-  const removed: string[] = [];
-  for (const { directory } of expired(chains, keepMs)) if (await removeChain(directory)) removed.push(directory);
-  return removed;
 }

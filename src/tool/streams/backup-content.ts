@@ -17,13 +17,16 @@ import { openConfig } from './closed-stream.ts';
 export async function checkBackup(directory: string, backup: Backup, context: Context): Promise<number> {
   let messages = 0;
   for await (const kept of keptMessages(directory, backup)) messages += kept.length;
-  const { state, exact, config } = backup.parts.at(-1)!;
+  const { state, config } = backup.parts.at(-1)!;
   // A standard archive of a busy bucket has newer values too.
-  if (messages === state.messages || (exact === undefined && messages > state.messages)) return messages;
-  const problem = `the backup of ${config.name!} has ${formatCount(messages)} messages, and the stream had ${formatCount(state.messages)}`;
-  if (exact !== undefined) throw new ToolError(problem);
+  if (messages >= state.messages) return messages;
+  const problem = wrongCount(config.name!, messages, state);
   context.note(`Incomplete: ${problem}. It changed meanwhile, and only Millrace 0.3 or later can make up for that.`);
   return messages;
+}
+
+function wrongCount(stream: string, found: number, { messages }: BackupPart['state']): string {
+  return `the backup of ${stream} has ${formatCount(found)} messages, and the stream had ${formatCount(messages)}`;
 }
 
 /**
@@ -55,18 +58,24 @@ function messagesOf(
   return archivedMessages(readPart(directory, part), part.file, head);
 }
 
-/** Yields the messages of all parts, without those removed from the stream before the last backup. */
+/**
+ * Yields the messages of all parts, without those removed from the stream before the last backup.
+ * @throws {ToolError} at the end, if they differ from the cut
+ */
 export async function* keptMessages(directory: string, { parts }: Backup): AsyncGenerator<readonly ArchivedMessage[]> {
   const newest = parts.at(-1)!;
   const isKept = keeper(parts.length === 1 ? 0 : newest.state.first_seq, await removedAt(directory, newest));
-  let last = 0;
+  let [last, count] = [0, 0];
   for (const part of parts) {
     for await (const messages of messagesOf(directory, part)) {
       const kept = messages.filter(({ seq }) => seq > last && isKept(seq));
       last = Math.max(last, messages.at(-1)!.seq);
+      count += kept.length;
       if (kept.length > 0) yield kept;
     }
   }
+  if (newest.exact !== undefined && count !== newest.state.messages)
+    throw new ToolError(wrongCount(newest.config.name!, count, newest.state));
 }
 
 /** Returns a function that tells whether a sequence still existed at the last backup. Call it in ascending order. */

@@ -1,66 +1,62 @@
-/**
- * Checks the files of a backup before it is restored or continued. For a restore, it also looks for the latest backup
- * run whose files are intact.
- */
-import { stat } from 'node:fs/promises';
+/** Checks the files of a backup before it is restored. If one is damaged, it names the latest run that is intact. */
 import { join } from 'node:path';
 import { AdvisedError, describe } from '../failure.ts';
-import { restoreCommand, runAt, timeOf, type Chains, type Run } from './backup-chains.ts';
-import { CONFIG_FILE, INCREMENTS_FILE, readPart, type Backup, type BackupFile } from './backup-files.ts';
+import { restoreCommand, runAt, runsOf, timeOf, type Chains, type Run } from './backup-chains.ts';
+import { checkFile, holdsChainFiles, isDamage, readListing } from './backup-files.ts';
 
-/** Reading this much takes a small part of the time that the command needs to start. */
-const ALWAYS_READ_BYTES = 4 * 1024 * 1024;
-
-/** For each file that was read: why it is unusable, or undefined. Runs of one chain share most of their files. */
+/** For each file that was read: its damage, or undefined. Runs of one chain share most of their files. */
 type Findings = Map<string, string | undefined>;
+
+/** Finds the last run before `at`, or the newest. Undefined: all are later. @throws {ToolError} if its record is damaged */
+export async function runToRestore(chains: Chains, at: string | undefined): Promise<Run | undefined> {
+  const atMs = at === undefined ? Infinity : Date.parse(at);
+  try {
+    return await runAt(chains, atMs);
+  } catch (error) {
+    if (!isDamage(error) || (chains.retired.length === 0 && !(await holdsChainFiles(chains.directory)))) throw error;
+    throw new AdvisedError(error, await adviceFor(chains, atMs, new Map()));
+  }
+}
 
 /** @throws {ToolError} if a file is missing or its checksum is wrong */
 export async function checkFiles(run: Run, chains: Chains): Promise<void> {
   const findings: Findings = new Map();
-  const problem = await problemOf(run, findings);
-  if (problem === undefined) return;
-  const whole = await lastWholeBefore(run, chains, findings);
-  throw new AdvisedError(
-    problem,
-    whole === undefined
-      ? 'No earlier backup of this stream is whole.'
-      : `The last backup that is whole: ${restoreCommand(chains.directory)} --at ${timeOf(whole)}`,
-  );
+  const damage = await damageOf(run, findings);
+  if (damage !== undefined) throw new AdvisedError(damage, await adviceFor(chains, Date.parse(timeOf(run)), findings));
 }
 
-/**
- * Checks the files of a chain before a run adds to it, at a cost that doesn't grow with them. A file is read only if its
- * size is wrong, if it was changed after the last run, or if the whole chain is small.
- * @throws {ToolError} if a file is missing or its checksum is wrong
- */
-export async function checkCheaply(directory: string, { parts }: Backup): Promise<void> {
-  const lastRun = await stat(join(directory, parts.length > 1 ? INCREMENTS_FILE : CONFIG_FILE));
-  const isSmall = parts.reduce((sum, { bytes = Infinity }) => sum + bytes, 0) <= ALWAYS_READ_BYTES;
-  for (const part of parts) {
-    const { size, mtimeMs } = await stat(join(directory, part.file));
-    if (isSmall || size !== part.bytes || mtimeMs > lastRun.mtimeMs) await readThrough(directory, part);
+async function adviceFor(chains: Chains, atMs: number, findings: Findings): Promise<string> {
+  try {
+    const whole = await lastWholeRun(chains, atMs, findings);
+    if (whole === undefined) return 'No earlier backup of this stream is whole.';
+    return `The last backup that is whole: ${restoreCommand(chains.directory)} --at ${timeOf(whole)}`;
+  } catch (error) {
+    return `The earlier backups can't be read now: ${describe(error)}`;
   }
 }
 
-async function lastWholeBefore(run: Run, chains: Chains, findings: Findings): Promise<Run | undefined> {
-  const beforeMs = Date.parse(timeOf(run));
-  const earlier = await runAt(chains, beforeMs - 1).catch(() => undefined);
-  if (earlier === undefined || Date.parse(timeOf(earlier)) >= beforeMs) return undefined;
-  return (await problemOf(earlier, findings)) === undefined ? earlier : lastWholeBefore(earlier, chains, findings);
+async function lastWholeRun(chains: Chains, atMs: number, findings: Findings): Promise<Run | undefined> {
+  for (const { directory } of [chains, ...chains.retired.toReversed()]) {
+    const listing = await readListing(directory).catch(describeDamage);
+    if (typeof listing === 'string') continue;
+    for (const run of runsOf(directory, listing.backup).reverse())
+      if (Date.parse(timeOf(run)) <= atMs && (await damageOf(run, findings)) === undefined) return run;
+  }
+  return undefined;
 }
 
-async function problemOf({ directory, backup: { parts } }: Run, findings: Findings): Promise<string | undefined> {
+async function damageOf({ directory, backup: { parts } }: Run, findings: Findings): Promise<string | undefined> {
   const { live } = parts.at(-1)!;
   for (const file of [...parts, ...(live === undefined ? [] : [live])]) {
     const path = join(directory, file.file);
-    if (!findings.has(path)) findings.set(path, await readThrough(directory, file).catch(describe));
+    if (!findings.has(path)) findings.set(path, await checkFile(directory, file).then(() => undefined, describeDamage));
     if (findings.get(path) !== undefined) return findings.get(path);
   }
   return undefined;
 }
 
-async function readThrough(directory: string, file: BackupFile): Promise<undefined> {
-  const chunks = readPart(directory, file);
-  while ((await chunks.next()).done !== true);
-  return undefined;
+/** @throws the error, unless it shows damage */
+function describeDamage(error: unknown): string {
+  if (!isDamage(error)) throw error;
+  return describe(error);
 }

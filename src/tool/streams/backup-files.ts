@@ -1,26 +1,34 @@
 /**
  * Reads and writes the files of one backup chain: a full backup and its increments. `backup.json` and `stream.tar.s2`
  * are the full backup, in the format of the `nats` tool. `increments.json` lists the files of the increments: each has
- * the new messages and all consumers, and a second file says which messages were live. The checksum of each file is
- * stored.
+ * the new messages and all consumers, and a second file says which messages were live. The *record* of a part, in one of
+ * the two JSON files, has the checksums of the part's files, and one of itself.
+ *
+ * A killed run leaves traces that tell it from a lost file: an empty `backup.json.new` is there before the first archive,
+ * and `increments.json` before the first increment.
  */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { readdir, rm, rmdir, stat } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { StreamState } from '@nats-io/jetstream';
 import { gapsBetween } from '../../base/bytes/sequence-runs.ts';
-import { replaceDurably } from '../../base/durable-files.ts';
+import { replaceDurably, writeDurably } from '../../base/durable-files.ts';
+import { isObject, parseObject } from '../../base/json-fields.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import { readJsonFile } from '../config-file.ts';
-import { AdvisedError, ToolError } from '../failure.ts';
+import { describe, ignoreAbsence, ToolError } from '../failure.ts';
+import { confirmLock } from './backup-lock.ts';
 import type { StreamDocument } from './stream-config.ts';
 
 export const CONFIG_FILE = 'backup.json';
 /** Name that the `nats` tool expects. */
 export const DATA_FILE = 'stream.tar.s2';
 export const INCREMENTS_FILE = 'increments.json';
+/** Writing `backup.json` takes this file away, in the same step. */
+const UNFINISHED_FILE = `${CONFIG_FILE}.new`;
+const INCREMENT_FILE = /^increment-(\d+)\.(?:s2|live)$/;
 /** All files of a chain, also while they are written. */
 const CHAIN_FILE = /^(backup\.json|stream\.tar\.s2|increments\.json|increment-\d+\.(s2|live))(\.new|\.part)?$/;
 const READ_BYTES = 128 * 1024;
@@ -51,6 +59,8 @@ export interface BackupPart extends BackupFile {
   readonly live?: BackupFile | undefined;
   /** The gaps between them, as versions before 0.3 write and read them. Only the last part needs them for that. */
   readonly removed?: readonly Range[] | undefined;
+  /** The positions of the earlier parts that this part's run has read and found intact. Since version 0.7. */
+  readonly reread?: readonly number[] | undefined;
 }
 
 export interface Backup {
@@ -60,49 +70,136 @@ export interface Backup {
   readonly parts: readonly [BackupPart, ...BackupPart[]];
 }
 
-type StoredPart = Omit<BackupPart, 'time'> & { readonly time?: string };
+/** The parts of a chain, up to the first record that is damaged or missing. */
+export interface Listing {
+  readonly backup: Backup;
+  /** Set if there is such a record. */
+  readonly damage: string | undefined;
+}
+
+type PartRecord = Omit<BackupPart, 'time'> & {
+  readonly time?: string;
+  readonly created?: string;
+  readonly checksum?: string;
+};
+
+/**
+ * True if reading a chain has failed because a file is missing, or has wrong bytes. Any other error may pass, and says
+ * nothing about the chain.
+ */
+export function isDamage(error: unknown): boolean {
+  return error instanceof ToolError || (error as NodeJS.ErrnoException).code === 'ENOENT';
+}
 
 export function holdsBackup(directory: string): Promise<boolean> {
   return isThere(join(directory, CONFIG_FILE));
 }
 
-/** @throws if the answer is unknown, for example for lack of permission */
-export async function isThere(path: string): Promise<boolean> {
-  try {
-    await stat(path);
-    return true;
-  } catch (error) {
-    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return false;
-    throw error;
-  }
+/** True if the directory has any finished file of a chain. */
+export async function holdsChainFiles(directory: string): Promise<boolean> {
+  return (await filesIn(directory)).some((file) => CHAIN_FILE.test(file) && !/\.(new|part)$/.test(file));
 }
 
-/** @throws {ToolError} if its files are invalid */
+/** True if the run that began this chain was killed. Versions before 0.7 left no sign of that. */
+export async function isUnfinished(directory: string): Promise<boolean> {
+  return (await isThere(join(directory, UNFINISHED_FILE))) && !(await holdsBackup(directory));
+}
+
+/** @throws if the answer is unknown, for example for lack of permission */
+export async function isThere(path: string): Promise<boolean> {
+  return (await stat(path).catch(ignoreAbsence)) !== undefined;
+}
+
+/** Empty if the directory doesn't exist. */
+export async function filesIn(directory: string): Promise<string[]> {
+  return (await readdir(directory).catch(ignoreAbsence)) ?? [];
+}
+
+/** @throws {ToolError} if a record is damaged or missing */
 export async function readBackup(directory: string): Promise<Backup> {
-  const document = (await readJsonFile(join(directory, CONFIG_FILE))) as StoredPart & Pick<Backup, 'created'>;
-  const { created, ...whole } = document;
-  if (typeof whole.config !== 'object') throw new ToolError(`${join(directory, CONFIG_FILE)} describes no stream`);
-  const increments = join(directory, INCREMENTS_FILE);
-  const later = (await isThere(increments)) ? await readIncrements(increments) : [];
-  const dated = async (part: StoredPart): Promise<BackupPart> => ({
+  const { backup, damage } = await readListing(directory);
+  if (damage !== undefined) throw new ToolError(damage);
+  return backup;
+}
+
+/** @throws {ToolError} if the record of the full backup is damaged */
+export async function readListing(directory: string): Promise<Listing> {
+  const path = join(directory, CONFIG_FILE);
+  const record = await readJsonFile(path);
+  if (!isRecord(record)) throw new ToolError(`${path} describes no stream`);
+  if (!fitsChecksum(record))
+    throw new ToolError(
+      `${path} is damaged: its checksum is wrong (if you have edited it, remove the field "checksum")`,
+    );
+  const { records, damage } = await readIncrements(directory);
+  const partOf = async ({ checksum: _checksum, created: _created, ...part }: PartRecord): Promise<BackupPart> => ({
     ...part,
     time: part.time ?? (await stat(join(directory, part.file))).mtime.toISOString(),
   });
-  return { created, parts: [await dated({ ...whole, file: DATA_FILE }), ...(await Promise.all(later.map(dated)))] };
+  const parts = await Promise.all([partOf({ ...record, file: DATA_FILE }), ...records.map(partOf)]);
+  return { backup: { created: record.created, parts }, damage };
 }
 
-async function readIncrements(file: string): Promise<readonly StoredPart[]> {
-  try {
-    return (await readJsonFile(file)) as readonly StoredPart[];
-  } catch (error) {
-    throw new AdvisedError(error, 'To restore the full backup without its increments, move this file away.');
+async function readIncrements(directory: string): Promise<{ records: PartRecord[]; damage: string | undefined }> {
+  const path = join(directory, INCREMENTS_FILE);
+  // The directory is read before the list, because a run may add to both meanwhile.
+  const files = await readdir(directory);
+  const highest = files.reduce((most, file) => Math.max(most, Number(INCREMENT_FILE.exec(file)?.[1] ?? 0)), 0);
+  if (highest === 0 && !files.includes(INCREMENTS_FILE)) return { records: [], damage: undefined };
+  let damage: string | undefined;
+  const listed = await readJsonFile(path).catch(async (error: unknown) => {
+    if (!isDamage(error)) throw error;
+    damage = describe(error);
+    // Each record has a line of its own.
+    const lines = (await readFile(path, 'utf8').catch(ignoreAbsence))?.split(/,?\n/) ?? [];
+    return lines.slice(1).map((line) => parseObject(Buffer.from(line)));
+  });
+  const records: PartRecord[] = [];
+  for (const record of Array.isArray(listed) ? (listed as unknown[]) : [undefined]) {
+    const { archive } = filesOfPart(records.length + 1);
+    if (!isRecord(record) || record.file !== archive || !fitsChecksum(record))
+      return { records, damage: damage ?? `${path} is damaged: its record of ${archive} is wrong` };
+    records.push(record);
   }
+  // A killed run may have left one increment that is not listed.
+  if (highest > records.length + 1) damage ??= `${path} is out of date: it lacks ${filesOfPart(highest).archive}`;
+  return { records, damage };
+}
+
+function isRecord(value: unknown): value is PartRecord {
+  if (!isObject(value)) return false;
+  const { config, state, time, live } = value as Partial<PartRecord>;
+  const isDated = time === undefined || !Number.isNaN(Date.parse(time));
+  return isObject(config) && isObject(state) && isDated && (!live || typeof live.file === 'string');
+}
+
+/** The records of other tools, and of versions before 0.7, have none. */
+function fitsChecksum(record: PartRecord): boolean {
+  return record.checksum === undefined || record.checksum === checksumOf(record);
+}
+
+/** Leaves out `removed` where `live` says the same, because an older version drops it when it adds to the chain. */
+function checksumOf(record: Omit<PartRecord, 'file' | 'created'>): string {
+  const covered = { ...record, checksum: undefined, ...(record.live && { removed: undefined }) };
+  return createHash('sha256').update(JSON.stringify(covered)).digest('hex');
+}
+
+/** Call it before the first archive of a chain is written. */
+export async function prepareWhole(directory: string): Promise<void> {
+  await confirmLock(directory);
+  await mkdir(directory, { recursive: true });
+  await writeDurably(systemFiles, join(directory, UNFINISHED_FILE), '');
 }
 
 /** Writes `backup.json`. Call it last: this file makes the directory a backup. */
 export async function writeWhole(directory: string, { created, parts: [part] }: Backup): Promise<void> {
-  const document = { ...part, file: undefined, created };
-  await replaceDurably(systemFiles, join(directory, CONFIG_FILE), `${JSON.stringify(document, null, 2)}\n`);
+  const record = { ...part, file: undefined, created };
+  await replaceFile(directory, CONFIG_FILE, JSON.stringify({ ...record, checksum: checksumOf(record) }, null, 2));
+}
+
+/** Call it before the first increment of a chain is written. */
+export async function prepareIncrements(directory: string): Promise<void> {
+  await replaceFile(directory, INCREMENTS_FILE, '[]');
 }
 
 export async function writeIncrements(directory: string, { parts: [, ...later] }: Backup): Promise<void> {
@@ -112,8 +209,13 @@ export async function writeIncrements(directory: string, { parts: [, ...later] }
   const removed: Range[] = [];
   for (const range of await removedAt(directory, last)) if (removed.push(range) > MAX_LISTED_RANGES) break;
   if (removed.length <= MAX_LISTED_RANGES) listed[listed.length - 1] = { ...last, removed };
-  const lines = listed.map((part) => JSON.stringify(part));
-  await replaceDurably(systemFiles, join(directory, INCREMENTS_FILE), `[\n${lines.join(',\n')}\n]\n`);
+  const lines = listed.map((part) => JSON.stringify({ ...part, checksum: checksumOf(part) }));
+  await replaceFile(directory, INCREMENTS_FILE, `[\n${lines.join(',\n')}\n]`);
+}
+
+async function replaceFile(directory: string, file: string, text: string): Promise<void> {
+  await confirmLock(directory);
+  await replaceDurably(systemFiles, join(directory, file), `${text}\n`);
 }
 
 /** Names the files of the part at `position` of a chain. */
@@ -124,18 +226,24 @@ export function filesOfPart(position: number): { readonly archive: string; reado
 
 /** Removes the files of a part that its chain doesn't list. */
 export async function discardPart(directory: string, position: number): Promise<void> {
+  await confirmLock(directory);
   for (const file of Object.values(filesOfPart(position))) await rm(join(directory, file), { force: true });
 }
 
-/** Deletes the files of a chain, and its directory unless a user has put others there. False: there were none. */
-export async function removeChain(directory: string): Promise<boolean> {
-  if (!(await isThere(directory))) return false;
-  const all = await readdir(directory);
-  // `backup.json` sorts first. Without it, a chain that is half deleted doesn't pass for a backup.
-  const own = all.filter((file) => CHAIN_FILE.test(file)).sort();
-  for (const file of own) await rm(join(directory, file));
-  if (own.length === all.length) await rmdir(directory);
-  return own.length > 0;
+/** Removes the files of a chain that was never finished, and leaves its directory. A backup stays as it is. */
+export async function discardUnfinished(directory: string): Promise<void> {
+  await confirmLock(directory);
+  if (await holdsBackup(directory)) return;
+  for (const file of (await chainFilesIn(directory)).reverse()) await rm(join(directory, file));
+}
+
+/** Leaves out the files that a user has put there. `backup.json` and `backup.json.new` come first. */
+export async function chainFilesIn(directory: string): Promise<string[]> {
+  return (await filesIn(directory)).filter((file) => CHAIN_FILE.test(file)).sort();
+}
+
+export async function removeIfEmpty(directory: string): Promise<void> {
+  if ((await readdir(directory).catch(ignoreAbsence))?.length === 0) await rmdir(directory);
 }
 
 /** Returns the sequences after the first message that were not live at the part's cut, ascending. */
@@ -155,4 +263,10 @@ export async function* readPart(directory: string, { file, sha256 }: BackupFile)
   if (sha256 !== undefined && hash.digest('hex') !== sha256) {
     throw new ToolError(`${path} is damaged: its checksum is wrong`);
   }
+}
+
+/** @throws {ToolError} if its checksum is wrong */
+export async function checkFile(directory: string, file: BackupFile): Promise<void> {
+  const chunks = readPart(directory, file);
+  while ((await chunks.next()).done !== true);
 }

@@ -7,7 +7,15 @@ import { open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Context } from '../context.ts';
 import { apiCode, INVALID_JSON } from '../failure.ts';
-import { discardPart, filesOfPart, type Backup, type BackupFile, type BackupPart } from './backup-files.ts';
+import {
+  discardPart,
+  filesOfPart,
+  prepareIncrements,
+  type Backup,
+  type BackupFile,
+  type BackupPart,
+} from './backup-files.ts';
+import { confirmLock } from './backup-lock.ts';
 import { openSnapshot, type BackupRequest, type Transfer } from './snapshot.ts';
 
 const OTHER_HISTORY = 10225;
@@ -35,6 +43,7 @@ export async function receiveIncrement(
   const unable = 'increments need Millrace 0.3 or later, for this backup and the one before';
   const { identity, state } = parts.at(-1)!;
   if (identity === undefined) return unable;
+  if (parts.length === 1) await prepareIncrements(directory);
   let transfer: Transfer | undefined;
   try {
     const after = { identity, last_seq: state.last_seq, last_ts: state.last_ts };
@@ -89,6 +98,9 @@ export async function writeWholly(
 ): Promise<BackupFile> {
   const partial = join(directory, `${file}.part`);
   const hash = createHash('sha256');
+  await confirmLock(directory);
+  // A run that has lost its lock may still have the former file open.
+  await rm(partial, { force: true });
   const handle = await open(partial, 'w');
   try {
     for await (const chunk of chunks) {
@@ -97,6 +109,7 @@ export async function writeWholly(
       written?.(chunk.length);
     }
     await handle.sync();
+    await confirmLock(directory);
     await rename(partial, join(directory, file));
   } finally {
     await handle.close();

@@ -49,7 +49,13 @@ export function leftFolderText({ directory, backup, stream }: LeftFolder): strin
   return `An interrupted restore of ${stream} has left ${messages} in ${directory}. A restore with --merge takes them along. If ${stream} has been restored without them, get them with: ${restoreCommand(directory)} --name ${stream}_NEWER --subjects ${stream}_NEWER`;
 }
 
-/** A folder that can't be removed does no harm: the restored stream proves that it has the messages. */
 export async function removeLeftFolder({ directory }: LeftFolder): Promise<void> {
-  await rm(dirname(directory), { recursive: true }).catch(() => undefined);
+  try {
+    await rm(directory, { recursive: true });
+    // Another directory there may be a copy that could not be read, and so was not taken along.
+    const rest = await readdir(dirname(directory), { withFileTypes: true });
+    if (rest.every((entry) => entry.isFile())) await rm(dirname(directory), { recursive: true });
+  } catch {
+    // A folder that stays does no harm: the restored stream proves that it has the messages.
+  }
 }

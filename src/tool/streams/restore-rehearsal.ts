@@ -6,7 +6,7 @@ import type { Context } from '../context.ts';
 import { describe, ToolError } from '../failure.ts';
 import { formatBytes } from '../units.ts';
 import type { Run } from './backup-chains.ts';
-import { verify } from './backup.ts';
+import { verify } from './backup-rereading.ts';
 import { isClosed, openConfig } from './closed-stream.ts';
 import type { StreamDocument } from './stream-config.ts';
 

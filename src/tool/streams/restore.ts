@@ -6,7 +6,8 @@ import type { Context } from '../context.ts';
 import { ToolError } from '../failure.ts';
 import { argument, count, flag, list, text, time } from '../parameters/index.ts';
 import { formatCountOf } from '../units.ts';
-import { chainsOf, runAt, timeOf, type Chains, type Run } from './backup-chains.ts';
+import { chainsOf, timeOf, type Chains, type Run } from './backup-chains.ts';
+import { runToRestore } from './backup-damage.ts';
 import { BucketRenaming, bucketPrefixOf } from './bucket-renaming.ts';
 import { PLACEMENT_OPTIONS } from './config-options.ts';
 import type { Restoration, RestoreJob } from './restoration.ts';
@@ -65,7 +66,7 @@ async function chosenRun(
   { directory, at }: { readonly directory: string; readonly at: string | undefined },
   context: Context,
 ): Promise<Run> {
-  const run = await runAt(chains, at === undefined ? Infinity : Date.parse(at));
+  const run = await runToRestore(chains, at);
   if (run === undefined) throw new ToolError(`${directory} has no backup from before ${at!}`);
   if (at !== undefined || run.isGone) context.note(`Taking the backup of ${timeOf(run)} from ${run.directory}.`);
   return run;

@@ -12,7 +12,7 @@ import { identityOf, type Ancestor, type Lineage } from './newcomers.ts';
 import { sendArchive } from './send-archive.ts';
 import type { StreamDocument } from './stream-config.ts';
 
-interface Source extends Pick<Run, 'directory' | 'backup'> {
+interface Source extends Pick<Run, 'directory' | 'backup' | 'isAdjusted'> {
   /** The content to send in the backup's place, and the names of the holdings that are part of it. */
   readonly merged?: { readonly content: ArchiveContent; readonly holdings: readonly string[] } | undefined;
   /** Undefined unless the backup must be fitted to another kind of server. */
@@ -53,7 +53,7 @@ async function archiveOf(api: ApiClient, stream: string, source: Source): Promis
   // By these, a later run knows what the stream has got. No mirror or source has copied from such an identity.
   const marks = (merged?.holdings ?? []).map((name): Ancestor => [name, 0]);
   if (identity === undefined && api.isOurs) marks.push([identityOf(backup), state.last_seq]);
-  if (backup.parts.length === 1 && !hasSources(backup) && !renaming && marks.length === 0) {
+  if (backup.parts.length === 1 && !hasSources(backup) && !renaming && marks.length === 0 && !source.isAdjusted) {
     return readPart(directory, backup.parts[0]);
   }
   return encodeArchive(withAncestors(merged?.content ?? (await contentFor(stream, source)), marks));

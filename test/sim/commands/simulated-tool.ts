@@ -74,6 +74,7 @@ export function runCommand(
         if (delayed === undefined) send(message);
         else {
           void delayed.then(() => {
+            delayed = undefined;
             send(message);
           });
         }

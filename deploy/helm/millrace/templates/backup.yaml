@@ -24,6 +24,7 @@ spec:
             - name: backup
               {{- include "millrace.image" (dict "root" . "image" .Values.container.image) | nindent 14 }}
               args: [server, backup, /backup{{ with .Values.backup.keep }}, --keep={{ . }}{{ end }}]
+              terminationMessagePolicy: FallbackToLogsOnError
               env:
                 {{- include "millrace.clientEnv" . | nindent 16 }}
                 {{- include "millrace.env" .Values.backup.env | nindent 16 }}

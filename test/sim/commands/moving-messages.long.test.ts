@@ -1,0 +1,149 @@
+/** Backs up an account while messages move between its streams, and looks for each of them after the restore. */
+import assert from 'node:assert/strict';
+import { byTier } from '../../harness/seeds.ts';
+import type { Client } from '../clients/client.ts';
+import { addConsumer, api, fetch, streamInfo } from '../clients/jetstream.ts';
+import { createStream, scenario } from '../scenario.ts';
+import type { Stage } from '../stage.ts';
+import { Crew, Trial } from './killed-command.ts';
+import { runCommand } from './simulated-tool.ts';
+
+const JOBS = 20;
+/** Within this time, a mirror or source confirms its messages, and their queue removes them. */
+const CONFIRMED_MS = 2500;
+const QUEUE = { retention: 'workqueue' };
+
+class Account {
+  readonly crew: Crew;
+  readonly #stage: Stage;
+  readonly #client: Client;
+  readonly #trial: Trial;
+  readonly #backups: string;
+
+  constructor(stage: Stage) {
+    this.crew = new Crew(stage);
+    this.#stage = stage;
+    this.#client = stage.operator.admin;
+    this.#trial = new Trial(stage, 0);
+    this.#backups = this.#trial.directory();
+  }
+
+  /** Creates the stream JOBS with its jobs, and a stream for their dead letters. */
+  async furnish(letters: string): Promise<void> {
+    await createStream(this.#stage, 'JOBS', QUEUE);
+    await createStream(this.#stage, letters, {
+      subjects: ['dead.>'],
+      metadata: { 'millrace.accept_dead_letters': 'true' },
+    });
+    assert.ok(await addConsumer(this.#client, 'JOBS.worker', { metadata: { 'millrace.dead_letter': 'dead' } }));
+    await this.crew.fill(this.#client, 'JOBS', JOBS);
+  }
+
+  async fail(batch: number): Promise<void> {
+    for (const { reply } of await fetch(this.#stage.world, this.#client, {
+      consumer: 'JOBS.worker',
+      batch,
+      expiresMs: 5,
+    }))
+      await this.#client.request(reply, '+TERM', { timeoutMs: 1000 });
+  }
+
+  redrive(): Promise<unknown> {
+    return api(this.#client, 'CONSUMER.REDRIVE.JOBS.worker', { count: 1 });
+  }
+
+  /** Holds each request for a stream's archive or state until `step` has taken effect. Resolves with the output. */
+  async backUpDuring(step: () => Promise<unknown>): Promise<string> {
+    const { world } = this.#stage;
+    const delay = (_count: number, head: string): Promise<unknown> | undefined =>
+      /STREAM\.(SNAPSHOT|INFO)/.test(head) ? step().then(() => world.sleep(CONFIRMED_MS)) : undefined;
+    const { code, text } = await runCommand(world, `server backup ${this.#backups}`, { delay });
+    assert.equal(code, 0, text);
+    return text;
+  }
+
+  async loseAndRestore(other: string): Promise<void> {
+    for (const name of [other, 'JOBS']) assert.ok(await api(this.#client, `STREAM.DELETE.${name}`));
+    await this.#trial.run(`server restore ${this.#backups}`);
+    await this.#stage.world.sleep(10_000);
+  }
+
+  async payloadsOf(stream: string): Promise<string[]> {
+    const { state } = (await streamInfo(this.#client, stream))!;
+    const payloads: string[] = [];
+    for (let seq = state.first_seq; seq <= state.last_seq; seq++) {
+      const found = await api<{ message: { data: string } }>(this.#client, `STREAM.MSG.GET.${stream}`, { seq });
+      if (found !== undefined) payloads.push(atob(found.message.data));
+    }
+    return payloads;
+  }
+
+  async assertHasAllJobs(letters: string): Promise<void> {
+    await this.loseAndRestore(letters);
+    assert.equal(new Set([...(await this.payloadsOf('JOBS')), ...(await this.payloadsOf(letters))]).size, JOBS);
+  }
+}
+
+// The name of the other stream sorts before that of the queue, or after it.
+for (const other of byTier({ merge: ['A'], all: ['A', 'Z'] })) {
+  scenario(`a backup has each job that dies into ${other} meanwhile`, { nodes: 1 }, async (stage) => {
+    const account = new Account(stage);
+    await account.furnish(other);
+    assert.doesNotMatch(await account.backUpDuring(() => account.fail(1)), /kept changing/);
+    await account.assertHasAllJobs(other);
+  });
+
+  scenario(`a backup has each job that is redriven from ${other} meanwhile`, { nodes: 1 }, async (stage) => {
+    const account = new Account(stage);
+    await account.furnish(other);
+    await account.fail(JOBS);
+    await stage.world.sleep(1000);
+    assert.doesNotMatch(await account.backUpDuring(() => account.redrive()), /kept changing/);
+    await account.assertHasAllJobs(other);
+  });
+
+  for (const retention of byTier({ merge: ['workqueue'], all: ['workqueue', 'interest'] })) {
+    for (const [kind, config] of Object.entries({
+      mirror: { mirror: { name: 'JOBS' } },
+      source: { sources: [{ name: 'JOBS' }] },
+    })) {
+      scenario(
+        `the ${kind} ${other} of a busy ${retention} stream is restored without a gap, and continues`,
+        { nodes: 1 },
+        async (stage) => {
+          const account = new Account(stage);
+          const { crew } = account;
+          const { admin } = stage.operator;
+          await createStream(stage, 'JOBS', { retention });
+          await createStream(stage, other, config);
+          await stage.world.sleep(2000);
+          await crew.fill(admin, 'JOBS', 3);
+          await account.backUpDuring(() => crew.fill(admin, 'JOBS', 3));
+          await account.loseAndRestore(other);
+          const restored = [...new Set(await account.payloadsOf(other))];
+          assert.deepEqual(restored, crew.stored.get('JOBS'));
+          await crew.fill(admin, 'JOBS', 5);
+          await stage.world.sleep(5000);
+          assert.deepEqual([...new Set(await account.payloadsOf(other))], crew.stored.get('JOBS'));
+        },
+      );
+    }
+  }
+}
+
+scenario(
+  'a backup says so if jobs keep moving both ways, and the next one has them all',
+  { nodes: 1 },
+  async (stage) => {
+    const account = new Account(stage);
+    await account.furnish('A');
+    await account.fail(JOBS / 2);
+    const both = async (): Promise<void> => {
+      await account.fail(1);
+      await account.redrive();
+    };
+    assert.match(await account.backUpDuring(both), /JOBS and A kept changing/);
+    assert.doesNotMatch(await account.backUpDuring(() => Promise.resolve()), /kept changing/);
+    await account.assertHasAllJobs('A');
+  },
+);
