@@ -6,6 +6,7 @@ import { ConsumerGroup } from './consumer-group.ts';
 import { advisories, attempts, groupWith, place, summary } from './scenario.ts';
 
 const MAX_DELIVERIES = '$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES.S.C';
+const NAKED = '$JS.EVENT.ADVISORY.CONSUMER.MSG_NAKED.S.C';
 
 test('a message not acked in time is delivered again with a new consumer sequence', async () => {
   const group = await groupWith({ ackWaitMs: 500 }, 2);
@@ -69,16 +70,35 @@ test('a message without attempts left gives one advisory and awaits no ack, but 
   assert.equal(group.info().numRedelivered, 0);
 });
 
-test('a nak of the last allowed attempt gives the "max deliveries" advisory at the next pull', async () => {
-  const group = await groupWith({ maxDeliver: 1 }, 2);
-  group.pull();
-  const [message] = await group.run(10);
-  group.ack(message!.reply, '-NAK');
-  group.outlet.take();
-  group.pull();
-  const sent = await group.run(20);
-  assert.deepEqual(summary(sent), [MAX_DELIVERIES, 'inbox m2']);
-});
+for (const nak of ['-NAK', '-NAK {"delay":60000000000}']) {
+  test(`${nak} of the last attempt gives the advisory without a pull, and only once`, async () => {
+    const group = await groupWith({ maxDeliver: 1 }, 1);
+    group.pull();
+    const [message] = await group.run(10);
+    group.ack(message!.reply, nak);
+    assert.deepEqual(summary(await group.run(20)), [NAKED, MAX_DELIVERIES]);
+    group.ack(message!.reply, nak);
+    group.pull();
+    assert.deepEqual(await group.run(20), []);
+  });
+
+  test(`${nak} of the last attempt makes room within max_ack_pending`, async () => {
+    const group = await groupWith({ maxDeliver: 1, maxAckPending: 1 }, 2);
+    group.pull({ batch: 2 });
+    const [message] = await group.run(10);
+    group.ack(message!.reply, nak);
+    assert.deepEqual(attempts(await group.run(20)), ['2#1']);
+  });
+
+  test(`a late ${nak} of an earlier attempt does not end the last one`, async () => {
+    const group = await groupWith({ maxDeliver: 2, ackWaitMs: 100 }, 1);
+    group.pull({ batch: 3 });
+    const [first] = await group.run(150);
+    group.ack(first!.reply, nak);
+    assert.deepEqual(summary(await group.run(20)), [NAKED]);
+    assert.deepEqual(summary(await group.run(100)), [MAX_DELIVERIES]);
+  });
+}
 
 test('with max_deliver, each attempt is committed before it is sent, and its ack wait begins only then', async () => {
   const group = await groupWith({ ackWaitMs: 100, maxDeliver: 2 }, 1);

@@ -185,13 +185,14 @@ export class Acks {
     this.#effects.advise({ kind: 'naked', attempt: attemptOf(tokens) });
     // The next attempt is already waiting to be sent.
     if (held.has(seq)) return;
-    // A late nak of an earlier attempt must not take the message from the worker that has it now.
-    if (jobs !== undefined && tokens.attempts < attempts) return;
+    const isLast = ledger.isLast(attempts);
+    // A late nak of an earlier attempt must not take a job from the worker that has it now, or end a last attempt.
+    if ((jobs !== undefined || isLast) && tokens.attempts < attempts) return;
     // A delayed message, or one without further attempts, may make room for a new one.
-    if (jobs !== undefined && ledger.full) this.#effects.mayDeliver = true;
+    if ((jobs !== undefined || isLast) && ledger.full) this.#effects.mayDeliver = true;
     const delayMs = askedMs || configuredDelayMs(jobs, attempts);
-    if (jobs !== undefined && ledger.isLast(attempts)) {
-      // No attempt follows, so neither the key nor the dead letter waits for a delay or a pull request.
+    if (isLast) {
+      // No attempt follows, so the advisory, the key and the dead letter don't wait for a delay or a pull request.
       redelivery.delete(seq);
       ledger.giveUp(seq, attempts);
     } else if (delayMs > 0) {
