@@ -3,11 +3,14 @@
  * The reference server knows only the identity.
  */
 import { headerValue } from '../base/headers/header-block.ts';
+import { parseWholeNumber } from '../base/whole-number.ts';
 import type { CopyEnd, StreamConfig } from '../stream/index.ts';
 
 const IDENTITY = 'Nats-Stream-Identity';
 /** In a mirror's request: `<last sequence> <sequence of its newest message> <time of that, in microseconds>`. */
 const MIRROR_END = 'Millrace-Mirror-End';
+/** In the request of a source that was restored without a lineage: when it last copied, in microseconds. */
+const COPIED_AT = 'Millrace-Copied-At';
 /** In the answer of an origin that has checked the mirror's end. */
 const STORAGE = 'Millrace-Origin-Storage';
 
@@ -17,6 +20,8 @@ export interface Copied {
   readonly identity: string;
   /** Only for a mirror. */
   readonly end?: CopyEnd | undefined;
+  /** Only for a source. See `copiedBeforeBackupUs`. */
+  readonly beforeBackupUs?: number | undefined;
 }
 
 /** The facts about an origin that the headers of its answer carry. */
@@ -27,16 +32,18 @@ export interface OriginFacts {
   readonly storage: StreamConfig['storage'] | undefined;
 }
 
-export function copiedLines({ identity, end }: Copied): string {
+export function copiedLines({ identity, end, beforeBackupUs }: Copied): string {
   const endLine = end === undefined ? '' : `${MIRROR_END}: ${end.lastSeq} ${end.newestSeq} ${end.newestUs}\r\n`;
-  return `${IDENTITY}: ${identity}\r\n${endLine}`;
+  const timeLine = beforeBackupUs === undefined ? '' : `${COPIED_AT}: ${beforeBackupUs}\r\n`;
+  return `${IDENTITY}: ${identity}\r\n${endLine}${timeLine}`;
 }
 
 export function readCopied(headers: Buffer): Copied {
   const numbers = /^(\d{1,16}) (\d{1,16}) (\d{1,16})$/.exec(headerValue(headers, MIRROR_END) ?? '');
   const [, lastSeq = 0, newestSeq = 0, newestUs = 0] = numbers?.map(Number) ?? [];
   const end = numbers === null ? undefined : { lastSeq, newestSeq, newestUs };
-  return { identity: headerValue(headers, IDENTITY) ?? '', end };
+  const timeUs = parseWholeNumber(headerValue(headers, COPIED_AT) ?? '');
+  return { identity: headerValue(headers, IDENTITY) ?? '', end, beforeBackupUs: timeUs > 0 ? timeUs : undefined };
 }
 
 export function originHeaders({ identity, storage }: OriginFacts): Buffer {

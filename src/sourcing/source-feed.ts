@@ -4,7 +4,13 @@
  */
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { leastTtl, type StreamInstance, type StreamSource, type SubmissionOutcome } from '../stream/index.ts';
+import {
+  copiedBeforeBackupUs,
+  leastTtl,
+  type StreamInstance,
+  type StreamSource,
+  type SubmissionOutcome,
+} from '../stream/index.ts';
 import type { AckReply } from './ack-reply.ts';
 import type { OriginStart } from './consumer-request.ts';
 import type { Copied } from './history-headers.ts';
@@ -83,7 +89,8 @@ export class SourceFeed implements UpstreamSink {
   }
 
   copied(): Copied {
-    return { identity: this.#stream.sourcePosition(this.#index)?.identity ?? '' };
+    const identity = this.#stream.sourcePosition(this.#index)?.identity ?? '';
+    return { identity, beforeBackupUs: copiedBeforeBackupUs(this.#stream, this.#index) };
   }
 
   /** Always false: the origin itself compares identities. */

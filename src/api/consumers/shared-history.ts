@@ -7,7 +7,7 @@ import type { TimestampUs } from '../../base/brand.ts';
 import { HOUR_MS, US_PER_MS } from '../../base/time/units.ts';
 import type { ConsumerConfigRequest } from '../../consumer/index.ts';
 import { originHeaders, readCopied } from '../../sourcing/index.ts';
-import { continuesCopy, lastSharedSeq } from '../../stream/index.ts';
+import { continuesCopy, lastRestoredSeq, lastSharedSeq } from '../../stream/index.ts';
 import { failure, type Answer, type StreamCall } from '../call.ts';
 
 /** Readers reconnect within this time after a rescue. Later, a start beyond the stream's end is taken literally. */
@@ -26,12 +26,13 @@ export const UNCHECKED: SharedHistory = { ok: true, lastSharedSeq: Infinity, hea
  * it is refused unless it shares them all. @throws {UnavailableError}
  */
 export async function sharedHistory({ request, stream }: StreamCall): Promise<SharedHistory> {
-  const { identity: copied, end } = readCopied(request.headers);
+  const { identity: copied, end, beforeBackupUs } = readCopied(request.headers);
   const identity = await stream.identity();
   const headers = originHeaders({ identity, storage: end && stream.config.storage });
   // A stream that began as a mirror has the messages and sequences of its origin, and takes its place after a move.
   const isSame = copied === '' || copied === identity || copied === stream.originIdentity;
-  const sharedSeq = isSame ? Infinity : lastSharedSeq(copied, identity, stream.lineage().ancestors);
+  const knownSeq = isSame ? Infinity : lastSharedSeq(copied, identity, stream.lineage().ancestors);
+  const sharedSeq = knownSeq ?? (beforeBackupUs === undefined ? undefined : lastRestoredSeq(stream, beforeBackupUs));
   // A leader that was replaced, and doesn't know it yet, may lack messages that the mirror has.
   if (end !== undefined && end.lastSeq > stream.state().lastSeq) await stream.readBarrier();
   const isShared =

@@ -14,6 +14,7 @@ import {
   type Lineage,
   MAX_CHOSEN_SEQ,
   MAX_MESSAGE_BYTES,
+  RestoredPositions,
   SequencedBatchWriter,
   readLineage,
   storedMessageBytes,
@@ -61,6 +62,7 @@ export class RestoreSession {
   #lastSeq = 0;
   /** Undefined for a backup of the reference server, or of version 0.1. */
   #lineage: Lineage | undefined;
+  readonly #positions = new RestoredPositions();
   #receivedBytes = 0;
   /** Why the backup can't be loaded. Its remaining chunks are ignored. */
   #problem: string | undefined;
@@ -158,7 +160,8 @@ export class RestoreSession {
     this.#closeBatch();
     this.#parts.push({ consumer: '', body: emptySequencedBatch((this.#lastSeq + 1) as Seq) }, ...this.#consumers);
     await this.#sendParts();
-    const problem = this.#lineage && (await this.#options.target.sendLineage(this.#options.assignment, this.#lineage));
+    const lineage = this.#lineage ?? this.#positions.lineage();
+    const problem = lineage && (await this.#options.target.sendLineage(this.#options.assignment, lineage));
     if (problem !== undefined) throw new ArchiveError(problem);
     if (this.#ended) return;
     const answer = await this.#options.request.complete();
@@ -208,6 +211,7 @@ export class RestoreSession {
     const bytes = storedMessageBytes(subject.length, headers.length, payload.length);
     if (!this.#writer.accepts(seq, bytes)) this.#closeBatch();
     this.#writer.add(seq, message.timestampUs as TimestampUs, { subject, headers, payload });
+    if (this.#lineage === undefined) this.#positions.add(headers, message.timestampUs);
     this.#lastSeq = Math.max(this.#lastSeq, seq);
   }
 
