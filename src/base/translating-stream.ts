@@ -1,11 +1,14 @@
 /** Connects a socket to a stream that translates its bytes, for example by decompressing them. */
 import type { Duplex } from 'node:stream';
 
+const sockets = new WeakMap<Duplex, Duplex>();
+
 /**
  * Passes the socket's bytes to `received`, and its end and errors to `stream`. The socket stays paused until the stream
  * resumes it.
  */
 export function translateSocket(socket: Duplex, stream: Duplex, received: (chunk: Buffer) => void): void {
+  sockets.set(stream, socketBelow(socket));
   socket.on('data', received);
   socket.on('end', () => stream.push(null));
   socket.on('error', (error) => {
@@ -15,4 +18,9 @@ export function translateSocket(socket: Duplex, stream: Duplex, received: (chunk
     stream.destroy();
   });
   socket.pause();
+}
+
+/** Returns the socket below all translations of `stream`, which may be the stream itself. */
+export function socketBelow(stream: Duplex): Duplex {
+  return sockets.get(stream) ?? stream;
 }

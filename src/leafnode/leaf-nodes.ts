@@ -205,9 +205,11 @@ export class LeafNodes {
     this.#migration?.watch();
   }
 
-  /** Applies reloaded remotes. Undefined: the configuration has no leaf links any more. */
+  /** Applies reloaded remotes and limits. Undefined: the configuration has no leaf links any more. */
   reload(options: LeafNodeOptions | undefined): void {
     this.#options = options ?? { ...this.#options, remotes: [] };
+    for (const connection of this.#connections) connection.readLimits();
+    if (this.#parts.cluster !== undefined) this.#announceUrls();
     this.linkRemotes();
   }
 

@@ -59,7 +59,6 @@ export class LinkConnection implements TransportOwner {
   readonly transport: Transport;
   readonly parser: LinkParser;
   readonly liveness: ConnectionLiveness;
-  /** The current limits. They are read from the configuration again at every tick. */
   limits: LinkLimits;
   /** The last error that the other side sent. */
   complaint: string | undefined;
@@ -201,7 +200,6 @@ export class LinkConnection implements TransportOwner {
 
   tick(nowMs: number): void {
     if (this.#closed) return;
-    this.#readLimits();
     const { expiry } = this.#user;
     if (expiry !== undefined && realTime(this.context.runtime).wallUs() >= expiry.atMs * 1000) {
       this.close('Authentication Expired', expiry.error);
@@ -210,8 +208,10 @@ export class LinkConnection implements TransportOwner {
     const { transport, limits } = this;
     const { writer } = transport;
     const pulse = this.#pulse;
-    pulse.observe(nowMs, { receivedBytes: this.#receivedBytes, stalledMs: writer.stalledMs(nowMs) });
-    if (pulse.isStuck({ deadlineMs: limits.writeDeadlineMs, writeBytes: writer.pendingBytes - writer.gatheredBytes })) {
+    transport.observeProgress(nowMs);
+    pulse.observe(nowMs, { receivedBytes: this.#receivedBytes, progressMs: transport.lastProgressMs });
+    const write = { bytes: writer.pendingBytes - writer.gatheredBytes, ageMs: writer.writingMs(nowMs) };
+    if (pulse.isStuck(write, limits.writeDeadlineMs)) {
       transport.evict('Slow Consumer (Write Deadline)');
       return;
     }
@@ -260,7 +260,8 @@ export class LinkConnection implements TransportOwner {
     return this.#stream instanceof CompressedStream ? this.#stream.receivedBytes : this.transport.receivedBytes;
   }
 
-  #readLimits(): void {
+  /** Call this after a reload. */
+  readLimits(): void {
     const { maxPayload, maxControlLine } = this.limits;
     this.limits = this.context.limits();
     if (this.limits.maxPayload === maxPayload && this.limits.maxControlLine === maxControlLine) return;

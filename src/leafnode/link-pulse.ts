@@ -3,7 +3,6 @@
  * limit, so every byte that arrives counts as a sign of life, and a side that only receives reports regularly that data
  * is arriving.
  */
-import { FULL_SOCKET_MS } from './time-limits.ts';
 
 /** After this many received bytes a receipt is due. Far more than a receipt, so that receipts don't answer receipts. */
 const RECEIPT_BYTES = 256;
@@ -16,7 +15,6 @@ export class LinkPulse {
   #heardMs: number;
   #receivedBytes = 0;
   #receiptedBytes = 0;
-  #stalledMs = 0;
   #observedMs: number;
 
   constructor(nowMs: number) {
@@ -24,12 +22,10 @@ export class LinkPulse {
     this.#observedMs = nowMs;
   }
 
-  /** `receivedBytes`: all bytes since the link began. `stalledMs`: for how long the current write has waited. */
-  observe(nowMs: number, { receivedBytes, stalledMs }: { receivedBytes: number; stalledMs: number }): void {
-    const hasDrained = this.#stalledMs >= FULL_SOCKET_MS && stalledMs <= nowMs - this.#observedMs;
-    if (receivedBytes > this.#receivedBytes || hasDrained) this.#heardMs = nowMs;
+  /** `receivedBytes`: all bytes since the link began. `progressMs`: when the other side was last seen to read. */
+  observe(nowMs: number, { receivedBytes, progressMs }: { receivedBytes: number; progressMs: number }): void {
+    this.#heardMs = receivedBytes > this.#receivedBytes ? nowMs : Math.max(this.#heardMs, progressMs);
     this.#receivedBytes = receivedBytes;
-    this.#stalledMs = stalledMs;
     this.#observedMs = nowMs;
   }
 
@@ -38,10 +34,10 @@ export class LinkPulse {
     return this.#observedMs - this.#heardMs;
   }
 
-  /** True if the current write of `writeBytes` has made no progress that can be seen within the deadline. */
-  isStuck({ deadlineMs, writeBytes }: { deadlineMs: number; writeBytes: number }): boolean {
-    const deadlines = this.getsReceipts ? 1 : Math.max(1, Math.ceil(writeBytes / LEAST_BYTES_PER_DEADLINE));
-    return Math.min(this.#stalledMs, this.silentMs) >= deadlineMs * deadlines;
+  /** True if the current write has made no progress that can be seen within the deadline. */
+  isStuck(write: { readonly bytes: number; readonly ageMs: number }, deadlineMs: number): boolean {
+    const deadlines = this.getsReceipts ? 1 : Math.max(1, Math.ceil(write.bytes / LEAST_BYTES_PER_DEADLINE));
+    return Math.min(write.ageMs, this.silentMs) >= deadlineMs * deadlines;
   }
 
   /** Returns true if the caller must send a receipt now. */

@@ -260,7 +260,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     this.#pulls?.sent(message);
     transport.gathered();
     const isNearlyFull = pending > maxPending * STALL_SHARE || (hasBacklog && share.isLow);
-    if (isNearlyFull && writer.stalledMs(context.runtime.monotonicMs()) < FAST_WRITE_MS) {
+    if (isNearlyFull && writer.writingMs(context.runtime.monotonicMs()) < FAST_WRITE_MS) {
       publisher?.stall?.();
     }
     return true;

@@ -24,8 +24,6 @@ export const FAST_LINK_MS = 10;
  * A link that has accepted no data for this long is not fast. It then loses messages instead of stalling publishers.
  */
 export const FAST_WRITE_MS = 50;
-/** A write that has waited for this long is in a full socket: when it ends, the other side has taken bytes. */
-export const FULL_SOCKET_MS = 400;
 /** A tested link must answer within this time, plus some round trips. */
 export const LINK_TEST_MS = 500;
 
@@ -40,4 +38,4 @@ export const IDLE_SUBJECT_MS = MINUTE_MS;
 /** Interval in which held pull requests look whether the link is back. */
 export const RELINK_CHECK_MS = 50;
 
-assertAscending({ FAST_WRITE_MS, FULL_SOCKET_MS, LINK_TEST_MS });
+assertAscending({ FAST_WRITE_MS, LINK_TEST_MS });

@@ -211,8 +211,7 @@ export class Server {
     await this.#startWebSocket();
     await this.#frontEnd.listen();
     this.#listeners.opened('client', { port: this.#frontEnd.port });
-    this.#cluster?.setClientUrls(this.#listeners.urls('client'), this.#listeners.urls('websocket'));
-    this.#introduction.noteUrls();
+    this.#advertise();
     await this.#startLeafNodes();
     this.#welcomeClients();
     this.#writePortsFile();
@@ -275,6 +274,10 @@ export class Server {
         leafNodes: this.#leafNodes,
         leafNodesWanted: () => {
           if (this.#state.listening) this.#startLeafNodes().catch(this.#parts.fatal);
+        },
+        advertise: () => {
+          // A server that is stopping has withdrawn its addresses.
+          if (this.#state.listening && (this.#draining ?? this.#stopping) === undefined) this.#advertise();
         },
         portsDirectoryChanged: () => {
           this.#writePortsFile();
@@ -380,7 +383,7 @@ export class Server {
       this.#stoppedStreams = new StoppedStreams(cluster, { runtime: this.#runtime, logger: this.#logger });
     }
     cluster.onNodesChange(() => {
-      if (this.#introduction.noteUrls() && this.#state.listening) this.#frontEnd.broadcastInfo();
+      this.#updateInfo();
     });
     shareSubjects(options, this.#jetStreamParts);
     const [runtime, meter] = [this.#runtime, this.#machine.memory];
@@ -534,6 +537,16 @@ export class Server {
     // The server may have been reloaded or stopped in the meantime.
     if (this.#state.options.leafNodes !== options) this.#leafNodes.reload(this.#state.options.leafNodes);
     if (this.#stopping !== undefined) this.#leafNodes.close();
+  }
+
+  /** Tells the other nodes this server's addresses for clients, and its own clients what has changed. */
+  #advertise(): void {
+    this.#cluster?.setClientUrls(this.#listeners.urls('client'), this.#listeners.urls('websocket'));
+    this.#updateInfo();
+  }
+
+  #updateInfo(): void {
+    if (this.#introduction.noteChanges() && this.#state.listening) this.#frontEnd.broadcastInfo();
   }
 
   #welcomeClients(): void {

@@ -10,9 +10,7 @@ import { CR, LF, SPACE } from './bytes.ts';
 import { type ChunkPool, MAX_CHUNK_BYTES, MIN_CHUNK_BYTES } from './chunk-pool.ts';
 import type { Message } from './message.ts';
 
-/**
- * Maximum bytes per write. The write deadline counts a completed write as progress, so writes must not be too large.
- */
+/** Maximum bytes per write. Its chunks are freed only at its end, and TLS keeps a copy of them until then. */
 const MAX_WRITE_BYTES = 1024 * 1024;
 /** Room for `HMSG` with its blanks, two sizes of at most ten digits, and three line ends. */
 const FRAMING_BYTES = 40;
@@ -69,8 +67,8 @@ export class ProtocolWriter {
     return this.#gatheredBytes;
   }
 
-  /** Returns for how long the transport has accepted nothing although output was pending. */
-  stalledMs(nowMs: number): number {
+  /** Returns the age of the current write, or 0 if there is none. */
+  writingMs(nowMs: number): number {
     return this.#writingSinceMs === undefined ? 0 : nowMs - this.#writingSinceMs;
   }
 

@@ -99,6 +99,9 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
   #operationsRead = 0;
   /** Undefined if the log does not include lines about clients. */
   #trace: ClientTrace | undefined;
+  /** The fields of the last INFO that depend on the client's listener or login, and can change. */
+  #toldMaxPayload = 0;
+  #toldAuthRequired = false;
 
   constructor(stream: Duplex, incoming: Incoming, context: ConnectionContext) {
     const { runtime, limits } = context;
@@ -330,26 +333,43 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
   /** Checks the client's login again after users or accounts have changed. */
   reviewLogin(): void {
     this.#session.reviewLogin();
+    this.#updateInfo();
   }
 
   /** `lameDuck`: tells this client alone to use another server. */
   sendInfo(changes: { readonly lameDuck?: boolean } = {}): void {
     const { identity } = this.#session;
     const known = this.#session.greeted;
+    this.#toldMaxPayload = this.#session.maxPayload;
+    this.#toldAuthRequired = this.#context.authenticator.advertised;
     this.#writer.bytes(
       formatInfo(
         { ...this.#context.serverInfo(), ...changes },
         {
           clientId: this.connectionId,
           clientIp: this.host,
-          maxPayload: this.#session.maxPayload,
-          authRequired: this.#context.authenticator.advertised,
+          maxPayload: this.#toldMaxPayload,
+          authRequired: this.#toldAuthRequired,
           nonce: this.nonce,
           account: known ? { name: identity.account, isSystem: identity.isSystemAccount } : undefined,
         },
       ),
     );
     this.#transport.gathered();
+  }
+
+  /** Sends INFO if the last one is out of date. A reload changes limits and logins in steps, so this waits for its end. */
+  #updateInfo(): void {
+    if (!this.#isInfoStale()) return;
+    this.#context.runtime.soon(() => {
+      if (this.#isInfoStale()) this.sendInfo();
+    });
+  }
+
+  #isInfoStale(): boolean {
+    if (!this.takesInfo) return false;
+    const { advertised } = this.#context.authenticator;
+    return this.#toldMaxPayload !== this.#session.maxPayload || this.#toldAuthRequired !== advertised;
   }
 
   sendError(text: string): void {
@@ -372,6 +392,7 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
   /** Call this when CONNECT was accepted or limits changed, because the parser's rules depend on them. */
   settingsChanged(): void {
     this.parser.setSettings(this.#session.parserSettings);
+    this.#updateInfo();
   }
 
   /** Does what depends on time: sends PINGs, and closes clients that do not answer, read or log in. */
@@ -392,6 +413,8 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
         this.#send('PING\r\n', 'PING');
         return;
       case 'stale':
+        // The PINGs may still wait behind output that the client is reading.
+        if (nowMs - this.#transport.lastProgressMs < this.limits.pingIntervalMs * this.limits.pingMax) return;
         this.#context.statistics.staleConnections++;
         this.close('Stale Connection', ERR.staleConnection);
     }

@@ -31,7 +31,9 @@ export const FIRST_PING_MS = 2_000;
 export const ROUND_TRIP_AGE_MS = HOUR_MS;
 /** How long a publisher is paused when a receiver of its messages is about to be overrun. */
 export const STALL_MS = 5;
-/** While the share for output is used up, a client is closed if a write to it has made no progress for this long. */
+/** A write that has waited for this long is in a full socket: when it ends, the other side has taken bytes. */
+export const FULL_SOCKET_MS = 400;
+/** While the share for output is used up, a client is closed if one write to it takes this long. */
 export const SHORT_WRITE_DEADLINE_MS = 2_000;
 /** How long a client or a linked server can still read its last line before its stream is destroyed. */
 export const LINGER_MS = 500;
@@ -77,7 +79,7 @@ export const RETURN_MS = 500;
 /** Step 3: after this time, the server refuses clients that still reconnect to it. They know no other node. */
 export const MAX_RETURNS_MS = 1_000;
 
-assertAscending({ MIN_TICK_MS, MAX_TICK_MS, SHORT_WRITE_DEADLINE_MS });
+assertAscending({ MIN_TICK_MS, FULL_SOCKET_MS, MAX_TICK_MS, SHORT_WRITE_DEADLINE_MS });
 assertAscending({ LINGER_MS, HANDOVER_MS, SHUTDOWN_MS });
 assertAscending({ DEVICE_LINGER_MS, MAX_DEVICE_LINGER_MS });
 assertAscending({ CLOSE_POLL_MS, QUIET_MS, OPEN_PULL_MS, OPEN_REQUEST_MS, CLIENT_TIMEOUT_MS });

@@ -135,7 +135,10 @@ test('lowered limits hold for connections that exist, and surplus ones are close
   await until('two are closed', () => clients.filter(({ closed }) => closed).length === 2);
   for (const client of clients) {
     if (client.closed) assert.equal(client.received, "-ERR 'maximum connections exceeded'\r\n");
-    else assert.equal(await client.roundTrip('PUB a 11\r\n'), "-ERR 'Maximum Payload Violation'\r\n");
+    else {
+      await client.expect('"max_payload":10,');
+      assert.equal(await client.roundTrip('PUB a 11\r\n'), "-ERR 'Maximum Payload Violation'\r\n");
+    }
   }
   await server.frontEnd.close();
 });

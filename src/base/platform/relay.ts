@@ -1,12 +1,16 @@
-/** A TCP relay through which tests hold up, delay or break the connections to a port on loopback. */
+/** A TCP relay through which tests hold up, delay, throttle or break the connections to a port on loopback. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 const LOOPBACK = '127.0.0.1';
+/** A throttled connection forwards its bytes in slices that take at most this long. */
+const SLICE_MS = 50;
 
 export interface RelayOptions {
   /** The time that bytes take in each direction. */
   readonly delayMs?: number;
+  /** The most that each connection carries in each direction. */
+  readonly bytesPerSecond?: number;
   /** Names the origin of a new connection, so that `hold` can choose by it. The connection waits for that. */
   readonly originOf?: (incoming: Socket) => Promise<string | undefined>;
 }
@@ -20,15 +24,18 @@ interface Connection {
 }
 
 export class Relay {
+  forwardedBytes = 0;
   readonly #listener = createServer({ noDelay: true, pauseOnConnect: true });
   readonly #connections = new Set<Connection>();
   readonly #targetPort: number;
   readonly #delayMs: number;
+  readonly #bytesPerMs: number;
   #isHeld: (origin: string | undefined) => boolean = () => false;
 
-  private constructor(targetPort: number, { delayMs = 0, originOf }: RelayOptions) {
+  private constructor(targetPort: number, { delayMs = 0, bytesPerSecond = Infinity, originOf }: RelayOptions) {
     this.#targetPort = targetPort;
     this.#delayMs = delayMs;
+    this.#bytesPerMs = bytesPerSecond / 1000;
     // A failed accept loses one connection, which its origin opens again.
     this.#listener.on('error', () => undefined);
     this.#listener.on('connection', (incoming) => {
@@ -90,16 +97,26 @@ export class Relay {
   #dial(connection: Connection): Socket {
     const outgoing = connect({ host: LOOPBACK, port: this.#targetPort, noDelay: true });
     this.#closeWith(outgoing, connection);
-    this.#forward({ from: connection.incoming, to: outgoing });
-    this.#forward({ from: outgoing, to: connection.incoming });
+    this.#forward(connection, { from: connection.incoming, to: outgoing });
+    this.#forward(connection, { from: outgoing, to: connection.incoming });
     return outgoing;
   }
 
-  #forward({ from, to }: Record<'from' | 'to', Socket>): void {
-    from.on('data', (bytes) => {
+  #forward(connection: Connection, { from, to }: Record<'from' | 'to', Socket>): void {
+    from.on('data', (read: Buffer) => {
+      const bytes = this.#bytesPerMs === Infinity ? read : this.#takeSlice(connection, from, read);
+      this.forwardedBytes += bytes.length;
       if (this.#delayMs === 0) to.write(bytes);
       else setTimeout(() => to.write(bytes), this.#delayMs);
     });
+  }
+
+  /** Returns the first slice of `read`, and pauses the socket for the time that the slice takes. */
+  #takeSlice(connection: Connection, socket: Socket, read: Buffer): Buffer {
+    const slice = read.subarray(0, Math.ceil(this.#bytesPerMs * SLICE_MS));
+    socket.pause().unshift(read.subarray(slice.length));
+    setTimeout(() => this.#isHeld(connection.origin) || socket.resume(), slice.length / this.#bytesPerMs);
+    return slice;
   }
 
   #closeWith(socket: Socket, connection: Connection): void {

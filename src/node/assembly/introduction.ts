@@ -21,8 +21,8 @@ export class Introduction {
   readonly #state: ServerState;
   readonly #identity: ServerIdentity;
   readonly #listeners: Listeners;
-  /** The addresses in INFO at the last call of `noteUrls`. */
-  #notedUrls = '';
+  /** The fields of INFO at the last call of `noteChanges`. */
+  #noted = '';
 
   constructor(state: ServerState, identity: ServerIdentity, listeners: Listeners) {
     this.#listeners = listeners;
@@ -53,11 +53,14 @@ export class Introduction {
     };
   }
 
-  /** Returns whether the addresses in INFO have changed since the last call. Clients report each INFO as a change. */
-  noteUrls(): boolean {
-    const before = this.#notedUrls;
-    this.#notedUrls = JSON.stringify([this.#connectUrls('client'), this.#connectUrls('websocket')]);
-    return this.#notedUrls !== before;
+  /** Returns whether the fields of INFO have changed since the last call. Clients report each INFO as a change. */
+  noteChanges(): boolean {
+    const before = this.#noted;
+    // A planned stop chooses its own moment to announce lame duck mode.
+    this.#noted = JSON.stringify(
+      [this.info('client'), this.info('websocket')].map((info) => ({ ...info, lameDuck: false })),
+    );
+    return this.#noted !== before;
   }
 
   #common() {

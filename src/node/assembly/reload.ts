@@ -35,6 +35,8 @@ export interface ReloadedParts {
   readonly leafNodes: LeafNodes | undefined;
   /** Called when a server without leaf links has got its first remote. */
   readonly leafNodesWanted: () => void;
+  /** Tells clients and other nodes about changes to the fields of INFO. */
+  readonly advertise: () => void;
   readonly portsDirectoryChanged: () => void;
 }
 
@@ -80,6 +82,7 @@ function apply(parts: ReloadedParts, options: ServerOptions): void {
   parts.node?.cluster.reconfigure({ routes: routesOf(options), tags: options.serverTags });
   if (parts.budget !== undefined && options.jetStream !== undefined) raise(parts.budget, options.jetStream);
   reloadLogins(parts, before);
+  parts.advertise();
   parts.leafNodes?.reload(options.leafNodes);
   if (parts.leafNodes === undefined && options.leafNodes !== undefined) parts.leafNodesWanted();
   frontEnd.protocolLogChanged();

@@ -17,7 +17,7 @@ const ALWAYS_ADMITTED = 256;
 export interface MemoryHolder {
   readonly unparsedBytes: number;
   /** Undefined if the connection stays open however slowly its peer reads. */
-  readonly output: Pick<ProtocolWriter, 'pendingBytes' | 'stalledMs'> | undefined;
+  readonly output: Pick<ProtocolWriter, 'pendingBytes' | 'writingMs'> | undefined;
   /** Both close the connection, which frees its memory at once. */
   evictSlowReader(): void;
   evict(why: string): void;
@@ -70,11 +70,11 @@ export class ClientMemory {
     }
   }
 
-  /** Closes clients that read nothing, if their output keeps others from being served. Call it regularly. */
+  /** Closes clients that read slowly or not at all, if their output keeps others from being served. Call it regularly. */
   review(nowMs: number): void {
     if (!this.budget.shares.output.isUsedUp) return;
     for (const holder of this.#holders) {
-      if ((holder.output?.stalledMs(nowMs) ?? 0) > SHORT_WRITE_DEADLINE_MS) holder.evictSlowReader();
+      if ((holder.output?.writingMs(nowMs) ?? 0) > SHORT_WRITE_DEADLINE_MS) holder.evictSlowReader();
     }
   }
 

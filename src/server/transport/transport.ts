@@ -11,6 +11,7 @@ import { type ChunkPool, type CloseReason, type Message, ProtocolWriter } from '
 import type { Flushable, Publisher, TurnEnd } from '../../router/index.ts';
 import type { ClientMemory } from './client-memory.ts';
 import { ConnectionMemory, type StreamLayers } from './connection-memory.ts';
+import { PeerProgress } from './peer-progress.ts';
 import { ReadGate } from './read-gate.ts';
 import type { Linger, TransportKind } from './transport-kinds.ts';
 
@@ -99,6 +100,8 @@ export class Transport implements Flushable {
   #lingering: Timer | undefined;
   /** At most this much of the pending output is paced. */
   #pacedBytes = 0;
+  /** Undefined until a tick finds a write that waits. */
+  #progress: PeerProgress | undefined;
 
   constructor(
     stream: Duplex,
@@ -271,11 +274,24 @@ export class Transport implements Flushable {
     if (bytes > maxBytes * BEHIND_SHARE) this.gate.holdUntilDrained(this.writer);
   }
 
+  /** When the peer was last seen to read output that had to wait for it. */
+  get lastProgressMs(): number {
+    return this.#progress?.lastMs ?? -Infinity;
+  }
+
+  /** Brings `lastProgressMs` up to date. `tick` includes this. */
+  observeProgress(nowMs: number): void {
+    const writingMs = this.writer.writingMs(nowMs);
+    if (writingMs > 0) this.#progress ??= new PeerProgress(this.#stream);
+    this.#progress?.observe(nowMs, writingMs);
+  }
+
   /** Evicts the peer if a write has made no progress within the deadline. */
   tick(nowMs: number): void {
     if (this.gate.isPaused) this.silentSinceMs = nowMs;
-    if (this.writer.stalledMs(nowMs) >= this.#owner.limits.writeDeadlineMs)
-      this.evict('Slow Consumer (Write Deadline)');
+    this.observeProgress(nowMs);
+    const stalledMs = Math.min(this.writer.writingMs(nowMs), nowMs - this.lastProgressMs);
+    if (stalledMs >= this.#owner.limits.writeDeadlineMs) this.evict('Slow Consumer (Write Deadline)');
   }
 
   /** Sets `idleUntilMs`, unless the transport needs ticks itself. There may be thousands of idle connections. */

@@ -47,6 +47,8 @@ export class Client {
   /** Number of connections so far. */
   connections = 0;
   isConnected = false;
+  /** Called for each INFO after the login. */
+  onInfo: ((info: Record<string, unknown>) => void) | undefined;
   readonly #world: World;
   readonly #options: ClientOptions;
   readonly #subscriptions = new Map<number, Subscription>();
@@ -170,6 +172,7 @@ export class Client {
   #line(line: string): void {
     if (line === 'PING') this.#write('PONG\r\n');
     else if (line.startsWith('INFO ') && !this.isConnected) this.#logIn();
+    else if (line.startsWith('INFO ')) this.onInfo?.(JSON.parse(line.slice('INFO '.length)) as Record<string, unknown>);
     else if (line.startsWith('-ERR')) this.#world.history.note(this.name, line);
   }
 

@@ -157,3 +157,48 @@ scenario(
     await createStream(stage, 'NEW', large);
   },
 );
+
+scenario(
+  'connected clients get one INFO for each reload that changes it, and none for other reloads',
+  {
+    nodes: 3,
+    settings: 'max_payload: 9000',
+    accounts: 'SMALL { limits { max_payload: 1000 }, users: [{ user: small, password: secret }] }',
+  },
+  async (stage) => {
+    const { world } = stage;
+    const node = world.node('n1');
+    const clients = [
+      stage.client('plain', { node }),
+      stage.client('limited', { node, user: 'small' }),
+      stage.client('elsewhere', { node: world.node('n2') }),
+    ];
+    await world.sleep(1000);
+    const told = async (field: string, change: (config: string) => string): Promise<unknown[][]> => {
+      const values = clients.map((client) => {
+        const own: unknown[] = [];
+        client.onInfo = (info) => own.push(info[field]);
+        return own;
+      });
+      node.reload(change);
+      await world.sleep(1000);
+      return values;
+    };
+    const limits = (server: number, account: number) => (config: string) =>
+      config
+        .replace(/(?<!\{ )max_payload: \d+/, `max_payload: ${server}`)
+        .replace(/(?<=\{ max_payload: )\d+/, `${account}`);
+    assert.deepEqual(await told('max_payload', limits(8000, 1000)), [[8000], [], []]);
+    assert.deepEqual(await told('max_payload', limits(8000, 5000)), [[], [5000], []]);
+    assert.deepEqual(await told('max_payload', limits(4000, 3000)), [[4000], [3000], []]);
+    assert.deepEqual(await told('max_payload', (config) => `${config}\nmax_connections: 99`), [[], [], []]);
+    const urls = await told('connect_urls', (config) => `${config}\nclient_advertise: "front.test:1234"`);
+    for (const own of urls)
+      assert.deepEqual(
+        own.map((list) => String(list).includes('front.test:1234')),
+        [true],
+      );
+    const hidden = await told('connect_urls', (config) => config.replace('routes: [', 'no_advertise: true, routes: ['));
+    assert.deepEqual(hidden[0], [undefined]);
+  },
+);
