@@ -331,6 +331,22 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
+    isNoticeable: true,
+    what: 'A nak of the last attempt ends it at once, whatever its delay. A late nak of an earlier attempt does not.',
+    why: 'The reference server holds back MAX_DELIVERIES, and a place in `max_ack_pending`, until the delay has passed and a client pulls.',
+  },
+  {
+    topic: 'Configuration',
+    what: 'Connected clients get a new INFO when a reload or a JWT changes its fields, such as their `max_payload`.',
+    why: 'Clients of the reference server keep the old limit: they refuse messages below a raised one, and are disconnected by a lowered one.',
+  },
+  {
+    topic: 'Reading',
+    what: '`write_deadline` disconnects a client only if it reads nothing for that long, and its PINGs may wait while it reads.',
+    why: 'The reference server also disconnects clients that read steadily over a slow line.',
+  },
+  {
+    topic: 'Consumers',
     what: 'A consumer with `last_per_subject` continues after a subject that was purged.',
     why: 'The reference server answers a request with `no_wait` with 404, although there are more messages.',
     scenario: scenario(
@@ -798,7 +814,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
-    what: 'Sources continue where they were when their stream, or its origin, is restored from a backup.',
+    what: 'Sources continue where they were when their stream, or its origin, is restored from a backup. Backups of the reference server have [exceptions](rare-cases.md#sources-in-backups-of-nats-server).',
     why: 'The reference server takes all messages again, so finished jobs return to a work queue.',
   },
   {

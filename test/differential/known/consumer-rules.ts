@@ -25,6 +25,23 @@ const ACK_STATE = /^(ack_floor\.|num_ack_pending|num_redelivered)/;
 
 export const CONSUMER_RULES: readonly KnownDifference[] = [
   {
+    row: 'A nak of the last attempt',
+    diverges: true,
+    explains: (mismatch, evidence) => {
+      const { step, answer, before } = evidence;
+      if (step.kind !== 'ack' || (step.as !== 'later' && step.as !== 'again')) return false;
+      const maxDeliver = before.consumers[step.name]?.config['max_deliver'];
+      const deliveries = done(evidence, 'pull', 'ack')
+        .filter((past) => past.step.name === step.name)
+        .flatMap((past) => memberOf(past.answer, 'pulled') ?? past.answer);
+      const isLastAttempt = (delivery: unknown): boolean =>
+        memberOf(delivery, 'seq') === memberOf(answer, 'acked') &&
+        Number(memberOf(delivery, 'attempts')) >= Number(maxDeliver);
+      const isAboutAcks = consumerAt(mismatch, evidence, ACK_STATE)?.name === step.name;
+      return isAboutAcks && Number(maxDeliver) > 0 && deliveries.some(isLastAttempt);
+    },
+  },
+  {
     row: 'The stream sequences in `delivered` and `ack_floor`',
     diverges: false,
     explains: (mismatch, evidence) => {
