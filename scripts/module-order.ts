@@ -27,7 +27,7 @@ const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
 const WITHOUT_CLUSTER = ['consumer', 'kv', 'sourcing'];
 
 /** The folders of raft/. Each may import only the later ones. */
-const RAFT_FOLDERS = ['host', 'group', 'core'];
+const RAFT_FOLDERS = ['host', 'group', 'fitness', 'core'];
 
 /** A module is imported through its index.ts, or through one of these files. Those of base/ are imported one by one. */
 const OTHER_ENTRIES = [

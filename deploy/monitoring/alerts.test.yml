@@ -124,6 +124,32 @@ tests:
             exp_annotations:
               summary: 'Consumer C of S has messages and makes no progress for 10m 0s'
               runbook_url: http://localhost:9090/user/docs/operations.md#a-consumer-is-stuck
+  - name: MillraceDiskStalled
+    interval: 1m
+    input_series:
+      - { series: 'millrace_disk_wait_seconds{instance="n1"}', values: '0 30' }
+      - { series: 'millrace_disk_wait_seconds{instance="n2"}', values: '0 3' }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: MillraceDiskStalled
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: n1 }
+            exp_annotations:
+              summary: 'The disk of n1 has not answered for 30s'
+              runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unfit-to-lead
+  - name: MillraceUnfitToLead
+    interval: 30s
+    input_series:
+      - { series: 'millrace_unfit{instance="n1", cause="diskSlow"}', values: '0x10 1 0 1 0 1 0 1 0 1 0' }
+      - { series: 'millrace_unfit{instance="n2", cause="starved"}', values: '0x14 1 0x5' }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: MillraceUnfitToLead
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: n1, cause: diskSlow }
+            exp_annotations:
+              summary: 'n1 is often or always unfit to lead: diskSlow'
+              runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unfit-to-lead
   - name: MillraceUnhealthy
     interval: 1m
     input_series:

@@ -556,6 +556,7 @@ export namespace millrace {
         incarnation: number;
         receiverIncarnation: number;
         receiverCounter: number;
+        vitals?: (millrace.Vitals.$Properties|null);
         static encode(message: millrace.Beat.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Beat & millrace.Beat.$Shape;
     }
@@ -564,9 +565,68 @@ export namespace millrace {
             incarnation?: (number|null);
             receiverIncarnation?: (number|null);
             receiverCounter?: (number|null);
+            vitals?: (millrace.Vitals.$Properties|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.Beat.$Properties;
+    }
+    interface IVitals extends millrace.Vitals.$Properties {
+    }
+    class Vitals {
+        constructor(properties?: millrace.Vitals.$Properties);
+        $unknowns?: Uint8Array[];
+        clockMs: number;
+        isVoter: boolean;
+        diskPeakMs: number;
+        diskMeanMs: number;
+        diskKibPerSecond: number;
+        tickDelayMs: number;
+        wantsDiskProbe: boolean;
+        lateBeats: millrace.Vitals.LateBeats.$Properties[];
+        unheard: string[];
+        reached: string[];
+        ailment: number;
+        isRecovering: boolean;
+        cutFrom: string[];
+        static encode(message: millrace.Vitals.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Vitals & millrace.Vitals.$Shape;
+    }
+    namespace Vitals {
+        interface $Properties {
+            clockMs?: (number|null);
+            isVoter?: (boolean|null);
+            diskPeakMs?: (number|null);
+            diskMeanMs?: (number|null);
+            diskKibPerSecond?: (number|null);
+            tickDelayMs?: (number|null);
+            wantsDiskProbe?: (boolean|null);
+            lateBeats?: (millrace.Vitals.LateBeats.$Properties[]|null);
+            unheard?: (string[]|null);
+            reached?: (string[]|null);
+            ailment?: (number|null);
+            isRecovering?: (boolean|null);
+            cutFrom?: (string[]|null);
+            $unknowns?: Uint8Array[];
+        }
+        type $Shape = millrace.Vitals.$Properties;
+        interface ILateBeats extends millrace.Vitals.LateBeats.$Properties {
+        }
+        class LateBeats {
+            constructor(properties?: millrace.Vitals.LateBeats.$Properties);
+            $unknowns?: Uint8Array[];
+            node: string;
+            count: number;
+            static encode(message: millrace.Vitals.LateBeats.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Vitals.LateBeats & millrace.Vitals.LateBeats.$Shape;
+        }
+        namespace LateBeats {
+            interface $Properties {
+                node?: (string|null);
+                count?: (number|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = millrace.Vitals.LateBeats.$Properties;
+        }
     }
     interface IJournalCounter extends millrace.JournalCounter.$Properties {
     }

@@ -2708,6 +2708,7 @@ export const millrace = $root.millrace = (() => {
         Beat.prototype.incarnation = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         Beat.prototype.receiverIncarnation = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         Beat.prototype.receiverCounter = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        Beat.prototype.vitals = null;
         Beat.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
@@ -2721,6 +2722,8 @@ export const millrace = $root.millrace = (() => {
                 writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.receiverIncarnation);
             if (message.receiverCounter != null && $Object.hasOwnProperty.call(message, "receiverCounter") && (typeof message.receiverCounter === "object" ? message.receiverCounter.low || message.receiverCounter.high : message.receiverCounter !== 0))
                 writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.receiverCounter);
+            if (message.vitals != null && $Object.hasOwnProperty.call(message, "vitals"))
+                $root.millrace.Vitals.encode(message.vitals, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -2780,6 +2783,12 @@ export const millrace = $root.millrace = (() => {
                             delete message.receiverCounter;
                         continue;
                     }
+                case 4: {
+                        if (wireType !== 2)
+                            break;
+                        message.vitals = $root.millrace.Vitals.decode(reader, reader.size(), $undefined, _depth + 1, message.vitals);
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -2797,6 +2806,318 @@ export const millrace = $root.millrace = (() => {
             return message;
         };
         return Beat;
+    })();
+    millrace.Vitals = (function() {
+        const Vitals = function (properties) {
+            this.lateBeats = [];
+            this.unheard = [];
+            this.reached = [];
+            this.cutFrom = [];
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        Vitals.prototype.clockMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        Vitals.prototype.isVoter = false;
+        Vitals.prototype.diskPeakMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        Vitals.prototype.diskMeanMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        Vitals.prototype.diskKibPerSecond = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        Vitals.prototype.tickDelayMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        Vitals.prototype.wantsDiskProbe = false;
+        Vitals.prototype.lateBeats = $util.emptyArray;
+        Vitals.prototype.unheard = $util.emptyArray;
+        Vitals.prototype.reached = $util.emptyArray;
+        Vitals.prototype.ailment = 0;
+        Vitals.prototype.isRecovering = false;
+        Vitals.prototype.cutFrom = $util.emptyArray;
+        Vitals.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.clockMs != null && $Object.hasOwnProperty.call(message, "clockMs") && (typeof message.clockMs === "object" ? message.clockMs.low || message.clockMs.high : message.clockMs !== 0))
+                writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.clockMs);
+            if (message.isVoter != null && $Object.hasOwnProperty.call(message, "isVoter") && message.isVoter !== false)
+                writer.uint32(/* id 2, wireType 0 =*/16).bool(message.isVoter);
+            if (message.diskPeakMs != null && $Object.hasOwnProperty.call(message, "diskPeakMs") && (typeof message.diskPeakMs === "object" ? message.diskPeakMs.low || message.diskPeakMs.high : message.diskPeakMs !== 0))
+                writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.diskPeakMs);
+            if (message.diskMeanMs != null && $Object.hasOwnProperty.call(message, "diskMeanMs") && (typeof message.diskMeanMs === "object" ? message.diskMeanMs.low || message.diskMeanMs.high : message.diskMeanMs !== 0))
+                writer.uint32(/* id 4, wireType 0 =*/32).uint64(message.diskMeanMs);
+            if (message.diskKibPerSecond != null && $Object.hasOwnProperty.call(message, "diskKibPerSecond") && (typeof message.diskKibPerSecond === "object" ? message.diskKibPerSecond.low || message.diskKibPerSecond.high : message.diskKibPerSecond !== 0))
+                writer.uint32(/* id 5, wireType 0 =*/40).uint64(message.diskKibPerSecond);
+            if (message.tickDelayMs != null && $Object.hasOwnProperty.call(message, "tickDelayMs") && (typeof message.tickDelayMs === "object" ? message.tickDelayMs.low || message.tickDelayMs.high : message.tickDelayMs !== 0))
+                writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.tickDelayMs);
+            if (message.wantsDiskProbe != null && $Object.hasOwnProperty.call(message, "wantsDiskProbe") && message.wantsDiskProbe !== false)
+                writer.uint32(/* id 7, wireType 0 =*/56).bool(message.wantsDiskProbe);
+            if (message.lateBeats != null && message.lateBeats.length)
+                for (let i = 0; i < message.lateBeats.length; ++i)
+                    $root.millrace.Vitals.LateBeats.encode(message.lateBeats[i], writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+            if (message.unheard != null && message.unheard.length)
+                for (let i = 0; i < message.unheard.length; ++i)
+                    writer.uint32(/* id 9, wireType 2 =*/74).string(message.unheard[i]);
+            if (message.reached != null && message.reached.length)
+                for (let i = 0; i < message.reached.length; ++i)
+                    writer.uint32(/* id 10, wireType 2 =*/82).string(message.reached[i]);
+            if (message.ailment != null && $Object.hasOwnProperty.call(message, "ailment") && message.ailment !== 0)
+                writer.uint32(/* id 11, wireType 0 =*/88).uint32(message.ailment);
+            if (message.isRecovering != null && $Object.hasOwnProperty.call(message, "isRecovering") && message.isRecovering !== false)
+                writer.uint32(/* id 12, wireType 0 =*/96).bool(message.isRecovering);
+            if (message.cutFrom != null && message.cutFrom.length)
+                for (let i = 0; i < message.cutFrom.length; ++i)
+                    writer.uint32(/* id 13, wireType 2 =*/106).string(message.cutFrom[i]);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        Vitals.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.Vitals();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.clockMs = value;
+                        else
+                            delete message.clockMs;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.isVoter = value;
+                        else
+                            delete message.isVoter;
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.diskPeakMs = value;
+                        else
+                            delete message.diskPeakMs;
+                        continue;
+                    }
+                case 4: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.diskMeanMs = value;
+                        else
+                            delete message.diskMeanMs;
+                        continue;
+                    }
+                case 5: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.diskKibPerSecond = value;
+                        else
+                            delete message.diskKibPerSecond;
+                        continue;
+                    }
+                case 6: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.tickDelayMs = value;
+                        else
+                            delete message.tickDelayMs;
+                        continue;
+                    }
+                case 7: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.wantsDiskProbe = value;
+                        else
+                            delete message.wantsDiskProbe;
+                        continue;
+                    }
+                case 8: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.lateBeats && message.lateBeats.length))
+                            message.lateBeats = [];
+                        message.lateBeats.push($root.millrace.Vitals.LateBeats.decode(reader, reader.size(), $undefined, _depth + 1));
+                        continue;
+                    }
+                case 9: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.unheard && message.unheard.length))
+                            message.unheard = [];
+                        message.unheard.push(reader.stringVerify());
+                        continue;
+                    }
+                case 10: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.reached && message.reached.length))
+                            message.reached = [];
+                        message.reached.push(reader.stringVerify());
+                        continue;
+                    }
+                case 11: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.uint32())
+                            message.ailment = value;
+                        else
+                            delete message.ailment;
+                        continue;
+                    }
+                case 12: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.isRecovering = value;
+                        else
+                            delete message.isRecovering;
+                        continue;
+                    }
+                case 13: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.cutFrom && message.cutFrom.length))
+                            message.cutFrom = [];
+                        message.cutFrom.push(reader.stringVerify());
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        Vitals.LateBeats = (function() {
+            const LateBeats = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            LateBeats.prototype.node = "";
+            LateBeats.prototype.count = 0;
+            LateBeats.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.node);
+                if (message.count != null && $Object.hasOwnProperty.call(message, "count") && message.count !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.count);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            LateBeats.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.millrace.Vitals.LateBeats();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.node = value;
+                            else
+                                delete message.node;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.count = value;
+                            else
+                                delete message.count;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+            return LateBeats;
+        })();
+        return Vitals;
     })();
     millrace.JournalCounter = (function() {
         const JournalCounter = function (properties) {

@@ -84,6 +84,7 @@ function chooseSuccessor(call: Call, candidates: readonly NodeId[]): Successor {
   const fitting = backend.cluster
     .nodes()
     .filter(({ node, up }) => up && node !== backend.node && candidates.includes(node))
+    .filter(({ node }) => backend.cluster.host.fitness.whyUnfit(node) === undefined)
     .find((info) => wanted.every((tag) => hasTag(info, tag)));
   if (fitting === undefined || (cluster !== '' && cluster !== backend.clusterName)) {
     return { ok: false, error: NO_REPLACEMENT };
@@ -98,5 +99,8 @@ function preferredSuccessor(backend: ApiBackend, candidates: readonly NodeId[], 
   if (node === backend.node) {
     return { ok: false, error: noSuitablePeers(`preferred server ${shown} is already leader`) };
   }
+  const cause = backend.cluster.host.fitness.whyUnfit(node);
+  if (cause !== undefined)
+    return { ok: false, error: noSuitablePeers(`preferred server ${shown} is unfit to lead: ${cause}`) };
   return backend.isUp(node) ? { ok: true, node } : { ok: false, error: NO_REPLACEMENT };
 }

@@ -12,6 +12,13 @@ export interface Timer {
   unref?(): void;
 }
 
+/** How much of its machine the process has used so far. */
+export interface ProcessUsage {
+  readonly processorMs: number;
+  /** Read from and written to disks. Reads from the page cache don't count. */
+  readonly diskBytes: number;
+}
+
 export interface Runtime {
   /** Monotonic clock in milliseconds, with a fraction. It never jumps, and only differences are meaningful. */
   monotonicMs(): number;
@@ -34,6 +41,8 @@ export interface Runtime {
   readonly real?: Runtime;
   /** Defined if a test can hold back the time of streams and consumers: by how much it has done so. See `elapsedMs`. */
   heldMs?(): number;
+  /** Defined if the machine counts it. */
+  usage?(): ProcessUsage;
 }
 
 /** The monotonic clock for the time of streams and consumers. It stands almost still while a test holds that back. */
@@ -103,6 +112,8 @@ class SystemClock {
   }
 }
 
+/** The unit in which the system counts the disk traffic of a process. */
+const BLOCK_BYTES = 512;
 const RESOLVED = Promise.resolve();
 const systemClock = new SystemClock();
 
@@ -151,6 +162,11 @@ export class SystemRuntime implements Runtime {
 
   random(): number {
     return Math.random();
+  }
+
+  usage(): ProcessUsage {
+    const { userCPUTime, systemCPUTime, fsRead, fsWrite } = process.resourceUsage();
+    return { processorMs: (userCPUTime + systemCPUTime) / 1000, diskBytes: (fsRead + fsWrite) * BLOCK_BYTES };
   }
 }
 

@@ -132,6 +132,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
         );
       },
     });
+    this.host.fitness.hasRoom = (peer, storage) =>
+      this.#knownNodes.descriptionOf(peer)?.[storage === 'file' ? 'filesFull' : 'memoryFull'] !== true;
     this.#firstContact = new FirstContact({
       runtime,
       calls: this.calls,
@@ -198,6 +200,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
       logger,
       assignment: (group) => this.catalogue.streamOfGroup(group),
       group: (group) => this.host.group(group),
+      gradeOf: (peer) => this.host.fitness.gradeOf(peer),
       settle: (assignment) => this.#settle(assignment),
     });
     const parts = { knownNodes: this.#knownNodes, meta: this.meta, entry: this.#entry, keeper: this.#keeper };
@@ -501,7 +504,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     const online = node === this.node || this.#up.has(node);
     const { jetstream = true, tags = [], availableFileBytes, availableMemoryBytes } = known ?? {};
     const isShortOfMemory = (known?.memoryPressure ?? 'normal') !== 'normal';
-    return { online, jetstream, tags, isShortOfMemory, availableFileBytes, availableMemoryBytes };
+    const grade = this.host.fitness.gradeOf(node);
+    return { online, jetstream, tags, grade, isShortOfMemory, availableFileBytes, availableMemoryBytes };
   }
 
   async #settle({ account, name, generation }: StreamAssignment): Promise<void> {

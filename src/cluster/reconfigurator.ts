@@ -26,6 +26,8 @@ export interface ReconfiguratorOptions {
   readonly logger: Logger;
   readonly assignment: (group: GroupId) => StreamAssignment | undefined;
   readonly group: (group: GroupId) => GroupHandle | undefined;
+  /** See `NodeFitness.gradeOf`. */
+  readonly gradeOf: (node: NodeId) => number;
   /** Reports a completed change to the meta leader. Rejects if the report may have been lost. */
   readonly settle: (assignment: StreamAssignment) => Promise<void>;
 }
@@ -111,9 +113,15 @@ export class Reconfigurator {
     const allNodes = [...new Set([...handle.status.voters, ...members])];
     await handle.changeMembership({ voters: allNodes, learners: [], generation });
     const { peers } = handle.status;
+    const { gradeOf } = this.#options;
     const successors = peers
       .filter((peer) => members.includes(peer.node) && !peer.catchingUp)
-      .sort((a, b) => a.lag - b.lag || (a.lastContactMs ?? Infinity) - (b.lastContactMs ?? Infinity));
+      .sort(
+        (a, b) =>
+          gradeOf(a.node) - gradeOf(b.node) ||
+          a.lag - b.lag ||
+          (a.lastContactMs ?? Infinity) - (b.lastContactMs ?? Infinity),
+      );
     if (successors[0] !== undefined) await handle.transferLeadership(successors[0].node);
   }
 }

@@ -123,8 +123,10 @@ export class StreamHolder {
         // The other nodes must know that this node is full before they look for space themselves.
         this.#space.review();
         const members = cluster.catalogue.streamOfGroup(group)?.members ?? [];
-        const others = cluster.nodes().filter(({ node, up }) => up && node !== cluster.node && members.includes(node));
-        return others.filter(({ full = [] }) => !full.includes(storage)).map(({ node }) => node);
+        return cluster.host.fitness.withRoom(
+          members.filter((node) => node !== cluster.node),
+          storage,
+        );
       },
       transfer: (group, to) => {
         logger.info({ group, to }, 'stream.seeksRoom');

@@ -75,7 +75,9 @@ export class LeaderMigration {
   async #askOthers(): Promise<ReadonlyMap<NodeId, readonly string[]>> {
     const { cluster } = this.#parts;
     const linked = new Map<NodeId, readonly string[]>();
-    const others = cluster.nodes().filter(({ node, up }) => up && node !== cluster.node);
+    const others = cluster
+      .nodes()
+      .filter(({ node, up }) => up && node !== cluster.node && cluster.host.fitness.whyUnfit(node) === undefined);
     const answers = others.map(async ({ node }) => {
       const answer = await cluster.calls.call(node, 'leafAccounts', {}, NODE_ANSWER_MS);
       linked.set(node, answer.linked);

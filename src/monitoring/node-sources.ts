@@ -342,6 +342,8 @@ function readiness(parts: MonitoredParts, outages: StreamOutages): Readiness {
     rescue: running?.cluster.rescue,
     setAside: running?.service.holder.opener.setAside,
     memoryPressure: running?.memory.pressure,
+    unfitness: running?.cluster.host.fitness.own,
+    diskWaitMs: running?.cluster.host.fitness.diskWaitMs,
     assets: () => (running === undefined ? [] : assetReadiness(running, parts.routeWatch(), outages)),
   };
 }

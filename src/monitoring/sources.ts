@@ -2,6 +2,7 @@
  * The interface through which monitoring reads the state of the server. Everything is read on request, so it costs
  * nothing between requests.
  */
+import type { Unfitness } from '../raft/index.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { SetAside } from '../jetstream/index.ts';
 import type { TrafficCounters } from '../server/index.ts';
@@ -231,6 +232,10 @@ export interface Readiness {
   readonly setAside?: Pick<SetAside, 'list'> | undefined;
   /** Undefined: normal. */
   readonly memoryPressure?: MemoryPressure | undefined;
+  /** Undefined: this server is fit to lead. */
+  readonly unfitness?: Unfitness | undefined;
+  /** See `NodeFitness.diskWaitMs`. */
+  readonly diskWaitMs?: number | undefined;
   /** Returns all streams that are assigned to this server. */
   assets(): readonly AssetReadiness[];
 }

@@ -4,6 +4,7 @@
  */
 import type { PersistentPoint, SealedPack } from '../storage/index.ts';
 import type { GroupId, LogIndex } from '../storage/format/index.ts';
+import type { Vitals } from './fitness/vitals.ts';
 import type { GroupMessage, IndexRange } from './messages.ts';
 
 /** Either the messages of many groups, or one notice. */
@@ -17,6 +18,8 @@ export interface Beat {
   readonly receiverIncarnation: number;
   /** The highest journal counter of the receiver that the sender had seen before that incarnation. */
   readonly receiverCounter: number;
+  /** Only the regular beats have them, and none of version 0.6. */
+  readonly vitals?: Vitals | undefined;
 }
 
 interface InGroup {

@@ -19,12 +19,14 @@
  *     group/checkpoints/      writes the state to disk, and sends it to a follower that is far behind.
  *     group/catch-up/         limits what all groups send to a peer that is behind.
  *     group/upkeep/           truncates the log, and compacts the records that have left it.
+ *     fitness/                judges which nodes are fit to lead. host/evacuation.ts acts on that.
  *     host/scrubber.ts        reads all stored data again and again, in search of damage.
  *     group/repair/           rebuilds a replica whose data is lost, damaged or different from the others'.
  *
  * storage/ keeps the data, and cluster/ carries the frames. docs/internals/raft.md has the details.
  */
 export { type CheckpointPolicy, DEFAULT_CHECKPOINT_POLICY } from './group/checkpoints/checkpointer.ts';
+export { type Ailment, AILMENTS } from './fitness/vitals.ts';
 export type * from './frames.ts';
 export { createRaftHost } from './host/host.ts';
 export type { HostMetrics } from './host-metrics.ts';

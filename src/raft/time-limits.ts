@@ -49,6 +49,35 @@ export const MENDING_PATIENCE_MS = 30 * NODE_ANSWER_MS;
 /** Damage that is found within this time of a log line waits for the next one. */
 export const DAMAGE_LINE_MS = 1_000;
 
+// Fitness to lead
+
+/** A disk is slow if, at most beats, a request has been waiting this long. Writes then take over twice as long. */
+export const SLOW_DISK_WAIT_MS = 50;
+/** When a write has waited this long, the node asks its peers to try their disks. */
+export const DISK_PROBE_AFTER_MS = 100;
+/** A stall of this length is reported even if no peer is better off. */
+export const SHARED_STALL_MS = 2_000;
+/** A tick counts as late from this delay on. */
+export const LATE_TICK_MS = 30;
+/** A node judges its present lateness over the short time, and compares itself with its peers over the long one. */
+export const SHORT_LATENESS_MS = 1_000;
+export const LONG_LATENESS_MS = 10_000;
+/** A beat counts as late if the network has held it up this long. A packet that TCP sends again often takes longer. */
+export const LATE_BEAT_MS = 60;
+/** Period over which a node measures its use of the processor and the disk. */
+export const USAGE_PERIOD_MS = 400;
+/** A link counts as cut when other nodes have reached its far end for this long. */
+export const CUT_LINK_MS = FAILOVER_MS;
+/** A node stays unfit for this long after its last symptom. */
+export const SYMPTOM_FREE_MS = 2_000;
+/** It is given leaderships again when it has been well for this long. Each relapse doubles the time. */
+export const FIRST_RECOVERY_MS = 30_000;
+export const LONGEST_RECOVERY_MS = 10 * MINUTE_MS;
+/** An unfit leader waits at most this long for its state machine's last work, which may need the sick disk. */
+export const HURRIED_HANDOVER_MS = 2 * HEARTBEAT_MS;
+/** First pause before an unfit node tries again to give the same group away. It doubles each time. */
+export const EVACUATE_AGAIN_MS = FAILOVER_MS;
+
 // Upkeep
 
 /** Applying entries stops after this time per turn, so that sockets get their share. */
@@ -78,4 +107,6 @@ export const MAX_ERASE_PAUSE_MS = 10 * MINUTE_MS;
 assertAscending({ PIECE_QUEUE_MS, CATCH_UP_IDLE_MS, MAX_ASSUMED_DELAY_MS });
 assertAscending({ COMMIT_MARK_MS, CLOSE_BEHIND_MS, LEADERLESS_MS, FAR_BEHIND_MS, CONTACT_BREAK_MS });
 assertAscending({ HEARTBEAT_MS, LOSS_REPORT_MS, LEADERLESS_MS, MAJORITY_LOST_AFTER_MS });
+assertAscending({ SLOW_DISK_WAIT_MS, DISK_PROBE_AFTER_MS, SHARED_STALL_MS });
+assertAscending({ HURRIED_HANDOVER_MS, EVACUATE_AGAIN_MS, SYMPTOM_FREE_MS, FIRST_RECOVERY_MS, LONGEST_RECOVERY_MS });
 assertAscending({ APPLY_BUDGET_MS, HEARTBEAT_MS });

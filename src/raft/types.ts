@@ -5,6 +5,7 @@
 import type { NodeId } from '../base/brand.ts';
 import type { CopyProgress } from '../base/copy-progress.ts';
 import type { Sliced } from '../base/slices.ts';
+import type { Ailment } from './fitness/vitals.ts';
 import type {
   BodySpan,
   Entry,
@@ -299,7 +300,7 @@ export interface GroupHandle {
   persistentWritten(): Promise<void>;
 
   /**
-   * Transfers leadership to `to`, or to the voter with the longest log. Resolves with false if no other node became
+   * Transfers leadership to `to`, or to the fittest voter that keeps up. Resolves with false if no other node became
    * leader in time.
    */
   transferLeadership(to?: NodeId): Promise<boolean>;
@@ -493,11 +494,41 @@ export interface StoredGroups {
   ): Promise<T>;
 }
 
+export type StorageKind = GroupOptions['storage'];
+export type RoomCheck = (node: NodeId, storage: StorageKind) => boolean;
+
+/** Why this node is unfit to lead. */
+export interface Unfitness {
+  readonly ailment: Ailment;
+  /** The end of a sentence about the node, such as "its disk has stalled". */
+  readonly cause: string;
+  /** True if enough other nodes are well, so that clients are better off there. It never holds for all nodes. */
+  readonly isDispensable: boolean;
+}
+
+/** The judgement of which nodes are fit to lead: see fitness/fitness.ts. It covers this node and its peers. */
+export interface NodeFitness {
+  readonly own: Unfitness | undefined;
+  /** For how long a request had been waiting for this node's disk at the latest beat. */
+  readonly diskWaitMs: number;
+  /** Set by the module that knows how much each node may store. */
+  hasRoom: RoomCheck;
+  /** 0 for a fit node, and the higher the worse it would lead. With `storage`, a lack of room counts too. */
+  gradeOf(node: NodeId, storage?: StorageKind): number;
+  /** Returns those of the nodes that would lead better than a full one, the fittest first. */
+  withRoom(nodes: readonly NodeId[], storage: StorageKind): NodeId[];
+  /** True if the node may answer late or never: it is out of contact, or its disk, processor or network is sick. */
+  isSick(node: NodeId): boolean;
+  /** See `Unfitness.cause`. Undefined unless the node would give a leadership away again. */
+  whyUnfit(node: NodeId): string | undefined;
+}
+
 /** All groups of this node. They share one timer, one disk write per turn, and one frame per peer and turn. */
 export interface RaftHost {
   readonly node: NodeId;
   readonly stored: StoredGroups;
   readonly setAside: SetAsideStore;
+  readonly fitness: NodeFitness;
   /**
    * Creates the group, or recovers it if this node has stored it before. Resolves when the group takes part in
    * replication. @throws if the data that is stored under its number has another name

@@ -28,6 +28,7 @@ class Cluster {
   readonly streams: Stream[];
   readonly balancers = new Map<NodeId, LeaderBalancer>();
   readonly disabled = new Set<NodeId>();
+  readonly recovering = new Set<NodeId>();
   moves = 0;
   #countedUntilMs = 0;
   readonly #time = new VirtualTime();
@@ -71,6 +72,7 @@ class Cluster {
       cluster: {
         node,
         nodes: () => NODES.map((each) => ({ node: each, up: true, tags: [each] })),
+        host: { fitness: { gradeOf: (each: NodeId) => Number(this.recovering.has(each)) } },
         calls: {
           serve: (_: string, answer: () => unknown) => this.#handlers.set(node, answer),
           call: (to: NodeId) => Promise.resolve(this.#handlers.get(to)!()),
@@ -143,6 +145,7 @@ const REASONS_TO_STAY: Record<string, (cluster: Cluster) => unknown> = {
     disabled.add(N2);
     balancers.get(N3)!.declineLeaderships();
   },
+  'the other nodes were unfit a moment ago': ({ recovering }) => recovering.add(N2).add(N3),
   'one other node lags, and one is stopping': ({ streams, balancers }) => {
     for (const stream of streams) stream.lagging = N2;
     balancers.get(N3)!.stop();

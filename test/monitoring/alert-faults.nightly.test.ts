@@ -25,6 +25,8 @@ const ONLY_SIMULATED = [
   'MillraceTargetMissing',
   'MillraceMemoryCritical',
   'MillraceMemoryHigh',
+  'MillraceDiskStalled',
+  'MillraceUnfitToLead',
   'MillraceDeadLetters',
   'MillraceDamageNotMended',
   'MillraceMessageUnreadable',

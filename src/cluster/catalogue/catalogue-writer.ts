@@ -82,6 +82,7 @@ export interface NodeFacts {
   readonly online: boolean;
   readonly jetstream: boolean;
   readonly isShortOfMemory?: boolean;
+  readonly grade?: number;
   readonly tags: readonly string[];
   readonly availableFileBytes?: number | undefined;
   readonly availableMemoryBytes?: number | undefined;

@@ -1,6 +1,6 @@
 /**
- * Chooses the nodes for a stream's replicas. Of the suitable nodes it prefers those that are online, then those with
- * the most free space and the fewest replicas. Deterministic: ties are resolved by name.
+ * Chooses the nodes for a stream's replicas. Of the suitable nodes it prefers those that are online, then the fittest,
+ * then those with the most free space and the fewest replicas. Deterministic: ties are resolved by name.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { majorityOf } from '../../base/majority.ts';
@@ -10,6 +10,8 @@ export interface Candidate {
   readonly online: boolean;
   readonly jetstream: boolean;
   readonly isShortOfMemory?: boolean;
+  /** See `NodeFitness.gradeOf`. Default: fit. */
+  readonly grade?: number;
   readonly tags: readonly string[];
   /**
    * Number of streams of which the node holds a replica, of those among them with several replicas, and of streams that
@@ -78,7 +80,7 @@ export function place(
     return { kind: 'noPeers', reason: explain(request, usable, causes) };
   }
   const kept = chosen.find(({ node }) => request.keep.includes(node));
-  const leader = kept ?? [...online].sort(byLed)[0]!;
+  const leader = kept ?? [...online].sort((a, b) => byFitness(a, b) || byLed(a, b))[0]!;
   return { kind: 'placed', members: chosen.map(({ node }) => node).sort(), firstLeader: leader.node };
 }
 
@@ -106,7 +108,7 @@ function inOrder({ keep, replicas }: PlacementRequest, fitting: readonly Candida
   const position = ({ node }: Candidate): number => keep.indexOf(node);
   const kept = fitting.filter((one) => position(one) >= 0).sort((a, b) => position(a) - position(b));
   const others = fitting.filter((one) => position(one) < 0);
-  const online = others.filter((one) => one.online).sort(byLoad);
+  const online = others.filter((one) => one.online).sort((a, b) => byFitness(a, b) || byLoad(a, b));
   return [...kept, ...online, ...others.filter((one) => !one.online).sort(byLoad)];
 }
 
@@ -146,6 +148,10 @@ export function hasTag(candidate: { readonly tags: readonly string[] }, tag: str
   const negative = tag.startsWith('!');
   const wanted = (negative ? tag.slice(1) : tag).toLowerCase();
   return candidate.tags.some((own) => own.toLowerCase() === wanted) !== negative;
+}
+
+function byFitness(a: Candidate, b: Candidate): number {
+  return (a.grade ?? 0) - (b.grade ?? 0);
 }
 
 function byLed(a: Candidate, b: Candidate): number {

@@ -2,6 +2,7 @@
  * Encodes and decodes the frames of proto/raft.proto. It uses generated code, except for the frequent frames that
  * appends.ts handles.
  */
+import { AILMENTS } from '../../raft/index.ts';
 import type { GroupId, GroupMessage, IndexRange, NodeFrame, PeerMessage, RaftFrame } from '../../raft/index.ts';
 import { encodeMembership } from '../../storage/format/index.ts';
 import { decodeByHand, encodeByHand } from './appends.ts';
@@ -63,6 +64,9 @@ function groupMessageFields({ group, identity, message }: GroupMessage): millrac
 }
 
 function noticeFields(frame: NodeFrame): object {
+  if (frame.kind === 'beat' && frame.vitals?.ailment !== undefined) {
+    return { ...frame, vitals: { ...frame.vitals, ailment: AILMENTS.indexOf(frame.vitals.ailment) + 1 } };
+  }
   if (frame.kind === 'digest') return { ...frame, purpose: Purpose[frame.purpose] };
   if (frame.kind === 'chunk') {
     const entries = frame.items.flatMap((item) => (item.kind === 'entry' ? [item.record] : []));
@@ -133,6 +137,9 @@ function convertedFields(kind: PeerMessage['kind'], fields: Plain, group: GroupI
 }
 
 function noticeOf(kind: NodeFrame['kind'], fields: Plain): NodeFrame {
+  const vitals = fields['vitals'] as { ailment: unknown } | undefined;
+  // An ailment of a later version counts as none. Refusing the beat would make its sender look dead.
+  if (vitals !== undefined) vitals.ailment = AILMENTS[(vitals.ailment as number) - 1];
   if (kind === 'chunk') {
     const { pages, entries, packs, ...rest } = fields as { pages: PlainPage[]; entries: Buffer[]; packs: Plain[] };
     const items = [

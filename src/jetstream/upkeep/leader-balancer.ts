@@ -26,7 +26,7 @@ import { chooseMoves, MIN_LOAD, type MovableStream } from './leader-moves.ts';
 const NOTICE_BYTES = 12;
 
 export interface LeaderBalancerOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'calls' | 'send' | 'onTraffic'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'host' | 'calls' | 'send' | 'onTraffic'>;
   readonly streams: Pick<LocalStreams, 'all' | 'get'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
@@ -162,8 +162,9 @@ export class LeaderBalancer {
       const isHeld = this.#chosenTerms.get(group) === led.term || this.#movedMs.has(group);
       if (local?.instance.status.term !== led.term || isHeld || sustainedLoad(led) === 0 || !mayMove(local)) return [];
       const { peers, voters } = local.instance.status;
+      const isFit = (node: NodeId): boolean => cluster.host.fitness.gradeOf(node, local.instance.config.storage) === 0;
       const able = peers.filter(
-        ({ node, keepsUp }) => keepsUp && voters.includes(node) && fits(nodes.get(node), local),
+        ({ node, keepsUp }) => keepsUp && voters.includes(node) && isFit(node) && fits(nodes.get(node), local),
       );
       return { group, load: sustainedLoad(led), successors: able.map(({ node }) => node) };
     });
@@ -181,7 +182,7 @@ function mayMove({ assignment, instance: { config } }: LocalStream): boolean {
 }
 
 function fits(node: NodeInfo | undefined, { instance: { config } }: LocalStream): boolean {
-  if (node?.up !== true || node.full?.includes(config.storage) === true) return false;
+  if (node?.up !== true) return false;
   return (
     (node.memoryPressure ?? 'normal') === 'normal' && (config.placement?.tags ?? []).every((tag) => hasTag(node, tag))
   );

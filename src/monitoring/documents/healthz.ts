@@ -51,9 +51,10 @@ export function healthz(sources: MonitoringSources, query: Query): Health {
 
 /** Memory pressure is no error: a probe would restart the node or take its clients away, and only they can purge. */
 function warning(sources: MonitoringSources): string | undefined {
-  const { memoryPressure = 'normal' } = sources.readiness();
+  const readiness = sources.readiness();
+  const { memoryPressure = 'normal' } = readiness;
   return memoryPressure === 'normal'
-    ? undefined
+    ? checkFitness(readiness)?.error
     : `memory pressure is ${memoryPressure}: requests that need more memory are refused`;
 }
 
@@ -88,6 +89,9 @@ function findErrors(sources: MonitoringSources, query: Query): readonly HealthEr
   const asksReady = query.boolean('ready');
   // When one server grows into a cluster, it is restarted only after the new nodes, which wait for it, are ready.
   if (asksReady && readiness.awaitsFounders === true) return [];
+  // Before the groups, whose lag is only a consequence. A sickness that all nodes share must not take them out of service.
+  const unfit = !asksReady || readiness.unfitness?.isDispensable === true ? checkFitness(readiness) : undefined;
+  if (unfit !== undefined) return [unfit];
   // Another cluster comes first: its nodes look silent from here, and the advice to start them would mislead.
   const meta = (asksReady ? undefined : checkRoutes(readiness)) ?? checkMeta(readiness);
   if (meta !== undefined) return [meta];
@@ -104,7 +108,7 @@ export function healthOfNode(readiness: Readiness): string | undefined {
   if (unreachable !== undefined) return unreachable.error;
   if (readiness.jetStream === 'off') return undefined;
   if (readiness.jetStream === 'down') return 'JetStream not enabled';
-  return (checkRoutes(readiness) ?? checkMeta(readiness))?.error;
+  return (checkFitness(readiness) ?? checkRoutes(readiness) ?? checkMeta(readiness))?.error;
 }
 
 function checkListeners({ missingListeners }: Readiness): HealthError | undefined {
@@ -125,6 +129,10 @@ function badRequest(error: string): HealthError {
 
 function jetStreamError(error: string): HealthError {
   return { type: 'JETSTREAM', code: 503, error };
+}
+
+function checkFitness({ unfitness }: Readiness): HealthError | undefined {
+  return unfitness && jetStreamError(`this server is unfit to lead: ${unfitness.cause}`);
 }
 
 function checkRoutes({ foreignRoutes = [] }: Readiness): HealthError | undefined {

@@ -1,5 +1,6 @@
 /** Prometheus metrics for the server itself: its version, its memory, its clients, and refused requests. */
 import { MEMORY_PRESSURES } from '../../base/memory-pressure.ts';
+import { AILMENTS } from '../../raft/index.ts';
 import { healthOfNode } from '../documents/healthz.ts';
 import { type Family, perRow, perServer, type Scrape } from './family.ts';
 import type { Labelled } from './survey.ts';
@@ -19,6 +20,18 @@ export const SERVER_FAMILIES: readonly Family[] = [
     millrace_unhealthy_replicas: [
       'Replicas of streams on this server that /healthz reports as unhealthy.',
       ({ survey }) => survey.totals.unhealthy,
+    ],
+    millrace_unfit: [
+      '1 while the server is unfit to lead for this cause.',
+      'cause',
+      ({ sources }) => {
+        const { unfitness } = sources.readiness();
+        return Object.fromEntries(AILMENTS.map((ailment) => [ailment, ailment === unfitness?.ailment]));
+      },
+    ],
+    millrace_disk_wait_seconds: [
+      'For how long the disk has left a request unanswered. It grows during a stall.',
+      ({ sources }) => (sources.readiness().diskWaitMs ?? 0) / 1000,
     ],
     millrace_memory_pressure: [
       '0: normal. 1: new subjects, message ids, consumers and streams are refused. 2: all growth is refused.',

@@ -159,6 +159,9 @@ export class RaftCore {
       case 'transferLeadership':
         this.#asLeader()?.transfer(input.to, effects);
         return;
+      case 'resign':
+        this.#resign(effects);
+        return;
       case 'snapshotSent':
         this.#asLeader()?.replicator.snapshotSent(input.to, input.index, input.success, effects);
         return;
@@ -190,7 +193,7 @@ export class RaftCore {
         this.#wake(effects);
         return;
     }
-    this.#leaveIfRemoved(effects);
+    if (this.#asLeader()?.isRemoved === true) this.#resign(effects);
   }
 
   // --- State that the host reads ---
@@ -390,10 +393,11 @@ export class RaftCore {
     leader.start(this.#firstRecord?.(), effects);
   }
 
-  #leaveIfRemoved(effects: Effects): void {
+  #resign(effects: Effects): void {
     const leader = this.#asLeader();
-    if (leader === undefined || !leader.isRemoved) return;
-    leader.abdicate(effects);
+    // No other member can be elected before an appointed leader has its majority.
+    if (leader === undefined || leader.awaitsMajority) return;
+    if (this.#member.termIsDurable) leader.abdicate(effects);
     this.#becomeFollower(undefined, effects);
   }
 

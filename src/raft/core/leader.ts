@@ -412,7 +412,7 @@ export class Leader {
   }
 
   /**
-   * A leader that was removed asks the voter with the longest log to campaign, so that the group doesn't wait for an
+   * A leader that steps down asks the voter with the longest log to campaign, so that the group doesn't wait for an
    * election timeout.
    */
   abdicate(effects: Effects): void {

@@ -4,6 +4,8 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { isCorruption, isFailedRead, StorageError, UnavailableError } from '../../base/errors.ts';
+import { waitAtMost } from '../../base/runtime.ts';
+import { HURRIED_HANDOVER_MS } from '../time-limits.ts';
 import type { Action } from './actions.ts';
 import type { Applier } from './applier.ts';
 import type { FollowerFeed } from './catch-up/follower-feed.ts';
@@ -28,6 +30,9 @@ import type {
   RecordOutcome,
   StateMachine,
 } from '../types.ts';
+
+/** The bytes that an unfit leader may propose ahead of its own disk: enough for the time until it has handed over. */
+const MAX_AHEAD_BYTES = 64 * 1024;
 
 /** The group behind a handle. */
 export interface HandledGroup extends GroupView {
@@ -56,6 +61,8 @@ export class Handle implements GroupHandle {
   readonly #requests: OpenRequests;
   readonly #proposals: ProposalMeter;
   #couldPropose = false;
+  /** Bytes that were proposed while an earlier entry waited for the local disk. */
+  #aheadBytes = 0;
 
   constructor(node: NodeView, group: HandledGroup) {
     this.id = group.id;
@@ -85,7 +92,19 @@ export class Handle implements GroupHandle {
    */
   get canPropose(): boolean {
     const { core, takesInputs } = this.#group;
-    return core.canPropose && takesInputs && core.durableIndex === core.lastIndex && this.#hasRoom;
+    return (
+      core.canPropose &&
+      takesInputs &&
+      (core.durableIndex === core.lastIndex || this.#mayLeaveDiskBehind) &&
+      this.#hasRoom
+    );
+  }
+
+  /** An unfit leader waits for the disks of a majority instead of its own, so that it can record its last work. */
+  get #mayLeaveDiskBehind(): boolean {
+    const { core } = this.#group;
+    if (core.commitIndex !== core.lastIndex || this.#aheadBytes >= MAX_AHEAD_BYTES) return false;
+    return this.#node.fitness.reasonToLeave !== undefined;
   }
 
   canProposeConcurrently(bytes: number): boolean {
@@ -105,6 +124,7 @@ export class Handle implements GroupHandle {
     const { core, takesInputs, machine } = this.#group;
     if (!takesInputs || !core.canPropose) return undefined;
     this.#couldPropose = false;
+    this.#aheadBytes = core.durableIndex === core.lastIndex ? 0 : this.#aheadBytes + record.length;
     this.#group.step({ kind: 'propose', records: [record], mayHold: machine.followersMayLag?.() === true });
     const index = core.lastIndex;
     this.#proposals.proposed(index, record.length, this.#node.runtime.monotonicMs());
@@ -203,10 +223,26 @@ export class Handle implements GroupHandle {
   async transferLeadership(to?: NodeId): Promise<boolean> {
     const { machine, members, isLeader } = this.#group;
     if (!isLeader) return false;
-    if (!members.isAlone) await machine.beforeHandover?.();
-    const taken = await this.#transfer(to);
+    if (!members.isAlone) await this.#finishWork();
+    const taken = await this.#transfer(to ?? this.#fittestSuccessor());
     if (!taken) machine.staysLeader?.();
     return taken;
+  }
+
+  #finishWork(): Promise<void> | undefined {
+    const { runtime, fitness } = this.#node;
+    const work = this.#group.machine.beforeHandover?.();
+    return work === undefined || fitness.reasonToLeave === undefined
+      ? work
+      : waitAtMost(runtime, HURRIED_HANDOVER_MS, work);
+  }
+
+  /** Undefined if no voter keeps up. Among equally fit ones, the longest log wins. */
+  #fittestSuccessor(): NodeId | undefined {
+    const { peers, voters } = this.status;
+    const gradeOf = (node: NodeId): number => this.#node.fitness.gradeOf(node, this.#group.storage.storage);
+    const able = peers.filter(({ node, keepsUp }) => keepsUp && voters.includes(node));
+    return able.sort((a, b) => gradeOf(a.node) - gradeOf(b.node) || b.matchIndex - a.matchIndex)[0]?.node;
   }
 
   #transfer(to: NodeId | undefined): Promise<boolean> {

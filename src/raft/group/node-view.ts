@@ -8,6 +8,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { Semaphore } from '../../base/semaphore.ts';
 import type { PeerFlows } from './catch-up/peer-flows.ts';
 import type { CheckpointPolicy } from './checkpoints/checkpointer.ts';
+import type { Fitness } from '../fitness/fitness.ts';
 import type { HostMetrics } from '../host-metrics.ts';
 import type { Timing } from '../timing.ts';
 
@@ -22,6 +23,7 @@ export interface NodeView {
   /** Resolves when a group may survey more of its old records. All surveys together leave most time to clients. */
   beforeSurveyStep(): Promise<void>;
   readonly flows: PeerFlows;
+  readonly fitness: Pick<Fitness, 'gradeOf' | 'reasonToLeave' | 'readsFail' | 'whyUnfit'>;
   /** Number of groups open on this node. */
   readonly groupCount: number;
   /** One group's part of the memory for applied entries. */

@@ -16,7 +16,7 @@ export class AwakeClock {
   readonly tickMs: number;
   readonly #runtime: Runtime;
   readonly #longStallMs: number;
-  readonly #ticked: (tick: number) => void;
+  readonly #ticked: (tick: number, delayMs: number) => void;
   #timer: Timer | undefined;
   #tick = 0;
   #lastTickMs = 0;
@@ -25,7 +25,8 @@ export class AwakeClock {
   #stallEndedMs = -Infinity;
   #stopped = false;
 
-  constructor(runtime: Runtime, timing: Timing, ticked: (tick: number) => void) {
+  /** `ticked` also gets the time by which the tick is late. */
+  constructor(runtime: Runtime, timing: Timing, ticked: (tick: number, delayMs: number) => void) {
     this.#runtime = runtime;
     this.tickMs = timing.heartbeatMs / TICKS_PER_HEARTBEAT;
     // The last heartbeat may have left one interval before the stall began.
@@ -75,8 +76,9 @@ export class AwakeClock {
   #count(): void {
     if (this.#stopped) return;
     this.#stallEndedMs = this.stallEndedMs;
-    this.#pace += ((this.#runtime.monotonicMs() - this.#lastTickMs) / this.tickMs - this.#pace) * PACE_GAIN;
-    this.#ticked(++this.#tick);
+    const durationMs = this.#runtime.monotonicMs() - this.#lastTickMs;
+    this.#pace += (durationMs / this.tickMs - this.#pace) * PACE_GAIN;
+    this.#ticked(++this.#tick, durationMs - this.tickMs);
     this.#timer = undefined;
     this.start();
   }

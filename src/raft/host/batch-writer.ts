@@ -140,8 +140,17 @@ export class BatchWriter {
     const { needsSync, needsPeerCounters } = this.#storage;
     if (!needsSync && !needsPeerCounters) return;
     // If peers heard of a batch with their counters, each would cause the next.
-    const durability = needsSync ? 'forced' : 'private';
-    void this.exclusively(() => this.#storage.commit(this.#storage.begin(), durability)).catch(() => undefined);
+    void this.#writeEmptyBatch(needsSync ? 'forced' : 'private');
+  }
+
+  /** Gives an idle disk something to write, which shows whether it still answers. */
+  async probe(): Promise<void> {
+    if (!this.#isExclusive && this.#batchesInFlight === 0) await this.#writeEmptyBatch('private');
+  }
+
+  /** The storage reports its own failures. */
+  #writeEmptyBatch(durability: Durability): Promise<void> {
+    return this.exclusively(() => this.#storage.commit(this.#storage.begin(), durability)).catch(() => undefined);
   }
 
   /** Runs a write after all earlier ones have ended, and before any later one begins. */

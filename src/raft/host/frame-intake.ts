@@ -2,6 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { isOtherGroup } from '../identity.ts';
 import type { Amnesia } from './amnesia.ts';
+import type { Fitness } from '../fitness/fitness.ts';
 import type { Group } from '../group/group.ts';
 import type { PeerMessage } from '../messages.ts';
 import type { Beat, NodeFrame, RaftFrame } from '../frames.ts';
@@ -15,6 +16,7 @@ export interface FrameIntakeOptions {
   readonly storage: NodeStorage;
   readonly peers: Peers;
   readonly amnesia: Amnesia;
+  readonly fitness: Fitness;
   readonly repair: RecordRepair;
   readonly unopened: UnopenedGroups;
   readonly group: (id: GroupId) => Group | undefined;
@@ -111,10 +113,11 @@ export class FrameIntake {
   }
 
   #receiveBeat(from: NodeId, frame: Beat): void {
-    const { peers, amnesia, beat, restarted: greet } = this.#options;
+    const { peers, amnesia, fitness, beat, restarted: greet } = this.#options;
     const { restarted, answered, amnesia: counter } = peers.beatReceived(from, frame);
     if (counter !== undefined) void amnesia.found(from, counter);
     if (restarted) greet(from);
+    if (frame.vitals !== undefined) fitness.received(from, frame.vitals);
     // The sender doesn't know this node's current process yet, and sends no promises before it gets a beat.
     if (restarted || answered || frame.receiverIncarnation !== peers.incarnation) beat(from);
   }

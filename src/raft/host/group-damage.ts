@@ -341,6 +341,8 @@ export class GroupDamage {
     if (forMs < REPAIR_AGAIN_MS || !leader.status.voters.includes(follower)) return;
     this.#helpedMs = this.#nowMs;
     if (forMs > FAILING_DISK_MS) return;
+    this.#host.fitness.readsFail();
+    if (this.#host.fitness.whyUnfit(follower) !== undefined) return;
     this.#host.logger.warn({ group: leader.id, name: leader.name, to: follower }, 'group.damagedLeaderHandsOver');
     void leader.handle.transferLeadership(follower);
   }

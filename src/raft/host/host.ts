@@ -20,13 +20,15 @@ import { worthCheckpointing } from '../group/checkpoints/replay-bound.ts';
 import { worthReleasing } from '../group/upkeep/log-budget.ts';
 import { makeMembership } from '../../storage/format/index.ts';
 import { CutFileCheck } from './cut-file-check.ts';
+import { Evacuation } from './evacuation.ts';
+import { Fitness } from '../fitness/fitness.ts';
 import { FirstElections } from './first-elections.ts';
 import { FrameIntake } from './frame-intake.ts';
 import { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
 import { NO_METRICS, type HostMetrics } from '../host-metrics.ts';
 import type { PeerMessage } from '../messages.ts';
-import type { NodeFrame, RaftFrame } from '../frames.ts';
+import type { Beat, NodeFrame, RaftFrame } from '../frames.ts';
 import { GroupQueue } from './group-queue.ts';
 import { MessageOutbox } from './message-outbox.ts';
 import { Peers } from './peers.ts';
@@ -67,6 +69,8 @@ const COMPACTIONS_AT_ONCE = 4;
 const SLABS_PER_REVIEW = 24;
 /** A candidate waits for votes for this fraction (1/3) of the time for which a leader may be silent. */
 const VOTES_PER_TIMEOUT = 3;
+/** An unfit node campaigns this many timeouts later than others, so that it leads only if they can't. */
+const UNFIT_TIMEOUTS = 1;
 /**
  * Number of beats between two reviews of all groups. Reviewing thousands of idle ones with every beat would take a
  * sixth of a core.
@@ -111,6 +115,8 @@ export class Host implements RaftHost, GroupHost<Group> {
   readonly compactionSlots = new Semaphore(COMPACTIONS_AT_ONCE);
   readonly #surveySteps = new Semaphore(1);
   readonly flows: PeerFlows;
+  readonly fitness: Fitness;
+  readonly #evacuation: Evacuation;
   readonly stored: DiskGroups;
   readonly setAside: SetAsideStore;
   readonly #options: RaftHostOptions;
@@ -144,6 +150,8 @@ export class Host implements RaftHost, GroupHost<Group> {
   #peerNodes: readonly NodeId[] = [];
   /** Groups that the last review chose for a checkpoint, which has not begun yet. */
   #toCheckpoint: Group[] = [];
+  /** True if this node has a vote in any group, as of the last review. */
+  #isVoter = false;
   #turnScheduled = false;
   #inTurn = false;
   #stopped = false;
@@ -203,8 +211,11 @@ export class Host implements RaftHost, GroupHost<Group> {
       },
     });
     this.#unopened = new UnopenedGroups(options.storage.groups(), options.runtime.monotonicMs());
+    this.fitness = this.#makeFitness();
+    this.#evacuation = new Evacuation(this.fitness, options.runtime);
     this.#intake = this.#makeIntake();
-    this.#clock = new AwakeClock(options.runtime, this.timing, (tick) => {
+    this.#clock = new AwakeClock(options.runtime, this.timing, (tick, delayMs) => {
+      this.fitness.ticked(delayMs);
       this.#ticked(tick);
     });
     this.#storage.onFatal = (error) => {
@@ -215,11 +226,23 @@ export class Host implements RaftHost, GroupHost<Group> {
   readonly #writeNow = (batch: WriteBatch): Promise<void> =>
     this.#writer.exclusively(() => this.#storage.commit(batch, 'forced'));
 
+  #makeFitness(): Fitness {
+    return new Fitness({
+      ...this.#options,
+      timing: this.timing,
+      isAlive: (node) => this.isAlive(node),
+      listenedMs: () => this.#clock.listenedMs,
+      diskWaitMs: () => this.#storage.diskWaitMs,
+      probeDisk: () => this.#writer.probe(),
+    });
+  }
+
   #makeIntake(): FrameIntake {
     return new FrameIntake({
       storage: this.#storage,
       peers: this.#peers,
       amnesia: this.#amnesia,
+      fitness: this.fitness,
       repair: this.#repair,
       unopened: this.#unopened,
       group: (id) => this.#groups.get(id),
@@ -228,6 +251,7 @@ export class Host implements RaftHost, GroupHost<Group> {
         this.#beat(to);
       },
       restarted: (node) => {
+        this.fitness.forget(node);
         this.#wakeGroupsOf(node);
         this.#notifyLeadersOfRestart(node);
       },
@@ -286,6 +310,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     group.start(silentSinceMs, damage);
     if (recovered !== undefined) this.#firstElections.add(group);
     this.#meet(group.members.relatives);
+    this.#isVoter ||= group.members.isVoter;
     this.markDirty(group);
     for (const peer of group.members.relatives) if (!this.#peers.hasAnswered(peer)) this.#beat(peer);
     this.#intake.opened(group);
@@ -427,6 +452,7 @@ export class Host implements RaftHost, GroupHost<Group> {
       this.#beat(node);
     } else {
       this.#peers.lost(node);
+      this.fitness.forget(node);
       this.#wakeGroupsOf(node);
     }
   }
@@ -521,7 +547,8 @@ export class Host implements RaftHost, GroupHost<Group> {
   drawElectionTick(leader: NodeId | undefined): number {
     // Without a leader, only the voters' answers need time.
     const silenceMs = this.#peers.failureTimeoutMs(leader) / (leader === undefined ? VOTES_PER_TIMEOUT : 1);
-    const delayMs = Math.max(this.timing.electionTimeoutMinMs, silenceMs) * (1 + this.runtime.random());
+    const timeouts = 1 + this.runtime.random() + (this.fitness.reasonToLeave === undefined ? 0 : UNFIT_TIMEOUTS);
+    const delayMs = Math.max(this.timing.electionTimeoutMinMs, silenceMs) * timeouts;
     return this.#clock.tickIn(delayMs);
   }
 
@@ -657,7 +684,9 @@ export class Host implements RaftHost, GroupHost<Group> {
       const beatsLeft = BEATS_PER_REVIEW - ((tick / TICKS_PER_HEARTBEAT) % BEATS_PER_REVIEW);
       if (beatsLeft === BEATS_PER_REVIEW) this.#reviewGroups();
       this.#beginSomeCheckpoints(beatsLeft);
-      for (const peer of this.#peerNodes) this.#beat(peer);
+      this.fitness.beat(this.#peerNodes, this.#isVoter);
+      for (const peer of this.#peerNodes) this.#beat(peer, this.fitness.vitals);
+      this.#evacuation.review(this.#groups);
       this.#wakeAbandoned(this.#peerNodes);
       this.#writer.syncIfDue();
     }
@@ -687,7 +716,9 @@ export class Host implements RaftHost, GroupHost<Group> {
 
   #reviewGroups(): void {
     const nodes = new Set<NodeId>();
+    this.#isVoter = false;
     for (const { members } of this.#groups.values()) {
+      this.#isVoter ||= members.isVoter;
       if (!members.isAlone) for (const node of members.relatives) nodes.add(node);
     }
     nodes.delete(this.node);
@@ -719,9 +750,9 @@ export class Host implements RaftHost, GroupHost<Group> {
    * Sends a beat. Its receiver also remembers what this node has promised to others, in case they lose their memory
    * together with this node.
    */
-  #beat(to: NodeId): void {
+  #beat(to: NodeId, vitals?: Beat['vitals']): void {
     if (to === this.node) return;
-    this.sendFrame(to, this.#peers.beatFor(to), 'control');
+    this.sendFrame(to, this.#peers.beatFor(to, vitals), 'control');
     this.#sendCounter(to);
   }
 

@@ -67,13 +67,14 @@ export class Peers {
     this.incarnation = 1 + Math.floor(runtime.random() * (Number.MAX_SAFE_INTEGER - 1));
   }
 
-  beatFor(node: NodeId): Beat {
+  beatFor(node: NodeId, vitals?: Beat['vitals']): Beat {
     const peer = this.#peers.get(node);
     return {
       kind: 'beat',
       incarnation: this.incarnation,
       receiverIncarnation: peer?.incarnation ?? 0,
       receiverCounter: peer?.counterBefore ?? 0,
+      vitals,
     };
   }
 

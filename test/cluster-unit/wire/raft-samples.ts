@@ -137,6 +137,27 @@ const { record } = entriesAfter(4, 2, group, [Buffer.from('entry')])[0]!;
 /** Notices that end with a field of known length. */
 export const NOTICES: readonly NodeFrame[] = [
   { kind: 'beat', incarnation: 2 ** 52, receiverIncarnation: 0, receiverCounter: 9 },
+  {
+    kind: 'beat',
+    incarnation: 1,
+    receiverIncarnation: 2,
+    receiverCounter: 3,
+    vitals: {
+      clockMs: 2 ** 40,
+      isVoter: true,
+      diskPeakMs: 700,
+      diskMeanMs: 80,
+      diskKibPerSecond: 5000,
+      tickDelayMs: 60,
+      wantsDiskProbe: true,
+      lateBeats: [{ node: 'n3' as NodeId, count: 2 }],
+      unheard: ['n4' as NodeId],
+      reached: ['n5' as NodeId],
+      ailment: 'linkCut',
+      isRecovering: true,
+      cutFrom: ['n4' as NodeId],
+    },
+  },
   { kind: 'recordWanted', group, identity: 0xffff_ffff, index: far, request: 0, entries: [] },
   { kind: 'recordWanted', group, index: far, request: 2 ** 40, entries: [[far, far + 9]] },
   { kind: 'nothingLeft', group, identity: 0 },

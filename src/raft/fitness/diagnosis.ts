@@ -1,0 +1,130 @@
+/**
+ * Decides whether this node is sick, from its own measurements and those of its peers. A symptom alone proves nothing:
+ * all nodes may share it, or the node may only be busy. It counts if *witnesses* show that they are far better off.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import { DISK_STALL_MS } from '../../storage/index.ts';
+import { SHARED_STALL_MS } from '../time-limits.ts';
+import type { MachineReadings } from './machine-meter.ts';
+import type { Ailment, LateBeats, Vitals } from './vitals.ts';
+
+/** No group can do without this node unless two others are well. */
+export const MIN_WITNESSES = 2;
+/** A witness has at most this part of a symptom. */
+const FAR_LESS = 1 / 4;
+/** For the mean wait, which is also lower on a disk that is just as slow but has less to write. */
+const FAR_LESS_ON_AVERAGE = 1 / 8;
+const SLOW_DISK_SHARE = 0.6;
+/** A disk is busy if it moves at least this much, and twice as much as the one with which it is compared. */
+const BUSY_DISK_KIB_PER_SECOND = 4096;
+/** A process that uses this part of a core is late with its writes and beats through its own work. */
+const BUSY_PROCESSOR_SHARE = 0.5;
+/** A process that is late, and still uses less than this part of a core, is being denied the processor. */
+const STARVED_PROCESSOR_SHARE = 0.12;
+/** Fewer late ticks are a pause, such as that of a virtual machine that is moved. */
+const STARVED_TICK_SHARE = 0.5;
+/** A process under a quota that it uses up in each period is late for half of the time at least. */
+const STARVED_TIME_SHARE = 0.35;
+/** So many late beats for each peer show bad links. */
+const LATE_BEATS_PER_PEER = 2;
+
+export interface Examination {
+  readonly self: NodeId;
+  readonly machine: MachineReadings;
+  readonly lateBeats: readonly LateBeats[];
+  readonly unheard: readonly NodeId[];
+  /** The latest vitals of the peers that this node hears. */
+  readonly peers: ReadonlyMap<NodeId, Vitals>;
+}
+
+export interface Diagnosis {
+  readonly ailment: Ailment;
+  /** The peers that don't have the ailment. Empty for a stalled disk if no majority is better off. */
+  readonly witnesses: readonly NodeId[];
+  /** See `Vitals.cutFrom`. */
+  readonly cutFrom?: readonly NodeId[];
+}
+
+/** Returns the gravest ailment that the node shows at this moment. */
+export function diagnose(examination: Examination): Diagnosis | undefined {
+  return (
+    stalledDisk(examination) ??
+    starvation(examination) ??
+    slowDisk(examination) ??
+    lateLinks(examination) ??
+    cutLink(examination)
+  );
+}
+
+function stalledDisk({ machine, peers }: Examination): Diagnosis | undefined {
+  const { diskWaitMs } = machine;
+  if (diskWaitMs < DISK_STALL_MS) return undefined;
+  const isBetter = (peer: Vitals): boolean => peer.diskPeakMs <= diskWaitMs * FAR_LESS && !isDiskBusier(machine, peer);
+  // An operator must hear of a long stall even if no other node can help.
+  const shared = diskWaitMs < SHARED_STALL_MS ? undefined : ({ ailment: 'diskStalled', witnesses: [] } as const);
+  return witnessed('diskStalled', peers, isBetter) ?? shared;
+}
+
+function slowDisk({ machine, peers }: Examination): Diagnosis | undefined {
+  if (machine.slowDiskShare < SLOW_DISK_SHARE || machine.processorShare >= BUSY_PROCESSOR_SHARE) return undefined;
+  const limitMs = machine.diskMeanMs * FAR_LESS_ON_AVERAGE;
+  return witnessed('diskSlow', peers, (peer) => peer.diskMeanMs <= limitMs && !isDiskBusier(machine, peer));
+}
+
+function isDiskBusier({ diskKibPerSecond }: MachineReadings, peer: Vitals): boolean {
+  return diskKibPerSecond >= Math.max(BUSY_DISK_KIB_PER_SECOND, 2 * peer.diskKibPerSecond);
+}
+
+function starvation({ machine, peers }: Examination): Diagnosis | undefined {
+  const { tickDelayMs, processorShare } = machine;
+  if (machine.lateTimeShare < STARVED_TIME_SHARE || processorShare >= STARVED_PROCESSOR_SHARE) return undefined;
+  if (machine.lateTickShare < STARVED_TICK_SHARE) return undefined;
+  return witnessed('starved', peers, (peer) => peer.tickDelayMs <= tickDelayMs * FAR_LESS);
+}
+
+/** A late beat shows a bad link, but not the end that is to blame. That is the node which such links have in common. */
+function lateLinks({ self, machine, lateBeats, peers }: Examination): Diagnosis | undefined {
+  if (machine.processorShare >= BUSY_PROCESSOR_SHARE) return undefined;
+  let [total, affected] = [0, 0];
+  for (const [node, peer] of peers) {
+    const count = countOf(lateBeats, node) + countOf(peer.lateBeats, self);
+    // A beat also leaves late if this process stands still just after it has made it.
+    const unexplained = count === 0 ? 0 : Math.max(0, count - machine.lateTicks);
+    total += unexplained;
+    if (unexplained > 0) affected++;
+  }
+  if (total < LATE_BEATS_PER_PEER * peers.size || affected < MIN_WITNESSES || affected <= peers.size / 2)
+    return undefined;
+  const limit = (total / affected) * FAR_LESS;
+  const hasGoodLink = (peer: Vitals, node: NodeId): boolean =>
+    [...peers].some(([far, farPeer]) => {
+      if (far === node || peer.unheard.includes(far) || farPeer.unheard.includes(node)) return false;
+      return countOf(peer.lateBeats, far) + countOf(farPeer.lateBeats, node) <= limit;
+    });
+  return witnessed('linksLate', peers, hasGoodLink);
+}
+
+export function countOf(lateBeats: readonly LateBeats[], from: NodeId): number {
+  for (const { node, count } of lateBeats) if (node === from) return count;
+  return 0;
+}
+
+/** One witness is enough: the cut node still counts towards that one's majority. A node that no peer reaches is down. */
+function cutLink({ self, unheard, peers }: Examination): Diagnosis | undefined {
+  let missed = unheard;
+  for (const [node, peer] of peers) if (peer.unheard.includes(self)) missed = [...missed, node];
+  if (missed.length === 0) return undefined;
+  const linked = [...peers].filter(([node, { isVoter }]) => isVoter && !missed.includes(node));
+  const cutFrom = missed.filter((node) => linked.some(([, { reached }]) => reached.includes(node)));
+  const witnesses = linked.filter(([, { reached }]) => cutFrom.some((node) => reached.includes(node)));
+  return cutFrom.length === 0 ? undefined : { ailment: 'linkCut', witnesses: witnesses.map(([node]) => node), cutFrom };
+}
+
+function witnessed(
+  ailment: Ailment,
+  peers: Examination['peers'],
+  isBetter: (peer: Vitals, node: NodeId) => boolean,
+): Diagnosis | undefined {
+  const witnesses = [...peers].filter(([node, peer]) => peer.isVoter && isBetter(peer, node)).map(([node]) => node);
+  return witnesses.length < MIN_WITNESSES ? undefined : { ailment, witnesses };
+}

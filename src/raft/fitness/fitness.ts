@@ -1,0 +1,237 @@
+/**
+ * The one judgement of which nodes are fit to lead. Raft replaces a leader that is dead, but keeps one whose disk has
+ * stalled, or that is only very slow. So each node measures itself (machine-meter.ts, link-meter.ts), sends that with its
+ * beats (vitals.ts), compares itself with its peers (diagnosis.ts), and announces the result (sick-leave.ts).
+ *
+ * Every choice of a leader or a replica goes by the grades here. They are only advice: an unfit node still votes, counts
+ * towards commits, and leads if no other can. So a wrong grade costs time, and never data.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import type { Logger } from '../../base/logger.ts';
+import { isMajority } from '../../base/majority.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import { DISK_STALL_MS } from '../../storage/index.ts';
+import { DISK_PROBE_AFTER_MS } from '../time-limits.ts';
+import { TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
+import type { NodeFitness, RoomCheck, StorageKind, Unfitness } from '../types.ts';
+import { diagnose, MIN_WITNESSES } from './diagnosis.ts';
+import { LinkMeter } from './link-meter.ts';
+import { MachineMeter } from './machine-meter.ts';
+import { describeAilment, SickLeave } from './sick-leave.ts';
+import { type Ailment, type LateBeats, presentAilment, type Verdict, type Vitals } from './vitals.ts';
+
+/** How badly a node would lead. A slow leader is better than one that must refuse all messages. */
+const GRADES = {
+  fit: 0,
+  recovering: 1,
+  linkCut: 2,
+  linksLate: 3,
+  starved: 3,
+  diskSlow: 3,
+  full: 4,
+  diskStalled: 5,
+  silent: 6,
+} as const;
+
+/** These may come from the load of leading, and would then follow the leaderships from node to node. */
+const MAY_FOLLOW_THE_LOAD: readonly (Ailment | undefined)[] = ['starved', 'linksLate'];
+
+export interface FitnessOptions {
+  readonly node: NodeId;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly timing: Timing;
+  readonly isAlive: (node: NodeId) => boolean;
+  /** See `AwakeClock.listenedMs`. */
+  readonly listenedMs: () => number;
+  readonly diskWaitMs: () => number;
+  /** Writes and syncs something, unless a write is in flight. Never rejects. */
+  readonly probeDisk: () => Promise<void>;
+}
+
+interface Peer {
+  readonly link: LinkMeter;
+  vitals: Vitals;
+  /** When the vitals arrived, on the `listenedMs` clock. */
+  atMs: number;
+}
+
+export class Fitness implements NodeFitness {
+  /** For this node's next beats. */
+  vitals: Vitals | undefined;
+  hasRoom: RoomCheck = () => true;
+  readonly #options: FitnessOptions;
+  readonly #machine: MachineMeter;
+  readonly #leave: SickLeave;
+  /** Nodes of version 0.6 send no vitals. They count as fit, but are no witnesses. */
+  readonly #peers = new Map<NodeId, Peer>();
+  /** The vitals of the peers that were alive at the latest beat. */
+  readonly #heard = new Map<NodeId, Vitals>();
+  #isProbing = false;
+
+  constructor(options: FitnessOptions) {
+    this.#options = options;
+    this.#machine = new MachineMeter(options.runtime, options.timing.heartbeatMs / TICKS_PER_HEARTBEAT);
+    this.#leave = new SickLeave(options.logger);
+  }
+
+  // --- Measuring ---
+
+  /** See `MachineMeter.ticked`. */
+  ticked(delayMs: number): void {
+    this.#machine.ticked(delayMs);
+  }
+
+  /** Judges this node, and renews its vitals. `nodes` share a group with it. */
+  beat(nodes: readonly NodeId[], isVoter: boolean): void {
+    const { node: self, runtime, isAlive, diskWaitMs } = this.#options;
+    const [machine, leave] = [this.#machine, this.#leave];
+    const nowMs = runtime.monotonicMs();
+    machine.beat(diskWaitMs());
+    const unheard = nodes.filter((node) => !isAlive(node));
+    const lateBeats: LateBeats[] = [];
+    let isAnyMissed = false;
+    for (const [node, { vitals, link }] of this.#peers) {
+      if (!isAlive(node)) {
+        this.#heard.delete(node);
+        continue;
+      }
+      this.#heard.set(node, vitals);
+      isAnyMissed ||= vitals.unheard.length > 0;
+      if (link.lateBeats > 0) lateBeats.push({ node, count: link.lateBeats });
+    }
+    leave.note(diagnose({ self, machine, lateBeats, unheard, peers: this.#heard }), nowMs);
+    this.vitals = {
+      clockMs: Math.round(nowMs),
+      isVoter,
+      diskPeakMs: machine.diskPeakMs,
+      diskMeanMs: machine.diskMeanMs,
+      diskKibPerSecond: machine.diskKibPerSecond,
+      tickDelayMs: machine.tickDelayMs,
+      // If a probe asked for probes, nodes with slow disks would keep each other writing.
+      wantsDiskProbe:
+        !this.#isProbing && machine.diskWaitMs >= DISK_PROBE_AFTER_MS && machine.diskPeakMs < DISK_STALL_MS,
+      lateBeats,
+      unheard,
+      reached: isAnyMissed ? nodes.filter((node) => this.#reachesFlawlessly(node)) : [],
+      ailment: leave.ailment,
+      isRecovering: leave.isRecovering,
+      cutFrom: leave.cutFrom,
+    };
+  }
+
+  /** A node that is itself late falls silent now and then, and that says nothing about the peers that miss it. */
+  #reachesFlawlessly(node: NodeId): boolean {
+    const { node: self, timing, listenedMs } = this.#options;
+    const peer = this.#peers.get(node);
+    if (peer === undefined || listenedMs() - peer.atMs >= timing.electionTimeoutMinMs) return false;
+    const { vitals, link } = peer;
+    return (
+      link.lateBeats <= 1 && !vitals.unheard.includes(self) && !MAY_FOLLOW_THE_LOAD.includes(presentAilment(vitals))
+    );
+  }
+
+  received(node: NodeId, vitals: Vitals): void {
+    const atMs = this.#options.listenedMs();
+    let peer = this.#peers.get(node);
+    if (peer === undefined) this.#peers.set(node, (peer = { link: new LinkMeter(), vitals, atMs }));
+    peer.vitals = vitals;
+    peer.atMs = atMs;
+    peer.link.beat(atMs - vitals.clockMs);
+    if (vitals.wantsDiskProbe && !this.#isProbing && this.#machine.diskPeakMs < DISK_PROBE_AFTER_MS) void this.#probe();
+  }
+
+  async #probe(): Promise<void> {
+    this.#isProbing = true;
+    await this.#options.probeDisk();
+    this.#isProbing = false;
+  }
+
+  /** The link to `node` broke, or the node was restarted. */
+  forget(node: NodeId): void {
+    this.#peers.delete(node);
+    this.#heard.delete(node);
+  }
+
+  /** This node's disk keeps failing to return the records of a group that it leads. */
+  readsFail(): void {
+    this.#leave.noteIncident(this.#options.runtime.monotonicMs());
+  }
+
+  // --- The judgement ---
+
+  get diskWaitMs(): number {
+    return this.#machine.diskWaitMs;
+  }
+
+  get own(): Unfitness | undefined {
+    const ailment = presentAilment(this.#leave);
+    if (ailment === undefined) return undefined;
+    const well = [...this.#heard].filter(([node, { isVoter }]) => isVoter && !this.isSick(node));
+    const isDispensable = ailment !== 'linkCut' && this.#leave.isWitnessed && well.length >= MIN_WITNESSES;
+    return { ailment, cause: describeAilment(ailment, this.#leave.cutFrom), isDispensable };
+  }
+
+  whyUnfit(node: NodeId): string | undefined {
+    const verdict = this.#verdictOf(node);
+    const ailment = presentAilment(verdict);
+    return ailment && describeAilment(ailment, verdict!.cutFrom);
+  }
+
+  isSick(node: NodeId): boolean {
+    return this.gradeOf(node) > GRADES.linkCut;
+  }
+
+  gradeOf(node: NodeId, storage?: StorageKind): number {
+    if (!this.#isInContact(node)) return GRADES.silent;
+    const verdict = this.#verdictOf(node);
+    const grade = GRADES[verdict?.isRecovering === true ? 'recovering' : (verdict?.ailment ?? 'fit')];
+    return storage === undefined || this.hasRoom(node, storage) ? grade : Math.max(grade, GRADES.full);
+  }
+
+  withRoom(nodes: readonly NodeId[], storage: StorageKind): NodeId[] {
+    const able = nodes.filter((node) => this.gradeOf(node, storage) < GRADES.full);
+    return able.sort((a, b) => this.gradeOf(a) - this.gradeOf(b));
+  }
+
+  /** True if this node and `node` hear each other. */
+  #isInContact(node: NodeId): boolean {
+    const { node: self, isAlive } = this.#options;
+    return isAlive(node) && this.#peers.get(node)?.vitals.unheard.includes(self) !== true;
+  }
+
+  #verdictOf(node: NodeId): Verdict | undefined {
+    return node === this.#options.node ? this.#leave : this.#peers.get(node)?.vitals;
+  }
+
+  /** This node's ailment, while it shows the symptom and peers don't. */
+  get reasonToLeave(): Ailment | undefined {
+    return this.#leave.witnesses.length === 0 ? undefined : this.#leave.ailment;
+  }
+
+  /**
+   * Returns the voters that would lead a group better than this node does with its ailment. `able` are those whose
+   * replicas count towards a quorum.
+   */
+  betterLeaders(group: { voters: readonly NodeId[]; able: readonly NodeId[]; storage: StorageKind }): NodeId[] {
+    const { ailment, witnesses } = this.#leave;
+    const { voters, able, storage } = group;
+    const own = this.gradeOf(this.#options.node, storage);
+    const spared = able.filter((node) => witnesses.includes(node));
+    if (ailment === 'linkCut') {
+      return spared.filter((node) => this.gradeOf(node, storage) <= own && this.#reachesMore(node, voters));
+    }
+    // If commits need this node anyway, they are no faster under another leader.
+    if (!isMajority(voters, (node) => spared.includes(node) && this.gradeOf(node) < own)) return [];
+    const hadTheSame = (node: NodeId): boolean =>
+      MAY_FOLLOW_THE_LOAD.includes(ailment) && this.#verdictOf(node)?.ailment === ailment;
+    return spared.filter((node) => this.gradeOf(node, storage) < own && !hadTheSame(node));
+  }
+
+  /** True if `node` reaches more of the voters than this node does, or as many and more of the other nodes. */
+  #reachesMore(node: NodeId, voters: readonly NodeId[]): boolean {
+    const [own, other] = [this.#leave.cutFrom, this.#verdictOf(node)?.cutFrom ?? []];
+    const missedVoters = (missed: readonly NodeId[]): number => missed.filter((each) => voters.includes(each)).length;
+    return (missedVoters(own) - missedVoters(other) || own.length - other.length) > 0;
+  }
+}

@@ -1,0 +1,33 @@
+/**
+ * Counts the beats of one peer that the network has held up, as it does when it loses packets or has a growing queue.
+ * It compares the interval at which two beats arrive with the one at which they left, like the jitter of RFC 3550. So
+ * neither distance, nor a pause of the sender, nor a difference between the clocks counts.
+ */
+import { LATE_BEAT_MS } from '../time-limits.ts';
+import { Samples } from './samples.ts';
+
+/** Three seconds with the default timing. */
+const BEATS = 30;
+/** The part of a delay that is remembered with each beat. Forgetting the rest cancels the drift of the clocks. */
+const KEPT_PER_BEAT = 0.9;
+/** A delay counts only while it grows by this part of the limit, so that one hold-up counts once. */
+const LEAST_GROWTH = 1 / 4;
+
+export class LinkMeter {
+  readonly #late = new Samples(BEATS);
+  /** The time of arrival minus the time of departure, for the previous beat. */
+  #transitMs: number | undefined;
+  #delayMs = 0;
+
+  get lateBeats(): number {
+    return this.#late.sum;
+  }
+
+  /** A beat has arrived. `transitMs` includes the unknown difference between the two clocks. */
+  beat(transitMs: number): void {
+    const growthMs = transitMs - (this.#transitMs ?? transitMs);
+    this.#transitMs = transitMs;
+    this.#delayMs = Math.max(0, this.#delayMs * KEPT_PER_BEAT + growthMs);
+    this.#late.add(this.#delayMs >= LATE_BEAT_MS && growthMs >= LATE_BEAT_MS * LEAST_GROWTH ? 1 : 0);
+  }
+}
