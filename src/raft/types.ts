@@ -19,7 +19,7 @@ import type {
   PageSink,
   Term,
 } from '../storage/format/index.ts';
-import type { SetAsideStore } from '../storage/index.ts';
+import type { DiskGate, SetAsideStore } from '../storage/index.ts';
 import type { RaftFrame } from './frames.ts';
 import type { KeptRecords } from './kept-records.ts';
 
@@ -159,6 +159,8 @@ export interface StateMachine {
 
   /** False if new records are unlikely to be read after they were applied, and need no cache. Default: true. */
   expectsReads?(): boolean;
+  /** True if applying may use the `PageReader`. A follower then waits for the end of a stall. Default: false. */
+  readsPages?(): boolean;
 
   /**
    * Returns a running hash over all changes of the state, as of `lastApplied`: an unsigned 32-bit number that replicas
@@ -291,6 +293,8 @@ export interface GroupHandle {
    * old state's pages, until the restore has ended.
    */
   pageReader(): PageReader;
+  /** Undefined if the pages are in memory, or no client is served from them. */
+  readonly pageDisk?: PageDisk | undefined;
 
   /**
    * For memory groups: true if this replica, or the whole group, started again after all members had lost their memory.
@@ -423,6 +427,13 @@ export interface GroupCare {
 
 /** Creates a group's state machine with the group's handle. No entries are applied before it returns. */
 export type StateMachineFactory = (group: GroupHandle) => StateMachine;
+
+/** Keeps the synchronous reads of a `PageReader` from waiting for the disk. */
+export interface PageDisk {
+  readonly gate: DiskGate;
+  /** Resolves when the page is in the system's cache. Never rejects. */
+  warm(key: Buffer): Promise<void>;
+}
 
 export interface GroupOptions {
   readonly id: GroupId;

@@ -270,6 +270,16 @@ export class CheckpointStore {
     return [bytes, this.#contentOf(key, await this.#disk.get(key))];
   }
 
+  /**
+   * Brings a live page into the system's cache on another thread, so that a synchronous read need not wait for the disk.
+   * That read also reports any failure. `page`: its key as latin1.
+   */
+  async warm(page: string): Promise<void> {
+    const version = this.#live.get(page)?.version;
+    if (version === undefined) return;
+    await this.#disk.get(pageKey(this.#group, Buffer.from(page, 'latin1'), version)).catch(() => undefined);
+  }
+
   /** Returns the size of a page, or 0 if a later checkpoint has replaced it. Undefined: it is missing or damaged. */
   verifyPage({ page, version }: PageVersion): number | undefined {
     if (this.#live.get(page)?.version !== version) return 0;

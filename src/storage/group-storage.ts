@@ -11,6 +11,7 @@ import { CheckpointStore } from './checkpoint-store.ts';
 import { ColdRecords, type Replacement } from './cold-records.ts';
 import { INITIAL_HARD_STATE, putHardState, type StoredHardState } from './hard-state.ts';
 import { IndexRanges } from './index-ranges.ts';
+import { type DiskGate, OPEN_GATE } from './disk-wait.ts';
 import { entriesFrom, entryKey, erasedKey, groupInfoKey, indexOfEntryKey, installKey } from './keys.ts';
 import { listRange, type DiskBatch, type KeyRange, type KeyValueDisk, type PutFacts } from './key-value-disk.ts';
 import { MemoryDisk } from './memory/memory-disk.ts';
@@ -71,6 +72,8 @@ export class GroupStorage {
   /** Pages of a memory group that survive the loss of all memory. */
   readonly persistent: PersistentStore;
   readonly node: NodeStorage;
+  /** Closed while reading a page of the checkpoint could stop the event loop. */
+  readonly gate: DiskGate;
   readonly #shared: RecordMemory;
   /** Only for a file group. */
   readonly #cache: RecordCache;
@@ -88,6 +91,7 @@ export class GroupStorage {
 
   constructor(node: NodeStorage, group: GroupId, storage: 'file' | 'memory', shared: RecordMemory) {
     this.node = node;
+    this.gate = storage === 'file' ? node.gate : OPEN_GATE;
     this.group = group;
     this.storage = storage;
     this.#shared = shared;

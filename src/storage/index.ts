@@ -29,6 +29,7 @@ export {
   type Replacement,
 } from './cold-records.ts';
 export { keepableBytes, spaceMarks } from './disk-space.ts';
+export { type DiskGate, OPEN_GATE } from './disk-wait.ts';
 export type { EncryptionOptions } from './encryption/store-lock.ts';
 export type { CipherName } from './encryption/value-cipher.ts';
 export { type GroupInfo, GroupStorage, readGroupInfo } from './group-storage.ts';
@@ -48,6 +49,6 @@ export type { ScrubProgress } from './scrub-note.ts';
 export { SetAsideStore } from './set-aside-store.ts';
 export type { IndexDatabases, StoreDevices } from './store-devices.ts';
 export { systemDevices } from './system-devices.ts';
-export { DISK_STALL_MS } from './time-limits.ts';
+export { WARM_PAGE_MS, DISK_STALL_MS } from './time-limits.ts';
 export { openVolatileStorage } from './volatile-storage.ts';
 export { WriteBatch } from './write-batch.ts';

@@ -8,7 +8,7 @@ import { invariant, StorageError } from '../base/errors.ts';
 import type { VolumeSpace } from '../base/file-system.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
-import type { DiskWait } from './disk-wait.ts';
+import { type DiskGate, type DiskWait, OPEN_GATE } from './disk-wait.ts';
 import type { GroupId } from './format/entry.ts';
 import { putHardState, readHardState } from './hard-state.ts';
 import { Journal, type JournalGap } from './journal.ts';
@@ -211,6 +211,10 @@ export class NodeStorage {
     return this.#options.wait?.isStalled ?? false;
   }
 
+  get gate(): DiskGate {
+    return this.#options.wait ?? OPEN_GATE;
+  }
+
   get lowOnSpace(): boolean {
     return this.#options.lowOnSpace?.() ?? false;
   }
@@ -282,11 +286,10 @@ export class NodeStorage {
     return this.#unsynced;
   }
 
-  /** True if the sync interval has passed, and some data is not durable yet. */
+  /** True if the sync interval has passed, and some data is not durable yet. Also see `DiskWait.needsProbe`. */
   get needsSync(): boolean {
-    return (
-      this.#unsynced && this.#writesInFlight === 0 && this.#failure === undefined && this.#syncIsDue(LAGGING_SYNC_MS)
-    );
+    if (this.#writesInFlight > 0 || this.#failure !== undefined) return false;
+    return (this.#unsynced && this.#syncIsDue(LAGGING_SYNC_MS)) || this.#options.wait?.needsProbe === true;
   }
 
   /** True if counters of peers wait for a batch in vain. A snapshot of this disk would not show how far they had got. */

@@ -172,7 +172,7 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
   const recoding =
     cipher === undefined || plainThrough === undefined ? undefined : encryptionOfValues(plainThrough, cipher, options);
   let storage: NodeStorage | undefined;
-  const wait = new DiskWait(runtime);
+  const wait = new DiskWait(runtime, options.readsAtOnce);
   const disk = await openDisk(options, {
     wait,
     create: index === 'new',
@@ -243,6 +243,7 @@ async function openDisk(
     return await LoggedDisk.open({
       files: new DirectoryFiles(logDirectory, files, options.space, options.wait),
       runtime,
+      wait: options.wait,
       segmentBytes: options.space.segmentBytes,
       database,
       copy: new IndexCopy({

@@ -31,11 +31,14 @@ export class SetAsideStore {
   readonly #storage: NodeStorage;
   readonly #write: (batch: WriteBatch) => Promise<void>;
   readonly #changes = new Semaphore(1);
+  /** The archives as they were last read, for `list` during a stall. */
+  #listed: readonly SetAsideArchive[];
 
   /** `write` commits a batch with a sync, when the disk is free for it. */
   constructor(storage: NodeStorage, write: (batch: WriteBatch) => Promise<void>) {
     this.#storage = storage;
     this.#write = write;
+    this.#listed = this.#describeAll();
   }
 
   /** Bytes that can be added before the node would refuse publishes. Negative if it does already. */
@@ -47,7 +50,8 @@ export class SetAsideStore {
 
   /** The complete archives, oldest first. */
   list(): SetAsideArchive[] {
-    return this.#storage.setAsideGroups().flatMap((group) => this.#describe(group) ?? []);
+    if (!this.#storage.gate.isClosed) this.#listed = this.#describeAll();
+    return [...this.#listed];
   }
 
   /**
@@ -61,6 +65,7 @@ export class SetAsideStore {
       try {
         const size = await this.#putChunks(group, content);
         await this.#put(groupInfoKey(group), sealJson(groupInfoKey(group), { ...size, about }));
+        this.#listed = this.#describeAll();
       } catch (error) {
         await this.#storage.destroy(group, this.#write);
         throw error;
@@ -84,6 +89,7 @@ export class SetAsideStore {
       if (about === undefined) yield { id, bytes: 0, isDamaged: true };
       for (let index = 1 as LogIndex; index <= chunks; index++) {
         const record = await getUncached(this.#storage.disk, entryKey(group, index));
+        await this.#storage.gate.whenOpen();
         if (this.#describe(group) === undefined) break;
         const isWhole = record !== undefined && typeof openRecord(record, { group, index }) === 'object';
         yield { id, bytes: record?.length ?? 0, isDamaged: !isWhole };
@@ -93,7 +99,10 @@ export class SetAsideStore {
 
   /** The description goes first, so a crash leaves only chunks for `deleteUnfinished`. */
   delete(id: number): Promise<void> {
-    return this.#changes.run(() => this.#storage.destroy(groupOf(id), this.#write));
+    return this.#changes.run(async () => {
+      await this.#storage.destroy(groupOf(id), this.#write);
+      this.#listed = this.#listed.filter((archive) => archive.id !== id);
+    });
   }
 
   /** Deletes the chunks that an earlier process has left without a description. */
@@ -103,6 +112,10 @@ export class SetAsideStore {
         if (this.#describe(group) === undefined) await this.#storage.destroy(group, this.#write);
       }
     });
+  }
+
+  #describeAll(): SetAsideArchive[] {
+    return this.#storage.setAsideGroups().flatMap((group) => this.#describe(group) ?? []);
   }
 
   #describe(group: GroupId): SetAsideArchive | undefined {

@@ -3,6 +3,7 @@
  */
 import type { StorageError } from '../base/errors.ts';
 import type { FileSystem } from '../base/file-system.ts';
+import type { DiskWait } from './disk-wait.ts';
 import type { IndexDatabase } from './log/value-index.ts';
 
 /** Databases that each live in a directory of the file system. */
@@ -14,7 +15,7 @@ export interface IndexDatabases {
    */
   open(
     directory: string,
-    options: { readonly create: boolean; readonly onDamaged?: (error: StorageError) => void },
+    options: { readonly create: boolean; readonly wait?: DiskWait; readonly onDamaged?: (error: StorageError) => void },
   ): Promise<IndexDatabase>;
   /** Creates a database from the readable tables in `directory`, and drops the others. @throws {StorageError} */
   repair(directory: string): Promise<void>;
@@ -25,4 +26,6 @@ export interface IndexDatabases {
 export interface StoreDevices {
   readonly files: FileSystem;
   readonly indexes: IndexDatabases;
+  /** Reads that may wait for the disk at the same time. Default: any number. */
+  readonly readsAtOnce?: number;
 }

@@ -68,6 +68,13 @@ export class Effects {
     if (!keepLog) this.append.length = 0;
   }
 
+  /** Keeps the latest waiting message of each sort for each peer. To Raft, the network has lost the others. */
+  dropRepeatedPromises(): void {
+    const messages = this.sendOncePersisted.splice(0);
+    const latest = new Map(messages.map((message) => [sortOf(message), message]));
+    for (const message of messages) if (latest.get(sortOf(message)) === message) this.sendOncePersisted.push(message);
+  }
+
   get needsDisk(): boolean {
     return this.hardState !== undefined || this.install !== undefined || this.append.length > 0 || this.repaired;
   }
@@ -90,4 +97,9 @@ export class Effects {
     this.restartElectionTimer = false;
     this.statusChanged = false;
   }
+}
+
+function sortOf(message: PeerMessage): string {
+  const agrees = 'success' in message ? message.success : 'voteGranted' in message && message.voteGranted;
+  return `${message.kind} ${String(agrees)} ${message.to}`;
 }

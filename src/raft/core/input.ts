@@ -122,6 +122,8 @@ export interface CoreLimits {
   /** Limits per follower of what was sent and is not yet acknowledged. */
   readonly maxInflightBytes: number;
   readonly maxInflightMessages: number;
+  /** True: a new leader sends to members without waiting for their first answer, as if their logs matched its own. */
+  readonly assumesMatch: boolean;
   /** False while the node has too much in flight from all groups together. Heartbeats then carry no entries. */
   readonly hasRoom: (node: NodeId) => boolean;
   /** False while too many entries wait for the state machine. Later ones then wait in the log, where they take no memory. */
@@ -138,6 +140,7 @@ export const DEFAULT_LIMITS: CoreLimits = {
   maxAppendBytes: 1024 * 1024,
   maxInflightBytes: 8 * 1024 * 1024,
   maxInflightMessages: 64,
+  assumesMatch: false,
   hasRoom: () => true,
   canApply: () => true,
   windowBytes: 8 * 1024 * 1024,

@@ -340,7 +340,9 @@ export class Leader {
   /** Starts at the end of the leader's log, because most members have all or nearly all of it. */
   #newProgress(node: NodeId): Progress {
     const { limits, log, now } = this.#member;
-    return new Progress(node, limits, (log.lastIndex + 1) as LogIndex, now);
+    const progress = new Progress(node, limits, (log.lastIndex + 1) as LogIndex, now);
+    if (limits.assumesMatch) progress.assumeMatch();
+    return progress;
   }
 
   /** True if the current membership is committed and this node is no voter in it: another member must lead (§6). */

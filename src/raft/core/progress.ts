@@ -66,6 +66,8 @@ export class Progress {
   heldBytes = 0;
   /** True if the entries of a probe count as in flight, and no later message has tested whether they were lost. */
   assumesProbe = false;
+  /** True from `assumeMatch` until the member has acknowledged anything. */
+  isMatchAssumed = false;
 
   constructor(node: NodeId, limits: CoreLimits, nextIndex: LogIndex, now: number) {
     this.node = node;
@@ -119,6 +121,12 @@ export class Progress {
     if (this.#state.kind === 'probe' && !awaitsAnswer) this.#state.paused = false;
   }
 
+  /** Skips the probe. If the logs don't match, the member's refusal begins one. */
+  assumeMatch(): void {
+    this.#state = { kind: 'replicate' };
+    this.isMatchAssumed = true;
+  }
+
   sent(lastIndex: LogIndex, bytes: number): void {
     invariant(!this.paused, 'entries must stay within the limits in flight, and wait for a snapshot');
     invariant(lastIndex > this.#matchIndex, 'acknowledged entries must not be sent again');
@@ -131,6 +139,7 @@ export class Progress {
 
   /** The member's log matches up to `index`, and is on disk there. */
   acknowledged(index: LogIndex): void {
+    this.isMatchAssumed = false;
     if (index > this.#matchIndex) this.#matchIndex = index;
     if (this.#nextIndex <= this.#matchIndex) this.#nextIndex = (this.#matchIndex + 1) as LogIndex;
     this.#landed(index);

@@ -26,6 +26,7 @@ import type {
   GroupStatus,
   LogIndex,
   PackSpan,
+  PageDisk,
   PageReader,
   RecordOutcome,
   StateMachine,
@@ -176,6 +177,11 @@ export class Handle implements GroupHandle {
 
   packOf(index: LogIndex): PackSpan | undefined {
     return this.#group.storage.cold.packs.at(index);
+  }
+
+  get pageDisk(): PageDisk | undefined {
+    const { storage, gate, checkpoints } = this.#group.storage;
+    return storage === 'file' ? { gate, warm: (key) => checkpoints.warm(key.toString('latin1')) } : undefined;
   }
 
   pageReader(): PageReader {

@@ -34,10 +34,18 @@ import { StatusReporter } from './status-reporter.ts';
 import { GroupUpkeep, type GroupForUpkeep } from './upkeep/group-upkeep.ts';
 import { type GroupStorage, type RecoveredGroup, stateToReload, type WriteBatch } from '../../storage/index.ts';
 import type { GroupId, GroupOptions, GroupStatus, LogIndex, RecordOutcome, StateMachine } from '../types.ts';
+import { META_GROUP } from '../../storage/format/index.ts';
 import type { GroupFrame } from '../frames.ts';
 
 /** Recent entries kept in memory per group. Older ones come from the node's record cache, often without disk access. */
 const WINDOW_BYTES = 1024 * 1024;
+/** Each heartbeat adds a reply that waits for the disk. During a stall, more than this many are thinned out. */
+const MAX_STALLED_PROMISES = 16;
+/**
+ * A node whose disk stalls acknowledges nothing, but needs the catalogue to pass on its clients' messages. So it is sent
+ * these small entries up to the limit in bytes, even by a leader that was elected during the stall.
+ */
+const META_LIMITS = { maxInflightMessages: 16_384, assumesMatch: true };
 /** Range of random repair numbers, wide enough to avoid repeats. */
 const REPAIR_NUMBERS = 2 ** 48;
 
@@ -109,9 +117,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     this.#repair = new GroupRepair(host, { storage, applier, checkpoints, condition, logger });
     this.#disk = new GroupDisk(storage, this.#effects, checkpoints.checkpointer);
     this.upkeep = new GroupUpkeep(host, this, { applier, checkpoints });
-    this.feed = new FollowerFeed(host, this, storage, () => {
-      host.markDirty(this);
-    });
+    this.feed = new FollowerFeed(host, this, storage, this.#markDirty);
     this.#urgency = new MessageUrgency(machine);
     this.#clock = new GroupClock(host);
     const { sender, receiver } = checkpoints;
@@ -129,7 +135,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
       electionTimeoutMinMs: timing.electionTimeoutMinMs,
       limits: {
         windowBytes: WINDOW_BYTES,
-        hasRoom: (peer) => flows.to(peer).hasRoom,
+        ...(this.id === META_GROUP ? META_LIMITS : { hasRoom: (peer) => flows.to(peer).hasRoom }),
         // A leader's own proposals are bounded until they are applied.
         canApply: () => this.isLeader || this.#applier.hasRoom,
       },
@@ -446,6 +452,8 @@ export class Group implements HandledGroup, GroupForUpkeep {
     if (effects.sendOncePersisted.length > 0 && !this.#disk.isWriting && !this.#disk.hasWork) {
       this.#sendPromises(effects.sendOncePersisted);
       clearArray(effects.sendOncePersisted);
+    } else if (effects.sendOncePersisted.length > MAX_STALLED_PROMISES && this.storage.node.isDiskStalled) {
+      effects.dropRepeatedPromises();
     }
   }
 
@@ -559,8 +567,14 @@ export class Group implements HandledGroup, GroupForUpkeep {
 
   get hasToApply(): boolean {
     // Entries after a snapshot must not reach the state machine before the snapshot does.
-    return this.#applier.hasWork && !this.isReplacing;
+    if (!this.#applier.hasWork || this.isReplacing) return false;
+    // An entry may need a page from the disk. Only a leader has clients that wait for the result.
+    return this.isLeader || this.machine.readsPages?.() !== true || !this.storage.gate.turnsAway(this.#markDirty);
   }
+
+  readonly #markDirty = (): void => {
+    this.#host.markDirty(this);
+  };
 
   /** Applies some committed entries. Returns true if more can be applied in this turn. */
   applySlice(): boolean {

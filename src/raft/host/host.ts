@@ -275,6 +275,7 @@ export class Host implements RaftHost, GroupHost<Group> {
   }
 
   async #open(options: GroupOptions): Promise<GroupHandle> {
+    if (this.#storage.gate.isClosed) await this.#storage.gate.whenOpen();
     if (this.#storage.isPartlyDeleted(options.id)) await this.destroyGroup(options.id);
     const name = this.nameOf(options.id) ?? options.name;
     if (name !== options.name) throw new Error(`group ${options.id} has the data of ${name}, not of ${options.name}`);
@@ -729,7 +730,8 @@ export class Host implements RaftHost, GroupHost<Group> {
     const upkeeps = [...this.#groups.values()].map(({ upkeep }) => upkeep);
     for (const upkeep of upkeeps) upkeep.review();
     for (const [upkeep, how] of worthReleasing(upkeeps)) upkeep.release(how);
-    this.#repair.review();
+    // Reports of damage name messages, which they look up in pages.
+    if (!this.#storage.gate.isClosed) this.#repair.review();
     this.#cutFiles.review();
     this.#scrubber.review();
     this.#unopened.review();

@@ -1,4 +1,10 @@
-/** Wraps the LevelDB database that indexes a node's batch log: sets its options, and interprets its errors. */
+/**
+ * Wraps the LevelDB database that indexes a node's batch log: sets its options, and interprets its errors.
+ *
+ * LevelDB holds its mutex while it creates or deletes a file, or writes a line about that. Even its asynchronous reads
+ * take the mutex on the event loop, for their snapshot. So during a stall, no call begins that takes the mutex there,
+ * or that could make LevelDB turn to its files with it.
+ */
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { ClassicLevel } from 'classic-level';
@@ -7,6 +13,8 @@ import { exists } from '../../base/durable-files.ts';
 import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import { invariant, StorageError, type StorageErrorCode } from '../../base/errors.ts';
+import { SystemRuntime } from '../../base/runtime.ts';
+import { DiskWait } from '../disk-wait.ts';
 import type { DiskBatch, FileCheck, KeyRange } from '../key-value-disk.ts';
 import type { IndexDatabases } from '../store-devices.ts';
 import { MERGE_CHECK_MS } from '../time-limits.ts';
@@ -63,6 +71,7 @@ interface GatheredReads {
 export class LevelDisk implements IndexDatabase {
   readonly #database: Database;
   readonly #onDamaged: (error: StorageError) => void;
+  readonly #wait: DiskWait;
   readonly #copy: TableCopy;
   #mergeChecks: NodeJS.Timeout | undefined;
   /** Reads that have not begun yet. */
@@ -70,12 +79,13 @@ export class LevelDisk implements IndexDatabase {
   /** One promise for each open iterator, which resolves when it is closed. */
   readonly #iterators = new Set<Promise<void>>();
 
-  private constructor(database: Database, onDamaged: (error: StorageError) => void) {
+  private constructor(database: Database, { onDamaged, wait }: OpenOptions) {
     this.#database = database;
-    this.#onDamaged = onDamaged;
+    this.#onDamaged = onDamaged ?? (() => undefined);
+    this.#wait = wait ?? new DiskWait(new SystemRuntime());
     this.#copy = new TableCopy(
       systemFiles,
-      { directory: database.location, tables: () => tablesOf(database) },
+      { directory: database.location, tables: () => this.#outsideStall(() => tablesOf(database)) },
       setImmediate,
     );
   }
@@ -116,7 +126,7 @@ export class LevelDisk implements IndexDatabase {
       const code = isDamage(rootCause(error)) ? 'INDEX_DAMAGED' : 'STORAGE_OPEN';
       throw new StorageError(code, `database ${directory}: ${openFailure(error)}`, { cause: error });
     }
-    return new LevelDisk(database, options.onDamaged ?? (() => undefined));
+    return new LevelDisk(database, options);
   }
 
   /** See `IndexDatabases.repair`. */
@@ -169,7 +179,7 @@ export class LevelDisk implements IndexDatabase {
 
   async getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
     try {
-      return await this.#database.getMany([...keys]);
+      return await this.#wait.read(async () => this.#outsideStall(() => this.#database.getMany([...keys])));
     } catch (error) {
       throw this.#failure('STORAGE_READ', 'reading the database failed', error);
     }
@@ -209,7 +219,7 @@ export class LevelDisk implements IndexDatabase {
 
   async #compact({ from, to }: KeyRange): Promise<void> {
     try {
-      await this.#database.compactRange(from, to);
+      await this.#outsideStall(() => this.#database.compactRange(from, to));
     } catch (error) {
       throw this.#failure('STORAGE_WRITE', 'writing a table failed', error);
     }
@@ -225,20 +235,20 @@ export class LevelDisk implements IndexDatabase {
 
   /** The library's own iteration costs several promises per item, and a call of the thread pool for the first alone. */
   async *#iterate<T>(open: () => { nextv(size: number): Promise<T[]>; close(): Promise<void> }): AsyncIterable<T> {
-    const iterator = open();
+    const iterator = this.#wait.isClosed ? await this.#outsideStall(open) : open();
     let closed = (): void => undefined;
     const isClosed = new Promise<void>((resolve) => (closed = resolve));
     this.#iterators.add(isClosed);
     try {
       for (;;) {
-        const items = await iterator.nextv(ITERATOR_BUFFER_ITEMS);
+        const items = await this.#wait.read(() => iterator.nextv(ITERATOR_BUFFER_ITEMS));
         if (items.length === 0) return;
         for (const item of items) yield item;
       }
     } catch (error) {
       throw this.#failure('STORAGE_READ', 'reading the database failed', error);
     } finally {
-      await iterator.close().finally(closed);
+      await this.#outsideStall(() => iterator.close().finally(closed));
       this.#iterators.delete(isClosed);
     }
   }
@@ -250,7 +260,7 @@ export class LevelDisk implements IndexDatabase {
   async write(batch: DiskBatch, sync: boolean): Promise<void> {
     invariant(batch instanceof LevelBatch, 'a batch goes to the disk that made it');
     try {
-      await batch.chained.write({ sync });
+      await this.#outsideStall(() => batch.chained.write({ sync }));
     } catch (error) {
       throw this.#failure('STORAGE_WRITE', 'writing to the database failed', error);
     }
@@ -279,6 +289,11 @@ export class LevelDisk implements IndexDatabase {
     await this.#database.close();
     clearTimeout(this.#mergeChecks);
     await this.#copy.close();
+  }
+
+  /** Makes the call at once, or when the stall has ended. */
+  #outsideStall<T>(call: () => T | Promise<T>): T | Promise<T> {
+    return this.#wait.whenOpen()?.then(call) ?? call();
   }
 
   #noted<E>(error: E): E {

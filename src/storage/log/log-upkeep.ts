@@ -43,6 +43,7 @@ export interface DiskForUpkeep {
   readonly index: ValueIndex;
   readonly segmentBytes: number;
   readonly isIntact: ValueCheck;
+  isStalled(): boolean;
   /** End of the batches that are in the index. */
   indexed(): ReplayStart;
   /** Resolves when the changes, and all before them, are durable and in the index. */
@@ -177,6 +178,8 @@ export class LogUpkeep {
   }
 
   #review(): void {
+    // A stalled disk completes no work, which must not be taken for idleness.
+    if (this.#disk.isStalled()) return;
     const load = this.#currentLoad();
     this.#loads.pop();
     this.#loads.unshift(0);

@@ -9,6 +9,7 @@ import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
 import { Semaphore } from '../../base/semaphore.ts';
 import { nextSlice } from '../../base/slices.ts';
+import type { DiskWait } from '../disk-wait.ts';
 import type { GroupId } from '../format/entry.ts';
 import { INDEX_GATHERING_MS } from '../time-limits.ts';
 import { BatchLog, type LogPosition } from './batch-log.ts';
@@ -62,6 +63,8 @@ export interface LoggedDiskOptions {
   readonly copy?: IndexCopy;
   /** Default: the system's. */
   readonly runtime?: Runtime;
+  /** The same as that of `files` and `database`. */
+  readonly wait?: DiskWait;
   /** Distinguishes this node's log from others. An unsigned 32-bit number. */
   readonly databaseMark: number;
   readonly mayBeLarge: (key: Buffer) => boolean;
@@ -114,6 +117,8 @@ export class LoggedDisk implements KeyValueDisk {
   #lastNumber: number;
   #indexed: LogPosition & { readonly number: number };
   #indexing = false;
+  /** True while the index takes an update, as opposed to waiting for batches or for space. */
+  #isUpdating = false;
   readonly #mendings = new Semaphore(1);
   #nextMending: Promise<void> | undefined;
   #failure: StorageError | undefined;
@@ -140,6 +145,7 @@ export class LoggedDisk implements KeyValueDisk {
       index,
       segmentBytes: options.segmentBytes ?? SEGMENT_BYTES,
       isIntact: options.isIntact ?? (() => true),
+      isStalled: () => options.wait?.isStalled === true,
       indexed: () => this.#indexed,
       writeThrough: (changes) => this.#writeThrough(changes),
       whenSpaceIsFree: () => options.files.whenSpaceIsFree?.(),
@@ -344,7 +350,12 @@ export class LoggedDisk implements KeyValueDisk {
   }
 
   async #whenLessBehind(): Promise<void> {
-    while (this.#unindexed.bytes > MAX_BEHIND_BYTES && this.#failure === undefined) await this.#nextProgress();
+    while (this.#unindexed.bytes > MAX_BEHIND_BYTES && this.#failure === undefined) {
+      // The log has no write in flight that would show a stall.
+      if (this.#isUpdating) this.#options.wait?.beginSilence();
+      await this.#nextProgress();
+      this.#options.wait?.endSilence();
+    }
     if (this.#failure !== undefined) throw this.#failure;
   }
 
@@ -395,7 +406,9 @@ export class LoggedDisk implements KeyValueDisk {
     const { number, segment, end } = taken.at(-1)!;
     invariant(number === this.#indexed.number + taken.length, 'the index must skip no batch');
     invariant(number <= this.#log.durableNumber, 'the index must not be ahead of the durable log');
+    this.#isUpdating = true;
     await this.#index.apply(taken);
+    this.#isUpdating = false;
     this.#indexed = { number, segment, offset: end };
     this.#unindexed.shift(taken.length);
     this.#madeProgress();

@@ -21,7 +21,7 @@ export interface Table {
 export interface OpenDatabase {
   readonly directory: string;
   /** The tables that make up the database now. LevelDB may merge and delete them at any time. */
-  tables(): readonly Table[];
+  tables(): readonly Table[] | Promise<readonly Table[]>;
 }
 
 export class MergedTables {
@@ -37,7 +37,7 @@ export class MergedTables {
 
   /** Resolves with a table that was damaged when LevelDB merged it, now or earlier. Calls must not overlap. */
   async findDamaged(): Promise<Table | undefined> {
-    const tables = new Map(this.#database.tables().map((table) => [table.name, table]));
+    const tables = new Map((await this.#database.tables()).map((table) => [table.name, table]));
     for (const [name, { table, file }] of this.#open) {
       if (tables.has(name)) continue;
       this.#open.delete(name);

@@ -8,6 +8,7 @@ import { systemFiles } from '../../base/platform/system-files.ts';
 import { SystemRuntime } from '../../base/runtime.ts';
 import type { DiskSpace } from '../disk-space.ts';
 import { DiskWait } from '../disk-wait.ts';
+import { QUICK_WRITE_WAIT_MS } from '../time-limits.ts';
 import type { Location } from './batch-record.ts';
 
 /** One segment of the log. */
@@ -129,7 +130,8 @@ export class DirectoryFiles implements SegmentFiles {
 
   async open(segment: number): Promise<SegmentFile | undefined> {
     try {
-      return new Segment(await this.#files.open(this.#path(segment), 'read'), [], this.#shared);
+      const file = await this.#shared.wait.read(() => this.#files.open(this.#path(segment), 'read'));
+      return new Segment(file, [], this.#shared);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       throw error;
@@ -194,7 +196,7 @@ class Segment implements SegmentFile {
     const file = synced ?? this.#plain;
     let bytes = 0;
     for (const { length } of buffers) bytes += length;
-    const isQuick = !sync && bytes <= QUICK_WRITE_BYTES;
+    const isQuick = !sync && bytes <= QUICK_WRITE_BYTES && this.#shared.wait.ms < QUICK_WRITE_WAIT_MS;
     try {
       for (;;) {
         let failure: Error | undefined;
@@ -205,7 +207,7 @@ class Segment implements SegmentFile {
           if (!isNoRoom(error)) throw error;
           failure = error;
         } finally {
-          this.#shared.wait.endWrite(slot);
+          this.#shared.wait.endWrite(slot, synced !== undefined);
         }
         if (failure === undefined) break;
         await this.#makeRoom(failure);
@@ -254,18 +256,17 @@ class Segment implements SegmentFile {
     this.#plain.checkMounted();
   }
 
-  async read(offset: number, bytes: number): Promise<Buffer> {
+  read(offset: number, bytes: number): Promise<Buffer> {
+    return this.#shared.wait.read(() => this.#read(offset, bytes));
+  }
+
+  async #read(offset: number, bytes: number): Promise<Buffer> {
     const buffer = Buffer.allocUnsafeSlow(bytes);
     let read = 0;
-    this.#shared.wait.beginRead();
-    try {
-      while (read < bytes) {
-        const bytesRead = await this.#plain.read(buffer.subarray(read), offset + read);
-        if (bytesRead === 0) break;
-        read += bytesRead;
-      }
-    } finally {
-      this.#shared.wait.endRead();
+    while (read < bytes) {
+      const bytesRead = await this.#plain.read(buffer.subarray(read), offset + read);
+      if (bytesRead === 0) break;
+      read += bytesRead;
     }
     return buffer.subarray(0, read);
   }

@@ -84,7 +84,7 @@ export class TableCopy {
     roomBytes: number,
     isIntact?: ValueCheck,
   ): Promise<string[] | undefined> {
-    const tables = this.#database.tables();
+    const tables = await this.#database.tables();
     await this.#checkMerges();
     const lacking = tables.filter(({ name }) => !listed.some((each) => each.startsWith(name)));
     const neededBytes = lacking.reduce((sum, { bytes }) => sum + bytes, 0);
@@ -95,7 +95,7 @@ export class TableCopy {
       const name = copyName(table.name, content);
       // A table with the checksum of its copy is whole. After a start, nearly all have one.
       if (!listed.includes(name)) {
-        if (!this.#isInUse(table)) return undefined;
+        if (!(await this.#isInUse(table))) return undefined;
         if (!isWholeTable(content)) throw damaged(table);
         const isNoWorse = isIntact === undefined || (await this.#isNoWorse(content, { copy, listed }, isIntact));
         if (!isNoWorse) throw damaged(table, 'has a wrong value');
@@ -136,7 +136,7 @@ export class TableCopy {
 
   /** See `IndexDatabase.verify`. */
   async *verify(copy: string): AsyncIterable<FileCheck> {
-    for (const table of this.#database.tables()) yield await this.#steps.run(() => this.#verify(table, copy));
+    for (const table of await this.#database.tables()) yield await this.#steps.run(() => this.#verify(table, copy));
   }
 
   async #verify(table: Table, copy: string): Promise<FileCheck> {
@@ -144,7 +144,7 @@ export class TableCopy {
     const content = await this.#read(path, table);
     const copied = name === undefined ? undefined : await this.#read(join(copy, name), table);
     const bytes = content.length + (copied?.length ?? 0);
-    if (!this.#isInUse(table)) return { bytes };
+    if (!(await this.#isInUse(table))) return { bytes };
     const isCopyWhole = copied !== undefined && copyName(table.name, copied) === name;
     if (isWholeTable(content)) {
       if (name === undefined || isCopyWhole) return { bytes };
@@ -161,8 +161,8 @@ export class TableCopy {
     return this.#files.readUncached(path, 0, bytes).catch(nothingIfMissing);
   }
 
-  #isInUse(table: Table): boolean {
-    return this.#database.tables().some(({ name }) => name === table.name);
+  async #isInUse(table: Table): Promise<boolean> {
+    return (await this.#database.tables()).some(({ name }) => name === table.name);
   }
 }
 

@@ -5,7 +5,13 @@
 import { invariant } from '../../../base/errors.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { SnapshotPoint } from '../../../storage/format/index.ts';
-import type { CheckpointRoot, DiskBatch, GroupStorage } from '../../../storage/index.ts';
+import {
+  type CheckpointRoot,
+  type DiskBatch,
+  type GroupStorage,
+  type DiskGate,
+  OPEN_GATE,
+} from '../../../storage/index.ts';
 import type { LogIndex, StateMachine } from '../../types.ts';
 import type { ReplicaCondition } from '../replica-condition.ts';
 import { checkpointMs } from './replay-bound.ts';
@@ -65,6 +71,7 @@ export class Checkpointer {
   readonly #machine: StateMachine;
   readonly #runtime: Runtime;
   readonly #condition: ReplicaCondition;
+  readonly #gate: DiskGate;
   #composeMs = 0;
   /** Estimated cost of the last checkpoint in milliseconds. */
   #costMs = checkpointMs(0, 0);
@@ -76,7 +83,14 @@ export class Checkpointer {
   readonly #pinned: CheckpointRoot[] = [];
   #waiting: (() => void)[] = [];
 
-  constructor(storage: GroupStorage, machine: StateMachine, runtime: Runtime, condition: ReplicaCondition) {
+  constructor(
+    storage: GroupStorage,
+    machine: StateMachine,
+    runtime: Runtime,
+    condition: ReplicaCondition,
+    gate = OPEN_GATE,
+  ) {
+    this.#gate = gate;
     this.#condition = condition;
     this.#storage = storage;
     this.#machine = machine;
@@ -96,6 +110,11 @@ export class Checkpointer {
   /** True while the stored pages already count as those of a checkpoint that the state machine has not ended. */
   get isRootInFlight(): boolean {
     return this.#phase === 'rootWritten';
+  }
+
+  /** False while a synchronous read of the latest root's pages must wait: see `rootIsReadable`. */
+  get isRootReadable(): boolean {
+    return !this.isRootInFlight && !this.#gate.isClosed;
   }
 
   /** Last entry of the latest durable checkpoint; 0 if there is none. */
@@ -143,9 +162,11 @@ export class Checkpointer {
     while (this.isRunning) await new Promise<void>((resolve) => this.#waiting.push(resolve));
   }
 
-  /** Resolves when the pages of the latest root can be read. The root counts as the latest before it is on disk. */
+  /** Resolves when the pages of the latest root can be read: the root is on disk, and the disk doesn't stall. */
   async rootIsReadable(): Promise<void> {
-    while (this.isRootInFlight) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    while (!this.isRootReadable) {
+      await (this.#gate.whenOpen() ?? new Promise<void>((resolve) => this.#waiting.push(resolve)));
+    }
   }
 
   /** Prevents the deletion of the entries and pages of a checkpoint while a transfer reads them. */

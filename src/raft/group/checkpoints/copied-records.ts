@@ -107,7 +107,7 @@ class Needs {
 
   async #readNext(): Promise<void> {
     const { checkpointer, machine } = this.#group;
-    while (checkpointer.isRootInFlight) await checkpointer.rootIsReadable();
+    while (!checkpointer.isRootReadable) await checkpointer.rootIsReadable();
     const from = (this.#through + 1) as LogIndex;
     const answer = machine.records?.needed(from);
     this.#known = [...(answer?.entries ?? [])].filter(({ index }) => index >= from && this.#wanted.has(index));

@@ -50,7 +50,7 @@ export class GroupCheckpoints implements Replayed {
     const { storage, machine, handle, members } = group;
     this.#node = node;
     this.#group = group;
-    this.checkpointer = new Checkpointer(storage, machine, node.runtime, group.condition);
+    this.checkpointer = new Checkpointer(storage, machine, node.runtime, group.condition, storage.gate);
     this.sender = new SnapshotSender(node, {
       runtime: node.runtime,
       storage,

@@ -74,6 +74,8 @@ export class DataCheck {
     while (this.#mustWait()) await this.#group.checkpointer.rootIsReadable();
     let bytes = 0;
     for (const page of checkpoints.livePages()) {
+      await checkpoints.warm(page.page);
+      while (this.#mustWait()) await this.#group.checkpointer.rootIsReadable();
       const size = checkpoints.verifyPage(page);
       if (size === undefined) {
         yield { ...step, bytes, isCheckpointDamaged: true };
@@ -81,7 +83,6 @@ export class DataCheck {
       }
       if ((bytes += size) < STEP_BYTES) continue;
       yield { ...step, bytes };
-      while (this.#mustWait()) await this.#group.checkpointer.rootIsReadable();
       bytes = 0;
     }
     yield { ...step, bytes };
@@ -137,7 +138,7 @@ export class DataCheck {
    */
   #mustWait(): boolean {
     const group = this.#group;
-    if (group.checkpointer.isRootInFlight) return true;
+    if (!group.checkpointer.isRootReadable) return true;
     if (group.stateNumber !== undefined && group.stateNumber === this.#stateNumber) return false;
     throw new UnavailableError('replaced', `group ${group.storage.group}: its state is being replaced`);
   }

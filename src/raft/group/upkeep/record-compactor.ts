@@ -167,7 +167,7 @@ export class RecordCompactor {
     // While V8 is marking the heap, it charges every allocation with a part of that. The steps of several groups in one
     // turn would pay for all of it at once.
     await nextSlice(this.#node.runtime);
-    while (group.checkpointer.isRootInFlight) await group.checkpointer.rootIsReadable();
+    while (!group.checkpointer.isRootReadable) await group.checkpointer.rootIsReadable();
     const [from, last] = queue.first ?? [];
     if (from === undefined || last === undefined || !this.#mayWork() || generation !== this.#generation) return 0;
     const truncatedThrough = this.#listableThrough;
