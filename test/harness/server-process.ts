@@ -16,11 +16,15 @@ import { addSparseReserve } from '../../src/launcher/sparse-reserve.ts';
 import { freePorts } from './free-ports.ts';
 import { serverStarted, serverStopped } from './log-ends.ts';
 import { exceptionsInLog, failOnExceptions } from './logged-exceptions.ts';
+import { volumeKind } from './modelled-device.ts';
 import { fastTemporaryFolder, isTestRun } from './store-folders.ts';
+import { Volumes } from './volumes.ts';
 import { waitFor } from './wait-for.ts';
 
 /** Path of the executable. MILLRACE can name another build. */
 export const MILLRACE = process.env['MILLRACE'] ?? EXECUTABLE;
+/** In a benchmark, VOLUMES names the kind of modelled volume that each node gets. */
+const VOLUMES = isTestRun ? undefined : process.env['VOLUMES'];
 const MORE_SERVERS = join(import.meta.dirname, 'more-servers.cjs');
 
 /** Guards the nodes that tests put together by themselves, without `startServers`. */
@@ -282,17 +286,25 @@ class ServersInOneProcess extends Servers {
   }
 }
 
+function modelledVolumes(options: ServerOptions, nameOf: (i: number) => string): Promise<Volumes> | undefined {
+  if (VOLUMES === undefined || options.storeRoot !== undefined) return undefined;
+  const names = Array.from({ length: options.nodes }, (_, i) => nameOf(i));
+  return Volumes.create(names, volumeKind(VOLUMES));
+}
+
 /** Starts the nodes, and resolves once all of them are healthy. */
 export async function startServers(options: ServerOptions): Promise<Servers> {
+  const nameOf = (i: number): string => `${options.name ?? 'n'}${i + 1}`;
+  const volumes = await modelledVolumes(options, nameOf);
   const isOnDisk = options.onDisk === true || options.storeRoot !== undefined || !isTestRun;
   const { guard, folder: directory } = Guard.withFolder(isOnDisk ? tmpdir() : fastTemporaryFolder());
   const reservation = new PortReservation();
   const cleanUp = async (): Promise<void> => {
     await guard.close();
+    await volumes?.remove();
     reservation.release();
   };
   const ports = await freePorts(options.nodes * 3, reservation);
-  const nameOf = (i: number): string => `${options.name ?? 'n'}${i + 1}`;
   const clusterPorts = ports.filter((_, i) => i % 3 === 2);
   const peerPorts = await Promise.all(clusterPorts.map(async (port, i) => options.relay?.(nameOf(i), port) ?? port));
   const routes = peerPorts.map((port) => `nats://127.0.0.1:${port}`);
@@ -314,7 +326,7 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
       `listen: "127.0.0.1:${port}"`,
       `http: "127.0.0.1:${monitorPort}"`,
       hasJetStream
-        ? `jetstream { store_dir: "${join(options.storeRoot ?? directory, name)}"\n${options.jetstream ?? ''}\n}`
+        ? `jetstream { store_dir: "${join(options.storeRoot ?? volumes?.root ?? directory, name)}"\n${options.jetstream ?? ''}\n}`
         : '',
       cluster,
       mqttPort === 0 ? '' : `mqtt { listen: "127.0.0.1:${mqttPort}"\n${options.mqtt ?? ''}\n}`,

@@ -118,6 +118,7 @@ export const RUNS: Readonly<Record<string, Run>> = {
         const disaster: Disaster = DISASTERS[name];
         // The final read cuts the network in every scenario.
         const needs: Need[] = disaster.needsVolumes ? ['network', 'volumes'] : ['network'];
+        if (disaster.needsStalls) needs.push('stalls');
         const rate = size.messages / (size.faults + 1) / SECONDS_PER_FAULT;
         return trial({
           name,

@@ -4,15 +4,18 @@
 import { join } from 'node:path';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { type ServerOptions, type ServerProcess, type Servers, startServers } from '../../harness/server-process.ts';
+import { Volumes } from '../../harness/volumes.ts';
 import type { Rig } from '../trial.ts';
 import { memoryCgroups } from './cgroups.ts';
 import { Network } from './network.ts';
-import { Volumes } from './volumes.ts';
 
 const SLOW_SYNCS = join(import.meta.dirname, '..', '..', 'harness', 'slow-syncs.cjs');
 
-/** `network`: links can be cut. `volumes`: disks can lose power, which needs the right to mount. */
-export type Need = 'network' | 'volumes';
+/**
+ * `network`: links can be cut. `volumes`: disks can lose power, which needs the right to mount.
+ * `stalls`: these disks are modelled network volumes, which can stall too.
+ */
+export type Need = 'network' | 'volumes' | 'stalls';
 
 export interface LocalOptions extends ServerOptions {
   readonly needs?: readonly Need[] | undefined;
@@ -38,7 +41,8 @@ export function localNodes(settings: LocalOptions) {
     const names = Array.from({ length: options.nodes }, (_, at) => `n${at + 1}`);
     const network = needs.includes('network') ? new Network() : undefined;
     atEnd(() => network?.close());
-    const volumes = needs.includes('volumes') ? new Volumes(names) : undefined;
+    const kind = needs.includes('stalls') ? 'usual' : undefined;
+    const volumes = needs.includes('volumes') ? await Volumes.create(names, kind) : undefined;
     atEnd(() => volumes?.remove());
     const cgroups = cgroupBytes === undefined ? undefined : memoryCgroups(names, cgroupBytes);
     if (cgroupBytes !== undefined && cgroups === undefined) throw new Error('this process may not create cgroups');

@@ -14,6 +14,9 @@ import { cutPower, OUTAGES, signal } from './outages.ts';
 const DOWN_MS = [200, 2000, 10_000];
 /** Time in which a majority that has lost its leader may elect another one, and continue. */
 const TAKEOVER_MS = 12_000;
+/** From hardly noticed to longer than the time limit of a read. */
+const STALL_MS = [700, 3000, 12_000];
+const STALLED_DISKS = [1, 1, 2, 2, 3, 5];
 const MINORITY = 2;
 /** The places that a fault damages in as many bytes as all payloads of the run have. */
 const PLACES = { flip: 10, cut: 3 };
@@ -34,6 +37,8 @@ export interface Scene {
 export interface Disaster {
   /** Whether disks lose power. */
   readonly needsVolumes?: true;
+  /** Whether they also stall. */
+  readonly needsStalls?: true;
   strike(scene: Scene): Promise<void>;
 }
 
@@ -148,6 +153,29 @@ const replacement: Disaster = {
   },
 };
 
+/**
+ * The disks of one to all nodes stall, mostly the leader's too. Every other stall ends in a power cut of all nodes, which
+ * takes whatever was acknowledged while it only waited for a disk.
+ */
+const stalls: Disaster = {
+  needsVolumes: true,
+  needsStalls: true,
+  async strike({ cluster, leader, random, round }) {
+    const others = random.shuffled(cluster.nodes.filter((node) => node !== leader));
+    const order = random.chance(0.75) ? [leader, ...others] : [...others, leader];
+    const end = cluster.volumes!.stall(order.slice(0, random.pick(STALLED_DISKS)).map(({ name }) => name));
+    const losesPower = round % 2 === 0;
+    await delay(random.pick(STALL_MS));
+    // A process can't end while it waits for its disk, so the stall ends first. Paused nodes write nothing more.
+    try {
+      if (losesPower) await paused(cluster.nodes, cluster);
+    } finally {
+      end();
+    }
+    if (losesPower) (await cutPower(cluster.nodes, cluster))();
+  },
+};
+
 const mixed = anyNodes([killed, partitioned, paused]);
 
 /** The last three have the same faults, and each adds clients of its own to the load. */
@@ -163,6 +191,7 @@ export const DISASTERS = {
   'old-checkpoint': damage('checkpoint', 'old'),
   kill: anyNodes([killed]),
   members: replacement,
+  stalls,
   duplicates: mixed,
   order: mixed,
   cas: mixed,
