@@ -13,10 +13,14 @@ import { MessageStore } from '../../src/stream/store/message-store.ts';
 import { BLOCK_PAGES, DERIVED_HEAD_PAGE, SPAN_PAGES } from '../../src/stream/store/page-prefixes.ts';
 import { pageKey, pageNumber } from '../../src/stream/store/page-tracker.ts';
 import { StoreRestore } from '../../src/stream/store/store-restore.ts';
+import { StoreUpkeep } from '../../src/stream/store/store-upkeep.ts';
+import { linkMessages } from '../../src/stream/store/subject-links.ts';
 import { test } from '../harness/computing-test.ts';
 import { seedsUpTo } from '../harness/seeds.ts';
+import { quiet } from '../raft/scripted-group.ts';
 import { Random } from '../sim/random.ts';
 import { matchingSeqs } from './matching-seqs.ts';
+import { FakeRuntime } from './stream-fixture.ts';
 
 /** Reading a page spends this much more, so that work on a few hundred messages takes many slices. */
 const PAGE_EFFORT = 12_000;
@@ -200,6 +204,7 @@ class RandomRun {
     };
     start('span', spans.hasWork, () => spans.work());
     start('mark', counts.hasWork, () => counts.work());
+    start('links', long.store.missingLinks === 'wanted', () => linkMessages(long.store));
     start('checkpoint', random.chance(0.3), () => long.checkpoint(random.chance(0.9)));
     const reader = this.#readers.at(-1);
     start('request', reader !== undefined, () => reader!.user.moveTo(random.integer(0, lastSeq)));
@@ -294,6 +299,27 @@ test('after a restart, the count at a mark reads no block', async () => {
   long.reads.clear();
   assert.equal(long.store.counts.quickly(filter, 3001), long.matching(filter, 3001).length);
   assert.equal(long.reads.size, 0);
+});
+
+test("after a restart, the first removal has the links made, and later ones know a subject's next message", async () => {
+  const long = new LongStore(64, true);
+  for (let round = 0; round < 20; round++) long.add(Array.from({ length: 64 }, (_, key) => `key.${key}`));
+  long.settle();
+  await long.restart();
+  const { store } = long;
+  const runtime = new FakeRuntime();
+  const upkeep = new StoreUpkeep(store, new BlockCache(0), runtime);
+  store.remove(1, true);
+  upkeep.schedule();
+  for (let turn = 0; turn < 40; turn++) {
+    await quiet();
+    runtime.advance(0);
+  }
+  const id = store.subjectOf(2);
+  for (let seq = 2; seq + 64 <= store.lastSeq; seq += 64) {
+    store.remove(seq, true);
+    assert.equal(store.subjects.firstBound(id), seq + 64);
+  }
 });
 
 test('the local pages shrink with the stream, and go with its last message', () => {

@@ -19,7 +19,7 @@ export class BlockCache {
   readonly blockSlots: number;
   /** Number of blocks in a new span. A stream with more blocks counts as long, and saves what it has derived. */
   readonly spanBlocks: number;
-  /** Building a span takes some megabytes, so the node builds one at a time. */
+  /** Building a span, or a stream's links, takes some megabytes, so the node builds one at a time. */
   readonly spanBuilds = new Semaphore(1);
   /** Memory of each loaded block. */
   readonly #blocks: Cache<CachedBlock, number>;

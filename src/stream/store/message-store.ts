@@ -32,6 +32,8 @@ export class MessageStore implements StoreView {
   readonly derived: DerivedPages;
   readonly blockSlots: number;
   readonly spanBlocks: number;
+  /** Whether earlier messages lack their links, and whether a removal has missed one (subject-links.ts). */
+  missingLinks: 'none' | 'unused' | 'wanted' = 'none';
   #messages = 0;
   #bytes = 0;
   #firstSeq = 1;
@@ -111,6 +113,7 @@ export class MessageStore implements StoreView {
    * limited to more than one message.
    */
   linkSubjects(wanted: boolean): void {
+    if (wanted && !this.#hasLinks && this.#messages > 0) this.missingLinks = 'unused';
     this.#hasLinks = wanted;
   }
 
@@ -230,7 +233,10 @@ export class MessageStore implements StoreView {
     if (tell && seq < this.#batchFirst) this.#notifyRemoved(seq, id);
     // The link is lost with its slot, so the subject's first message is updated now. Otherwise it would need a search
     // later.
-    if (this.#hasLinks && this.subjects.firstBound(id) === seq) this.subjects.setFirst(id, seq + block.linkAt(slot));
+    if (this.#hasLinks && this.subjects.firstBound(id) === seq) {
+      this.subjects.setFirst(id, seq + block.linkAt(slot));
+      if (this.missingLinks === 'unused' && this.subjects.countOf(id) > 1) this.missingLinks = 'wanted';
+    }
     this.subjects.lostLast(id, seq);
     this.#forget(seq, id, block.columns.sizes[slot]!);
     this.table.remove(block, slot);

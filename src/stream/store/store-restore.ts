@@ -78,6 +78,7 @@ export class StoreRestore {
       totals.bytes += liveBytes;
     }
     store.restoreTotals(totals);
+    if (this.#hasFigures === true) store.missingLinks = 'unused';
     return counted === totals.messages;
   }
 

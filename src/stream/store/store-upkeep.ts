@@ -1,4 +1,4 @@
-/** Runs the background work of a message store in slices, on every replica: it builds spans, and moves marks. */
+/** Runs the background work of a message store in slices, on every replica: it builds spans and links, and moves marks. */
 import { StorageError, UnavailableError } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { nextSlice, SliceMeter, type Sliced } from '../../base/slices.ts';
@@ -7,6 +7,7 @@ import type { SubjectFilter } from '../types.ts';
 import type { BlockCache } from './block-cache.ts';
 import type { FilterCounts } from './counts/filter-counts.ts';
 import type { MessageStore } from './message-store.ts';
+import { linkMessages } from './subject-links.ts';
 
 export class StoreUpkeep {
   readonly #store: MessageStore;
@@ -35,6 +36,10 @@ export class StoreUpkeep {
       this.#isBuilding = true;
       const building = this.#cache.spanBuilds.run(() => this.#run(spans.work()));
       this.#after(building, () => (this.#isBuilding = false));
+    }
+    if (this.#store.missingLinks === 'wanted') {
+      this.#store.missingLinks = 'none';
+      this.#after(this.#cache.spanBuilds.run(() => this.#run(linkMessages(this.#store))));
     }
     if (!this.#isCounting && counts.hasWork) {
       this.#isCounting = true;
@@ -66,10 +71,10 @@ export class StoreUpkeep {
     while (!this.#isStopped && work.next().done !== true);
   }
 
-  #after(work: Promise<void>, ended: () => void): void {
+  #after(work: Promise<void>, ended?: () => void): void {
     work.then(
       () => {
-        ended();
+        ended?.();
         this.schedule();
       },
       (error: unknown) => {

@@ -48,7 +48,7 @@ rule(ReplicatedState, {
   content: ({ lastMsgId, lastMsgIdBytes }) => lastMsgId.toString('latin1', 0, lastMsgIdBytes),
 });
 rule(MessageStore, {
-  without: `positions spans counts derived blockSlots spanBlocks
+  without: `positions spans counts derived blockSlots spanBlocks missingLinks
     #listener #next #lastSubject #batchCount #hasOwnTimes #batchFirst #open`,
 });
 rule(BlockTable, { without: 'releasedBytes #home #found #sparse #thinned #released' });
