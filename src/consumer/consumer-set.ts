@@ -125,8 +125,10 @@ class StreamConsumers implements ConsumerSet {
     const preparing = this.#host.prepareFilter(subjectFilter(config.filterSubjects));
     if (preparing !== undefined) await preparing;
     if (config.direct) {
-      this.#leading().createDirect(config);
-      return this.#created(config.name);
+      return this.#host.query(() => {
+        this.#leading().createDirect(config);
+        return this.#created(config.name);
+      });
     }
     return this.#creations.run(config.name, () => this.#createReplicated(config, action, sentTimes));
   }
@@ -222,6 +224,7 @@ class StreamConsumers implements ConsumerSet {
   }
 
   countedInfo(name: string): ConsumerInfo | undefined | Promise<ConsumerInfo | undefined> {
+    if (this.#host.index === undefined) return this.#host.query(() => this.countedInfo(name));
     const consumer = this.term?.find(name);
     const registration = this.registry.get(name);
     if (consumer === undefined) return registration && this.#recordedInfo(registration);

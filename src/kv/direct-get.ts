@@ -5,6 +5,7 @@
 import type { MemoryBudget } from '../base/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
+import { UnavailableError } from '../base/errors.ts';
 import { replyRun } from '../base/reply-run.ts';
 import { nextSlice } from '../base/slices.ts';
 import {
@@ -12,6 +13,7 @@ import {
   requestedFilter,
   type StoredMessage,
   type StreamCursor,
+  type StreamIndex,
   type StreamReader,
   type SubjectFilter,
 } from '../stream/index.ts';
@@ -170,7 +172,7 @@ async function getBatch(
 ): Promise<Buffer[]> {
   const filter = request.nextBySubject === '' ? undefined : requestedFilter([request.nextBySubject]);
   await stream.prepareFilter(filter);
-  const position = lowerBound(stream, request);
+  const position = await stream.query((index) => lowerBound(index, request));
   let pending = stream.countFrom(filter, position);
   for (; pending === undefined; pending = stream.countFrom(filter, position))
     await stream.prepareCount(filter, position);
@@ -202,15 +204,29 @@ async function getMultiLast(
 ): Promise<Buffer[]> {
   const filter = requestedFilter(request.multiLast);
   await stream.prepareFilter(filter);
-  const upToSeq = upperBound(stream, request);
-  const found =
-    upToSeq >= stream.state().lastSeq
-      ? stream.lastSeqPerSubject(filter, MAX_SUBJECTS)
-      : await lastSeqsUpTo(stream, filter, upToSeq, runtime);
-  if (found.length > MAX_SUBJECTS) return [TOO_MANY_RESULTS];
-  if (found.length === 0) return [NO_RESULTS];
-  const seqs = found.filter((seq) => seq >= request.seq);
+  return stream.query(async (index) => {
+    const upToSeq = upperBound(index, request);
+    const found =
+      upToSeq >= index.state().lastSeq
+        ? index.lastSeqPerSubject(filter, MAX_SUBJECTS)
+        : await lastSeqsUpTo(stream, filter, upToSeq, runtime);
+    if (found.length > MAX_SUBJECTS) return [TOO_MANY_RESULTS];
+    if (found.length === 0) return [NO_RESULTS];
+    return readListed(
+      stream,
+      found.filter((seq) => seq >= request.seq),
+      response,
+      upToSeq,
+    );
+  });
+}
 
+async function readListed(
+  stream: StreamReader,
+  seqs: Float64Array,
+  response: Response,
+  upToSeq: number,
+): Promise<Buffer[]> {
   const message = emptyStoredMessage();
   let pending = seqs.length;
   for (const seq of seqs) {
@@ -225,9 +241,9 @@ async function getMultiLast(
   return response.end(endOfBatchReply({ numPending: pending, lastSeq: response.lastSeq }, upToSeq));
 }
 
-function upperBound(stream: StreamReader, request: DirectGetRequest): number {
+function upperBound(index: StreamIndex, request: DirectGetRequest): number {
   if (request.upToSeq > 0) return request.upToSeq;
-  return request.upToTimeUs === undefined ? stream.state().lastSeq : stream.seqAtTime(request.upToTimeUs) - 1;
+  return request.upToTimeUs === undefined ? index.state().lastSeq : index.seqAtTime(request.upToTimeUs) - 1;
 }
 
 /** The last sequence of each matching subject at or below `upToSeq`, ascending. Stops when there are too many. */
@@ -246,9 +262,11 @@ async function lastSeqsUpTo(
         await reading.again();
         continue;
       }
+      const { index } = stream;
+      if (index === undefined) throw new UnavailableError('closed', 'the stream was closed');
       if (step === 'end' || reading.seq > upToSeq) break;
       // An unreadable message counts too, so that no older one takes its place.
-      lastBySubject.set(stream.subjectOf(reading.seq)!.toString('latin1'), reading.seq);
+      lastBySubject.set(index.subjectOf(reading.seq)!.toString('latin1'), reading.seq);
       if (lastBySubject.size > MAX_SUBJECTS) break;
     }
   } finally {

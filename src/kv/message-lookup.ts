@@ -1,11 +1,11 @@
 /** Finds and reads a single message of a stream, or a few, for STREAM.MSG.GET and direct gets. */
 import type { Seq, TimestampUs } from '../base/brand.ts';
-import { runInSlices } from '../base/slices.ts';
 import {
   emptyStoredMessage,
   type ReadStep,
   requestedFilter,
   type StoredMessage,
+  type StreamIndex,
   type StreamReader,
   type SubjectFilter,
 } from '../stream/index.ts';
@@ -58,7 +58,7 @@ export async function lookUpMessage(stream: StreamReader, selector: MessageSelec
  */
 export async function lookUpFew(stream: StreamReader, filter: SubjectFilter): Promise<StoredMessage[] | undefined> {
   await stream.prepareFilter(filter);
-  const seqs = stream.lastSeqPerSubject(filter, FEW.messages);
+  const seqs = await stream.query((index) => index.lastSeqPerSubject(filter, FEW.messages));
   if (seqs.length > FEW.messages) return undefined;
   const messages: StoredMessage[] = [];
   let bytes = 0;
@@ -77,16 +77,18 @@ async function findSeq(stream: StreamReader, selector: MessageSelector): Promise
   if (lastBySubject !== '' || nextBySubject !== '') {
     const filter = requestedFilter([lastBySubject || nextBySubject]);
     await stream.prepareFilter(filter);
-    if (lastBySubject !== '') return runInSlices(stream.lastSeqOf(filter), stream.runtime);
-    return stream.nextSeqOf(filter, lowerBound(stream, selector));
+    if (lastBySubject !== '') return stream.queryInSlices((index) => index.lastSeqOf(filter));
+    return stream.query((index) => stream.nextSeqOf(filter, lowerBound(index, selector)));
   }
-  const from = lowerBound(stream, selector);
-  return from > stream.state().lastSeq ? NO_SEQ : from;
+  return stream.query((index) => {
+    const from = lowerBound(index, selector);
+    return from > index.state().lastSeq ? NO_SEQ : from;
+  });
 }
 
 /** Lowest sequence that the selector allows. */
-export function lowerBound(stream: StreamReader, selector: MessageSelector): Seq {
-  if (selector.startTimeUs !== undefined) return stream.seqAtTime(selector.startTimeUs);
+export function lowerBound(index: StreamIndex, selector: MessageSelector): Seq {
+  if (selector.startTimeUs !== undefined) return index.seqAtTime(selector.startTimeUs);
   return Math.max(selector.seq, 1) as Seq;
 }
 

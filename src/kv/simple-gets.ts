@@ -39,10 +39,12 @@ export class SimpleAnswer {
   #writer = new ReplyWriter('');
   #writerFor = '';
 
-  /** Answers a request for which `isSimple` holds. Returns false if the message is not in memory, or was deleted. */
+  /** Answers a request for which `isSimple` holds. Returns false if it has to wait, or the message was deleted. */
   write(stream: StreamReader, request: GetRequest, nameEnd: number): boolean {
     const { buffer, subjectEnd } = request;
-    const seq = nameEnd === subjectEnd ? sequenceIn(request) : stream.lastSeqOfSubject(buffer, nameEnd + 1, subjectEnd);
+    const seq =
+      nameEnd === subjectEnd ? sequenceIn(request) : stream.index?.lastSeqOfSubject(buffer, nameEnd + 1, subjectEnd);
+    if (seq === undefined) return false;
     if (seq !== 0 && !this.#read(stream, seq as Seq)) return false;
     this.run = seq === 0 ? NOT_FOUND : this.#writer.buffer;
     this.bytes = seq === 0 ? NOT_FOUND.length : this.#writer.end;

@@ -82,12 +82,12 @@ export class MirrorFeed implements UpstreamSink {
   copied(): Copied {
     const stream = this.#stream;
     const { lastSeq } = stream.state();
-    const newestSeq = stream.lastLive();
+    const { seq: newestSeq, timestampUs: newestUs } = stream.newestMirrored;
     // A mirror that starts at a later sequence skips the earlier ones, also before the origin has reached them.
     const end = {
       lastSeq: lastSeq < this.#source.optStartSeq ? newestSeq : lastSeq,
       newestSeq,
-      newestUs: stream.timeOf(newestSeq),
+      newestUs,
     };
     return { identity: stream.originIdentity, end };
   }

@@ -3,7 +3,7 @@
  * prove that: a disk that was put back from a snapshot keeps its identity, and assigns the same sequences again.
  */
 import type { Seq, TimestampUs } from '../base/brand.ts';
-import type { StreamReader } from './types.ts';
+import type { StreamIndex } from './types.ts';
 
 /** Servers and versions round times differently. A sequence that is assigned again gets a much later time. */
 const ROUNDING_US = 1000;
@@ -19,7 +19,7 @@ export interface CopyEnd {
 
 /** False if the stream ends before the copy, or has other messages under the copy's sequences. */
 export function continuesCopy(
-  stream: Pick<StreamReader, 'state' | 'timeOf' | 'seqAtTime'>,
+  stream: Pick<StreamIndex, 'state' | 'timeOf' | 'seqAtTime'>,
   { lastSeq, newestSeq, newestUs }: CopyEnd,
 ): boolean {
   if (Math.max(lastSeq, newestSeq) > stream.state().lastSeq) return false;

@@ -1,8 +1,12 @@
 /** Keeps readers away from a stream between the slices of an entry, so that they see all of its changes or none. */
-import type { Sliced } from '../base/slices.ts';
+import { UnavailableError } from '../base/errors.ts';
+import type { Runtime } from '../base/runtime.ts';
+import { nextSlice, type Sliced } from '../base/slices.ts';
 
 export class EntryGate {
   isClosed = false;
+  /** True if the stream was closed in the middle of an entry. */
+  isTorn = false;
   /** A set, because a reader may ask many times while it waits. */
   #waiting: Set<() => void> | undefined;
 
@@ -17,6 +21,32 @@ export class EntryGate {
     return this.isClosed ? new Promise((resolve) => this.turnsAway(resolve)) : undefined;
   }
 
+  /**
+   * Calls `read` at once, or at the end of the present entry. A reader that awaited `whenOpen` instead could find the
+   * next entry begun. @throws {UnavailableError}
+   */
+  pass<T>(read: () => T | Promise<T>): Promise<T> {
+    const run = async (): Promise<T> => {
+      if (this.isTorn) throw new UnavailableError('closed', 'the stream was closed');
+      return read();
+    };
+    if (!this.isClosed) return run();
+    return new Promise((resolve) => {
+      this.turnsAway(() => {
+        resolve(run());
+      });
+    });
+  }
+
+  /** Like `pass`, for each slice of `work`. @throws {UnavailableError} */
+  async passInSlices<T>(work: Sliced<T>, runtime: Runtime): Promise<T> {
+    const next = (): IteratorResult<undefined, T> => work.next();
+    for (let step = await this.pass(next); ; step = await this.pass(next)) {
+      if (step.done === true) return step.value;
+      await nextSlice(runtime);
+    }
+  }
+
   /** Runs the rest of an entry whose first slice is done. The gate is open within each slice, for the entry's own reads. */
   *closedDuring<T>(work: Sliced<T>): Sliced<T> {
     for (;;) {
@@ -29,6 +59,12 @@ export class EntryGate {
       if (this.open()) yield;
       return step.value;
     }
+  }
+
+  /** The stream is closed, so no reader may wait any longer. */
+  end(): void {
+    this.isTorn ||= this.isClosed;
+    this.open();
   }
 
   /** Also for an entry that will never be finished. Returns true if a reader was waiting. */

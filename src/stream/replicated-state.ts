@@ -168,14 +168,14 @@ export class ReplicatedState {
     return this.#hashed.checksum;
   }
 
-  summary(consumerCount: number): StreamState {
+  summary(consumerCount: number, firstTimestampUs = this.store.firstTimestampUs): StreamState {
     const { store } = this;
     const neverUsed = store.lastSeq === 0 && store.messages === 0;
     return {
       messages: store.messages,
       bytes: store.bytes,
       firstSeq: (neverUsed ? 0 : store.firstSeq) as Seq,
-      firstTimestampUs: store.firstTimestampUs,
+      firstTimestampUs,
       lastSeq: store.lastSeq as Seq,
       lastTimestampUs: store.lastTimestampUs,
       numSubjects: store.subjects.size,

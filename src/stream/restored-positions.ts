@@ -10,7 +10,7 @@ import { headerValue } from '../base/headers/header-block.ts';
 import type { Lineage } from './lineage.ts';
 import { parseProvenance } from './provenance.ts';
 import { MAX_POSITIONS } from './source-positions.ts';
-import type { StreamInstance } from './types.ts';
+import type { StreamIndex, StreamInstance } from './types.ts';
 
 /** The index of a source has three words, so this is never one. */
 function timeIndex(index: string): string {
@@ -51,7 +51,7 @@ export function copiedBeforeBackupUs(stream: StreamInstance, index: string): num
  * Returns the last sequence that `origin` shares with the stream that had its name at `copiedUs`: that of its last restored
  * message, which is older than the origin itself. Undefined: none of its messages can have been copied.
  */
-export function lastRestoredSeq(origin: StreamInstance, copiedUs: number): number | undefined {
+export function lastRestoredSeq(origin: StreamIndex, copiedUs: number): number | undefined {
   const { messages, firstSeq } = origin.state();
   const firstOwnSeq = origin.seqAtTime(origin.createdUs);
   const firstLaterSeq = origin.seqAtTime((copiedUs + 1) as TimestampUs);

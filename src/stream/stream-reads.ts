@@ -1,12 +1,15 @@
 /** Reads the messages and the state of a stream on this node, as far as its replica has applied the log. */
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { nextSlice, runInSlices, type Sliced } from '../base/slices.ts';
+import { runInSlices, type Sliced } from '../base/slices.ts';
 import type { GroupHandle, GroupStatus, LogIndex } from '../raft/index.ts';
 import { EntryGate } from './entry-gate.ts';
+import type { Lineage } from './lineage.ts';
+import { FreeRoom } from './publish/free-room.ts';
 import { BlockCursor, type CursorSource } from './records/block-cursor.ts';
 import type { RecordLoader } from './records/record-loader.ts';
 import { RecordWalker } from './records/record-walker.ts';
+import type { StateBeforeEntry } from './state-before-entry.ts';
 import type { StreamReplica } from './stream-replica.ts';
 import type { MessageStore } from './store/message-store.ts';
 import type { SeqList } from './store/seq-list.ts';
@@ -19,6 +22,8 @@ import type {
   StreamConfig,
   StreamCursor,
   ConsumerMachine,
+  Room,
+  StreamIndex,
   StreamReader,
   StreamState,
   SubjectCounts,
@@ -33,7 +38,7 @@ interface ReadOptions {
   readonly runtime: Runtime;
 }
 
-export abstract class StreamReads implements StreamReader, CursorSource {
+export abstract class StreamReads implements StreamReader, StreamIndex, CursorSource {
   readonly account: string;
   readonly createdUs: TimestampUs;
   readonly loader: RecordLoader;
@@ -57,8 +62,17 @@ export abstract class StreamReads implements StreamReader, CursorSource {
     return this.group.status;
   }
 
+  /** Defined in the middle of an entry, except for the entry's own reads. */
+  protected get before(): StateBeforeEntry | undefined {
+    return this.entryGate.isClosed || this.entryGate.isTorn ? this.replica.before : undefined;
+  }
+
   get config(): StreamConfig {
-    return this.replica.state.config;
+    return (this.before ?? this.replica.state).config;
+  }
+
+  get appliedIndex(): LogIndex {
+    return (this.before ?? this.replica.state).appliedIndex;
   }
 
   get store(): MessageStore {
@@ -66,7 +80,28 @@ export abstract class StreamReads implements StreamReader, CursorSource {
   }
 
   state(): StreamState {
-    return this.replica.state.summary(this.consumers.registry.size);
+    return this.before?.summary ?? this.replica.state.summary(this.consumers.registry.size);
+  }
+
+  get index(): StreamIndex | undefined {
+    return this.before === undefined ? this : undefined;
+  }
+
+  query<T>(ask: (index: StreamIndex) => T | Promise<T>): Promise<T> {
+    return this.entryGate.pass(() => ask(this));
+  }
+
+  queryInSlices<T>(ask: (index: StreamIndex) => Sliced<T>): Promise<T> {
+    return this.query((index) => this.entryGate.passInSlices(ask(index), this.runtime));
+  }
+
+  lineage(): Lineage {
+    const { ancestors, sources } = this.replica.state;
+    return { ancestors, sources: sources.entries() };
+  }
+
+  freeRoom(): Room {
+    return new FreeRoom(this.replica.state);
   }
 
   /** Resolves when reads on this node are linearizable. @throws {UnavailableError} */
@@ -147,7 +182,7 @@ export abstract class StreamReads implements StreamReader, CursorSource {
 
   nextSeqOf(filter: SubjectFilter, from: Seq): Promise<Seq> {
     const current = (): MessageStore => this.store;
-    return nextSeqOf(current, filter, from, () => nextSlice(this.runtime)) as Promise<Seq>;
+    return this.queryInSlices(() => nextSeqOf(current, filter, from)) as Promise<Seq>;
   }
 
   allLastSeqs(filter: SubjectFilter | undefined): Sliced<SeqList> {
@@ -162,7 +197,7 @@ export abstract class StreamReads implements StreamReader, CursorSource {
     filter: SubjectFilter,
     page: { readonly offset: number; readonly limit: number },
   ): Promise<SubjectCounts> {
-    return runInSlices(subjectCounts(this.store.subjects, filter, page), this.runtime);
+    return this.queryInSlices(() => subjectCounts(this.store.subjects, filter, page));
   }
 
   prepareFilter(filter: SubjectFilter | undefined): Promise<unknown> | undefined {

@@ -32,6 +32,7 @@ import type { PublishReplies } from './publish/publish-replies.ts';
 import type { RecordLoader } from './records/record-loader.ts';
 import { StreamRecords } from './records/stream-records.ts';
 import { ReplicatedState } from './replicated-state.ts';
+import { StateBeforeEntry } from './state-before-entry.ts';
 import type { BlockHome } from './store/block.ts';
 import type { RemovalListener } from './store/message-store.ts';
 import { pageKey } from './store/page-tracker.ts';
@@ -68,6 +69,8 @@ export class StreamReplica {
   readonly persistent: PersistentState;
   readonly records: StreamRecords;
   readonly upkeep: StoreUpkeep;
+  /** The state before the latest entry. */
+  before: StateBeforeEntry | undefined;
   readonly #runtime: Runtime;
   readonly #batches: BatchApplier;
   readonly #operations: OperationApplier;
@@ -109,6 +112,7 @@ export class StreamReplica {
    * proposer: a `BatchResult` for publishes, otherwise that of the operation.
    */
   apply(entry: Entry, isOwn: boolean): Applied {
+    this.before = new StateBeforeEntry(this.state, this.#consumerMachine().registry.size, this.before);
     const work = this.#workFor(entry, isOwn);
     const step = work?.next() ?? WITHOUT_RESULT;
     if (step.done !== true) return { done: false, rest: this.#continue(work!, isOwn) };

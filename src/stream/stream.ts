@@ -44,14 +44,14 @@ import {
 } from './entries/entry-format.ts';
 import type { ForkOperation, LoggedOperation } from './entries/operation-applier.ts';
 import { type LeaderDependencies, StreamLeader } from './leader/stream-leader.ts';
-import type { ForkPoint, Lineage } from './lineage.ts';
-import { FreeRoom } from './publish/free-room.ts';
+import type { ForkPoint } from './lineage.ts';
 import { PublishReplies } from './publish/publish-replies.ts';
-import type { StoreGate } from './publish/store-gate.ts';
+import type { StoreGate, Totals } from './publish/store-gate.ts';
 import { ReadBudget } from './records/read-budget.ts';
 import { RecordLoader } from './records/record-loader.ts';
 import { StreamSalvage } from './salvage/stream-salvage.ts';
 import type { SourcePosition } from './source-positions.ts';
+import { newestMirrored } from './state-before-entry.ts';
 import { RETIRED_PAGES } from './store/former-row.ts';
 import { LiveRuns } from './store/live-runs.ts';
 import type { OpenProposal, Proposer } from './publish/proposer.ts';
@@ -63,11 +63,12 @@ import type {
   ConsumerHost,
   ConsumerMachine,
   LiveSequences,
+  NewestMessage,
   OperationResult,
-  Room,
   SalvageReport,
   StoredWatcher,
   StreamConfig,
+  StreamIndex,
   StreamInstance,
   StreamOperation,
   Submission,
@@ -114,7 +115,8 @@ export interface StreamEvents {
   batchAbandoned?(batch: string, reason: AbandonReason): void;
 }
 
-export function createStream(options: StreamOptions): SalvagingMachine<SalvageReport> & StreamInstance {
+/** Only a caller that applies the entries itself may use the result as a `StreamIndex`. */
+export function createStream(options: StreamOptions): SalvagingMachine<SalvageReport> & StreamInstance & StreamIndex {
   return new Stream(options);
 }
 
@@ -171,6 +173,8 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
       createdUs,
       logger,
       gate,
+      entryGate: this.entryGate,
+      totals: () => this.#totals,
       rulesAreKnown: (level) => this.rulesAreKnown(level),
       idsOutlastPauses: options.idsOutlastPauses ?? false,
       read: (seq, into, onReady) => this.read(seq, into, onReady),
@@ -190,11 +194,7 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
   // --- For the server ---
 
   get configRevision(): number {
-    return this.replica.state.configRevision;
-  }
-
-  get appliedIndex(): LogIndex {
-    return this.replica.state.appliedIndex;
+    return (this.before ?? this.replica.state).configRevision;
   }
 
   get overdueExpiry(): Promise<void> | undefined {
@@ -222,9 +222,8 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
     return this.replica.state.sources.get(index);
   }
 
-  lineage(): Lineage {
-    const { ancestors, sources } = this.replica.state;
-    return { ancestors, sources: sources.entries() };
+  get newestMirrored(): NewestMessage {
+    return this.before?.newestMirrored ?? newestMirrored(this.replica.state);
   }
 
   get lastFork(): ForkPoint | undefined {
@@ -249,10 +248,6 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
     const leader = this.#leader;
     if (leader === undefined) submission.settle({ kind: 'refused', reason: this.#refusal });
     else leader.submit(submission);
-  }
-
-  freeRoom(): Room {
-    return new FreeRoom(this.replica.state);
   }
 
   liveSequences(): LiveSequences {
@@ -506,7 +501,7 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
     this.replica.close();
     this.loader.close();
     this.consumers.close();
-    this.entryGate.open();
+    this.entryGate.end();
     this.#events.closed?.();
   }
 
@@ -548,8 +543,12 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
     if (config.mirror === undefined && config.restoring !== true) this.clock.reached(store.lastTimestampUs);
   }
 
+  get #totals(): Totals {
+    return this.before?.summary ?? this.store;
+  }
+
   /** Reports the bytes that the stream contains, including those being stored. */
   #noteHeld(): void {
-    this.#gate?.holds(this.replica.state.store.bytes + (this.#leader?.proposer.pendingBytes ?? 0));
+    this.#gate?.holds(this.#totals.bytes + (this.#leader?.proposer.pendingBytes ?? 0));
   }
 }

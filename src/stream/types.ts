@@ -144,20 +144,11 @@ export interface KeptCount {
   close(): void;
 }
 
-/** Read access for consumers and direct gets. All reads see the state that this replica has applied. */
-export interface StreamReader {
-  readonly account: string;
-  readonly config: StreamConfig;
+/** Questions to the index of a stream's messages. Don't keep it across an `await`: the next entry may have begun. */
+export interface StreamIndex {
   readonly createdUs: TimestampUs;
-  readonly runtime: Runtime;
   state(): StreamState;
-  openCursor(options: {
-    readonly position: Seq;
-    readonly filter: SubjectFilter | undefined;
-    readonly onReady: () => void;
-  }): StreamCursor;
-  /** Reads the message at `seq` into `into`. */
-  read(seq: Seq, into: StoredMessage, onReady: () => void): ReadStep;
+  lineage(): Lineage;
   isLive(seq: Seq): boolean;
   /** The lowest live sequence at or after `from`, or the last sequence plus 1 if there is none. */
   nextLive(from: Seq): Seq;
@@ -169,12 +160,6 @@ export interface StreamReader {
   lastLive(): Seq;
   /** Highest sequence with a matching subject that is live in the first slice; 0 if there is none. */
   lastSeqOf(filter: SubjectFilter | undefined): Sliced<Seq>;
-  /** Exact number of live matching messages at or after `from`. Undefined: await `prepareCount`, and ask again. */
-  countFrom(filter: SubjectFilter | undefined, from: Seq): number | undefined;
-  /** Does the long part of a count, in slices. @throws {UnavailableError} */
-  prepareCount(filter: SubjectFilter | undefined, from: Seq): Promise<void>;
-  /** Ends with the next restore of the state. */
-  keepCount(filter: SubjectFilter): KeptCount;
   /** Highest live sequence of the literal subject in `buffer[start, end)`; 0 if there is none. */
   lastSeqOfSubject(buffer: Buffer, start: number, end: number): Seq;
   /**
@@ -182,13 +167,57 @@ export interface StreamReader {
    * there are more.
    */
   lastSeqPerSubject(filter: SubjectFilter | undefined, limit: number): Float64Array<ArrayBuffer>;
-  /** Lowest live matching sequence at or after `from`; 0 if there is none. */
-  nextSeqOf(filter: SubjectFilter, from: Seq): Promise<Seq>;
   /**
    * The last sequence that each matching subject has now. The stream must not change between the slices. With many
    * subjects, the list is ready only later.
    */
   allLastSeqs(filter: SubjectFilter | undefined): Sliced<SeqList>;
+  /** Subject of the live message at `seq`, without reading the message; undefined if there is none. */
+  subjectOf(seq: Seq): Buffer | undefined;
+  /** A small number for that subject, which is its own as long as it has messages; -1 if there is no such message. */
+  subjectIdOf(seq: Seq): number;
+  /** Returns the room below the stream's limits. Use it in this turn. */
+  freeRoom(): Room;
+}
+
+export interface NewestMessage {
+  readonly seq: Seq;
+  readonly timestampUs: TimestampUs;
+}
+
+/**
+ * Read access to the state that this replica has applied. An entry may take several turns, and nothing here shows a part
+ * of one: meanwhile `config` and `state` are those from before it, reads wait, and the index is out of reach.
+ */
+export interface StreamReader {
+  readonly account: string;
+  readonly config: StreamConfig;
+  readonly createdUs: TimestampUs;
+  readonly runtime: Runtime;
+  state(): StreamState;
+  /** Index of the latest entry that this replica has applied. */
+  readonly appliedIndex: LogIndex;
+  /** Undefined in the middle of an entry. */
+  readonly index: StreamIndex | undefined;
+  /** Calls `ask` at once, or at the end of the present entry. @throws {UnavailableError} */
+  query<T>(ask: (index: StreamIndex) => T | Promise<T>): Promise<T>;
+  /** Like `query`, for each slice. Whole entries may be applied between them. @throws {UnavailableError} */
+  queryInSlices<T>(ask: (index: StreamIndex) => Sliced<T>): Promise<T>;
+  openCursor(options: {
+    readonly position: Seq;
+    readonly filter: SubjectFilter | undefined;
+    readonly onReady: () => void;
+  }): StreamCursor;
+  /** Reads the message at `seq` into `into`. */
+  read(seq: Seq, into: StoredMessage, onReady: () => void): ReadStep;
+  /** Exact number of live matching messages at or after `from`. Undefined: await `prepareCount`, and ask again. */
+  countFrom(filter: SubjectFilter | undefined, from: Seq): number | undefined;
+  /** Does the long part of a count, in slices. @throws {UnavailableError} */
+  prepareCount(filter: SubjectFilter | undefined, from: Seq): Promise<void>;
+  /** Ends with the next restore of the state. */
+  keepCount(filter: SubjectFilter): KeptCount;
+  /** Lowest live matching sequence at or after `from`; 0 if there is none. */
+  nextSeqOf(filter: SubjectFilter, from: Seq): Promise<Seq>;
   /** No more subjects than this match. Cheap, and close after `prepareFilter`. */
   maxMatchingSubjects(filter: SubjectFilter | undefined): number;
   /** One page of the matching subjects, sorted by their bytes. */
@@ -201,16 +230,12 @@ export interface StreamReader {
    * of subjects. Undefined: there is nothing to wait for.
    */
   prepareFilter(filter: SubjectFilter | undefined): Promise<unknown> | undefined;
-  /** Subject of the live message at `seq`, without reading the message; undefined if there is none. */
-  subjectOf(seq: Seq): Buffer | undefined;
-  /** A small number for that subject, which is its own as long as it has messages; -1 if there is no such message. */
-  subjectIdOf(seq: Seq): number;
 }
 
 export interface SubjectCounts {
   /** Number of matching subjects on all pages. */
   readonly total: number;
-  /** Each subject with its number of live messages. They are looked up each time that the caller iterates. */
+  /** Each subject with the number of messages that it had at the start. One that has lost all since may be missing. */
   readonly page: Iterable<[subject: string, count: number]>;
 }
 
@@ -266,8 +291,6 @@ export interface StreamInstance extends StreamReader {
   readonly status: GroupStatus;
   /** Revision of the configuration that this replica has applied (see `StreamAssignment.revision`). */
   readonly configRevision: number;
-  /** Index of the latest entry that this replica has applied. */
-  readonly appliedIndex: LogIndex;
   /** True if the entry is applied. Unlike `appliedIndex`, this counts Raft's own entries. */
   hasApplied(index: LogIndex): boolean;
   /**
@@ -276,8 +299,6 @@ export interface StreamInstance extends StreamReader {
    */
   whenApplied(index: LogIndex, timeoutMs: number): Promise<boolean>;
   submit(submission: Submission): void;
-  /** Returns the room below the stream's limits. Use it in this turn. */
-  freeRoom(): Room;
   liveSequences(): LiveSequences;
   /** Resolves when this node, as leader, has applied the operation. @throws {UnavailableError} */
   execute(operation: StreamOperation): Promise<OperationResult>;
@@ -309,7 +330,8 @@ export interface StreamInstance extends StreamReader {
   readonly mayStartAgain: boolean;
   /** Position in a source. `index`: the source's name in message headers (source-positions.ts). */
   sourcePosition(index: string): SourcePosition | undefined;
-  lineage(): Lineage;
+  /** For a mirror: its newest live message. Zeros if there is none, and for other streams. */
+  readonly newestMirrored: NewestMessage;
   /** Where the stream took its present identity. The time is 0 if this replica knows that only from a checkpoint. */
   readonly lastFork: ForkPoint | undefined;
 }
@@ -336,8 +358,11 @@ export interface ApplyContext {
   readonly ownProposal: boolean;
 }
 
-/** Interface of the stream for its consumer machine, in addition to reading. */
-export interface ConsumerHost extends StreamReader {
+/**
+ * Interface of the stream for its consumer machine. That takes part in each entry and hears of each removal at once, so it
+ * may look up single messages at any time.
+ */
+export interface ConsumerHost extends StreamReader, StreamIndex {
   readonly status: GroupStatus;
   /** True if no other node can lead the stream right now. `status` alone may be outdated. */
   hasLeaderLease(): boolean;

@@ -17,6 +17,7 @@ import {
   type ConsumerHost,
   createStream,
   type StreamConfig,
+  type StreamIndex,
   type StreamInstance,
   type StreamOperation,
 } from '../../src/stream/index.ts';
@@ -32,7 +33,7 @@ const COMMIT_DELAY_MS = 1;
 const TIME_LIMIT_MS = 60_000;
 
 export interface Replica {
-  readonly stream: StreamInstance;
+  readonly stream: StreamInstance & StreamIndex;
   /** The stream as its consumers see it. */
   readonly host: ConsumerHost;
   readonly consumers: ConsumerSet;

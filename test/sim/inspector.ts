@@ -23,7 +23,13 @@ import type { Factories } from '../../src/node/assembly/machine.ts';
 import { Group } from '../../src/raft/group/group.ts';
 import type { KeyValueDisk } from '../../src/storage/index.ts';
 import { chainChecksum } from '../../src/storage/format/record.ts';
-import { createStream, ReadBudget, type StreamConfig, type StreamInstance } from '../../src/stream/index.ts';
+import {
+  createStream,
+  ReadBudget,
+  type StreamConfig,
+  type StreamIndex,
+  type StreamInstance,
+} from '../../src/stream/index.ts';
 import { afterApplying } from '../harness/after-applying.ts';
 import { StreamAudit } from '../harness/stream-audit.ts';
 import { withFrameFaults } from './machine/frame-faults.ts';
@@ -49,7 +55,7 @@ export interface Inside {
 /** A stream in one process. */
 export interface Replica extends Inside {
   readonly handle: GroupHandle;
-  readonly instance: StreamInstance;
+  readonly instance: StreamInstance & StreamIndex;
   readonly consumers: ConsumerSet;
 }
 

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
 import { addCounts, parseCount, readCounter } from '../../src/stream/counters/counter-value.ts';
+import { inPause } from './entry-pauses.ts';
 import { openFixture, readOne, type Fixture, type Publish, THREE, type FixtureOptions } from './stream-fixture.ts';
 
 const increment = (subject: string, by: number | string, headers: Readonly<Record<string, string>> = {}): Publish => ({
@@ -152,4 +153,39 @@ test('a new leader accepts no increments before it has applied all entries of ea
   const result = submit([increment('a', 1)]);
   await group.run();
   assert.deepEqual(answers(result), ['1']);
+});
+
+const PURGE_A = { op: 'purge', filter: 'a', seq: undefined, keep: undefined } as const;
+
+test('a purge resets a counter although an increment is being committed', async () => {
+  const { group, submit, stream } = await openCounters();
+  submit([increment('a', 100)]);
+  await group.run();
+  const earlier = submit([increment('a', 1)]);
+  const purged = stream.execute(PURGE_A);
+  const later = submit([increment('a', 1)]);
+  await group.run();
+  assert.deepEqual([answers(earlier), await purged, answers(later)], [['101'], { kind: 'done', purged: 2 }, ['1']]);
+});
+
+test('an increment that arrives while a purge is being applied starts from zero', async () => {
+  const { group, submit, stream } = await openCounters();
+  submit([increment('a', 100), increment('a', 1), increment('a', 1)]);
+  await group.run();
+  const later = inPause(stream, 1, () => submit([increment('a', 1)]));
+  void stream.execute(PURGE_A);
+  await group.run();
+  assert.deepEqual(answers(await later), ['1']);
+});
+
+test('an increment between the steps of a purge starts from zero, unless the purge spares its counter', async () => {
+  const { group, submit, stream } = await openCounters({ purgeStep: 1 });
+  submit([increment('a', 100), increment('b', 5), increment('a', 1)]);
+  await group.run();
+  void stream.execute(PURGE_A);
+  const later = submit([increment('a', 1), increment('b', 1)]);
+  await group.run();
+  const last = submit([increment('a', 1)]);
+  await group.run();
+  assert.deepEqual([readOne(stream, 3), answers(later), answers(last)], ['3 a {"val":"101"}', ['1', '6'], ['2']]);
 });

@@ -17,6 +17,7 @@ import {
   type StoredMessage,
   type StreamConfig,
   type ConsumerMachine,
+  type StreamIndex,
   type StreamInstance,
   type StreamOptions,
   type SubmissionOutcome,
@@ -213,7 +214,7 @@ export interface Fixture {
   readonly group: StreamGroup;
   readonly runtime: FakeRuntime;
   readonly consumerMachine: RecordingConsumers;
-  readonly stream: StreamInstance;
+  readonly stream: StreamInstance & StreamIndex;
   readonly machine: StateMachine;
   readonly host: ConsumerHost;
   /** The stream on the other members. */
@@ -248,7 +249,7 @@ export async function openFixture(config: Partial<StreamConfig> = {}, options: F
   const followers: Follower[] = [];
   let group!: StreamGroup;
   let host!: ConsumerHost;
-  let stream!: StateMachine & StreamInstance;
+  let stream!: StateMachine & StreamInstance & StreamIndex;
   const open = openGroup((handle, at) => {
     if (at > 0) return (followers[at - 1] = followerOf({ ...common, group: handle })).machine;
     group = new StreamGroup(handle, raft);

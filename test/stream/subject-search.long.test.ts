@@ -85,10 +85,9 @@ async function checkQueries(run: Run, random: Random): Promise<void> {
     const list = runAtOnce(allLastSeqs(store, filter, NO_TURNS));
     return `${list.first} ${list.seqs.join()}`;
   };
-  const pause = (): Promise<void> => Promise.resolve();
   const queries: [() => unknown, unknown][] = [
     [() => runAtOnce(lastSeqOf(store, filter)), seqs.at(-1) ?? 0],
-    [() => nextSeqOf(() => store, filter, from, pause), later[0] ?? 0],
+    [() => runAtOnce(nextSeqOf(() => store, filter, from)), later[0] ?? 0],
     [() => store.counts.atOnce(filter, from), later.length],
     [() => store.counts.atOnce(filter, 0), seqs.length],
     [listed, `${lasts[0] ?? 0} ${lasts.join()}`],

@@ -133,7 +133,8 @@ async function create(call: StreamCall): Promise<Answer> {
   const history = sourcing ? await sharedHistory(call) : UNCHECKED;
   if (!history.ok) return history.refusal;
   const { headers } = history;
-  const sharedSeq = sourcing ? history.lastSharedSeq : lastSeqSharedWithReader(call, sent);
+  const withReader = sourcing ? undefined : lastSeqSharedWithReader(call, sent);
+  const sharedSeq = withReader === undefined ? history.lastSharedSeq : await withReader;
   // A reader that was ahead of a backup or rescue must not skip the messages that were stored afterwards.
   const asked = sent.optStartSeq > sharedSeq ? { ...sent, optStartSeq: (sharedSeq + 1) as Seq } : sent;
   const action = body.value.action ?? '';

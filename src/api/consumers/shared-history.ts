@@ -31,12 +31,18 @@ export async function sharedHistory({ request, stream }: StreamCall): Promise<Sh
   const headers = originHeaders({ identity, storage: end && stream.config.storage });
   // A stream that began as a mirror has the messages and sequences of its origin, and takes its place after a move.
   const isSame = copied === '' || copied === identity || copied === stream.originIdentity;
-  const knownSeq = isSame ? Infinity : lastSharedSeq(copied, identity, stream.lineage().ancestors);
-  const sharedSeq = knownSeq ?? (beforeBackupUs === undefined ? undefined : lastRestoredSeq(stream, beforeBackupUs));
+  const sharedSeq = isSame
+    ? Infinity
+    : await stream.query(
+        (index) =>
+          lastSharedSeq(copied, identity, index.lineage().ancestors) ??
+          (beforeBackupUs === undefined ? undefined : lastRestoredSeq(index, beforeBackupUs)),
+      );
   // A leader that was replaced, and doesn't know it yet, may lack messages that the mirror has.
   if (end !== undefined && end.lastSeq > stream.state().lastSeq) await stream.readBarrier();
   const isShared =
-    sharedSeq !== undefined && (end === undefined || (end.lastSeq <= sharedSeq && continuesCopy(stream, end)));
+    sharedSeq !== undefined &&
+    (end === undefined || (end.lastSeq <= sharedSeq && (await stream.query((index) => continuesCopy(index, end)))));
   if (isShared) return { ok: true, lastSharedSeq: sharedSeq, headers };
   return { ok: false, refusal: failure(streamIdentityMismatch(identity), end && headers) };
 }
@@ -44,12 +50,17 @@ export async function sharedHistory({ request, stream }: StreamCall): Promise<Sh
 /**
  * A watcher or ordered consumer asks for the sequence after its last one. If the stream hasn't come that far since a
  * rescue or restore, that message was of the former history, and the reader shares only what both histories have.
- * Returns Infinity otherwise: the request doesn't say which history an earlier sequence belongs to.
+ * Undefined or Infinity otherwise: the request doesn't say which history an earlier sequence belongs to.
  */
-export function lastSeqSharedWithReader({ stream, backend }: StreamCall, request: ConsumerConfigRequest): number {
+export function lastSeqSharedWithReader(
+  { stream, backend }: StreamCall,
+  request: ConsumerConfigRequest,
+): Promise<number> | undefined {
   const isOrdered = request.ackPolicy === 'none' && request.durableName === '' && !request.direct;
-  if (!isOrdered || request.optStartSeq <= stream.state().lastSeq + 1) return Infinity;
-  const sharedSeq = stream.lineage().ancestors.at(-1)?.[1] ?? Infinity;
-  const firstRecentSeq = stream.seqAtTime((backend.runtime.wallUs() - READERS_RETURN_MS * US_PER_MS) as TimestampUs);
-  return firstRecentSeq <= sharedSeq + 1 ? sharedSeq : Infinity;
+  if (!isOrdered || request.optStartSeq <= stream.state().lastSeq + 1) return undefined;
+  return stream.query((index) => {
+    const sharedSeq = index.lineage().ancestors.at(-1)?.[1] ?? Infinity;
+    const firstRecentSeq = index.seqAtTime((backend.runtime.wallUs() - READERS_RETURN_MS * US_PER_MS) as TimestampUs);
+    return firstRecentSeq <= sharedSeq + 1 ? sharedSeq : Infinity;
+  });
 }

@@ -6,7 +6,7 @@ import { flag, uint64 } from '../../base/api-decoder.ts';
 import { BAD_REQUEST, messageDeleteFailed, sequenceNotFound, STREAM_SEALED } from '../../base/api-errors.ts';
 import type { ApiError } from '../../base/api-errors.ts';
 import type { Seq } from '../../base/brand.ts';
-import type { StreamInstance } from '../../stream/index.ts';
+import type { StreamConfig, StreamIndex } from '../../stream/index.ts';
 import { decodeBody, failure, flawOf, isEmptyBody, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 
@@ -28,7 +28,7 @@ export const MESSAGE_DELETE: Endpoint = {
     if (stream.config.denyDelete) return failure(messageDeleteFailed('message delete not permitted'));
     const seq = body.value.seq ?? 0;
     await stream.readBarrier();
-    const missing = missingMessage(stream, seq);
+    const missing = await stream.query((index) => missingMessage(index, stream.config, seq));
     if (missing !== undefined) return failure(missing);
     const result = await stream.execute({ op: 'deleteMessage', seq, erase: body.value.no_erase !== true });
     return result.kind === 'done' ? success({ success: true }) : failure(result.error);
@@ -39,10 +39,10 @@ export const MESSAGE_DELETE: Endpoint = {
  * Returns the error for a missing sequence. In the reference server it depends on the type of storage, and clients may
  * rely on that.
  */
-function missingMessage(stream: StreamInstance, seq: number): ApiError | undefined {
-  if (seq > 0 && stream.isLive(seq as Seq)) return undefined;
-  if (stream.config.storage === 'file') {
-    const { firstSeq, lastSeq } = stream.state();
+function missingMessage(index: StreamIndex, { storage }: StreamConfig, seq: number): ApiError | undefined {
+  if (seq > 0 && index.isLive(seq as Seq)) return undefined;
+  if (storage === 'file') {
+    const { firstSeq, lastSeq } = index.state();
     if (seq > lastSeq) return messageDeleteFailed('stream store EOF');
     if (seq < Math.max(1, firstSeq)) return messageDeleteFailed('no message found');
   }

@@ -26,12 +26,13 @@ export function streamInfoJson(
   assignment: StreamAssignment,
   local: ApiStream,
   details: StateDetails,
+  state = local.stream.state(),
 ): object {
   const { stream } = local;
   return {
     config: streamConfigJson(stream.config, dynamicMetadata(streamSettingsOf(stream.config), backend.serverVersion)),
     created: formatRfc3339(assignment.createdUs),
-    state: streamStateJson(stream.state(), details),
+    state: streamStateJson(state, details),
     domain: backend.domain || undefined,
     cluster: clusterInfoJson(backend, assignment, { status: stream.status, leaderSinceUs: local.leaderSinceUs }),
     ...originsJson(local),

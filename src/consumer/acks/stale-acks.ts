@@ -4,7 +4,7 @@
  * between two messages with the same sequence.
  */
 import type { Seq } from '../../base/brand.ts';
-import type { StreamReader } from '../../stream/index.ts';
+import type { StreamIndex } from '../../stream/index.ts';
 import type { AckPending } from './ack-pending.ts';
 import type { AckTokens } from './ack-subject.ts';
 
@@ -24,7 +24,7 @@ const FIRST_PLAUSIBLE_US = 1e13;
 export function isStaleAck(
   { seq, timeUs }: AckTokens,
   pending: AckPending,
-  stream: Pick<StreamReader, 'timeOf'>,
+  stream: Pick<StreamIndex, 'timeOf'>,
 ): boolean {
   const at = pending.find(seq);
   // Only the leader that delivered the message has its time in memory.

@@ -53,6 +53,7 @@ import type {
 import { adviseLost, DeadMarks, unmarkDead } from './dead-marks.ts';
 import { Dispatcher } from './dispatcher.ts';
 import type { ConsumerEffects } from './effects.ts';
+import { FiguresBeforeEntry } from './figures-before-entry.ts';
 import { Inactivity } from './inactivity.ts';
 import { inspect } from './inspection.ts';
 import { Pause } from './pause.ts';
@@ -90,6 +91,7 @@ export class ConsumerCore {
   #deadMarks: DeadMarks | undefined;
   /** While true, nothing is delivered: the acks of earlier deliveries must arrive first. */
   #draining = false;
+  #beforeRemovals: FiguresBeforeEntry | undefined;
 
   constructor(
     replicated: ReplicatedConsumer,
@@ -249,7 +251,9 @@ export class ConsumerCore {
       pinId: this.#priority.pinId,
       // A request that has to wait for the count ends afterwards if there is no message.
       available: () =>
-        this.whenCounted() === undefined ? this.dispatcher.numNew() + this.ledger.redelivery.size : Infinity,
+        this.whenCounted() === undefined
+          ? (this.#before?.numPending ?? this.dispatcher.numNew()) + this.ledger.redelivery.size
+          : Infinity,
       paused: this.paused,
       wanted: () => pulls.wanted,
       isFull: () => {
@@ -413,9 +417,15 @@ export class ConsumerCore {
     if (!draining) this.#effects.mayDeliver = true;
   }
 
+  /** Defined in the middle of an entry that has removed messages. */
+  get #before(): FiguresBeforeEntry | undefined {
+    const figures = this.#beforeRemovals;
+    return figures !== undefined && figures.index > this.#environment.stream.appliedIndex ? figures : undefined;
+  }
+
   info(): ConsumerInfo {
     this.#pulls.dropDead(this.#environment.nowMs());
-    return consumerInfo(this.ledger.state, this.#source.numPendingAtMost(), {
+    const info = consumerInfo(this.ledger.state, this.#source.numPendingAtMost(), {
       numWaiting: this.#pulls.size,
       pushBound: this.pushActive,
       priorityGroup: this.#priority.state,
@@ -430,6 +440,7 @@ export class ConsumerCore {
       timedOutInBuffer: this.#acks.answers.timedOutInBuffer,
       unavailableSeq: this.dispatcher.unavailableSeq,
     });
+    return this.#before?.shownIn(info) ?? info;
   }
 
   progress(): ConsumerProgress {
@@ -437,8 +448,8 @@ export class ConsumerCore {
     return {
       name: state.name,
       deliveries: state.deliveredConsumerSeq,
-      numPending: this.#source.numPendingAtMost() + state.numDeferred,
-      numAckPending: state.pending.size,
+      numPending: this.#before?.numPending ?? this.#source.numPendingAtMost() + state.numDeferred,
+      numAckPending: this.#before?.numAckPending ?? state.pending.size,
       activeUs: this.dispatcher.lastUs ?? (state.lastDeliveryUs || state.createdUs),
     };
   }
@@ -494,6 +505,9 @@ export class ConsumerCore {
   /** Message `seq` left the stream. Its subject is in subject[start, end) if it is known. */
   removed(seq: number, subject: Buffer | undefined, start: number, end: number): void {
     const { ledger } = this;
+    const { appliedIndex } = this.#environment.stream;
+    if (this.#beforeRemovals?.index !== appliedIndex)
+      this.#beforeRemovals = new FiguresBeforeEntry(appliedIndex, ledger.state, this.#source.knownPending);
     const at = ledger.state.pending.find(seq);
     this.#source.removed(seq, subject, start, end);
     if (at < 0) {
@@ -580,7 +594,7 @@ export class ConsumerCore {
     const isUnasked = this.dispatcher.push === undefined && this.#pulls.size === 0;
     return {
       open: openDeliveries(this.ledger),
-      awaitsPull: isUnasked && (this.ledger.redelivery.size > 0 || this.#source.numPending() > 0),
+      awaitsPull: isUnasked && (this.ledger.redelivery.size > 0 || this.#source.numPendingAtMost() > 0),
       lastAckUs: this.#acks.lastUs ?? 0,
       lastSeq: this.#lastSeq(),
     };

@@ -10,6 +10,7 @@ import type { DeliveryTarget } from '../types.ts';
 export interface CoreEnvironment {
   readonly stream: Pick<
     ConsumerHost,
+    | 'appliedIndex'
     | 'config'
     | 'countFrom'
     | 'isLive'

@@ -5,6 +5,7 @@
  * be older than that.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
+import { ignoreLostLeadership } from '../../base/errors.ts';
 import { waitAtMost } from '../../base/runtime.ts';
 import { nextSlice } from '../../base/slices.ts';
 import type { StreamInstance, SubmissionException, SubmissionOutcome } from '../../stream/index.ts';
@@ -72,7 +73,10 @@ async function findStored(
   const matcher = new DeadLetterMatcher(idPrefix);
   const found = new Set<number>();
   let wake: (() => void) | undefined;
-  const position = Math.max(target.seqAtTime(sinceUs), firstSearched(target)) as Seq;
+  const position = await target
+    .query((index) => Math.max(index.seqAtTime(sinceUs), firstSearched(target)) as Seq)
+    .catch(ignoreLostLeadership);
+  if (position === undefined) return undefined;
   const cursor = target.openCursor({ position, filter: undefined, onReady: () => wake?.() });
   let step = cursor.advance();
   for (let steps = 1; step !== 'end' && step !== 'unavailable'; steps++, step = cursor.advance()) {

@@ -1,7 +1,13 @@
 /**
  * Stores redriven jobs on the leader of their stream, each only once (state/redrive-record.ts), and only if it fits.
  */
-import { encodeMessage, transformOf, type StreamInstance, type SubmissionOutcome } from '../../stream/index.ts';
+import {
+  encodeMessage,
+  transformOf,
+  type Room,
+  type StreamInstance,
+  type SubmissionOutcome,
+} from '../../stream/index.ts';
 import { NamedLocks } from '../../base/named-locks.ts';
 import type { ConsumerSet } from '../types.ts';
 import { refusalIn } from './submission-results.ts';
@@ -50,7 +56,8 @@ async function storeMissing(
     isTransformed ||
     consumers.registry.needs(Buffer.from(subject), 0, Buffer.byteLength(subject));
   const missing = jobs.filter((job) => consumers.registry.redrives.stateOf(job.id) !== 'stored' && isWanted(job));
-  const excess = excessOf(stream, missing, isPublish);
+  const excess = await stream.query((index) => excessOf(stream, index.freeRoom(), missing, isPublish));
+  if (stream.status.term !== term) return undefined;
   const fitting = missing.filter((job) => !excess.has(job));
   const outcome = fitting.length === 0 ? undefined : await submit(stream, fitting, isPublish);
   if (outcome !== undefined && outcome.kind !== 'applied') return undefined;
@@ -65,8 +72,7 @@ async function storeMissing(
 }
 
 /** Returns the jobs for which the stream has no room, each with the limit that it exceeds. */
-function excessOf(stream: StreamInstance, jobs: readonly Job[], isPublish: boolean): Map<Job, string> {
-  const room = stream.freeRoom();
+function excessOf(stream: StreamInstance, room: Room, jobs: readonly Job[], isPublish: boolean): Map<Job, string> {
   const transform = isPublish ? transformOf(stream.config.subjectTransform, () => stream.runtime.random()) : undefined;
   const excess = new Map<Job, string>();
   for (const job of jobs) {

@@ -6,14 +6,14 @@
 import type { Seq } from '../../base/brand.ts';
 import { lowerBound } from '../../base/lower-bound.ts';
 import { runInSlices, SliceMeter, spend, type Sliced } from '../../base/slices.ts';
-import type { SeqList, StreamReader } from '../../stream/index.ts';
+import type { SeqList, ConsumerHost } from '../../stream/index.ts';
 
 const CHUNK_BITS = 12;
 
 export class ListedMessages {
   /** Resolves when `isPrepared` is true, or after `close`. */
   readonly prepared: Promise<void>;
-  readonly #stream: Pick<StreamReader, 'isLive'>;
+  readonly #stream: Pick<ConsumerHost, 'isLive'>;
   readonly #list: SeqList;
   /** No entry below this sequence is still to be read. */
   #from: number;
@@ -24,7 +24,7 @@ export class ListedMessages {
   #isPrepared = false;
   #isClosed = false;
 
-  constructor(stream: Pick<StreamReader, 'isLive' | 'runtime'>, list: SeqList, from: number) {
+  constructor(stream: Pick<ConsumerHost, 'isLive' | 'runtime'>, list: SeqList, from: number) {
     this.#stream = stream;
     this.#list = list;
     this.#from = from;

@@ -10,14 +10,14 @@ import {
   type SeqList,
   type StoredMessage,
   type StreamCursor,
-  type StreamReader,
+  type ConsumerHost,
   type SubjectFilter,
 } from '../../stream/index.ts';
 import { ExhaustedMessages } from '../state/exhausted-messages.ts';
 import { ListedMessages } from './listed-messages.ts';
 
 export type SourceStream = Pick<
-  StreamReader,
+  ConsumerHost,
   'countFrom' | 'isLive' | 'openCursor' | 'prepareCount' | 'read' | 'runtime' | 'state' | 'subjectOf'
 >;
 
@@ -209,6 +209,11 @@ export class MessageSource {
   }
 
   // ---- counting -------------------------------------------------------------------------------------------------
+
+  /** Like `numPending`, but undefined if the messages would have to be counted. */
+  get knownPending(): number | undefined {
+    return this.#numPending === UNCOUNTED ? undefined : this.#numPending;
+  }
 
   /** Like `numPending`, but only an upper bound if the count would take long. */
   numPendingAtMost(): number {

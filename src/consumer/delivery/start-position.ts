@@ -3,7 +3,7 @@
  * the same one.
  */
 import type { Sliced } from '../../base/slices.ts';
-import { SeqList, type StreamReader, type SubjectFilter } from '../../stream/index.ts';
+import { SeqList, type StreamIndex, type SubjectFilter } from '../../stream/index.ts';
 import type { ConsumerConfig } from '../types.ts';
 
 export interface StartPosition {
@@ -21,7 +21,7 @@ export const NO_LIST = SeqList.of(new Float64Array(0));
 
 /** The stream must not change between the slices. */
 export function* startPosition(
-  stream: StreamReader,
+  stream: StreamIndex,
   config: ConsumerConfig,
   filter: SubjectFilter | undefined,
 ): Sliced<StartPosition> {

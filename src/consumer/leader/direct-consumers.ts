@@ -4,7 +4,7 @@
  */
 import type { TimestampUs } from '../../base/brand.ts';
 import { runAtOnce } from '../../base/slices.ts';
-import { subjectFilter, type StreamReader } from '../../stream/index.ts';
+import { subjectFilter, type StreamIndex } from '../../stream/index.ts';
 import { startPosition } from '../delivery/start-position.ts';
 import { RegistrationIndex, type Registration } from '../registration.ts';
 import { ReplicatedConsumer } from '../state/replicated-state.ts';
@@ -26,7 +26,7 @@ export class DirectConsumers {
     return this.#registrations.values();
   }
 
-  add(stream: StreamReader, config: ConsumerConfig, createdUs: TimestampUs): Registration {
+  add(stream: StreamIndex, config: ConsumerConfig, createdUs: TimestampUs): Registration {
     const filter = subjectFilter(config.filterSubjects);
     const start = runAtOnce(startPosition(stream, config, filter));
     const replicated = new ReplicatedConsumer({ id: NO_ID, name: config.name, createdUs }, config, start.seq);

@@ -1,14 +1,14 @@
 /** Applies the deliveries and acks in a committed log entry to the replicated state of their consumer. */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
-import type { StreamReader } from '../../stream/index.ts';
+import type { ConsumerHost } from '../../stream/index.ts';
 import type { ProgressSteps } from './progress-log.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
 import type { RunningDigest } from './running-digest.ts';
 
 /** The replica on which steps are applied. */
 export interface Replica {
-  readonly stream: Pick<StreamReader, 'config' | 'isLive'>;
+  readonly stream: Pick<ConsumerHost, 'config' | 'isLive'>;
   readonly digest: RunningDigest;
   /** A consumer no longer needs message `seq`: retention may remove it. */
   readonly release: (seq: number) => void;

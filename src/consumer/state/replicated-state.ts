@@ -9,7 +9,7 @@ import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
 import { hasWildcards, isSubjectSubset } from '../../base/subjects.ts';
 import { parseGoTime } from '../../base/time/go-time.ts';
 import { AckPending } from '../acks/ack-pending.ts';
-import type { SeqList, StreamReader, SubjectFilter } from '../../stream/index.ts';
+import type { SeqList, StreamIndex, SubjectFilter } from '../../stream/index.ts';
 import { ackWaitMs } from '../config/attempt-rules.ts';
 import { NO_LIST } from '../delivery/start-position.ts';
 import { Custody } from './custody.ts';
@@ -235,7 +235,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   }
 
   /** True if message `seq` is for this consumer, and has got neither an ack nor a dead letter. */
-  hasUnfinished(seq: number, filter: SubjectFilter | undefined, stream: Pick<StreamReader, 'subjectOf'>): boolean {
+  hasUnfinished(seq: number, filter: SubjectFilter | undefined, stream: Pick<StreamIndex, 'subjectOf'>): boolean {
     if (this.tracks(seq)) return this.exhausted.get(seq) !== 0;
     if (seq <= this.deliveredStreamSeq) return false;
     const subject = filter && stream.subjectOf(seq as Seq);

@@ -71,6 +71,8 @@ export async function removeLetters(
   holder: StreamInstance,
   letters: readonly Pick<ReturningJob, 'seq' | 'timestampUs'>[],
 ): Promise<void> {
-  const present = letters.filter(({ seq, timestampUs }) => holder.timeOf(seq as Seq) === timestampUs);
+  const present = await holder.query((index) =>
+    letters.filter(({ seq, timestampUs }) => index.timeOf(seq as Seq) === timestampUs),
+  );
   await holder.execute({ op: 'expireMessages', runs: present.flatMap(({ seq }) => [seq, seq]) });
 }

@@ -19,7 +19,13 @@ import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import type { MessageMark, RescueListener, StoredReplica, Weight } from '../../cluster/index.ts';
 import type { ConsumerSet } from '../../consumer/index.ts';
 import type { GroupHandle, RaftHost, StateMachine } from '../../raft/index.ts';
-import { LoggedMessages, type StreamConfig, type StreamInstance, type StreamState } from '../../stream/index.ts';
+import {
+  LoggedMessages,
+  type StreamConfig,
+  type StreamIndex,
+  type StreamInstance,
+  type StreamState,
+} from '../../stream/index.ts';
 import { closedStream, type ClosedStreamParts } from './closed-stream.ts';
 
 /** The archive is written in batches of about this size. */
@@ -163,7 +169,7 @@ export class SetAside {
     const { account = '', createdUs = NO_TIME } = label ?? {};
     const config = label === undefined ? configWithoutLimits(groupName) : assignedConfig(label);
     let made: ReturnType<typeof closedStream> | undefined;
-    const create = (handle: GroupHandle): StateMachine & StreamInstance =>
+    const create = (handle: GroupHandle): StateMachine & StreamInstance & StreamIndex =>
       (made = closedStream(this.#options, { account, createdUs, config }, handle)).stream;
     return this.#readings.run(async () => {
       const logged = new LoggedMessages();
@@ -179,7 +185,11 @@ function configWithoutLimits(name: string): StreamConfig {
   return { ...toStreamConfigRequest({ name }), ...unlimited, numReplicas: 1, subjects: [name] };
 }
 
-function contentOfStream(stream: StreamInstance, consumers: ConsumerSet, { shared, untilUs }: Asked): Content {
+function contentOfStream(
+  stream: StreamInstance & StreamIndex,
+  consumers: ConsumerSet,
+  { shared, untilUs }: Asked,
+): Content {
   const state = stream.state();
   const firstSeq = firstUnshared(stream, shared);
   const messages = countMessages(stream, firstSeq);
@@ -216,7 +226,7 @@ function ignore(): void {
 }
 
 /** The newest message that is no later than `untilUs`. Its time is 0 if there is none. */
-function newestUntil(stream: StreamInstance, untilUs: number): MessageMark {
+function newestUntil(stream: StreamInstance & StreamIndex, untilUs: number): MessageMark {
   const { lastSeq, lastTimestampUs } = stream.state();
   if (lastTimestampUs <= untilUs) return { seq: lastSeq, timestampUs: lastTimestampUs };
   const firstLater = stream.seqAtTime((untilUs + 1) as TimestampUs);
@@ -235,7 +245,7 @@ function countMessages(stream: StreamInstance, position: Seq): number {
 }
 
 /** Two histories that have one message at the same time have all earlier ones in common. Without that proof, none counts. */
-function firstUnshared(stream: StreamInstance, shared: MessageMark | undefined): Seq {
+function firstUnshared(stream: StreamIndex, shared: MessageMark | undefined): Seq {
   const { lastSeq, lastTimestampUs } = stream.state();
   const timeOf = (seq: number): number => (seq === lastSeq ? lastTimestampUs : stream.timeOf(seq as Seq));
   const isProven = shared !== undefined && shared.timestampUs > 0 && timeOf(shared.seq) === shared.timestampUs;

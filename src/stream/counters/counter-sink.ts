@@ -47,12 +47,15 @@ export class CounterSink implements PublishSink {
   /** True while an entry is in flight. */
   #isBusy = false;
   #isWaiting = false;
+  /** The tasks of `betweenRounds` that wait for the entry in flight. */
+  readonly #afterRound: (() => void)[] = [];
 
   constructor(options: CounterSinkOptions) {
     this.#options = options;
     this.#counters = new LastCounters({
       read: options.read,
       store: options.state.store,
+      purges: options.state.purges,
       onReady: () => {
         this.#isWaiting = false;
         this.pump();
@@ -69,6 +72,19 @@ export class CounterSink implements PublishSink {
       this.#queuedBytes += bytes;
       this.pump();
     }
+  }
+
+  /**
+   * Starts `task` when no increment is in flight. Such an increment contains the old total, and would carry it past a
+   * purge that ends at the stream's present end.
+   */
+  betweenRounds<T>(task: () => Promise<T>): Promise<T> {
+    if (!this.#isBusy) return task();
+    return new Promise((resolve) => {
+      this.#afterRound.push(() => {
+        resolve(task());
+      });
+    });
   }
 
   /** Starts the next round if possible. Call it when entries were applied, or when the leader may propose again. */
@@ -171,6 +187,7 @@ export class CounterSink implements PublishSink {
       ...(kind !== undefined && { kind }),
       settle: (outcome) => {
         this.#isBusy = false;
+        for (const task of this.#afterRound.splice(0)) task();
         if (outcome.kind !== 'applied') for (const each of prepared) each.settle(outcome);
         else
           settleSubmissions(

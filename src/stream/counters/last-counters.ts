@@ -7,6 +7,7 @@ import { Cache } from '../../base/cache.ts';
 import { emptyStoredMessage } from '../records/block-cursor.ts';
 import { COUNTER_SOURCES_HEADER, NO_COUNTER, readCounter, type Counter } from './counter-value.ts';
 import { MessageDraft } from '../messages/message-draft.ts';
+import type { OpenPurges } from '../removal/open-purges.ts';
 import type { MessageStore } from '../store/message-store.ts';
 import type { StreamReader } from '../types.ts';
 
@@ -20,6 +21,7 @@ export type LastCounter = Counter | 'wait' | 'unavailable' | 'broken';
 export class LastCounters {
   readonly #read: StreamReader['read'];
   readonly #store: MessageStore;
+  readonly #purges: OpenPurges;
   readonly #onReady: () => void;
   readonly #view = emptyStoredMessage();
   readonly #draft = new MessageDraft();
@@ -29,11 +31,13 @@ export class LastCounters {
   constructor(options: {
     readonly read: StreamReader['read'];
     readonly store: MessageStore;
+    readonly purges: OpenPurges;
     /** Called when a lookup that returned `wait` can be repeated. */
     readonly onReady: () => void;
   }) {
     this.#read = options.read;
     this.#store = options.store;
+    this.#purges = options.purges;
     this.#onReady = options.onReady;
   }
 
@@ -41,7 +45,8 @@ export class LastCounters {
   find(subject: Buffer, name: string): LastCounter {
     const store = this.#store;
     const seq = store.positions.lastOfSubject(subject, 0, subject.length);
-    if (seq === 0) return NO_COUNTER;
+    // A purge resets a counter with its first step, although only its last may reach the value.
+    if (seq === 0 || this.#purges.willRemove(seq, subject)) return NO_COUNTER;
     const known = this.#remembered.get(name);
     if (known?.seq === seq) return known.counter;
     const step = this.#read(seq as Seq, this.#view, this.#onReady);

@@ -19,6 +19,7 @@ const NO_PAYLOAD = Buffer.alloc(0);
 
 export class ExpiryKeeper {
   readonly #state: ReplicatedState;
+  readonly #gate: UpkeepContext['entryGate'];
   readonly #clock: StreamClock;
   readonly #reader: MessageReader;
   readonly #execute: UpkeepContext['execute'];
@@ -34,6 +35,7 @@ export class ExpiryKeeper {
 
   constructor(options: UpkeepContext) {
     this.#state = options.state;
+    this.#gate = options.entryGate;
     this.#clock = options.clock;
     this.#reader = options.reader;
     this.#execute = options.execute;
@@ -43,15 +45,17 @@ export class ExpiryKeeper {
     this.#timer = new WallTimer(
       options.runtime,
       { minMs: MIN_EXPIRY_INTERVAL_MS, maxMs: MAX_EXPIRY_INTERVAL_MS },
-      () => {
-        void this.#expire();
-      },
+      this.#due,
     );
   }
 
-  /** Sets the timer. Call it when messages were stored. */
+  readonly #due = (): void => {
+    if (!this.#isBusy && !this.#isOver && !this.#gate.turnsAway(this.#due)) void this.#expire();
+  };
+
+  /** Sets the timer. Call it when entries were applied. */
   schedule(): void {
-    if (this.#isBusy || this.#isOver) return;
+    if (this.#isBusy || this.#isOver || this.#gate.isClosed) return;
     const { nextUs } = this.#finder;
     if (nextUs !== Infinity) this.#timer.set(nextUs, this.#clock.nowUs());
   }
@@ -60,7 +64,8 @@ export class ExpiryKeeper {
    * Call it when the leader is ready, and when the limits changed. Messages may have expired long ago, while the server
    * was down or the stream was a backup, and those go at once.
    */
-  reschedule(): void {
+  readonly reschedule = (): void => {
+    if (this.#gate.turnsAway(this.reschedule)) return;
     this.#timer.cancel();
     if (this.#isOver || this.#finder.nextUs > this.#clock.nowUs()) {
       this.#caughtUp();
@@ -69,11 +74,11 @@ export class ExpiryKeeper {
     }
     this.overdue ??= new Promise((resolve) => (this.#endOverdue = resolve));
     if (!this.#isBusy) this.#timer.setAtOnce();
-  }
+  };
 
   /** Time until the next message expires. 0 while expired ones are being removed. */
   get dueInMs(): number {
-    if (this.#isBusy || this.overdue !== undefined) return 0;
+    if (this.#isBusy || this.overdue !== undefined || this.#gate.isClosed) return 0;
     return Math.max(1, (this.#finder.nextUs - this.#clock.nowUs()) / US_PER_MS);
   }
 
@@ -96,7 +101,7 @@ export class ExpiryKeeper {
     let isDone = false;
     try {
       if (below > 0) await this.#execute({ op: 'expire', below });
-      if (seqs.length > 0) await this.#remove(seqs);
+      if (seqs.length > 0) await this.#gate.pass(() => this.#remove(seqs));
       isDone = true;
     } catch {
       // The term is over, or too many operations wait. The next leader, or the next check, expires the messages.

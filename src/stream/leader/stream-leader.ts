@@ -6,7 +6,7 @@
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { nextSlice, runInSlices } from '../../base/slices.ts';
+import { nextSlice } from '../../base/slices.ts';
 import type { GroupHandle, Term } from '../../raft/index.ts';
 import { headerRules, LEVEL_OF, type RuleSettings } from '../apply-level.ts';
 import type { AbandonReason } from '../batches/atomic-intake.ts';
@@ -21,12 +21,13 @@ import {
 } from '../entries/entry-format.ts';
 import type { LoggedOperation } from '../entries/operation-applier.ts';
 import { encodeProducedBatch } from '../entries/produced-batch.ts';
+import type { EntryGate } from '../entry-gate.ts';
 import { identityOf } from '../lineage.ts';
 import { PublishIntake } from '../publish/intake.ts';
 import { Proposer, type PublishSink } from '../publish/proposer.ts';
 import type { PublishReplies } from '../publish/publish-replies.ts';
 import { rewritersFor } from '../publish/rewriters.ts';
-import { StoreAdmission, type StoreGate } from '../publish/store-gate.ts';
+import { StoreAdmission, type StoreGate, type Totals } from '../publish/store-gate.ts';
 import { MessageReader } from '../records/message-reader.ts';
 import { PurgeKeeper } from '../removal/purge-keeper.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
@@ -54,6 +55,9 @@ export interface LeaderDependencies extends RuleSettings {
   readonly clock: StreamClock;
   readonly replies: PublishReplies;
   readonly read: StreamReader['read'];
+  readonly entryGate: EntryGate;
+  /** Returns the stream's size after its last whole entry. */
+  readonly totals: () => Totals;
   readonly batches: BatchBudget;
   /** Limits what may be stored; undefined if there is no limit. */
   readonly gate: StoreGate | undefined;
@@ -81,7 +85,7 @@ export class StreamLeader {
   #identified: Promise<unknown> = Promise.resolve();
 
   constructor(term: Term, state: ReplicatedState, dependencies: LeaderDependencies) {
-    const { group, runtime, clock, replies, read } = dependencies;
+    const { group, runtime, clock, replies, read, totals } = dependencies;
     this.term = term;
     this.#state = state;
     this.#dependencies = dependencies;
@@ -109,7 +113,7 @@ export class StreamLeader {
     const take = (submission: Submission): void => {
       this.#take(submission);
     };
-    this.#admission = new StoreAdmission({ gate: dependencies.gate, replies, state, proposer, take });
+    this.#admission = new StoreAdmission({ gate: dependencies.gate, replies, state, totals, proposer, take });
     this.upkeep = this.#newUpkeep();
   }
 
@@ -151,7 +155,9 @@ export class StreamLeader {
 
   /** See `StreamInstance.execute`. */
   execute(operation: StreamOperation): Promise<OperationResult> {
-    return operation.op === 'purge' ? this.upkeep.purges.run(operation) : this.#log(operation);
+    if (operation.op !== 'purge') return this.#log(operation);
+    const purge = (): Promise<OperationResult> => this.upkeep.purges.run(operation);
+    return this.#counters?.betweenRounds(purge) ?? purge();
   }
 
   /** See `StreamInstance.storeSequenced`. */
@@ -191,9 +197,10 @@ export class StreamLeader {
   }
 
   #newUpkeep(): Upkeep {
-    const { runtime, logger, clock, read } = this.#dependencies;
+    const { runtime, logger, clock, read, entryGate } = this.#dependencies;
     const context: UpkeepContext = {
       state: this.#state,
+      entryGate,
       runtime,
       logger,
       clock,
@@ -207,14 +214,15 @@ export class StreamLeader {
   }
 
   #newPurgeKeeper(): PurgeKeeper {
-    const { runtime, purgeStep, consumerMachine, rulesAreKnown } = this.#dependencies;
+    const { runtime, purgeStep, consumerMachine, rulesAreKnown, entryGate } = this.#dependencies;
     const { store, purges } = this.#state;
     return new PurgeKeeper(
       {
         store,
         propose: (step) => this.#log(rulesAreKnown(LEVEL_OF.purgeFreesIds) ? { ...step, freesIds: true } : step),
         pause: () => nextSlice(runtime),
-        run: (work) => runInSlices(work, runtime),
+        query: (read) => entryGate.pass(read),
+        run: (work) => entryGate.passInSlices(work, runtime),
         messagesPerStep: purgeStep,
         consumers: consumerMachine().registry,
       },

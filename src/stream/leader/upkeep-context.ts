@@ -3,12 +3,15 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { LoggedOperation } from '../entries/operation-applier.ts';
 import type { ProducedMessage } from '../entries/produced-batch.ts';
+import type { EntryGate } from '../entry-gate.ts';
 import type { MessageReader } from '../records/message-reader.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import type { StreamClock } from '../stream-clock.ts';
 
 export interface UpkeepContext {
   readonly state: ReplicatedState;
+  /** A task searches `state` only while this is open. */
+  readonly entryGate: EntryGate;
   readonly runtime: Runtime;
   readonly clock: StreamClock;
   readonly logger: Logger;

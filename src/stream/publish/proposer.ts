@@ -104,7 +104,7 @@ export class Proposer {
    */
   get isSettled(): boolean {
     const nothingWaits = this.#queue.length === 0 && this.#operations.length === 0;
-    return nothingWaits && this.#inFlight.every(({ kind }) => kind === 'progress');
+    return nothingWaits && this.#applying === undefined && this.#inFlight.every(({ kind }) => kind === 'progress');
   }
 
   /** True if publishes were proposed after the latest operation. */
@@ -207,11 +207,7 @@ export class Proposer {
     for (let oldest = this.#inFlight[0]; oldest !== undefined; oldest = this.#inFlight[0]) {
       if (oldest.index > entry.index) return undefined;
       this.#inFlight.shift();
-      if (oldest.index === entry.index && entry.term === this.#term) {
-        if (oldest.kind === 'batch') this.#pendingBytes -= bytesOf(oldest.submissions);
-        invariant(this.#pendingBytes >= 0, 'a publish must be settled only once');
-        return (this.#applying = oldest);
-      }
+      if (oldest.index === entry.index && entry.term === this.#term) return (this.#applying = oldest);
       this.#abandon(oldest);
     }
     return undefined;
@@ -221,8 +217,11 @@ export class Proposer {
   settle(proposal: OpenProposal, result: unknown): void {
     if (proposal !== this.#applying) return;
     this.#applying = undefined;
-    if (proposal.kind === 'batch') settleSubmissions(proposal.submissions, result as BatchResult);
-    else if (proposal.kind === 'operation') proposal.operation.resolve(result);
+    if (proposal.kind === 'operation') proposal.operation.resolve(result);
+    if (proposal.kind !== 'batch') return;
+    this.#pendingBytes -= bytesOf(proposal.submissions);
+    invariant(this.#pendingBytes >= 0, 'a publish must be settled only once');
+    settleSubmissions(proposal.submissions, result as BatchResult);
   }
 
   /** The term is over. Proposals in flight get an unknown result, and everything that waits is refused. */

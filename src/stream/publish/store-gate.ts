@@ -6,7 +6,7 @@ import { INSUFFICIENT_RESOURCES, type ApiError } from '../../base/api-errors.ts'
 import { NoRoomError, UnavailableError } from '../../base/errors.ts';
 import { emptyMessageView, readMessage } from '../messages/message-format.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
-import type { Submission } from '../types.ts';
+import type { StreamState, Submission } from '../types.ts';
 import { IndexGrowth } from './index-growth.ts';
 import type { Proposer } from './proposer.ts';
 import type { PublishReplies } from './publish-replies.ts';
@@ -37,11 +37,15 @@ export interface StoreGate {
 /** Maximum bytes that a message counts for in addition to its stored form. */
 const MAX_EXTRA_BYTES = 22;
 
+export type Totals = Pick<StreamState, 'messages' | 'bytes'>;
+
 export interface StoreAdmissionOptions {
   /** Undefined if storage is unlimited. */
   readonly gate: StoreGate | undefined;
   readonly replies: PublishReplies;
   readonly state: ReplicatedState;
+  /** Returns the stream's size after its last whole entry. */
+  readonly totals: () => Totals;
   readonly proposer: Proposer;
   readonly take: (submission: Submission) => void;
 }
@@ -91,8 +95,8 @@ export class StoreAdmission {
   }
 
   #heldBytes(): number {
-    const { state, proposer } = this.#options;
-    const { bytes } = state.store;
+    const { state, proposer, totals } = this.#options;
+    const { bytes } = totals();
     const { maxBytes } = state.config;
     // The messages being stored can't take the stream beyond its own limit.
     return Math.min(bytes + proposer.pendingBytes, maxBytes > 0 ? Math.max(bytes, maxBytes) : Infinity);
@@ -104,10 +108,10 @@ export class StoreAdmission {
 
   /** How much the stream grows if `bytes` are added: at its own limits it removes as much as it stores. */
   #growth(bytes: number): number {
-    const { config, store } = this.#options.state;
-    const { discard, maxBytes, maxMsgs } = config;
+    const { state, totals } = this.#options;
+    const { discard, maxBytes, maxMsgs } = state.config;
     if (discard !== 'old') return bytes;
-    if (maxMsgs > 0 && store.messages >= maxMsgs) return 0;
+    if (maxMsgs > 0 && totals().messages >= maxMsgs) return 0;
     return maxBytes > 0 ? Math.max(0, Math.min(bytes, maxBytes - this.#heldBytes())) : bytes;
   }
 

@@ -1,10 +1,10 @@
 /** Names the command with which an operator gives up messages that can't be read, so that their readers continue. */
 import type { Seq } from '../../base/brand.ts';
-import type { StreamReader } from '../types.ts';
+import type { ConsumerHost } from '../types.ts';
 
 /** `ranges`: of sequences, ascending. Only `stream rmm` takes all of them; the other commands cover the first one. */
 export function giveUpCommand(
-  stream: Pick<StreamReader, 'config' | 'subjectOf'>,
+  stream: Pick<ConsumerHost, 'config' | 'subjectOf'>,
   ranges: readonly (readonly [first: number, last: number])[],
   consumer = 'CONSUMER',
 ): string {

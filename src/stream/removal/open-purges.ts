@@ -2,6 +2,7 @@
  * Tracks the purges that have started and are not complete. They are replicated, so that the next leader continues
  * after the last step in the log.
  */
+import { requestedFilter } from '../store/subject-filter.ts';
 import type { PurgeStep } from './purge-step.ts';
 
 /** A purge that still has to remove the messages matching `filter` in [next, end). */
@@ -17,6 +18,15 @@ export class OpenPurges {
   /** Open purges in the order in which they started. */
   entries(): readonly OpenPurge[] {
     return this.#open;
+  }
+
+  /** True if a later step will remove the message with this sequence and subject. */
+  willRemove(seq: number, subject: Buffer): boolean {
+    for (const { filter, end } of this.#open) {
+      if (seq < end && (filter === undefined || requestedFilter([filter]).matches(subject, 0, subject.length)))
+        return true;
+    }
+    return false;
   }
 
   restore(open: readonly OpenPurge[]): void {

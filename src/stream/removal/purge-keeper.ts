@@ -2,7 +2,7 @@
 import { BAD_REQUEST } from '../../base/api-errors.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { OpenPurges } from './open-purges.ts';
-import { carryOut, rangeOfPurge, type Purge, type PurgeContext, type PurgeRange } from './purge.ts';
+import { carryOut, rangeOfPurge, removesAll, type Purge, type PurgeContext, type PurgeRange } from './purge.ts';
 import type { OperationResult } from '../types.ts';
 
 export class PurgeKeeper {
@@ -20,7 +20,12 @@ export class PurgeKeeper {
    * Carries out a purge. @throws {UnavailableError} It may be partly done; the next leader completes a purge that has
    * started.
    */
-  async run(purge: Purge): Promise<OperationResult> {
+  run(purge: Purge): Promise<OperationResult> {
+    // A purge of everything reads no state. If it waited, it would also remove what its client publishes next.
+    return removesAll(purge) ? this.#begin(purge) : this.#context.query(() => this.#begin(purge));
+  }
+
+  async #begin(purge: Purge): Promise<OperationResult> {
     const found = rangeOfPurge(purge, this.#context);
     // Messages that the same client publishes next must come after the purge, so this code doesn't wait for a promise
     // unless it must.

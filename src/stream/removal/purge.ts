@@ -12,7 +12,7 @@ import type { MessageStore } from '../store/message-store.ts';
 import type { OpenPurge } from './open-purges.ts';
 import type { PurgeStep } from './purge-step.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
-import { forEachMatch, type Pause } from '../store/store-queries.ts';
+import { forEachMatch } from '../store/store-queries.ts';
 import { canMatch, requestedFilter, subjectFilter } from '../store/subject-filter.ts';
 import { SubjectIdMatcher } from '../store/subject-id-matcher.ts';
 import type {
@@ -87,7 +87,10 @@ export class Purger {
 export interface PurgeContext {
   readonly store: MessageStore;
   propose(step: PurgeStep): Promise<OperationResult>;
-  readonly pause: Pause;
+  /** Lets other work run. */
+  pause(): Promise<void>;
+  /** Calls `read` at once, or at the end of the present entry. */
+  query<T>(read: () => T | Promise<T>): Promise<T>;
   /** Runs work that only reads the store. */
   run<T>(work: Sliced<T>): Promise<T>;
   /** Tests choose small steps. */
@@ -108,7 +111,7 @@ export function rangeOfPurge(purge: Purge, context: PurgeContext): PurgeRange | 
   const seq = purge.seq ?? 0;
   const keep = purge.keep ?? 0;
   if (seq > 0 && keep > 0) return undefined;
-  const filter = purge.filter === '' || purge.filter === '>' ? undefined : purge.filter;
+  const filter = filterOf(purge);
   if (filter === undefined) {
     const below = keep > 0 ? context.store.liveAt(0, Math.max(0, context.store.messages - keep)) : seq;
     return { filter, next: 0, end: below === 0 ? undefined : below };
@@ -123,15 +126,26 @@ export function rangeOfPurge(purge: Purge, context: PurgeContext): PurgeRange | 
   return { filter, next: 0, end: seq > 0 ? Math.min(seq, end) : end };
 }
 
+/** True if the purge removes all messages that come before it in the log. */
+export function removesAll(purge: Purge): boolean {
+  return filterOf(purge) === undefined && (purge.seq ?? 0) === 0 && (purge.keep ?? 0) === 0;
+}
+
+function filterOf({ filter }: Purge): string | undefined {
+  return filter === '' || filter === '>' ? undefined : filter;
+}
+
 /** Proposes the steps of a purge one after another. */
 export async function carryOut({ filter, next, end }: PurgeRange, context: PurgeContext): Promise<OperationResult> {
   if (end === undefined) return context.propose({ op: 'purge', filter, from: 0, below: undefined });
   let purged = 0;
   for (let start = next; ;) {
-    const { from, below } = nextStep({ filter, start, end }, context);
     // A step that waits for no disk and no other node is applied at once, so several could follow in one turn.
     if (start !== next) await context.pause();
-    const result = await context.propose({ op: 'purge', filter, from, below, end });
+    const { below, result } = await context.query(async () => {
+      const step = nextStep({ filter, start, end }, context);
+      return { ...step, result: await context.propose({ op: 'purge', filter, ...step, end }) };
+    });
     if (result.kind === 'error') return result;
     purged += result.purged;
     if (below >= end) return { kind: 'done', purged };

@@ -3,12 +3,12 @@
  * it creates. Everything follows from the stored schedules and the times when they last fired. So the leader of the
  * next term computes the plan again, and a schedule that missed several times fires once.
  */
+import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { CLOCK_CHECK_MS } from '../../base/time-limits.ts';
 import { ClockWatch } from '../../base/time/clock-watch.ts';
 import { US_PER_MS } from '../../base/time/units.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
-import { runInSlices } from '../../base/slices.ts';
 import { DeadlineHeap } from '../expiry/deadline-heap.ts';
 import type { MessageReader } from '../records/message-reader.ts';
 import type { ProducedMessage } from '../entries/produced-batch.ts';
@@ -29,6 +29,7 @@ const MAX_FRESH = 4096;
 
 export class ScheduleKeeper {
   readonly #state: ReplicatedState;
+  readonly #gate: UpkeepContext['entryGate'];
   readonly #runtime: Runtime;
   readonly #clockWatch: ClockWatch;
   /** Returns the stream's time. */
@@ -48,6 +49,7 @@ export class ScheduleKeeper {
 
   constructor(options: UpkeepContext) {
     this.#state = options.state;
+    this.#gate = options.entryGate;
     this.#runtime = options.runtime;
     this.#clockWatch = new ClockWatch(options.runtime);
     this.#streamUs = () => options.clock.nowUs();
@@ -68,7 +70,7 @@ export class ScheduleKeeper {
 
   /** Updates the plan and the timer. Call it when the leader is ready, and when entries were applied. */
   schedule(): void {
-    if (this.#isBusy || this.#isOver || this.#state.config.sealed) return;
+    if (this.#isBusy || this.#isOver || this.#gate.isClosed || this.#state.config.sealed) return;
     if (!this.#isPlanned || this.#fresh.length > 0) void this.#work(() => this.#plan());
     else if (this.#due.next !== Infinity) this.#timer.set(this.#due.next, this.#runtime.wallUs());
   }
@@ -104,6 +106,11 @@ export class ScheduleKeeper {
     this.#timer.cancel();
     try {
       await task();
+    } catch (error) {
+      // The stream was closed, or its state is being replaced.
+      if (!(error instanceof UnavailableError)) throw error;
+      this.#isPlanned = false;
+      await pause(this.#runtime, SCHEDULE_RETRY_MS);
     } finally {
       this.#isBusy = false;
     }
@@ -181,7 +188,7 @@ export class ScheduleKeeper {
     const transform = transformOf(config.subjectTransform, () => this.#runtime.random());
     const stored = (subject: string): Buffer => transformed(Buffer.from(subject), transform);
     const lastOn = (subject: string): Promise<number> =>
-      runInSlices(lastSeqOf(store, subjectFilter([subject])), this.#runtime);
+      this.#gate.passInSlices(lastSeqOf(store, subjectFilter([subject])), this.#runtime);
     // The source may be named as it is stored, or as it is published.
     const source =
       schedule.source === ''

@@ -16,9 +16,6 @@ import type { SubjectFilter } from '../types.ts';
  */
 const MANY_SUBJECTS = 4096;
 
-/** Lets other work run. Afterwards the store may have been replaced. */
-export type Pause = () => Promise<void>;
-
 /** Highest sequence with a matching subject that is live in the first slice; 0 if there is none. */
 export function* lastSeqOf(store: MessageStore, filter: SubjectFilter | undefined): Sliced<number> {
   if (filter === undefined) return store.lastLive();
@@ -87,17 +84,12 @@ function* collectLastSeqs(store: MessageStore, filter: SubjectFilter | undefined
 }
 
 /** Lowest live matching sequence at or after `from`; 0 if there is none. */
-export async function nextSeqOf(
-  current: () => MessageStore,
-  filter: SubjectFilter,
-  from: number,
-  pause: Pause,
-): Promise<number> {
+export function* nextSeqOf(current: () => MessageStore, filter: SubjectFilter, from: number): Sliced<number> {
   let store = current();
   for (let scan = new MatchScan(store, filter, from); ;) {
     const step = scan.find();
     if (step !== 'paused') return step === 'match' ? scan.position : 0;
-    await pause();
+    yield;
     if (store !== current()) scan = new MatchScan((store = current()), filter, scan.position);
   }
 }

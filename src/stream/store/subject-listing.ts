@@ -1,6 +1,7 @@
 /**
- * Lists a stream's subjects in order with their message counts, a page at a time. Only their ids are copied, and only
- * the page is sorted. The list is not a snapshot: a subject that is added or removed meanwhile may be missing.
+ * Lists a stream's subjects in order with their message counts, a page at a time. Only their ids and counts are
+ * copied, as they are in the first slice, and only the page is sorted. A subject that is removed meanwhile loses its name,
+ * and is left out.
  */
 import type { Sliced } from '../../base/slices.ts';
 import type { SubjectCounts, SubjectFilter } from '../types.ts';
@@ -12,24 +13,32 @@ export function* subjectCounts(
   filter: SubjectFilter,
   { offset, limit }: { readonly offset: number; readonly limit: number },
 ): Sliced<SubjectCounts> {
-  const scratch = new Uint32Array(subjects.maxMatching(filter));
+  const most = subjects.maxMatching(filter);
+  const [ids, counts, rows] = [new Uint32Array(most), new Uint32Array(most), new Uint32Array(most)];
   let total = 0;
-  yield* subjects.visit(filter, (id) => (scratch[total++] = id));
-  const ids = scratch.subarray(0, total);
-  yield* sortPart(ids, { from: offset, to: offset + limit }, orderOfBytes(subjects));
-  const page = ids.slice(offset, offset + limit);
-  return { total, page: { [Symbol.iterator]: () => countsOf(subjects, filter, page) } };
-}
-
-function* countsOf(subjects: SubjectIndex, filter: SubjectFilter, ids: Uint32Array): Iterator<[string, number]> {
-  // The id of a removed subject may have been given to another one.
-  for (const id of ids) {
-    if (subjects.isLive(id) && subjects.matches(id, filter)) yield [subjects.toString(id), subjects.countOf(id)];
+  let latestGeneration = 0;
+  yield* subjects.visit(filter, (id) => {
+    latestGeneration = Math.max(latestGeneration, subjects.generationOf(id));
+    ids[total] = id;
+    counts[total] = subjects.countOf(id);
+    rows[total] = total++;
+  });
+  yield* sortPart(rows.subarray(0, total), { from: offset, to: offset + limit }, orderOfBytes(subjects, ids));
+  function* page(): Iterator<[string, number]> {
+    for (const row of rows.subarray(offset, Math.min(total, offset + limit))) {
+      const id = ids[row]!;
+      // The id of a removed subject may have been given to another one.
+      if (subjects.isLive(id) && subjects.generationOf(id) <= latestGeneration)
+        yield [subjects.toString(id), counts[row]!];
+    }
   }
+  return { total, page: { [Symbol.iterator]: page } };
 }
 
-function orderOfBytes(subjects: SubjectIndex): Order {
-  const compareWith = (id: number, other: Buffer, otherStart: number, otherLength: number): number => {
+/** Compares positions in `ids`. */
+function orderOfBytes(subjects: SubjectIndex, ids: Uint32Array): Order {
+  const compareWith = (row: number, other: Buffer, otherStart: number, otherLength: number): number => {
+    const id = ids[row]!;
     const bytes = subjects.segment(id);
     const start = subjects.startOf(id);
     const length = subjects.lengthOf(id);
@@ -40,10 +49,10 @@ function orderOfBytes(subjects: SubjectIndex): Order {
     return length - otherLength;
   };
   return {
-    compare: (a, b) => compareWith(a, subjects.segment(b), subjects.startOf(b), subjects.lengthOf(b)),
+    compare: (a, b) => compareWith(a, subjects.segment(ids[b]!), subjects.startOf(ids[b]!), subjects.lengthOf(ids[b]!)),
     against: (pivot) => {
-      const copy = Buffer.from(subjects.bytesOf(pivot));
-      return (id) => compareWith(id, copy, 0, copy.length);
+      const copy = Buffer.from(subjects.bytesOf(ids[pivot]!));
+      return (row) => compareWith(row, copy, 0, copy.length);
     },
   };
 }

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { Host } from '../../../src/raft/host/host.ts';
+import { Stream } from '../../../src/stream/stream.ts';
 import { Random } from '../random.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { World } from '../world.ts';
@@ -12,6 +13,7 @@ import { DiskLedger } from './disk-ledger.ts';
 import { watchLedgers } from './leader-ledgers.ts';
 import { RaftSteps } from './raft-steps.ts';
 import { watchStalledLeader } from './stalled-leaders.ts';
+import { WholeEntries } from './whole-entries.ts';
 import { withWireTwins } from './wire-twins.ts';
 
 /**
@@ -61,6 +63,7 @@ export function checkCauses(world: World, options: { readonly seed: number; read
             machine(handle) {
               const machine = group.machine(handle);
               twins.watch({ node: node.name, name: group.name, handle, machine, volume });
+              if (machine instanceof Stream) new WholeEntries(machine, world.history).watch();
               return machine;
             },
           });

@@ -2,11 +2,13 @@
 import { ReplicatedConsumer } from '../../../src/consumer/state/replicated-state.ts';
 import { LogWindow } from '../../../src/raft/core/log-window.ts';
 import { ActiveSegment } from '../../../src/storage/log/active-segment.ts';
+import { Stream } from '../../../src/stream/stream.ts';
 import { faulty, sound } from '../faulty.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
 const append = sound(ActiveSegment, 'append');
 const deliver = sound(ReplicatedConsumer, 'deliver');
+const state = sound(Stream, 'state');
 const WITHOUT_FAULTS = { isPlain: false, faults: [], rareEvents: [], workloads: [], durationMs: 1000 } as const;
 
 export const CAUSE_BUGS = {
@@ -35,6 +37,19 @@ export const CAUSE_BUGS = {
     symptom: /which no majority has synced|which is not durable/,
     kind: 'models',
     plan: WITHOUT_FAULTS,
+  },
+  halfAnEntry: {
+    what: 'a stream counts the messages of an unfinished entry',
+    changes: [
+      faulty(Stream, {
+        state() {
+          return { ...state.call(this), messages: this.store.messages };
+        },
+      }),
+    ],
+    symptom: /shows part of an entry/,
+    kind: 'models',
+    plan: { ...WITHOUT_FAULTS, smallLimits: ['base/slices.ts SLICE_EFFORT'] },
   },
   forgottenField: {
     what: 'a consumer has a new field that its checkpoint lacks',

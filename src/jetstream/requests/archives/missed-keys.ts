@@ -4,7 +4,7 @@
  */
 import type { Seq } from '../../../base/brand.ts';
 import { nextSlice } from '../../../base/slices.ts';
-import { IdSet, type StoredMessage, type StreamReader } from '../../../stream/index.ts';
+import { IdSet, type StoredMessage, type StreamIndex, type StreamReader } from '../../../stream/index.ts';
 
 /** More than publishers add in a turn, so that a search reaches the stream's end. */
 const SEQS_PER_SLICE = 16_384;
@@ -18,10 +18,10 @@ export class MissedKeys {
     this.#stream = stream;
   }
 
-  /** Call it for each message of the archive, while that is live. */
+  /** Call it for each message of the archive, in the turn in which it was read. */
   saved({ seq, buffer, subjectStart, headersStart }: StoredMessage): void {
-    const isLatest = this.#stream.lastSeqOfSubject(buffer, subjectStart, headersStart) === seq;
-    if (isLatest) this.#saved.add(this.#stream.subjectIdOf(seq));
+    const { index } = this.#stream;
+    if (index?.lastSeqOfSubject(buffer, subjectStart, headersStart) === seq) this.#saved.add(index.subjectIdOf(seq));
   }
 
   /**
@@ -46,10 +46,11 @@ export class MissedKeys {
   /** Visits the live messages after `lastSeq`, up to the stream's moving end, or until a visit resolves with false. */
   async #search(lastSeq: Seq, visit: (id: number, seq: Seq) => Promise<boolean> | undefined): Promise<void> {
     const stream = this.#stream;
-    for (let seq = lastSeq, count = 1; ; count++) {
+    let seq = lastSeq;
+    const nextId = (index: StreamIndex): number => index.subjectIdOf((seq = index.nextLive((seq + 1) as Seq)));
+    for (let count = 1; ; count++) {
       if (count % SEQS_PER_SLICE === 0) await nextSlice(stream.runtime);
-      seq = stream.nextLive((seq + 1) as Seq);
-      const id = stream.subjectIdOf(seq);
+      const id = stream.index === undefined ? await stream.query(nextId) : nextId(stream.index);
       if (id < 0) return;
       const visiting = visit(id, seq);
       if (visiting !== undefined && !(await visiting)) return;

@@ -13,7 +13,7 @@ import type { Seq } from '../../../base/brand.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
 import { nextSlice } from '../../../base/slices.ts';
 import { ArchiveWriter, CONTENT_HEADER, S2Encoder, type CutDocument } from '../../../archive/index.ts';
-import { continuesCopy, lineageOfBackup, type StreamCursor } from '../../../stream/index.ts';
+import { continuesCopy, lineageOfBackup, type StreamCursor, type StreamIndex } from '../../../stream/index.ts';
 import {
   archivedConfigJson,
   archivedConsumerJson,
@@ -145,14 +145,19 @@ export class SnapshotSession {
   }
 
   async #sendArchive(): Promise<void> {
+    const { stream } = this.#options.local;
+    const identity = await stream.identity();
+    await stream.query((index) => this.#sendFrom(this.#moment(index, identity)));
+  }
+
+  /** Call it at the moment `start`, because it takes the consumers and counts the messages before its first wait. */
+  async #sendFrom(start: Moment): Promise<void> {
     const { local, request } = this.#options;
     const { stream, consumers } = local;
-    const identity = await stream.identity();
     const names = request.withConsumers ? consumers.registry.names() : [];
     // Consumers are older than the cut, so after a restore they may repeat a message, but skip none.
     const archived = names.map((name) => ({ name, consumer: consumers.archived(name) }));
-    const start = this.#moment(identity);
-    const { state, lineage } = start.document;
+    const { identity, state, lineage } = start.document;
     // The reference server ignores the lineage.
     this.#writer.state({ ...state, consumer_count: archived.length, lineage });
     for (const { name, consumer } of archived) {
@@ -177,10 +182,10 @@ export class SnapshotSession {
     if (request.cut !== undefined) await this.#sendCut(cut);
   }
 
-  #moment(identity: string): Moment {
+  #moment(index: StreamIndex, identity: string): Moment {
     const { stream } = this.#options.local;
-    const state = stream.state();
-    const lineage = lineageOfBackup(stream.lineage(), [stream.originIdentity, identity], state.lastSeq);
+    const state = index.state();
+    const lineage = lineageOfBackup(index.lineage(), [stream.originIdentity, identity], state.lastSeq);
     const document = {
       identity,
       config: archivedConfigJson(stream.config),
@@ -196,7 +201,7 @@ export class SnapshotSession {
     const hasKeys = retention === 'limits' && (maxMsgsPerSubject > 0 || allowRollupHdrs);
     const isStandard = request.cut === undefined && request.startSeq === 0;
     const keys = (this.#keys = hasKeys && isStandard ? new MissedKeys(local.stream) : undefined);
-    const exact = await this.#readUpTo(cursor, start.lastSeq);
+    const exact = cursor.countPending() === (await this.#read(cursor, start.lastSeq));
     if (!exact && keys !== undefined) {
       cursor.seek((start.lastSeq + 1) as Seq);
       // The value of an object is many messages, so an object store needs all that are newer.
@@ -221,19 +226,23 @@ export class SnapshotSession {
 
   /** Reads in rounds, each up to the stream's end at its start, until one has missed no message. Undefined: none has. */
   async #catchUp(cursor: StreamCursor, identity: string): Promise<Cut | undefined> {
-    const { local, runtime } = this.#options;
-    const { stream } = local;
+    const { stream } = this.#options.local;
     const sequences = stream.liveSequences();
     const { lastSeq, lastTimestampUs } = stream.state();
+    const beginRound = (index: StreamIndex) => {
+      const live = sequences.now();
+      if (live === undefined) return undefined;
+      if (!continuesCopy(index, { lastSeq, newestSeq: lastSeq, newestUs: lastTimestampUs }))
+        throw failed('the stream has started again');
+      return { live, moment: this.#moment(index, identity), behind: cursor.countPending() };
+    };
     let leastBehind = Infinity;
     let fruitless = { all: 0, sent: 0 };
     while (fruitless.all < MAX_FRUITLESS_ROUNDS.all && fruitless.sent < MAX_FRUITLESS_ROUNDS.sent) {
-      let live = sequences.now();
-      for (; live === undefined; live = sequences.now()) await nextSlice(runtime);
-      if (!continuesCopy(stream, { lastSeq, newestSeq: lastSeq, newestUs: lastTimestampUs }))
-        throw failed('the stream has started again');
-      const [moment, behind, flushes] = [this.#moment(identity), cursor.countPending(), this.#flushes];
-      if (await this.#readUpTo(cursor, moment.lastSeq)) return { ...moment, exact: true, live };
+      let round = await stream.query(beginRound);
+      for (; round === undefined; round = await stream.query(beginRound)) await nextSlice(stream.runtime);
+      const [{ live, moment, behind }, flushes] = [round, this.#flushes];
+      if ((await this.#read(cursor, moment.lastSeq)) === behind) return { ...moment, exact: true, live };
       cursor.seek((moment.lastSeq + 1) as Seq);
       const hasSent = this.#flushes > flushes;
       fruitless =
@@ -257,11 +266,6 @@ export class SnapshotSession {
   #charge(bytes: number): void {
     this.#chargedBytes += bytes;
     this.#options.budget.shares.archives.charge(bytes);
-  }
-
-  /** `lastSeq` is the stream's present end. Resolves with false if a message was removed before it was read. */
-  async #readUpTo(cursor: StreamCursor, lastSeq: Seq): Promise<boolean> {
-    return cursor.countPending() === (await this.#read(cursor, lastSeq));
   }
 
   /** Adds the messages up to `lastSeq` to the archive, and resolves with their number. */
