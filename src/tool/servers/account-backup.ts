@@ -17,9 +17,8 @@ import { applyKeep, checkKeep, KEEP, makeRoom } from '../streams/backup-keep.ts'
 import { LOCK, withChainLock, withLock } from '../streams/backup-lock.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { leftFolders, leftFolderText } from '../streams/left-folders.ts';
-import { Rehearsal } from '../streams/restore-rehearsal.ts';
 import type { Restoration, RestoreJob } from '../streams/restoration.ts';
-import { restorationOf, RESTORE_OPTIONS } from '../streams/restore.ts';
+import { beginRehearsal, restorationOf, RESTORE_OPTIONS } from '../streams/restore.ts';
 import { noteUnfinished } from '../streams/unfinished.ts';
 import { formatCount } from '../units.ts';
 import { saveInOrder } from './backup-order.ts';
@@ -223,7 +222,7 @@ export const RESTORE = command({
       const { config } = run.backup.parts.at(-1)!;
       all.set(name, await restorationOf({ config, run, chains, merges: merge }, context));
     }
-    const rehearsal = dryRun ? await Rehearsal.begin(context) : undefined;
+    const rehearsal = dryRun ? await beginRehearsal(context) : undefined;
     if (rehearsal === undefined) await restoreAll(await checked(all, report), report);
     else {
       for (const [stream, restoration] of all)

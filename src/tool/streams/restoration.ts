@@ -2,7 +2,7 @@
  * Restores one stream: checks the backup, deals with an existing stream of that name, and sends the archive. It keeps no
  * state of its own from one step to the next that the cluster doesn't have, so any run can finish an earlier one.
  *
- * A stream in the way is sealed only after the merge was planned (merge/merged-content.ts) and tried (merge/trial.ts).
+ * A stream in the way is sealed only after the merge was rehearsed (restore-rehearsal.ts).
  * If a later step fails all the same, it is put back.
  */
 import { dirname } from 'node:path';
@@ -22,7 +22,6 @@ import { checkFiles } from './backup-damage.ts';
 import { Departure } from './departure.ts';
 import {
   hold,
-  holdingConfig,
   holdingName,
   holdingsOf,
   holdNewcomer,
@@ -36,9 +35,8 @@ import { leftFolders, leftFolderText, removeLeftFolder, type LeftFolder } from '
 import { lackingAtFirst, lackingNewer } from './merge/comparison.ts';
 import { exceededLimit, merge, type Merged, type Newer } from './merge/merged-content.ts';
 import { changedOptions, InexactMerge } from './merge/options.ts';
-import { tryMerge } from './merge/trial.ts';
 import { identityOf, isAfter, occupantOf, type Occupant } from './newcomers.ts';
-import { Rehearsal } from './restore-rehearsal.ts';
+import { Rehearsal, type Newcomer } from './restore-rehearsal.ts';
 import { InterruptedRestore, sendArchive } from './send-archive.ts';
 import { contentFor, sendBackup, withAncestors } from './send-backup.ts';
 import type { StreamDocument } from './stream-config.ts';
@@ -71,8 +69,10 @@ export class Restoration {
   #folders: readonly LeftFolder[] = [];
   #departure: Departure | undefined;
   #knowsConditions = true;
-  /** The creation time of the newcomer for which the merge was tried. */
-  #tried: string | undefined;
+  /** Knows the account as `check` has found it, and serves for the newcomer of that time. */
+  #rehearsal: Rehearsal | undefined;
+  /** The creation time of the newcomer for which the merge was rehearsed. */
+  #rehearsed: string | undefined;
   /** True once this run may have sealed a newcomer. */
   #hasBegun = false;
   /** The merge that was sent last. */
@@ -89,10 +89,9 @@ export class Restoration {
   async rehearse(rehearsal: Rehearsal): Promise<number> {
     await checkFiles(this.#job.run, this.#job.chains);
     if (rehearsal.hasServer) await this.#survey();
-    const messages = await this.#tryOut(rehearsal);
+    const messages = await this.#rehearseIn(rehearsal);
     await this.#departure?.askServer();
-    if (this.#occupant.kind === 'newcomer') await this.#tryMerge(this.#occupant.info);
-    else if (this.#occupant.kind === 'none' && this.#holdings.length > 0) await this.#plan([]);
+    if (this.#occupant.kind === 'none' && this.#holdings.length > 0) await this.#plan([]);
     if (this.#occupant.kind === 'newcomer')
       this.#context.note(`${this.#name} was created again. A restore keeps its messages and consumers.`);
     for (const { name } of this.#holdings)
@@ -104,7 +103,7 @@ export class Restoration {
   async check(): Promise<void> {
     await checkFiles(this.#job.run, this.#job.chains);
     await this.#survey();
-    if (this.#occupant.kind === 'newcomer') await this.#tryOut(await Rehearsal.begin(this.#context));
+    if (this.#occupant.kind === 'newcomer') this.#rehearsal = await Rehearsal.begin(this.#context);
   }
 
   /**
@@ -116,7 +115,7 @@ export class Restoration {
     const { info } = this.#occupant;
     const { mirror, sources = [] } = info.config;
     if (mirror === undefined && sources.length === 0 && !this.#name.startsWith(MQTT_STREAM_PREFIX)) return;
-    await this.#tryMerge(info);
+    await this.#rehearseOnce(info);
     this.#hasBegun = true;
     const api = await this.#context.api();
     if (info.config.mirror === undefined) return seal(api, info, this.#mark);
@@ -183,7 +182,7 @@ export class Restoration {
   async #send(api: ApiClient): Promise<Restored> {
     const { kind } = this.#occupant;
     const newcomer = this.#occupant.kind === 'newcomer' ? this.#occupant.info : undefined;
-    if (newcomer !== undefined) await this.#tryMerge(newcomer);
+    if (newcomer !== undefined) await this.#rehearseOnce(newcomer);
     this.#hasBegun ||= newcomer !== undefined;
     await this.#preserve(api);
     const holdings = kind === 'newcomer' || kind === 'none' ? this.#holdings.filter(hasContent) : [];
@@ -208,19 +207,37 @@ export class Restoration {
     return merge(configs, () => contentFor(this.#name, run), newers);
   }
 
-  /** Changes nothing. @throws {ToolError} if the merge could not be exact, or would fail */
-  async #tryMerge(newcomer: StreamInfo): Promise<void> {
+  /** Call it just before a newcomer is sealed. @throws {ToolError} if the merge could not be exact, or would fail */
+  async #rehearseOnce(newcomer: StreamInfo): Promise<void> {
     // After the seal, only a merge or a failure brings the stream back into service.
-    if (this.#tried === newcomer.created || unfinishedOf(newcomer.config)?.work === 'restore') return;
-    const api = await this.#context.api();
+    if (this.#rehearsed === newcomer.created || isSealedForRestore(newcomer)) return;
+    const rehearsal = this.#rehearsal ?? new Rehearsal(this.#context);
+    this.#rehearsal = undefined;
+    await this.#rehearseIn(rehearsal);
+    this.#rehearsed = newcomer.created;
+  }
+
+  async #rehearseIn(rehearsal: Rehearsal): Promise<number> {
+    const newcomer = this.#occupant.kind === 'newcomer' ? this.#newcomerOf(this.#occupant.info) : undefined;
     try {
-      const others = this.#holds(newcomer.created) ? [] : [await newerOf(api, newcomer)];
-      await tryMerge(api, newcomer, await this.#plan(others), others[0]?.consumers ?? []);
-      this.#tried = newcomer.created;
+      return await rehearsal.restore(this.#job.config, this.#job.run, newcomer);
     } catch (error) {
       const isPassing = error instanceof InterruptedRestore || apiCode(error) === STREAM_NOT_FOUND;
-      throw isPassing ? error : this.#refusal(error);
+      throw isPassing || newcomer?.plan === undefined ? error : this.#refusal(error);
     }
+  }
+
+  #newcomerOf(info: StreamInfo): Newcomer {
+    const isHeld = this.#holds(info.created);
+    const plan: Newcomer['plan'] = async () => {
+      const others = isHeld ? [] : [await newerOf(await this.#context.api(), info)];
+      return { merged: await this.#plan(others), held: others[0]?.consumers ?? [] };
+    };
+    return {
+      info,
+      needsHolding: info.state.messages > 0 && !isHeld,
+      plan: isSealedForRestore(info) ? undefined : plan,
+    };
   }
 
   /** Gives a newcomer that has made way its place back, with all that it had. Resolves with false if it has not. */
@@ -228,7 +245,7 @@ export class Restoration {
     if (!this.#hasBegun && this.#holdings.length === 0) return false;
     const occupant = await this.#look(true);
     const sealed = occupant.kind === 'newcomer' ? occupant.info : undefined;
-    if (sealed ? unfinishedOf(sealed.config)?.work !== 'restore' : occupant.kind !== 'none') return false;
+    if (sealed ? !isSealedForRestore(sealed) : occupant.kind !== 'none') return false;
     if (sealed && !this.#holds(sealed.created)) this.#keep(await holdNewcomer(api, sealed, this.#mark, false));
     const holding = sealed ? this.#holdings.find(({ created }) => created === sealed.created) : this.#holdings.at(-1);
     if (holding?.config === undefined) return false;
@@ -340,24 +357,6 @@ export class Restoration {
     );
   }
 
-  /** Verifies the backup, and estimates whether the account has room for it and for a holding. */
-  #tryOut(rehearsal: Rehearsal): Promise<number> {
-    const { config, run } = this.#job;
-    const newcomer = this.#occupant.kind === 'newcomer' ? this.#occupant.info : undefined;
-    const needsHolding = newcomer !== undefined && newcomer.state.messages > 0 && !this.#holds(newcomer.created);
-    const { bytes = 0 } = newcomer?.state ?? {};
-    const holding = needsHolding ? { config: holdingConfig(newcomer, this.#name, bytes), bytes } : undefined;
-    // The running stream's subjects stay, and another stream may have taken those that it has given up.
-    const isChosen = String(config.subjects) !== String(run.backup.parts.at(-1)!.config.subjects);
-    const subjects =
-      newcomer !== undefined && newcomer.state.last_seq > 0 && !isChosen ? newcomer.config.subjects : undefined;
-    const wanted = { ...config, ...(subjects && { subjects }) };
-    return rehearsal.restore(wanted, run, { replaces: newcomer !== undefined, holding }).catch((error: unknown) => {
-      const isInService = holding !== undefined && unfinishedOf(newcomer!.config)?.work !== 'restore';
-      throw isInService ? this.#refusal(error) : error;
-    });
-  }
-
   #holds(created: string): boolean {
     return this.#holdings.some((holding) => holding.created === created);
   }
@@ -437,6 +436,10 @@ export class Restoration {
 interface Restored extends Pick<Occupant & { readonly kind: 'restored' }, 'info' | 'ancestors'> {
   /** See `lackingAtFirst`. */
   readonly lacking?: number;
+}
+
+function isSealedForRestore({ config }: StreamInfo): boolean {
+  return unfinishedOf(config)?.work === 'restore';
 }
 
 function hasContent({ lastSeq, unsaved }: Holding): boolean {

@@ -1,13 +1,20 @@
-/** The dry run of a restore. It finds what the server would refuse, and changes nothing. */
-import type { JetStreamAccountStats, StreamInfo } from '@nats-io/jetstream';
+/**
+ * Rehearses restores, for a dry run or before a running stream makes way, and changes nothing. It verifies the backup, and
+ * works out what the server would refuse. The result of a merge is also tried on the server (merge/trial.ts).
+ */
+import type { JetStreamAccountStats, StreamInfo, StreamState } from '@nats-io/jetstream';
 import { SubjectOverlap } from '../../base/matching/subject-overlap.ts';
 import { noAnswerFrom } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { describe, ToolError } from '../failure.ts';
 import { formatBytes } from '../units.ts';
+import type { BackupConsumer } from './archives.ts';
 import type { Run } from './backup-chains.ts';
 import { verify } from './backup-rereading.ts';
 import { isClosed, openConfig } from './closed-stream.ts';
+import { holdingConfig } from './holdings.ts';
+import type { Merged } from './merge/merged-content.ts';
+import { tryMerge } from './merge/trial.ts';
 import type { StreamDocument } from './stream-config.ts';
 
 /** The server as the restore would find it. */
@@ -23,11 +30,23 @@ interface Sized {
   readonly bytes: number;
 }
 
-interface Displacement {
-  /** True if the present stream of that name would make way. */
-  readonly replaces: boolean;
-  /** The stream that would keep its messages meanwhile. */
-  readonly holding: Sized | undefined;
+/** The running stream that would make way. */
+export interface Newcomer {
+  readonly info: StreamInfo;
+  /** True if it has messages that are in no holding stream yet. */
+  readonly needsHolding: boolean;
+  /** Plans the merge. `held`: the consumers that its holding would keep. Undefined if an earlier run has tried it. */
+  readonly plan: (() => Promise<{ readonly merged: Merged; readonly held: readonly BackupConsumer[] }>) | undefined;
+}
+
+/** The running stream's subjects stay, and another stream may have taken those that it has given up. */
+function withSubjectsOf(
+  { config: { subjects }, state }: { config: StreamDocument; state: StreamState },
+  config: StreamDocument,
+  { backup }: Run,
+): StreamDocument {
+  const isChosen = String(config.subjects) !== String(backup.parts.at(-1)!.config.subjects);
+  return subjects !== undefined && state.last_seq > 0 && !isChosen ? { ...config, subjects } : config;
 }
 
 function sizeOf({ config, bytes }: Sized): number {
@@ -43,7 +62,8 @@ export class Rehearsal {
   readonly #originals: string[] = [];
   readonly #replaced = new Set<string>();
 
-  private constructor(context: Context, target: Target | undefined) {
+  /** Without `target`, names, subjects and limits are not checked. */
+  constructor(context: Context, target?: Target) {
     this.#context = context;
     this.#target = target;
   }
@@ -55,7 +75,7 @@ export class Rehearsal {
     } catch (error) {
       if (context.options.server !== undefined) throw error;
       context.note(`Only the backup is checked, not the server: ${describe(error)}`);
-      return new Rehearsal(context, undefined);
+      return new Rehearsal(context);
     }
     const api = await context.api();
     const { found: streams, silent } = await api.partialList<StreamInfo>('STREAM.LIST', 'streams');
@@ -71,19 +91,30 @@ export class Rehearsal {
    * Resolves with the number of messages.
    * @throws {ToolError} if the backup is damaged, or would be refused
    */
-  async restore(
-    config: StreamDocument,
-    { directory, backup }: Run,
-    { replaces, holding }: Displacement,
-  ): Promise<number> {
+  async restore(config: StreamDocument, run: Run, newcomer: Newcomer | undefined): Promise<number> {
+    const messages = await verify(run.directory, run.backup, this.#context);
+    this.#place(newcomer ? withSubjectsOf(newcomer.info, config, run) : config, run, newcomer);
+    if (newcomer?.plan !== undefined) {
+      const { merged, held } = await newcomer.plan();
+      await tryMerge(await this.#context.api(), newcomer.info, merged, held);
+    }
+    return messages;
+  }
+
+  /** Counts the stream as restored. @throws {ToolError} if it doesn't fit beside the others */
+  #place(config: StreamDocument, { backup }: Run, newcomer: Newcomer | undefined): void {
+    const replaces = newcomer !== undefined;
+    const newerBytes = newcomer?.info.state.bytes ?? 0;
+    const holding = newcomer?.needsHolding
+      ? { config: holdingConfig(newcomer.info, config.name!, newerBytes), bytes: newerBytes }
+      : undefined;
     const noRoom = holding && (this.#conflict(holding.config) ?? this.#lack(holding.config, sizeOf(holding)));
     if (noRoom !== undefined) throw new ToolError(`the newer messages need a stream of their own meanwhile: ${noRoom}`);
     if (replaces) this.#replaced.add(config.name!);
-    const messages = await verify(directory, backup, this.#context);
     const present = this.#target?.streams.find((stream) => stream.config.name === config.name);
     if (present !== undefined && present.created === backup.created) {
       this.#originals.push(config.name!);
-      return messages;
+      return;
     }
     // It was left behind by a move, which this restore takes back.
     if (present !== undefined && !replaces && isClosed(config)) {
@@ -95,7 +126,6 @@ export class Rehearsal {
     const problem = this.#conflict(config) ?? this.#conflict(openConfig(config)) ?? this.#lack(config, bytes);
     if (problem !== undefined) throw new ToolError(problem);
     this.#restored.push({ config, bytes });
-    return messages;
   }
 
   /**

@@ -11,7 +11,7 @@ import { runToRestore } from './backup-damage.ts';
 import { BucketRenaming, bucketPrefixOf } from './bucket-renaming.ts';
 import { PLACEMENT_OPTIONS } from './config-options.ts';
 import type { Restoration, RestoreJob } from './restoration.ts';
-import { Rehearsal } from './restore-rehearsal.ts';
+import type { Rehearsal } from './restore-rehearsal.ts';
 import { placementOf, type StreamDocument } from './stream-config.ts';
 import { streamText } from './info-text.ts';
 
@@ -86,8 +86,14 @@ export async function restorationOf(job: RestoreJob, context: Context): Promise<
   return new Restoration(job, context);
 }
 
+/** Loads its code on demand, like `restorationOf`. */
+export async function beginRehearsal(context: Context): Promise<Rehearsal> {
+  const { Rehearsal } = await import('./restore-rehearsal.ts');
+  return Rehearsal.begin(context);
+}
+
 async function rehearse(restoration: Restoration, stream: string, run: Run, context: Context): Promise<void> {
-  const rehearsal = await Rehearsal.begin(context);
+  const rehearsal = await beginRehearsal(context);
   const messages = await restoration.rehearse(rehearsal);
   await context.output.document(
     { stream, messages, time: timeOf(run) },
