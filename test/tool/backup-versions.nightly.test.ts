@@ -1,6 +1,6 @@
-/** Tests backups between this version and 0.2.0: each tool restores what the other wrote, and works with its server. */
+/** Tests backups between this version and earlier ones: each tool restores what the other wrote. */
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { executableOf } from '../harness/release-builds.ts';
@@ -12,8 +12,10 @@ import { CommandLine, shellWords } from './command-line.ts';
 
 /** The last release without cuts. Version 0.1 wrote the same files. */
 const WITHOUT_CUTS = findRelease('0.2.0')!;
+/** The last release whose records have no checksums. */
+const WITHOUT_CHECKSUMS = findRelease('0.6.0')!;
 
-describe('backups and version 0.2', { skip: missingReleases() }, () => {
+describe('backups and earlier versions', { skip: missingReleases() }, () => {
   const [atOld, atNew] = [new CommandLine(), new CommandLine()];
   const [old, current] = [new BackupStage(atOld), new BackupStage(atNew)];
   const root = temporaryDirectory('versions');
@@ -28,8 +30,8 @@ describe('backups and version 0.2', { skip: missingReleases() }, () => {
     await Promise.all(servers.map((each) => each.stop('SIGKILL')));
   });
 
-  async function oldTool({ url }: CommandLine, line: string): Promise<void> {
-    const { code, stderr } = await new CommandLine(url, binary).start(shellWords(line)).ended;
+  async function oldTool({ url }: CommandLine, line: string, tool = binary): Promise<void> {
+    const { code, stderr } = await new CommandLine(url, tool).start(shellWords(line)).ended;
     assert.equal(code, 0, stderr);
   }
 
@@ -77,5 +79,24 @@ describe('backups and version 0.2', { skip: missingReleases() }, () => {
     const retired = join(directory, readdirSync(directory).sort()[1]!);
     await oldTool(atOld, `stream restore ${retired} --name RETIRED --subjects retired`);
     assert.equal(await old.content('RETIRED'), '1:a 3:c 5:d');
+  });
+
+  test('this tool and that of 0.6 take turns on one chain, and a list that is lost is noticed', async () => {
+    const [directory, tool] = [join(root, 'turns'), await executableOf(WITHOUT_CHECKSUMS)];
+    await current.removeAll();
+    await current.add('T', 'a b');
+    for (const [run, word] of ['old', 'old', 'new', 'old', 'new'].entries()) {
+      await current.publish('T', word);
+      await current.output(`stream rmm T ${run + 2} --force`);
+      const line = `server backup ${directory} --keep 1d`;
+      await (word === 'old' ? oldTool(atNew, line, tool) : current.output(line));
+      assert.equal(await current.restored(`${directory}/T`), `1:a ${run + 3}:${word}`);
+    }
+    assert.equal(chainNames(directory), 'T');
+    await current.removeAll();
+    await oldTool(atNew, `server restore ${directory}`, tool);
+    assert.equal(await current.content('T'), '1:a 7:new');
+    rmSync(join(directory, 'T', 'increments.json'));
+    await assert.rejects(current.restored(`${directory}/T`), /increments.json: no such file/);
   });
 });

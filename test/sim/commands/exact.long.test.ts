@@ -11,7 +11,7 @@ import { STREAM_FIELDS } from '../../../src/base/config/stream-fields.ts';
 import { subjectsCollide } from '../../../src/base/subjects.ts';
 import { CONSUMER_RULES, mergedConfig, STREAM_RULES } from '../../../src/tool/streams/merge/options.ts';
 import { test } from '../../harness/computing-test.ts';
-import { seedsUpTo } from '../../harness/seeds.ts';
+import { byTier, seedsUpTo } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, streamInfo } from '../clients/jetstream.ts';
 import { Random } from '../random.ts';
@@ -75,7 +75,7 @@ async function twice(
 /** `script` resolves with false if its command has refused. That must not be the rule. */
 function forEachSeed(title: string, count: number, script: (trial: Trial, stage: Stage) => Promise<boolean>): void {
   test(title, async () => {
-    const seeds = seedsUpTo(count);
+    const seeds = seedsUpTo(byTier({ merge: count / 5, all: count }));
     let done = 0;
     for (const seed of seeds) {
       const random = new Random(seed);
