@@ -126,7 +126,7 @@ scenario(
     const client = stage.client('admin', { node: door });
     for (const name of ['A', 'B', 'C']) {
       await createStream(stage, name, { num_replicas: 1 }, client);
-      assert.notEqual(leadership(stage, name).leader ?? third.name, third.name);
+      assert.notEqual((await membersOf(stage, name))[0], third);
     }
     const refusal = await tryApi(client, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: third.name } });
     assert.match(JSON.stringify(refusal), /is unfit to lead: its disk has stalled/);
@@ -138,7 +138,7 @@ scenario('a single server reports a stalled disk, and stays ready', { ...THREE, 
   const [node] = stage.world.nodes as [ServerNode];
   await createStream(stage, 'S');
   const cure = stallDisk(stage, node);
-  stage.client('publisher').publish('S', 'x');
+  stage.operator.admin.publish('S', 'x');
   await stage.world.sleep(2500);
   assert.match(String((await health(stage, node))['error']), /its disk has stalled/);
   assert.match(String((await health(stage, node, { ready: true }))['warning']), /its disk has stalled/);
