@@ -110,6 +110,21 @@ spec:
           annotations:
             summary: Consumer {{ $labels.consumer }} of {{ $labels.stream }} has messages and makes no progress for {{ $value | humanizeDuration }}
             runbook_url: http://localhost:9090/user/docs/operations.md#a-consumer-is-stuck
+        - alert: MillraceDiskStalled
+          expr: millrace_disk_wait_seconds > 10
+          labels:
+            severity: critical
+          annotations:
+            summary: The disk of {{ $labels.instance }} has not answered for {{ $value | humanizeDuration }}
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unfit-to-lead
+        - alert: MillraceUnfitToLead
+          expr: avg_over_time(millrace_unfit[5m]) > 0.2
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.instance }} is often or always unfit to lead: {{ $labels.cause }}"
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unfit-to-lead
         - alert: MillraceUnhealthy
           expr: millrace_healthy == 0
           for: 5m

@@ -15,6 +15,7 @@ import { DutyOperator } from '../sim/disasters/duty-operator.ts';
 import { flipText } from '../sim/machine/damage.ts';
 import { createStream, restartLeader } from '../sim/scenario.ts';
 import type { ServerNode } from '../sim/server-node.ts';
+import { stallDisk } from '../sim/sick/ailments.ts';
 import type { Stage } from '../sim/stage.ts';
 import type { World, WorldOptions } from '../sim/world.ts';
 import type { Recording } from './recording.ts';
@@ -247,6 +248,18 @@ const OF_ROOM: readonly Incident[] = [
     async play(scene) {
       await scene.stream('S', { max_msgs: 10 });
       await scene.minutes(7, () => scene.publish('S', 20));
+    },
+  },
+  {
+    title: 'a disk stalls for four minutes',
+    fires: ['DiskStalled', 'UnfitToLead'],
+    async play(scene) {
+      await scene.stream('S', {});
+      const cure = stallDisk(scene.stage, scene.first);
+      scene.stage.operator.admin.publish('S', 'x');
+      await scene.minutes(4);
+      cure();
+      await scene.minutes(6);
     },
   },
   {

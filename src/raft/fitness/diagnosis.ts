@@ -87,7 +87,7 @@ function lateLinks({ self, machine, lateBeats, peers }: Examination): Diagnosis 
   if (machine.processorShare >= BUSY_PROCESSOR_SHARE) return undefined;
   let [total, affected] = [0, 0];
   for (const [node, peer] of peers) {
-    const count = countOf(lateBeats, node) + countOf(peer.lateBeats, self);
+    const count = Math.max(countOf(lateBeats, node), countOf(peer.lateBeats, self));
     // A beat also leaves late if this process stands still just after it has made it.
     const unexplained = count === 0 ? 0 : Math.max(0, count - machine.lateTicks);
     total += unexplained;

@@ -672,6 +672,7 @@ spec:
                 drop:
                 - ALL
               readOnlyRootFilesystem: true
+            terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
             - mountPath: /backup
               name: backup

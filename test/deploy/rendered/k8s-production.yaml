@@ -374,6 +374,7 @@ spec:
                 drop:
                 - ALL
               readOnlyRootFilesystem: true
+            terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
             - mountPath: /backup
               name: backup
