@@ -4756,6 +4756,7 @@ export const millrace = $root.millrace = (() => {
         Request.prototype.leaderLoad = null;
         Request.prototype.witness = null;
         Request.prototype.retainedWrites = null;
+        Request.prototype.missedOutcome = null;
         Request.prototype.join = null;
         Request.prototype.observe = null;
         Request.prototype.comeBack = null;
@@ -4775,7 +4776,7 @@ export const millrace = $root.millrace = (() => {
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Request.prototype, "call", {
-            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "serverId", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "retainedWrites", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
+            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "serverId", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "retainedWrites", "missedOutcome", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Request.encode = function (message, writer, _depth) {
@@ -4813,6 +4814,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.WitnessQuestion.encode(message.witness, writer.uint32(/* id 21, wireType 2 =*/170).fork(), _depth + 1).ldelim();
             if (message.retainedWrites != null && $Object.hasOwnProperty.call(message, "retainedWrites"))
                 $root.millrace.AccountName.encode(message.retainedWrites, writer.uint32(/* id 26, wireType 2 =*/210).fork(), _depth + 1).ldelim();
+            if (message.missedOutcome != null && $Object.hasOwnProperty.call(message, "missedOutcome"))
+                $root.millrace.OutcomeQuestion.encode(message.missedOutcome, writer.uint32(/* id 27, wireType 2 =*/218).fork(), _depth + 1).ldelim();
             if (message.join != null && $Object.hasOwnProperty.call(message, "join"))
                 $root.millrace.Empty.encode(message.join, writer.uint32(/* id 30, wireType 2 =*/242).fork(), _depth + 1).ldelim();
             if (message.observe != null && $Object.hasOwnProperty.call(message, "observe"))
@@ -4977,6 +4980,13 @@ export const millrace = $root.millrace = (() => {
                         message.call = "retainedWrites";
                         continue;
                     }
+                case 27: {
+                        if (wireType !== 2)
+                            break;
+                        message.missedOutcome = $root.millrace.OutcomeQuestion.decode(reader, reader.size(), $undefined, _depth + 1, message.missedOutcome);
+                        message.call = "missedOutcome";
+                        continue;
+                    }
                 case 30: {
                         if (wireType !== 2)
                             break;
@@ -5126,6 +5136,7 @@ export const millrace = $root.millrace = (() => {
         Reply.prototype.usage = null;
         Reply.prototype.leaderLoad = null;
         Reply.prototype.witness = null;
+        Reply.prototype.missedOutcome = null;
         Reply.prototype.join = null;
         Reply.prototype.observe = null;
         Reply.prototype.catalogueIndex = null;
@@ -5142,7 +5153,7 @@ export const millrace = $root.millrace = (() => {
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Reply.prototype, "outcome", {
-            get: $util.oneOfGetter($oneOfFields = ["failed", "refused", "form", "rescue", "serverId", "reachedNodes", "consoleView", "leafAccounts", "usage", "leaderLoad", "witness", "join", "observe", "catalogueIndex", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
+            get: $util.oneOfGetter($oneOfFields = ["failed", "refused", "form", "rescue", "serverId", "reachedNodes", "consoleView", "leafAccounts", "usage", "leaderLoad", "witness", "missedOutcome", "join", "observe", "catalogueIndex", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Reply.encode = function (message, writer, _depth) {
@@ -5176,6 +5187,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.LeaderLoad.encode(message.leaderLoad, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
             if (message.witness != null && $Object.hasOwnProperty.call(message, "witness"))
                 $root.millrace.WitnessMarks.encode(message.witness, writer.uint32(/* id 21, wireType 2 =*/170).fork(), _depth + 1).ldelim();
+            if (message.missedOutcome != null && $Object.hasOwnProperty.call(message, "missedOutcome"))
+                $root.millrace.MissedOutcome.encode(message.missedOutcome, writer.uint32(/* id 27, wireType 2 =*/218).fork(), _depth + 1).ldelim();
             if (message.join != null && $Object.hasOwnProperty.call(message, "join"))
                 $root.millrace.MetaGroup.encode(message.join, writer.uint32(/* id 30, wireType 2 =*/242).fork(), _depth + 1).ldelim();
             if (message.observe != null && $Object.hasOwnProperty.call(message, "observe"))
@@ -5318,6 +5331,13 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.witness = $root.millrace.WitnessMarks.decode(reader, reader.size(), $undefined, _depth + 1, message.witness);
                         message.outcome = "witness";
+                        continue;
+                    }
+                case 27: {
+                        if (wireType !== 2)
+                            break;
+                        message.missedOutcome = $root.millrace.MissedOutcome.decode(reader, reader.size(), $undefined, _depth + 1, message.missedOutcome);
+                        message.outcome = "missedOutcome";
                         continue;
                     }
                 case 30: {
@@ -10062,6 +10082,182 @@ export const millrace = $root.millrace = (() => {
             return Letter;
         })();
         return LetterRemoval;
+    })();
+    millrace.OutcomeQuestion = (function() {
+        const OutcomeQuestion = function (properties) {
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        OutcomeQuestion.prototype.leader = "";
+        OutcomeQuestion.prototype.sender = "";
+        OutcomeQuestion.prototype.id = 0;
+        OutcomeQuestion.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.leader != null && $Object.hasOwnProperty.call(message, "leader") && message.leader !== "")
+                writer.uint32(/* id 1, wireType 2 =*/10).string(message.leader);
+            if (message.sender != null && $Object.hasOwnProperty.call(message, "sender") && message.sender !== "")
+                writer.uint32(/* id 2, wireType 2 =*/18).string(message.sender);
+            if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== 0)
+                writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.id);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        OutcomeQuestion.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.OutcomeQuestion();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.leader = value;
+                        else
+                            delete message.leader;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.sender = value;
+                        else
+                            delete message.sender;
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.uint32())
+                            message.id = value;
+                        else
+                            delete message.id;
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        return OutcomeQuestion;
+    })();
+    millrace.MissedOutcome = (function() {
+        const MissedOutcome = function (properties) {
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        MissedOutcome.prototype.frame = $util.newBuffer([]);
+        MissedOutcome.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.frame != null && $Object.hasOwnProperty.call(message, "frame") && message.frame.length)
+                writer.uint32(/* id 1, wireType 2 =*/10).bytes(message.frame);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        MissedOutcome.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.MissedOutcome();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.bytes()).length)
+                            message.frame = value;
+                        else
+                            delete message.frame;
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        return MissedOutcome;
     })();
     millrace.RescueStep = (function() {
         const RescueStep = function (properties) {

@@ -63,6 +63,12 @@ export interface CallTable {
   removeDeadLetters(question: InGroup<{ letters: readonly Pick<Job, 'seq' | 'timestampUs'>[] }>): Nothing | undefined;
   /** Answers with those of the consumers that were deleted, or have got another id. */
   deletedConsumers(question: ConsumerIds): ConsumerIds | undefined;
+  /** Answers with the outcome of a submission that `leader` has sent to `sender`. Any other node asks `leader`. */
+  missedOutcome(question: {
+    readonly leader: NodeId;
+    readonly sender: NodeId;
+    readonly id: number;
+  }): { readonly frame: Buffer } | undefined;
 }
 
 export type CallName = keyof CallTable;

@@ -12,7 +12,8 @@ import { LeaderRoute } from '../../src/jetstream/leader-route.ts';
 import { LEADER_WAIT_MS } from '../../src/base/time-limits.ts';
 import { SubmissionPool } from '../../src/jetstream/publish/open-submission.ts';
 import { PublishAckWriter } from '../../src/jetstream/publish/publish-ack.ts';
-import { StreamIngest, type SubmissionPort } from '../../src/jetstream/publish/stream-ingest.ts';
+import type { SubmissionPort } from '../../src/jetstream/publish/pending-submission.ts';
+import { StreamIngest } from '../../src/jetstream/publish/stream-ingest.ts';
 import type { Publisher, Router } from '../../src/router/types.ts';
 import type { SubmissionOutcome } from '../../src/stream/index.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
@@ -63,6 +64,7 @@ class Bench {
     const port: SubmissionPort = {
       submitHere: (_submission, settle) => this.underWay.push(settle),
       submitTo: (_leader, _submission, { settle }) => this.underWay.push(settle),
+      fetchOutcome: () => undefined,
     };
     this.ingest = new StreamIngest({
       group: GROUP,
@@ -132,16 +134,30 @@ async function publishToSilentLeader(bench: Bench): Promise<Bench['underWay']> {
   return late;
 }
 
-test("a silent leader's publishes go to its successor if they have ids, and are answered if that one stores them", async () => {
-  const bench = new Bench();
-  bench.ingest.duplicateWindowMs = 120_000;
-  for (const settle of await publishToSilentLeader(bench))
-    settle({ kind: 'applied', firstSeq: 9 as Seq, exceptions: [] });
-  const duplicate = { ordinal: 0, stored: false, reply: '{"stream":"S","seq":1,"duplicate":true}' };
-  bench.underWay.shift()!({ kind: 'applied', firstSeq: 2 as Seq, exceptions: [duplicate] });
-  bench.apply(2);
-  assert.deepEqual([bench.answers, bench.ingest.isSettled], [['c: {"stream":"S","seq":2}'], true]);
-});
+const LATE_ANSWERS = [
+  ['before its successor', 0, ['b: {"stream":"S","seq":1}', 'c: {"stream":"S","seq":2}']],
+  ['after its successor', 2000, ['c: {"stream":"S","seq":2}', 'b: {"stream":"S","seq":1}']],
+  ['when the client has given up', 5000, ['c: {"stream":"S","seq":2}']],
+] as const;
+
+for (const [when, afterMs, answers] of LATE_ANSWERS) {
+  test(`a repeated publish is acknowledged only by the leader that stored it: the silent one answers ${when}`, async () => {
+    const bench = new Bench();
+    bench.ingest.duplicateWindowMs = 120_000;
+    const late = await publishToSilentLeader(bench);
+    const answerLate = (): void => {
+      for (const settle of late.splice(0)) settle({ kind: 'applied', firstSeq: 1 as Seq, exceptions: [] });
+    };
+    if (afterMs === 0) answerLate();
+    const duplicate = { ordinal: 0, stored: false, reply: '{"stream":"S","seq":1,"duplicate":true}' };
+    bench.underWay.shift()!({ kind: 'applied', firstSeq: 2 as Seq, exceptions: [duplicate] });
+    bench.apply(2);
+    assert.equal(bench.ingest.isSettled, true);
+    bench.runtime.advance(afterMs);
+    answerLate();
+    assert.deepEqual([bench.answers, bench.ingest.pendingBytes], [answers, 0]);
+  });
+}
 
 test('a repeated publish is never answered with "no responders", because it may be stored', async () => {
   const bench = new Bench();

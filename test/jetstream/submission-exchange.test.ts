@@ -26,6 +26,7 @@ class Link {
     const cluster: Partial<ClusterNode> = {
       node,
       pendingTraffic: () => 0,
+      calls: { serve: () => undefined } as unknown as ClusterNode['calls'],
       onTraffic: (kind: TrafficKind, listener) => {
         this.#listeners.set(`${node} ${kind}`, listener);
       },

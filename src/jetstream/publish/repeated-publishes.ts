@@ -7,7 +7,7 @@ import { headerValue } from '../../base/headers/header-block.ts';
 import { emptyMessageView, readMessage, type SubmissionOutcome } from '../../stream/index.ts';
 import type { OpenSubmission } from './open-submission.ts';
 
-type Applied = Extract<SubmissionOutcome, { readonly kind: 'applied' }>;
+export type Applied = Extract<SubmissionOutcome, { readonly kind: 'applied' }>;
 
 /** True if each message has an id, and belongs to no batch: a new leader does not know the start of a batch. */
 export function allHaveIds({ messages, count, batchReplies }: OpenSubmission): boolean {
@@ -30,4 +30,8 @@ export function onlyStored(outcome: Applied): Applied {
     ...outcome,
     exceptions: outcome.exceptions.map((each) => (each.stored ? each : { ...each, reply: undefined })),
   };
+}
+
+export function storesNothing({ exceptions }: Applied, { count }: OpenSubmission): boolean {
+  return exceptions.length === count && exceptions.every(({ stored }) => !stored);
 }

@@ -4,18 +4,17 @@
  *
  * All submissions to a stream share a lane (see leader-route.ts), so each connection's publishes keep their order.
  */
-import type { NodeId } from '../../base/brand.ts';
 import { renewedIfEmpty } from '../../base/collections.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { GroupId } from '../../raft/index.ts';
-import type { StreamConfig, SubmissionOutcome } from '../../stream/index.ts';
+import type { StreamConfig } from '../../stream/index.ts';
 import type { CaptureHandler, Publication, Publisher, Router } from '../../router/index.ts';
-import { LeaderTask, type Lane, type LeaderRoute } from '../leader-route.ts';
+import type { Lane, LeaderRoute } from '../leader-route.ts';
 import type { SenderQuota } from '../sender-quota.ts';
 import type { ReportDrop } from './dropped-publishes.ts';
 import type { OpenSubmission, SubmissionPool } from './open-submission.ts';
 import type { PublishAckWriter } from './publish-ack.ts';
-import { allHaveIds, onlyStored } from './repeated-publishes.ts';
+import { PendingSubmission, type PendingSubmissions, type SubmissionPort } from './pending-submission.ts';
 import { MIN_WINDOW_TO_REPEAT_MS } from '../time-limits.ts';
 
 /** A submission of this size is sent at once, so that the disk works while the rest of the socket is parsed. */
@@ -23,78 +22,6 @@ const MAX_SUBMISSION_BYTES = 256 * 1024;
 /** If the stream's unanswered publishes on this node exceed this, its publishers are paused. */
 const PAUSE_AT_BYTES = 16 * 1024 * 1024;
 const RESUME_AT_BYTES = PAUSE_AT_BYTES / 2;
-
-type Settle = (outcome: SubmissionOutcome) => void;
-
-/** Sends submissions to one stream. `settle` is called exactly once, possibly immediately, in the order of sending. */
-export interface SubmissionPort {
-  /** This node leads the stream. */
-  submitHere(submission: OpenSubmission, settle: Settle): void;
-  /** `isFirst`: all earlier submissions to the stream were answered. */
-  submitTo(leader: NodeId, submission: OpenSubmission, options: { readonly isFirst: boolean; settle: Settle }): void;
-}
-
-/**
- * A submission on its way to the leader. Its messages must not be stored twice, so it is only repeated if the stream
- * can recognise all of them by their ids.
- */
-class PendingSubmission extends LeaderTask {
-  readonly submission: OpenSubmission;
-  readonly #ingest: PendingSubmissions;
-
-  constructor(submission: OpenSubmission, ingest: PendingSubmissions) {
-    super();
-    this.submission = submission;
-    this.#ingest = ingest;
-  }
-
-  get mayRepeat(): boolean {
-    return this.#ingest.remembersIds() && allHaveIds(this.submission);
-  }
-
-  get bytes(): number {
-    return this.submission.memoryBytes;
-  }
-
-  runHere(lane: Lane): void {
-    this.#ingest.port.submitHere(this.submission, (outcome) => {
-      this.#settle(outcome, lane);
-    });
-  }
-
-  sendTo(leader: NodeId, lane: Lane): void {
-    const { attempt } = this;
-    this.#ingest.port.submitTo(leader, this.submission, {
-      isFirst: lane.hasOneUnderWay,
-      settle: (outcome) => {
-        if (attempt === this.attempt) this.#settle(outcome, lane);
-      },
-    });
-  }
-
-  refuse(): void {
-    if (this.attempt === 0) this.#ingest.refused(this);
-    else this.lose();
-  }
-
-  lose(): void {
-    this.#ingest.lost(this);
-  }
-
-  #settle(outcome: SubmissionOutcome, lane: Lane): void {
-    if (outcome.kind === 'applied') this.#ingest.applied(this, this.attempt === 0 ? outcome : onlyStored(outcome));
-    lane.settle(this, outcome.kind === 'applied' ? 'done' : outcome.kind);
-  }
-}
-
-/** The part of `StreamIngest` that a pending submission uses. */
-interface PendingSubmissions {
-  readonly port: SubmissionPort;
-  remembersIds(): boolean;
-  applied(pending: PendingSubmission, outcome: Extract<SubmissionOutcome, { readonly kind: 'applied' }>): void;
-  refused(pending: PendingSubmission): void;
-  lost(pending: PendingSubmission): void;
-}
 
 interface Barrier {
   readonly left: Set<PendingSubmission>;
@@ -156,6 +83,10 @@ export class StreamIngest implements CaptureHandler {
     this.#keepReplies = !options.noAck;
     this.#results = {
       port: options.port,
+      runtime: options.runtime,
+      tookEffect: (pending) => {
+        this.#noteSettled(pending);
+      },
       remembersIds: () => this.duplicateWindowMs >= MIN_WINDOW_TO_REPEAT_MS,
       applied: (pending, outcome) => {
         this.#isOneByOne = this.#isAwaitedAlone(pending.submission);
@@ -280,12 +211,16 @@ export class StreamIngest implements CaptureHandler {
     this.#router.flushSoon();
   }
 
-  #release(pending: PendingSubmission): void {
-    const { submission } = pending;
+  #noteSettled(pending: PendingSubmission): void {
     this.#pending.delete(pending);
     this.#pending = renewedIfEmpty(this.#pending);
-    this.#unsettledBytes -= submission.bytes;
     for (const barrier of this.#barriers) this.#passBarrier(barrier, pending);
+  }
+
+  #release(pending: PendingSubmission): void {
+    const { submission } = pending;
+    this.#noteSettled(pending);
+    this.#unsettledBytes -= submission.bytes;
     const { publishers, charges } = submission;
     for (let run = 0; run < publishers.length; run++) this.#quota.release(publishers[run]!, charges[run]!);
     this.#pool.giveBack(submission);

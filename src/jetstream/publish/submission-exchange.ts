@@ -7,12 +7,14 @@
  */
 import type { MemoryShare } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
+import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import { TRAFFIC, type ClusterNode } from '../../cluster/index.ts';
 import type { GroupId, LogIndex } from '../../raft/index.ts';
 import type { StreamInstance, SubmissionOutcome } from '../../stream/index.ts';
 import { type OpenSubmission, publishMemoryBytes } from './open-submission.ts';
 import type { SeenIndexes } from '../../kv/index.ts';
-import type { SubmissionPort } from './stream-ingest.ts';
+import { RecentOutcomes } from './recent-outcomes.ts';
+import type { SubmissionPort } from './pending-submission.ts';
 import {
   decodeOutcome,
   decodeSubmission,
@@ -40,6 +42,7 @@ export class SubmissionExchange {
   readonly #outstanding = new Map<NodeId, Map<number, Settle>>();
   /** By sending node: groups of which a submission was refused, and later ones may still arrive. */
   readonly #refusing = new Map<NodeId, Set<GroupId>>();
+  readonly #answered = new Map<NodeId, RecentOutcomes>();
   #lastNumber = 0;
 
   constructor(options: {
@@ -62,6 +65,12 @@ export class SubmissionExchange {
     cluster.onTraffic(TRAFFIC.submissionOutcomes, (from, frame) => {
       this.#receiveOutcome(from, frame);
     });
+    cluster.calls.serve('missedOutcome', (question) => {
+      const { leader, sender, id } = question;
+      if (leader !== cluster.node) return cluster.calls.call(leader, 'missedOutcome', question, NODE_ANSWER_MS);
+      const frame = this.#answered.get(sender)?.find(id);
+      return frame && { frame };
+    });
     cluster.interest?.onLost((node) => {
       this.#linkBroke(node);
     });
@@ -77,10 +86,24 @@ export class SubmissionExchange {
       submitHere: (submission, settle) => {
         this.#submitHere(group, submission, settle);
       },
-      submitTo: (leader, submission, { isFirst, settle }) => {
-        this.#submitTo(leader, { group, submission, isFirst, settle });
-      },
+      submitTo: (leader, submission, { isFirst, settle }) =>
+        this.#submitTo(leader, { group, submission, isFirst, settle }),
+      fetchOutcome: (leader, id) => void this.#fetchOutcome(group, leader, id),
     };
+  }
+
+  /** The present leader reaches the former one, if it has taken over because of a cut link. */
+  async #fetchOutcome(group: GroupId, leader: NodeId, id: number): Promise<void> {
+    const { node: sender, leaders, calls } = this.#cluster;
+    const asked = calls.call(
+      leaders.leaderOf(group) ?? leader,
+      'missedOutcome',
+      { leader, sender, id },
+      NODE_ANSWER_MS,
+    );
+    // The former leader may be dead.
+    const answer = await asked.catch(() => undefined);
+    if (answer !== undefined) this.#receiveOutcome(leader, answer.frame);
   }
 
   #submitHere(group: GroupId, submission: OpenSubmission, settle: Settle): void {
@@ -100,11 +123,11 @@ export class SubmissionExchange {
       readonly isFirst: boolean;
       readonly settle: Settle;
     },
-  ): void {
+  ): number | undefined {
     const { group, submission, isFirst, settle } = options;
     if (this.#cluster.pendingTraffic(leader) > MAX_LINK_BYTES) {
       settle(OVERLOADED);
-      return;
+      return undefined;
     }
     this.#lastNumber = (this.#lastNumber + 1) % SUBMISSION_NUMBERS;
     const id = this.#lastNumber + (isFirst ? FIRST_SUBMISSION : LATER_SUBMISSION);
@@ -112,11 +135,12 @@ export class SubmissionExchange {
     const frame = encodeSubmission({ group, id, count, messages, batchReplies });
     if (!this.#cluster.send(leader, TRAFFIC.submissions, frame)) {
       settle(REFUSED);
-      return;
+      return undefined;
     }
     let waiting = this.#outstanding.get(leader);
     if (waiting === undefined) this.#outstanding.set(leader, (waiting = new Map<number, Settle>()));
     waiting.set(id, settle);
+    return id;
   }
 
   #receiveSubmission(from: NodeId, frame: Buffer): void {
@@ -128,16 +152,25 @@ export class SubmissionExchange {
     const bytes = publishMemoryBytes(count, messages.length);
     const hasRoom = !this.#share.isUsedUp;
     this.#share.charge(bytes);
+    const answered = this.#answeredTo(from);
     const settle = (outcome: SubmissionOutcome): void => {
       this.#share.release(bytes);
       if (outcome.kind === 'refused') this.#refuseLater(from, group);
       const appliedIndex = stream?.appliedIndex ?? (0 as LogIndex);
-      this.#cluster.send(from, TRAFFIC.submissionOutcomes, encodeOutcome({ group, id, outcome, appliedIndex }));
+      const answer = encodeOutcome({ group, id, outcome, appliedIndex });
+      answered.note(id, answer);
+      this.#cluster.send(from, TRAFFIC.submissionOutcomes, answer);
     };
     if (id >= FIRST_SUBMISSION) this.#refusing.get(from)?.delete(group);
     if (stream === undefined || this.#refusing.get(from)?.has(group) === true) settle(REFUSED);
     else if (!hasRoom) settle(OVERLOADED);
     else stream.submit({ messages, count, batchReplies, settle });
+  }
+
+  #answeredTo(node: NodeId): RecentOutcomes {
+    let answered = this.#answered.get(node);
+    if (answered === undefined) this.#answered.set(node, (answered = new RecentOutcomes()));
+    return answered;
   }
 
   #refuseLater(from: NodeId, group: GroupId): void {
@@ -161,6 +194,8 @@ export class SubmissionExchange {
   /** The forwarded publishes may or may not have been stored, so their outcome is unknown. */
   #linkBroke(node: NodeId): void {
     this.#refusing.delete(node);
+    // A node that is restarted uses its ids again.
+    this.#answered.delete(node);
     const waiting = this.#outstanding.get(node);
     if (waiting === undefined) return;
     this.#outstanding.delete(node);

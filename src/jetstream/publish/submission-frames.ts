@@ -24,7 +24,7 @@ export const FIRST_SUBMISSION = 2 ** 31;
 const SUBMISSION_HEADER_BYTES = 16;
 const BATCH_REPLY_HEADER_BYTES = 8;
 /** The fields of an `applied` outcome without exceptions. Other outcomes are filled up to this size with zeros. */
-const OUTCOME_BYTES = 29;
+export const OUTCOME_BYTES = 29;
 const EXCEPTION_HEADER_BYTES = 9;
 const STORED = 1;
 const UNANSWERED = 2;
@@ -85,6 +85,10 @@ export function encodeOutcome({ group, id, outcome, appliedIndex }: OutcomeFrame
     writer.u32(ordinal).u8(flags).u32(replies[i]!.length).bytes(replies[i]!);
   });
   return frame;
+}
+
+export function idOfOutcome(frame: Buffer): number {
+  return frame.readUInt32BE(4);
 }
 
 /** Returns undefined if the frame is not an outcome. */
