@@ -24,6 +24,7 @@ const NEEDING_TOOLS = [
   'monitoring/console-browser',
   'monitoring/incidents',
   'monitoring/metrics',
+  'rig/fleet',
   'routing/topologies',
   'server/websocket/clients',
 ];

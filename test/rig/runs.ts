@@ -3,12 +3,14 @@ import { resolve } from 'node:path';
 import { MILLRACE } from '../harness/server-process.ts';
 import { devicesServed } from './checkers/device-history.ts';
 import { floodKept } from './checkers/durability.ts';
+import { fleetServed } from './checkers/fleet.ts';
 import { nothingGrows } from './checkers/growth.ts';
 import { jobPromisesKept } from './checkers/job-checks.ts';
 import { noExceptions } from './checkers/logs.ts';
 import { budgetReleased, servesAgain } from './checkers/memory.ts';
 import { messagesKept } from './checkers/messages.ts';
 import { noStaleReads } from './checkers/revisions.ts';
+import { fleet, type Fleet } from './clusters/fleet.ts';
 import { localNodes, type Need } from './clusters/local-nodes.ts';
 import { meteredNodes } from './clusters/metered-nodes.ts';
 import { StatefulSet } from './clusters/stateful-set.ts';
@@ -19,6 +21,7 @@ import { disasterRounds } from './faults/disaster-rounds.ts';
 import { type Disaster, type DisasterName, DISASTERS } from './faults/disasters.ts';
 import { killsDuringJobs } from './faults/job-kills.ts';
 import { leaderOutages } from './faults/leader-outages.ts';
+import { lineCuts } from './faults/line-cuts.ts';
 import { OPERATOR_CONFIG } from './faults/node-recovery.ts';
 import { OUTAGES, type OutageName } from './faults/outages.ts';
 import { partitionsAndPauses } from './faults/partitions.ts';
@@ -27,13 +30,14 @@ import { operations } from './faults/pod-operations.ts';
 import { clientsAtEachNode } from './loads/application.ts';
 import { bucketReaders } from './loads/bucket-load.ts';
 import { MQTT_VERSIONS } from './loads/devices.ts';
+import { FleetLoad } from './loads/fleet-load.ts';
 import { Flood } from './loads/flood.ts';
 import { jobQueue } from './loads/job-queue.ts';
 import { mixedRounds } from './loads/mixed-load.ts';
 import { clientsOfPods } from './loads/pod-clients.ts';
 import { stockedStreams } from './loads/stocked-streams.ts';
 import { among, amount, count, flag, parse, someOf, text, type Options, type Values } from './options.ts';
-import { trial, type Trial } from './trial.ts';
+import { trial, type Rig, type Trial } from './trial.ts';
 
 const MIB = 2 ** 20;
 const OUTAGE_NAMES = Object.keys(OUTAGES) as OutageName[];
@@ -158,6 +162,27 @@ export const RUNS: Readonly<Record<string, Run>> = {
           load: bucketReaders(values),
           faults: partitionsAndPauses(values),
           checkers: [noStaleReads, noExceptions],
+        }),
+      ]),
+  ),
+
+  fleet: row(
+    'a hub and five edges with the same names everywhere, over slow lines that get cut',
+    {
+      peer: text('the executable of two of the edges, such as nats-server (this build)'),
+      size: amount(20, 'MiB of events from each edge'),
+      rate: count(512, 'KiB that a line carries in a second'),
+      cuts: count(4, 'cuts of each line'),
+      seed: count(1, 'chooses the moments and lengths of the cuts'),
+    },
+    ({ peer, size, rate, ...cuts }, words) =>
+      chosen(words, [
+        trial({
+          name: 'fleet',
+          cluster: fleet({ peer: peer && resolve(peer), bytesPerSecond: rate * 1024 }),
+          load: (cluster: Fleet, rig: Rig) => FleetLoad.start(size * MIB, cluster, rig),
+          faults: lineCuts(cuts),
+          checkers: [fleetServed, noExceptions],
         }),
       ]),
   ),
