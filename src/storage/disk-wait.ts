@@ -20,6 +20,9 @@ export interface DiskGate {
 /** The gate of data in memory. */
 export const OPEN_GATE: DiskGate = { isClosed: false, turnsAway: () => false, whenOpen: () => undefined };
 
+/** Two batches, the zeros ahead of them, a sync, and the creation of the next segment. */
+const WRITES_AT_ONCE = 5;
+
 interface Read {
   readonly sinceMs: number;
 }
@@ -28,7 +31,7 @@ export class DiskWait implements DiskGate {
   readonly #runtime: Runtime;
   readonly #readsAtOnce: number;
   /** When each write or sync in flight began. Infinity marks a free slot. */
-  readonly #writesSinceMs: number[] = [];
+  readonly #writesSinceMs = Array.from({ length: WRITES_AT_ONCE }, () => Infinity);
   #writes = 0;
   /** When the first read after the disk's last answer began; Infinity if there is none. */
   #silentSinceMs = Infinity;

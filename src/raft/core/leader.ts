@@ -340,9 +340,7 @@ export class Leader {
   /** Starts at the end of the leader's log, because most members have all or nearly all of it. */
   #newProgress(node: NodeId): Progress {
     const { limits, log, now } = this.#member;
-    const progress = new Progress(node, limits, (log.lastIndex + 1) as LogIndex, now);
-    if (limits.assumesMatch) progress.assumeMatch();
-    return progress;
+    return new Progress(node, limits, (log.lastIndex + 1) as LogIndex, now);
   }
 
   /** True if the current membership is committed and this node is no voter in it: another member must lead (§6). */

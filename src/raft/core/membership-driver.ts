@@ -85,7 +85,7 @@ export class MembershipDriver {
   #caughtUp(node: NodeId): boolean {
     const progress = this.#peers.get(node);
     if (progress === undefined) return node === this.#member.node;
-    if (progress.state.kind !== 'replicate' || progress.isMatchAssumed) return false;
+    if (progress.state.kind !== 'replicate') return false;
     return this.#member.log.lastIndex - progress.matchIndex <= this.#member.limits.catchUpEntries;
   }
 

@@ -4,6 +4,7 @@
  *
  * - `probe`: the leader guesses where the logs match, and sends one message at a time to find out. Its entries are sent
  *   once: heartbeats ask the same question, and on a slow link repeated entries would only delay the answer.
+ * - `assume`: replaces the first probe if `CoreLimits.assumesMatch`. The leader sends as if its guess were right.
  * - `replicate`: the logs match; messages are sent ahead of their acknowledgements, within limits (thesis §10.2.1).
  * - `snapshot`: the member needs entries that the log no longer holds; nothing is sent until it has received a
  *   checkpoint.
@@ -16,6 +17,7 @@ import type { CoreLimits } from './input.ts';
 
 export type ProgressState =
   | { readonly kind: 'probe'; paused: boolean }
+  | { readonly kind: 'assume' }
   | { readonly kind: 'replicate' }
   | { readonly kind: 'snapshot'; readonly index: LogIndex };
 
@@ -38,7 +40,7 @@ export class Progress {
   /** The entries in flight lie between this and `#nextIndex`. */
   #matchIndex = 0 as LogIndex;
   #nextIndex: LogIndex;
-  #state: ProgressState = { kind: 'probe', paused: false };
+  #state: ProgressState;
   /** The messages in flight, oldest first: the last index of each, and its bytes. */
   readonly #inflightEnds: number[] = [];
   readonly #inflightBytes: number[] = [];
@@ -66,13 +68,12 @@ export class Progress {
   heldBytes = 0;
   /** True if the entries of a probe count as in flight, and no later message has tested whether they were lost. */
   assumesProbe = false;
-  /** True from `assumeMatch` until the member has acknowledged anything. */
-  isMatchAssumed = false;
 
   constructor(node: NodeId, limits: CoreLimits, nextIndex: LogIndex, now: number) {
     this.node = node;
     this.#limits = limits;
     this.#nextIndex = nextIndex;
+    this.#state = limits.assumesMatch ? { kind: 'assume' } : { kind: 'probe', paused: false };
     this.lastContact = now;
   }
 
@@ -102,6 +103,7 @@ export class Progress {
     switch (this.#state.kind) {
       case 'probe':
         return this.#state.paused;
+      case 'assume':
       case 'replicate':
         return (
           this.#inflightEnds.length >= this.#limits.maxInflightMessages ||
@@ -121,12 +123,6 @@ export class Progress {
     if (this.#state.kind === 'probe' && !awaitsAnswer) this.#state.paused = false;
   }
 
-  /** Skips the probe. If the logs don't match, the member's refusal begins one. */
-  assumeMatch(): void {
-    this.#state = { kind: 'replicate' };
-    this.isMatchAssumed = true;
-  }
-
   sent(lastIndex: LogIndex, bytes: number): void {
     invariant(!this.paused, 'entries must stay within the limits in flight, and wait for a snapshot');
     invariant(lastIndex > this.#matchIndex, 'acknowledged entries must not be sent again');
@@ -139,11 +135,11 @@ export class Progress {
 
   /** The member's log matches up to `index`, and is on disk there. */
   acknowledged(index: LogIndex): void {
-    this.isMatchAssumed = false;
     if (index > this.#matchIndex) this.#matchIndex = index;
     if (this.#nextIndex <= this.#matchIndex) this.#nextIndex = (this.#matchIndex + 1) as LogIndex;
     this.#landed(index);
     if (this.#state.kind === 'snapshot' && this.#matchIndex < this.#state.index) return;
+    if (this.#state.kind === 'assume' && this.#inflightEnds.length > 0) this.#state = { kind: 'replicate' };
     if (this.#state.kind === 'replicate') return;
     if (this.#inflightEnds.length > 0 && this.#nextIndex === this.#matchIndex + 1) {
       // The probe's entries follow the match, so the member will accept them. If they were lost, it refuses the next message.
