@@ -18,6 +18,11 @@ export function isMissing(error: unknown): boolean {
   return code === 'ENOENT' || code === 'EIO';
 }
 
+/** Gives a file that never changes a second name. Some file systems have no hard links, and get a copy. */
+export async function linkOrCopy(files: FileSystem, from: string, to: string): Promise<void> {
+  await files.link(from, to).catch(async () => writeDurably(files, to, await files.readFile(from)));
+}
+
 /** Resolves when the content is on disk. The file's name is only durable after `syncDirectory`. */
 export async function writeDurably(
   files: FileSystem,

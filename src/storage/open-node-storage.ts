@@ -126,7 +126,7 @@ async function openStore(options: Options, store: Store): Promise<NodeStorage> {
   await space.beforeOpen();
   const { databaseId, lock } = identity;
   const rebuild = (reason: string, onlyIfExact = false): Promise<RebuildOutcome> =>
-    rebuildIndex({ ...options, databaseId, reason, onlyIfExact, hasPeers: options.clusterName !== '' });
+    rebuildIndex({ ...options, databaseId, reason, onlyIfExact });
   const cipher = storeKey && new ValueCipher(storeKey, encryption!.cipher);
   const parts = { space, databaseId, cipher, plainThrough: lock?.plainThrough };
   let { index } = store;

@@ -6,9 +6,10 @@ import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs
 import { join } from 'node:path';
 import test from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
+import type { FileSystem } from '../../src/base/file-system.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import { openNodeStorage } from '../../src/storage/index.ts';
+import { type EncryptionOptions, openNodeStorage, systemDevices } from '../../src/storage/index.ts';
 import { LevelDisk } from '../../src/storage/log/level-disk.ts';
 import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { judge, makeDirectory } from './flips.ts';
@@ -120,6 +121,82 @@ test('a store opens without an index, a copy and the start of its log, and repor
     const storage = await openNodeStorage({ directory, ...NAMES, runtime: new SystemRuntime(), logger: silentLogger });
     await storage.close();
     assert.ok(storage.isSalvaged && storage.gaps.length > 0);
+  }));
+
+const failWith = (code: string): Promise<never> => Promise.reject(Object.assign(new Error(code), { code }));
+
+/** Opens and closes the store on a file system with these changes. Resolves with its groups. */
+async function startOn(
+  directory: string,
+  changes: Partial<FileSystem>,
+  encryption?: EncryptionOptions,
+): Promise<number[]> {
+  const original = { ...systemDevices.files };
+  // The index uses the system's files directly.
+  Object.assign(systemDevices.files, changes);
+  try {
+    const storage = await openNodeStorage({
+      directory,
+      ...NAMES,
+      runtime: new SystemRuntime(),
+      logger: silentLogger,
+      encryption,
+    });
+    await storage.close();
+    return storage.groups();
+  } finally {
+    Object.assign(systemDevices.files, original);
+  }
+}
+
+test('tables are salvaged on a file system without hard links', () =>
+  withStore(ONLY_SMALL, async ({ copy, expected }) => {
+    const directory = await copy();
+    await rm((await files(join(directory, 'log'), /\.log$/))[0]!);
+    await rm(join(directory, 'db', 'CURRENT'));
+    await startOn(directory, { link: () => failWith('EPERM') });
+    assert.equal(await judge(directory, expected), 'harmless');
+  }));
+
+test('a start that can read neither the index nor its copy gives nothing up, even with peers', () =>
+  withStore(ONLY_SMALL, async ({ copy, expected }) => {
+    const directory = await copy();
+    const index = await LevelDisk.open(join(directory, 'db'), { create: false });
+    await index.copyTo(join(directory, 'db.copy'), Infinity);
+    await index.close();
+    await rm((await files(join(directory, 'log'), /\.log$/))[0]!);
+    const failing = { readFile: (path: string) => (path.includes('.ldb') ? failWith('EIO') : readFile(path)) };
+    await assert.rejects(startOn(directory, failing), { code: 'STORAGE_READ' });
+    assert.equal(await judge(directory, expected), 'harmless');
+  }));
+
+test('read errors interrupt the encryption of a store, and cost no record', () =>
+  withStore(undefined, async ({ copy, expected }) => {
+    const [directory, sound] = [await copy(), { ...systemDevices.files }];
+    const encryption = { passphrase: 'secret', previousPassphrase: undefined, cipher: 'aes' } as const;
+    const open: FileSystem['open'] = (path, mode) =>
+      path.endsWith('01.log') ? failWith('EIO') : sound.open(path, mode);
+    await assert.rejects(startOn(directory, { open }, encryption), { code: 'STORAGE_READ' });
+    assert.equal(await judge(directory, expected, encryption), 'harmless');
+  }));
+
+test('a damaged last batch of a segment does not make a rebuild prefer damaged tables to the log', () =>
+  withStore(ONLY_SMALL, async ({ copy, expected }) => {
+    const directory = await copy();
+    const [segment] = await files(join(directory, 'log'), /\.log$/);
+    await flip(
+      segment!,
+      (await readFile(segment!)).findLastIndex((byte) => byte !== 0),
+    );
+    for (const table of await files(join(directory, 'db'), /\.ldb$/)) {
+      const at = (await readFile(table)).indexOf('"storage"');
+      if (at >= 0) await flip(table, at);
+    }
+    assert.deepEqual(await startOn(directory, {}), [7]);
+    const index = await LevelDisk.open(join(directory, 'db'), { create: false });
+    const description = await index.get(Buffer.of(1, 0, 0, 0, 7, 1)).finally(() => index.close());
+    assert.ok(description?.includes('"storage"'));
+    assert.notEqual(await judge(directory, expected), 'SILENT');
   }));
 
 test('a damaged or missing identity file is restored from its copy', () =>

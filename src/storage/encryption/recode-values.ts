@@ -2,15 +2,15 @@
  * Rewrites every stored value when a store becomes encrypted. It processes the log segment by segment, and removes each
  * finished one, so it needs little space. After an interruption it can start again.
  */
-import type { BatchLog } from '../log/batch-log.ts';
-import type { Change } from '../log/batch-record.ts';
+import { type BatchLog, unreadable } from '../log/batch-log.ts';
+import type { Change, Location } from '../log/batch-record.ts';
 import type { Recode, SegmentCleaner } from '../log/segment-cleaner.ts';
 import type { ValueIndex } from '../log/value-index.ts';
 
 /** All keys except for the index's own. */
 const ALL_VALUES = { from: Buffer.from([0]), to: Buffer.from([0xff]) };
 const BYTES_PER_BATCH = 1024 * 1024;
-/** Replaces a large value that is unreadable. It is shorter than any record. */
+/** Replaces a large value whose file is short or missing. It is shorter than any record. */
 const LOST = Buffer.alloc(1);
 
 export interface Recoding {
@@ -51,13 +51,21 @@ export async function recodeValues(parts: RecodingParts, { through, recode }: Re
   await index.compact();
 }
 
+/** Its segment is about to be deleted. @throws {StorageError} STORAGE_READ, after which the next start continues */
+async function readLastCopy(log: BatchLog, location: Location): Promise<Buffer> {
+  const value = await log.read(location);
+  if (value !== undefined) return value;
+  if (location.offset + location.bytes > log.bytesOf(location.segment)) return LOST;
+  throw unreadable(location);
+}
+
 /** Converts small values, and large ones that belong to no readable batch. */
 async function recodeIndexed({ log, index, write }: RecodingParts, { through, recode }: Recoding): Promise<void> {
   let changes: Change[] = [];
   let bytes = 0;
   for await (const [key, stored, location] of index.entries(ALL_VALUES)) {
     if (location !== undefined && location.segment > through) continue;
-    const value = recode(key, location === undefined ? stored : ((await log.read(location)) ?? LOST));
+    const value = recode(key, location === undefined ? stored : await readLastCopy(log, location));
     if (value === undefined) continue;
     changes.push({ kind: 'put', key, value });
     bytes += key.length + value.length;

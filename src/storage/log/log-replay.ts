@@ -97,7 +97,9 @@ export async function indexFinishedBatches(log: BatchLog, index: ValueIndex): Pr
     const finished = await lastFinished(log, segment, segments.slice(at + 1));
     let isFirst = true;
     for await (const batch of log.batches(segment, 0, true)) {
-      if (batch.number > number + 1 && isFirst) coverage = 'lacksSegments';
+      // One damaged batch at the border of two segments costs less than the tables, which lose whole blocks.
+      const maxLacking = segments[at - 1] === segment - 1 ? 1 : 0;
+      if (batch.number > number + 1 + maxLacking && isFirst) coverage = 'lacksSegments';
       isFirst = false;
       if (batch.number <= number || batch.number > finished) continue;
       if (batch.number > number + 1 && coverage === 'whole') coverage = 'hasHoles';

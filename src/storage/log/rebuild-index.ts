@@ -9,7 +9,7 @@
  */
 import { join } from 'node:path';
 import { crc32c } from '../../base/bytes/checksum.ts';
-import { exists } from '../../base/durable-files.ts';
+import { exists, linkOrCopy } from '../../base/durable-files.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { FileSystem } from '../../base/file-system.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -39,8 +39,6 @@ export interface RebuildOptions extends StoreDevices {
   readonly reason: string;
   /** The old index can be opened but lacks data, so it is only replaced by an exact one. */
   readonly onlyIfExact: boolean;
-  /** False: no other node can replace what a table holds, so one that the disk doesn't return stops the start. */
-  readonly hasPeers: boolean;
 }
 
 /** `exact`: nothing is missing. `salvaged`: may lack data. `kept`: the old index is still in place. */
@@ -54,10 +52,17 @@ export async function rebuildIndex(options: RebuildOptions): Promise<RebuildOutc
   const removeBoth = (): Promise<unknown> => Promise.all([files.remove(built), files.remove(salvaged)]);
   await removeBoth();
   try {
-    const hasCopy = await indexes.restore(join(directory, INDEX_COPY_DIRECTORY), built);
+    const copy = join(directory, INDEX_COPY_DIRECTORY);
+    const restored = await indexes.restore(copy, built).catch((cause: unknown) => {
+      if ((cause as NodeJS.ErrnoException).code !== 'EIO') throw cause;
+      return unreadable(copy, cause);
+    });
+    const hasCopy = restored === true;
     if (!hasCopy) await files.remove(built);
     const coverage = await followLog(built, hasCopy, options);
     if (onlyIfExact && coverage !== 'whole') return 'kept';
+    // The next start may be able to read the copy, and then loses nothing.
+    if (coverage !== 'whole' && restored instanceof StorageError) throw restored;
     const usesTables = coverage === 'lacksSegments' && (await salvageTables(salvaged, options));
     const keptAs = await putInPlace(usesTables ? salvaged : built, options);
     const source = usesTables ? 'tables and log' : hasCopy ? 'copy and log' : 'log';
@@ -99,18 +104,15 @@ async function followLog(built: string, hasCopy: boolean, options: RebuildOption
  * Makes a database of the damaged one's tables, and returns false if none is of use. It begins with hard links, because
  * tables never change once written.
  */
-async function salvageTables(
-  salvaged: string,
-  { files, indexes, directory, hasPeers }: RebuildOptions,
-): Promise<boolean> {
+async function salvageTables(salvaged: string, { files, indexes, directory }: RebuildOptions): Promise<boolean> {
   const damaged = await findDamaged(files, directory);
   if (damaged === undefined) return false;
   await files.makeDirectory(salvaged);
   for (const name of await files.list(join(directory, damaged))) {
     const path = join(directory, damaged, name);
     if (name === LOCK_FILE || !(await files.stat(path)).isFile()) continue;
-    if (!hasPeers) await requireReadable(files, path);
-    await files.link(path, join(salvaged, name));
+    await requireReadable(files, path);
+    await linkOrCopy(files, path, join(salvaged, name));
   }
   try {
     await indexes.repair(salvaged);
@@ -128,10 +130,15 @@ async function salvageTables(
 
 async function requireReadable(files: FileSystem, path: string): Promise<void> {
   await files.readFile(path).catch((cause: unknown) => {
-    const advice = 'mend the disk, or move that file away to give up what it holds';
-    throw new StorageError('STORAGE_READ', `the index has no whole copy, and ${path} can't be read: ${advice}`, {
-      cause,
-    });
+    throw unreadable(path, cause);
+  });
+}
+
+/** Peers are no reason to go on without the file, because their disks may be failing in the same way. */
+function unreadable(path: string, cause: unknown): StorageError {
+  const advice = 'mend the disk, or move that file away to give up what it holds';
+  return new StorageError('STORAGE_READ', `the index has no whole copy, and ${path} can't be read: ${advice}`, {
+    cause,
   });
 }
 

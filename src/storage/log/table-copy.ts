@@ -8,7 +8,7 @@
  */
 import { dirname, join } from 'node:path';
 import { crc32c } from '../../base/bytes/checksum.ts';
-import { isMissing, replaceDurably, writeDurably } from '../../base/durable-files.ts';
+import { isMissing, linkOrCopy, replaceDurably, writeDurably } from '../../base/durable-files.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { FileSystem } from '../../base/file-system.ts';
 import { Semaphore } from '../../base/semaphore.ts';
@@ -169,24 +169,22 @@ export class TableCopy {
 /**
  * Puts the copied tables into `directory`. Returns false if there are none, or one is missing or damaged. They are hard
  * links, which take no room, so the caller must have them merged into new tables before the database is used.
+ * @throws EIO, because a copy that the disk does not return may still be whole
  */
 export async function restoreTables(files: FileSystem, copy: string, directory: string): Promise<boolean> {
-  const names = (await readList(files, copy)) ?? [];
+  const names = (await readList(files, copy, nothingIfAbsent)) ?? [];
   await files.makeDirectory(directory);
   for (const name of names) {
     const table = name.slice(0, name.lastIndexOf('.'));
-    const content = await files.readFile(join(copy, name)).catch(nothingIfMissing);
+    const content = await files.readFile(join(copy, name)).catch(nothingIfAbsent);
     if (copyName(table, content) !== name) return false;
-    // Some file systems have no links.
-    await files
-      .link(join(copy, name), join(directory, table))
-      .catch(() => writeDurably(files, join(directory, table), content));
+    await linkOrCopy(files, join(copy, name), join(directory, table));
   }
   return names.length > 0;
 }
 
-async function readList(files: FileSystem, copy: string): Promise<string[] | undefined> {
-  return openJson(LIST_KEY, await files.readFile(join(copy, LIST)).catch(nothingIfMissing)) as string[] | undefined;
+async function readList(files: FileSystem, copy: string, onFailure = nothingIfMissing): Promise<string[] | undefined> {
+  return openJson(LIST_KEY, await files.readFile(join(copy, LIST)).catch(onFailure)) as string[] | undefined;
 }
 
 function copyName(table: string, content: Buffer): string {
@@ -195,6 +193,11 @@ function copyName(table: string, content: Buffer): string {
 
 function nothingIfMissing(error: unknown): Buffer {
   if (!isMissing(error)) throw error;
+  return Buffer.alloc(0);
+}
+
+function nothingIfAbsent(error: unknown): Buffer {
+  if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   return Buffer.alloc(0);
 }
 
