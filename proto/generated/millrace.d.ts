@@ -2249,6 +2249,7 @@ export namespace millrace {
             group: number;
             untilUs?: (number|null);
             shared?: (millrace.MessageMark.$Properties|null);
+            cutAfter?: (number|null);
             static encode(message: millrace.RescueStep.Weighing.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
             static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.RescueStep.Weighing & millrace.RescueStep.Weighing.$Shape;
         }
@@ -2258,6 +2259,7 @@ export namespace millrace {
                 group?: (number|null);
                 untilUs?: (number|null);
                 shared?: (millrace.MessageMark.$Properties|null);
+                cutAfter?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = millrace.RescueStep.Weighing.$Properties;
@@ -2271,6 +2273,7 @@ export namespace millrace {
             group: number;
             isOrphan: boolean;
             shared?: (millrace.MessageMark.$Properties|null);
+            cutAfter?: (number|null);
             static encode(message: millrace.RescueStep.SettingAside.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
             static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.RescueStep.SettingAside & millrace.RescueStep.SettingAside.$Shape;
         }
@@ -2280,6 +2283,7 @@ export namespace millrace {
                 group?: (number|null);
                 isOrphan?: (boolean|null);
                 shared?: (millrace.MessageMark.$Properties|null);
+                cutAfter?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = millrace.RescueStep.SettingAside.$Properties;
@@ -2580,6 +2584,8 @@ export namespace millrace {
         mayCampaign: boolean;
         awaitsMajority: boolean;
         fork?: (millrace.Standing.Fork.$Properties|null);
+        unread?: (millrace.Standing.Unread.$Properties|null);
+        storedThrough?: (number|null);
         static encode(message: millrace.Standing.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Standing & millrace.Standing.$Shape;
     }
@@ -2594,6 +2600,8 @@ export namespace millrace {
             mayCampaign?: (boolean|null);
             awaitsMajority?: (boolean|null);
             fork?: (millrace.Standing.Fork.$Properties|null);
+            unread?: (millrace.Standing.Unread.$Properties|null);
+            storedThrough?: (number|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.Standing.$Properties;
@@ -2639,6 +2647,22 @@ export namespace millrace {
                 $unknowns?: Uint8Array[];
             }
             type $Shape = millrace.Standing.Fork.$Properties;
+        }
+        interface IUnread extends millrace.Standing.Unread.$Properties {
+        }
+        class Unread {
+            constructor(properties?: millrace.Standing.Unread.$Properties);
+            $unknowns?: Uint8Array[];
+            isLasting: boolean;
+            static encode(message: millrace.Standing.Unread.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Standing.Unread & millrace.Standing.Unread.$Shape;
+        }
+        namespace Unread {
+            interface $Properties {
+                isLasting?: (boolean|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = millrace.Standing.Unread.$Properties;
         }
     }
     interface ICatalogueSurvey extends millrace.CatalogueSurvey.$Properties {

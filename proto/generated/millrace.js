@@ -10844,6 +10844,7 @@ export const millrace = $root.millrace = (() => {
             Weighing.prototype.group = 0;
             Weighing.prototype.untilUs = null;
             Weighing.prototype.shared = null;
+            Weighing.prototype.cutAfter = null;
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             // Virtual OneOf for proto3 optional field
@@ -10861,6 +10862,11 @@ export const millrace = $root.millrace = (() => {
                 get: $util.oneOfGetter($oneOfFields = ["shared"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Weighing.prototype, "_cutAfter", {
+                get: $util.oneOfGetter($oneOfFields = ["cutAfter"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
             Weighing.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -10876,6 +10882,8 @@ export const millrace = $root.millrace = (() => {
                     writer.uint32(/* id 3, wireType 0 =*/24).int64(message.untilUs);
                 if (message.shared != null && $Object.hasOwnProperty.call(message, "shared"))
                     $root.millrace.MessageMark.encode(message.shared, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                if (message.cutAfter != null && $Object.hasOwnProperty.call(message, "cutAfter"))
+                    writer.uint32(/* id 5, wireType 0 =*/40).uint64(message.cutAfter);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -10938,6 +10946,13 @@ export const millrace = $root.millrace = (() => {
                             message._shared = "shared";
                             continue;
                         }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.cutAfter = reader.uint64();
+                            message._cutAfter = "cutAfter";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -10967,11 +10982,17 @@ export const millrace = $root.millrace = (() => {
             SettingAside.prototype.group = 0;
             SettingAside.prototype.isOrphan = false;
             SettingAside.prototype.shared = null;
+            SettingAside.prototype.cutAfter = null;
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(SettingAside.prototype, "_shared", {
                 get: $util.oneOfGetter($oneOfFields = ["shared"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(SettingAside.prototype, "_cutAfter", {
+                get: $util.oneOfGetter($oneOfFields = ["cutAfter"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             SettingAside.encode = function (message, writer, _depth) {
@@ -10989,6 +11010,8 @@ export const millrace = $root.millrace = (() => {
                     writer.uint32(/* id 3, wireType 0 =*/24).bool(message.isOrphan);
                 if (message.shared != null && $Object.hasOwnProperty.call(message, "shared"))
                     $root.millrace.MessageMark.encode(message.shared, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                if (message.cutAfter != null && $Object.hasOwnProperty.call(message, "cutAfter"))
+                    writer.uint32(/* id 5, wireType 0 =*/40).uint64(message.cutAfter);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -11053,6 +11076,13 @@ export const millrace = $root.millrace = (() => {
                                 break;
                             message.shared = $root.millrace.MessageMark.decode(reader, reader.size(), $undefined, _depth + 1, message.shared);
                             message._shared = "shared";
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.cutAfter = reader.uint64();
+                            message._cutAfter = "cutAfter";
                             continue;
                         }
                     }
@@ -12588,11 +12618,23 @@ export const millrace = $root.millrace = (() => {
         Standing.prototype.mayCampaign = false;
         Standing.prototype.awaitsMajority = false;
         Standing.prototype.fork = null;
+        Standing.prototype.unread = null;
+        Standing.prototype.storedThrough = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         // Virtual OneOf for proto3 optional field
         $Object.defineProperty(Standing.prototype, "_fork", {
             get: $util.oneOfGetter($oneOfFields = ["fork"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(Standing.prototype, "_unread", {
+            get: $util.oneOfGetter($oneOfFields = ["unread"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(Standing.prototype, "_storedThrough", {
+            get: $util.oneOfGetter($oneOfFields = ["storedThrough"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Standing.encode = function (message, writer, _depth) {
@@ -12621,6 +12663,10 @@ export const millrace = $root.millrace = (() => {
                 writer.uint32(/* id 8, wireType 0 =*/64).bool(message.awaitsMajority);
             if (message.fork != null && $Object.hasOwnProperty.call(message, "fork"))
                 $root.millrace.Standing.Fork.encode(message.fork, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
+            if (message.unread != null && $Object.hasOwnProperty.call(message, "unread"))
+                $root.millrace.Standing.Unread.encode(message.unread, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
+            if (message.storedThrough != null && $Object.hasOwnProperty.call(message, "storedThrough"))
+                writer.uint32(/* id 11, wireType 0 =*/88).uint64(message.storedThrough);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -12723,6 +12769,20 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.fork = $root.millrace.Standing.Fork.decode(reader, reader.size(), $undefined, _depth + 1, message.fork);
                         message._fork = "fork";
+                        continue;
+                    }
+                case 10: {
+                        if (wireType !== 2)
+                            break;
+                        message.unread = $root.millrace.Standing.Unread.decode(reader, reader.size(), $undefined, _depth + 1, message.unread);
+                        message._unread = "unread";
+                        continue;
+                    }
+                case 11: {
+                        if (wireType !== 0)
+                            break;
+                        message.storedThrough = reader.uint64();
+                        message._storedThrough = "storedThrough";
                         continue;
                     }
                 }
@@ -12937,6 +12997,82 @@ export const millrace = $root.millrace = (() => {
                 return message;
             };
             return Fork;
+        })();
+        Standing.Unread = (function() {
+            const Unread = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            Unread.prototype.isLasting = false;
+            Unread.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.isLasting != null && $Object.hasOwnProperty.call(message, "isLasting") && message.isLasting !== false)
+                    writer.uint32(/* id 1, wireType 0 =*/8).bool(message.isLasting);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            Unread.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.millrace.Standing.Unread();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isLasting = value;
+                            else
+                                delete message.isLasting;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+            return Unread;
         })();
         return Standing;
     })();

@@ -50,12 +50,12 @@ export async function unlessReadFails<T>(work: Promise<T>, fallback: T): Promise
 }
 
 /** Resolves with the description of the damage if `work` fails because of that, and with undefined if it succeeds. */
-export async function damageFrom(work: Promise<unknown>): Promise<string | undefined> {
+export async function damageFrom(work: Promise<unknown>, countsFailedRead: boolean): Promise<string | undefined> {
   try {
     await work;
     return undefined;
   } catch (error) {
-    if (!isCorruption(error) && !isFailedRead(error)) throw error;
+    if (!isCorruption(error) && !(countsFailedRead && isFailedRead(error))) throw error;
     return (error as StorageError).message;
   }
 }

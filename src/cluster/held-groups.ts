@@ -12,9 +12,19 @@ import type { NodeId } from '../base/brand.ts';
 import { isClosedStorage, isCorruption, isFailedRead, type StorageError } from '../base/errors.ts';
 import { type Logger, logSentence } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
-import type { GroupHandle, GroupId, GroupOptions, RaftHost, SalvagingMachine, StateMachine } from '../raft/index.ts';
+import { HOPELESS_READS_MS } from '../raft/index.ts';
+import type {
+  GroupHandle,
+  GroupId,
+  GroupOptions,
+  LogIndex,
+  RaftHost,
+  SalvagingMachine,
+  StateMachine,
+} from '../raft/index.ts';
 import { holdersOf } from './catalogue/catalogue-state.ts';
 import { labelOf, storedReplica } from './catalogue/stream-label.ts';
+import { KEEPS_READING } from './rescue/advice.ts';
 import type { GivingUp, MessageMark, Weight } from './rescue/step-messages.ts';
 import { REOPEN_MS, SET_ASIDE_RETRY_MS } from './time-limits.ts';
 import type { StoredReplica, StreamAssignment, WatchedCatalogue } from './types.ts';
@@ -72,6 +82,8 @@ export class HeldGroups {
   readonly #damaged = new Map<GroupId, string>();
   /** Damaged groups that are due for another attempt, because the disk may return their data now. */
   readonly #toRetry = new Set<GroupId>();
+  /** For the damaged groups whose reads fail: when the first and the latest attempt ended. */
+  readonly #failedReads = new Map<GroupId, { readonly firstMs: number; readonly lastMs: number }>();
   #catalogueIsCurrent = false;
   #isStartingSteps = false;
 
@@ -102,27 +114,51 @@ export class HeldGroups {
   damaged(): { readonly assignment: StreamAssignment; readonly damage: string }[] {
     return [...this.#damaged].flatMap(([group, damage]) => {
       const assignment = this.#assignmentOf(group);
-      return assignment === undefined ? [] : [{ assignment, damage }];
+      return assignment === undefined || !this.#isOnlyReplica(group) ? [] : [{ assignment, damage }];
     });
   }
 
   /** Why a group that this node should hold is not open. */
   whyClosed(group: GroupId): string {
     const damage = this.#damaged.get(group);
-    return damage === undefined ? 'still recovering' : `its only replica is damaged (${damage}); ${SALVAGE_ADVICE}`;
+    if (damage === undefined) return 'still recovering';
+    if (this.#mayPass(group)) return `reads fail (${damage}); ${KEEPS_READING}`;
+    return `its only replica is damaged (${damage}); ${SALVAGE_ADVICE}`;
+  }
+
+  #mayPass(group: GroupId): boolean {
+    const failed = this.#failedReads.get(group);
+    if (failed === undefined) return false;
+    const isLasting = this.#options.host.hasCutFiles || failed.lastMs - failed.firstMs >= HOPELESS_READS_MS;
+    return !isLasting || !this.#isOnlyReplica(group);
+  }
+
+  /** A salvage makes this node the only member, so it must not touch any other group. */
+  #isOnlyReplica(group: GroupId): boolean {
+    const assignment = this.#assignmentOf(group);
+    return assignment !== undefined && (!this.#failedReads.has(group) || holdersOf(assignment).length === 1);
   }
 
   /** Continues a damaged stream with what is left. Resolves with the machine's report, or undefined if it is not damaged. */
   salvage<R>(
     group: GroupId,
     machine: (assignment: StreamAssignment, handle: GroupHandle) => SalvagingMachine<R>,
+    keepUnread: (replica: StoredReplica, indexes: readonly LogIndex[]) => Promise<void>,
   ): Promise<R | undefined> {
     return this.#request(group, async () => {
       const assignment = this.#assignmentOf(group);
       if (assignment === undefined || !this.#damaged.has(group)) return undefined;
+      // The disk may return everything by now.
+      this.#toRetry.add(group);
+      await this.#open(assignment);
+      if (!this.#damaged.has(group)) return undefined;
       const { host, logger } = this.#options;
       const names = { id: group, name: assignment.groupName, label: labelOf(assignment) };
-      const report = await host.salvageGroup({ ...names, machine: (handle) => machine(assignment, handle) });
+      const report = await host.salvageGroup({
+        ...names,
+        machine: (handle) => machine(assignment, handle),
+        keepUnread: (indexes) => keepUnread({ group, groupName: names.name, label: names.label }, indexes),
+      });
       logger.error({ account: assignment.account, stream: assignment.name, ...report }, 'stream.salvaged');
       this.#damaged.delete(group);
       await this.#open(assignment);
@@ -315,6 +351,7 @@ export class HeldGroups {
       return;
     }
     this.#damaged.delete(group);
+    this.#failedReads.delete(group);
     opened(assignment);
     if (this.#preferred.has(group)) host.prefer(group);
     // The assignment may have changed meanwhile.
@@ -322,18 +359,25 @@ export class HeldGroups {
   }
 
   #keepClosed({ group, account, name: stream }: StreamAssignment, error: StorageError): void {
-    const [damage, isKnown] = [error.message, this.#damaged.has(group)];
+    const [damage, isKnown, couldPass] = [error.message, this.#damaged.has(group), this.#mayPass(group)];
     this.#damaged.set(group, damage);
     this.#options.leaving(group);
     if (isFailedRead(error)) {
+      const lastMs = this.#options.runtime.monotonicMs();
+      this.#failedReads.set(group, { firstMs: lastMs, ...this.#failedReads.get(group), lastMs });
       this.#options.runtime.after(REOPEN_MS, () => {
         if (this.#damaged.has(group)) this.#toRetry.add(group);
         this.review(group);
       });
+    } else {
+      this.#failedReads.delete(group);
     }
-    if (isKnown) return;
+    if (isKnown && couldPass === this.#mayPass(group)) return;
     const text = `Stream '${account} > ${stream}' has stopped: ${this.whyClosed(group)}`;
-    this.#options.logger.error(logSentence(text, { account, stream, damage }), 'stream.damaged');
+    this.#options.logger.error(
+      logSentence(text, { account, stream, damage }),
+      this.#mayPass(group) ? 'stream.waitsForDisk' : 'stream.damaged',
+    );
   }
 
   /**
@@ -367,6 +411,7 @@ export class HeldGroups {
   async #destroy(group: GroupId): Promise<void> {
     await this.#options.host.destroyGroup(group);
     this.#damaged.delete(group);
+    this.#failedReads.delete(group);
     this.#options.logger.info({ group }, 'stream.left');
   }
 }

@@ -29,15 +29,23 @@ export class Renaming {
   async renameInCatalogue(): Promise<void> {
     const { host, meta, runtime } = this.#options;
     const { catalogue, writer } = meta;
+    // The members, and the streams, may be in the part of the log that the disk has not returned yet.
+    while (this.#isReadingAlone()) await pause(runtime, SHORT_POLL_MS);
     const { voters, learners } = meta.status!;
     const hasOthers = [...voters, ...learners].some((node) => node !== host.node && node !== UNNAMED_NODE);
-    if (hasOthers || catalogue.wasRemoved(UNNAMED_NODE)) return;
+    const isUnread = host.care(META_GROUP)?.standing().unread !== undefined;
+    if (hasOthers || isUnread || catalogue.wasRemoved(UNNAMED_NODE)) return;
     if (!voters.includes(host.node)) host.care(META_GROUP)?.continueAlone();
     while (meta.status?.ready !== true) await pause(runtime, SHORT_POLL_MS);
     await writer.changeNode('admit', host.node);
     const streams = catalogue.accounts().flatMap((account) => catalogue.streams(account));
     await Promise.all(streams.map((stream) => this.#move(stream)));
     await writer.changeNode('remove', UNNAMED_NODE);
+  }
+
+  #isReadingAlone(): boolean {
+    const standing = this.#options.host.care(META_GROUP)?.standing();
+    return standing?.unread?.isLasting === false && standing.voterSets.flat().length === 1;
   }
 
   /** Call it with every status of a stream's group. */

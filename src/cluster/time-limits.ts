@@ -87,6 +87,8 @@ export const REOPEN_MS = 5000;
 export const RESCUE_WATCH_MS = 1_000;
 /** The time without a leader after which a rescue starts by itself. */
 export const RESCUE_AFTER_MS = 10 * FAILOVER_MS;
+/** The founders of a cluster get this long for their first entries, before anything is advised. */
+export const FIRST_ELECTION_MS = MINUTE_MS;
 /** A survey takes time with thousands of groups, so it is rare while only an operator or another node can help. */
 export const SURVEY_AGAIN_MS = 10_000;
 /** Interval in which a rescue looks at its progress, and repeats a step. */

@@ -242,6 +242,8 @@ export interface RescueLoss extends HistorySide {
   readonly setAside: number;
   /** Undefined if the stream does not continue, or not with this node. */
   readonly continuing?: HistorySide | undefined;
+  /** True if these are only the messages behind a defect in the node's log. The stream continues without them. */
+  readonly isCutOff?: boolean;
 }
 
 export interface RescueReport {

@@ -48,7 +48,8 @@ export class JetStreamService {
     cluster.rescue?.listen({
       endOf: (group) => this.streams.get(group)?.instance.lastFork,
       weigh: (replica, asked) => setAside.weigh(replica, asked),
-      giveUp: (replica, how) => groups.giveUp(replica, how),
+      giveUp: (replica, how) =>
+        how.cutAfter === undefined ? groups.giveUp(replica, how) : setAside.addCutOff(replica, how.cutAfter),
       catalogueContinues: () => {
         groups.catalogueContinues();
       },

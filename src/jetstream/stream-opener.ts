@@ -99,7 +99,7 @@ export class StreamOpener {
         cluster.groupClosed(group);
       },
     });
-    this.damaged = new DamagedStreams(this.groups, { runtime, logger, outlet });
+    this.damaged = new DamagedStreams(this.groups, this.setAside, { runtime, logger, outlet });
     this.#batches = new BatchBudget(options.batchLimits, options.memoryBudget.shares.batches);
   }
 

@@ -100,3 +100,6 @@ assertAscending({ REMOTE_GET_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS });
 assertAscending({ HANDOVER_TIMEOUT_MS, LEADER_WAIT_MS, HANDOVER_RETRY_MS });
 assertAscending({ CLEANING_WAIT_MS, LEADER_WAIT_MS });
 assertAscending({ BALANCING_PERIOD_MS, MOVE_AGAIN_MS });
+
+/** Interval in which a node tries to read the unreadable entries that it has set aside. */
+export const UNREAD_ASIDE_RETRY_MS = 10_000;

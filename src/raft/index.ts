@@ -34,3 +34,4 @@ export { identityOfGroup, isOtherGroup } from './identity.ts';
 export * from './kept-records.ts';
 export type * from './messages.ts';
 export * from './types.ts';
+export { HOPELESS_READS_MS } from './time-limits.ts';

@@ -224,6 +224,8 @@ export interface SalvagingMachine<R> extends StateMachine {
 export interface SalvageOptions<R> extends Pick<GroupOptions, 'id' | 'name' | 'label'> {
   /** The machine never leads, and is closed in the end. */
   readonly machine: (group: GroupHandle) => SalvagingMachine<R>;
+  /** Called before the salvage takes effect, if it leaves out entries that the disk has failed to return. */
+  readonly keepUnread?: (indexes: readonly LogIndex[]) => Promise<void>;
 }
 
 /**
@@ -379,6 +381,13 @@ export interface Standing {
   /** True for an appointed leader, until a majority holds its log. */
   readonly awaitsMajority: boolean;
   readonly fork?: Fork | undefined;
+  /**
+   * Set if the replica is `damaged` because its disk has not returned the entry after `end`. The replica keeps trying.
+   * `isLasting`: that will hardly help. Nodes before 0.7 report neither this nor the next field.
+   */
+  readonly unread?: { readonly isLasting: boolean } | undefined;
+  /** Set if the log ends at a defect. Entries up to this index are stored behind it. */
+  readonly storedThrough?: number | undefined;
 }
 
 export interface Appointment {
@@ -394,6 +403,8 @@ export interface Appointment {
 /** An operator's actions on one group of this node. */
 export interface GroupCare {
   standing(): Standing;
+  /** If the start has ended the log at a defect, reads it once more, and continues with all that is intact now. */
+  readAgain(): Promise<void>;
   /**
    * A leader that this replica ignores, because it has a `Standing.fork` that the leader might overwrite. The replica
    * waits for `follow`, `fence` or `discard`.
@@ -403,7 +414,7 @@ export interface GroupCare {
   follow(leader: NodeId): void;
   /** Undefined if the log ends before `index`, or begins after it. */
   entryAt(index: LogIndex): LogEnd | undefined;
-  /** The `normal` entries that the log holds after those applied, committed or not. */
+  /** The `normal` entries that the log holds after those applied, committed or not. @throws {StorageError} STORAGE_READ */
   unappliedEntries(): AsyncIterable<Entry>;
   /** Recent digests, oldest first. */
   digests(): readonly StateDigest[];
@@ -495,6 +506,11 @@ export interface StoredGroups {
   /** Like `GroupCare.entryAt`, for a file group that is not open. */
   entryAt(id: GroupId, index: LogIndex): Promise<LogEnd | undefined>;
   /**
+   * The intact entries that are stored after `index`, whether or not they form a log. A bare index stands for an entry
+   * that the disk fails to return.
+   */
+  entriesAfter(id: GroupId, index: number): AsyncIterable<Entry | LogIndex>;
+  /**
    * Calls `use` with a state machine to which the file group's whole log is applied, committed or not. The machine never
    * leads. If the group is open, it may replace records meanwhile, and reading those then fails. @throws {StorageError}
    */
@@ -540,6 +556,8 @@ export interface RaftHost {
   readonly stored: StoredGroups;
   readonly setAside: SetAsideStore;
   readonly fitness: NodeFitness;
+  /** See `NodeStorage.hasCutFiles`. */
+  readonly hasCutFiles: boolean;
   /**
    * Creates the group, or recovers it if this node has stored it before. Resolves when the group takes part in
    * replication. @throws if the data that is stored under its number has another name

@@ -129,6 +129,11 @@ export class GroupStorage {
     return this.#hardState.term;
   }
 
+  /** Highest index at which an entry is stored. After a defect, that is beyond the end of the log. */
+  get top(): LogIndex {
+    return this.#top;
+  }
+
   get repairing(): boolean {
     return this.#repairing;
   }

@@ -35,7 +35,7 @@ export type { CipherName } from './encryption/value-cipher.ts';
 export { type GroupInfo, GroupStorage, readGroupInfo } from './group-storage.ts';
 export { INITIAL_HARD_STATE, readHardState } from './hard-state.ts';
 export { IndexRanges } from './index-ranges.ts';
-export type { DiskBatch, FileCheck, KeyRange, KeyValueDisk } from './key-value-disk.ts';
+export { type DiskBatch, type FileCheck, type KeyRange, type KeyValueDisk, UNREADABLE } from './key-value-disk.ts';
 export { packsRange } from './keys.ts';
 export { isLater, type PersistentPoint } from './persistent-store.ts';
 export { MemoryArena } from './memory/memory-arena.ts';

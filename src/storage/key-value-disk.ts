@@ -4,6 +4,7 @@
  */
 import type { GroupId } from './format/entry.ts';
 import type { IndexRanges } from './index-ranges.ts';
+import type { Location } from './log/batch-record.ts';
 
 /**
  * Stands for a large value that the disk did not return: the read failed or hung, or the file is short or missing. No
@@ -64,7 +65,21 @@ export interface CutFile {
   readonly expectedBytes: number;
 }
 
+/** Keeps large values that the disk doesn't return, and so can't be copied, after their keys are gone. */
+export interface PinnedValues {
+  /** Undefined unless the key has a large value. */
+  locate(key: Buffer): Promise<Location | undefined>;
+  /** From now on, exactly these locations are safe from the cleaner. The disk does not store the list. */
+  pin(locations: readonly Location[]): void;
+  /** The value that `key` had at `location`, or `UNREADABLE`. */
+  read(key: Buffer, location: Location): Promise<Buffer>;
+}
+
 export interface KeyValueDisk {
+  /** Missing if every read of this disk succeeds. */
+  readonly pinned?: PinnedValues | undefined;
+  /** True while a read is overdue. An `UNREADABLE` value may then be merely late. */
+  readonly hasHangingRead?: boolean;
   /**
    * If this is set, calls of `write` may overlap; they take effect and resolve in their order. A second synced write is
    * worth starting for a batch of this size.
@@ -76,7 +91,7 @@ export interface KeyValueDisk {
   getNow(key: Buffer): Buffer | undefined;
   /** Like `get`, for a search for damage: it reads past the system's cache, and doesn't count as load. */
   getUncached?(key: Buffer): Promise<Buffer | undefined>;
-  /** Entries in ascending order, as of this call. */
+  /** Entries in ascending order, as of this call. Unlike `get`, it waits for a slow disk without a limit. */
   entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]>;
   /** Only the keys, which is much faster if values are large. */
   keys(range: KeyRange): AsyncIterable<Buffer>;

@@ -166,6 +166,11 @@ export class NodeStorage {
     return storage;
   }
 
+  /** True if this start has found a log file short or missing. Waiting does not bring its content back. */
+  get hasCutFiles(): boolean {
+    return (this.disk.cutFiles?.length ?? 0) > 0;
+  }
+
   get wasRebuilt(): boolean {
     return this.#options.wasRebuilt ?? false;
   }

@@ -39,6 +39,7 @@ import type { Recoding } from './encryption/recode-values.ts';
 import { lockStoreKey, newStoreKey, openLock, type EncryptionOptions } from './encryption/store-lock.ts';
 import { ValueCipher } from './encryption/value-cipher.ts';
 import { ScrubNote } from './scrub-note.ts';
+import { pinnedLocations } from './set-aside-store.ts';
 import type { StoreDevices } from './store-devices.ts';
 import { systemDevices } from './system-devices.ts';
 
@@ -102,7 +103,12 @@ async function open(options: Options): Promise<NodeStorage> {
   if (found === undefined) return openStore(options, { identity: withLock(identity, lock), storeKey, index });
   // Opened unencrypted first: damage must be repaired or refused before anything is encrypted.
   const plain = await openStore(options, { identity, index });
+  const hasPins = pinnedLocations(plain).length > 0;
   await plain.close();
+  if (hasPins) {
+    const advice = 'start without the key, and see "millrace server set-aside ls"';
+    throw new StorageError('STORAGE_READ', `unreadable data is set aside, and can't be encrypted: ${advice}`);
+  }
   const segments = await new DirectoryFiles(join(directory, LOG_DIRECTORY), files).list();
   const locked = withLock(identity, { ...lock, plainThrough: segments.at(-1)?.segment ?? 0 });
   // From now on the store can only be opened with this key. Otherwise the next writes could become unreadable.
@@ -210,6 +216,7 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
         if (closedAt !== undefined) await storeClosedAt(files, directory, closedAt);
       },
     });
+    disk.pinned.pin(pinnedLocations(storage));
     // The writer learns of a failure.
     disk.startUpkeep().catch(() => undefined);
     return storage;

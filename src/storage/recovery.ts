@@ -2,6 +2,9 @@
  * Checks a stored Raft group when the node starts: which part of its log is valid, and whether it may have lost entries
  * or votes that it had promised to keep. A log that only lacks its end looks complete to this node, so only its peers
  * can detect that loss (raft/host/amnesia.ts).
+ *
+ * An entry that the disk doesn't return is no defect, and leaves no mark. The caller gets the log up to there, and
+ * must neither vote with it nor overwrite the rest (raft/group/repair/cut-log.ts).
  */
 import type { Logger } from '../base/logger.ts';
 import { StorageError } from '../base/errors.ts';
@@ -18,6 +21,8 @@ import { NO_POINT, type PersistentPoint } from './persistent-store.ts';
 export interface RecoveredGroup {
   readonly state: RecoveredState;
   readonly repairing: boolean;
+  /** Set if more entries are stored than `state.log` has: the next one is wrong, or the disk has not returned it. */
+  readonly cut: 'damaged' | 'unreadable' | undefined;
   /** True if this start has found a defect in the group's files. */
   readonly isDamaged: boolean;
   /** True if the replica is known to have lost data, and has no other member to repair it. */
@@ -69,16 +74,17 @@ export async function recoverGroup(
   const snapshot = typeof root === 'object' ? root : emptyState(first).snapshot;
   const found = await followLog(storage, snapshot);
   const staged = await storage.readStaged();
-  if (found.defect !== undefined && staged === undefined) defects.push(found.defect);
+  const isLogDamaged = found.defect !== undefined && !found.isUnreadable && staged === undefined;
+  if (isLogDamaged) defects.push(found.defect);
 
   const membership = found.memberships.at(-1)?.membership ?? snapshot.membership;
   const seemsAlone = isAlone(membership);
   const alone = seemsAlone && !hasOthers;
   // The log lacks the entries that added the other members.
-  const isOutdated = seemsAlone && hasOthers && options.others?.areMembers === true;
+  const isOutdated = seemsAlone && hasOthers && options.others?.areMembers === true && !found.isUnreadable;
+  if (alone && found.isUnreadable) throw new StorageError('STORAGE_READ', `group ${storage.group}: ${found.defect!}`);
   if (alone && defects.length > 0 && storage.storage === 'file') {
-    const code = found.isUnreadable ? 'STORAGE_READ' : 'STORAGE_CORRUPT';
-    throw new StorageError(code, `group ${storage.group} has no other replica, and ${defects.join(', ')}`);
+    throw new StorageError('STORAGE_CORRUPT', `group ${storage.group} has no other replica, and ${defects.join(', ')}`);
   }
   // A memory group loses its memory at every restart. That is no damage.
   if (storage.storage === 'memory') options.logger.info({ group: storage.group }, 'group.beginsAgain');
@@ -97,6 +103,7 @@ export async function recoverGroup(
   return {
     state: { hardState, snapshot, log: found.log, memberships: found.memberships, commitIndex: snapshot.index },
     repairing,
+    cut: found.isUnreadable ? 'unreadable' : isLogDamaged ? 'damaged' : undefined,
     isDamaged: storage.storage === 'file' && defects.length > 0,
     hasLostEnd: alone && stored?.repairing === true,
     info,
@@ -144,7 +151,7 @@ async function followLog(storage: GroupStorage, snapshot: SnapshotPoint): Promis
     top = at;
     if (defect !== undefined) continue;
     const entry = openRecord(record, { group: storage.group, index: at });
-    isUnreadable = record === UNREADABLE;
+    isUnreadable = record === UNREADABLE && at === index + 1;
     if (at !== index + 1) defect = `entries ${index + 1} to ${at - 1} are missing`;
     else if (isUnreadable) defect = `the disk does not return entry ${at}`;
     else if (typeof entry === 'string') defect = `entry ${at} is damaged (${entry})`;

@@ -2,21 +2,36 @@
  * Keeps archives that a node has set aside, until an operator deletes them. Each is stored like a group of its own,
  * with a number higher than any that a catalogue assigns: its chunks are the entries, and its description is written
  * last. So archives are checksummed, encrypted and cleaned like all other data.
+ *
+ * Entries that the disk doesn't return can't be copied into an archive. Its description says where they lie instead,
+ * and their log files stay until they have been read, or the archive is deleted.
  */
 import { StorageError } from '../base/errors.ts';
 import { Semaphore } from '../base/semaphore.ts';
 import { spaceMarks } from './disk-space.ts';
-import type { GroupId, LogIndex, Term } from './format/entry.ts';
+import type { Entry, GroupId, LogIndex, Term } from './format/entry.ts';
 import { allocateRecord, openRecord, RECORD_HEADER_BYTES, sealRecord } from './format/record.ts';
 import { getUncached } from './key-value-disk.ts';
 import { entryKey, FIRST_SET_ASIDE, groupInfoKey } from './keys.ts';
+import type { Location } from './log/batch-record.ts';
 import type { NodeStorage } from './node-storage.ts';
 import { openJson, sealJson } from './sealed-value.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 /** Small enough for one answer to a client, also in base64. */
 const CHUNK_BYTES = 96 * 1024;
+/** One call of `readAgain` holds about this much in memory. */
+const READ_AGAIN_BYTES = 16 * 1024 * 1024;
 const NO_CHAIN = { kind: 'normal', term: 1 as Term, previousChecksum: 0 } as const;
+
+export interface EntryAddress {
+  readonly group: GroupId;
+  readonly index: LogIndex;
+}
+
+interface UnreadEntry extends EntryAddress {
+  readonly location: Location;
+}
 
 export interface SetAsideArchive {
   /** Counts from 1 on each node. */
@@ -25,6 +40,8 @@ export interface SetAsideArchive {
   readonly bytes: number;
   /** The caller of `add` gave this description, as JSON. Undefined if it is damaged. */
   readonly about: object | undefined;
+  /** Entries that belong to the archive, and that the disk has not returned so far. */
+  readonly unread?: readonly UnreadEntry[];
 }
 
 export class SetAsideStore {
@@ -58,18 +75,64 @@ export class SetAsideStore {
    * Stores `content`, and then `about`. Resolves when both are durable. After a failure nothing is left.
    * @throws if the disk is too full, or has failed
    */
-  add(content: AsyncIterable<Buffer>, about: object): Promise<void> {
+  add(content: AsyncIterable<Buffer>, about: object, unreadable: readonly EntryAddress[] = []): Promise<void> {
     return this.#changes.run(async () => {
       const group = ((this.#storage.setAsideGroups().at(-1) ?? FIRST_SET_ASIDE - 1) + 1) as GroupId;
       this.#storage.addGroup(group);
       try {
+        const unread = await this.#pin(unreadable);
         const size = await this.#putChunks(group, content);
-        await this.#put(groupInfoKey(group), sealJson(groupInfoKey(group), { ...size, about }));
+        await this.#put(
+          groupInfoKey(group),
+          sealJson(groupInfoKey(group), { ...size, about, ...(unread.length > 0 && { unread }) }),
+        );
         this.#listed = this.#describeAll();
       } catch (error) {
         await this.#storage.destroy(group, this.#write);
+        this.#updatePins();
         throw error;
       }
+    });
+  }
+
+  async #pin(addresses: readonly EntryAddress[]): Promise<UnreadEntry[]> {
+    const unread: UnreadEntry[] = [];
+    for (const { group, index } of addresses) {
+      const location = await this.#storage.disk.pinned?.locate(entryKey(group, index));
+      if (location !== undefined) unread.push({ group, index, location });
+    }
+    this.#updatePins(unread);
+    return unread;
+  }
+
+  #updatePins(added: readonly UnreadEntry[] = []): void {
+    this.#storage.disk.pinned?.pin([...pinnedLocations(this.#storage), ...added.map(({ location }) => location)]);
+  }
+
+  /** Tries the unread entries of an archive again. If the disk returns some, they are released once `keep` has stored them. */
+  async readAgain(
+    { id, unread = [] }: SetAsideArchive,
+    keep: (entries: readonly Entry[]) => Promise<void>,
+  ): Promise<void> {
+    const entries: Entry[] = [];
+    const left: UnreadEntry[] = [];
+    let bytes = 0;
+    for (const each of unread) {
+      const key = entryKey(each.group, each.index);
+      const record = bytes < READ_AGAIN_BYTES ? await this.#storage.disk.pinned?.read(key, each.location) : undefined;
+      const entry = record && openRecord(record, each);
+      if (typeof entry === 'object') entries.push(entry);
+      else left.push(each);
+      bytes += record?.length ?? 0;
+    }
+    if (entries.length === 0) return;
+    await keep(entries);
+    await this.#changes.run(async () => {
+      const [archive, key] = [describe(this.#storage, groupOf(id)), groupInfoKey(groupOf(id))];
+      // The archive may have been deleted meanwhile, and its number given to another one.
+      if (JSON.stringify(archive?.unread) !== JSON.stringify(unread)) return;
+      await this.#put(key, sealJson(key, { ...archive, unread: left }));
+      this.#updatePins();
     });
   }
 
@@ -90,7 +153,7 @@ export class SetAsideStore {
       for (let index = 1 as LogIndex; index <= chunks; index++) {
         const record = await getUncached(this.#storage.disk, entryKey(group, index));
         await this.#storage.gate.whenOpen();
-        if (this.#describe(group) === undefined) break;
+        if (describe(this.#storage, group) === undefined) break;
         const isWhole = record !== undefined && typeof openRecord(record, { group, index }) === 'object';
         yield { id, bytes: record?.length ?? 0, isDamaged: !isWhole };
       }
@@ -102,6 +165,7 @@ export class SetAsideStore {
     return this.#changes.run(async () => {
       await this.#storage.destroy(groupOf(id), this.#write);
       this.#listed = this.#listed.filter((archive) => archive.id !== id);
+      this.#updatePins();
     });
   }
 
@@ -109,20 +173,13 @@ export class SetAsideStore {
   deleteUnfinished(): Promise<void> {
     return this.#changes.run(async () => {
       for (const group of this.#storage.setAsideGroups()) {
-        if (this.#describe(group) === undefined) await this.#storage.destroy(group, this.#write);
+        if (describe(this.#storage, group) === undefined) await this.#storage.destroy(group, this.#write);
       }
     });
   }
 
   #describeAll(): SetAsideArchive[] {
-    return this.#storage.setAsideGroups().flatMap((group) => this.#describe(group) ?? []);
-  }
-
-  #describe(group: GroupId): SetAsideArchive | undefined {
-    const value = this.#storage.disk.getNow(groupInfoKey(group));
-    if (value === undefined) return undefined;
-    const stored = openJson(groupInfoKey(group), value) as Omit<SetAsideArchive, 'id'> | undefined;
-    return { id: group - FIRST_SET_ASIDE + 1, chunks: 0, bytes: 0, about: undefined, ...stored };
+    return this.#storage.setAsideGroups().flatMap((group) => describe(this.#storage, group) ?? []);
   }
 
   async #putChunks(group: GroupId, content: AsyncIterable<Buffer>): Promise<{ chunks: number; bytes: number }> {
@@ -148,6 +205,21 @@ export class SetAsideStore {
     batch.put(key, value);
     return this.#write(batch);
   }
+}
+
+/** Where the unread entries of all archives lie. They must be pinned before the cleaner starts. */
+export function pinnedLocations(storage: NodeStorage): Location[] {
+  return storage
+    .setAsideGroups()
+    .flatMap((group) => describe(storage, group)?.unread ?? [])
+    .map(({ location }) => location);
+}
+
+function describe({ disk }: NodeStorage, group: GroupId): SetAsideArchive | undefined {
+  const value = disk.getNow(groupInfoKey(group));
+  if (value === undefined) return undefined;
+  const stored = openJson(groupInfoKey(group), value) as Omit<SetAsideArchive, 'id'> | undefined;
+  return { id: group - FIRST_SET_ASIDE + 1, chunks: 0, bytes: 0, about: undefined, ...stored };
 }
 
 function groupOf(id: number): GroupId {

@@ -37,8 +37,10 @@ export const UPKEEP_REVIEW_MS = 1000;
 export const MAX_ERASE_PAUSE_MS = 15_000;
 /** Interval in which the tables are verified that LevelDB has merged. They take room until then. */
 export const MERGE_CHECK_MS = 1000;
-/** A read that takes longer counts as failed. A disk that is merely overloaded answers sooner. */
+/** A reader turns to another replica after this time. The wait in a queue that moves does not count. */
 export const READ_TIMEOUT_MS = 10_000;
+/** Interval in which the cleaner returns to segments that had unreadable data. */
+export const STUCK_SEGMENT_RETRY_MS = 600_000;
 /** Shortest interval between two log lines about failed reads. */
 export const READ_FAILURE_REPORT_MS = 10_000;
 /** Interval of the log lines about the progress of encrypting a store. */

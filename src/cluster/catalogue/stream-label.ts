@@ -2,6 +2,7 @@
  * The label that a node stores with each stream's data: its account, name and configuration. With it, the messages can
  * still be read after the catalogue has forgotten the stream.
  */
+import { isFailedRead } from '../../base/errors.ts';
 import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import type { StoredReplica, StreamAssignment, StreamLabel } from '../types.ts';
 import { CatalogueMachine, NO_LISTENER } from './catalogue-machine.ts';
@@ -30,7 +31,11 @@ export async function labelOldStreams(host: RaftHost): Promise<GroupId[]> {
   if (old.length === 0) return [];
   const catalogue = new CatalogueState();
   // If the catalogue is damaged, each stream gets its label when it is opened.
-  await host.stored.read(META_GROUP, () => new CatalogueMachine(catalogue, NO_LISTENER), ignore).catch(ignore);
+  await host.stored
+    .read(META_GROUP, () => new CatalogueMachine(catalogue, NO_LISTENER), ignore)
+    .catch((error: unknown) => {
+      if (isFailedRead(error) && !host.hasCutFiles) throw error;
+    });
   const labels = new Map<GroupId, StreamLabel>();
   for (const { group, groupName } of old) {
     const listed = catalogue.streamOfGroup(group);

@@ -88,15 +88,22 @@ export class MetaMember {
     this.catalogue.replace(new CatalogueState().content());
   }
 
-  /** Opens the group of a server that has never had peers. No replica can repair it, so damage is salvaged. */
+  /**
+   * Opens the group of a server that has never had peers. No replica can repair it, so damage is salvaged.
+   * @throws {StorageError} STORAGE_READ if the disk doesn't return an entry, which the next start may read
+   */
   async openAlone(logger: Logger): Promise<void> {
     const host = this.#host;
     const open = (): Promise<void> => this.open({ voters: [host.node], learners: [] });
     const isLost = !host.isStored(META_GROUP) && (await host.storedGroups()).length > 0;
-    const damage = isLost ? 'it is missing' : await damageFrom(open());
+    const damage = isLost ? 'it is missing' : await damageFrom(open(), host.hasCutFiles);
     if (damage === undefined) return;
     const added = await salvageCatalogue(host, META_GROUP_NAME);
-    logger.error({ damage, streamsFromLabels: added.map(({ name }) => name) }, 'catalogue.salvaged');
+    const groupsWithoutLabel = (await host.storedGroups()).filter((group) => host.nameOf(group) === undefined);
+    logger.error(
+      { damage, streamsFromLabels: added.map(({ name }) => name), groupsWithoutLabel },
+      'catalogue.salvaged',
+    );
     await open();
   }
 
@@ -105,7 +112,7 @@ export class MetaMember {
    * then waits for a leader or a rescue, like any damaged replica.
    */
   async reopen(founders: Members): Promise<void> {
-    if ((await damageFrom(this.open(founders))) === undefined) return;
+    if ((await damageFrom(this.open(founders), true)) === undefined) return;
     await this.open(founders, { nodes: [this.node], areMembers: false });
   }
 

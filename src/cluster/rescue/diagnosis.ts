@@ -142,6 +142,6 @@ function longest(replicas: readonly Replica[]): Replica | undefined {
   return replicas.toSorted((a, b) => compareEnds(b.end, a.end) || compareEnds(b.pagesEnd, a.pagesEnd))[0];
 }
 
-function compareEnds(a: LogEnd, b: LogEnd): number {
+export function compareEnds(a: LogEnd, b: LogEnd): number {
   return a.term - b.term || a.index - b.index;
 }

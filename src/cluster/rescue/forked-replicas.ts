@@ -50,7 +50,9 @@ export class ForkedReplicas {
 
   async #join(group: GroupId, leader: NodeId): Promise<void> {
     const { host, runtime, steps, askPatiently, isOld } = this.#options;
-    const { end, fork } = host.care(group)!.standing();
+    const { end, fork, unread } = host.care(group)!.standing();
+    // The history of its own may be in the part that the disk has not returned.
+    if (unread !== undefined) return;
     const isContinued =
       end.index === 0 ||
       isOld(leader) ||

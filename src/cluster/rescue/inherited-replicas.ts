@@ -72,7 +72,9 @@ export class InheritedReplicas {
 
   async #compare(group: GroupId, surveys: Surveys): Promise<void> {
     const { host, askPatiently } = this.#options;
-    const end = host.isStored(group) ? (await host.stored.standing(group)).end : undefined;
+    const own = host.isStored(group) ? await host.stored.standing(group) : undefined;
+    if (own?.unread !== undefined) throw new RescueObstacle(`the disk does not return the log of group ${group}`);
+    const end = own?.end;
     // Replicas that know of a loss elect no leader, and a rescue compares them.
     const [best] =
       [...surveys].find(([, survey]) => {

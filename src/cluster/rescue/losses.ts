@@ -1,7 +1,7 @@
 /**
  * Finds the replicas that a rescue discards, and has each node keep their messages as an archive. A node gives up a
  * *rival* replica, whose log the best one does not continue, and an *orphan*, which the surviving catalogue doesn't
- * assign to that node.
+ * assign to that node. It also gives up the entries behind a defect in its log, if the best one ends before them.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { GroupId } from '../../raft/index.ts';
@@ -9,7 +9,7 @@ import type { RescueLoss } from '../types.ts';
 import type { DiagnosedStream, Situation } from './situation.ts';
 import type { MessageMark, Weight } from './step-messages.ts';
 import type { Answer, Question, Step } from './steps.ts';
-import type { Surveys } from './survey.ts';
+import { standingOf, type Surveys } from './survey.ts';
 
 /** In each round of `lossOfRival`, both nodes read their whole replica. */
 const SEARCH_ROUNDS = 2;
@@ -25,6 +25,8 @@ export interface Loss extends RescueLoss {
   readonly group: GroupId;
   /** For a rival: the last message that it shares with the history that continues. */
   readonly shared: MessageMark | undefined;
+  /** See `Weighing.cutAfter`. */
+  readonly cutAfter?: number;
   readonly bytes: number;
   readonly roomBytes: number;
   readonly overdrawnBytes: number;
@@ -68,6 +70,27 @@ export async function lossesOfRivals(streams: readonly DiagnosedStream[], ask: A
   return losses;
 }
 
+export async function lossesOfCutLogs(
+  streams: readonly DiagnosedStream[],
+  surveys: Surveys,
+  ask: AskPatiently,
+): Promise<Loss[]> {
+  const losses: Loss[] = [];
+  for (const { group, best, rivals, storage } of streams) {
+    if (storage !== 'file' || best === undefined) continue;
+    const continued = standingOf(surveys.get(best)!, group)!;
+    for (const [node, survey] of surveys) {
+      const { end, term, storedThrough = 0 } = standingOf(survey, group) ?? { end: continued.end, term: 0 };
+      // Entries of a later term than the best log's last one differ from its entries at the same indexes.
+      const isCovered = !rivals.includes(node) && term <= continued.end.term;
+      const cutAfter = isCovered ? continued.end.index : end.index;
+      if (storedThrough <= cutAfter) continue;
+      losses.push({ ...lossOf(node, group, await ask(node, 'weigh', { group, cutAfter })), cutAfter });
+    }
+  }
+  return losses;
+}
+
 /**
  * Finds the last shared message by going back in time, on both sides in turn. One round is enough if the history that
  * continues was written after the other, and two are if it was written before.
@@ -100,8 +123,9 @@ export function checkRoom(losses: readonly Loss[], alternative = ', and then run
 export async function setAside(losses: readonly Loss[], ask: AskPatiently): Promise<Loss[]> {
   const done: Loss[] = [];
   for (const loss of losses) {
-    const { node, group, shared, continuing } = loss;
-    const weight = await ask(node, 'setAside', { group, shared, isOrphan: continuing === undefined });
+    const { node, group, shared, cutAfter, continuing } = loss;
+    const isOrphan = continuing === undefined && cutAfter === undefined;
+    const weight = await ask(node, 'setAside', { group, shared, cutAfter, isOrphan });
     done.push({ ...loss, ...lossOf(node, group, weight), shared });
   }
   return done;
@@ -118,8 +142,17 @@ export async function setAsideRival(rivalry: Rivalry, ask: AskPatiently): Promis
 export function reported(losses: readonly Loss[]): RescueLoss[] {
   return losses
     .filter(({ stream, setAside: count, continuing }) => count > 0 || (continuing === undefined && stream !== ''))
-    .map(({ node, account, stream, messages, lastTimestampUs, setAside: count, continuing }) => {
-      return { node, account, stream, messages, lastTimestampUs, setAside: count, continuing };
+    .map(({ node, account, stream, messages, lastTimestampUs, setAside: count, continuing, cutAfter }) => {
+      return {
+        node,
+        account,
+        stream,
+        messages,
+        lastTimestampUs,
+        setAside: count,
+        continuing,
+        ...(cutAfter !== undefined && { isCutOff: true }),
+      };
     });
 }
 

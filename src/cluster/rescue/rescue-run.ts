@@ -15,8 +15,17 @@ import { pause, type Runtime } from '../../base/runtime.ts';
 import { type GroupId, META_GROUP, type Term } from '../../raft/index.ts';
 import { MAX_META_VOTERS } from '../meta/formation-protocol.ts';
 import { RESCUE_STALL_TIMEOUT_MS, RESCUE_POLL_MS } from '../time-limits.ts';
-import { diagnose, type Diagnosis, needsNoOperator } from './diagnosis.ts';
-import { type AskPatiently, checkRoom, type Loss, lossesOfOrphans, lossesOfRivals, setAside } from './losses.ts';
+import { compareEnds, diagnose, type Diagnosis, needsNoOperator } from './diagnosis.ts';
+import {
+  type AskPatiently,
+  checkRoom,
+  type Loss,
+  lossesOfCutLogs,
+  lossesOfOrphans,
+  lossesOfRivals,
+  RescueObstacle,
+  setAside,
+} from './losses.ts';
 import {
   catalogueSource,
   type DiagnosedStream,
@@ -117,13 +126,14 @@ export class RescueRun {
       ).length;
       const awaited = hasLeader ? closed : Number.MAX_SAFE_INTEGER;
       if (awaited < fewest) [fewest, sinceMs] = [awaited, runtime.monotonicMs()];
-      // A replica that does not open at all is no better than a damaged one.
       if (awaited === 0 || runtime.monotonicMs() - sinceMs > RESCUE_STALL_TIMEOUT_MS) {
         if (!hasLeader) throw new Error('the meta group has no leader');
         const isAllowed = (stream: DiagnosedStream): boolean =>
           !isAutomatic || (stream.storage === 'file' && needsNoOperator(stream));
         const needy = new Set([...stopped, ...streams.filter(isAstray)]);
-        return [...needy].filter((stream) => isWithinReach(stream, surveys) && isAllowed(stream));
+        const chosen = [...needy].filter((stream) => isWithinReach(stream, surveys) && isAllowed(stream));
+        if (chosen.some((stream) => !isOpen(stream, surveys))) checkClosed(chosen, await look({ readsClosed: true }));
+        return chosen;
       }
       await pause(runtime, RESCUE_POLL_MS);
     }
@@ -148,7 +158,11 @@ export class RescueRun {
     const groups = new Set(stopped.map(({ group }) => group));
     const { streams, surveys } = await this.#fence([...groups]);
     const fenced = streams.filter(({ group, best }) => groups.has(group) && best !== undefined);
-    await this.#setAside(await lossesOfRivals(fenced, this.#options.askPatiently));
+    const { askPatiently } = this.#options;
+    await this.#setAside([
+      ...(await lossesOfCutLogs(fenced, surveys, askPatiently)),
+      ...(await lossesOfRivals(fenced, askPatiently)),
+    ]);
     await this.#inParallel(fenced, (stream) => {
       const { group, best, members, generation } = stream;
       return this.#appoint(group, stream, surveys, { voters: [...members, best!], learners: [], generation });
@@ -207,5 +221,20 @@ export class RescueRun {
 
   #ask<S extends Step>(node: NodeId, step: S, question: Omit<Question<S>, 'id'>): Promise<Answer<S>> {
     return this.#options.steps.ask(node, step, { ...question, id: this.#options.id } as Question<S>);
+  }
+}
+
+/** A replica that is still closed may be merely slow, so no stream continues from a worse one. @throws {RescueObstacle} */
+function checkClosed(streams: readonly DiagnosedStream[], { surveys }: Situation): void {
+  for (const { group, name, holders } of streams) {
+    const openEnds = [...surveys.values()].flatMap(({ open }) => open[group]?.end ?? []);
+    for (const node of openEnds.length > 0 ? holders : []) {
+      const closed = surveys.get(node)?.stored[group];
+      if (closed === undefined) continue;
+      if (closed.unread === undefined && openEnds.some((end) => compareEnds(end, closed.end) >= 0)) continue;
+      throw new RescueObstacle(
+        `${node} may have the best copy of ${name}, and has not opened it yet: wait, or stop ${node} to continue without it`,
+      );
+    }
   }
 }

@@ -2,29 +2,21 @@
  * Detects groups of this node that can't elect a leader, and reports why and what an operator can do. If an operator
  * could make no better choice, it starts the rescue itself.
  */
-import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { LEADERLESS_MS } from '../../base/time-limits.ts';
 import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import { isMistake } from '../link-failures.ts';
 import type { MetaEntry } from '../meta/meta-entry.ts';
-import { RESCUE_AFTER_MS, RESCUE_WATCH_MS, SURVEY_AGAIN_MS } from '../time-limits.ts';
-import { type Condition, type Diagnosis, nodesThatAre } from './diagnosis.ts';
+import { FIRST_ELECTION_MS, RESCUE_AFTER_MS, RESCUE_WATCH_MS, SURVEY_AGAIN_MS } from '../time-limits.ts';
+import { adviceFor, COMMAND, isBeingFounded, KEEPS_READING } from './advice.ts';
 import { RescueObstacle } from './losses.ts';
-import { dividedNodes, isOpen, mayRescueItself, type Situation } from './situation.ts';
+import { mayRescueItself, type Situation } from './situation.ts';
 
-const COMMAND = '"millrace server rescue"';
 const NO_OPERATOR =
   'the command needs a user of the system account: first add one to the configuration of this node, and reload it';
 const ABOUT_TO_RESCUE = 'the cluster is about to rescue itself';
 const MAX_OBSTACLES = 8;
-const STATES: readonly (readonly [Condition, string])[] = [
-  ['silent', 'no answer from'],
-  ['empty', 'empty store on'],
-  ['damaged', 'damaged data on'],
-  ['behind', 'latest writes lost on'],
-];
 
 export interface RescueWatchOptions {
   readonly host: RaftHost;
@@ -53,6 +45,8 @@ export class RescueWatch {
   #logged: string | undefined;
   #processes = '';
   #nextSurveyMs = 0;
+  /** When this node last waited for the other founders. */
+  #awaitedFoundersMs = -Infinity;
   #isLooking = false;
   #isRescuing = false;
   #timer: Timer | undefined;
@@ -111,6 +105,7 @@ export class RescueWatch {
     tick();
     const nowMs = runtime.monotonicMs();
     const groups = [...host.leaderlessGroups(), ...(host.group(META_GROUP) === undefined ? [META_GROUP] : [])];
+    if (entry.awaitedFounders() !== undefined) this.#awaitedFoundersMs = nowMs;
     const before = this.#leaderless;
     this.#leaderless = new Map(groups.map((group) => [group, before.get(group) ?? nowMs]));
     const isOverdue = (sinceMs: number): boolean => nowMs - sinceMs >= LEADERLESS_MS;
@@ -133,9 +128,13 @@ export class RescueWatch {
       if (processes !== this.#processes) throw new Error('the nodes have changed');
       const isAutomatic = mayRescueItself(situation);
       const remedy = isAutomatic ? (this.#obstacle ?? ABOUT_TO_RESCUE) : undefined;
-      this.#conclude(adviceFor(situation, remedy), remedy !== ABOUT_TO_RESCUE);
-      if (this.#needsOperator) this.#nextSurveyMs = runtime.monotonicMs() + SURVEY_AGAIN_MS;
       const nowMs = runtime.monotonicMs();
+      const electingMs = nowMs - Math.max(this.#awaitedFoundersMs, this.#leaderless.get(META_GROUP) ?? nowMs);
+      const isTooEarly = isBeingFounded(situation) && electingMs < FIRST_ELECTION_MS;
+      const advice = isTooEarly ? new Map<GroupId, string>() : adviceFor(situation, remedy);
+      const mayPass = [...advice.values()].every((text) => text.endsWith(KEEPS_READING));
+      this.#conclude(advice, remedy !== ABOUT_TO_RESCUE && !mayPass);
+      if (this.#needsOperator) this.#nextSurveyMs = nowMs + SURVEY_AGAIN_MS;
       const isDue = [...this.#advice.keys()].some(
         (id) => nowMs - (this.#leaderless.get(id) ?? nowMs) >= RESCUE_AFTER_MS,
       );
@@ -169,36 +168,4 @@ export class RescueWatch {
     if (advice !== undefined && advice !== this.#logged) this.#options.logger.warn({ ...fields, advice }, event);
     this.#logged = advice;
   }
-}
-
-/** The advice for each group that can't elect, the meta group first. `remedy`: undefined if that is a command. */
-function adviceFor(situation: Situation, remedy: string | undefined): Map<GroupId, string> {
-  const { meta, stopped, surveys, silent } = situation;
-  const [advice, divided] = [new Map<GroupId, string>(), dividedNodes(situation)];
-  const add = (group: GroupId, diagnosis: Diagnosis): void => {
-    const missing = [...new Set([...silent, ...nodesThatAre('silent', diagnosis)])];
-    const state = stateOf(diagnosis, divided);
-    advice.set(group, `too few replicas may vote (${state}); ${remedy ?? remedyFor(diagnosis, missing)}`);
-  };
-  if (!meta.canElect) add(META_GROUP, meta);
-  for (const stream of stopped) {
-    const startsAgain = stream.storage === 'memory' && nodesThatAre('silent', stream).length === 0;
-    if (isOpen(stream, surveys) && !startsAgain) add(stream.group, stream);
-  }
-  return advice;
-}
-
-function stateOf(diagnosis: Diagnosis, divided: readonly NodeId[]): string {
-  const parts = STATES.flatMap(([condition, text]) => {
-    const nodes = nodesThatAre(condition, diagnosis);
-    return nodes.length === 0 ? [] : [`${text} ${nodes.join(', ')}`];
-  });
-  if (divided.length > 0) parts.push(`another history on ${divided.join(', ')}`);
-  return parts.join('; ') || 'their logs name other members';
-}
-
-function remedyFor(diagnosis: Diagnosis, silent: readonly string[]): string {
-  if (silent.length > 0) return `start ${silent.join(', ')}, or run ${COMMAND} if their disks are lost`;
-  if (nodesThatAre('empty', diagnosis).length > 0) return `mount the right disks, or run ${COMMAND} if they are lost`;
-  return `run ${COMMAND}`;
 }

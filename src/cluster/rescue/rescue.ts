@@ -18,6 +18,7 @@ import {
   type AskPatiently,
   checkRoom,
   type Loss,
+  lossesOfCutLogs,
   lossesOfOrphans,
   lossesOfRivals,
   RescueObstacle,
@@ -194,7 +195,11 @@ export class ClusterRescue implements Rescue {
     const isMixed = orphans.length > 0 || [meta, ...stopped].some(({ losers }) => losers.length > 0);
     if (old !== undefined && isMixed) throw this.#tooOld(old);
     const ask = this.#askingPatiently(nodes, id);
-    const losses = [...(await lossesOfOrphans(situation, ask)), ...(await lossesOfRivals(stopped, ask))];
+    const losses = [
+      ...(await lossesOfOrphans(situation, ask)),
+      ...(await lossesOfRivals(stopped, ask)),
+      ...(await lossesOfCutLogs(stopped, surveys, ask)),
+    ];
     checkRoom(losses);
     return losses;
   }

@@ -9,7 +9,7 @@ import type { Appointment, GroupId, LogEnd, Standing } from '../../raft/index.ts
 export type Claimed<T = object> = T & { readonly id: string };
 
 export interface StepQuestions {
-  /** `readsClosed`: also asks for the standing of groups that are not open. */
+  /** `readsClosed`: also asks for the standing of groups that are not open, and has cut logs read again. */
   readonly survey: { readonly id?: string | undefined; readonly readsClosed?: boolean };
   readonly catalogue: { readonly id?: string | undefined };
   readonly match: { readonly id?: string | undefined; readonly ends: readonly GroupEnd[] };
@@ -58,6 +58,8 @@ export interface Weighing {
   readonly group: GroupId;
   /** Asks for the newest message that is no later than this. */
   readonly untilUs?: number | undefined;
+  /** Asks only for the entries after this index, which a defect has cut off from the log. */
+  readonly cutAfter?: number | undefined;
   /** Such a message of the history that continues. */
   readonly shared?: MessageMark | undefined;
 }
@@ -65,6 +67,8 @@ export interface Weighing {
 export interface GivingUp {
   /** True if the whole replica goes. Otherwise it is opened again, to be discarded. */
   readonly isOrphan: boolean;
+  /** See `Weighing.cutAfter`. The replica then stays open. */
+  readonly cutAfter?: number | undefined;
   /** Only the messages after this one are set aside. */
   readonly shared?: MessageMark | undefined;
 }

@@ -3,6 +3,7 @@
  * catalogue assigns each stream.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { isFailedRead } from '../../base/errors.ts';
 import type { GroupId, LogEnd, RaftHost, Standing } from '../../raft/index.ts';
 import { type CatalogueState, holdersOf } from '../catalogue/catalogue-state.ts';
 import type { MetaEntry } from '../meta/meta-entry.ts';
@@ -29,6 +30,7 @@ export class Surveyor {
 
   async survey(entry: MetaEntry, asked: { leadsMeta: boolean; readsClosed: boolean }): Promise<NodeSurvey> {
     const host = this.#host;
+    if (asked.readsClosed) await Promise.all(Array.from(host.groups(), ({ id }) => host.care(id)!.readAgain()));
     const stored: Record<GroupId, Standing> = {};
     for (const group of asked.readsClosed ? await host.storedGroups() : []) {
       const standing = await this.#standingOfClosed(group);
@@ -49,7 +51,7 @@ export class Surveyor {
     const care = this.#host.care(group);
     const entry = care
       ? care.entryAt(end.index)
-      : await this.#host.stored.entryAt(group, end.index).catch(() => undefined);
+      : await this.#host.stored.entryAt(group, end.index).catch(nothingUnlessUnread);
     if (entry === undefined) return 'unknown';
     return isSameEnd(entry, end) ? 'has' : 'differs';
   }
@@ -59,8 +61,15 @@ export class Surveyor {
     const { stored } = this.#host;
     if (stored.describe(group)?.storage !== 'file') return undefined;
     if (!this.#standings.has(group)) this.#standings.set(group, stored.standing(group));
-    return this.#standings.get(group)!.catch(() => undefined);
+    const standing = this.#standings.get(group)!;
+    standing.catch(() => this.#standings.delete(group));
+    return standing.catch(nothingUnlessUnread);
   }
+}
+
+/** A replica that the disk has not returned may be the best one, so the survey must fail rather than leave it out. */
+function nothingUnlessUnread(error: unknown): undefined {
+  if (isFailedRead(error)) throw error;
 }
 
 export function isSameEnd(a: LogEnd, b: LogEnd): boolean {

@@ -4,6 +4,7 @@ import { type HeldGroups, labelOf } from '../../cluster/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { SalvageReport } from '../../stream/index.ts';
 import { closedStream, type ClosedStreamParts } from './closed-stream.ts';
+import type { SetAside } from './set-aside.ts';
 
 export interface DamagedStream {
   readonly group: GroupId;
@@ -15,8 +16,10 @@ export interface DamagedStream {
 export class DamagedStreams {
   readonly #groups: HeldGroups;
   readonly #parts: ClosedStreamParts;
+  readonly #setAside: SetAside;
 
-  constructor(groups: HeldGroups, parts: ClosedStreamParts) {
+  constructor(groups: HeldGroups, setAside: SetAside, parts: ClosedStreamParts) {
+    this.#setAside = setAside;
     this.#groups = groups;
     this.#parts = parts;
   }
@@ -27,14 +30,19 @@ export class DamagedStreams {
       .map(({ assignment: { group, account, name }, damage }) => ({ group, account, stream: name, damage }));
   }
 
-  /** Resolves with undefined if no such group is damaged. */
-  async salvage(id: number): Promise<SalvageReport | undefined> {
+  /** Resolves with undefined if no such group is damaged. `isWhole`: another reading has found it intact. */
+  async salvage(id: number): Promise<(SalvageReport & { readonly isWhole?: true }) | undefined> {
     const found = this.list().find(({ group }) => group === id);
     if (found === undefined) return undefined;
-    return this.#groups.salvage(found.group, (assignment, handle) => {
-      const label = labelOf(assignment);
-      const origin = { ...label, config: assignedConfig(label) };
-      return closedStream(this.#parts, origin, handle).stream;
-    });
+    const report = await this.#groups.salvage(
+      found.group,
+      (assignment, handle) => {
+        const label = labelOf(assignment);
+        const origin = { ...label, config: assignedConfig(label) };
+        return closedStream(this.#parts, origin, handle).stream;
+      },
+      (replica, indexes) => this.#setAside.addUnread(replica, indexes),
+    );
+    return report ?? { messages: 0, consumers: 0, lost: '', exactThrough: 0, renumbered: 0, isWhole: true };
   }
 }

@@ -1,6 +1,7 @@
 /**
  * Turns the messages of a replica that a rescue discards into an archive, and keeps it until an operator deletes it.
- * The archive is that of an ordinary backup, before compression.
+ * The archive is that of an ordinary backup, before compression. Entries that the disk doesn't return are kept where
+ * they lie, and get an archive of their own when it does.
  */
 import { ArchiveWriter, type WrittenMessage } from '../../archive/index.ts';
 import {
@@ -14,11 +15,12 @@ import { lowerBound } from '../../base/lower-bound.ts';
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { StorageError } from '../../base/errors.ts';
 import { logSentence } from '../../base/logger.ts';
+import type { Timer } from '../../base/runtime.ts';
 import { Semaphore } from '../../base/semaphore.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import type { MessageMark, RescueListener, StoredReplica, Weight } from '../../cluster/index.ts';
 import type { ConsumerSet } from '../../consumer/index.ts';
-import type { GroupHandle, RaftHost, StateMachine } from '../../raft/index.ts';
+import type { Entry, GroupHandle, LogIndex, RaftHost, StateMachine } from '../../raft/index.ts';
 import {
   LoggedMessages,
   type StreamConfig,
@@ -26,6 +28,7 @@ import {
   type StreamInstance,
   type StreamState,
 } from '../../stream/index.ts';
+import { UNREAD_ASIDE_RETRY_MS } from '../time-limits.ts';
 import { closedStream, type ClosedStreamParts } from './closed-stream.ts';
 
 /** The archive is written in batches of about this size. */
@@ -45,15 +48,20 @@ export interface SetAsideItem {
   readonly setAsideUs: number;
   readonly bytes: number;
   readonly chunks: number;
+  /** The number of further log entries that are kept, and that the disk has not returned so far. */
+  readonly unreadEntries?: number;
 }
 
 interface About extends Omit<SetAsideItem, 'id' | 'bytes' | 'chunks'> {
   /** Equal if the same data is set aside again, because a node crashed before it had given it up. */
   readonly fingerprint: string;
+  /** The origin of the unread entries, if there are any. */
+  readonly replica?: StoredReplica;
   /** As `backup.json` has them. */
   readonly head: { readonly config: object; readonly state: object; readonly created?: string | undefined };
 }
 
+type LoggedMessage = WrittenMessage & { readonly start: number };
 type Asked = Parameters<RescueListener['weigh']>[1];
 
 /** A replica while it is being read. */
@@ -66,6 +74,7 @@ interface Content {
   readonly newest?: MessageMark | undefined;
   /** Describes the messages that `read` yields. */
   readonly unshared: StreamState;
+  readonly unread?: readonly LogIndex[];
   consumers(): readonly (readonly [name: string, json: object])[];
   read(): AsyncIterable<WrittenMessage> | Iterable<WrittenMessage>;
 }
@@ -81,6 +90,7 @@ export class SetAside {
   readonly #options: SetAsideOptions;
   /** Each reading holds a second index of its stream in memory. */
   readonly #readings = new Semaphore(1);
+  #nextReading: Timer | undefined;
 
   constructor(options: SetAsideOptions) {
     this.#options = options;
@@ -90,12 +100,13 @@ export class SetAside {
     // The storage reports its own failures.
     this.#options.host.setAside.deleteUnfinished().catch(() => undefined);
     for (const item of this.list()) this.#log(item);
+    this.#readAgainLater();
   }
 
   list(): SetAsideItem[] {
-    return this.#options.host.setAside.list().map(({ about, ...archive }) => {
-      const { fingerprint: _, head: __, ...shown } = (about as About | undefined) ?? {};
-      return { ...UNKNOWN, ...shown, ...archive };
+    return this.#options.host.setAside.list().map(({ about, unread = [], ...archive }) => {
+      const { fingerprint: _, head: __, replica: ___, ...shown } = (about as About | undefined) ?? {};
+      return { ...UNKNOWN, ...shown, ...archive, ...(unread.length > 0 && { unreadEntries: unread.length }) };
     });
   }
 
@@ -126,28 +137,73 @@ export class SetAside {
    * even an empty one. The group must not be open. @throws if the disk is too full
    */
   add(replica: StoredReplica, shared: MessageMark | undefined): Promise<Weight> {
-    const { host, runtime } = this.#options;
-    return this.#read(replica, { shared }, async (content) => {
-      const weight = this.#weightOf(replica, content);
-      const { messages, firstSeq, lastSeq, lastTimestampUs } = content.unshared;
-      const fingerprint = [replica.groupName, firstSeq, lastSeq, lastTimestampUs, content.appliedIndex].join();
-      const isKept = host.setAside
-        .list()
-        .some(({ about }) => (about as About | undefined)?.fingerprint === fingerprint);
-      if (isKept || (messages === 0 && shared !== undefined)) return weight;
-      const state = streamStateJson(content.unshared, {});
-      const created = replica.label && formatRfc3339(replica.label.createdUs);
-      const head = { config: archivedConfigJson(content.config), state, created };
-      const facts = { account: weight.account, stream: weight.stream, messages, firstSeq, lastSeq, lastTimestampUs };
-      const about: About = { ...facts, setAsideUs: runtime.wallUs(), fingerprint, head };
-      await host.setAside.add(archiveOf(content, state), about);
-      this.#log(this.list().at(-1)!);
-      return weight;
-    });
+    return this.#read(replica, { shared }, (content) => this.#store(replica, content, shared === undefined));
   }
 
-  #log({ id, account, stream, messages }: SetAsideItem): void {
-    const text = `${messages} messages of ${stream} are set aside; see "millrace server set-aside ls"`;
+  /** Sets aside the entries after `cutAfter`, which a defect has cut off from the replica's log. */
+  addCutOff(replica: StoredReplica, cutAfter: number): Promise<Weight> {
+    return this.#read(replica, { cutAfter }, (content) => this.#store(replica, content));
+  }
+
+  /** Sets aside entries that the disk doesn't return. */
+  async addUnread(replica: StoredReplica, indexes: readonly LogIndex[]): Promise<void> {
+    await this.#store(replica, await contentOfEntries(() => indexes, replica));
+  }
+
+  #readAgainLater(): void {
+    const { runtime, logger } = this.#options;
+    if (this.#nextReading !== undefined || this.list().every((item) => item.unreadEntries === undefined)) return;
+    this.#nextReading = runtime.after(UNREAD_ASIDE_RETRY_MS, () => {
+      this.#readAgain().catch((error: unknown) => {
+        logger.debug({ reason: String(error) }, 'setAside.notReadAgain');
+      });
+    });
+    this.#nextReading.unref?.();
+  }
+
+  async #readAgain(): Promise<void> {
+    const { setAside } = this.#options.host;
+    try {
+      for (const archive of setAside.list()) {
+        await setAside.readAgain(archive, async (entries) => {
+          const replica = (archive.about as About).replica!;
+          await this.#store(replica, await contentOfEntries(() => entries, replica));
+        });
+      }
+    } finally {
+      this.#nextReading = undefined;
+      this.#readAgainLater();
+    }
+  }
+
+  async #store(replica: StoredReplica, content: Content, keepsEmpty = false): Promise<Weight> {
+    const { host, runtime } = this.#options;
+    const unread = (content.unread ?? []).map((index) => ({ group: replica.group, index }));
+    const weight = this.#weightOf(replica, content);
+    const { messages, firstSeq, lastSeq, lastTimestampUs } = content.unshared;
+    const fingerprint = [replica.groupName, firstSeq, lastSeq, lastTimestampUs, content.appliedIndex].join();
+    const isKept = host.setAside.list().some(({ about }) => (about as About | undefined)?.fingerprint === fingerprint);
+    if (isKept || (messages === 0 && unread.length === 0 && !keepsEmpty)) return weight;
+    const state = streamStateJson(content.unshared, {});
+    const created = replica.label && formatRfc3339(replica.label.createdUs);
+    const head = { config: archivedConfigJson(content.config), state, created };
+    const facts = { account: weight.account, stream: weight.stream, messages, firstSeq, lastSeq, lastTimestampUs };
+    const about: About = {
+      ...facts,
+      setAsideUs: runtime.wallUs(),
+      fingerprint,
+      head,
+      ...(unread.length > 0 && { replica }),
+    };
+    await host.setAside.add(archiveOf(content, state), about, unread);
+    this.#log(this.list().at(-1)!);
+    this.#readAgainLater();
+    return weight;
+  }
+
+  #log({ id, account, stream, messages, unreadEntries }: SetAsideItem): void {
+    const unread = unreadEntries === undefined ? '' : ` and ${unreadEntries} unreadable entries`;
+    const text = `${messages} messages${unread} of ${stream} are set aside; see "millrace server set-aside ls"`;
     this.#options.logger.error({ ...logSentence(text), id, account, stream, messages }, 'stream.setAside');
   }
 
@@ -160,21 +216,21 @@ export class SetAside {
     };
   }
 
-  #read<T>(
-    { group, groupName, label }: StoredReplica,
-    asked: Asked,
-    use: (content: Content) => Promise<T>,
-  ): Promise<T> {
+  #read<T>(replica: StoredReplica, asked: Asked, use: (content: Content) => Promise<T>): Promise<T> {
     const { host } = this.#options;
+    const { group, groupName, label } = replica;
+    const { cutAfter } = asked;
     const { account = '', createdUs = NO_TIME } = label ?? {};
     const config = label === undefined ? configWithoutLimits(groupName) : assignedConfig(label);
     let made: ReturnType<typeof closedStream> | undefined;
     const create = (handle: GroupHandle): StateMachine & StreamInstance & StreamIndex =>
       (made = closedStream(this.#options, { account, createdUs, config }, handle)).stream;
     return this.#readings.run(async () => {
+      if (cutAfter !== undefined)
+        return use(await contentOfEntries(() => host.stored.entriesAfter(group, cutAfter), replica));
       const logged = new LoggedMessages();
       if (label === undefined) await host.stored.read(group, () => logged, ignore);
-      if (label === undefined && !logged.hasCheckpoint) return use(contentOfLog(logged, config));
+      if (label === undefined && !logged.hasCheckpoint) return use(await contentOfLog(() => logged.messages(), config));
       return host.stored.read(group, create, (stream) => use(contentOfStream(stream, made!.consumers, asked)));
     });
   }
@@ -207,9 +263,37 @@ function contentOfStream(
   };
 }
 
-function contentOfLog(logged: LoggedMessages, config: StreamConfig): Content {
+/** Entries without those before them can't be applied, so their messages are taken as `LoggedMessages` takes them. */
+async function contentOfEntries(
+  entries: () => AsyncIterable<Entry | LogIndex> | Iterable<Entry | LogIndex>,
+  { label, groupName }: StoredReplica,
+): Promise<Content> {
+  let first: { readonly unread: readonly LogIndex[]; readonly appliedIndex: number } | undefined;
+  async function* read(): AsyncIterable<LoggedMessage> {
+    const found = { unread: [] as LogIndex[], appliedIndex: 0 };
+    let seq = 0;
+    for await (const entry of entries()) {
+      found.appliedIndex = typeof entry === 'number' ? entry : entry.index;
+      const logged = new LoggedMessages();
+      if (typeof entry === 'number') found.unread.push(entry);
+      else if (entry.kind === 'normal') logged.apply([entry]);
+      for (const message of logged.messages()) yield { ...message, seq: ++seq };
+    }
+    first ??= found;
+    // The archive is described by the first reading, and filled by the second.
+    if (found.unread.join() !== first.unread.join())
+      throw new StorageError('STORAGE_READ', 'reads of the disk fail on and off; try again');
+  }
+  const content = await contentOfLog(read, configWithoutLimits(label?.name ?? groupName));
+  return { ...content, ...first };
+}
+
+async function contentOfLog(
+  read: () => AsyncIterable<LoggedMessage> | Iterable<LoggedMessage>,
+  config: StreamConfig,
+): Promise<Content> {
   const sum = { messages: 0, bytes: 0, firstTimestampUs: NO_TIME, lastTimestampUs: NO_TIME };
-  for (const { start, end, timestampUs } of logged.messages()) {
+  for await (const { start, end, timestampUs } of read()) {
     sum.messages++;
     sum.bytes += end - start;
     sum.firstTimestampUs ||= timestampUs as TimestampUs;
@@ -218,7 +302,7 @@ function contentOfLog(logged: LoggedMessages, config: StreamConfig): Content {
   const seqs = { firstSeq: Math.min(1, sum.messages) as Seq, lastSeq: sum.messages as Seq };
   const unshared = { ...sum, ...seqs, numSubjects: 0, numDeleted: 0, consumerCount: 0 };
   const { messages } = sum;
-  return { config, appliedIndex: 0, messages, unshared, consumers: () => [], read: () => logged.messages() };
+  return { config, appliedIndex: 0, messages, unshared, consumers: () => [], read };
 }
 
 function ignore(): void {

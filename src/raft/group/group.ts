@@ -27,6 +27,7 @@ import { LeaderContact } from './leader-contact.ts';
 import { MessageUrgency } from './message-urgency.ts';
 import type { AppendEntries, PeerMessage } from '../messages.ts';
 import { loadEntries } from './record-access.ts';
+import { CutLog } from './repair/cut-log.ts';
 import { ForkStatus, type Loss } from './repair/fork-status.ts';
 import { GroupRepair } from './repair/group-repair.ts';
 import { ReplicaCondition } from './replica-condition.ts';
@@ -62,6 +63,8 @@ export class Group implements HandledGroup, GroupForUpkeep {
   readonly feed: FollowerFeed;
   readonly condition = new ReplicaCondition();
   readonly forkStatus: ForkStatus;
+  /** Set if the start could not follow the stored log to its end, until the log changes. */
+  cutLog: CutLog | undefined;
   readonly #host: GroupHost<Group>;
   readonly #logger: Logger;
   #core: RaftCore;
@@ -182,11 +185,68 @@ export class Group implements HandledGroup, GroupForUpkeep {
     this.#host.markDirty(this);
   }
 
+  /** Call it before `start`, if the log was cut. `read` recovers the group once more, and changes nothing. */
+  keepReading(cause: RecoveredGroup['cut'], read: () => Promise<RecoveredGroup>): void {
+    if (cause === 'unreadable') this.#logger.warn({ index: this.#core.lastIndex + 1 }, 'group.waitsForDisk');
+    const nextWrite = (): Promise<void> =>
+      new Promise((resolve) => {
+        this.put(() => undefined, resolve);
+      });
+    this.cutLog = new CutLog({
+      runtime: this.#host.runtime,
+      cause,
+      hasCutFiles: this.storage.node.hasCutFiles,
+      read,
+      pendingWrite: () => (this.takesInputs && (this.#disk.isWriting || this.#disk.hasWork) ? nextWrite() : undefined),
+      adopt: (found) => this.#adopt(found),
+      failed: (error) => {
+        if (this.isInUse) this.#host.readFailed(error);
+      },
+    });
+  }
+
+  /** No leader has been heard since the start, so the state machine is still at the checkpoint. */
+  #adopt({ state, cut, isDamaged, repairing: hasLoss }: RecoveredGroup): boolean {
+    const { lastIndex, snapshotIndex, hardState } = this.#core;
+    const { index } = state.log.at(-1) ?? state.snapshot;
+    if (this.isReplacing || state.snapshot.index !== snapshotIndex || index < lastIndex) return false;
+    this.condition.noteOfLog(isDamaged ? 'damage' : 'readWhole');
+    if (hasLoss && !this.storage.repairing) this.perform(this.#repair.mark());
+    if (index === lastIndex && cut !== undefined) return true;
+    this.#core = this.#makeCore({
+      kind: 'recovered',
+      state: state.hardState.term > hardState.term ? state : { ...state, hardState },
+      repairing: hasLoss || cut !== undefined || this.storage.repairing,
+    });
+    if (this.#core.currentTerm > this.storage.term) this.#effects.hardState = this.#core.hardState;
+    this.forkStatus.reopenedAt(this.#core.lastEntry);
+    this.#logger.info({ index, isWhole: cut === undefined }, 'group.readAgain');
+    this.condition.note('load');
+    this.start();
+    return true;
+  }
+
+  /** The entries after the cut are about to be overwritten, so a restart must no longer take the log for whole. */
+  giveUpCutEntries(): void {
+    const wasUnread = this.cutLog?.unread !== undefined;
+    this.cutLog?.end();
+    this.cutLog = undefined;
+    if (!wasUnread) return;
+    this.#logger.error({ defects: [`the disk does not return entry ${this.#core.lastIndex + 1}`] }, 'group.damaged');
+    this.#host.damageFound(1);
+    this.#host.metrics.recordRepaired();
+    this.condition.noteOfLog('doubt');
+    this.put((batch) => {
+      if (this.#core.repairing) this.storage.setRepairing(batch, true);
+    });
+  }
+
   /**
    * Replaces the state with what is left: the valid part of the log, the persistent pages (`withPages`), or nothing.
    */
   async #reloadState(withPages: boolean): Promise<void> {
     this.condition.note('load');
+    this.cutLog?.end();
     // A checkpoint that a leader offers meanwhile would share its version with the one made from the persistent pages.
     this.#checkpoints.receiver.giveUp();
     this.#contact.forget();
@@ -301,7 +361,10 @@ export class Group implements HandledGroup, GroupForUpkeep {
   }
 
   receive(message: PeerMessage): void {
-    if (this.#protectsLogFrom(message)) return;
+    if (this.#mayChangeLog(message)) {
+      if (this.#protectsLogFrom(message.from)) return;
+      if (this.cutLog !== undefined) this.giveUpCutEntries();
+    }
     if (message.kind === 'appendEntries') {
       this.#receiveEntries(message);
       return;
@@ -317,8 +380,12 @@ export class Group implements HandledGroup, GroupForUpkeep {
   }
 
   /** A leader of an earlier term changes no log, and is told that it was replaced. */
-  #protectsLogFrom({ kind, from, term }: PeerMessage): boolean {
-    if ((kind !== 'appendEntries' && kind !== 'installSnapshot') || term < this.#core.currentTerm) return false;
+  #mayChangeLog({ kind, term }: PeerMessage): boolean {
+    return (kind === 'appendEntries' || kind === 'installSnapshot') && term >= this.#core.currentTerm;
+  }
+
+  #protectsLogFrom(from: NodeId): boolean {
+    if (this.cutLog?.ignoresLeaders === true) return true;
     // The core still has the log that is being discarded. It would acknowledge those entries, and append to them.
     if (this.condition.state === 'discarding') return true;
     // See `GroupCare.ignoredLeader`.
@@ -684,6 +751,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
   close(): void {
     if (!this.isInUse) return;
     this.condition.close();
+    this.cutLog?.end();
     this.handle.close();
     this.feed.close();
     this.#checkpoints.sender.stop();

@@ -43,6 +43,8 @@ export type LogEvent =
   | 'damage'
   /** A rescue has given the log up, with its damage. */
   | 'voided'
+  /** A second reading has found no damage. */
+  | 'readWhole'
   /** The replica counts towards the quorum, which means that any repair has ended. */
   | 'counts'
   /** The replica has applied everything that a leader had committed. */
@@ -52,7 +54,7 @@ export type LogEvent =
 const NEXT_LOG: Record<LogCondition, Partial<Record<LogEvent, LogCondition>>> = {
   whole: { doubt: 'mayLackEnd', damage: 'damaged' },
   mayLackEnd: { damage: 'damaged', caughtUp: 'whole' },
-  damaged: { voided: 'mayLackEnd', counts: 'whole', caughtUp: 'whole' },
+  damaged: { voided: 'mayLackEnd', readWhole: 'mayLackEnd', counts: 'whole', caughtUp: 'whole' },
 };
 
 export class ReplicaCondition {

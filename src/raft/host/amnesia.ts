@@ -82,7 +82,13 @@ export class Amnesia {
     recovered: RecoveredGroup | undefined,
     membership: Membership,
   ): CoreOptions['state'] {
-    if (recovered !== undefined) return { kind: 'recovered', state: recovered.state, repairing: recovered.repairing };
+    if (recovered !== undefined) {
+      return {
+        kind: 'recovered',
+        state: recovered.state,
+        repairing: recovered.repairing || recovered.cut !== undefined,
+      };
+    }
     const others = membership.voters.filter((voter) => voter !== this.#node);
     const joins = membership.voters.length === 0;
     if (joins || (this.mayHaveHeld(id) && others.length > 0)) {

@@ -21,6 +21,8 @@ export class DamageReport {
   #doubted = new IndexRanges();
   #lastFindingMs = -Infinity;
   #lastLineMs = -Infinity;
+  /** When a read was last seen hanging. */
+  #hungMs = -Infinity;
   /** True if the last `flush` has logged a repair. */
   #hasLoggedRepair = false;
 
@@ -86,7 +88,7 @@ export class DamageReport {
 
   /** Names the messages that are neither repaired nor lost, once, with the command that gives them up. */
   stillUnreadable(entries: IndexRanges): void {
-    const { id: group, machine, members } = this.#group;
+    const { id: group, machine, members, storage } = this.#group;
     const waitedMs = this.#runtime.monotonicMs() - this.#lastFindingMs;
     const report = (reported: IndexRanges, fields: object, event: string): void => {
       const news = entries.without(reported).lowest(MAX_REPORTED);
@@ -95,6 +97,9 @@ export class DamageReport {
       if (content !== undefined) this.#logger.error({ group, ...content, ...fields }, event);
     };
     if (waitedMs > REPAIR_AGAIN_MS) report(this.#overdue, {}, 'messages.unreadable');
+    // A disk that has not answered yet has lost nothing.
+    if (storage.node.disk.hasHangingRead === true) this.#hungMs = this.#runtime.monotonicMs();
+    if (this.#runtime.monotonicMs() - this.#hungMs < LASTING_FAILURE_MS) return;
     // No peer can help, so the operator should look for a backup before that expires. Readers still wait.
     if (members.isAlone && waitedMs > LASTING_FAILURE_MS) report(this.#doubted, { isCertain: false }, 'messages.lost');
   }

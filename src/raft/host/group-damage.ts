@@ -331,6 +331,8 @@ export class GroupDamage {
     this.#host.metrics.recordRepaired(entries.size);
     this.#report.repaired(entries);
     this.#group.upkeep.repaired(entries);
+    // The core may have failed to load these entries, and a resting group has no other reason to try again.
+    if (entries.highest > this.#group.lastApplied) this.#group.step({ kind: 'canApply' });
     this.#requestSoon();
   }
 

@@ -3,7 +3,7 @@
  * its stored records, and the steps of a rescue.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { UnavailableError } from '../../base/errors.ts';
+import { StorageError, UnavailableError } from '../../base/errors.ts';
 import { nextSlice } from '../../base/slices.ts';
 import { VOTE_LEAP } from '../core/member-state.ts';
 import { isJoint } from '../core/membership.ts';
@@ -33,11 +33,14 @@ export class GroupMaintainer implements GroupCare {
   }
 
   standing(): Standing {
-    const { core, storage, condition, forkStatus, mayVote } = this.#group;
+    const { core, storage, condition, forkStatus, mayVote, cutLog } = this.#group;
+    const unread = cutLog?.unread;
+    const isCut =
+      unread !== undefined || (core.repairing && storage.staged === undefined && storage.top > core.lastIndex);
     const { membership, hardState } = core;
     const { index, term } = storage.persistent.point;
     return {
-      condition: !core.repairing ? 'whole' : condition.log === 'damaged' ? 'damaged' : 'behind',
+      condition: !core.repairing ? 'whole' : condition.log === 'damaged' || unread !== undefined ? 'damaged' : 'behind',
       end: this.entryAt(core.lastIndex)!,
       pagesEnd: { index, term },
       term: Math.max(hardState.term, hardState.voteFloor) as Term,
@@ -46,7 +49,13 @@ export class GroupMaintainer implements GroupCare {
       mayCampaign: mayVote && core.mayCampaign,
       awaitsMajority: core.awaitsMajority,
       fork: storage.isForked ? forkStatus.fork : undefined,
+      ...(unread && { unread }),
+      ...(isCut && { storedThrough: storage.top }),
     };
+  }
+
+  async readAgain(): Promise<void> {
+    await this.#group.cutLog?.readAgain();
   }
 
   get ignoredLeader(): NodeId | undefined {
@@ -67,7 +76,10 @@ export class GroupMaintainer implements GroupCare {
     const { core, storage, lastApplied } = this.#group;
     for (let index = (lastApplied + 1) as LogIndex; index <= core.lastIndex; index++) {
       const entry = core.cachedEntry(index) ?? (await storage.readEntry(index));
-      if (entry === undefined) return;
+      if (entry === undefined) {
+        if (await storage.cold.isProvenBad(index)) return;
+        throw new StorageError('STORAGE_READ', `group ${storage.group}: the disk does not return entry ${index}`);
+      }
       if (entry.kind === 'normal') yield entry;
     }
   }
@@ -122,6 +134,7 @@ export class GroupMaintainer implements GroupCare {
     if (group.core.currentTerm > latestTerm + VOTE_LEAP) return;
     await group.prepareToLead();
     if (group.isReplacing) throw new UnavailableError('closed', `group ${group.id}: its state is being replaced`);
+    group.giveUpCutEntries();
     group.condition.noteOfLog('doubt');
     const membership = makeMembership(members);
     this.#host.logger.warn({ group: group.id, ...group.core.lastEntry, voters: membership.voters }, 'group.appointed');
@@ -131,6 +144,9 @@ export class GroupMaintainer implements GroupCare {
 
   continueAlone(): void {
     const { id, core } = this.#group;
+    // Only an operator gives up entries that the disk may still return.
+    if (this.#group.cutLog?.unread !== undefined) return;
+    this.#group.giveUpCutEntries();
     this.#host.logger.warn({ group: id, ...core.lastEntry }, 'group.goesOnAlone');
     const membership = makeMembership({ voters: [this.#host.node], generation: core.membership.generation });
     this.#group.step({ kind: 'appoint', membership, afterTerm: core.currentTerm });

@@ -299,7 +299,7 @@ export class Host implements RaftHost, GroupHost<Group> {
         storage.putInfo(batch, { name, storage: options.storage, membership, ...info, label });
       }
       if (recovered === undefined) storage.putHardState(batch, INITIAL_HARD_STATE);
-      if (group.core.repairing) storage.setRepairing(batch, true);
+      if (group.core.repairing && recovered?.repairing !== false) storage.setRepairing(batch, true);
     });
     const silentSinceMs = recovered && this.#unopened.silentSinceMs(options.id);
     const damage = await group.restore(recovered).catch((error: unknown) => {
@@ -308,6 +308,8 @@ export class Host implements RaftHost, GroupHost<Group> {
     });
     // Before its start: whoever hears of the group's first status must find the group here.
     this.#groups.set(options.id, group);
+    if (recovered?.cut !== undefined)
+      group.keepReading(recovered.cut, () => this.stored.recover(options.id, options.others));
     group.start(silentSinceMs, damage);
     if (recovered !== undefined) this.#firstElections.add(group);
     this.#meet(group.members.relatives);
@@ -370,6 +372,10 @@ export class Host implements RaftHost, GroupHost<Group> {
 
   *leaderlessGroups(): Iterable<GroupId> {
     for (const { id, core } of this.#groups.values()) if (core.leader === undefined || core.awaitsMajority) yield id;
+  }
+
+  get hasCutFiles(): boolean {
+    return this.#storage.hasCutFiles;
   }
 
   get expectsLoss(): boolean {

@@ -2,7 +2,7 @@
  * Makes a sound group of a damaged one that has no other replica. The state machine is built from all that is intact,
  * and saved as a checkpoint after the last stored entry. Only its root takes effect, so a crash before changes nothing.
  */
-import { isCorruption } from '../../base/errors.ts';
+import { isCorruption, StorageError } from '../../base/errors.ts';
 import { runAtOnce } from '../../base/slices.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { SliceClock } from '../../base/slices.ts';
@@ -35,6 +35,7 @@ export class Salvage<R> {
   /** The last entry of which anything is stored, and the latest term. */
   #index = 1 as LogIndex;
   #term = 1 as Term;
+  readonly #unread = new Set<LogIndex>();
 
   constructor(parts: SalvageParts, options: SalvageOptions<R>) {
     this.#parts = parts;
@@ -54,6 +55,7 @@ export class Salvage<R> {
         checkpoint: applied === undefined ? { index: root?.index, pages: checkpoints.intactPages() } : undefined,
         entries: this.#normalEntries((applied ?? 0) + 1),
       });
+      if (this.#unread.size > 0) await this.#options.keepUnread?.([...this.#unread]);
       await this.#save(applied === undefined, root);
       return report;
     } finally {
@@ -107,10 +109,24 @@ export class Salvage<R> {
         const { index, term } = typeof found === 'number' ? { index: found, term: 0 } : found;
         this.#index = Math.max(this.#index, storage.cold.packs.at(index)?.last ?? index) as LogIndex;
         this.#term = Math.max(this.#term, term) as Term;
-        if (typeof found !== 'number') yield found;
+        if (typeof found === 'number') await this.#noteMissed(found);
+        else yield found;
         if (slice.isOver()) await slice.next();
       }
     }
+  }
+
+  /** @throws {StorageError} STORAGE_READ if the entry may be intact, and either may still arrive or can't be kept */
+  async #noteMissed(index: LogIndex): Promise<void> {
+    const { cold, node, group } = this.#parts.storage;
+    const { entries, unreadable } = await cold.readStep(index, index, 0);
+    const isPacked = cold.packs.at(index) !== undefined;
+    if (unreadable.isEmpty && (entries.length === 0 || isPacked)) return;
+    const canBeKept = this.#options.keepUnread !== undefined && !isPacked;
+    if (unreadable.isEmpty || node.disk.hasHangingRead === true || !(canBeKept || node.hasCutFiles)) {
+      throw new StorageError('STORAGE_READ', `group ${group}: the disk has not returned entry ${index}; try again`);
+    }
+    this.#unread.add(index);
   }
 
   async #save(replacesAll: boolean, root: CheckpointRoot | undefined): Promise<void> {

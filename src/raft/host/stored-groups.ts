@@ -6,7 +6,7 @@ import { StorageError, UnavailableError } from '../../base/errors.ts';
 import { silentLogger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { nextSlice, runInSlices } from '../../base/slices.ts';
-import { makeMembership } from '../../storage/format/index.ts';
+import { makeMembership, openRecord } from '../../storage/format/index.ts';
 import {
   type GroupInfo,
   GroupStorage,
@@ -15,12 +15,15 @@ import {
   type RecordMemory,
   type RecoveredGroup,
   recoverGroup,
+  UNREADABLE,
   type WriteBatch,
 } from '../../storage/index.ts';
 import { FORK_OF_EARLIER_PROCESS } from '../group/repair/fork-status.ts';
 import type {
+  Entry,
   GroupHandle,
   GroupId,
+  GroupOptions,
   GroupStatus,
   LogEnd,
   LogIndex,
@@ -68,11 +71,11 @@ export class DiskGroups implements StoredGroups {
   }
 
   standing(id: GroupId): Promise<Standing> {
-    return this.#reading(id, ({ state, repairing, isDamaged }, { isForked }) => {
+    return this.#reading(id, ({ state, repairing, isDamaged, cut }, { isForked, top }) => {
       const { index, term, checksum } = state.log.at(-1) ?? state.snapshot;
       const { voters } = state.memberships.at(-1)?.membership ?? state.snapshot.membership;
       return {
-        condition: isDamaged ? 'damaged' : repairing ? 'behind' : 'whole',
+        condition: isDamaged || cut !== undefined ? 'damaged' : repairing ? 'behind' : 'whole',
         end: { index, term, checksum },
         pagesEnd: { index: NO_ENTRY, term: 0 as Term },
         term: state.hardState.term,
@@ -81,12 +84,38 @@ export class DiskGroups implements StoredGroups {
         mayCampaign: false,
         awaitsMajority: false,
         fork: isForked ? FORK_OF_EARLIER_PROCESS : undefined,
+        ...(cut === 'unreadable' && { unread: { isLasting: false } }),
+        ...(cut && { storedThrough: top }),
       };
     });
   }
 
   entryAt(id: GroupId, index: LogIndex): Promise<LogEnd | undefined> {
-    return this.#reading(id, ({ state: { snapshot, log } }) => [snapshot, ...log][index - snapshot.index]);
+    return this.#reading(id, ({ state: { snapshot, log }, cut }) => {
+      if (cut === 'unreadable' && index > snapshot.index + log.length) throw this.#unreadable(id);
+      return [snapshot, ...log][index - snapshot.index];
+    });
+  }
+
+  /** Returns what a start with these `others` would find now. */
+  recover(id: GroupId, others: GroupOptions['others']): Promise<RecoveredGroup> {
+    return this.#reading(id, (found) => found, others?.areMembers === true && others.nodes.length > 0);
+  }
+
+  async *entriesAfter(group: GroupId, after: number): AsyncIterable<Entry | LogIndex> {
+    const storage = new GroupStorage(this.#storage, group, 'file', this.#memory);
+    try {
+      for await (const [index, record] of storage.recordsFrom((after + 1) as LogIndex)) {
+        const entry = record === UNREADABLE ? index : openRecord(record, { group, index });
+        if (typeof entry !== 'string') yield entry;
+      }
+    } finally {
+      storage.close();
+    }
+  }
+
+  #unreadable(id: GroupId): StorageError {
+    return new StorageError('STORAGE_READ', `the disk of ${this.#storage.node} does not return the log of group ${id}`);
   }
 
   read<M extends StateMachine, T>(
@@ -94,7 +123,9 @@ export class DiskGroups implements StoredGroups {
     create: (group: GroupHandle) => M,
     use: (machine: M) => T | Promise<T>,
   ): Promise<T> {
-    return this.#reading(id, async ({ state: { snapshot, log }, hasCheckpoint }, storage) => {
+    return this.#reading(id, async ({ state: { snapshot, log }, hasCheckpoint, cut }, storage) => {
+      // The caller would take a part of the messages for all, and may delete the rest.
+      if (cut === 'unreadable') throw this.#unreadable(id);
       const machine = create(readingHandle(storage));
       try {
         if (hasCheckpoint) {
@@ -126,11 +157,16 @@ export class DiskGroups implements StoredGroups {
     }
   }
 
-  async #reading<T>(id: GroupId, use: (found: RecoveredGroup, storage: GroupStorage) => T | Promise<T>): Promise<T> {
+  async #reading<T>(
+    id: GroupId,
+    use: (found: RecoveredGroup, storage: GroupStorage) => T | Promise<T>,
+    areMembers = false,
+  ): Promise<T> {
+    if (this.#storage.gate.isClosed) await this.#storage.gate.whenOpen();
     const storage = new GroupStorage(this.#storage, id, 'file', this.#memory);
     try {
       // With another holder, a defect ends the log instead of the reading.
-      const others = { nodes: [this.#storage.node], areMembers: false };
+      const others = { nodes: [this.#storage.node], areMembers };
       const found = await recoverGroup(storage, { bootstrap: NO_MEMBERS, others, logger: silentLogger });
       if (found === undefined)
         throw new UnavailableError('closed', `group ${id} is not stored on ${this.#storage.node}`);

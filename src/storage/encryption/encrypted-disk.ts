@@ -17,6 +17,7 @@ import {
   type KeyRange,
   type KeyValueDisk,
   type PutFacts,
+  type PinnedValues,
   UNREADABLE,
 } from '../key-value-disk.ts';
 import type { ValueCipher } from './value-cipher.ts';
@@ -53,6 +54,15 @@ export class EncryptedDisk implements KeyValueDisk {
 
   get overlapBytes(): number | undefined {
     return this.#inner.overlapBytes;
+  }
+
+  get hasHangingRead(): boolean {
+    return this.#inner.hasHangingRead === true;
+  }
+
+  get pinned(): PinnedValues | undefined {
+    const { pinned } = this.#inner;
+    return pinned && { ...pinned, read: async (key, location) => this.#open(key, await pinned.read(key, location)) };
   }
 
   async get(key: Buffer): Promise<Buffer | undefined> {

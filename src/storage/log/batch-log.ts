@@ -122,6 +122,10 @@ export class BatchLog {
     this.#takenNumber = this.#writtenNumber = this.#durableNumber = number;
   }
 
+  get hasHangingRead(): boolean {
+    return this.#reads.isAnyHanging;
+  }
+
   get durableNumber(): number {
     return this.#durableNumber;
   }
@@ -265,9 +269,9 @@ export class BatchLog {
     }
   }
 
-  /** Undefined if the segment was removed or truncated, or if the read fails. */
-  async read(location: Location): Promise<Buffer | undefined> {
-    const value = await this.#readPart(location);
+  /** Undefined if the segment was removed or truncated, or if the read fails. `isPatient`: see `GuardedReads.run`. */
+  async read(location: Location, isPatient = false): Promise<Buffer | undefined> {
+    const value = await this.#readPart(location, isPatient);
     return value?.length === location.bytes ? value : undefined;
   }
 
@@ -286,11 +290,10 @@ export class BatchLog {
   }
 
   /** Shorter than requested at the end of the file. Undefined: the read has failed. */
-  #readPart(location: Location): Promise<Buffer | undefined> {
+  #readPart(location: Location, isPatient = false): Promise<Buffer | undefined> {
     const { segment, offset, bytes } = location;
-    return this.#reads.run(location, () =>
-      this.#using(segment, (file) => file?.read(offset, bytes) ?? Promise.resolve(NO_BYTES)),
-    );
+    const read = () => this.#using(segment, (file) => file?.read(offset, bytes) ?? Promise.resolve(NO_BYTES));
+    return this.#reads.run(location, read, isPatient);
   }
 
   /**

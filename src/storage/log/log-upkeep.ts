@@ -8,7 +8,7 @@
 import { StorageError, unlessReadFails } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { GroupId } from '../format/entry.ts';
-import { MAX_ERASE_PAUSE_MS, UPKEEP_REVIEW_MS } from '../time-limits.ts';
+import { MAX_ERASE_PAUSE_MS, STUCK_SEGMENT_RETRY_MS, UPKEEP_REVIEW_MS } from '../time-limits.ts';
 import type { BatchLog, LoggedBatch } from './batch-log.ts';
 import { locationOf, type Change } from './batch-record.ts';
 import { IndexRanges } from '../index-ranges.ts';
@@ -62,6 +62,7 @@ export class LogUpkeep {
   /** Ends after the last task. Never rejects. */
   #queue: Promise<unknown> = Promise.resolve();
   #tasks = 0;
+  #reviews = 0;
   #bytesSinceSettled = 0;
   /** The load between the last reviews, newest first. */
   readonly #loads = new Array<number>(LOAD_REVIEWS).fill(0);
@@ -180,6 +181,7 @@ export class LogUpkeep {
   #review(): void {
     // A stalled disk completes no work, which must not be taken for idleness.
     if (this.#disk.isStalled()) return;
+    if (++this.#reviews % (STUCK_SEGMENT_RETRY_MS / UPKEEP_REVIEW_MS) === 0) this.cleaner.retryStuck();
     const load = this.#currentLoad();
     this.#loads.pop();
     this.#loads.unshift(0);

@@ -24,6 +24,7 @@ import {
   type RangeListing,
   type KeyRange,
   type KeyValueDisk,
+  type PinnedValues,
   type PutFacts,
   UNREADABLE,
 } from '../key-value-disk.ts';
@@ -114,6 +115,7 @@ export class LoggedDisk implements KeyValueDisk {
   readonly #unindexed = new UnindexedBatches();
   readonly #read: ReadValue;
   readonly #readUncached: ReadValue;
+  readonly #readPatiently: ReadValue;
   #lastNumber: number;
   #indexed: LogPosition & { readonly number: number };
   #indexing = false;
@@ -135,6 +137,7 @@ export class LoggedDisk implements KeyValueDisk {
     this.#index = index;
     this.#cut = new CutSegments(log, index);
     this.#read = joiningReads(this.#runtime, (location) => this.#readAsLoad(location));
+    this.#readPatiently = joiningReads(this.#runtime, (location) => this.#readAsLoad(location, true));
     this.#readUncached = joiningReads(this.#runtime, (location) => this.#log.readUncached(location));
     this.#lastNumber = last;
     log.numberAfter(last);
@@ -156,12 +159,8 @@ export class LoggedDisk implements KeyValueDisk {
   /** Opens the log and the index, and adds missing batches to the index. */
   static async open(options: LoggedDiskOptions): Promise<LoggedDisk> {
     const { files, databaseMark, segmentBytes = SEGMENT_BYTES, runtime = new SystemRuntime() } = options;
-    const log = await BatchLog.open(
-      files,
-      databaseMark,
-      segmentBytes,
-      new GuardedReads(runtime, options.onReadFailure),
-    );
+    const reads = new GuardedReads(runtime, options.onReadFailure);
+    const log = await BatchLog.open(files, databaseMark, segmentBytes, reads);
     const index = await ValueIndex.open(options.database, options.mayBeLarge, options.copy);
     // The number of a segment that is missing must not be given to a new one.
     log.startAfter(Math.max(index.replayStart.segment, index.expectedLengths().at(-1)?.[0] ?? 0));
@@ -179,6 +178,7 @@ export class LoggedDisk implements KeyValueDisk {
     const disk = new LoggedDisk(options, log, index, replay.end, replay.lastNumber);
     if (replay.lastNumber !== index.replayStart.number) await index.settle(disk.#indexed);
     if (options.recoding !== undefined) await disk.#recode(options.recoding);
+    reads.beginLimits();
     return disk;
   }
 
@@ -224,9 +224,9 @@ export class LoggedDisk implements KeyValueDisk {
     });
   }
 
-  #readAsLoad(location: Location): Promise<Buffer | undefined> {
+  #readAsLoad(location: Location, isPatient = false): Promise<Buffer | undefined> {
     this.#upkeep.read(location.bytes);
-    return this.#log.read(location);
+    return this.#log.read(location, isPatient);
   }
 
   getNow(key: Buffer): Buffer | undefined {
@@ -240,7 +240,7 @@ export class LoggedDisk implements KeyValueDisk {
     return recent === undefined ? this.#index.get(key) : recent.found;
   }
 
-  async #valueOf(key: Buffer, location: Location, read = this.#read): Promise<Buffer | undefined> {
+  async #valueOf(key: Buffer, location: Location, read: ReadValue): Promise<Buffer | undefined> {
     for (;;) {
       const value = await read(location);
       if (value !== undefined) return value;
@@ -272,7 +272,7 @@ export class LoggedDisk implements KeyValueDisk {
 
   async #withValues(entries: readonly IndexEntry[]): Promise<(readonly [Buffer, Buffer])[]> {
     const read = async ([key, stored, location]: IndexEntry) =>
-      location === undefined ? stored : this.#valueOf(key, location);
+      location === undefined ? stored : this.#valueOf(key, location, this.#readPatiently);
     const values = await this.#reading(() => Promise.all(entries.map(read)));
     return values.flatMap((value, at) => (value === undefined ? [] : [[entries[at]![0], value] as const]));
   }
@@ -299,6 +299,21 @@ export class LoggedDisk implements KeyValueDisk {
     await this.#upkeep.updateCopy();
     yield* this.#options.copy?.verify() ?? [];
   }
+
+  get hasHangingRead(): boolean {
+    return this.#log.hasHangingRead;
+  }
+
+  readonly pinned: PinnedValues = {
+    locate: async (key) => {
+      const found = await this.#find(key);
+      return Buffer.isBuffer(found) ? undefined : found;
+    },
+    pin: (locations) => {
+      this.#upkeep.cleaner.pinned = new Set(locations.map(({ segment }) => segment));
+    },
+    read: async (_key, location) => (await this.#read(location)) ?? UNREADABLE,
+  };
 
   get cutFiles(): readonly CutFile[] {
     return this.#cut.files;

@@ -34,6 +34,8 @@ interface Moving {
 type Candidate = readonly [key: Buffer, location: Location];
 
 export class SegmentCleaner {
+  /** Segments that must stay, although no key may refer to them. See `PinnedValues`. */
+  pinned: ReadonlySet<number> = new Set();
   readonly #log: BatchLog;
   readonly #index: ValueIndex;
   /** Resolves when the changes are durable and in the index. */
@@ -43,7 +45,7 @@ export class SegmentCleaner {
   #cleaned: number[] = [];
   /**
    * Segments with unreadable data, each with its live bytes at that time. They stay, because that data may be the last
-   * copy, and are tried again when some of it was repaired or removed.
+   * copy, and are tried again when some of it was repaired or removed, or after `retryStuck`.
    */
   readonly #stuck = new Map<number, number>();
 
@@ -89,6 +91,7 @@ export class SegmentCleaner {
    * some of it is unreadable.
    */
   async clean(segment: number, how: Pick<Moving, 'mustGo'> = {}): Promise<boolean> {
+    if (this.pinned.has(segment)) return false;
     const isEmpty = await this.#moveLiving(segment, how);
     if (isEmpty) this.#cleaned.push(segment);
     else this.#stuck.set(segment, this.#index.liveBytesOf(segment));
@@ -104,6 +107,7 @@ export class SegmentCleaner {
   async removeCleaned(): Promise<void> {
     if (this.#cleaned.length > 0) await this.#index.updateCopy();
     for (const segment of this.#cleaned) {
+      if (this.pinned.has(segment)) continue;
       await this.#log.remove(segment);
       await this.#index.forget(segment);
       this.#stuck.delete(segment);
@@ -111,8 +115,14 @@ export class SegmentCleaner {
     this.#cleaned = [];
   }
 
+  /** A read that has failed may succeed by now. */
+  retryStuck(): void {
+    this.#stuck.clear();
+  }
+
   #cleanable(): number[] {
-    const isStuck = (segment: number): boolean => this.#stuck.get(segment) === this.#index.liveBytesOf(segment);
+    const isStuck = (segment: number): boolean =>
+      this.pinned.has(segment) || this.#stuck.get(segment) === this.#index.liveBytesOf(segment);
     return this.#log.segments().filter((segment) => !isStuck(segment) && !this.#cleaned.includes(segment));
   }
 

@@ -17,7 +17,7 @@ export interface Loss {
 }
 
 export class ForkStatus {
-  readonly #openedAt: LogEnd;
+  #openedAt: LogEnd;
   #hasWrites = false;
   #fork = FORK_OF_EARLIER_PROCESS;
   #trusted: NodeId | 'anyLeader' | undefined;
@@ -25,6 +25,11 @@ export class ForkStatus {
 
   constructor(openedAt: LogEnd) {
     this.#openedAt = openedAt;
+  }
+
+  /** More of the stored log could be read. That is no growth. */
+  reopenedAt(end: LogEnd): void {
+    this.#openedAt = end;
   }
 
   /** Meaningful while the replica is marked as forked. */

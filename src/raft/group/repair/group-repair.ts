@@ -3,6 +3,7 @@
  * rebuilt, or when a leader has confirmed that its log is complete.
  */
 import type { NodeId } from '../../../base/brand.ts';
+import { unlessReadFails } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { Applier } from '../applier.ts';
@@ -131,9 +132,10 @@ export class GroupRepair {
     const { storage, logger } = this.#group;
     logger.error(broken, 'group.brokenChain');
     const { index } = broken;
-    const entry = await storage.readEntry(index);
+    const isBad =
+      storage.cachedRecord(index) === undefined && (await unlessReadFails(storage.cold.isProvenBad(index), false));
     if (group.members.isAlone || group.isLeader) return;
-    if (entry === undefined) yield this.mark();
+    if (isBad) yield this.mark();
     // A new start needs only the voters. A learner may still have the data from before.
     else if (storage.storage === 'memory' && index <= group.core.commitIndex && !group.isReplacing) {
       yield* this.memoryLoss.drop(group);

@@ -19,6 +19,8 @@ interface Salvaged extends Damaged {
   readonly lost: string;
   readonly exactThrough: number;
   readonly renumbered: number;
+  /** The disk has returned everything after all, so the server has changed and counted nothing. */
+  readonly isWhole?: true;
 }
 
 const NAMES: readonly Column<Damaged>[] = [
@@ -29,8 +31,8 @@ const NAMES: readonly Column<Damaged>[] = [
 const PLAN: readonly Column<Damaged>[] = [...NAMES, { title: 'Damage', cell: ({ damage }) => damage }];
 const RESULT: readonly Column<Salvaged>[] = [
   ...NAMES,
-  { title: 'Messages', align: 'right', cell: ({ messages }) => formatCount(messages) },
-  { title: 'Consumers', align: 'right', cell: ({ consumers }) => formatCount(consumers) },
+  { title: 'Messages', align: 'right', cell: ({ messages, isWhole }) => (isWhole ? 'all' : formatCount(messages)) },
+  { title: 'Consumers', align: 'right', cell: ({ consumers, isWhole }) => (isWhole ? 'all' : formatCount(consumers)) },
   { title: 'Renumbered', align: 'right', cell: ({ renumbered }) => formatCount(renumbered) },
   { title: 'Lost', cell: lossOf },
 ];
@@ -76,6 +78,7 @@ function withServerName(stream: Damaged): object {
   return { ...stream, server: stream.server.name };
 }
 
-function lossOf({ lost, exactThrough }: Salvaged): string {
+function lossOf({ lost, exactThrough, isWhole }: Salvaged): string {
+  if (isWhole) return 'nothing';
   return `${lost === '' ? '' : `${lost}, and `}perhaps some after ${formatCount(exactThrough)}`;
 }

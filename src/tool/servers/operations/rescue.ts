@@ -37,6 +37,7 @@ interface Loss extends Side {
   readonly stream: string;
   readonly setAside: number;
   readonly continuing?: Side;
+  readonly isCutOff?: boolean;
 }
 
 /** Older servers send fewer of the optional members. */
@@ -66,7 +67,7 @@ const END_COLUMNS: readonly Column<Affected>[] = [
 const LOSS_COLUMNS: readonly Column<Loss>[] = [
   { title: 'Account', cell: ({ account }) => account || '(unknown)' },
   { title: 'Stream', cell: ({ stream }) => stream },
-  { title: 'Continues with', cell: ({ continuing }) => (continuing ? sideText(continuing) : 'nothing of this copy') },
+  { title: 'Continues with', cell: continuationText },
   { title: 'Gives up', cell: sideText },
   { title: 'Set aside', align: 'right', cell: ({ setAside }) => formatCount(setAside) },
 ];
@@ -115,6 +116,11 @@ function resultOf({ fate, left, node, state, discarded = [] }: Affected): string
   const loss =
     discarded.length > 0 ? `REPLACES other messages on ${discarded.join(', ')}` : 'may lack the last messages';
   return `continues on ${node ?? left.join(' or ')}, ${loss}`;
+}
+
+function continuationText({ continuing, isCutOff = false }: Loss): string {
+  if (isCutOff) return 'the longest readable log';
+  return continuing ? sideText(continuing) : 'nothing of this copy';
 }
 
 function sideText({ node, messages, lastTimestampUs }: Side): string {

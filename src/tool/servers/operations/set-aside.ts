@@ -23,6 +23,7 @@ interface Listed {
   readonly setAsideUs: number;
   readonly bytes: number;
   readonly chunks: number;
+  readonly unreadEntries?: number;
 }
 
 interface Item extends Listed {
@@ -39,12 +40,17 @@ const COLUMNS: readonly Column<Item>[] = [
   { title: 'ID', cell: idOf },
   { title: 'Account', cell: ({ account }) => account || '(unknown)' },
   { title: 'Stream', cell: ({ stream }) => stream || '(unknown)' },
-  { title: 'Messages', align: 'right', cell: ({ messages }) => formatCount(messages) },
+  { title: 'Messages', align: 'right', cell: contentText },
   { title: 'Sequences', cell: ({ messages, firstSeq, lastSeq }) => (messages === 0 ? '' : `${firstSeq}-${lastSeq}`) },
   { title: 'Size', align: 'right', cell: ({ bytes }) => formatBytes(bytes) },
   { title: 'Last stored', cell: ({ lastTimestampUs }) => formatMicroseconds(lastTimestampUs) },
   { title: 'Set aside', cell: ({ setAsideUs }) => formatMicroseconds(setAsideUs) },
 ];
+
+function contentText({ messages, unreadEntries }: Listed): string {
+  const unread = unreadEntries === undefined ? '' : `, and ${formatCountOf(unreadEntries, 'unreadable record')}`;
+  return formatCount(messages) + unread;
+}
 
 const LS = command({
   summary: 'List the messages that are set aside',
