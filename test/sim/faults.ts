@@ -325,7 +325,7 @@ export const MACHINE_FAULTS = {
       volume.readFaults.delete(fault);
       if (volume.faultyReads > before) history.count('reads failed');
     };
-    // A node that opens its groups meanwhile takes the errors for damage, which only a minority may have.
+    // A node that is still replaying its log would refuse to start. The sweep of disk faults has that moment.
     const serving = world.nodes.filter(({ starts }) => world.nowMs - starts.at(-1)!.atMs > STARTING_MS);
     const failOn = (node: ServerNode): Promise<void> => storm.withNode(fail, [node]);
     await (random.chance(0.3) ? Promise.all(serving.map(failOn)) : storm.withNode(fail, serving));

@@ -13,7 +13,7 @@ import { callApi } from '../harness/api-call.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { type ServerProcess, type Servers, withServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { FAULTS as ALL_FAULTS, isAmong, READ_FAULTS, ROLES } from '../sim/disk-faults/cells.ts';
+import { FAULTS as ALL_FAULTS, isAmong, READ_FAULTS, ONE_NODE_ROLES } from '../sim/disk-faults/cells.ts';
 
 const [MESSAGES, ACKED, SECTOR_BYTES] = [200, 50, 4096];
 const NEEDLE = 'orders.needle';
@@ -36,12 +36,12 @@ const FILES = {
 export interface IndexCell {
   readonly file: keyof typeof FILES;
   readonly fault: (typeof ALL_FAULTS)[number];
-  readonly role: (typeof ROLES)[number];
+  readonly role: (typeof ONE_NODE_ROLES)[number];
 }
 
 /** Only LevelDB reads its other files, where this test can't make a read fail. */
 export const INDEX_CELLS = (Object.keys(FILES) as IndexCell['file'][])
-  .flatMap((file) => ALL_FAULTS.flatMap((fault) => ROLES.map((role): IndexCell => ({ file, fault, role }))))
+  .flatMap((file) => ALL_FAULTS.flatMap((fault) => ONE_NODE_ROLES.map((role): IndexCell => ({ file, fault, role }))))
   .filter(({ file, fault }) => fault !== 'misread' && (!isAmong(READ_FAULTS, fault) || /table|copy/.test(file)));
 
 export function testIndexCell(cell: IndexCell): void {

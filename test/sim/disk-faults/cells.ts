@@ -1,5 +1,6 @@
 /**
- * Lists the cells of the sweep of disk faults: each thing that a node stores, with each fault, on a node in each role.
+ * Lists the cells of the sweep of disk faults: each thing that a node stores, with each fault, on a node in each role,
+ * at each moment.
  * The method is that of "Redundancy Does Not Imply Fault Tolerance" (FAST 2017).
  */
 
@@ -33,7 +34,20 @@ export const FAULTS = [...READ_FAULTS, 'flip', 'zeros', 'short', 'missing'] as c
  * In a cluster, one peer of the faulty leader has missed the messages, and needs a copy. The other one has them, and in
  * the last role is away for a while.
  */
-export const ROLES = ['single server', 'follower', 'leader', 'leader with a peer away'] as const;
+export const ONE_NODE_ROLES = ['single server', 'follower', 'leader', 'leader with a peer away'] as const;
+/** `all nodes`: each has all messages, and the same fault at the same time. */
+const ROLES = [...ONE_NODE_ROLES, 'all nodes'] as const;
+
+/**
+ * When the fault begins. A start after a crash first replays the latest writes into the index. A second one has nothing
+ * to replay, and meets the fault only when it follows the Raft logs.
+ */
+const MOMENTS = ['while running', 'at a start', 'at a second start'] as const;
+
+/** A running node reads these. All others are read at a start. */
+export const READ_WHILE_RUNNING: readonly Target[] = ['record', 'pack', 'small record', 'position'];
+/** These must lose nothing, and need no command. */
+export const PASSING_FAULTS: readonly Fault[] = ['passing error', 'hang', 'misread'];
 
 export type Target = (typeof TARGETS)[number];
 export type Fault = (typeof FAULTS)[number];
@@ -42,13 +56,19 @@ export interface Cell {
   readonly target: Target;
   readonly fault: Fault;
   readonly role: (typeof ROLES)[number];
+  readonly moment: (typeof MOMENTS)[number];
 }
 
 export function isAmong<T extends string>(names: readonly T[], name: string): name is T {
   return (names as readonly string[]).includes(name);
 }
 
-function isPossible({ target, fault, role }: Cell): boolean {
+function isPossible({ target, fault, role, moment }: Cell): boolean {
+  if (moment === 'while running' && !READ_WHILE_RUNNING.includes(target)) return false;
+  if (moment === 'at a second start' && target !== 'tail') return false;
+  if (moment === 'at a start' && READ_WHILE_RUNNING.includes(target) && !isAmong(READ_FAULTS, fault)) return false;
+  // Lasting faults of all copies need a person. ../scenarios/unread-logs.long.test.ts has those of the tail.
+  if (role === 'all nodes' && !isAmong(SMALL_FILES, target) && !isAmong(['passing error', 'hang'], fault)) return false;
   if (target.startsWith('cluster-state') && role === 'single server') return false;
   // An only replica takes wrong bytes for proof, as it must for a flipped bit.
   if (fault === 'misread' && role === 'single server' && isAmong(MESSAGE_PLACES, target)) return false;
@@ -56,9 +76,9 @@ function isPossible({ target, fault, role }: Cell): boolean {
 }
 
 export const CELLS: readonly Cell[] = TARGETS.flatMap((target) =>
-  FAULTS.flatMap((fault) => ROLES.map((role) => ({ target, fault, role }))),
+  FAULTS.flatMap((fault) => ROLES.flatMap((role) => MOMENTS.map((moment) => ({ target, fault, role, moment })))),
 ).filter(isPossible);
 
-export function titleOf({ target, fault, role }: Cell): string {
-  return `disk faults: ${target}, ${fault}, ${role}`;
+export function titleOf({ target, fault, role, moment }: Cell): string {
+  return `disk faults: ${target}, ${fault}, ${role}, ${moment}`;
 }

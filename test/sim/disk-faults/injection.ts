@@ -20,7 +20,7 @@ interface Spot {
 }
 
 /** `group`: the one whose own values are hit. */
-export function inject(volume: Volume, { target, fault }: Cell, group: number): void {
+export function inject(volume: Volume, { target, fault }: Pick<Cell, 'target' | 'fault'>, group: number): void {
   volume.isDamaged = true;
   if (!isAmong(MESSAGE_PLACES, target) && !isAmong(SMALL_FILES, target)) {
     damageValues(volume, keysOf(volume, target, group), fault);

@@ -13,7 +13,7 @@ import { playScenario, type Scenario, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
 import { World } from '../world.ts';
-import { type Cell, CELLS, isAmong, titleOf } from './cells.ts';
+import { type Cell, CELLS, isAmong, PASSING_FAULTS, READ_FAULTS, READ_WHILE_RUNNING, titleOf } from './cells.ts';
 import { Content, MARKED, MARKED_JOB, READ_STREAMS } from './content.ts';
 import { inject } from './injection.ts';
 import { type Label, type Reader, READERS, type Scene } from './readers.ts';
@@ -21,12 +21,12 @@ import { type Label, type Reader, READERS, type Scene } from './readers.ts';
 const PASSING_MS = 4000;
 /** Longer than any reader waited before version 0.6, and than a read may hang. */
 const AWAY_MS = 12_000;
+/** A fault of all nodes outlasts the time limit of a read, and the survey that leads to an advice. */
+const EVERYWHERE_MS = 30_000;
 /** An operator gives a message up after this time. Workers get later ones before that. */
 const PATIENCE_MS = 25_000;
 const DEADLINE_MS = 120_000;
 const ATTEMPT_PAUSE_MS = 1000;
-/** A running node reads these. All others are read at a start. */
-const READ_WHILE_RUNNING = ['record', 'pack', 'small record', 'position'];
 
 function scenarioOf(cell: Cell): Scenario {
   const nodes = cell.role === 'single server' ? 1 : 3;
@@ -57,6 +57,9 @@ class Trial implements Scene {
   readonly client;
   readonly #cell: Cell;
   readonly #faulty: ServerNode;
+  /** `#faulty`, or all nodes. */
+  readonly #hit: readonly ServerNode[];
+  #hasFaultEnded = false;
   /** The messages that the log has named as lost or unreadable. `STREAM:*`: a salvage can't name them. */
   readonly #named = new Set<Label>();
   readonly #commands = new Set<string>();
@@ -65,6 +68,7 @@ class Trial implements Scene {
     this.stage = stage;
     this.#cell = cell;
     this.#faulty = stage.world.nodes[0]!;
+    this.#hit = cell.role === 'all nodes' ? stage.world.nodes : [this.#faulty];
     this.content = new Content(stage, cell.target);
     this.client = stage.client('reader', { node: this.#faulty });
   }
@@ -87,19 +91,21 @@ class Trial implements Scene {
 
   async run(): Promise<void> {
     const { world, inspector } = this.stage;
-    const { target, role } = this.#cell;
+    const { moment, role } = this.#cell;
     const [, behind, whole] = world.nodes;
     await this.#prepare();
     const { host } = inspector.processes.find(({ node }) => node === this.#faulty.name)!;
     const isS = (id: GroupId): boolean => (host.stored.describe(id)?.label as StreamLabel | undefined)?.name === 'S';
     const group = [...host.groups()].find(({ id }) => isS(id))!.id;
-    this.#faulty.onLog = this.#noteLog;
+    for (const node of this.#hit) node.onLog = this.#noteLog;
     if (role === 'leader with a peer away') {
       whole!.kill();
       world.clients.after(AWAY_MS, whole!.start.bind(whole));
     }
-    if (!READ_WHILE_RUNNING.includes(target)) this.#faulty.kill();
-    inject(this.#faulty.volume, this.#cell, group);
+    for (const node of this.#hit) {
+      if (moment !== 'while running') node.kill();
+      inject(node.volume, this.#cell, group);
+    }
     this.#endFaultInTime();
     behind?.start();
     await world.within(DEADLINE_MS, 'the streams serve', () => this.#serves(), ATTEMPT_PAUSE_MS);
@@ -107,11 +113,12 @@ class Trial implements Scene {
     await this.#checkAftermath();
   }
 
-  /** Leaves the messages on the disks, and in no cache. The second node is down, and has missed them. */
+  /** Leaves the messages on the disks, and in no cache. Unless it is hit, the second node is down and lacks them. */
   async #prepare(): Promise<void> {
     const { stage, content } = this;
     const { world } = stage;
-    const [, behind, whole] = world.nodes;
+    const [, second, whole] = world.nodes;
+    const behind = this.#cell.role === 'all nodes' ? undefined : second;
     const holders = world.nodes.filter((node) => node !== behind);
     const leader = this.#cell.role === 'follower' ? whole! : this.#faulty;
     await content.createStreams();
@@ -121,6 +128,11 @@ class Trial implements Scene {
     // Damage to the very last writes before a crash looks like an unfinished write (docs/guarantees.md).
     await world.sleep(1000);
     await stage.operator.admin.request('plan.later');
+    if (this.#cell.moment === 'at a second start') {
+      for (const node of this.#hit) node.kill();
+      this.#supervise();
+      await world.sleep(1500);
+    }
     if (this.#cell.target === 'tail') return;
     // The first start packs the records, and the second one finds them packed.
     for (let round = this.#cell.target === 'pack' ? 2 : 1; round > 0; round--) {
@@ -149,9 +161,11 @@ class Trial implements Scene {
     const { fault, role, target } = this.#cell;
     const blocksAll = role === 'single server' || !READ_WHILE_RUNNING.includes(target);
     const end = (): void => {
-      this.#faulty.volume.readFaults.clear();
+      for (const { volume } of this.#hit) volume.readFaults.clear();
+      this.#hasFaultEnded = true;
     };
-    if (fault === 'passing error' || fault === 'misread') this.stage.world.clients.after(PASSING_MS, end);
+    if (role === 'all nodes' && PASSING_FAULTS.includes(fault)) this.stage.world.clients.after(EVERYWHERE_MS, end);
+    else if (fault === 'passing error' || fault === 'misread') this.stage.world.clients.after(PASSING_MS, end);
     else if (fault === 'hang' && blocksAll) this.stage.world.clients.after(AWAY_MS, end);
   }
 
@@ -159,7 +173,7 @@ class Trial implements Scene {
     if (event === 'stream.salvaged' || event === 'stream.endUncertain') this.#named.add(`${String(stream)}:*`);
     if (event !== 'messages.lost' && event !== 'messages.unreadable') return;
     this.stage.history.check(
-      this.#mayLose || event !== 'messages.lost' || this.#cell.fault === 'hang',
+      this.#mayLose || event !== 'messages.lost',
       () => `${String(stream)} has an intact copy of the lost ${String(sequences)}`,
     );
     if (!this.#mayLose) return;
@@ -171,13 +185,30 @@ class Trial implements Scene {
     if (typeof giveUpWith === 'string') this.#commands.add(giveUpWith);
   };
 
-  /** Acts as the supervisor, and as an operator who runs the rescue that `/healthz` asks for. */
+  #supervise(): void {
+    for (const node of this.#hit) node.start();
+  }
+
+  /** Readers begin at once, unless the fault has met the start of every replica. */
   async #serves(): Promise<boolean> {
-    const { world, operator } = this.stage;
-    this.#faulty.start();
-    if (world.nodes.length > 1 || (await operator.areHealthy())) return true;
-    const isPassing = isAmong(['passing error', 'hang', 'misread'], this.#cell.fault);
-    if (!isPassing && operator.problem.includes('server rescue')) await this.#run('millrace server rescue', 'operator');
+    const { role, moment } = this.#cell;
+    const isHealthy = await this.#operate();
+    return isHealthy || (role !== 'single server' && (role !== 'all nodes' || moment === 'while running'));
+  }
+
+  /**
+   * Acts as the supervisor, and as an operator who runs the rescue whenever `/healthz` asks for it. That operator knows
+   * only that no disk is lost. Resolves with true if the nodes that are hit are healthy.
+   */
+  async #operate(): Promise<boolean> {
+    const { operator, history } = this.stage;
+    this.#supervise();
+    if (await operator.areHealthy(this.#hit)) return true;
+    const { problem } = operator;
+    if (!problem.includes('server rescue') || problem.includes('if their disks are lost')) return false;
+    const when = this.#hasFaultEnded ? 'has passed' : 'will pass';
+    history.check(!PASSING_FAULTS.includes(this.#cell.fault), () => `the fault ${when}, but ${problem}`);
+    await this.#run('millrace server rescue', 'operator');
     return false;
   }
 
@@ -207,7 +238,7 @@ class Trial implements Scene {
     for (const { reader } of readers) void keepTrying(reader);
     const beganMs = world.nowMs;
     const isDone = async (): Promise<boolean> => {
-      this.#faulty.start();
+      await this.#operate();
       if (world.nowMs - beganMs > PATIENCE_MS) await this.#giveUp();
       return open().length === 0;
     };
@@ -234,10 +265,12 @@ class Trial implements Scene {
 
   async #checkAftermath(): Promise<void> {
     const { world, operator, inspector } = this.stage;
-    const { target, fault, role } = this.#cell;
+    const { target, fault, role, moment } = this.#cell;
     // A file that was removed stays readable while it is open, and the readers of a follower's streams are elsewhere.
-    const mustBeMet = READ_WHILE_RUNNING.includes(target) && fault !== 'missing' && role !== 'follower';
+    const mustBeMet = moment === 'while running' && fault !== 'missing' && role !== 'follower';
     assert.ok(!mustBeMet || this.#faulty.logged.has('record.damaged'), 'a reader has met the fault');
+    if (target === 'tail' && isAmong(READ_FAULTS, fault))
+      assert.ok(this.#faulty.volume.faultyReads > 0, 'the start has met the fault');
     if (this.#mayLose) {
       const named = [...this.#named].filter((label) => label.startsWith('S:'));
       if (target === 'record' && isAmong(['lasting error', 'flip', 'zeros'], fault))
@@ -249,8 +282,7 @@ class Trial implements Scene {
       DEADLINE_MS,
       () => operator.problem,
       async () => {
-        this.#faulty.start();
-        return (await operator.areHealthy()) && (await operator.replicasAgree());
+        return (await this.#operate()) && (await operator.areHealthy()) && (await operator.replicasAgree());
       },
       ATTEMPT_PAUSE_MS,
     );
