@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { countedBytes } from '../../src/base/message-size.ts';
 
 const PAGE = readFileSync(join(import.meta.dirname, '..', '..', 'docs', 'production.md'), 'utf8').replaceAll('\n', ' ');
-const GB = 1e9;
+const GIB = 2 ** 30;
 
 function figure(pattern: RegExp): number {
   const found = pattern.exec(PAGE);
@@ -26,12 +26,12 @@ test("the page's sizing follows from the server's accounting, and fits under its
   const bytes = 7 * perDay * each;
   assert.equal(figure(/holds all (\d+) million/), Math.round((7 * perDay) / 1e6));
   assert.equal(figure(/counts (\d+) bytes for each/), each);
-  assert.equal(figure(/which makes (\d+) GB/), Math.round(bytes / GB));
-  const limit = figure(/max_file_store: (\d+)GB/);
-  assert.equal(figure(/`max_file_store` to (\d+)GB/), limit);
-  assert.ok(limit * 2 ** 30 > 1.1 * bytes);
-  assert.ok(figure(/a volume of (\d+) GB/) * GB > figure(/can take ([\d.]+) times/) * limit * 2 ** 30);
+  assert.equal(figure(/which makes (\d+) GiB/), Math.round(bytes / GIB));
+  const limit = figure(/max_file_store: (\d+)GiB/);
+  assert.equal(figure(/`max_file_store` to (\d+) GiB/), limit);
+  assert.ok(limit * GIB > 1.1 * bytes);
+  assert.ok(figure(/a volume of (\d+) GiB/) * GIB > figure(/can take ([\d.]+) times/) * limit * GIB);
   const [runs, chainDays] = [100, 7 + 99 / 24];
   const chains = Math.ceil((30 * 24) / runs) + 1;
-  assert.equal(figure(/up to ([\d.]+) TB/), Math.round((chains * chainDays * perDay * each) / 1e11) / 10);
+  assert.equal(figure(/up to ([\d.]+) TiB/), Math.round((10 * chains * chainDays * perDay * each) / 2 ** 40) / 10);
 });
