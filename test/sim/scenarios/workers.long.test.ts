@@ -60,7 +60,7 @@ async function killFor({ world }: Stage, nodes: readonly ServerNode[], durationM
   for (const node of nodes) node.start();
 }
 
-const OUTAGES: Record<string, readonly [replicas: number, outage: Outage]> = {
+const OUTAGES: Record<string, readonly [replicas: number, outage: Outage, tier?: typeof THIRD_TIER]> = {
   'their leader is killed': [3, (stage, { leader }) => void killFor(stage, [leader], 3_000)],
   'their leader freezes': [
     3,
@@ -76,6 +76,7 @@ const OUTAGES: Record<string, readonly [replicas: number, outage: Outage]> = {
       await world.sleep(45_000);
       for (const node of [leader, third]) node.start();
     },
+    THIRD_TIER,
   ],
   'their own node leads, and loses its majority for 45 s': [
     3,
@@ -85,6 +86,7 @@ const OUTAGES: Record<string, readonly [replicas: number, outage: Outage]> = {
         stage.world.nodes.filter((node) => node !== home),
         45_000,
       ),
+    THIRD_TIER,
   ],
   'their node is cut off for 20 s': [
     3,
@@ -94,7 +96,7 @@ const OUTAGES: Record<string, readonly [replicas: number, outage: Outage]> = {
       mend();
     },
   ],
-  'the only replica is killed for 45 s': [1, (stage, { leader }) => killFor(stage, [leader], 45_000)],
+  'the only replica is killed for 45 s': [1, (stage, { leader }) => killFor(stage, [leader], 45_000), THIRD_TIER],
   'the only replica restarts as planned': [
     1,
     async (stage, { leader }) => {
@@ -106,40 +108,36 @@ const OUTAGES: Record<string, readonly [replicas: number, outage: Outage]> = {
   ],
 };
 
-for (const [what, [replicas, outage]] of Object.entries(OUTAGES)) {
-  scenario(
-    `workers go on at once, and lose no attempt, when ${what}`,
-    { nodes: 3, ...(what.endsWith('for 45 s') && THIRD_TIER) },
-    async (stage) => {
-      const { world } = stage;
-      await stage.addStream('S', { subjects: ['job'], num_replicas: replicas });
-      const first = await leaderOf(stage);
-      const [home, third] = world.nodes.filter((node) => node !== first) as [ServerNode, ServerNode];
-      const leader = what.includes('own node leads') ? home : first;
-      const kinds = Object.keys(WORKER_KINDS) as WorkerKind[];
-      const crew = await Promise.all(kinds.map((kind) => Worker.start(stage, 'S', kind, home)));
-      const publisher = stage.client('publisher', { node: home, stays: true });
-      for (let round = 0; round < 2; round++) {
-        await stage.healthy();
-        await moveLeader(stage, leader);
-        const stored = await Promise.all(Array.from({ length: BACKLOG }, () => store(stage, publisher)));
-        await world.sleep(15 * stage.random.next());
-        await outage(stage, { leader, home, third });
-        const seqs = [...stored, await store(stage, publisher)];
-        const waiting = (): string[] =>
-          crew.filter(({ got }) => !seqs.every((seq) => got.has(seq))).map(({ client }) => client.name);
-        await world.within(
-          RESUME_MS,
-          () => `${waiting().join(', ')} get all jobs`,
-          () => waiting().length === 0,
-        );
-      }
-      assert.deepEqual(
-        crew.filter(({ highestAttempt }) => highestAttempt > 1).map(({ client }) => client.name),
-        [],
+for (const [what, [replicas, outage, tier]] of Object.entries(OUTAGES)) {
+  scenario(`workers go on at once, and lose no attempt, when ${what}`, { nodes: 3, ...tier }, async (stage) => {
+    const { world } = stage;
+    await stage.addStream('S', { subjects: ['job'], num_replicas: replicas });
+    const first = await leaderOf(stage);
+    const [home, third] = world.nodes.filter((node) => node !== first) as [ServerNode, ServerNode];
+    const leader = what.includes('own node leads') ? home : first;
+    const kinds = Object.keys(WORKER_KINDS) as WorkerKind[];
+    const crew = await Promise.all(kinds.map((kind) => Worker.start(stage, 'S', kind, home)));
+    const publisher = stage.client('publisher', { node: home, stays: true });
+    for (let round = 0; round < 2; round++) {
+      await stage.healthy();
+      await moveLeader(stage, leader);
+      const stored = await Promise.all(Array.from({ length: BACKLOG }, () => store(stage, publisher)));
+      await world.sleep(15 * stage.random.next());
+      await outage(stage, { leader, home, third });
+      const seqs = [...stored, await store(stage, publisher)];
+      const waiting = (): string[] =>
+        crew.filter(({ got }) => !seqs.every((seq) => got.has(seq))).map(({ client }) => client.name);
+      await world.within(
+        RESUME_MS,
+        () => `${waiting().join(', ')} get all jobs`,
+        () => waiting().length === 0,
       );
-    },
-  );
+    }
+    assert.deepEqual(
+      crew.filter(({ highestAttempt }) => highestAttempt > 1).map(({ client }) => client.name),
+      [],
+    );
+  });
 }
 
 /** Creates the stream and a push consumer for one job at a time, and returns what a subscriber on a follower gets. */
