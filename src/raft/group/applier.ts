@@ -29,8 +29,8 @@ interface Slice {
 
 /** A follower that restores a large checkpoint applies nothing for minutes, while its leader commits more. */
 const MAX_QUEUED_BYTES = 32 * 1024 * 1024;
-/** Memory of the objects that describe an entry. */
-const ENTRY_BYTES = 200;
+/** Memory of the objects that describe an entry, while it waits here or is not packed yet in a memory group. */
+export const ENTRY_MEMORY_BYTES = 400;
 
 const isNormal = ({ kind }: Entry): boolean => kind === 'normal';
 
@@ -72,7 +72,7 @@ export class Applier {
   }
 
   get hasRoom(): boolean {
-    return this.#queuedBytes + (this.#queue.length - this.#head) * ENTRY_BYTES < MAX_QUEUED_BYTES;
+    return this.#queuedBytes + (this.#queue.length - this.#head) * ENTRY_MEMORY_BYTES < MAX_QUEUED_BYTES;
   }
 
   enqueue(entries: readonly Entry[]): void {

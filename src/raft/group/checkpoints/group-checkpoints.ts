@@ -4,7 +4,7 @@
  */
 import { isCorruption } from '../../../base/errors.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
-import type { Applier } from '../applier.ts';
+import { type Applier, ENTRY_MEMORY_BYTES } from '../applier.ts';
 import type { Effects } from '../../core/effects.ts';
 import type { Membership } from '../../../storage/format/index.ts';
 import type { GroupView } from '../group-view.ts';
@@ -20,8 +20,6 @@ import { SnapshotReceiver } from './snapshot-receiver.ts';
 import type { ReplicaCondition } from '../replica-condition.ts';
 import { type SenderParts, SnapshotSender } from './snapshot-sender.ts';
 
-/** Memory of the objects that describe an entry of a memory group, until it is packed. */
-const ENTRY_MEMORY_BYTES = 400;
 /** A byte of memory counts as this many on disk, so a memory group takes checkpoints more often. */
 const MEMORY_WEIGHT = 4;
 
