@@ -1,7 +1,6 @@
 /** How far a replica's copy of a stream is, and its wording for health checks, the console and the command line. */
+import { formatMebibytes, formatRoughly } from './quantity-text.ts';
 import { MINUTE_MS, SECOND_MS } from './time/units.ts';
-
-const MIB = 2 ** 20;
 
 export interface CopyProgress {
   /** Bytes that this attempt has copied. */
@@ -12,15 +11,8 @@ export interface CopyProgress {
 
 /** Such as `copying, 42% of 310 MiB, about 12 s left`. */
 export function describeCopy({ bytes, rest }: CopyProgress): string {
-  if (rest === undefined) return bytes === 0 ? 'copying' : `copying, ${mebibytes(bytes)} so far`;
+  if (rest === undefined) return bytes === 0 ? 'copying' : `copying, ${formatMebibytes(bytes)} so far`;
+  const time = formatRoughly(Math.max(SECOND_MS, rest.ms), { min: 2 * MINUTE_MS });
   const total = bytes + rest.bytes;
-  return `copying, ${Math.floor((100 * bytes) / total)}% of ${mebibytes(total)}, about ${roughly(rest.ms)} left`;
-}
-
-function mebibytes(bytes: number): string {
-  return `${Math.ceil(bytes / MIB)} MiB`;
-}
-
-function roughly(ms: number): string {
-  return ms < 2 * MINUTE_MS ? `${Math.max(1, Math.round(ms / SECOND_MS))} s` : `${Math.round(ms / MINUTE_MS)} min`;
+  return `copying, ${Math.floor((100 * bytes) / total)}% of ${formatMebibytes(total)}, about ${time} left`;
 }

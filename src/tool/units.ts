@@ -1,6 +1,10 @@
 /** Parses and formats quantities: bytes, durations, counts and times. */
-import { NS_PER_MS } from '../base/time/units.ts';
+import { LONG_UNITS_MS } from '../base/quantity-text.ts';
+import { DAY_MS } from '../base/time/units.ts';
 import { UsageError } from './failure.ts';
+
+export { formatAge, formatBytes, formatDuration } from '../base/quantity-text.ts';
+export { msToNanos as toNanos, nanosToMs as fromNanos } from '../base/time/go-duration.ts';
 
 const BYTE_UNITS: Readonly<Record<string, number>> = {
   '': 1,
@@ -34,11 +38,8 @@ const DURATION_UNITS_MS: Readonly<Record<string, number>> = {
   µs: 1e-3,
   ms: 1,
   s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 7 * 86_400_000,
-  y: 365 * 86_400_000,
+  w: 7 * DAY_MS,
+  ...LONG_UNITS_MS,
 };
 
 /** Reads `5m`, `1h30m`, `250ms`, `2d` or `0`. Returns milliseconds. @throws {UsageError} */
@@ -48,15 +49,6 @@ export function parseDuration(text: string): number {
   const read = parts.map(([part]) => part).join('');
   if (text === '' || read !== text) throw new UsageError(`"${text}" is not a duration such as 5m, 1h30m or 250ms`);
   return parts.reduce((sum, [, amount, unit]) => sum + Number(amount) * DURATION_UNITS_MS[unit!]!, 0);
-}
-
-/** The API's durations are nanoseconds. */
-export function toNanos(milliseconds: number): number {
-  return Math.round(milliseconds * NS_PER_MS);
-}
-
-export function fromNanos(nanos: number): number {
-  return nanos / NS_PER_MS;
 }
 
 /** Reads a date, a date with time, or a duration before `now`. Returns RFC 3339. @throws {UsageError} */
@@ -71,18 +63,6 @@ export function parseTime(text: string, now: number): string {
 export function parseFutureTime(text: string): string {
   if (/^\d{4}-/.test(text)) return parseTime(text, Date.now());
   return new Date(Date.now() + parseDuration(text)).toISOString();
-}
-
-const BYTE_NAMES = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
-
-export function formatBytes(bytes: number): string {
-  let amount = bytes;
-  let unit = 0;
-  while (amount >= 1024 && unit < BYTE_NAMES.length - 1) {
-    amount /= 1024;
-    unit += 1;
-  }
-  return `${unit === 0 ? amount : trim(amount.toFixed(amount < 100 ? 1 : 0))} ${BYTE_NAMES[unit]!}`;
 }
 
 /** Formats a limit of the API, in which -1 and sometimes 0 mean "no limit". */
@@ -102,39 +82,9 @@ export function formatCount(count: number): string {
   return whole!.replace(GROUPS_OF_THREE, ',') + (fraction === undefined ? '' : `.${fraction}`);
 }
 
-const LONG_UNITS: readonly (readonly [name: string, milliseconds: number])[] = [
-  ['y', DURATION_UNITS_MS['y']!],
-  ['d', DURATION_UNITS_MS['d']!],
-  ['h', DURATION_UNITS_MS['h']!],
-  ['m', DURATION_UNITS_MS['m']!],
-];
-
-/** Formats a duration exactly, so that `parseDuration` reads it: `1h30m`, `2d`, `1.5s`, `250ms`, `12µs`. */
-export function formatDuration(milliseconds: number): string {
-  if (milliseconds === 0) return '0s';
-  if (milliseconds < 0) return `-${formatDuration(-milliseconds)}`;
-  if (milliseconds < 1) return `${trim((milliseconds * 1000).toFixed(1))}µs`;
-  if (milliseconds < 1000) return `${trim(milliseconds.toFixed(2))}ms`;
-  let rest = milliseconds;
-  let text = '';
-  for (const [name, unit] of LONG_UNITS) {
-    const amount = Math.floor(rest / unit);
-    if (amount > 0) text += `${amount}${name}`;
-    rest -= amount * unit;
-  }
-  return rest === 0 ? text : `${text}${trim((rest / 1000).toFixed(3))}s`;
-}
-
 /** Formats a duration for message headers, whose largest unit is the hour. */
 export function formatGoDuration(milliseconds: number): string {
   return milliseconds % 1000 === 0 ? `${milliseconds / 1000}s` : `${milliseconds}ms`;
-}
-
-/** Formats an age with its two largest units, such as `2d3h`. */
-export function formatAge(milliseconds: number): string {
-  if (milliseconds < 1000) return `${Math.max(0, Math.round(milliseconds))}ms`;
-  const parts = formatDuration(Math.round(milliseconds / 1000) * 1000).match(/[\d.]+[a-z]+/g) ?? [];
-  return parts.slice(0, 2).join('');
 }
 
 const ZERO_TIME = '0001-01-01T00:00:00Z';
@@ -145,9 +95,4 @@ export function formatTime(time: string | Date | undefined): string {
   const date = new Date(time);
   const local = new Date(date.getTime() - date.getTimezoneOffset() * 60_000);
   return local.toISOString().slice(0, 19).replace('T', ' ');
-}
-
-/** Removes trailing zeros of a fraction. */
-function trim(number: string): string {
-  return number.includes('.') ? number.replace(/\.?0+$/, '') : number;
 }

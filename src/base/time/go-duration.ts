@@ -2,7 +2,8 @@
  * Parses and formats durations in Go's notation, such as `1.5s`, `2m30s` or `500ms`, which clients and configuration
  * files use.
  */
-import { DAY_MS, NS_PER_MS } from './units.ts';
+import { inWholeUnits } from '../quantity-text.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS, NS_PER_MS } from './units.ts';
 
 const UNIT_NS: Readonly<Record<string, number>> = {
   ns: 1,
@@ -15,8 +16,6 @@ const UNIT_NS: Readonly<Record<string, number>> = {
   h: 3600e9,
 };
 const MAX_DURATION_TEXT = 64;
-const MS_PER_MINUTE = 60_000;
-const MS_PER_HOUR = 3_600_000;
 
 /** Nanoseconds; undefined if `text` is not a duration. */
 export function parseDurationNs(text: string): number | undefined {
@@ -60,11 +59,8 @@ export function goDurationText(milliseconds: number): string {
     return nanos < 1000 ? `${nanos}ns` : `${nanos / 1000}µs`;
   }
   if (milliseconds < 1000) return `${milliseconds}ms`;
-  const hours = Math.floor(milliseconds / MS_PER_HOUR);
-  const minutes = Math.floor((milliseconds % MS_PER_HOUR) / MS_PER_MINUTE);
-  const seconds = (milliseconds % MS_PER_MINUTE) / 1000;
-  const minutesText = hours > 0 || minutes > 0 ? `${minutes}m` : '';
-  return `${hours > 0 ? `${hours}h` : ''}${minutesText}${seconds}s`;
+  const { text, rest } = inWholeUnits(milliseconds, { h: HOUR_MS, m: MINUTE_MS });
+  return `${text}${rest / 1000}s`;
 }
 
 /** Converts nanoseconds of the API to milliseconds. Fractions are kept, so that the conversion back is exact. */

@@ -1,17 +1,12 @@
 /** Formats numbers, sizes and times, and calculates rates between two samples. */
+import { formatRoughly, formatShortBytes, formatShortCount } from '../../base/quantity-text.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '../../base/time/units.ts';
 
-const PREFIXES = ['', 'k', 'M', 'G', 'T', 'P'];
 const MISSING = '–';
-
-function scaled(value: number, base: number): [digits: string, prefix: string] {
-  let [rest, step] = [value, 0];
-  for (; Math.abs(rest) >= base && step < PREFIXES.length - 1; step++) rest /= base;
-  return [String(Number(rest.toFixed(rest < 10 ? 1 : 0))), PREFIXES[step]!];
-}
 
 /** Writes a number with about three digits. */
 export function count(value: number | undefined): string {
-  return value === undefined ? MISSING : scaled(value, 1000).join('');
+  return value === undefined ? MISSING : formatShortCount(value);
 }
 
 /** Writes a number with all digits. */
@@ -24,15 +19,11 @@ export function countOf(value: number, noun: string): string {
 }
 
 export function bytes(value: number | undefined): string {
-  if (value === undefined) return MISSING;
-  const [digits, prefix] = scaled(value, 1024);
-  return `${digits} ${prefix === '' ? 'B' : `${prefix.toUpperCase()}iB`}`;
+  return value === undefined ? MISSING : formatShortBytes(value);
 }
 
 export function duration(seconds: number): string {
-  if (seconds < 60) return `${Math.round(seconds)} s`;
-  if (seconds < 3600) return `${Math.round(seconds / 60)} min`;
-  return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} d`;
+  return formatRoughly(seconds * SECOND_MS, { min: MINUTE_MS, h: HOUR_MS, d: 2 * DAY_MS });
 }
 
 /** Writes a time in the browser's zone, and its date unless that is today. */

@@ -1,4 +1,5 @@
 /** The inputs of the configuration editor: which field of a configuration each one edits, and its value as text. */
+import { formatExactly, type Units } from '../../base/quantity-text.ts';
 import type { Config } from '../shapes.ts';
 
 export interface Setting {
@@ -49,21 +50,18 @@ export const CONSUMER_SETTINGS: readonly Setting[] = [
   { title: 'Dead-letter prefix', key: 'millrace.dead_letter', hint: 'none, or dead' },
 ];
 
-type Units = Readonly<Record<string, number>>;
-
-/** Largest first. */
 const NANOSECONDS: Units = { d: 86_400e9, h: 3600e9, m: 60e9, s: 1e9, ms: 1e6, us: 1e3, ns: 1 };
 const BYTES: Units = { TiB: 2 ** 40, GiB: 2 ** 30, MiB: 2 ** 20, KiB: 2 ** 10, '': 1 };
 
 export function formatDuration(nanoseconds: number): string {
-  return withUnit(nanoseconds, NANOSECONDS);
+  return formatExactly(nanoseconds, NANOSECONDS);
 }
 
 export function readSetting(config: Config, { key, kind }: Setting): string {
   const value = isInMetadata(key) ? metadataOf(config)[key] : config[key];
   if (Array.isArray(value)) return value.join(', ');
   if (typeof value !== 'number') return typeof value === 'string' ? value : '';
-  if (kind === 'duration' || kind === 'bytes') return value > 0 ? withUnit(value, unitsOf(kind)) : '';
+  if (kind === 'duration' || kind === 'bytes') return value > 0 ? formatExactly(value, unitsOf(kind)) : '';
   return String(value);
 }
 
@@ -86,12 +84,6 @@ function parse(text: string, kind: Setting['kind']): unknown {
   const [, digits, unit = ''] = /^(\d+(?:\.\d+)?) ?([a-z]*)$/i.exec(text) ?? [];
   if (digits !== undefined && Object.hasOwn(units, unit)) return Math.round(Number(digits) * units[unit]!);
   throw new Error(`Expected a number with one of the units ${Object.keys(units).filter(Boolean).join(', ')}`);
-}
-
-/** Writes `value` in the largest unit that divides it, so that reading the text gives the same value. */
-function withUnit(value: number, units: Units): string {
-  const [unit, size] = Object.entries(units).find(([, each]) => value % each === 0) ?? ['', 1];
-  return `${value / size}${unit}`;
 }
 
 function unitsOf(kind: 'bytes' | 'duration'): Units {
