@@ -5,6 +5,7 @@ export class BadParameter extends Error {
   override readonly name = 'BadParameter';
 }
 
+const GO_PARSERS = { boolean: 'ParseBool', int: 'Atoi', uint64: 'ParseUint' };
 const TRUE_WORDS = new Set(['1', 't', 'T', 'TRUE', 'true', 'True']);
 const FALSE_WORDS = new Set(['0', 'f', 'F', 'FALSE', 'false', 'False', '']);
 
@@ -25,9 +26,7 @@ export class Query {
     const value = this.text(name);
     if (TRUE_WORDS.has(value)) return true;
     if (FALSE_WORDS.has(value)) return false;
-    throw new BadParameter(
-      `Error decoding boolean for '${name}': strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`,
-    );
+    throw this.#undecodable(name, 'boolean');
   }
 
   /** Returns `fallback` if the parameter is missing, empty or negative. @throws {BadParameter} */
@@ -35,9 +34,7 @@ export class Query {
     const value = this.text(name);
     if (value === '') return fallback;
     if (!/^[+-]?\d{1,19}$/.test(value)) {
-      throw new BadParameter(
-        `Error decoding int for '${name}': strconv.Atoi: parsing ${JSON.stringify(value)}: invalid syntax`,
-      );
+      throw this.#undecodable(name, 'int');
     }
     return Number(value) < 0 ? fallback : Math.min(Number(value), Number.MAX_SAFE_INTEGER);
   }
@@ -47,9 +44,7 @@ export class Query {
     const value = this.text(name);
     if (value === '') return 0;
     if (!/^\d{1,15}$/.test(value)) {
-      throw new BadParameter(
-        `Error decoding uint64 for '${name}': strconv.ParseUint: parsing ${JSON.stringify(value)}: invalid syntax`,
-      );
+      throw this.#undecodable(name, 'uint64');
     }
     return Number(value);
   }
@@ -64,6 +59,11 @@ export class Query {
   page(): PageRange {
     const limit = this.count('limit', 0);
     return { offset: this.count('offset', 0), limit: limit === 0 ? DEFAULT_LIMIT : limit };
+  }
+
+  #undecodable(name: string, type: keyof typeof GO_PARSERS): BadParameter {
+    const cause = `strconv.${GO_PARSERS[type]}: parsing ${JSON.stringify(this.text(name))}: invalid syntax`;
+    return new BadParameter(`Error decoding ${type} for '${name}': ${cause}`);
   }
 }
 

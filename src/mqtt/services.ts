@@ -3,6 +3,7 @@
  * inspecting and removing sessions. The node that the client is connected to answers.
  */
 import { fromByteString } from '../base/byte-string.ts';
+import { type JsonObject, numberIn, textIn } from '../base/json-fields.ts';
 import {
   MQTT_SESSION_API,
   type MqttSessionInfo,
@@ -115,14 +116,15 @@ export class Services {
     }
   }
 
-  async #list({ offset, limit, prefix }: Record<string, unknown>): Promise<MqttSessionPage> {
+  async #list(body: JsonObject): Promise<MqttSessionPage> {
+    const [offset, limit, prefix] = [numberIn(body, 'offset'), numberIn(body, 'limit'), textIn(body, 'prefix')];
     const { directory } = this.#account();
     await directory.sync({ isExact: true });
     const entries = [...directory.entries.values()]
-      .filter(({ clientId }) => typeof prefix !== 'string' || clientId.startsWith(prefix))
+      .filter(({ clientId }) => clientId.startsWith(prefix))
       .sort((a, b) => (a.clientId < b.clientId ? -1 : 1));
-    const start = typeof offset === 'number' && offset > 0 ? Math.floor(offset) : 0;
-    const count = typeof limit === 'number' && limit > 0 ? Math.min(limit, MAX_LISTED) : MAX_LISTED;
+    const start = offset > 0 ? Math.floor(offset) : 0;
+    const count = limit > 0 ? Math.min(limit, MAX_LISTED) : MAX_LISTED;
     const sessions = entries.slice(start, start + count).map((entry) => this.#summary(entry));
     return { total: entries.length, offset: start, sessions };
   }

@@ -7,6 +7,7 @@ import type { ConsoleOptions } from '../../config/index.ts';
 import type { EndpointAnswer } from '../endpoints.ts';
 import type { History } from '../history/index.ts';
 import type { MonitoringSources } from '../sources.ts';
+import { BadRequest } from '../request-fields.ts';
 import { ACTIONS, withoutContent, type ActionInput } from './actions/index.ts';
 import { findAsset, PAGE_HEADERS } from './assets.ts';
 import { ConsoleError } from './console-error.ts';
@@ -73,6 +74,7 @@ export class Console {
     try {
       return json(200, await this.#run(name, request));
     } catch (error) {
+      if (error instanceof BadRequest) return json(400, { error: error.message });
       if (!(error instanceof ConsoleError)) throw error;
       return json(error.status, { error: error.message });
     }

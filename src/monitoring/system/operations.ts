@@ -12,7 +12,7 @@ import {
   type SetAside,
   unsettledStreams,
 } from '../../jetstream/index.ts';
-import { BadRequest, list, text } from './request.ts';
+import { BadRequest, count, list, text } from '../request-fields.ts';
 
 /** The most groups in one answer. */
 const MAX_GROUPS = 500;
@@ -144,10 +144,4 @@ async function checkRecords({ host }: ClusterNode, body: Body): Promise<object> 
   const care = group && host.care(group.id);
   if (care === undefined) throw new BadRequest(`group ${id} is not open here`);
   return care.checkRecords(Math.max(1, count(body, 'from')) as LogIndex, CHECKED_BYTES);
-}
-
-function count(body: Body, key: string): number {
-  const value = body[key] ?? 0;
-  if (Number.isSafeInteger(value) && (value as number) >= 0) return value as number;
-  throw new BadRequest(`"${key}" must be a whole number`);
 }

@@ -3,11 +3,7 @@
  * options have other names than the same document's HTTP parameters.
  */
 import type { ServerOptions } from '../../config/index.ts';
-
-/** The request is invalid. Answered with code 400. */
-export class BadRequest extends Error {
-  override readonly name = 'BadRequest';
-}
+import { BadRequest, list, text } from '../request-fields.ts';
 
 /** HTTP parameter names by option names, where they differ. */
 const PARAMETERS: Readonly<Record<string, string>> = {
@@ -79,25 +75,4 @@ export function parametersOf(document: string, body: Body): URLSearchParams {
   }
   if (body['subscriptions_detail'] === true) parameters.set('subs', 'detail');
   return parameters;
-}
-
-/** @throws {BadRequest} */
-export function text(body: Body, key: string): string {
-  const value = body[key] ?? '';
-  if (typeof value === 'string') return value;
-  throw new BadRequest(`"${key}" must be a text`);
-}
-
-/** @throws {BadRequest} */
-export function list(body: Body, key: string): readonly string[] {
-  const value = body[key] ?? [];
-  if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value;
-  throw new BadRequest(`"${key}" must be a list of texts`);
-}
-
-/** @throws {BadRequest} */
-export function connectionId(body: Body): number {
-  const value = body['cid'];
-  if (typeof value === 'number') return value;
-  throw new BadRequest('"cid" must be the number of a connection');
 }

@@ -3,8 +3,9 @@ import { parseRfc3339 } from '../../../base/time/rfc3339.ts';
 import { activeIn, SETTING_PREFIX } from '../../../base/setting-keys.ts';
 import { StoredDeadLetter, type StreamMessage } from '../../../consumer/index.ts';
 import type { Answers, ConsumerInfoJson } from '../../../console/shapes.ts';
+import { sequence } from '../../request-fields.ts';
 import type { UserSession } from '../user-session.ts';
-import { name, sequence, type ActionInput } from './input.ts';
+import { name, type ActionInput } from './input.ts';
 import { countOf } from './reading.ts';
 import { pageOf, StoredMessages, type ApiMessage } from './stored-messages.ts';
 

@@ -3,12 +3,13 @@
  * Most become requests to the JetStream API, with the user's permissions.
  */
 import { isValidSubject } from '../../../base/subjects.ts';
+import { object, sequence, text } from '../../request-fields.ts';
 import type { Gathering } from '../gathering.ts';
 import type { Answers } from '../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';
 import { viewRequest } from '../view-request.ts';
 import { findDeadLetterStreams, readDeadLetters, redrive } from './dead-letters.ts';
-import { name, object, sequence, text, type ActionInput } from './input.ts';
+import { name, type ActionInput } from './input.ts';
 import { retryJob, terminateJob } from './jobs.ts';
 import { deleteMqttSession, listMqttSessions, readMqttSession } from './mqtt-sessions.ts';
 import { publish, putKey } from './publishing.ts';

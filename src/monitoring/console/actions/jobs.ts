@@ -2,13 +2,14 @@
  * The console's actions that retry or terminate one unacknowledged job. They send the answer that its worker could have
  * sent, unless the job has moved on.
  */
+import { sequence, text } from '../../request-fields.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { ConsumerDetails, ConsumerInfoJson } from '../../../console/shapes.ts';
 import type { Gathering } from '../gathering.ts';
 import type { UserSession } from '../user-session.ts';
 import { viewRequest } from '../view-request.ts';
 import { INSPECTED } from '../views.ts';
-import { name, sequence, text, type ActionInput } from './input.ts';
+import { name, type ActionInput } from './input.ts';
 
 /** The shortest delay, which overrides the consumer's own. */
 const RETRY = '-NAK {"delay":1}';

@@ -3,8 +3,9 @@
  * sends.
  */
 import { MQTT_SESSION_API } from '../../../base/mqtt-session-api.ts';
+import { sequence, text } from '../../request-fields.ts';
 import type { UserSession } from '../user-session.ts';
-import { sequence, text, type ActionInput } from './input.ts';
+import type { ActionInput } from './input.ts';
 
 const NO_ANSWER = 'The MQTT broker does not answer. Does the configuration of this server have an mqtt block?';
 

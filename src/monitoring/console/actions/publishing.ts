@@ -2,10 +2,11 @@
 import { byteString } from '../../../base/byte-string.ts';
 import { isLiteralSubject, isSubjectSubset } from '../../../base/subjects.ts';
 import { isKey, streamOfBucket, subjectOfKey } from '../../../kv/index.ts';
+import { text } from '../../request-fields.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { Answers, StreamInfo } from '../../../console/shapes.ts';
 import type { SessionRequest, UserSession } from '../user-session.ts';
-import { name, text, type ActionInput } from './input.ts';
+import { name, type ActionInput } from './input.ts';
 
 const HEADER_LINE = /^[!-9;-~]+:\P{Cc}*$/u;
 

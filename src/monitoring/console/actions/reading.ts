@@ -1,10 +1,11 @@
 /** The console's actions that read a stream: its messages, whole payloads, keys and subjects. */
 import { parseRfc3339 } from '../../../base/time/rfc3339.ts';
 import { KeyListing } from '../../../kv/index.ts';
+import { sequence, text } from '../../request-fields.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { Answers } from '../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';
-import { filter, name, sequence, text, type ActionInput } from './input.ts';
+import { filter, name, type ActionInput } from './input.ts';
 import { pageOf, StoredMessages, type ApiMessage } from './stored-messages.ts';
 
 const MAX_MESSAGES = 50;
