@@ -157,7 +157,10 @@ class StreamConsumers implements ConsumerSet {
   }
 
   async #created(name: string): Promise<ConsumerResult<ConsumerInfo>> {
-    const info = await this.countedInfo(name);
+    const counted = this.countedInfo(name);
+    const info = await counted;
+    // The client can use the consumer only now, so a long count must not use up its inactive threshold.
+    if (counted instanceof Promise) this.term?.find(name)?.used();
     return info === undefined ? { ok: false, error: CONSUMER_NOT_FOUND } : { ok: true, value: info };
   }
 

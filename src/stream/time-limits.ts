@@ -55,3 +55,6 @@ assertAscending({ MIN_EXPIRY_INTERVAL_MS, MIN_DELETE_MARKER_TTL_MS, MAX_EXPIRY_I
 
 /** A count that took long is kept up to date for this long, so that the next request with its filter can use it. */
 export const COUNT_KEPT_MS = 5000;
+/** A client may have given up on a count that took this long. It is kept until that client can have asked again. */
+export const SLOW_COUNT_MS = 1000;
+export const SLOW_COUNT_KEPT_MS = 2 * MINUTE_MS;

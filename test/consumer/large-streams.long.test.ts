@@ -1,7 +1,9 @@
 /** Consumers on a real stream, with lists and crowds that are too large for one slice or one step. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Seq } from '../../src/base/brand.ts';
 import { ExhaustedMessages } from '../../src/consumer/state/exhausted-messages.ts';
+import { Block } from '../../src/stream/store/block.ts';
 import { Random } from '../sim/random.ts';
 import { checkpoint, sortedPages, type Publish } from '../stream/stream-fixture.ts';
 import { Leader } from './real-leader.ts';
@@ -127,4 +129,38 @@ test('exhausted messages agree with a plain map, also in the order in which they
     }
     assert.equal(exhausted.lowest, Math.min(...model.keys()));
   }
+});
+
+test('clients that give up on a slow creation and ask again share one count, and have time to use the consumer', async (t) => {
+  const leader = await Leader.open();
+  const batch = Array.from({ length: 2000 }, (_, at) => ({ subject: `${at % 2}.${at % 1000}` }));
+  for (let count = 0; count < 120; count++) await leader.publish(batch);
+  const reads = t.mock.method(Block.prototype, 'peekSubjects');
+  const start = { deliverPolicy: 'by_start_sequence', optStartSeq: 120_001 as Seq, filterSubjects: ['0.*'] } as const;
+  const answers: unknown[] = [];
+  const ask = (name: string): void =>
+    void leader
+      .create({ ...start, name, durableName: '', inactiveThresholdMs: 5000 })
+      .then((result) => answers.push(result.ok && result.value.numPending));
+  // A count gets one slice in each second.
+  const pass = async (seconds: number): Promise<void> => {
+    for (let left = seconds; left > 0; left--) {
+      leader.runtime.advance(1000);
+      await leader.group.run();
+    }
+  };
+  ask('first');
+  await pass(4);
+  assert.equal(answers.at(0), undefined);
+  ask('first');
+  ask('second');
+  for (let left = 60; left > 0 && answers.length < 3; left--) await pass(1);
+  assert.deepEqual(answers, [60_000, 60_000, 60_000]);
+  await pass(3);
+  assert.equal(leader.consumers.registry.size, 2);
+  await pass(20);
+  ask('late');
+  await pass(1);
+  assert.equal(answers[3], 60_000);
+  assert.ok(reads.mock.callCount() <= 60, `${reads.mock.callCount()} reads of 60 blocks`);
 });

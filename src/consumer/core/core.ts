@@ -176,7 +176,7 @@ export class ConsumerCore {
     this.#followWorkers();
     this.#followDead();
     this.#recheckAcks();
-    this.#used();
+    this.used();
   }
 
   /**
@@ -200,7 +200,7 @@ export class ConsumerCore {
     this.#followWorkers();
     this.#followDead();
     this.#recheckAcks();
-    this.#used();
+    this.used();
     this.#effects.mayDeliver = true;
   }
 
@@ -244,7 +244,7 @@ export class ConsumerCore {
   // ---- clients --------------------------------------------------------------------------------------------------
 
   pull(sender: PullSender, headers: Buffer, body: Buffer): void {
-    this.#used();
+    this.used();
     const nowMs = this.#environment.nowMs();
     const pulls = this.#pulls;
     const admission = admitPull(this.config, headers, body, {
@@ -291,7 +291,7 @@ export class ConsumerCore {
     const { deliveredStreamSeq, pending, jobs } = this.ledger.state;
     if (tokens.seq === 0 || isStaleAck(tokens, pending, this.#environment.stream)) return;
     if (tokens.seq <= deliveredStreamSeq || tokens.seq <= (jobs?.highestDelivered ?? 0)) {
-      this.#used();
+      this.used();
       this.#acks.handle(tokens, payload, start, end, reply);
       return;
     }
@@ -313,7 +313,7 @@ export class ConsumerCore {
    */
   flowControl(subject: string, upTo: { readonly consumerSeq: number; readonly seq: number } | undefined): void {
     if (this.dispatcher.push?.flowControl(subject, this.#environment.nowMs()) !== true) return;
-    this.#used();
+    this.used();
     this.ledger.flowConfirmed();
     if (upTo !== undefined && this.config.ackPolicy === 'flow_control') this.#acks.finishThrough(upTo);
     this.#effects.mayDeliver = true;
@@ -334,7 +334,7 @@ export class ConsumerCore {
     this.dispatcher.denials?.forget();
     const returned = push.interestChanged(this.#environment.nowMs());
     if (returned && this.ledger.unconfirmed) this.#effects.resend = true;
-    this.#used();
+    this.used();
   }
 
   // ---- witnesses ------------------------------------------------------------------------------------------------
@@ -400,7 +400,7 @@ export class ConsumerCore {
     this.#priority.configured();
     this.dispatcher.restartPacing();
     this.#recheckAcks();
-    this.#used();
+    this.used();
     this.#effects.mayDeliver = true;
   }
 
@@ -577,7 +577,7 @@ export class ConsumerCore {
     if (clients.dueMs <= nowMs) clients.due(nowMs, ledger.state.deliveredConsumerSeq, this.#lastSeq());
     if (this.#pause.dueMs <= nowMs && this.#pause.ended()) {
       this.#advisePause();
-      this.#used();
+      this.used();
       this.#effects.mayDeliver = true;
     }
     if (this.#priority.dueMs <= nowMs) this.unpin('timeout');
@@ -671,14 +671,15 @@ export class ConsumerCore {
   }
 
   /** A client used the consumer. */
-  #used(): void {
+  /** Restarts the time of `inactive_threshold`. */
+  used(): void {
     this.#inactivity.used(this.config, this.pushActive || this.#pause.dueMs !== Infinity);
   }
 
   #checkInactive(nowMs: number): void {
     this.#pulls.dropDead(nowMs);
     // Dead letters that are not stored yet would be lost with the consumer.
-    if (this.#pulls.size > 0 || this.ledger.state.numDead > 0) this.#used();
+    if (this.#pulls.size > 0 || this.ledger.state.numDead > 0) this.used();
     else if (this.#inactivity.expired(this.config, nowMs, lastAckMs(this.ledger))) this.#effects.unused = true;
   }
 

@@ -225,6 +225,11 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     this.#carryOut();
   }
 
+  used(): void {
+    this.#core.used();
+    this.#carryOut();
+  }
+
   /** The consumer may deliver again. */
   wake(): void {
     this.#onReady();

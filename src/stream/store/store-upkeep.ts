@@ -2,7 +2,7 @@
 import { StorageError, UnavailableError } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { nextSlice, SliceMeter, type Sliced } from '../../base/slices.ts';
-import { COUNT_KEPT_MS } from '../time-limits.ts';
+import { COUNT_KEPT_MS, SLOW_COUNT_KEPT_MS, SLOW_COUNT_MS } from '../time-limits.ts';
 import type { SubjectFilter } from '../types.ts';
 import type { BlockCache } from './block-cache.ts';
 import type { FilterCounts } from './counts/filter-counts.ts';
@@ -50,9 +50,11 @@ export class StoreUpkeep {
   /** See `StreamReader.prepareCount`. The mark stays for a while, because the next request often continues there. */
   async prepareCount(filter: SubjectFilter, from: number): Promise<void> {
     const user = this.#store.counts.keep(filter);
+    const startMs = this.#runtime.monotonicMs();
     await this.#run(user.moveTo(from));
     if (this.#isStopped) throw new UnavailableError('closed', 'the state of the stream was deleted or replaced');
-    const timer = this.#runtime.after(COUNT_KEPT_MS, () => {
+    const wasSlow = this.#runtime.monotonicMs() - startMs >= SLOW_COUNT_MS;
+    const timer = this.#runtime.after(wasSlow ? SLOW_COUNT_KEPT_MS : COUNT_KEPT_MS, () => {
       this.#timers.delete(timer);
       user.close();
     });
