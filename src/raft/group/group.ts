@@ -68,6 +68,8 @@ export class Group implements HandledGroup, GroupForUpkeep {
   readonly #host: GroupHost<Group>;
   readonly #logger: Logger;
   #core: RaftCore;
+  /** Set only between `restore` and `start`. */
+  #checkpointDamage: StorageError | undefined;
   readonly #effects = new Effects();
   readonly #applier: Applier;
   readonly #checkpoints: GroupCheckpoints;
@@ -148,11 +150,11 @@ export class Group implements HandledGroup, GroupForUpkeep {
   // --- Start ---
 
   /**
-   * Restores the state machine. Returns the damage if the checkpoint has one that another member can repair.
+   * Restores the state machine. If the checkpoint has damage that another member can repair, `start` begins that.
    * @throws {StorageError} STORAGE_CORRUPT, as `StateMachine.restore` may.
    */
-  async restore(recovered: RecoveredGroup | undefined): Promise<StorageError | undefined> {
-    if (recovered === undefined) return undefined;
+  async restore(recovered: RecoveredGroup | undefined): Promise<void> {
+    if (recovered === undefined) return;
     const { hasCheckpoint, state, isDamaged, hasLostEnd } = recovered;
     if (isDamaged) this.condition.noteOfLog('damage');
     if (this.storage.storage === 'file') {
@@ -165,15 +167,17 @@ export class Group implements HandledGroup, GroupForUpkeep {
     }
     try {
       if (hasCheckpoint) await this.#checkpoints.restoreOwn(state.snapshot.index);
-      return undefined;
     } catch (error) {
       if (this.members.isAlone || !isCorruption(error)) throw error;
-      return error as StorageError;
+      // A repair that began here would let the host run the group before its core has started.
+      this.#checkpointDamage = error as StorageError;
     }
   }
 
-  /** Starts the core. `silentSinceMs`: see `UnopenedGroups`. `damage` is the result of `restore`. */
-  start(silentSinceMs?: number, damage?: StorageError): void {
+  /** Starts the core. `silentSinceMs`: see `UnopenedGroups`. */
+  start(silentSinceMs?: number): void {
+    const damage = this.#checkpointDamage;
+    this.#checkpointDamage = undefined;
     if (damage === undefined) this.condition.note('restored');
     else this.#performAll(this.#repair.restoreFailed(damage));
     const now = this.#host.runtime.monotonicMs();

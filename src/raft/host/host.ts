@@ -302,7 +302,7 @@ export class Host implements RaftHost, GroupHost<Group> {
       if (group.core.repairing && recovered?.repairing !== false) storage.setRepairing(batch, true);
     });
     const silentSinceMs = recovered && this.#unopened.silentSinceMs(options.id);
-    const damage = await group.restore(recovered).catch((error: unknown) => {
+    await group.restore(recovered).catch((error: unknown) => {
       group.close();
       throw error;
     });
@@ -310,7 +310,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     this.#groups.set(options.id, group);
     if (recovered?.cut !== undefined)
       group.keepReading(recovered.cut, () => this.stored.recover(options.id, options.others));
-    group.start(silentSinceMs, damage);
+    group.start(silentSinceMs);
     if (recovered !== undefined) this.#firstElections.add(group);
     this.#meet(group.members.relatives);
     this.#isVoter ||= group.members.isVoter;
