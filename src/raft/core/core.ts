@@ -171,6 +171,10 @@ export class RaftCore {
       case 'peerRestarted':
         this.#asLeader()?.peerRestarted(input.node, effects);
         return;
+      case 'decline':
+        // The leader of a later term was elected without this member.
+        if (input.message.term === this.currentTerm) refuseAppend(this.#member, input.message, effects);
+        return;
       case 'repairNeeded':
         this.#member.beginRepair(effects);
         if (this.#role.kind !== 'follower') this.#becomeFollower(undefined, effects);

@@ -1,6 +1,6 @@
 /** The inputs that the Raft core reacts to, and the options that it is created with. */
 import type { NodeId } from '../../base/brand.ts';
-import type { PeerMessage } from '../messages.ts';
+import type { AppendEntries, PeerMessage } from '../messages.ts';
 import type { HardState, Membership, RecoveredState, SnapshotPoint } from '../../storage/format/index.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../types.ts';
 import type { MembershipChange } from './membership.ts';
@@ -64,6 +64,8 @@ export type RaftInput =
   | { readonly kind: 'peerRestarted'; readonly node: NodeId }
   /** This node found that it lost data it had promised to keep. The mark that says so is already durable. */
   | { readonly kind: 'repairNeeded' }
+  /** Tells the leader that this repairing member doesn't count, and takes neither its entries nor its commit index. */
+  | { readonly kind: 'decline'; readonly message: AppendEntries }
   /** The state machine's digest after `index`, which followers compare with their own. */
   | { readonly kind: 'digest'; readonly index: LogIndex; readonly digest: number }
   /**

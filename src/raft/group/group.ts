@@ -209,7 +209,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     });
   }
 
-  /** No leader has been heard since the start, so the state machine is still at the checkpoint. */
+  /** No leader has been followed since the start, so the state machine is still at the checkpoint. */
   #adopt({ state, cut, isDamaged, repairing: hasLoss }: RecoveredGroup): boolean {
     const { lastIndex, snapshotIndex, hardState } = this.#core;
     const { index } = state.log.at(-1) ?? state.snapshot;
@@ -366,7 +366,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
 
   receive(message: PeerMessage): void {
     if (this.#mayChangeLog(message)) {
-      if (this.#protectsLogFrom(message.from)) return;
+      if (this.#protectsLogFrom(message)) return;
       if (this.cutLog !== undefined) this.giveUpCutEntries();
     }
     if (message.kind === 'appendEntries') {
@@ -388,8 +388,11 @@ export class Group implements HandledGroup, GroupForUpkeep {
     return (kind === 'appendEntries' || kind === 'installSnapshot') && term >= this.#core.currentTerm;
   }
 
-  #protectsLogFrom(from: NodeId): boolean {
-    if (this.cutLog?.ignoresLeaders === true) return true;
+  #protectsLogFrom(message: PeerMessage): boolean {
+    const { from, term } = message;
+    const answer = this.cutLog?.answerTo(term) ?? 'follow';
+    if (answer === 'decline' && message.kind === 'appendEntries') this.step({ kind: 'decline', message });
+    if (answer !== 'follow') return true;
     // The core still has the log that is being discarded. It would acknowledge those entries, and append to them.
     if (this.condition.state === 'discarding') return true;
     // See `GroupCare.ignoredLeader`.

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { THIRD_TIER } from '../../harness/seeds.ts';
-import { api, readStream } from '../clients/jetstream.ts';
+import { api, readStream, streamInfo } from '../clients/jetstream.ts';
 import { runCommand, scratch, urlOf } from '../commands/simulated-tool.ts';
 import type { Fault } from '../disk-faults/cells.ts';
 import { inject, MARK } from '../disk-faults/injection.ts';
@@ -193,6 +193,24 @@ scenario('read errors take no vote away, so two nodes elect without the third', 
   assert.ok(others[1]!.logged.has('group.readAgain'));
   assertNotLogged(stage, ['group.damaged', 'rescue.begun']);
 });
+
+scenario(
+  'followers that fail to read keep their logs and votes beside a leader that needs them',
+  CLUSTER,
+  async (stage) => {
+    const { world, operator } = stage;
+    await fill(stage);
+    const { leader } = (await streamInfo(operator.admin, 'S'))!.cluster!;
+    for (const node of world.nodes.filter(({ name }) => name !== leader)) {
+      startWith('passing error', [node]);
+      await world.sleep(1000);
+    }
+    await expectNoAdvice(stage, 10_000);
+    endFaults(stage);
+    await expectAll(stage);
+    assertNotLogged(stage, ['group.damaged', 'rescue.begun']);
+  },
+);
 
 for (const [syncsMs, tier] of [
   [[700, 700, 700], {}],

@@ -9,9 +9,10 @@
  */
 import { unlessReadFails } from '../../../base/errors.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
+import { HEARTBEAT_MS } from '../../../base/time-limits.ts';
 import type { RecoveredGroup } from '../../../storage/index.ts';
 import { FIRST_REREAD_MS, HOPELESS_READS_MS, MAX_REREAD_MS, OWN_DISK_FIRST_MS } from '../../time-limits.ts';
-import type { Standing } from '../../types.ts';
+import type { Standing, Term } from '../../types.ts';
 
 export interface CutLogOptions {
   readonly runtime: Runtime;
@@ -32,6 +33,7 @@ export class CutLog {
   /** Undefined once the log is whole, or its rest was given up. */
   #cause: RecoveredGroup['cut'];
   #lastReadMs: number;
+  #leader: { readonly term: Term; readonly sinceMs: number; declinedMs: number } | undefined;
   #reading: Promise<void> | undefined;
   #timer: Timer | undefined;
 
@@ -47,8 +49,18 @@ export class CutLog {
     return { isLasting: this.#options.hasCutFiles || this.#lastReadMs - this.#foundMs >= HOPELESS_READS_MS };
   }
 
-  get ignoresLeaders(): boolean {
-    return this.unread?.isLasting === false && this.#options.runtime.monotonicMs() - this.#foundMs < OWN_DISK_FIRST_MS;
+  /**
+   * Call it for each message of a leader. One that has no majority without this replica could never end its repair. So
+   * a leader is first told, now and then, that the replica doesn't count, and is only followed if it stays in office.
+   */
+  answerTo(term: Term): 'follow' | 'decline' | 'ignore' {
+    if (this.unread?.isLasting !== false) return 'follow';
+    const nowMs = this.#options.runtime.monotonicMs();
+    if (this.#leader?.term !== term) this.#leader = { term, sinceMs: nowMs, declinedMs: -Infinity };
+    if (nowMs - this.#leader.sinceMs >= OWN_DISK_FIRST_MS) return 'follow';
+    if (nowMs - this.#leader.declinedMs < HEARTBEAT_MS) return 'ignore';
+    this.#leader.declinedMs = nowMs;
+    return 'decline';
   }
 
   /** Waits as long as the disk takes. Never rejects. */
