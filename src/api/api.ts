@@ -29,6 +29,7 @@ import { failure } from './call.ts';
 import type { Answer, ApiTotals, Call, Endpoint } from './call.ts';
 import { unmetCondition } from './conditions.ts';
 import { mayRepeat, type RoutedRequest } from './routes.ts';
+import { CONSUMER_LEADER_STEPDOWN, STREAM_LEADER_STEPDOWN } from './stepdown.ts';
 import { STREAM_INFO } from './streams/stream-info.ts';
 import { assignedConfig } from './streams/stream-info-json.ts';
 import { EXPIRY_WAIT_MS } from './time-limits.ts';
@@ -51,6 +52,8 @@ const LEADERLESS: ApiResponse = { kind: 'leaderless' };
 const INTERNAL_ERROR = streamFailed('internal error');
 /** The internal error for direct gets, whose errors are status messages. */
 const INTERNAL_ERROR_STATUS: ApiResponse = { kind: 'messages', runs: [statusReply('500 Internal Error')] };
+/** The calls about a stream that an operator needs while its leader's disk stalls. */
+const WITHOUT_DISK = new Set([STREAM_INFO, STREAM_LEADER_STEPDOWN, CONSUMER_LEADER_STEPDOWN]);
 
 type StreamEndpoint = Extract<Endpoint, { answeredBy: 'streamLeader' }>;
 
@@ -144,7 +147,11 @@ export class Api {
   /** Handles a call on this node, which `nodeFor` has chosen. Never rejects. */
   async handle(request: RoutedRequest): Promise<ApiResponse> {
     try {
-      return await this.#dispatchIfRoom(request);
+      const { endpoint } = request;
+      const group = this.groupFor(request);
+      if (endpoint.onlyReads !== true || group === META_GROUP) return await this.#dispatchIfRoom(request);
+      const sort = `${group} ${endpoint.subject}`;
+      return await this.#backend.replicas.unlessStalled(sort, async () => this.#dispatchIfRoom(request));
     } catch (error) {
       if (!(error instanceof UnavailableError)) return this.failed(request, error);
       // A change that can't be repeated may have been made, so the client must not be told that it failed. It gets no
@@ -205,6 +212,7 @@ export class Api {
     const outcome = confirming && (await confirming);
     if (outcome === 'refused') return NO_RESPONDERS;
     if (outcome === 'noReplica' || this.#isCatchingUp(call.account, call.args[0]!)) return LEADERLESS;
+    if (this.#backend.replicas.directGetReplica(call.account, call.args[0]!)?.awaitsDisk === true) return LEADERLESS;
     return envelopeOf(endpoint, await endpoint.handle(call));
   }
 
@@ -282,6 +290,9 @@ export class Api {
   ): Promise<Answer | undefined> {
     const local = this.#backend.replicas.localStream(call.account, call.args[0]!);
     if (local?.stream.status.role !== 'leader' || !local.stream.status.ready) return undefined;
+    if (local.stream.awaitsDisk && !WITHOUT_DISK.has(endpoint)) {
+      throw new UnavailableError('notReady', 'the disk of this node has stalled');
+    }
     const unmet = unmetCondition(call, this.#backend.catalogue.stream(call.account, call.args[0]!));
     if (unmet !== undefined) return failure(unmet);
     const answer = await endpoint.handle(Object.assign({}, call, local, { assignment }));

@@ -169,6 +169,11 @@ export interface ApiReplicas {
    * holds the leader's lease.
    */
   confirmRead(request: ApiRequest, name: string): Promise<ReadOutcome> | undefined;
+  /**
+   * Settles like `read`, which changes nothing. `sort` names its stream and call.
+   * @throws {UnavailableError} if it, or an earlier read of its sort, waits for a stalled disk
+   */
+  unlessStalled<T>(sort: string, read: () => Promise<T>): Promise<T>;
   /** Index of the latest log entry whose effects clients of this node have seen; 0 if none. */
   seenIndex(assignment: StreamAssignment): LogIndex;
   /** Mirrors that may answer direct gets for the stream, on any node. */

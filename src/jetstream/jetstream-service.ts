@@ -36,7 +36,7 @@ export class JetStreamService {
       },
     });
     const advisories = new Advisories({ ...options, node, clusterName: cluster.clustered ? clusterName : '' });
-    this.streams = new LocalStreams(cluster.catalogue, runtime);
+    this.streams = new LocalStreams(cluster, runtime);
     const witnesses = cluster.clustered ? new Witnesses({ ...options, streams: this.streams }) : undefined;
     const parts = { ...options, streams: this.streams, route, advisories, witnesses };
     this.holder = new StreamHolder(parts);

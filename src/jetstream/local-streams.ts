@@ -1,9 +1,10 @@
 /** Lists the stream replicas that are open on this node. stream-opener.ts changes it, all others read it. */
 import type { NodeId, TimestampUs } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { type Catalogue, type StreamAssignment } from '../cluster/index.ts';
+import { type Catalogue, type ClusterNode, type StreamAssignment } from '../cluster/index.ts';
 import type { ConsumerSet } from '../consumer/index.ts';
 import type { GroupId, GroupStatus } from '../raft/index.ts';
+import { DISK_STALL_MS } from '../storage/index.ts';
 import type { StreamInstance } from '../stream/index.ts';
 import { StreamSourcing } from '../sourcing/index.ts';
 
@@ -17,6 +18,7 @@ export interface LocalStream {
 }
 
 export class LocalStreams {
+  readonly #cluster: ClusterNode;
   readonly #catalogue: Catalogue;
   readonly #runtime: Runtime;
   readonly #open = new Map<GroupId, LocalStream>();
@@ -27,8 +29,9 @@ export class LocalStreams {
   readonly #leaders = new Map<GroupId, NodeId | undefined>();
   #listed: ((group: GroupId) => void) | undefined;
 
-  constructor(catalogue: Catalogue, runtime: Runtime) {
-    this.#catalogue = catalogue;
+  constructor(cluster: ClusterNode, runtime: Runtime) {
+    this.#cluster = cluster;
+    this.#catalogue = cluster.catalogue;
     this.#runtime = runtime;
   }
 
@@ -41,8 +44,17 @@ export class LocalStreams {
     return this.#open.get(group);
   }
 
+  /** False while the replica is behind, and for a follower whose disk has stalled, which is about to fall behind. */
   isReadable(group: GroupId): boolean {
-    return !this.#unreadable.has(group);
+    if (this.#unreadable.has(group)) return false;
+    const { node } = this.#cluster;
+    return !this.isDiskStalled || (this.#leaders.get(group) ?? node) === node;
+  }
+
+  /** False if the disk is merely as slow as those of the other nodes. */
+  get isDiskStalled(): boolean {
+    const { fitness } = this.#cluster.host;
+    return fitness.diskWaitMs >= DISK_STALL_MS && fitness.isSick(this.#cluster.node);
   }
 
   find(account: string, name: string): LocalStream | undefined {

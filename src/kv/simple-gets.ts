@@ -42,6 +42,7 @@ export class SimpleAnswer {
   /** Answers a request for which `isSimple` holds. Returns false if it has to wait, or the message was deleted. */
   write(stream: StreamReader, request: GetRequest, nameEnd: number): boolean {
     const { buffer, subjectEnd } = request;
+    if (nameEnd < subjectEnd && stream.awaitsDisk && !stream.isLastKnown(buffer, nameEnd + 1, subjectEnd)) return false;
     const seq =
       nameEnd === subjectEnd ? sequenceIn(request) : stream.index?.lastSeqOfSubject(buffer, nameEnd + 1, subjectEnd);
     if (seq === undefined) return false;

@@ -2,6 +2,7 @@
 import { UnavailableError } from '../base/errors.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { nextSlice, type Sliced } from '../base/slices.ts';
+import { OPEN_GATE } from '../storage/index.ts';
 
 export class EntryGate {
   isClosed = false;
@@ -38,12 +39,13 @@ export class EntryGate {
     });
   }
 
-  /** Like `pass`, for each slice of `work`. @throws {UnavailableError} */
-  async passInSlices<T>(work: Sliced<T>, runtime: Runtime): Promise<T> {
+  /** Like `pass`, for each slice of `work`. Those after the first also wait for the `disk`. @throws {UnavailableError} */
+  async passInSlices<T>(work: Sliced<T>, runtime: Runtime, disk = OPEN_GATE): Promise<T> {
     const next = (): IteratorResult<undefined, T> => work.next();
     for (let step = await this.pass(next); ; step = await this.pass(next)) {
       if (step.done === true) return step.value;
-      await nextSlice(runtime);
+      do await (disk.whenOpen() ?? nextSlice(runtime));
+      while (disk.isClosed);
     }
   }
 

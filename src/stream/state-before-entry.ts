@@ -13,16 +13,17 @@ export class StateBeforeEntry {
 
   /** `previous` is that of the same state's last entry. It saves reading the first message's time from a page. */
   constructor(state: ReplicatedState, consumerCount: number, previous: StateBeforeEntry | undefined) {
-    const known = previous?.summary;
-    const hasSameFirst = known !== undefined && known.messages > 0 && known.firstSeq === state.store.firstSeq;
     this.config = state.config;
     this.configRevision = state.configRevision;
     this.appliedIndex = state.appliedIndex;
-    this.summary = state.summary(
-      consumerCount,
-      hasSameFirst && state.store.messages > 0 ? known.firstTimestampUs : undefined,
-    );
+    this.summary = state.summary(consumerCount, previous?.firstTimeIn(state));
     this.newestMirrored = newestMirrored(state);
+  }
+
+  /** The time of the first message in a later state, if that is still the same message. */
+  firstTimeIn({ store }: ReplicatedState): TimestampUs | undefined {
+    const { messages, firstSeq, firstTimestampUs } = this.summary;
+    return messages > 0 && store.messages > 0 && firstSeq === store.firstSeq ? firstTimestampUs : undefined;
   }
 }
 

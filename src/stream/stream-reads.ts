@@ -80,7 +80,23 @@ export abstract class StreamReads implements StreamReader, StreamIndex, CursorSo
   }
 
   state(): StreamState {
-    return this.before?.summary ?? this.replica.state.summary(this.consumers.registry.size);
+    return this.before?.summary ?? this.replica.summary();
+  }
+
+  /** False if the whole index is in memory, as that of a short stream usually is. */
+  readsPages(): boolean {
+    const { blocks } = this.store.table;
+    return blocks.length > 1 || blocks[0]?.isInMemory === false;
+  }
+
+  get awaitsDisk(): boolean {
+    return this.readsPages() && this.loader.diskGate.isClosed;
+  }
+
+  isLastKnown(buffer: Buffer, start: number, end: number): boolean {
+    const { subjects } = this.store;
+    const id = subjects.find(buffer, start, end);
+    return id < 0 || subjects.exactLast(id) !== 0;
   }
 
   get index(): StreamIndex | undefined {
@@ -92,7 +108,7 @@ export abstract class StreamReads implements StreamReader, StreamIndex, CursorSo
   }
 
   queryInSlices<T>(ask: (index: StreamIndex) => Sliced<T>): Promise<T> {
-    return this.query((index) => this.entryGate.passInSlices(ask(index), this.runtime));
+    return this.query((index) => this.entryGate.passInSlices(ask(index), this.runtime, this.loader.diskGate));
   }
 
   lineage(): Lineage {
@@ -120,6 +136,7 @@ export abstract class StreamReads implements StreamReader, StreamIndex, CursorSo
   read(seq: Seq, into: StoredMessage, onReady: () => void): ReadStep {
     if (this.entryGate.turnsAway(onReady)) return 'wait';
     const block = this.store.table.from(seq);
+    if (block !== undefined && seq >= block.firstSeq && this.loader.awaitsBlock(block, onReady)) return 'wait';
     const slot = block?.slotOf(seq) ?? -1;
     if (block === undefined || slot < 0) return 'gone';
     const { entries, positions, times } = block.columns;

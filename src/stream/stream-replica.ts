@@ -37,7 +37,7 @@ import type { BlockHome } from './store/block.ts';
 import type { RemovalListener } from './store/message-store.ts';
 import { pageKey } from './store/page-tracker.ts';
 import { StoreUpkeep } from './store/store-upkeep.ts';
-import type { StoredWatcher, StreamConfig, ConsumerMachine } from './types.ts';
+import type { StoredWatcher, StreamConfig, StreamState, ConsumerMachine } from './types.ts';
 
 /** Limits the effort for one removal: with many consumers, the stream notifies only those that it concerns. */
 const MAX_NOTIFICATION_EFFORT = 256;
@@ -69,7 +69,7 @@ export class StreamReplica {
   readonly persistent: PersistentState;
   readonly records: StreamRecords;
   readonly upkeep: StoreUpkeep;
-  /** The state before the latest entry. */
+  /** The state before the latest entry, or after `keepFirstTime` that before the next one. */
   before: StateBeforeEntry | undefined;
   readonly #runtime: Runtime;
   readonly #batches: BatchApplier;
@@ -95,7 +95,7 @@ export class StreamReplica {
       readPage: (prefix, page) => readPage(pageKey(prefix, page)),
     };
     this.state = new ReplicatedState(options.config, { revision, listener, clock, home });
-    this.upkeep = new StoreUpkeep(this.state.store, home.cache, options.runtime);
+    this.upkeep = new StoreUpkeep(this.state.store, home.cache, options.runtime, options.loader.diskGate);
     this.records = new StreamRecords(this.state, readPage);
     this.#batches = new BatchApplier(this.state, options.replies, consumerMachine);
     this.#operations = new OperationApplier({
@@ -154,6 +154,16 @@ export class StreamReplica {
         this.#consumerMachine().applyProgress(entryPayload(body), context);
         return undefined;
     }
+  }
+
+  summary(): StreamState {
+    return this.state.summary(this.#consumerMachine().registry.size, this.before?.firstTimeIn(this.state));
+  }
+
+  /** Call it between entries. `summary` then reads no page, so that monitoring works while the disk stalls. */
+  keepFirstTime(): void {
+    if (this.state.store.messages === 0 || this.before?.firstTimeIn(this.state) !== undefined) return;
+    this.before = new StateBeforeEntry(this.state, this.#consumerMachine().registry.size, undefined);
   }
 
   /** See `BatchApplier.adopt`. */

@@ -175,6 +175,7 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
       gate,
       entryGate: this.entryGate,
       totals: () => this.#totals,
+      diskGate: loader.diskGate,
       rulesAreKnown: (level) => this.rulesAreKnown(level),
       idsOutlastPauses: options.idsOutlastPauses ?? false,
       read: (seq, into, onReady) => this.read(seq, into, onReady),
@@ -341,6 +342,7 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
       if (!applied.done) return { next: at + 1, rest: this.#finishEntry(applied.rest, proposer, proposal) };
       if (proposal !== undefined) proposer?.settle(proposal, applied.value);
     }
+    replica.keepFirstTime();
     this.#noteHeld();
     this.#waiters.applied(replica.state.appliedIndex);
     this.#leader?.applied();
@@ -479,6 +481,7 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
     this.clock.restored(clockUs);
     this.#continueTime();
     this.consumers.restore(consumerPages);
+    replica.keepFirstTime();
     this.entryGate.open();
     replica.upkeep.schedule();
     this.#follow(this.group.status)?.start();

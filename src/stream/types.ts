@@ -203,6 +203,10 @@ export interface StreamReader {
   query<T>(ask: (index: StreamIndex) => T | Promise<T>): Promise<T>;
   /** Like `query`, for each slice. Whole entries may be applied between them. @throws {UnavailableError} */
   queryInSlices<T>(ask: (index: StreamIndex) => Sliced<T>): Promise<T>;
+  /** True while the disk stalls, and a search in the index could stop the event loop. `read` and cursors wait instead. */
+  readonly awaitsDisk: boolean;
+  /** True if `StreamIndex.lastSeqOfSubject` needs no search. */
+  isLastKnown(buffer: Buffer, start: number, end: number): boolean;
   openCursor(options: {
     readonly position: Seq;
     readonly filter: SubjectFilter | undefined;

@@ -79,6 +79,7 @@ function infoJson(call: StreamCall, details: StateDetails, state?: StreamState):
 /** Subjects can have any length, so the text of their page is measured before memory is asked for it. */
 async function withDetails(call: StreamCall, { filter, offset, wantsDeleted }: WantedDetails): Promise<Answer> {
   const { stream, backend } = call;
+  if (wantsDeleted && stream.awaitsDisk) return failure(JETSTREAM_UNAVAILABLE);
   const wanted = { offset: Math.max(offset, 0), limit: MAX_SUBJECTS_PER_PAGE };
   // The totals and both lists are of the same moment.
   const { state, live, counting } = await stream.queryInSlices(function* (index) {

@@ -10,6 +10,7 @@ import { DirectMirrors } from './direct-mirrors.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import type { LocalStream, LocalStreams } from '../local-streams.ts';
 import { connectReadIndex } from './read-index.ts';
+import { StalledReads } from './stalled-reads.ts';
 
 export interface ReadableReplicasOptions {
   readonly cluster: ClusterNode;
@@ -27,12 +28,14 @@ export class ReadableReplicas implements ApiReplicas {
   readonly #mirrors: DirectMirrors;
   readonly #streams: LocalStreams;
   readonly #seen: SeenIndexes;
+  readonly #stalledReads: StalledReads;
 
   constructor(options: ReadableReplicasOptions) {
     const { streams } = options;
     this.#cluster = options.cluster;
     this.#streams = streams;
     this.#seen = options.seen;
+    this.#stalledReads = new StalledReads(options.runtime, () => streams.isDiskStalled);
     this.#mirrors = new DirectMirrors(options);
     const replica = (group: GroupId): StreamInstance | undefined =>
       streams.isReadable(group) ? streams.get(group)?.instance : undefined;
@@ -102,6 +105,10 @@ export class ReadableReplicas implements ApiReplicas {
   caughtUp(account: string, name: string, index: LogIndex): Promise<boolean> {
     const replica = this.localStream(account, name)?.stream;
     return replica?.whenApplied(index, CATCH_UP_TIMEOUT_MS) ?? Promise.resolve(true);
+  }
+
+  unlessStalled<T>(sort: string, read: () => Promise<T>): Promise<T> {
+    return this.#stalledReads.run(sort, read);
   }
 
   seenIndex({ group }: StreamAssignment): LogIndex {

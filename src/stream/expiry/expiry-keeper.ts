@@ -19,6 +19,7 @@ const NO_PAYLOAD = Buffer.alloc(0);
 
 export class ExpiryKeeper {
   readonly #state: ReplicatedState;
+  readonly #diskGate: UpkeepContext['diskGate'];
   readonly #gate: UpkeepContext['entryGate'];
   readonly #clock: StreamClock;
   readonly #reader: MessageReader;
@@ -35,6 +36,7 @@ export class ExpiryKeeper {
 
   constructor(options: UpkeepContext) {
     this.#state = options.state;
+    this.#diskGate = options.diskGate;
     this.#gate = options.entryGate;
     this.#clock = options.clock;
     this.#reader = options.reader;
@@ -50,7 +52,8 @@ export class ExpiryKeeper {
   }
 
   readonly #due = (): void => {
-    if (!this.#isBusy && !this.#isOver && !this.#gate.turnsAway(this.#due)) void this.#expire();
+    if (this.#isBusy || this.#isOver) return;
+    if (!this.#gate.turnsAway(this.#due) && !this.#diskGate.turnsAway(this.#due)) void this.#expire();
   };
 
   /** Sets the timer. Call it when entries were applied. */

@@ -21,6 +21,7 @@ import {
 } from '../entries/entry-format.ts';
 import type { LoggedOperation } from '../entries/operation-applier.ts';
 import { encodeProducedBatch } from '../entries/produced-batch.ts';
+import type { DiskGate } from '../../storage/index.ts';
 import type { EntryGate } from '../entry-gate.ts';
 import { identityOf } from '../lineage.ts';
 import { PublishIntake } from '../publish/intake.ts';
@@ -56,6 +57,7 @@ export interface LeaderDependencies extends RuleSettings {
   readonly replies: PublishReplies;
   readonly read: StreamReader['read'];
   readonly entryGate: EntryGate;
+  readonly diskGate: DiskGate;
   /** Returns the stream's size after its last whole entry. */
   readonly totals: () => Totals;
   readonly batches: BatchBudget;
@@ -197,10 +199,11 @@ export class StreamLeader {
   }
 
   #newUpkeep(): Upkeep {
-    const { runtime, logger, clock, read, entryGate } = this.#dependencies;
+    const { runtime, logger, clock, read, entryGate, diskGate } = this.#dependencies;
     const context: UpkeepContext = {
       state: this.#state,
       entryGate,
+      diskGate,
       runtime,
       logger,
       clock,
@@ -214,7 +217,7 @@ export class StreamLeader {
   }
 
   #newPurgeKeeper(): PurgeKeeper {
-    const { runtime, purgeStep, consumerMachine, rulesAreKnown, entryGate } = this.#dependencies;
+    const { runtime, purgeStep, consumerMachine, rulesAreKnown, entryGate, diskGate } = this.#dependencies;
     const { store, purges } = this.#state;
     return new PurgeKeeper(
       {
@@ -222,7 +225,7 @@ export class StreamLeader {
         propose: (step) => this.#log(rulesAreKnown(LEVEL_OF.purgeFreesIds) ? { ...step, freesIds: true } : step),
         pause: () => nextSlice(runtime),
         query: (read) => entryGate.pass(read),
-        run: (work) => entryGate.passInSlices(work, runtime),
+        run: (work) => entryGate.passInSlices(work, runtime, diskGate),
         messagesPerStep: purgeStep,
         consumers: consumerMachine().registry,
       },

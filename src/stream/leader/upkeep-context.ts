@@ -3,6 +3,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { LoggedOperation } from '../entries/operation-applier.ts';
 import type { ProducedMessage } from '../entries/produced-batch.ts';
+import type { DiskGate } from '../../storage/index.ts';
 import type { EntryGate } from '../entry-gate.ts';
 import type { MessageReader } from '../records/message-reader.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
@@ -12,6 +13,8 @@ export interface UpkeepContext {
   readonly state: ReplicatedState;
   /** A task searches `state` only while this is open. */
   readonly entryGate: EntryGate;
+  /** A timer that would search old messages waits while this is closed. */
+  readonly diskGate: DiskGate;
   readonly runtime: Runtime;
   readonly clock: StreamClock;
   readonly logger: Logger;

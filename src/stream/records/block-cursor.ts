@@ -7,8 +7,9 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import type { EntryGate } from '../entry-gate.ts';
 import { asInteger } from '../store/block-columns.ts';
+import type { Block } from '../store/block.ts';
 import type { MessageStore } from '../store/message-store.ts';
-import { MatchScan } from '../store/match-scan.ts';
+import { MatchScan, type PatientReader } from '../store/match-scan.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { RecordLoader } from './record-loader.ts';
 import { RecordWalker } from './record-walker.ts';
@@ -41,7 +42,7 @@ export function emptyStoredMessage(): StoredMessage {
   };
 }
 
-export class BlockCursor implements StreamCursor {
+export class BlockCursor implements StreamCursor, PatientReader {
   readonly view = emptyStoredMessage();
   unreadSeq = 0 as Seq;
   readonly #source: CursorSource;
@@ -57,6 +58,8 @@ export class BlockCursor implements StreamCursor {
   /** The entry whose body the walker has; 0 for none. */
   #recordIndex = 0;
   #closed = false;
+  /** True if the latest search has stopped at a block, whose loader will call `#onReady`. */
+  #isAwaitingBlock = false;
 
   constructor(
     source: CursorSource,
@@ -98,17 +101,29 @@ export class BlockCursor implements StreamCursor {
     if (this.#closed) return 'end';
     if (this.#source.entryGate.turnsAway(this.#onReady)) return 'wait';
     if (this.#store !== this.#source.store) this.#rebind();
-    switch (this.#scan.find()) {
+    if (this.#searchesOldBlocks() && this.#loader.diskGate.turnsAway(this.#onReady)) return 'wait';
+    switch (this.#scan.find(Infinity, this)) {
       case 'match':
         return this.#read();
       case 'paused':
-        this.#runtime.defer(this.#onReady);
+        if (!this.#isAwaitingBlock) this.#runtime.defer(this.#onReady);
         return 'wait';
       case 'end':
         this.#release();
         this.#endReadAhead();
         return 'end';
     }
+  }
+
+  awaitsBlock(block: Block): boolean {
+    return (this.#isAwaitingBlock = this.#loader.awaitsBlock(block, this.#onReady));
+  }
+
+  /** A search by subject jumps through the pages of blocks and spans, without asking for each. */
+  #searchesOldBlocks(): boolean {
+    if (this.#filter === undefined) return false;
+    const last = this.#store.table.blocks.at(-1);
+    return last !== undefined && this.position <= (last.isInMemory ? last.firstSeq - 1 : last.lastSeq);
   }
 
   close(): void {

@@ -6,9 +6,10 @@
 import type { Runtime } from '../../base/runtime.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { asInteger } from '../store/block-columns.ts';
+import type { Block } from '../store/block.ts';
 import type { MessageStore } from '../store/message-store.ts';
 import type { SubjectFilter } from '../types.ts';
-import { MatchScan } from '../store/match-scan.ts';
+import { MatchScan, type PatientReader } from '../store/match-scan.ts';
 import type { AheadReader } from './read-budget.ts';
 import type { RecordLoader } from './record-loader.ts';
 
@@ -21,13 +22,14 @@ const MAX_RECORDS = 256;
 const WAITS_OF_ALL = 1;
 /** `WAITS_OF_ALL` for a reader with a filter. It is higher, because many such readers look for only a few messages. */
 const WAITS_OF_SOME = 4;
+const IGNORE = (): void => undefined;
 
 interface Asked {
   readonly index: LogIndex;
   readonly bytes: number;
 }
 
-export class ReadAhead implements AheadReader {
+export class ReadAhead implements AheadReader, PatientReader {
   readonly #loader: RecordLoader;
   readonly #runtime: Runtime;
   readonly #store: MessageStore;
@@ -77,6 +79,11 @@ export class ReadAhead implements AheadReader {
     this.#ask(index, seq);
   }
 
+  /** The reader's next record continues the read-ahead. */
+  awaitsBlock(block: Block): boolean {
+    return this.#loader.awaitsBlock(block, IGNORE);
+  }
+
   /** Stops read-ahead and releases its records. */
   stop(): void {
     this.#waits = 0;
@@ -99,7 +106,7 @@ export class ReadAhead implements AheadReader {
     this.#loadedThrough = Math.max(this.#loadedThrough, loader.packOf(current)?.last ?? current);
     while (this.#askedBytes < this.#window && this.#asked.length < MAX_RECORDS) {
       // The scan stays near the reader, so that it takes no more of a turn than the reader's own.
-      if (scan.position - from >= MAX_SEQS_AHEAD || scan.find() !== 'match') return;
+      if (scan.position - from >= MAX_SEQS_AHEAD || scan.find(Infinity, this) !== 'match') return;
       const block = scan.block!;
       const index = asInteger(block.columns.entries[scan.slot]!) as LogIndex;
       if (index > this.#loadedThrough) {

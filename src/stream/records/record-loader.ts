@@ -6,14 +6,21 @@
 import type { Runtime } from '../../base/runtime.ts';
 import { pointAtBody } from '../../storage/format/index.ts';
 import type { BodySpan, GroupHandle, LogIndex, PackSpan, RecordOutcome } from '../../raft/index.ts';
+import { type DiskGate, OPEN_GATE } from '../../storage/index.ts';
 import { UNAVAILABLE_PAUSE_MS } from '../time-limits.ts';
 import type { NoMessage } from '../types.ts';
+import type { Block } from '../store/block.ts';
+import { BlockWarmer } from './block-warmer.ts';
 import type { ReadBudget, LoadedRecords } from './read-budget.ts';
 
 export class RecordLoader {
   readonly #group: GroupHandle;
   readonly #runtime: Runtime;
   readonly budget: ReadBudget;
+  /** Closed while reading a page of the stream's index could stop the event loop. */
+  readonly diskGate: DiskGate;
+  /** Created when a reader first meets a block that is not in memory. */
+  #warmer: BlockWarmer | undefined;
   readonly #loading = new Map<LogIndex, Set<() => void>>();
   /** Records that were just found unavailable, each with the readers to call when the next attempt may begin. */
   readonly #unavailable = new Map<LogIndex, Set<() => void>>();
@@ -26,6 +33,13 @@ export class RecordLoader {
     this.#group = group;
     this.#runtime = services.runtime;
     this.budget = services.budget;
+    this.diskGate = group.pageDisk?.gate ?? OPEN_GATE;
+  }
+
+  /** Returns true if a reader must wait for the block's columns, and then calls `onReady` when it should ask again. */
+  awaitsBlock(block: Block, onReady: () => void): boolean {
+    if (block.isInMemory || this.diskGate === OPEN_GATE) return false;
+    return (this.#warmer ??= new BlockWarmer(this.#group.pageDisk!, this.#runtime)).turnsAway(block, onReady);
   }
 
   /** Points `into` at the body of an entry. After `lost`, a later call tries again. */

@@ -94,6 +94,11 @@ export class Block implements BlockHeader, CachedBlock {
     return this.#isOpen;
   }
 
+  /** False if `columns` would read the block's page. */
+  get isInMemory(): boolean {
+    return this.#columns !== undefined || this.#page !== undefined;
+  }
+
   get hasRemovals(): boolean {
     return this.live < this.slots;
   }

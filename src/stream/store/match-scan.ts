@@ -14,6 +14,11 @@ const NEAR_MESSAGES = 32;
 /** Finding the filter's subjects takes about as long as checking this many messages. */
 const WORTH_SEARCHING = 512;
 
+/** A reader that would rather wait than have a page read from the disk on the event loop. */
+export interface PatientReader {
+  awaitsBlock(block: Block): boolean;
+}
+
 export class MatchScan {
   /** The sequence at which the search continues. */
   position: number;
@@ -44,15 +49,16 @@ export class MatchScan {
 
   /**
    * Moves `position` to the first match at or after it. `end`: there is none below `below`. `paused`: a slice
-   * of work found none; call again.
+   * of work found none, or the `reader` awaits a block; call again.
    */
-  find(below = Infinity): 'match' | 'end' | 'paused' {
+  find(below = Infinity, reader?: PatientReader): 'match' | 'end' | 'paused' {
     if (this.#literal !== undefined && !this.#jumpToLiteral(this.#literal)) return 'end';
     if (this.#expectsGap) this.#skip();
     let reach = this.#filter === undefined ? Infinity : this.#nearMessages();
     for (let meter: SliceMeter | undefined; meter?.isOver !== true; reach = Infinity) {
       const block = this.position < below ? this.#enterBlock() : undefined;
       if (block === undefined) return this.#end();
+      if (reader?.awaitsBlock(block) === true) return 'paused';
       const from = block.slotFrom(this.position);
       const end = Math.min(block.slots, from + reach);
       this.slot = this.#matchBetween(block, from, end);

@@ -2,6 +2,7 @@
 import { StorageError, UnavailableError } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { nextSlice, SliceMeter, type Sliced } from '../../base/slices.ts';
+import { type DiskGate, OPEN_GATE } from '../../storage/index.ts';
 import { COUNT_KEPT_MS, SLOW_COUNT_KEPT_MS, SLOW_COUNT_MS } from '../time-limits.ts';
 import type { SubjectFilter } from '../types.ts';
 import type { BlockCache } from './block-cache.ts';
@@ -13,13 +14,15 @@ export class StoreUpkeep {
   readonly #store: MessageStore;
   readonly #cache: BlockCache;
   readonly #runtime: Runtime;
+  readonly #disk: DiskGate;
   /** Each ends a mark that was set for a request. */
   readonly #timers = new Set<Timer>();
   #isBuilding = false;
   #isCounting = false;
   #isStopped = false;
 
-  constructor(store: MessageStore, cache: BlockCache, runtime: Runtime) {
+  constructor(store: MessageStore, cache: BlockCache, runtime: Runtime, disk = OPEN_GATE) {
+    this.#disk = disk;
     this.#store = store;
     this.#cache = cache;
     this.#runtime = runtime;
@@ -69,8 +72,8 @@ export class StoreUpkeep {
 
   /** The first slice waits too, because the caller may be in the middle of a change. */
   async #run(work: Sliced<void>): Promise<void> {
-    do await nextSlice(this.#runtime);
-    while (!this.#isStopped && work.next().done !== true);
+    do await (this.#disk.whenOpen() ?? nextSlice(this.#runtime));
+    while (!this.#isStopped && (this.#disk.isClosed || work.next().done !== true));
   }
 
   #after(work: Promise<void>, ended?: () => void): void {

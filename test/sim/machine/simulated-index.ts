@@ -3,13 +3,14 @@ import { dirname } from 'node:path/posix';
 import { exists } from '../../../src/base/durable-files.ts';
 import { invariant, StorageError } from '../../../src/base/errors.ts';
 import type { DiskBatch, FileCheck, IndexDatabases, KeyRange } from '../../../src/storage/index.ts';
+import type { DiskWait } from '../../../src/storage/disk-wait.ts';
 import type { IndexDatabase } from '../../../src/storage/log/value-index.ts';
 import { type IndexChange, IndexContent } from './index-content.ts';
 import type { SimulatedFiles } from './simulated-files.ts';
 
 export function simulatedIndexes(files: SimulatedFiles): IndexDatabases {
   return {
-    async open(path, { create }) {
+    async open(path, { create, wait }) {
       const found = (await exists(files, path)) ? files.directory(path).index : undefined;
       if (found === undefined && !create) throw new StorageError('INDEX_DAMAGED', `database ${path} is missing`);
       if (found !== undefined && create) throw new StorageError('INDEX_DAMAGED', `database ${path} exists`);
@@ -17,7 +18,7 @@ export function simulatedIndexes(files: SimulatedFiles): IndexDatabases {
       const content = (files.directory(path).index ??= new IndexContent());
       // LevelDB moves the batches that it finds in its own log to a table.
       await files.sync(content.beginSync());
-      return new SimulatedIndex(content, files);
+      return new SimulatedIndex(content, files, wait);
     },
     repair: () => Promise.reject(new StorageError('INDEX_DAMAGED', 'the simulated index has no tables to salvage')),
     async restore(copy, path) {
@@ -44,17 +45,26 @@ class Batch implements DiskBatch {
 class SimulatedIndex implements IndexDatabase {
   readonly #content: IndexContent;
   readonly #files: SimulatedFiles;
+  readonly #wait: DiskWait | undefined;
   #lookUp: Promise<void> | undefined;
 
-  constructor(content: IndexContent, files: SimulatedFiles) {
+  constructor(content: IndexContent, files: SimulatedFiles, wait: DiskWait | undefined) {
+    this.#wait = wait;
     this.#content = content;
     this.#files = files;
   }
 
   /** As with LevelDB, the keys that are asked for together are answered together. */
   async get(key: Buffer): Promise<Buffer | undefined> {
-    await (this.#lookUp ??= this.#files.call().finally(() => (this.#lookUp = undefined)));
+    await (this.#lookUp ??= this.#read().finally(() => (this.#lookUp = undefined)));
     return this.#content.get(key);
+  }
+
+  /** As with LevelDB, a read is measured, and waits for the end of a stall. */
+  #read(): Promise<void> {
+    const call = (): Promise<void> => this.#files.call();
+    const wait = this.#wait;
+    return wait === undefined ? call() : wait.read(() => wait.whenOpen()?.then(call) ?? call());
   }
 
   getNow(key: Buffer): Buffer | undefined {
@@ -63,13 +73,13 @@ class SimulatedIndex implements IndexDatabase {
 
   async getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
     const values = keys.map((key) => this.#content.get(key));
-    await this.#files.call();
+    await this.#read();
     return values;
   }
 
   async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
     const entries = this.#content.entries(range);
-    await this.#files.call();
+    await this.#read();
     for (const [key, value] of entries) yield [Buffer.from(key, 'latin1'), Buffer.from(value)];
   }
 
