@@ -85,7 +85,7 @@ export class OwnSubscriber implements Subscriber {
   readonly connectionId: number;
   readonly echo = true;
   readonly wantsNoResponders = false;
-  readonly #receiver: InPlaceReceiver;
+  #receiver: InPlaceReceiver | undefined;
 
   /** `connectionId` must not be the id of any client. */
   constructor(connectionId: number, receiver: InPlaceReceiver) {
@@ -94,14 +94,19 @@ export class OwnSubscriber implements Subscriber {
   }
 
   get pendingBytes(): number {
-    return this.#receiver.pendingBytes;
+    return this.#receiver?.pendingBytes ?? 0;
   }
 
   deliver(subscription: Subscription, message: Message): boolean {
     if (subscription.closed) return false;
     subscription.delivered++;
-    this.#receiver.receive(message);
+    this.#receiver?.receive(message);
     return true;
+  }
+
+  /** Cached matches may outlive the subscription, and must not keep the receiver and its stream in memory. */
+  close(): void {
+    this.#receiver = undefined;
   }
 }
 

@@ -195,7 +195,12 @@ export class SubjectRouter implements Router {
   }
 
   subscribeInPlace(account: string, subject: string, receiver: InPlaceReceiver): () => void {
-    return this.account(account).add(new OwnSubscriber(--this.#lastInternalId, receiver), { subject });
+    const subscriber = new OwnSubscriber(--this.#lastInternalId, receiver);
+    const remove = this.account(account).add(subscriber, { subject });
+    return () => {
+      remove();
+      subscriber.close();
+    };
   }
 
   openRoute(account: string, subject: string, onChange: () => void): RouteHandle {

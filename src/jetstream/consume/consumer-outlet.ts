@@ -56,6 +56,13 @@ class RoutedTarget implements DeliveryTarget {
   }
 
   get interested(): boolean {
+    const isInterested = this.#hasReceiver();
+    // The last match would keep a closed connection in memory until the next delivery.
+    if (!isInterested) this.#match = undefined;
+    return isInterested;
+  }
+
+  #hasReceiver(): boolean {
     if (this.#options.queue !== undefined) return this.route.exactQueue(this.#options.queue) > 0;
     return this.#options.wildcards ? this.route.interested : this.route.exactPlain() > 0;
   }
