@@ -86,8 +86,12 @@ function starvation({ machine, peers }: Examination): Diagnosis | undefined {
 function lateLinks({ self, machine, lateBeats, peers }: Examination): Diagnosis | undefined {
   if (machine.processorShare >= BUSY_PROCESSOR_SHARE) return undefined;
   let [total, affected] = [0, 0];
+  let hasCountedSilence = false;
   for (const [node, peer] of peers) {
-    const count = Math.max(countOf(lateBeats, node), countOf(peer.lateBeats, self));
+    // A peer can't count the beats that are still held up. But if several peers miss this node, that is an outage.
+    const heldUp: number = !hasCountedSilence && peer.unheard.includes(self) ? LATE_BEATS_PER_PEER : 0;
+    hasCountedSilence ||= heldUp > 0;
+    const count = Math.max(countOf(lateBeats, node), countOf(peer.lateBeats, self), heldUp);
     // A beat also leaves late if this process stands still just after it has made it.
     const unexplained = count === 0 ? 0 : Math.max(0, count - machine.lateTicks);
     total += unexplained;

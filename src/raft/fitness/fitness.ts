@@ -25,12 +25,13 @@ const GRADES = {
   fit: 0,
   recovering: 1,
   linkCut: 2,
-  linksLate: 3,
-  starved: 3,
-  diskSlow: 3,
-  full: 4,
-  diskStalled: 5,
-  silent: 6,
+  unsteady: 3,
+  linksLate: 4,
+  starved: 4,
+  diskSlow: 4,
+  full: 5,
+  diskStalled: 6,
+  silent: 7,
 } as const;
 
 /** These may come from the load of leading, and would then follow the leaderships from node to node. */
@@ -67,6 +68,7 @@ export class Fitness implements NodeFitness {
   readonly #peers = new Map<NodeId, Peer>();
   /** The vitals of the peers that were alive at the latest beat. */
   readonly #heard = new Map<NodeId, Vitals>();
+  #unsteady: readonly NodeId[] = [];
   #isProbing = false;
 
   constructor(options: FitnessOptions) {
@@ -100,6 +102,7 @@ export class Fitness implements NodeFitness {
       isAnyMissed ||= vitals.unheard.length > 0;
       if (link.lateBeats > 0) lateBeats.push({ node, count: link.lateBeats });
     }
+    this.#findUnsteady(nodes);
     leave.note(diagnose({ self, machine, lateBeats, unheard, peers: this.#heard }), nowMs);
     this.vitals = {
       clockMs: Math.round(nowMs),
@@ -118,6 +121,19 @@ export class Fitness implements NodeFitness {
       isRecovering: leave.isRecovering,
       cutFrom: leave.cutFrom,
     };
+  }
+
+  /**
+   * A peer that hardly runs, or hardly gets a packet through, is late with its own verdict too. So this node gives no new
+   * work to one whose beats come irregularly, while those of a majority don't. That takes no leadership from it.
+   */
+  #findUnsteady(nodes: readonly NodeId[]): void {
+    const { node: self, timing, listenedMs } = this.#options;
+    const overdueMs = listenedMs() - 2 * timing.heartbeatMs;
+    for (const { link, atMs } of this.#peers.values()) link.expected(atMs < overdueMs);
+    const unsteady = nodes.filter((node) => this.#peers.get(node)?.link.isUnsteady);
+    const isSteady = (node: NodeId): boolean => this.#isInContact(node) && !unsteady.includes(node);
+    this.#unsteady = unsteady.length > 0 && isMajority([self, ...nodes], isSteady) ? unsteady : [];
   }
 
   /** A node that is itself late falls silent now and then, and that says nothing about the peers that miss it. */
@@ -179,13 +195,18 @@ export class Fitness implements NodeFitness {
   }
 
   isSick(node: NodeId): boolean {
-    return this.gradeOf(node) > GRADES.linkCut;
+    return this.gradeOf(node) > GRADES.unsteady;
+  }
+
+  isLate(node: NodeId): boolean {
+    return MAY_FOLLOW_THE_LOAD.includes(presentAilment(this.#peers.get(node)?.vitals));
   }
 
   gradeOf(node: NodeId, storage?: StorageKind): number {
     if (!this.#isInContact(node)) return GRADES.silent;
     const verdict = this.#verdictOf(node);
-    const grade = GRADES[verdict?.isRecovering === true ? 'recovering' : (verdict?.ailment ?? 'fit')];
+    const announced = GRADES[verdict?.isRecovering === true ? 'recovering' : (verdict?.ailment ?? 'fit')];
+    const grade = this.#unsteady.includes(node) ? Math.max(announced, GRADES.unsteady) : announced;
     return storage === undefined || this.hasRoom(node, storage) ? grade : Math.max(grade, GRADES.full);
   }
 

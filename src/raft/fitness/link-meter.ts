@@ -12,8 +12,11 @@ const BEATS = 30;
 const KEPT_PER_BEAT = 0.9;
 /** A delay counts only while it grows by this part of the limit, so that one hold-up counts once. */
 const LEAST_GROWTH = 1 / 4;
+/** A peer is unsteady if so many of its recent beats were held up, or were missing when they were due. */
+const UNSTEADY = { lateBeats: 3, missedBeats: 6 };
 
 export class LinkMeter {
+  readonly #missed = new Samples(BEATS);
   readonly #late = new Samples(BEATS);
   /** The time of arrival minus the time of departure, for the previous beat. */
   #transitMs: number | undefined;
@@ -21,6 +24,15 @@ export class LinkMeter {
 
   get lateBeats(): number {
     return this.#late.sum;
+  }
+
+  get isUnsteady(): boolean {
+    return this.#late.sum >= UNSTEADY.lateBeats || this.#missed.sum >= UNSTEADY.missedBeats;
+  }
+
+  /** Call it with each beat of this node. `isMissing`: the peer's beat is overdue, for whatever reason. */
+  expected(isMissing: boolean): void {
+    this.#missed.add(isMissing ? 1 : 0);
   }
 
   /** A beat has arrived. `transitMs` includes the unknown difference between the two clocks. */

@@ -548,12 +548,14 @@ export class Host implements RaftHost, GroupHost<Group> {
   }
 
   failureTimeoutMs(node: NodeId | undefined): number {
-    return this.#peers.failureTimeoutMs(node);
+    // Late beats earn a busy leader more time, but not one that wants to be replaced.
+    const isSick = node !== undefined && this.fitness.isLate(node);
+    return isSick ? this.timing.electionTimeoutMinMs * this.#clock.slowness : this.#peers.failureTimeoutMs(node);
   }
 
   drawElectionTick(leader: NodeId | undefined): number {
     // Without a leader, only the voters' answers need time.
-    const silenceMs = this.#peers.failureTimeoutMs(leader) / (leader === undefined ? VOTES_PER_TIMEOUT : 1);
+    const silenceMs = this.failureTimeoutMs(leader) / (leader === undefined ? VOTES_PER_TIMEOUT : 1);
     const timeouts = 1 + this.runtime.random() + (this.fitness.reasonToLeave === undefined ? 0 : UNFIT_TIMEOUTS);
     const delayMs = Math.max(this.timing.electionTimeoutMinMs, silenceMs) * timeouts;
     return this.#clock.tickIn(delayMs);
@@ -766,7 +768,7 @@ export class Host implements RaftHost, GroupHost<Group> {
 
   /** Wakes hibernating groups whose leader's node has become silent. */
   #wakeAbandoned(peers: readonly NodeId[]): void {
-    for (const peer of peers) if (!this.isAlive(peer)) this.#wakeGroupsOf(peer);
+    for (const peer of peers) if (this.#peers.isSilent(peer, this.failureTimeoutMs(peer))) this.#wakeGroupsOf(peer);
   }
 
   /**

@@ -136,10 +136,10 @@ export class Peers {
    * True if a node has been silent for longer than its beats usually take. Only time in which this node could receive
    * messages counts.
    */
-  isSilent(node: NodeId): boolean {
+  isSilent(node: NodeId, timeoutMs = this.failureTimeoutMs(node)): boolean {
     const peer = this.#peers.get(node);
     if (peer?.lastContactMs === undefined) return true;
-    return this.#listening().listenedMs - peer.heardAtMs > this.failureTimeoutMs(node);
+    return this.#listening().listenedMs - peer.heardAtMs > timeoutMs;
   }
 
   /**
