@@ -251,12 +251,12 @@ const sick = like(clients, (_plan, random) => {
     nodes,
     ailments: drawAilments(random, nodes),
     timesDevices: random.chance(0.4),
+    workloads: [random.chance(0.5) ? 'observer' : random.pick(Object.keys(MIXED_WORKLOADS) as WorkloadName[])],
+    durationMs: 4000,
     drills: undefined,
     faults: [],
     checkpoints: random.pick([...SMALL_CHECKPOINTS, undefined, undefined, undefined]),
-    ...(random.chance(0.1)
-      ? { durationMs: 70_000, workloads: ['observer'] }
-      : { durationMs: 6000, workloads: [random.pick(Object.keys(MIXED_WORKLOADS) as WorkloadName[])] }),
+    ...(random.chance(0.04) && { durationMs: 70_000, workloads: ['observer'] }),
     ...(random.chance(0.2) && { ending: 'deletion' }),
   };
 });

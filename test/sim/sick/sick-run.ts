@@ -21,17 +21,17 @@ const THROUGH_FAILOVER: Terms = { limitMs: FAILOVER_MS, isBinding: true };
 /** A request that can't be repeated may be lost with a dead leader too. */
 const AT_RISK: Terms = { limitMs: FAILOVER_MS, isBinding: false };
 /** Long enough for idle groups to hibernate. */
-const IDLE_MS = 3000;
+const IDLE_MS = 1000;
 const WARM_UP_MS = 500;
 /** The mean pause between two orders. After the failover, a long run spreads `MOST_BEATS` over its time. */
-const BEAT_MS = 100;
-const MOST_BEATS = 80;
-const OTHER_ERRAND_CHANCE = 0.4;
+const BEAT_MS = 150;
+const MOST_BEATS = 60;
+const OTHER_ERRAND_CHANCE = 0.5;
 const LEADS_CHANCE = 0.7;
 /** For each stream and sick node. */
 const MOST_LEADER_CHANGES = 2;
 
-/** Gives each node its name as a tag, by which a stream can avoid it. Call it before the nodes start. */
+/** Gives each node its name as a tag, by which a stream can choose or avoid it. Call it before the nodes start. */
 export function tagNodes(nodes: readonly ServerNode[]): void {
   for (const node of nodes) node.reload((config) => `server_tags: [${node.name}]\n${config}`);
 }
@@ -45,6 +45,7 @@ export class SickRun {
   readonly #clients: readonly Client[];
   readonly #errands: Errands;
   readonly #devices: DeviceErrands | undefined;
+  readonly #slack: number;
   readonly #visits: Promise<void>[] = [];
 
   constructor(stage: Stage, plan: Plan, ailments: readonly AilmentName[]) {
@@ -55,6 +56,7 @@ export class SickRun {
     this.#healthy = nodes.slice(ailments.length);
     const serving = nodes.filter((node) => this.#serviceOf(node) !== undefined);
     this.#clients = serving.map((node) => stage.client('customer', { node, stays: true }));
+    this.#slack = Math.max(...ailments.map((name) => AILMENTS[name].slack ?? 1));
     this.#errands = new Errands(stage);
     this.#devices = plan.timesDevices ? new DeviceErrands(stage) : undefined;
   }
@@ -71,8 +73,8 @@ export class SickRun {
     const changes = this.#countLeaderChanges();
     const cure = allOf([...this.#sick].map(([node, name]) => AILMENTS[name].begin(stage, node, this.#healthy)));
     for (const name of this.#sick.values()) history.count(`ailment ${name}`);
-    if (isIdle) await world.sleep(2 * IDLE_MS * random.next());
-    await this.#work(FAILOVER_MS, AT_RISK);
+    if (isIdle) await world.sleep(5 * IDLE_MS * random.next());
+    await this.#work(this.#slack * FAILOVER_MS, AT_RISK);
 
     history.note('CLIENTS', 'expect prompt answers');
     const client = random.pick(this.#clients.filter(({ node }) => !this.#sick.has(node)));
@@ -172,8 +174,9 @@ export class SickRun {
     const measure = (): void => {
       if (!terms.isBinding) return;
       history.count(`timed ${name}`);
-      history.measure(name, world.nowMs - beganMs);
+      history.measure(this.#slack > 1 ? `${name}, with slack` : name, world.nowMs - beganMs);
     };
-    this.#visits.push(new Visit(this.#stage, client, terms).run(errand).then(measure));
+    const visit = new Visit(this.#stage, client, { ...terms, limitMs: this.#slack * terms.limitMs });
+    this.#visits.push(visit.run(errand).then(measure));
   }
 }

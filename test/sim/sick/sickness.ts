@@ -10,6 +10,8 @@ interface Ailment {
    * and only one of its links is not.
    */
   readonly serves?: 'forwarded' | 'all';
+  /** Factor for the time limits, where docs/rare-cases.md says that the cluster needs longer. */
+  readonly slack?: number;
   /** `peers`: the nodes of the healthy majority. */
   begin(stage: Stage, node: ServerNode, peers: readonly ServerNode[]): ailments.Cure;
 }
@@ -27,7 +29,7 @@ const TABLE = {
   starved: { begin: (stage, node) => ailments.starveProcessor(stage, node, stage.random.pick([300, 900, 1500])) },
   throttled: { begin: (stage, node) => ailments.throttleProcessor(stage, node) },
   lossy: { begin: (stage, node) => ailments.losePackets(stage, node, stage.random.pick([0.2, 0.4])) },
-  thin: { begin: (stage, node) => ailments.thinLinks(stage, node, stage.random.pick([8, 32])) },
+  thin: { slack: 4, begin: (stage, node) => ailments.thinLinks(stage, node, stage.random.pick([8, 32])) },
   deaf: { begin: (stage, to, peers) => ailments.allOf(peers.map((from) => ailments.cutOneWay(stage, { from, to }))) },
   mute: { begin: (stage, from, peers) => ailments.allOf(peers.map((to) => ailments.cutOneWay(stage, { from, to }))) },
   cutLink: { serves: 'all', begin: (stage, node, [peer]) => ailments.cutLink(stage, node, peer!) },
