@@ -19,7 +19,7 @@ import { silentLogger, type Logger } from '../base/logger.ts';
 import { waitAtMost } from '../base/runtime.ts';
 import { LEADER_WAIT_MS } from '../base/time-limits.ts';
 import { Semaphore } from '../base/semaphore.ts';
-import type { StreamAssignment } from '../cluster/index.ts';
+import { fittestPeer, leaderToReadFrom, type StreamAssignment } from '../cluster/index.ts';
 import { statusReply } from '../kv/index.ts';
 import { META_GROUP, type GroupId, type LogIndex } from '../raft/index.ts';
 import { envelope } from './answer-envelope.ts';
@@ -98,9 +98,11 @@ export class Api {
     return this.#replicaFor(account, this.#backend.catalogue.stream(account, args[0]!));
   }
 
-  /** Chooses a replica of the stream, or else one of its mirrors. A replica on this node is preferred. */
+  /** Chooses a replica of the stream, or else one of its mirrors. One on this node is preferred, unless it is sick. */
   #directGetNode(account: string, name: string, assignment: StreamAssignment | undefined): NodeId | undefined {
     const backend = this.#backend;
+    const leader = assignment && leaderToReadFrom(backend.cluster, assignment.group);
+    if (leader !== undefined && answersDirectGets(assignment!)) return leader;
     if (assignment !== undefined && hasLinearizableGets(assignment)) return this.#linearizableGetNode(assignment);
     if (backend.replicas.directGetReplica(account, name) !== undefined) return backend.node;
     if (assignment !== undefined && answersDirectGets(assignment)) {
@@ -138,10 +140,7 @@ export class Api {
     if (this.#backend.replicas.localStream(account, assignment.name) !== undefined) return this.#backend.node;
     // Nodes that are joining the group may not have the stream's data yet.
     if (assignment.reconfiguration !== undefined) return this.#backend.cluster.leaders.leaderOf(assignment.group);
-    const up = assignment.members.filter(
-      (member) => member !== this.#backend.node && this.#backend.cluster.isResponsive(member),
-    );
-    return up[Math.floor(this.#backend.runtime.random() * up.length)];
+    return fittestPeer(this.#backend.cluster, assignment.members, this.#backend.runtime);
   }
 
   /** Handles a call on this node, which `nodeFor` has chosen. Never rejects. */

@@ -31,6 +31,8 @@ export const LEADER_WAIT_MS = 4 * FAILOVER_MS;
 export const NODE_ANSWER_MS = SECOND_MS;
 /** Allows for a node that is busy, or that must first ask its disk or a quorum. */
 export const SLOW_NODE_ANSWER_MS = 2 * NODE_ANSWER_MS;
+/** How long a client's request waits for a sick node whose answer it can do without. */
+export const SICK_NODE_ANSWER_MS = 2 * HEARTBEAT_MS;
 /** A replica that keeps up counts as current if it was in contact within this time. */
 export const CURRENT_WITHIN_MS = 10 * FAILOVER_MS;
 

@@ -31,6 +31,7 @@ export class JetStreamService {
     const awaited = new AwaitedStreams(cluster, runtime);
     const route = new LeaderRoute(cluster, runtime, {
       memoryLimitBytes: options.memoryBudget.limitBytes,
+      isLate: (node) => cluster.host.fitness.isLate(node),
       awaited: (group) => {
         awaited.announce(group);
       },

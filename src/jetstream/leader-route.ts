@@ -25,7 +25,7 @@ import type { NodeId } from '../base/brand.ts';
 import { renewedIfEmpty } from '../base/collections.ts';
 import { Fifo } from '../base/fifo.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { LEADER_WAIT_MS } from '../base/time-limits.ts';
+import { LEADER_WAIT_MS, SICK_NODE_ANSWER_MS } from '../base/time-limits.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { GroupId } from '../raft/index.ts';
 import { REFUSED_RETRY_MS, REPLACED_TIMEOUT_MS, REPLACED_WATCH_MS } from './time-limits.ts';
@@ -73,6 +73,8 @@ export abstract class LeaderTask {
 export type RoutedCluster = Pick<ClusterNode, 'node' | 'leaders' | 'isResponsive'>;
 
 export class LeaderRoute {
+  /** See `NodeFitness.isLate`. */
+  readonly isLate: (node: NodeId) => boolean;
   readonly #cluster: RoutedCluster;
   readonly #runtime: Runtime;
   readonly #awaited: ((group: GroupId) => void) | undefined;
@@ -92,10 +94,16 @@ export class LeaderRoute {
     runtime: Runtime,
     {
       awaited,
+      isLate = () => false,
       memoryLimitBytes = Infinity,
-    }: { readonly awaited?: (group: GroupId) => void; readonly memoryLimitBytes?: number } = {},
+    }: {
+      readonly awaited?: (group: GroupId) => void;
+      readonly isLate?: LeaderRoute['isLate'];
+      readonly memoryLimitBytes?: number;
+    } = {},
   ) {
     this.#awaited = awaited;
+    this.isLate = isLate;
     this.#maxWaitingBytes = Math.min(MAX_WAITING_BYTES, memoryLimitBytes * MAX_WAITING_SHARE_OF_MEMORY);
     this.#cluster = cluster;
     this.#runtime = runtime;
@@ -304,7 +312,8 @@ export class Lane {
     // After a handover, the former leader's answer is worth waiting for, unless that holds up other work.
     if (this.isEmpty && !this.#underWay[0]!.mayRepeat) return false;
     const nowMs = this.#route.nowMs();
-    return nowMs - (this.#replacedAtMs ??= nowMs) >= REPLACED_TIMEOUT_MS;
+    const isHurried = this.#route.isLate(node) && this.#underWay.every((task) => task.mayRepeat);
+    return nowMs - (this.#replacedAtMs ??= nowMs) >= (isHurried ? SICK_NODE_ANSWER_MS : REPLACED_TIMEOUT_MS);
   }
 
   /** The link over which the task was sent has broken. Only for tasks that were settled when they were sent. */

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { LimitedLog } from '../base/limited-log.ts';
 import { MQTT_GATE_STREAM } from '../base/mqtt-session-api.ts';
 import { waitAtMost } from '../base/runtime.ts';
-import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';
+import { type ClusterNode, peersToAsk, type StreamAssignment } from '../cluster/index.ts';
 import type { AccountRegistry } from '../auth/index.ts';
 import type { ConnectionContext, Incoming, ForeignClient } from '../server/index.ts';
 import type { AccountOptions, ServerOptions, StorageBudget } from '../config/index.ts';
@@ -177,9 +177,9 @@ export class Broker {
   /** The calls follow this node's subscriptions on each link. Nodes without a broker refuse them. */
   #retainedWrittenElsewhere(account: string): Promise<unknown> {
     const { cluster } = this.#parts;
-    const others = cluster?.nodes().filter(({ node }) => node !== cluster.node && cluster.isResponsive(node)) ?? [];
+    const others = cluster === undefined ? [] : peersToAsk(cluster, RETAINED_WRITES_MS);
     return Promise.allSettled(
-      others.map(({ node }) => cluster!.calls.call(node, 'retainedWrites', { account }, RETAINED_WRITES_MS)),
+      others.map(({ node, timeoutMs }) => cluster!.calls.call(node, 'retainedWrites', { account }, timeoutMs)),
     );
   }
 

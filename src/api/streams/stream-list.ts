@@ -5,9 +5,12 @@
  */
 import { int, subjectText } from '../../base/api-decoder.ts';
 import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../base/asset.ts';
+import type { NodeId } from '../../base/brand.ts';
 import { isMajority } from '../../base/majority.ts';
+import { waitAtMost } from '../../base/runtime.ts';
+import { SICK_NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
-import type { StreamAssignment } from '../../cluster/index.ts';
+import { nodesNotToAwait, type StreamAssignment } from '../../cluster/index.ts';
 import type { ApiBackend } from '../backend.ts';
 import { clampOffset, decodeOptionalBody, failure, pageOf, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
@@ -16,6 +19,8 @@ import { peerId } from '../wire.ts';
 import { askForStreamInfo, assignedConfig } from './stream-info-json.ts';
 import { streamsWithSubject } from './stream-names.ts';
 import { streamConfigJson, UNKNOWN_STATE_JSON } from './stream-wire.ts';
+
+type Info = Record<string, unknown>;
 
 const STREAMS_PER_PAGE = 256;
 
@@ -36,11 +41,7 @@ export const STREAM_LIST: Endpoint = {
     const offset = clampOffset(body.value.offset, matching.length);
     const { page, limit } = pageOf(matching.slice(offset, offset + STREAMS_PER_PAGE), STREAMS_PER_PAGE);
     const { backend } = call;
-    const infos = await Promise.all(
-      page.map(async (stream) =>
-        mayHaveLeader(backend, stream) ? askForStreamInfo(backend, stream, GATHER_TIMEOUT_MS) : undefined,
-      ),
-    );
+    const infos = await gatherInfos(backend, page);
     const missing = page.filter((_, index) => infos[index] === undefined).map(({ name }) => name);
     return success({
       total: matching.length,
@@ -52,14 +53,33 @@ export const STREAM_LIST: Endpoint = {
   },
 };
 
+/** Waits only briefly for a stream that is deleted meanwhile, or that depends on sick nodes. */
+async function gatherInfos(backend: ApiBackend, page: readonly StreamAssignment[]): Promise<(Info | undefined)[]> {
+  const infos = new Map<StreamAssignment, Info | undefined>();
+  const asked = page.filter((stream) => mayHaveLeader(backend, stream));
+  const ask = async (stream: StreamAssignment): Promise<void> => {
+    infos.set(stream, await askForStreamInfo(backend, stream, GATHER_TIMEOUT_MS));
+  };
+  const answered = Promise.all(asked.map(ask)).then(() => undefined);
+  for (;;) {
+    await waitAtMost(backend.runtime, SICK_NODE_ANSWER_MS, answered);
+    const open = asked.filter((stream) => !infos.has(stream) && backend.catalogue.streamOfGroup(stream.group));
+    if (open.length === 0) break;
+    const sick = nodesNotToAwait(backend.cluster);
+    if (!open.some((stream) => hasMajority(stream, (node) => !sick.has(node)))) break;
+  }
+  return page.map((stream) => infos.get(stream));
+}
+
 /** False if the stream has no leader, and too few of its nodes are up to elect one. */
 function mayHaveLeader(backend: ApiBackend, stream: StreamAssignment): boolean {
-  const canElect = (nodes: StreamAssignment['members']): boolean => isMajority(nodes, (node) => backend.isUp(node));
-  const { members, reconfiguration } = stream;
   return (
-    backend.cluster.leaders.leaderOf(stream.group) !== undefined ||
-    [members, reconfiguration?.origin.members ?? []].some(canElect)
+    backend.cluster.leaders.leaderOf(stream.group) !== undefined || hasMajority(stream, (node) => backend.isUp(node))
   );
+}
+
+function hasMajority({ members, reconfiguration }: StreamAssignment, counts: (node: NodeId) => boolean): boolean {
+  return [members, reconfiguration?.origin.members ?? []].some((nodes) => isMajority(nodes, counts));
 }
 
 /** Describes a stream by what the catalogue knows. */
@@ -78,7 +98,7 @@ function asMissing(backend: ApiBackend, stream: StreamAssignment): object {
 }
 
 /** Removes what lists do not show: dynamic metadata and alternates, and on a standalone server the cluster. */
-function asListed(info: Record<string, unknown>, clustered: boolean): object {
+function asListed(info: Info, clustered: boolean): object {
   const config = info['config'] as { readonly metadata: Readonly<Record<string, string>> };
   const cluster = clustered ? info['cluster'] : undefined;
   return { ...info, cluster, alternates: undefined, config: { ...config, metadata: storedPart(config.metadata) } };

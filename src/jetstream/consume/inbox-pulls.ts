@@ -28,7 +28,7 @@ export class InboxPulls extends PullCounts {
   /** The leader that has the sent requests, and its term. */
   leader: NodeId | undefined;
   term = 0;
-  /** The last leader that was silent when the requests were taken back from it. */
+  /** The last leader that was silent, or sick and late, when the requests were taken back from it. */
   silentLeader: NodeId | undefined;
   /** True if `leader` may have lost requests, although it still leads. */
   mayBeLost = false;

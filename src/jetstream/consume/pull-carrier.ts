@@ -10,6 +10,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import { afterReads, type Runtime } from '../../base/runtime.ts';
+import { SICK_NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import {
   CONSUMER_DELETED,
@@ -146,8 +147,10 @@ export class PullCarrier {
   async #recall(pulls: InboxPulls): Promise<void> {
     pulls.isMoving = true;
     const leader = pulls.leader!;
+    const { route } = this.#options;
+    const isHurried = route.isLate(leader);
     await this.#lastMessagesOf(leader);
-    if (!this.#options.route.isResponsive(leader)) pulls.silentLeader = leader;
+    if (isHurried || !route.isResponsive(leader)) pulls.silentLeader = leader;
     pulls.isMoving = false;
     pulls.recall();
     this.#move(pulls);
@@ -160,7 +163,8 @@ export class PullCarrier {
     let echo = this.#lastMessages.get(node);
     if (echo === undefined) {
       // The answer takes the same link as the messages. Without an answer, the requests move on all the same.
-      echo = cluster.calls.call(node, 'echo', {}, LAST_MESSAGES_MS).catch(() => undefined);
+      const timeoutMs = route.isLate(node) ? SICK_NODE_ANSWER_MS : LAST_MESSAGES_MS;
+      echo = cluster.calls.call(node, 'echo', {}, timeoutMs).catch(() => undefined);
       this.#lastMessages.set(node, echo);
       runtime.soon(() => this.#lastMessages.delete(node));
     }

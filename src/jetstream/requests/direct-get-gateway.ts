@@ -4,6 +4,7 @@
  * another node in batches (remote-gets.ts). All other requests take the normal path of API calls.
  */
 import type { MemoryBudget } from '../../base/memory-budget.ts';
+import { leaderToReadFrom } from '../../cluster/index.ts';
 import type { StreamReader } from '../../stream/index.ts';
 import type { Publication, Publisher, Router } from '../../router/index.ts';
 import { answerMustWait } from './answer-queue.ts';
@@ -51,6 +52,7 @@ export class DirectGetGateway {
     const local = backend.replicas.linearizableReplica(account, name);
     if (local?.instance.hasReadLease() === true) return this.#answerFrom(local.instance, request, nameEnd, account);
     if (local !== undefined) {
+      if (leaderToReadFrom(backend.cluster, local.assignment.group) !== undefined) return false;
       backend.replicas.confirmations.add(local.assignment.group, new WaitingGet(request, publisher, this.#settle));
       return true;
     }

@@ -8,7 +8,13 @@ import type { MemoryBudget } from '../../base/memory-budget.ts';
 import { copyBytes, enlarged } from '../../base/bytes/byte-writing.ts';
 import { holdsReplies } from '../../base/reply-run.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type { Answer, ClusterNode, Question, StreamAssignment } from '../../cluster/index.ts';
+import {
+  type Answer,
+  type ClusterNode,
+  fittestPeer,
+  type Question,
+  type StreamAssignment,
+} from '../../cluster/index.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import type { StreamReader } from '../../stream/index.ts';
 import { assignedConfig } from '../../api/index.ts';
@@ -33,7 +39,7 @@ type Gets = Question<'directGets'>;
 type Answers = Answer<'directGets'>;
 
 export interface RemoteGetsOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'calls' | 'pendingTraffic'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'calls' | 'pendingTraffic' | 'host' | 'isResponsive'>;
   readonly route: LeaderRoute;
   readonly replicas: Pick<ReadableReplicas, 'caughtUp' | 'currentReplica' | 'seenIndex'>;
   readonly router: Pick<Router, 'publishReplies' | 'flushSoon'>;
@@ -80,7 +86,7 @@ export class RemoteGets {
   };
 
   async #send(assignment: StreamAssignment, gets: readonly WaitingGet[]): Promise<void> {
-    const { replicas, answerQueue, memoryBudget } = this.#options;
+    const { cluster, replicas, answerQueue, memoryBudget, runtime } = this.#options;
     const { group } = assignment;
     const question = questionOf(assignment, replicas.seenIndex(assignment), gets);
     const receiver = { key: 'directGets', mustWait: () => memoryBudget.outputMustWait(0) };
@@ -94,17 +100,11 @@ export class RemoteGets {
         mayRepeat: false,
         maxWaitMs: 0,
         timeoutMs: REMOTE_GET_TIMEOUT_MS,
-        findNode: () => this.#chooseReplica(assignment),
+        findNode: () => fittestPeer(cluster, assignment.members, runtime),
       }),
     );
     this.#open -= gets.length;
     this.#publish(assignment.account, gets, answers ?? NO_ANSWERS);
-  }
-
-  #chooseReplica({ members }: StreamAssignment): NodeId | undefined {
-    const { route, runtime } = this.#options;
-    const holders = members.filter((member) => route.isResponsive(member));
-    return holders[Math.floor(runtime.random() * holders.length)];
   }
 
   #publish(account: string, gets: readonly WaitingGet[], { replies, replyBytes }: Answers): void {

@@ -1,6 +1,6 @@
 /** Adds up an account's stored bytes, consumers and API calls over all nodes. */
 import { SLOW_NODE_ANSWER_MS } from '../../base/time-limits.ts';
-import type { ClusterNode } from '../../cluster/index.ts';
+import { type ClusterNode, peersToAsk } from '../../cluster/index.ts';
 import { assignedConfig, sumOfUsage, type AccountUsage } from '../../api/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
 import { LocalUsage } from './local-usage.ts';
@@ -56,10 +56,10 @@ export class ClusterUsage {
   }
 
   async #ask(question: { readonly account: string; readonly totalsOnly: boolean }) {
-    const others = this.#cluster
-      .nodes()
-      .filter(({ node }) => node !== this.#cluster.node && this.#cluster.isResponsive(node));
-    const answers = others.map(({ node }) => this.#cluster.calls.call(node, 'usage', question, SLOW_NODE_ANSWER_MS));
+    // A client waits only for the totals. The other answers enforce limits, so a sick node gets the full time for them.
+    const answers = peersToAsk(this.#cluster, SLOW_NODE_ANSWER_MS).map(({ node, timeoutMs }) =>
+      this.#cluster.calls.call(node, 'usage', question, question.totalsOnly ? timeoutMs : SLOW_NODE_ANSWER_MS),
+    );
     const answered = (await Promise.allSettled(answers)).filter((answer) => answer.status === 'fulfilled');
     return answered.map(({ value }) => value);
   }

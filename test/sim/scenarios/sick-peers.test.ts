@@ -1,0 +1,147 @@
+/** Tests that a request doesn't wait for a sick node which it can do without. */
+import assert from 'node:assert/strict';
+import type { NodeId } from '../../../src/base/brand.ts';
+import { ELECTION_TIMEOUT_MS } from '../../../src/base/time-limits.ts';
+import { Host } from '../../../src/raft/host/host.ts';
+import type { Client } from '../clients/client.ts';
+import { Device } from '../clients/device.ts';
+import { addStream, api, settledMembers } from '../clients/jetstream.ts';
+import { createStream, scenario } from '../scenario.ts';
+import type { ServerNode } from '../server-node.ts';
+import { cutOneWay, stallDisk, throttleProcessor } from '../sick/ailments.ts';
+import { tagNodes } from '../sick/sick-run.ts';
+import type { Stage } from '../stage.ts';
+import type { World } from '../world.ts';
+
+function prepare(world: World): void {
+  tagNodes(world.nodes);
+}
+
+const THREE = { nodes: 3, inspected: {}, isTestOnly: true, prepare };
+
+async function promptly<T>({ world }: Stage, work: Promise<T>): Promise<T> {
+  const beganMs = world.nowMs;
+  const result = await work;
+  assert.ok(world.nowMs - beganMs < 500, `it took ${world.nowMs - beganMs} ms`);
+  return result;
+}
+
+function clientOn(stage: Stage, name: string): Client {
+  return stage.client('app', { node: stage.world.node(name), stays: true });
+}
+
+async function membersOf(stage: Stage, stream: string): Promise<ServerNode[]> {
+  const names = await stage.eventually(`${stream} is settled`, () => settledMembers(stage.operator.admin, stream));
+  return names.map((name) => stage.world.node(name));
+}
+
+/** Returns the meta leader, and another node. */
+function metaLeaderAndOther({ inspector, world }: Stage): readonly [ServerNode, ServerNode] {
+  const { leader } = [...inspector.processes[0]!.host.groups()][0]!.status;
+  return [world.node(leader!), world.nodes.find(({ name }) => name !== leader)!];
+}
+
+/** The others still hear the node. */
+function deafen(stage: Stage, to: ServerNode): Promise<void> {
+  for (const from of stage.world.nodes) if (from !== to) cutOneWay(stage, { from, to });
+  return stage.world.sleep(2000);
+}
+
+async function missingFromList(client: Client): Promise<readonly string[]> {
+  return (await api<{ missing?: string[] }>(client, 'STREAM.LIST'))!.missing ?? [];
+}
+
+for (const reads of ['plain', 'linearizable']) {
+  scenario(
+    `${reads} gets avoid a replica whose disk stalls, even on its own node`,
+    { ...THREE, nodes: 4 },
+    async (stage) => {
+      const metadata = reads === 'plain' ? {} : { 'millrace.reads': reads };
+      await stage.addStream('KV', { allow_direct: true, metadata, placement: { tags: ['!n4'] } });
+      const [sick] = await membersOf(stage, 'KV');
+      const clients = [clientOn(stage, sick!.name), clientOn(stage, 'n4')];
+      stallDisk(stage, sick!);
+      await clients[1]!.request('KV', 'first');
+      await stage.world.sleep(1500);
+      for (let round = 0; round < 24; round++) {
+        const client = clients[round % 2]!;
+        await client.request('KV', `${round}`);
+        const body = JSON.stringify(round < 12 ? { last_by_subj: 'KV' } : { multi_last: ['KV'] });
+        assert.equal((await promptly(stage, client.request('$JS.API.DIRECT.GET.KV', body)))?.payload, `${round}`);
+      }
+    },
+  );
+}
+
+scenario('lists and the info of an account do not wait for a node that hears no peer', THREE, async (stage) => {
+  await stage.addStream('SHARED', {});
+  await createStream(stage, 'ALONE', { placement: { tags: ['n3'] } });
+  await deafen(stage, stage.world.node('n3'));
+  const client = clientOn(stage, 'n1');
+  assert.deepEqual(await promptly(stage, missingFromList(client)), ['ALONE']);
+  assert.ok(await promptly(stage, api(client, 'INFO')));
+});
+
+scenario('a list waits for the stream of a node that only pauses', THREE, async (stage) => {
+  const [leader, other] = metaLeaderAndOther(stage);
+  await createStream(stage, 'ALONE', { placement: { tags: [other.name] } });
+  other.freeze(1500);
+  assert.deepEqual(await missingFromList(clientOn(stage, leader.name)), []);
+});
+
+scenario('a list does not wait for a stream that is deleted meanwhile', THREE, async (stage) => {
+  const [leader, other] = metaLeaderAndOther(stage);
+  await createStream(stage, 'GONE', { placement: { tags: [other.name] } });
+  const client = clientOn(stage, leader.name);
+  other.freeze(1500);
+  const listing = promptly(stage, missingFromList(client));
+  await stage.world.sleep(50);
+  assert.ok(await api(client, 'STREAM.DELETE.GONE'));
+  await listing;
+});
+
+scenario('an MQTT subscription does not wait for a node that hears no peer', { ...THREE, mqtt: '' }, async (stage) => {
+  const { world } = stage;
+  const node = world.node('n1');
+  const publisher = new Device(world, 'publisher', { node, version: 5 });
+  await new Promise<void>((resolve) => {
+    publisher.publish('door', 'open', 1, resolve, { retain: true });
+  });
+  await deafen(stage, world.node('n3'));
+  const retained = new Promise((receive) => {
+    new Device(world, 'subscriber', { node, version: 5, filters: [{ topic: 'door', qos: 1 }], receive });
+  });
+  await promptly(stage, retained);
+});
+
+scenario(
+  'a node that pauses too long to judge itself gets no new stream, until it is steady again',
+  THREE,
+  async (stage) => {
+    const { world } = stage;
+    const [leader, other] = metaLeaderAndOther(stage);
+    const client = clientOn(stage, leader.name);
+    const placeOf = async (name: string) => (await addStream(client, name, {}))!.cluster!.leader;
+    await world.sleep(500);
+    other.freeze(1300);
+    await world.sleep(1500);
+    for (const name of ['A', 'B', 'C']) assert.notEqual(await placeOf(name), other.name);
+    await world.sleep(3000);
+    assert.equal(await placeOf('D'), other.name);
+    assert.ok(!other.logged.has('node.unfit'));
+  },
+);
+
+scenario('late beats earn no longer election timeout for a node that calls itself starved', THREE, async (stage) => {
+  const { world, inspector } = stage;
+  const [leader, other] = metaLeaderAndOther(stage);
+  const { host } = inspector.processes.find(({ node }) => node === leader.name)!;
+  assert(host instanceof Host);
+  await world.sleep(500);
+  other.freeze(1500);
+  await world.sleep(1800);
+  assert.ok(host.failureTimeoutMs(other.name as NodeId) > 3 * ELECTION_TIMEOUT_MS);
+  throttleProcessor(stage, other);
+  await stage.eventually(`${other.name} is unfit`, () => host.fitness.isSick(other.name as NodeId));
+  assert.equal(host.failureTimeoutMs(other.name as NodeId), ELECTION_TIMEOUT_MS);
+});
