@@ -34,3 +34,4 @@ export type {
   ServiceHandler,
   StampWatcher,
 } from './types.ts';
+export { REPLY_PREFIX as IMPORT_REPLY_PREFIX } from './imports/reply-table.ts';

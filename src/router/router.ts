@@ -22,6 +22,7 @@ import { RoutePeer, type RoutedTraffic } from './nodes/route-peer.ts';
 import { RoutedFrameReader } from './nodes/routed-frame.ts';
 import { DeferredReceiver, OwnSubscriber, ServiceReceiver, StreamReceiver } from './own-receivers.ts';
 import { type GateSettings, mayPublish, PublishGate } from './publish-gate.ts';
+import { isInCluster } from './interest.ts';
 import { Route } from './route.ts';
 import { Source } from './source.ts';
 import { LateReplies } from './stopping/late-replies.ts';
@@ -214,6 +215,12 @@ export class SubjectRouter implements Router {
   isHeard(account: string, subject: string): boolean {
     const subjects = this.account(account);
     return subjects.mappings !== undefined || !subjects.match(Buffer.from(subject, 'latin1'), 0, subject.length).empty;
+  }
+
+  leadsElsewhere(account: string, subject: string): boolean {
+    const { hops, handlers } = this.account(account).match(Buffer.from(subject, 'latin1'), 0, subject.length);
+    if (hops.some(({ plain }) => !plain.every(isInCluster))) return true;
+    return handlers.some(({ subscriber }) => subscriber.kind === 'serviceImport');
   }
 
   watchWorker(worker: string, onChange: () => void): RouteHandle {

@@ -191,6 +191,8 @@ export interface Router {
 
   /** False if a message to the subject would reach no receiver. */
   isHeard(account: string, subject: string): boolean;
+  /** True if a message to the subject would cross a leaf link or a service import. */
+  leadsElsewhere(account: string, subject: string): boolean;
   openRoute(account: string, subject: string, onChange: () => void): RouteHandle;
   /**
    * Delivers a stored message. It is routed by the route's subject, but receivers see the message's own subject.

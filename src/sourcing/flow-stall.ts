@@ -4,11 +4,18 @@
  */
 import { FLOW_STALL_MS } from './time-limits.ts';
 
+const NO_WAY = 'answers to flow control do not reach the origin: import or allow $JS.FC.>';
+const NO_EFFECT = 'answers to flow control are sent, but the origin still waits: the way to it is slow, or drops them';
+
 export class FlowStall {
   #reply = '';
   #answeredMs = 0;
+  /** Describes a stall to the operator. */
+  reason = NO_WAY;
 
-  answered(reply: string, nowMs: number): void {
+  /** `hasWay`: this side knows a way for the answer, so it lacks no import or permission. */
+  answered(reply: string, nowMs: number, hasWay: boolean): void {
+    this.reason = hasWay ? NO_EFFECT : NO_WAY;
     if (reply === this.#reply) return;
     this.#reply = reply;
     this.#answeredMs = nowMs;

@@ -2,6 +2,7 @@
  * Proposes the messages of a mirror or source to the stream's log, batch by batch. While one batch is being stored, the
  * next one is collected. The result of a batch is known before the next one is proposed.
  */
+import { invariant } from '../base/errors.ts';
 import type { Runtime } from '../base/runtime.ts';
 
 /**
@@ -102,6 +103,7 @@ export class StorePipeline<Batch> {
     this.#isUnderWay = false;
     this.#underWayBytes = 0;
     this.#stored++;
+    invariant(this.#stored + this.#queue.length === this.#sealed, 'each sealed batch is settled or queued');
     if (outcome === 'stored') {
       const ready = this.#waiters.filter(({ behind }) => behind <= this.#stored);
       this.#waiters = this.#waiters.filter(({ behind }) => behind > this.#stored);

@@ -48,8 +48,8 @@ export interface UpstreamPort {
     answered: (answer: { readonly headers: Buffer; readonly payload: Buffer } | undefined) => void,
   ): () => void;
   subscribe(subject: string, receiver: DeliveryReceiver): () => void;
-  /** `subject` is a byte string. */
-  publish(subject: string, headers: Buffer): void;
+  /** `subject` is a byte string. Returns true if a leaf link or an import carries it. */
+  publish(subject: string, headers: Buffer): boolean;
   /** `changed` is called when the stream was created or another node leads it, so that a new attempt is worthwhile. */
   watchStream(name: string, changed: () => void): () => void;
   /** `changed` is called when receivers of `subject` come or go, for example with a leaf link. */

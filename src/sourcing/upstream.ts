@@ -17,6 +17,7 @@ import {
   sourceConsumerFailed,
   type ApiError,
 } from '../base/api-errors.ts';
+import { invariant } from '../base/errors.ts';
 import { headerValue } from '../base/headers/header-block.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
@@ -63,7 +64,6 @@ const NOTHING_COPIED: Readonly<Record<OriginKind, Copied>> = {
   source: { identity: '' },
   mirror: { identity: '', end: { lastSeq: 0, newestSeq: 0, newestUs: 0 } },
 };
-const FLOW_STALLED = 'answers to flow control do not reach the origin: import or allow $JS.FC.>';
 const MIRROR_STOPPED = mirrorConsumerFailed(
   'the mirror has stopped, and keeps its messages, because its origin has another history now: ' +
     'promote, purge or recreate the mirror',
@@ -308,6 +308,7 @@ export class Upstream implements DeliveryReceiver {
       this.#foundOtherHistory(answer.origin);
       return;
     }
+    invariant(this.#silence === undefined, 'a session with an origin begins only after the last one has ended');
     this.#state = 'running';
     this.#consumer = answer.name;
     this.#deliverySeq = 0;
@@ -475,7 +476,7 @@ export class Upstream implements DeliveryReceiver {
     const stalled = headerValue(headers, 'Nats-Consumer-Stalled', 'latin1');
     this.#maxWait.reset();
     if (!this.#stall.isStalled(stalled, this.#options.runtime.monotonicMs())) this.#error = undefined;
-    else if (this.#error === undefined) this.#warn(FLOW_STALLED, 'origin.stalled');
+    else if (this.#error === undefined) this.#warn(this.#stall.reason, 'origin.stalled');
     if (stalled !== undefined && this.#isFlowSubject(stalled)) this.#answerFlowControl(stalled);
   }
 
@@ -499,14 +500,14 @@ export class Upstream implements DeliveryReceiver {
   }
 
   #answerFlowControl(reply: string): void {
-    const { sink, port, runtime } = this.#options;
+    const { sink, port, runtime, source } = this.#options;
     const subscription = this.#endSubscription;
     const position = `Nats-Last-Consumer: ${this.#deliverySeq}\r\nNats-Last-Stream: ${this.#streamSeq}\r\n`;
     const headers = this.#deliverySeq === 0 ? NO_BYTES : Buffer.from(`NATS/1.0\r\n${position}\r\n`);
     const answer = (): void => {
       if (!this.isRunning || this.#endSubscription !== subscription) return;
-      this.#stall.answered(reply, runtime.monotonicMs());
-      port.publish(reply, headers);
+      const hasWay = port.publish(reply, headers) || source.external === undefined;
+      this.#stall.answered(reply, runtime.monotonicMs(), hasWay);
     };
     runtime.soon(() => {
       sink.whenStored(answer);

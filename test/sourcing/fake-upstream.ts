@@ -57,8 +57,12 @@ export class FakeUpstream implements UpstreamPort {
     return () => this.#receivers.delete(subject);
   }
 
-  publish(subject: string, headers: Buffer): void {
+  /** Whether a link or an import carries the answers to flow control. */
+  carriesAnswers = false;
+
+  publish(subject: string, headers: Buffer): boolean {
     this.published.push([subject, headers.toString()]);
+    return this.carriesAnswers;
   }
 
   watchStream(_name: string, changed: () => void): () => void {

@@ -343,8 +343,11 @@ test('a source reports answers to flow control that have no effect, until messag
   await pass(0);
   assert.equal(await errorAfter(2_000), undefined);
   assert.equal(await errorAfter(1_000), 'answers to flow control do not reach the origin: import or allow $JS.FC.>');
+  upstream.carriesAnswers = true;
+  await errorAfter(1_000);
   upstream.deliver(1);
   assert.equal(sourced.info()[0]!.error, undefined);
+  assert.match((await errorAfter(1_000))!, /^answers to flow control are sent, but/);
 });
 
 for (const [form, isAnswered] of [

@@ -45,6 +45,7 @@ export class UpstreamNetwork {
       publish: (subject, headers) => {
         this.#router.answer(account, { subject, headers, payload: NO_PAYLOAD });
         this.#router.flushSoon();
+        return this.#router.leadsElsewhere(account, subject);
       },
       watchReceivers: (subject, changed) => this.#router.openRoute(account, byteString(subject), changed),
       watchStream: (stream, changed) => {
