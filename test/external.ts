@@ -14,6 +14,7 @@ const OLD_PEER = process.env['OLD_PEER'] ?? join(TOOLS, 'nats-server-old');
 
 /** Files with tests that `npm test` skips without the reference server, a browser, or promtool. */
 const NEEDING_TOOLS = [
+  'conformance/ways-in',
   'differential/',
   'leafnode/cluster-processes',
   'leafnode/credentials',

@@ -722,6 +722,16 @@ export const DIFFERENCES: readonly Difference[] = [
     why: "With the reference server the leaf node decides alone, so a hub without a domain can't keep its streams to itself.",
   },
   {
+    topic: 'Consumers',
+    what: 'An ack for a stream of its own side never crosses a leaf link, so subscribers beyond the link do not see it.',
+    why: 'The reference server also counts it at a consumer with the same names there, which then loses that message.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'An ack for a missing consumer may get no answer instead of "no responders", if a leaf link or an import carries the acks for its stream.',
+    why: 'A stream of the same name in another domain or account may be about to confirm it.',
+  },
+  {
     topic: 'WebSocket',
     what: 'A compressed message may hold several operations that together exceed `max_payload`.',
     why: 'Each operation is within the limit, and a client without compression could send the same ones.',

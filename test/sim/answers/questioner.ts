@@ -13,10 +13,12 @@ import { Session } from '../../differential/session.ts';
 import { Trial } from '../../differential/trial.ts';
 import { RawClient } from '../../rig/raw-client.ts';
 
+export { playThrough } from '../../conformance/ways-in.ts';
+
 export const SCENARIOS: readonly Scenario[] = Object.values(TOPICS).flat();
 
-export function logIn(socket: Duplex): Promise<RawClient> {
-  return RawClient.over(socket, { user: 'app', pass: 'secret' });
+export function logIn(socket: Duplex, user = 'app'): Promise<RawClient> {
+  return RawClient.over(socket, { user, pass: 'secret' });
 }
 
 export async function play(scenario: Scenario, client: RawClient): Promise<void> {
