@@ -42,7 +42,7 @@ export interface CatalogueConfig {
   readonly subjects?: readonly string[];
   readonly maxBytes?: number;
   readonly numReplicas?: number;
-  readonly mirror?: { readonly name: string } | undefined;
+  readonly mirror?: { readonly name: string; readonly external?: { readonly api: string } | undefined } | undefined;
   readonly restoring?: boolean | undefined;
 }
 

@@ -110,6 +110,7 @@ class Bench {
           this.lastStatus = headers.toString('latin1');
           this.seen.push(`${subject} hears ${headers.toString('latin1', 9, 12)}`);
         },
+        leadsElsewhere: () => false,
         flushSoon: () => undefined,
       },
     };

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
+import { waitFor } from '../harness/wait-for.ts';
 import { commandLine, uniqueName } from './command-line.ts';
 
 interface Info {
@@ -23,6 +24,16 @@ describe('streams', () => {
       await millrace.output(['stream', 'rm', stream, '--force']);
     }
   }
+
+  test('info shows its own state for each of two sources with the same name', async () => {
+    const name = uniqueName('S');
+    const sources = ['west', 'east'].map((domain) => ({ name: 'FAR', external: { api: `$JS.${domain}.API` } }));
+    await millrace.output(['request', `$JS.API.STREAM.CREATE.${name}`, JSON.stringify({ name, sources })]);
+    await waitFor('an error for each source', async () =>
+      /receives \$JS\.west.*\n.*receives \$JS\.east/.test(await millrace.output(['stream', 'info', name])),
+    );
+    await millrace.output(['stream', 'rm', name, '--force']);
+  });
 
   test('add converts options and their units to the configuration', async () => {
     const options = ['--max-age', '1h30m', '--max-bytes', '10MiB', '--max-msgs', '1000', '--max-msg-size', '1KiB'];

@@ -39,7 +39,8 @@ export class AccountStreams {
     if (totals.streams > 0) this.#kinds.set(key, totals);
     else this.#kinds.delete(key);
 
-    if (mirror === undefined) return;
+    // An external origin is another stream than the one that has its name here.
+    if (mirror === undefined || mirror.external?.api) return;
     const mirrors = this.#mirrors.get(mirror.name) ?? new Set();
     if (change > 0) mirrors.add(name);
     else mirrors.delete(name);

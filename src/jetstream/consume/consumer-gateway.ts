@@ -22,7 +22,14 @@ import {
 } from '../../consumer/index.ts';
 import { META_GROUP, type GroupId } from '../../raft/index.ts';
 import { noRespondersStatus } from '../../protocol/index.ts';
-import type { Flushable, Publisher, Router, ServiceHandler, TurnEnd } from '../../router/index.ts';
+import {
+  type Flushable,
+  IMPORT_REPLY_PREFIX,
+  type Publisher,
+  type Router,
+  type ServiceHandler,
+  type TurnEnd,
+} from '../../router/index.ts';
 import { whenPassed } from '../leader-call.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';
 import { PULL_RECORDING_MS } from '../time-limits.ts';
@@ -164,7 +171,10 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     const { buffer, subjectStart, subjectEnd } = publication;
     if (address.kind === 'ack' && isForeignAck(buffer, subjectStart, subjectEnd) && this.#mayBeLinked()) return false;
     const both = this.#pulls && splitAckAndPull(address, publication);
-    if (both !== undefined) return this.handle(both.ack, publisher) && this.pull(both.pull, publisher);
+    // Only the leader can tell a namesake's ack, whose pull request must not be served here.
+    if (both !== undefined && !this.#mayMeanNamesake(publisher.account, publication)) {
+      return this.handle(both.ack, publisher) && this.pull(both.pull, publisher);
+    }
     const assignment = this.#cluster.catalogue.stream(publisher.account, address.stream);
     if (assignment === undefined) {
       if (address.kind !== 'next' || this.#knowsAllStreams) return false;
@@ -400,6 +410,8 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     if (parts.replyEnd === parts.replyStart) return;
     const subject = buffer.toString('latin1', parts.subjectStart, parts.subjectEnd);
     const reply = buffer.toString('latin1', parts.replyStart, parts.replyEnd);
+    // The refusal could overtake the namesake's confirmation.
+    if (this.#mayMeanNamesake(account, parts)) return;
     if (publisher !== undefined) {
       this.#router.noResponders(publisher, subject, reply);
     } else {
@@ -408,6 +420,15 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
       this.#router.publish(account, { subject: reply, headers: noRespondersStatus(subject), payload: NO_PAYLOAD });
     }
     this.#router.flushSoon();
+  }
+
+  /** True for an ack that may also have reached a stream of the same name in another domain or account. */
+  #mayMeanNamesake(account: string, parts: ForwardedParts): boolean {
+    const address = this.#addresses.read(parts, account);
+    if (address?.kind !== 'ack' || address.account !== undefined) return false;
+    const { buffer, subjectStart, subjectEnd, replyStart, replyEnd } = parts;
+    if (buffer.toString('latin1', replyStart, replyEnd).startsWith(IMPORT_REPLY_PREFIX)) return true;
+    return this.#router.leadsElsewhere(account, buffer.toString('latin1', subjectStart, subjectEnd));
   }
 
   #accountBytes(account: string): Buffer {

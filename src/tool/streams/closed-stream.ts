@@ -189,7 +189,9 @@ export async function closeSharedQueues(api: ApiClient, names: readonly string[]
   if (unknown.length > 0) throw new ToolError(noAnswerFrom(unknown));
   // An earlier run may have ended while it waited for a closed queue, or after it had closed the streams that confirm.
   const takesNoMore = (queue: string): boolean =>
-    found.some(({ config }) => formerOf(config)?.sources?.some(({ name }) => name === queue));
+    found.some(({ config }) =>
+      formerOf(config)?.sources?.some(({ name, external }) => name === queue && !external?.api),
+    );
   const queues = found.filter(({ config }) => {
     const isQueue = names.includes(config.name) && config.retention === 'workqueue' && config.mirror === undefined;
     return isQueue && !(isClosed(config) && takesNoMore(config.name));

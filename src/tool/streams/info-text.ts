@@ -95,11 +95,16 @@ function origins({ config, mirror, sources }: StreamInfo): readonly Fact[] {
       'Source',
       originText(
         source,
-        sources?.find(({ name }) => name === source.name),
+        sources?.find((info) => identityOf(info) === identityOf(source)),
       ),
     ]);
   }
   return facts;
+}
+
+/** Sources may have the same name, and differ in their domain, account or subjects. */
+function identityOf({ name, external, filter_subject, subject_transforms = [] }: StreamSource): string {
+  return JSON.stringify([name, external?.api ?? '', filter_subject ?? '', subject_transforms.map(({ src }) => src)]);
 }
 
 function originText(origin: StreamSource, info: StreamSourceInfo | undefined): string {

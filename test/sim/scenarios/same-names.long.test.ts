@@ -1,7 +1,9 @@
 /** Streams and consumers that have the same names on a hub and on its edges. */
 import assert from 'node:assert/strict';
+import { EXPORTS, GUEST_ACCOUNT } from '../../conformance/ways-in.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
-import { ackConfirmed, addConsumer, api, type ConsumerInfo, streamInfo } from '../clients/jetstream.ts';
+import { ackConfirmed, addConsumer, api, type ConsumerInfo, fetch, streamInfo } from '../clients/jetstream.ts';
 import type { Message } from '../clients/message-reader.ts';
 import { createStream, scenario } from '../scenario.ts';
 import { apiOf, HUB, originIn, startEdge } from '../sites.ts';
@@ -40,6 +42,14 @@ scenario("mirrors with their origin's name copy more than a window", { ...HUB, n
   await mirrored(stage, new Array<string>(30).fill('x'.repeat(100_000)));
 });
 
+scenario(
+  'mirrors with that name copy twice the largest window',
+  { ...HUB, ...THIRD_TIER, nodes: 1, isTestOnly: true },
+  async (stage) => {
+    await mirrored(stage, new Array<string>(70).fill('x'.repeat(1_000_000)));
+  },
+);
+
 for (const nodes of [1, 3]) {
   const title = `an ack counts only where its message came from, although mirrors have sent the same (hub of ${nodes})`;
   scenario(title, { ...HUB, nodes }, async (stage) => {
@@ -70,4 +80,33 @@ scenario('acks pass a hub that has deleted its own stream of that name', { ...HU
   await api(hub, 'STREAM.DELETE.S');
   await stage.world.sleep(200);
   assert.ok(await ackConfirmed(west, await pull(west, 'east', 'S.C')));
+});
+
+const IMPORTING = { nodes: 3, app: EXPORTS, accounts: GUEST_ACCOUNT };
+
+scenario("a stream doesn't refuse the acks for its namesake in another account", IMPORTING, async (stage) => {
+  const [app, guest] = [stage.operator.admin, stage.client('guest', { user: 'guest' })];
+  for (const client of [app, guest]) {
+    await createStream(stage, 'S', { subjects: [client.user], num_replicas: 3 }, client);
+    await addConsumer(client, `S.${client.user}`, {});
+  }
+  for (const node of stage.world.nodes) {
+    const worker = stage.client('worker', { user: 'guest', node });
+    for (const client of [app, guest]) {
+      await client.request(client.user, 'job');
+      const [job] = await fetch(stage.world, client, { consumer: `S.${client.user}`, batch: 1, expiresMs: 1000 });
+      assert.ok(await ackConfirmed(worker, job!), `an ack for ${client.user} at ${node.name}`);
+    }
+  }
+});
+
+scenario('a mirror of a far stream is no alternate for the one with its name', { ...HUB, nodes: 3 }, async (stage) => {
+  await createStream(stage, 'S');
+  await createStream(stage, 'NEAR', { mirror: { name: 'S' } });
+  await createStream(stage, 'FAR', { mirror: originIn('west', 'S') });
+  const info = await api<{ alternates: { name: string }[] }>(stage.operator.admin, 'STREAM.INFO.S');
+  assert.deepEqual(
+    info?.alternates.map(({ name }) => name),
+    ['S', 'NEAR'],
+  );
 });
