@@ -9,6 +9,7 @@ import {
   refusalText,
   type RightsHolder,
 } from '../server/index.ts';
+import { invariant } from '../base/errors.ts';
 import { printable } from '../logging/index.ts';
 import { classifySubject, ERR, subscriptionViolation } from '../protocol/index.ts';
 import type { LinkConnection } from './link-connection.ts';
@@ -65,6 +66,7 @@ export class LinkRights implements RightsHolder {
 
   interestEnded(): void {
     if (this.#login !== undefined) this.#subscriptions--;
+    invariant(this.#subscriptions >= 0, 'only admitted interest of a leaf link ends');
   }
 
   /** A server learns its permissions, and announces its interest, only when it links: such changes close the link. */

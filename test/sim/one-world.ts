@@ -8,7 +8,8 @@ import type { FaultName, Plan, WorkloadName } from './plan.ts';
 import type { Random } from './random.ts';
 import { RARE_EVENTS } from './rare/rare-events.ts';
 import { SMALL_LIMITS } from './rare/small-limits.ts';
-import { BRANCH_SETTINGS, BRANCH_USER } from './workloads/branch.ts';
+import { HUB } from './sites.ts';
+import { BRANCH_USER } from './workloads/branch.ts';
 import { THRIFTY_ACCOUNT } from './workloads/quotas.ts';
 import { SLEEPER_SETTINGS } from './workloads/sleepers.ts';
 import type { WorldOptions } from './world.ts';
@@ -63,9 +64,10 @@ export function settingsFor({ workloads, scrubsOften, timesDevices, nodes }: Pla
       mqtt: workloads.includes('sleepers') ? SLEEPER_SETTINGS : '',
     }),
     ...(timesDevices && { mqtt: `stream_replicas: ${nodes}` }),
-    ...(scrubsOften && { jetstream: 'scrub_interval: 3s' }),
+    jetstream: `${scrubsOften ? 'scrub_interval: 3s' : ''}\n${workloads.includes('edges') ? HUB.jetstream : ''}`,
+    ...(workloads.includes('edges') && { settings: HUB.settings }),
     ...(workloads.includes('quotas') && { accounts: THRIFTY_ACCOUNT }),
-    ...(workloads.includes('branch') && { settings: BRANCH_SETTINGS, appUsers: BRANCH_USER }),
+    ...(workloads.includes('branch') && { settings: HUB.settings, appUsers: BRANCH_USER }),
   };
 }
 

@@ -13,6 +13,7 @@ import { batches } from './workloads/batches.ts';
 import { branch } from './workloads/branch.ts';
 import { briefReaders } from './workloads/brief-readers.ts';
 import { bucket } from './workloads/bucket.ts';
+import { edges, SMALL_WINDOWS } from './workloads/edges.ts';
 import { consumers } from './workloads/consumers.ts';
 import { coreMessages } from './workloads/core-messages.ts';
 import { counters } from './workloads/counters.ts';
@@ -39,7 +40,7 @@ import type { ServerLimits, WorldOptions } from './world.ts';
 const MIXED_WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, passingStreams, briefReaders, pipelines };
 export const WORKLOADS = {
   ...MIXED_WORKLOADS,
-  ...{ newStream, observer, devices, workers, deadLetters, replicaReads },
+  ...{ newStream, observer, devices, workers, deadLetters, replicaReads, edges },
   ...{ batches, branch, counters, library, quotas, retained, dispatch, sleepers, tinkering, archives, redrives },
 };
 export const FAULTS = { ...MACHINE_FAULTS, ...OPERATIONS };
@@ -313,6 +314,8 @@ export function planOf(kind: PlanKind, seed: number, changes: Partial<Plan> = {}
   // Rare events and further faults would leave no majority healthy.
   const staysNarrow = changes.isPlain === true || drawn.ailments !== undefined;
   const plan = { ...(staysNarrow ? narrow : widened(narrow, random.fork(), all)), ...changes };
+  if (plan.workloads.includes('edges'))
+    plan.smallLimits = [...new Set([...(plan.smallLimits ?? []), ...SMALL_WINDOWS])];
   if (plan.mayLoseMemory || plan.streams.every(({ storage }) => storage === 'file')) return plan;
   // A memory stream keeps its messages only if its nodes restart one at a time.
   return { ...plan, faults: plan.faults.map((name) => (ENDING_PROCESSES.includes(name) ? 'loneCrash' : name)) };

@@ -31,9 +31,9 @@ const RUNS_PER_ROUND = { cluster: 12, single: 6 };
 const PROGRAMS = 4;
 /**
  * The scenarios expect that leaders stay, and that a publish doesn't overtake a subscription on its way to another node,
- * as it may while that node works off a large table of them.
+ * as it may while that node works off a large table of them. Some count on the real windows of flow control.
  */
-const UNSETTLING_LIMITS = /BALANCING|INTERESTS_PER_TURN/;
+const UNSETTLING_LIMITS = /push-target|BALANCING|INTERESTS_PER_TURN/;
 /** No answer waits for a heartbeat or for the retry of a call, which would hide a forgotten step. */
 const PROMPT_MS = 80;
 /** A call waits for the publishes before it, and under small limits each of them is committed alone. */

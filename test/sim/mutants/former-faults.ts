@@ -8,6 +8,12 @@ import type { Mutation } from './mutations.ts';
 /** `sound` is a text in the file, and `switched` its replacement as in `Mutation`. */
 const FAULTS: readonly (readonly [what: string, path: string, sound: string, switched: string])[] = [
   [
+    'a far stream of the same name withdraws the interest in acks and flow control',
+    'leafnode/announced-interest.ts',
+    'this.#announcePlain(filter, interest);',
+    'if (mutant(ID, false, true)) this.#ofStreams.delete(filter); $&',
+  ],
+  [
     'a source goes on after a batch that its leader has refused',
     'sourcing/source-feed.ts',
     "if (outcome.kind !== 'applied') return 'retry';",

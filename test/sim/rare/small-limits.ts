@@ -23,6 +23,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'consumer/dead/dead-letter-intake.ts': { SEARCHED_PER_SLICE: 2 },
   'consumer/dead/dead-letter-sender.ts': { MAX_BATCH_LETTERS: 2 },
   'consumer/delivery/listed-messages.ts': { CHUNK_BITS: 2 },
+  'consumer/delivery/push-target.ts': { FIRST_WINDOW_BYTES: 8 * KIB, MAX_WINDOW_BYTES: 16 * KIB },
   'consumer/delivery/redelivery.ts': { MIN_CUT: 2 },
   'consumer/interest-sweep.ts': { STEP_SEQS: 16 },
   'consumer/leader/consumer.ts': { RECORDED_PER_PULL_SLICE: 2, RECORDED_PER_PUSH_SLICE: 3 },

@@ -3,13 +3,13 @@
  * publishes keep the guarantees of local ones, its worker gets every message, and a forbidden publish is never stored.
  */
 import { deliveryOf, isWorkedOff, readStream } from '../clients/jetstream.ts';
+import { checkLinksAtRest } from '../epilogue/links.ts';
+import { LEAF_PORT } from '../sites.ts';
 import type { Workload } from '../stage.ts';
 import { PublishHistory } from './publish-history.ts';
 
-const LEAF_PORT = 7422;
 const FORBIDDEN = 'branch.forbidden';
 
-export const BRANCH_SETTINGS = `leafnodes { port: ${LEAF_PORT}, compression: off }`;
 export const BRANCH_USER = `{ user: branch, password: secret, permissions: { publish: { deny: "${FORBIDDEN}" } } }`;
 
 export const branch: Workload = async (stage) => {
@@ -42,5 +42,6 @@ export const branch: Workload = async (stage) => {
     publishes.checkContent(await stage.eventually('BRANCH is read', () => readStream(world, operator.admin, 'BRANCH')));
     await stage.eventually('the branch has done its jobs', () => isWorkedOff(operator.admin, 'BRANCH.worker'));
     history.check(done.size === publishes.count, () => `the branch has got ${done.size} of ${publishes.count} jobs`);
+    await checkLinksAtRest(world, [...world.nodes, node]);
   };
 };
