@@ -9,6 +9,13 @@ import type { Message } from '../protocol/index.ts';
 import type { OwnServices } from './own-services.ts';
 
 const DOT = 0x2e;
+const ZERO = 0x30;
+const CALL_PREFIX = Buffer.from('$JS.');
+const START_TIME = Buffer.from('start_time":');
+const CALL_WITH_START = /^\$JS\.[^.]+\.API\.(?:CONSUMER\.(?:DURABLE\.)?CREATE|DIRECT\.GET|STREAM\.MSG\.GET)\.([^.]+)/;
+/** A start time up to its last digit, if that is all that it has beyond whole microseconds. */
+const BEFORE_LAST_DIGIT = /^start_time":\s*"[^".]+\.\d{6}00(?=\d)/;
+const MAX_START_TIME_BYTES = 64;
 
 export class NamesakeAcks {
   readonly #services: OwnServices;
@@ -41,6 +48,23 @@ export class NamesakeAcks {
 
   restore({ addressBuffer }: Message, at: number): void {
     if (at >= 0) addressBuffer[at] = raisedMark(addressBuffer[at]!);
+  }
+
+  /**
+   * Takes the mark from the start time in a call that leaves, in place. A client that starts at the time of a delivery
+   * would otherwise skip the messages of that microsecond.
+   */
+  unmarkStartTime(message: Message): void {
+    const { addressBuffer, addressStart, addressEnd, replyStart, replyEnd, routedByOther } = message;
+    if (replyEnd === replyStart || routedByOther || !startsWith(addressBuffer, addressStart, addressEnd, CALL_PREFIX))
+      return;
+    const body = message.buffer.subarray(message.payloadStart, message.payloadEnd);
+    const from = body.indexOf(START_TIME);
+    if (from < 0) return;
+    const stream = CALL_WITH_START.exec(addressBuffer.toString('utf8', addressStart, addressEnd))?.[1];
+    const before = BEFORE_LAST_DIGIT.exec(body.toString('latin1', from, from + MAX_START_TIME_BYTES))?.[0];
+    if (stream === undefined || before === undefined || !this.#services.hasStream(stream)) return;
+    if (isMark(body[from + before.length]!)) body[from + before.length] = ZERO;
   }
 
   /** Like `markPosition`, but -1 unless this side has a stream with the name in the subject. */

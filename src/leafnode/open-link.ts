@@ -247,6 +247,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     const isMarked =
       this.#parts.marksStored &&
       (isCaptured(this.#account, message) || (publisher instanceof OpenLink && publisher.isStored));
+    this.#acks.unmarkStartTime(message);
     const ackMarkAt = this.#acks.unmark(message);
     traffic.outBytes += writeMessage(
       writer,

@@ -12,6 +12,8 @@ export const ACK_PREFIX = Buffer.from('$JS.ACK.');
 const DOT = 0x2e;
 const ZERO = 0x30;
 const NINE = 0x39;
+/** The digit 3. Clients add one nanosecond to a time to start after its message, so 1 is no mark. */
+const FIRST_MARK = 0x33;
 /** Digits of the nanoseconds since 1970. A shorter time is made up, and has no mark. */
 const TIME_DIGITS = 19;
 /** Stream, consumer, attempts and two sequences. */
@@ -34,16 +36,16 @@ export function isForeignAck(subject: Buffer, start: number, end: number): boole
 
 /** `digit` is a byte of text, here and below. */
 export function isMark(digit: number): boolean {
-  return (digit & 1) === 1;
+  return digit >= FIRST_MARK && (digit & 1) === 1;
 }
 
 /** The times of the reference server end in any digit, which may not be restored. That server ignores them in acks. */
 export function raisedMark(digit: number): number {
-  return Math.min(NINE, (digit + 1) | 1);
+  return Math.min(NINE, Math.max(FIRST_MARK, (digit + 1) | 1));
 }
 
 export function loweredMark(digit: number): number {
-  return Math.max(ZERO, digit - 2);
+  return digit > FIRST_MARK ? digit - 2 : ZERO;
 }
 
 function endOfTime(subject: Buffer, start: number, end: number): number {

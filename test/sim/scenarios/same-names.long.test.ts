@@ -110,3 +110,20 @@ scenario('a mirror of a far stream is no alternate for the one with its name', {
     ['S', 'NEAR'],
   );
 });
+
+scenario(
+  "a consumer that starts at the time of a namesake's delivery gets that message",
+  { ...HUB, nodes: 1 },
+  async (stage) => {
+    const { west, east } = await mirrored(stage, ['job']);
+    await addConsumer(east, 'S.C', {});
+    const timeNs = BigInt((await pull(west, 'east', 'S.C')).reply.split('.').at(-2)!);
+    const pendingFrom = async (ns: bigint): Promise<number> => {
+      const opt_start_time = new Date(Number(ns / 1_000_000n)).toISOString().replace('Z', `${String(ns).slice(-6)}Z`);
+      const body = { stream_name: 'S', config: { deliver_policy: 'by_start_time', opt_start_time } };
+      const answer = await west.request(`${apiOf('east')}.CONSUMER.CREATE.S`, JSON.stringify(body));
+      return (JSON.parse(answer!.payload) as ConsumerInfo).num_pending;
+    };
+    assert.deepEqual([await pendingFrom(timeNs), await pendingFrom(timeNs + 1n)], [1, 0]);
+  },
+);
