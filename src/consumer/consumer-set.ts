@@ -100,6 +100,7 @@ class StreamConsumers implements ConsumerSet {
       witnesses: options.witnesses,
       runtime,
       logger,
+      domain,
       replies: replySubjects(options.replyLayout ?? 'short', address),
       advisories: new ConsumerAdvisories({ outlet, runtime, ...address }),
       nowMs: () => this.#clock.nowMs(),

@@ -76,6 +76,8 @@ export const MAX_RATE_SLACK_MS = 50;
  * leader.
  */
 export const CONFIRM_AFTER_MS = 5000;
+/** Distance alone delays the answer to a flow-control request by less than this. Any further time was spent in queues. */
+export const LONGEST_ROUND_TRIP_MS = 1000;
 /** A large set of pending messages is searched for expired ones only this often. */
 export const LARGE_PENDING_CHECK_MS = 20;
 /** A request with `no_wait` and without an expiry waits this long for its consumer: enough for an election. */

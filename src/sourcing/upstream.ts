@@ -474,7 +474,7 @@ export class Upstream implements DeliveryReceiver {
       return;
     }
     const stalled = headerValue(headers, 'Nats-Consumer-Stalled', 'latin1');
-    this.#maxWait.reset();
+    if (stalled === undefined) this.#maxWait.reset();
     if (!this.#stall.isStalled(stalled, this.#options.runtime.monotonicMs())) this.#error = undefined;
     else if (this.#error === undefined) this.#warn(this.#stall.reason, 'origin.stalled');
     if (stalled !== undefined && this.#isFlowSubject(stalled)) this.#answerFlowControl(stalled);
@@ -518,7 +518,8 @@ export class Upstream implements DeliveryReceiver {
     const { runtime } = this.#options;
     const leftMs = this.#quietSinceMs + this.#maxWait.ms - runtime.monotonicMs();
     if (leftMs <= 0) {
-      if (this.#deliverySeq === 0) this.#timedOut('nothing comes from the origin');
+      // The rest of a backlog may only wait behind other traffic, and the next session would meet the same delay.
+      if (this.#deliverySeq === 0 || this.lag > 0) this.#timedOut('nothing comes from the origin');
       else this.#lost('nothing comes from upstream any more');
       return;
     }

@@ -824,6 +824,11 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
+    what: 'For a mirror or source in another domain, the window of flow control starts small, and grows only as far as the line carries it.',
+    why: 'The reference server sends up to 32 MiB ahead, behind which all other traffic of a slow leaf link times out.',
+  },
+  {
+    topic: 'Streams',
     what: 'Sources continue where they were when their stream, or its origin, is restored from a backup. Backups of the reference server have [exceptions](rare-cases.md#sources-in-backups-of-nats-server).',
     why: 'The reference server takes all messages again, so finished jobs return to a work queue.',
   },

@@ -27,6 +27,8 @@ export interface CoreEnvironment {
   /** The replicated clock, in whole milliseconds. */
   readonly nowMs: () => number;
   readonly runtime: Pick<Runtime, 'monotonicMs' | 'random' | 'wallUs'>;
+  /** This server's JetStream domain, if it has one. */
+  readonly domain?: string | undefined;
   readonly replies: ReplySubjects;
   /** True if the target's client reads too slowly. */
   congested(target: DeliveryTarget): boolean;

@@ -10,11 +10,15 @@ import type { CoreEnvironment } from '../core/environment.ts';
 import type { PullReadiness } from '../pull/pull-queue.ts';
 import { FLOW_CONTROL_REQUEST, idleHeartbeat } from '../pull/status-messages.ts';
 import type { Ledger } from '../state/ledger.ts';
-import { CONFIRM_AFTER_MS } from '../time-limits.ts';
+import { CONFIRM_AFTER_MS, LONGEST_ROUND_TRIP_MS } from '../time-limits.ts';
 import type { ConsumerConfig, DeliveryTarget } from '../types.ts';
 
 const MAX_WINDOW_BYTES = 32 * 1024 * 1024;
 const FIRST_WINDOW_BYTES = MAX_WINDOW_BYTES / 16;
+/** The first window of a mirror or source beyond a leaf link is smaller by this factor. */
+const FAR_WINDOW_DIVISOR = 32;
+/** Its window doubles only while its size times the delay in queues is below this, so small windows catch up with large ones. */
+const MAX_QUEUED_BYTE_MS = 256 * 1024 * 1000;
 const FLOW_TOKEN_LENGTH = 4;
 
 export class PushTarget {
@@ -24,13 +28,15 @@ export class PushTarget {
   readonly #ledger: Ledger;
   readonly #config: ConsumerConfig;
   readonly #flowPrefix: string;
-  #windowBytes = FIRST_WINDOW_BYTES;
+  readonly #isFarCopy: boolean;
+  #windowBytes: number;
   #outstandingBytes = 0;
   /** Reply subject of the flow-control request that the client hasn't answered yet. */
   #flowReply: string | undefined;
   /** Consumer sequence of the held delivery after which that request is sent; Infinity if it does not wait. */
   #requestAfter = Infinity;
   #bytesAtRequest = 0;
+  #requestedMs = 0;
   #wasActive: boolean;
   #heartbeatAtMs = Infinity;
   /** When the client is asked to confirm its last deliveries. */
@@ -45,6 +51,12 @@ export class PushTarget {
     this.#config = ledger.state.config;
     this.#flowPrefix = byteString(`${environment.replies.flowControl}${ledger.state.name}.`);
     this.#wasActive = target.interested;
+    this.#isFarCopy = copiesToOtherDomain(this.#config, environment.domain);
+    this.#windowBytes = this.#firstWindowBytes();
+  }
+
+  #firstWindowBytes(): number {
+    return this.#isFarCopy ? FIRST_WINDOW_BYTES / FAR_WINDOW_DIVISOR : FIRST_WINDOW_BYTES;
   }
 
   get active(): boolean {
@@ -88,6 +100,7 @@ export class PushTarget {
     this.#flowReply = this.#flowPrefix + randomToken(this.#environment.runtime, FLOW_TOKEN_LENGTH);
     this.#bytesAtRequest = this.#outstandingBytes;
     this.#confirmAtMs = Infinity;
+    this.#requestedMs = this.#environment.nowMs();
     this.#ledger.flowRequested();
     this.#requestAfter = this.#ledger.state.deliveredConsumerSeq;
     this.sendRequest(0);
@@ -100,15 +113,27 @@ export class PushTarget {
     if (this.#flowReply !== undefined) this.#effects.status(this.target, FLOW_CONTROL_REQUEST, this.#flowReply);
   }
 
-  /** Returns true if `subject` answers the current request. The window is then larger. */
+  /** Returns true if `subject` answers the current request. The window may then be larger. */
   flowControl(subject: string, nowMs: number): boolean {
     if (this.#flowReply !== subject) return false;
     this.#flowReply = undefined;
-    this.#windowBytes = Math.min(MAX_WINDOW_BYTES, this.#windowBytes * 2);
+    if (this.#mayGrow(nowMs)) this.#windowBytes = Math.min(MAX_WINDOW_BYTES, this.#windowBytes * 2);
     this.#outstandingBytes = Math.max(0, this.#outstandingBytes - this.#bytesAtRequest);
     this.#bytesAtRequest = 0;
     this.#confirmLater(nowMs);
     return true;
+  }
+
+  /**
+   * On a leaf link, all other traffic waits behind a window that the line can't carry. Other mirrors then time out and
+   * start again, and each start adds another window.
+   */
+  #mayGrow(nowMs: number): boolean {
+    if (!this.#isFarCopy) return true;
+    // The answer covers only the bytes before its request.
+    const windowMs = ((nowMs - this.#requestedMs) * this.#outstandingBytes) / this.#bytesAtRequest;
+    const queuedMs = windowMs - LONGEST_ROUND_TRIP_MS;
+    return this.#stalled() && this.#windowBytes * queuedMs < MAX_QUEUED_BYTE_MS;
   }
 
   /**
@@ -122,7 +147,7 @@ export class PushTarget {
     this.#confirmAtMs = Infinity;
     this.#bytesAtRequest = 0;
     this.#outstandingBytes = 0;
-    this.#windowBytes = FIRST_WINDOW_BYTES;
+    this.#windowBytes = this.#firstWindowBytes();
     const beats = this.active && this.#config.idleHeartbeatMs > 0;
     this.#heartbeatAtMs = beats ? nowMs + this.#config.idleHeartbeatMs : Infinity;
     return this.active;
@@ -146,4 +171,11 @@ export class PushTarget {
     }
     if (this.#confirmAtMs <= nowMs) this.requestFlow();
   }
+}
+
+/** A mirror or source names its stream, and its domain if it has one, in the metadata of the consumer that it creates. */
+function copiesToOtherDomain({ metadata }: ConsumerConfig, domain = ''): boolean {
+  return ['_nats.mirror', '_nats.src'].some(
+    (prefix) => `${prefix}.stream` in metadata && (metadata[`${prefix}.domain`] ?? '') !== domain,
+  );
 }

@@ -44,6 +44,7 @@ export interface TermServices {
   readonly witnesses: WitnessPort | undefined;
   readonly runtime: Runtime;
   readonly logger: Logger;
+  readonly domain: string | undefined;
   readonly replies: ReplySubjects;
   readonly advisories: ConsumerAdvisories;
   readonly nowMs: () => number;
@@ -102,6 +103,7 @@ export class LeaderTerm {
         stream: host,
         nowMs,
         runtime,
+        domain: services.domain,
         replies: services.replies,
         congested: (target) => outlet.congested(target),
         isShortOfMemory: () => outlet.isShortOfMemory === true,
