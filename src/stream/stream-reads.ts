@@ -176,10 +176,11 @@ export abstract class StreamReads implements StreamReader, StreamIndex, CursorSo
   }
 
   countFrom(filter: SubjectFilter | undefined, from: Seq): number | undefined {
-    return this.entryGate.isClosed ? undefined : this.store.counts.quickly(filter, from);
+    return this.entryGate.isClosed || this.awaitsDisk ? undefined : this.store.counts.quickly(filter, from);
   }
 
   async prepareCount(filter: SubjectFilter | undefined, from: Seq): Promise<void> {
+    if (this.awaitsDisk) await this.loader.diskGate.whenOpen();
     const isQuick = filter === undefined || this.store.counts.quickly(filter, from) !== undefined;
     if (!isQuick) await this.replica.upkeep.prepareCount(filter, from);
     await this.entryGate.whenOpen();

@@ -29,6 +29,7 @@ const MAX_FRESH = 4096;
 
 export class ScheduleKeeper {
   readonly #state: ReplicatedState;
+  readonly #diskGate: UpkeepContext['diskGate'];
   readonly #gate: UpkeepContext['entryGate'];
   readonly #runtime: Runtime;
   readonly #clockWatch: ClockWatch;
@@ -49,6 +50,7 @@ export class ScheduleKeeper {
 
   constructor(options: UpkeepContext) {
     this.#state = options.state;
+    this.#diskGate = options.diskGate;
     this.#gate = options.entryGate;
     this.#runtime = options.runtime;
     this.#clockWatch = new ClockWatch(options.runtime);
@@ -105,7 +107,8 @@ export class ScheduleKeeper {
     this.#isBusy = true;
     this.#timer.cancel();
     try {
-      await task();
+      if (this.#diskGate.isClosed) await this.#diskGate.whenOpen();
+      if (!this.#isOver) await task();
     } catch (error) {
       // The stream was closed, or its state is being replaced.
       if (!(error instanceof UnavailableError)) throw error;

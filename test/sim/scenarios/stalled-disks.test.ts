@@ -47,6 +47,12 @@ async function coldStream(stage: Stage, config: object = {}): Promise<ServerNode
   await stage.addConsumer('S.ALL', { ack_policy: 'explicit' });
   await stage.addConsumer('S.SOME', { ack_policy: 'explicit', filter_subject: 'S.7' });
   for (let sent = 0; sent < MESSAGES; sent++) await store(operator.admin, `S.${sent % 50}`);
+  // Monitoring must count the messages that this one has yet to get.
+  await stage.addConsumer('S.MIDDLE', {
+    deliver_policy: 'by_start_sequence',
+    opt_start_seq: 203,
+    filter_subject: 'S.8',
+  });
   await restart(stage, world.nodes);
   if (replicas === 1) return [...world.nodes];
   const names = await stage.eventually('S is settled', () => settledMembers(operator.admin, 'S'));
