@@ -670,7 +670,6 @@ export class ConsumerCore {
     this.ledger.ackDueMs = this.ledger.state.pending.size > 0 ? this.#environment.nowMs() : Infinity;
   }
 
-  /** A client used the consumer. */
   /** Restarts the time of `inactive_threshold`. */
   used(): void {
     this.#inactivity.used(this.config, this.pushActive || this.#pause.dueMs !== Infinity);

@@ -2,7 +2,6 @@
  * A sample question and answer for every call between nodes. The types demand every field, and no field has its
  * default.
  */
-import type { NodeId } from '../../../src/base/brand.ts';
 import type { Answer, CallName, Question } from '../../../src/cluster/index.ts';
 import type { GroupId } from '../../../src/raft/index.ts';
 
@@ -54,7 +53,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
   leaderLoad: [{}, { messagesPerSecond: 0.5 }],
   retainedWrites: [{ account: 'A' }, undefined],
   missedOutcome: [
-    { leader: 'n1' as NodeId, sender: 'n2' as NodeId, id: 2 ** 31 + 5 },
+    { leader: 'n1', sender: 'n2', id: 2 ** 31 + 5 },
     { frame: Buffer.from('outcome') },
   ],
   deletedConsumers: [

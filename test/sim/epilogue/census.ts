@@ -29,9 +29,9 @@ const BOUNDED = [
 /** Beginnings of the places that get an item for each peer, account or open file when that is first used. */
 const FEW = [
   'DeliveryWitness.#lastBreaks KnownNodes.#failures MessageOutbox.#queues MessageUrgency.#sent SentFrames.#sent Calls.#handlers',
-  'SubmissionExchange.#outstanding SubmissionExchange.#refusing ConsumerGateway. NodeLinks.#routineReasons LimitedLog.',
+  'SubmissionExchange.#outstanding SubmissionExchange.#refusing SubmissionExchange.#answered ConsumerGateway. NodeLinks.#routineReasons LimitedLog.',
   'AccountTraffic.#closed Api.#totals Advisories.#auditRoutes CatalogueState.#sorted Generations. SmallMap. MatchResult.',
-  'AccountSubjects. RouteWatch.#routes.reached MemoryArena.#idle RoutedFrameReader. Duplex. Segment. BatchLog. ValueIndex.#liveBytes timers:()=>{this.#tickTimer',
+  'AccountSubjects. RouteWatch.#routes.reached MemoryArena.#idle RoutedFrameReader. Duplex. Segment. BatchLog. ValueIndex.#liveBytes ValueIndex.#valuesEnd timers:()=>{this.#tickTimer',
 ].flatMap((line) => line.split(' '));
 const FEW_ITEMS = 15;
 const MAX_ROUGH_ITEMS = 30;
