@@ -495,6 +495,12 @@ export interface ScrubStatus {
   readonly damagedRecords: number;
 }
 
+/** A stored log could only be followed up to the entry `after`. */
+export interface LogCut {
+  readonly after: LogIndex;
+  readonly cause: 'damaged' | 'unreadable';
+}
+
 /** Reads groups straight from the disk, whether they are open or not. */
 export interface StoredGroups {
   /** Undefined if the group is not stored, or its description is damaged. */
@@ -512,12 +518,13 @@ export interface StoredGroups {
   entriesAfter(id: GroupId, index: number): AsyncIterable<Entry | LogIndex>;
   /**
    * Calls `use` with a state machine to which the file group's whole log is applied, committed or not. The machine never
-   * leads. If the group is open, it may replace records meanwhile, and reading those then fails. @throws {StorageError}
+   * leads. If the group is open, it may replace records meanwhile, and reading those then fails. With `cut`, the machine
+   * lacks the later entries, which a caller must keep before it deletes the group. @throws {StorageError}
    */
   read<M extends StateMachine, T>(
     id: GroupId,
     create: (group: GroupHandle) => M,
-    use: (machine: M) => T | Promise<T>,
+    use: (machine: M, cut: LogCut | undefined) => T | Promise<T>,
   ): Promise<T>;
 }
 

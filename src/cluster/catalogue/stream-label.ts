@@ -2,13 +2,11 @@
  * The label that a node stores with each stream's data: its account, name and configuration. With it, the messages can
  * still be read after the catalogue has forgotten the stream.
  */
-import { isFailedRead } from '../../base/errors.ts';
-import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
+import { isFailedRead, StorageError } from '../../base/errors.ts';
+import { type GroupId, type LogCut, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import type { StoredReplica, StreamAssignment, StreamLabel } from '../types.ts';
 import { CatalogueMachine, NO_LISTENER } from './catalogue-machine.ts';
 import { CatalogueState } from './catalogue-state.ts';
-
-const ignore = (): void => undefined;
 
 export function labelOf({ account, name, createdUs, config, firstConfig = config }: StreamAssignment): StreamLabel {
   return { account, name, createdUs, config: firstConfig };
@@ -32,7 +30,7 @@ export async function labelOldStreams(host: RaftHost): Promise<GroupId[]> {
   const catalogue = new CatalogueState();
   // If the catalogue is damaged, each stream gets its label when it is opened.
   await host.stored
-    .read(META_GROUP, () => new CatalogueMachine(catalogue, NO_LISTENER), ignore)
+    .read(META_GROUP, () => new CatalogueMachine(catalogue, NO_LISTENER), requireReadable)
     .catch((error: unknown) => {
       if (isFailedRead(error) && !host.hasCutFiles) throw error;
     });
@@ -43,4 +41,8 @@ export async function labelOldStreams(host: RaftHost): Promise<GroupId[]> {
   }
   if (labels.size > 0) await host.stored.label(labels);
   return [...labels.keys()];
+}
+
+function requireReadable(_: CatalogueMachine, cut: LogCut | undefined): void {
+  if (cut?.cause === 'unreadable') throw new StorageError('STORAGE_READ', 'the disk does not return the catalogue');
 }

@@ -50,18 +50,20 @@ export class ForkedReplicas {
 
   async #join(group: GroupId, leader: NodeId): Promise<void> {
     const { host, runtime, steps, askPatiently, isOld } = this.#options;
-    const { end, fork, unread } = host.care(group)!.standing();
+    const { end, fork, unread, storedThrough } = host.care(group)!.standing();
     // The history of its own may be in the part that the disk has not returned.
-    if (unread !== undefined) return;
+    if (unread?.isLasting === false) return;
+    const hasWrites = group !== META_GROUP && fork?.hasWrites === true;
     const isContinued =
       end.index === 0 ||
       isOld(leader) ||
       (await steps.ask(leader, 'match', { ends: [{ group, end }] })).matches[0] === 'has';
-    if (isContinued) {
+    const mayHideWrites = hasWrites && storedThrough !== undefined && !isOld(leader);
+    if (isContinued && !mayHideWrites) {
       host.care(group)?.follow(leader);
       return;
     }
-    if (group !== META_GROUP && fork?.hasWrites === true) {
+    if (hasWrites) {
       if (runtime.monotonicMs() < this.#nextSetAsideMs) return;
       await setAsideRival({ group, node: host.node, best: leader }, askPatiently);
     }

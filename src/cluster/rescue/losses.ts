@@ -80,9 +80,13 @@ export async function lossesOfCutLogs(
     if (storage !== 'file' || best === undefined) continue;
     const continued = standingOf(surveys.get(best)!, group)!;
     for (const [node, survey] of surveys) {
-      const { end, term, storedThrough = 0 } = standingOf(survey, group) ?? { end: continued.end, term: 0 };
+      const standing = standingOf(survey, group);
+      if (standing?.storedThrough === undefined) continue;
+      const { end, term, fork, storedThrough } = standing;
+      // Two histories may part behind the defect, where their logs can't be compared.
+      const mayDiffer = rivals.includes(node) || fork !== undefined || continued.fork !== undefined;
       // Entries of a later term than the best log's last one differ from its entries at the same indexes.
-      const isCovered = !rivals.includes(node) && term <= continued.end.term;
+      const isCovered = !mayDiffer && term <= continued.end.term;
       const cutAfter = isCovered ? continued.end.index : end.index;
       if (storedThrough <= cutAfter) continue;
       losses.push({ ...lossOf(node, group, await ask(node, 'weigh', { group, cutAfter })), cutAfter });

@@ -20,7 +20,7 @@ import { Semaphore } from '../../base/semaphore.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import type { MessageMark, RescueListener, StoredReplica, Weight } from '../../cluster/index.ts';
 import type { ConsumerSet } from '../../consumer/index.ts';
-import type { Entry, GroupHandle, LogIndex, RaftHost, StateMachine } from '../../raft/index.ts';
+import type { Entry, GroupHandle, LogCut, LogIndex, RaftHost, StateMachine } from '../../raft/index.ts';
 import {
   LoggedMessages,
   type StreamConfig,
@@ -134,10 +134,15 @@ export class SetAside {
 
   /**
    * Sets aside the replica's messages after `shared`, with its consumers. Without `shared`, it sets aside the whole stream,
-   * even an empty one. The group must not be open. @throws if the disk is too full
+   * even an empty one. Entries behind a defect in its log get an archive of their own. The group must not be open.
+   * @throws if the disk is too full
    */
   add(replica: StoredReplica, shared: MessageMark | undefined): Promise<Weight> {
-    return this.#read(replica, { shared }, (content) => this.#store(replica, content, shared === undefined));
+    return this.#read(replica, { shared }, async (content, cut) => {
+      const weight = await this.#store(replica, content, shared === undefined);
+      if (cut !== undefined) await this.#store(replica, await this.#cutOff(replica, cut.after));
+      return weight;
+    });
   }
 
   /** Sets aside the entries after `cutAfter`, which a defect has cut off from the replica's log. */
@@ -216,7 +221,11 @@ export class SetAside {
     };
   }
 
-  #read<T>(replica: StoredReplica, asked: Asked, use: (content: Content) => Promise<T>): Promise<T> {
+  #cutOff(replica: StoredReplica, after: number): Promise<Content> {
+    return contentOfEntries(() => this.#options.host.stored.entriesAfter(replica.group, after), replica);
+  }
+
+  #read<T>(replica: StoredReplica, asked: Asked, use: (content: Content, cut?: LogCut) => Promise<T>): Promise<T> {
     const { host } = this.#options;
     const { group, groupName, label } = replica;
     const { cutAfter } = asked;
@@ -226,12 +235,19 @@ export class SetAside {
     const create = (handle: GroupHandle): StateMachine & StreamInstance & StreamIndex =>
       (made = closedStream(this.#options, { account, createdUs, config }, handle)).stream;
     return this.#readings.run(async () => {
-      if (cutAfter !== undefined)
-        return use(await contentOfEntries(() => host.stored.entriesAfter(group, cutAfter), replica));
-      const logged = new LoggedMessages();
-      if (label === undefined) await host.stored.read(group, () => logged, ignore);
-      if (label === undefined && !logged.hasCheckpoint) return use(await contentOfLog(() => logged.messages(), config));
-      return host.stored.read(group, create, (stream) => use(contentOfStream(stream, made!.consumers, asked)));
+      if (cutAfter !== undefined) return use(await this.#cutOff(replica, cutAfter));
+      if (label === undefined) {
+        const logged = new LoggedMessages();
+        const cut = await host.stored.read(
+          group,
+          () => logged,
+          (_, found) => found,
+        );
+        if (!logged.hasCheckpoint) return use(await contentOfLog(() => logged.messages(), config), cut);
+      }
+      return host.stored.read(group, create, (stream, cut) =>
+        use(contentOfStream(stream, made!.consumers, asked), cut),
+      );
     });
   }
 }

@@ -25,6 +25,7 @@ import type {
   GroupId,
   GroupOptions,
   GroupStatus,
+  LogCut,
   LogEnd,
   LogIndex,
   Standing,
@@ -121,11 +122,10 @@ export class DiskGroups implements StoredGroups {
   read<M extends StateMachine, T>(
     id: GroupId,
     create: (group: GroupHandle) => M,
-    use: (machine: M) => T | Promise<T>,
+    use: (machine: M, cut: LogCut | undefined) => T | Promise<T>,
   ): Promise<T> {
     return this.#reading(id, async ({ state: { snapshot, log }, hasCheckpoint, cut }, storage) => {
-      // The caller would take a part of the messages for all, and may delete the rest.
-      if (cut === 'unreadable') throw this.#unreadable(id);
+      const through = (log.at(-1) ?? snapshot).index;
       const machine = create(readingHandle(storage));
       try {
         if (hasCheckpoint) {
@@ -134,8 +134,8 @@ export class DiskGroups implements StoredGroups {
             pages: storage.checkpoints.load(machine.retiredPages),
           });
         }
-        await this.#apply(machine, storage, { after: snapshot.index, through: (log.at(-1) ?? snapshot).index });
-        return await use(machine);
+        await this.#apply(machine, storage, { after: snapshot.index, through });
+        return await use(machine, cut && { after: through, cause: cut });
       } finally {
         machine.close();
       }

@@ -1,12 +1,14 @@
 /** Tests what a cluster sets aside when rolled-back disks have served before a newer one returned. */
 import assert from 'node:assert/strict';
 import type { RescueReport } from '../../../src/cluster/index.ts';
+import { HOPELESS_READS_MS } from '../../../src/raft/index.ts';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { addConsumer, api, streamInfo } from '../clients/jetstream.ts';
 import { COMMAND, day, type Day, LONG_MS } from '../disasters/day.ts';
 import { OTHER_ACCOUNT } from '../disasters/disasters.ts';
-import { createStream } from '../scenario.ts';
+import { inject, MARK } from '../disk-faults/injection.ts';
+import { createStream, restart } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 
 const RELAXED = 'sync_interval: "2m"';
@@ -309,5 +311,80 @@ day(
     }
     for (const [identity, stored] of known)
       assert.equal((await ledger.lineageOf(client, 'S', identity)).sharedSeq, stored);
+  },
+);
+
+/** Publishes messages that are large enough to stay in the log files. A fault will hit the one at position `hit`. */
+async function publishLarge({ stage, client }: Day, stream: string, hit: number): Promise<string[]> {
+  const names = ['a', 'b', 'c', 'd'];
+  for (const [at, name] of names.entries()) await client.request(stream, name.padEnd(6000) + (at === hit ? MARK : ''));
+  await stage.world.sleep(500);
+  return names;
+}
+
+/** Ends the read errors, and returns the names of the large messages that are set aside once they have been read. */
+async function largeSetAside(day: Day): Promise<string[]> {
+  for (const { volume } of day.nodes) volume.readFaults.clear();
+  await day.stage.world.sleep(LONG_MS);
+  const payloads = (await day.operator.readSetAside()).flatMap((each) => each.payloads);
+  return payloads.flatMap((payload) => (payload.length >= 6000 ? [payload[0]!] : [])).sort();
+}
+
+for (const [place, stream, hit, fault, tier] of [
+  ['at its beginning', 'S', 0, 'lasting error', {}],
+  ['in its middle', 'S', 1, 'lasting error', {}],
+  ['in a stream of its own', 'T', 1, 'lasting error', THIRD_TIER],
+  ['at its beginning', 'S', 0, 'flip', THIRD_TIER],
+  ['in a stream of its own', 'T', 1, 'flip', THIRD_TIER],
+] as const) {
+  day(`a history with a bad record (${fault}) ${place} is set aside`, { isTestOnly: true, ...tier }, async (day) => {
+    const [a, , newest] = day.nodes;
+    let names: string[] = [];
+    await day.create('S', 3);
+    await split(
+      day,
+      async () => {
+        await createStream(day.stage, stream, { num_replicas: 3 });
+        names = await publishLarge(day, stream, hit);
+        await restart(day.stage, [newest]);
+      },
+      () => day.create('U', 1, { num_replicas: 2 }).then(() => day.fill('S', 10)),
+    );
+    inject(newest.volume, { target: 'tail', fault }, 0);
+    newest.start();
+    await day.stage.world.sleep(LONG_MS);
+    await day.rescue(a);
+    await day.healthy();
+    assert.deepEqual(await largeSetAside(day), fault === 'flip' ? names.toSpliced(hit, 1) : names);
+  });
+}
+
+day(
+  'an old disk with a bad record sets its history aside, and follows the members that came later',
+  { nodes: 5, isTestOnly: true, ...THIRD_TIER },
+  async (day) => {
+    const { stage, client } = day;
+    const pair = (await day.create('S', 10)).slice(0, 2);
+    for (const node of pair) node.beginStop('stop');
+    await stage.eventually('both have stopped', () => pair.every((node) => !node.isRunning));
+    const disks = pair.map(({ volume }) => volume.copy());
+    day.start(pair);
+    await day.healthy();
+    await api(client, 'STREAM.UPDATE.S', { ...(await streamInfo(client, 'S'))!.config, num_replicas: 5 });
+    await day.members('S');
+    day.cutPower();
+    day.mount(pair, disks);
+    day.start(pair);
+    await day.fill('S', 1);
+    const names = await publishLarge(day, 'S', 1);
+    day.cutPower(pair);
+    day.start(pair);
+    await day.fill('S', 1);
+    day.cutPower(pair);
+    inject(pair[0]!.volume, { target: 'tail', fault: 'lasting error' }, 0);
+    day.start();
+    await stage.world.sleep(HOPELESS_READS_MS + LONG_MS);
+    await day.healthy();
+    assert.deepEqual(await largeSetAside(day), [...names, ...names].sort());
   },
 );
