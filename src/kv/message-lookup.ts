@@ -94,14 +94,19 @@ export function lowerBound(index: StreamIndex, selector: MessageSelector): Seq {
 
 /** Reads the message at `seq`, from disk if necessary. */
 export function readMessage(stream: StreamReader, seq: Seq, into: StoredMessage): Promise<Exclude<ReadStep, 'wait'>> {
-  return new Promise((resolve) => {
+  return new Promise((resolve, reject) => {
     let isOver = false;
     const attempt = (): void => {
       // After `unavailable`, the stream calls once more.
       if (isOver) return;
-      const step = stream.read(seq, into, attempt);
-      isOver = step !== 'wait';
-      if (step !== 'wait') resolve(step);
+      try {
+        const step = stream.read(seq, into, attempt);
+        isOver = step !== 'wait';
+        if (step !== 'wait') resolve(step);
+      } catch (error) {
+        // A damaged page is only read when the stream calls back.
+        reject(error instanceof Error ? error : new Error(String(error)));
+      }
     };
     attempt();
   });

@@ -136,6 +136,8 @@ export abstract class StreamReads implements StreamReader, StreamIndex, CursorSo
   read(seq: Seq, into: StoredMessage, onReady: () => void): ReadStep {
     if (this.entryGate.turnsAway(onReady)) return 'wait';
     const block = this.store.table.from(seq);
+    // The stream may have been deleted, with its pages, while the reader waited for one.
+    if (this.loader.isClosed && block?.isInMemory === false) return 'unavailable';
     if (block !== undefined && seq >= block.firstSeq && this.loader.awaitsBlock(block, onReady)) return 'wait';
     const slot = block?.slotOf(seq) ?? -1;
     if (block === undefined || slot < 0) return 'gone';

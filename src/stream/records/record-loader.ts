@@ -36,6 +36,10 @@ export class RecordLoader {
     this.diskGate = group.pageDisk?.gate ?? OPEN_GATE;
   }
 
+  get isClosed(): boolean {
+    return this.#closed;
+  }
+
   /** Returns true if a reader must wait for the block's columns, and then calls `onReady` when it should ask again. */
   awaitsBlock(block: Block, onReady: () => void): boolean {
     if (block.isInMemory || this.diskGate === OPEN_GATE) return false;

@@ -173,3 +173,20 @@ scenario(
     );
   },
 );
+
+scenario(
+  'a get that waits for a page ends when its stream is deleted meanwhile',
+  { ...OPTIONS, nodes: 1 },
+  async (stage) => {
+    const [node] = await coldStream(stage);
+    const { disk, instance } = stage.inspector.replicaOn('S', node!);
+    assert.ok(instance instanceof Stream);
+    instance.store.table.blocks[0]!.unload();
+    const read = disk.get.bind(disk);
+    disk.get = (key) => stage.world.sleep(500).then(() => read(key));
+    const answer = stage.operator.admin.request('$JS.API.DIRECT.GET.S', '{"seq":1}');
+    await stage.world.sleep(100);
+    assert.ok(await api(stage.operator.admin, 'STREAM.DELETE.S'));
+    assert.equal((await answer)?.status, 500);
+  },
+);
