@@ -64,6 +64,8 @@ export class Calls {
   readonly #waiting = new Map<number, Waiting>();
   readonly #waitingPerPeer = new Map<NodeId, number>();
   readonly #servingPerPeer = new Map<NodeId, number>();
+  /** How often the link to each peer has been closed. */
+  readonly #closings = new Map<NodeId, number>();
   #lastId = 0;
 
   /** A single server has no links. */
@@ -118,6 +120,11 @@ export class Calls {
     }
   }
 
+  /** The link was closed. Its requests get no replies, because a peer that was restarted uses their ids again. */
+  closed(node: NodeId): void {
+    count(this.#closings, node, 1);
+  }
+
   #request(to: NodeId, call: CallName, question: unknown, timeoutMs: number): Promise<unknown> {
     const links = this.#links;
     if (links === undefined) throw new UnavailableError('unreachable', `${to} is not connected`);
@@ -144,9 +151,11 @@ export class Calls {
     return waiting;
   }
 
-  /** The peer always gets a reply. */
+  /** The peer always gets a reply, unless its link is closed meanwhile. */
   async #serve(from: NodeId, { id, call, question }: Request): Promise<void> {
+    const closings = this.#closings.get(from);
     const send = (reply: Reply): void => {
+      if (this.#closings.get(from) !== closings) return;
       const links = this.#links!;
       links.send(from, FRAME.reply, links.codec.encodeReply(reply, call));
     };

@@ -397,6 +397,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     if (this.#linked.delete(node)) this.#knownNodes.searchSoon();
     this.#backlogs.get(node)?.close();
     this.#backlogs.delete(node);
+    this.calls.closed(node);
     this.interest.lost(node);
     this.leaders.lost(node);
     this.#unreached(node);

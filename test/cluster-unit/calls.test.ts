@@ -25,3 +25,17 @@ test('a peer answers the calls that it serves, and refuses the others', async ()
   server.serve('serverId', (_question, from) => ({ serverId: `for ${from}` }));
   assert.deepEqual(await caller.call(n2, 'serverId', {}, 100), { serverId: 'for n1' });
 });
+
+test('a restarted node gets no reply to a call of its former process', async () => {
+  const server = new Calls(n2, new ManualRuntime(), { codec, send: (_to, _kind, body) => caller.replied(n2, body) });
+  const start = (): Calls =>
+    new Calls(n1, new ManualRuntime(), { codec, send: (_to, _kind, body) => server.received(n1, body) });
+  const open: ((answer: { serverId: string }) => void)[] = [];
+  server.serve('serverId', () => new Promise((resolve) => open.push(resolve)));
+  void start().call(n2, 'serverId', {}, 100);
+  server.closed(n1);
+  const caller = start();
+  const answer = caller.call(n2, 'serverId', {}, 100);
+  for (const serverId of ['former', 'present']) open.shift()!({ serverId });
+  assert.deepEqual(await answer, { serverId: 'present' });
+});

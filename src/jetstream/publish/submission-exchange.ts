@@ -155,6 +155,8 @@ export class SubmissionExchange {
     const answered = this.#answeredTo(from);
     const settle = (outcome: SubmissionOutcome): void => {
       this.#share.release(bytes);
+      // The link has broken since. If the sender was restarted, it may have given this id to other messages.
+      if (this.#answered.get(from) !== answered) return;
       if (outcome.kind === 'refused') this.#refuseLater(from, group);
       const appliedIndex = stream?.appliedIndex ?? (0 as LogIndex);
       const answer = encodeOutcome({ group, id, outcome, appliedIndex });

@@ -28,7 +28,7 @@ const BOUNDED = [
 ].flatMap((line) => line.split(' '));
 /** Beginnings of the places that get an item for each peer, account or open file when that is first used. */
 const FEW = [
-  'DeliveryWitness.#lastBreaks KnownNodes.#failures MessageOutbox.#queues MessageUrgency.#sent SentFrames.#sent Calls.#handlers',
+  'DeliveryWitness.#lastBreaks KnownNodes.#failures MessageOutbox.#queues MessageUrgency.#sent SentFrames.#sent Calls.#handlers Calls.#closings',
   'SubmissionExchange.#outstanding SubmissionExchange.#refusing SubmissionExchange.#answered ConsumerGateway. NodeLinks.#routineReasons LimitedLog.',
   'AccountTraffic.#closed Api.#totals Advisories.#auditRoutes CatalogueState.#sorted Generations. SmallMap. MatchResult.',
   'AccountSubjects. RouteWatch.#routes.reached MemoryArena.#idle RoutedFrameReader. Duplex. Segment. BatchLog. ValueIndex.#liveBytes ValueIndex.#valuesEnd timers:()=>{this.#tickTimer',
