@@ -1,7 +1,7 @@
 /**
  * Measures for how long the disk has kept a node waiting, and holds back the work that a stall would turn against the
  * whole node: calls that wait on the event loop, and reads that would take the last threads of Node's pool. A write
- * costs a look at the clock, and no timer.
+ * costs two looks at the clock, and no timer.
  */
 import { Fifo } from '../base/fifo.ts';
 import type { Runtime } from '../base/runtime.ts';
@@ -28,6 +28,8 @@ interface Read {
 }
 
 export class DiskWait implements DiskGate {
+  /** How long the latest synced write took. */
+  latestSyncMs = 0;
   readonly #runtime: Runtime;
   readonly #readsAtOnce: number;
   /** When each write or sync in flight began. Infinity marks a free slot. */
@@ -107,6 +109,7 @@ export class DiskWait implements DiskGate {
 
   /** An error is an answer too. `isSynced`: false if the system's cache may have given the answer. */
   endWrite(slot: number, isSynced = true): void {
+    if (isSynced) this.latestSyncMs = this.#runtime.monotonicMs() - this.#writesSinceMs[slot]!;
     this.#writesSinceMs[slot] = Infinity;
     if (isSynced) this.#silentSinceMs = Infinity;
     if (--this.#writes > 0 && !isSynced) return;

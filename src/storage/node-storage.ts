@@ -39,9 +39,10 @@ export type SyncInterval = 'always' | number;
 
 /**
  * Whether a write is synced: always, as the node's `SyncInterval` says, or at some time within `LAGGING_SYNC_MS`.
- * `private`: only if all writes are synced; the batch holds no promise, and peers don't hear of it.
+ * `private`: only if all writes are synced; the batch holds no promise, and peers don't hear of it. `probe`: as
+ * private, but always synced.
  */
-export type Durability = 'forced' | 'configured' | 'lagging' | 'private';
+export type Durability = 'forced' | 'configured' | 'lagging' | 'private' | 'probe';
 
 /** Keys deleted per batch when a group is deleted. */
 const DESTROY_SLICE = 512;
@@ -216,6 +217,11 @@ export class NodeStorage {
     return this.#options.wait?.isStalled ?? false;
   }
 
+  /** See `DiskWait.latestSyncMs`. */
+  get latestSyncMs(): number {
+    return this.#options.wait?.latestSyncMs ?? 0;
+  }
+
   get gate(): DiskGate {
     return this.#options.wait ?? OPEN_GATE;
   }
@@ -269,7 +275,8 @@ export class NodeStorage {
     const confirmed = this.unconfirmedStarts.hasChanges ? this.unconfirmedStarts.put(batch) : undefined;
     const counter = this.#journal.seal(batch.disk, batch);
     const isLagging = durability === 'lagging' && this.#options.syncInterval === 'always';
-    const sync = durability === 'forced' || (!isLagging && this.#syncIsDue(0));
+    const isPrivate = durability === 'private' || durability === 'probe';
+    const sync = durability === 'forced' || durability === 'probe' || (!isLagging && this.#syncIsDue(0));
     try {
       await this.disk.write(batch.disk, sync);
     } catch (error) {
@@ -279,9 +286,9 @@ export class NodeStorage {
     }
     invariant(counter >= this.#durableCounter, 'batches must end in the order of the journal');
     // A peer that heard of this batch would take its loss for that of a promise.
-    if (!isLagging && durability !== 'private') this.#durableCounter = counter;
+    if (!isLagging && !isPrivate) this.#durableCounter = counter;
     // The sync of a private batch would be a public one, and two idle peers would cause each other's for ever.
-    if (sync || durability !== 'private') this.#unsynced = !sync;
+    if (sync || !isPrivate) this.#unsynced = !sync;
     this.#lastCountersMs = this.#options.runtime.monotonicMs();
     if (sync) this.#lastSyncMs = this.#lastCountersMs;
     confirmed?.();

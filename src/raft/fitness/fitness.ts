@@ -11,10 +11,10 @@ import type { Logger } from '../../base/logger.ts';
 import { isMajority } from '../../base/majority.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { DISK_STALL_MS } from '../../storage/index.ts';
-import { DISK_PROBE_AFTER_MS } from '../time-limits.ts';
+import { DISK_PROBE_AFTER_MS, FIRST_RECOVERY_MS } from '../time-limits.ts';
 import { TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
 import type { NodeFitness, RoomCheck, StorageKind, Unfitness } from '../types.ts';
-import { diagnose, MIN_WITNESSES } from './diagnosis.ts';
+import { diagnose, type Diagnosis, MIN_WITNESSES } from './diagnosis.ts';
 import { LinkMeter } from './link-meter.ts';
 import { MachineMeter } from './machine-meter.ts';
 import { describeAilment, SickLeave } from './sick-leave.ts';
@@ -46,6 +46,7 @@ export interface FitnessOptions {
   /** See `AwakeClock.listenedMs`. */
   readonly listenedMs: () => number;
   readonly diskWaitMs: () => number;
+  readonly latestSyncMs: () => number;
   /** Writes and syncs something, unless a write is in flight. Never rejects. */
   readonly probeDisk: () => Promise<void>;
 }
@@ -70,6 +71,8 @@ export class Fitness implements NodeFitness {
   readonly #heard = new Map<NodeId, Vitals>();
   #unsteady: readonly NodeId[] = [];
   #isProbing = false;
+  /** The latest symptom that was put down to the load. */
+  #excused: { readonly ailment: Ailment; readonly atMs: number } | undefined;
 
   constructor(options: FitnessOptions) {
     this.#options = options;
@@ -103,17 +106,20 @@ export class Fitness implements NodeFitness {
       if (link.lateBeats > 0) lateBeats.push({ node, count: link.lateBeats });
     }
     this.#findUnsteady(nodes);
-    leave.note(diagnose({ self, machine, lateBeats, unheard, peers: this.#heard }), nowMs);
+    const diagnosis = diagnose({ self, machine, lateBeats, unheard, peers: this.#heard });
+    leave.note(diagnosis && this.#unlessCausedByLoad(diagnosis, nowMs), nowMs);
+    const syncMs = Math.round(this.#options.latestSyncMs());
+    const needsWitnesses = machine.diskPeakMs < DISK_STALL_MS || leave.witnesses.length === 0;
     this.vitals = {
       clockMs: Math.round(nowMs),
       isVoter,
-      diskPeakMs: machine.diskPeakMs,
+      // A slow disk must not pass for a good one because it has had nothing to write since.
+      diskPeakMs: Math.max(machine.diskPeakMs, syncMs < DISK_STALL_MS ? 0 : syncMs),
       diskMeanMs: machine.diskMeanMs,
       diskKibPerSecond: machine.diskKibPerSecond,
       tickDelayMs: machine.tickDelayMs,
       // If a probe asked for probes, nodes with slow disks would keep each other writing.
-      wantsDiskProbe:
-        !this.#isProbing && machine.diskWaitMs >= DISK_PROBE_AFTER_MS && machine.diskPeakMs < DISK_STALL_MS,
+      wantsDiskProbe: !this.#isProbing && machine.diskWaitMs >= DISK_PROBE_AFTER_MS && needsWitnesses,
       lateBeats,
       unheard,
       reached: isAnyMissed ? nodes.filter((node) => this.#reachesFlawlessly(node)) : [],
@@ -121,6 +127,24 @@ export class Fitness implements NodeFitness {
       isRecovering: leave.isRecovering,
       cutFrom: leave.cutFrom,
     };
+  }
+
+  /**
+   * A symptom that all witnesses have just had, too, has come with their leaderships. It is excused for as long as it
+   * lasts, because they would have it again.
+   */
+  #unlessCausedByLoad(diagnosis: Diagnosis, nowMs: number): Diagnosis | undefined {
+    const { ailment, witnesses } = diagnosis;
+    if (presentAilment(this.#leave) === ailment) return diagnosis;
+    const continues = this.#excused?.ailment === ailment && nowMs - this.#excused.atMs < FIRST_RECOVERY_MS;
+    const isShared = witnesses.length > 0 && witnesses.every((node) => this.#hadTheSame(node, ailment));
+    if (!continues && !isShared) return diagnosis;
+    this.#excused = { ailment, atMs: nowMs };
+    return undefined;
+  }
+
+  #hadTheSame(node: NodeId, ailment: Ailment | undefined): boolean {
+    return MAY_FOLLOW_THE_LOAD.includes(ailment) && this.#verdictOf(node)?.ailment === ailment;
   }
 
   /**
@@ -244,9 +268,7 @@ export class Fitness implements NodeFitness {
     }
     // If commits need this node anyway, they are no faster under another leader.
     if (!isMajority(voters, (node) => spared.includes(node) && this.gradeOf(node) < own)) return [];
-    const hadTheSame = (node: NodeId): boolean =>
-      MAY_FOLLOW_THE_LOAD.includes(ailment) && this.#verdictOf(node)?.ailment === ailment;
-    return spared.filter((node) => this.gradeOf(node, storage) < own && !hadTheSame(node));
+    return spared.filter((node) => this.gradeOf(node, storage) < own && !this.#hadTheSame(node, ailment));
   }
 
   /** True if `node` reaches more of the voters than this node does, or as many and more of the other nodes. */

@@ -7,7 +7,7 @@ export type Ailment = (typeof AILMENTS)[number];
 
 /** A node's measurements of its own disk and processor. Times are whole milliseconds. */
 export interface MachineVitals {
-  /** The longest time for which a request has waited for the disk, in the last second. */
+  /** The longest time for which a request has waited for the disk, in the last second or in the latest sync. */
   readonly diskPeakMs: number;
   /** The mean of that time at the recent beats. */
   readonly diskMeanMs: number;

@@ -143,9 +143,10 @@ export class BatchWriter {
     void this.#writeEmptyBatch(needsSync ? 'forced' : 'private');
   }
 
-  /** Gives an idle disk something to write, which shows whether it still answers. */
+  /** Shows whether the disk still answers, unless a write in flight does. One without a sync shows nothing. */
   async probe(): Promise<void> {
-    if (!this.#isExclusive && this.#batchesInFlight === 0) await this.#writeEmptyBatch('private');
+    const isIdle = !this.#isExclusive && this.#batchesInFlight === 0;
+    if (isIdle || this.#storage.hasUnsyncedWrites) await this.#writeEmptyBatch('probe');
   }
 
   /** The storage reports its own failures. */

@@ -233,6 +233,7 @@ export class Host implements RaftHost, GroupHost<Group> {
       isAlive: (node) => this.isAlive(node),
       listenedMs: () => this.#clock.listenedMs,
       diskWaitMs: () => this.#storage.diskWaitMs,
+      latestSyncMs: () => this.#storage.latestSyncMs,
       probeDisk: () => this.#writer.probe(),
     });
   }

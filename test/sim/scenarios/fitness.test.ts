@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import { api, fetch, readStream, settledMembers, tryApi } from '../clients/jetstream.ts';
 import { pathsOf } from '../faults.ts';
-import { createStream, scenario } from '../scenario.ts';
+import { createStream, restart, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import {
   allOf,
@@ -13,6 +13,7 @@ import {
   losePackets,
   slowDisk,
   stallDisk,
+  thinLinks,
   throttleProcessor,
 } from '../sick/ailments.ts';
 import type { Stage } from '../stage.ts';
@@ -267,5 +268,76 @@ scenario(
     }
     assert.equal(leadership(stage).term, 2);
     assert.ok((await load.finish()) < 2000);
+  },
+);
+
+scenario('a restarted node takes no late acknowledgement of its former process for its own', THREE, async (stage) => {
+  const { world } = stage;
+  await createStream(stage, 'S', { num_replicas: 1 });
+  const [leader] = (await membersOf(stage)) as [ServerNode];
+  const door = world.nodes.find((node) => node !== leader)!;
+  const publishes = new PublishHistory(stage, 'S');
+  const cure = stallDisk(stage, leader);
+  void publishes.publish(stage.client('app', { node: door }), 'S');
+  await world.sleep(1500);
+  door.kill();
+  door.start();
+  await world.sleep(4000);
+  const second = publishes.publish(stage.client('app', { node: door }), 'S');
+  await world.sleep(500);
+  cure();
+  assert.equal((await second).seq, 2);
+});
+
+for (const interval of ['always', '8s']) {
+  scenario(
+    `all nodes stay ready if all syncs take seconds and only one node has work, with sync_interval ${interval}`,
+    { ...THREE, ...SECOND_TIER, jetstream: `sync_interval: ${interval}` },
+    async (stage) => {
+      const { world, operator } = stage;
+      await createStream(stage, 'S', { num_replicas: 1 });
+      const [busy] = await membersOf(stage);
+      // This moves the periodic syncs of the other nodes to other moments.
+      await world.sleep(3000);
+      for (const node of world.nodes) if (node !== busy) await restart(stage, [node]);
+      await world.sleep(1000);
+      for (const node of world.nodes) slowDisk(stage, node, 3000);
+      stage.repeat('publishing', 100, () => operator.admin.request('S', 'x'));
+      for (let second = 0; second < 15; second++) {
+        await world.sleep(1000);
+        for (const node of world.nodes) assert.equal((await health(stage, node, { ready: true }))['error'], undefined);
+      }
+    },
+  );
+}
+
+scenario(
+  'a leader hands over if its disk stays stalled after a stall of all disks',
+  { ...THREE, ...SECOND_TIER },
+  async (stage) => {
+    const { leader, door, third } = await startLoad(stage, 3, 100);
+    stallDisk(stage, leader);
+    const cure = allOf([stallDisk(stage, door), stallDisk(stage, third)]);
+    await stage.world.sleep(5000);
+    cure();
+    await stage.world.within(4000, 'another node leads', () =>
+      [door.name, third.name].includes(leadership(stage).leader!),
+    );
+  },
+);
+
+scenario(
+  'a load that fills the links of any leader stops moving when each node has tried it',
+  { ...THREE, ...THIRD_TIER, patienceMs: 100_000 },
+  async (stage) => {
+    const { world } = stage;
+    await stage.addStream('S', { max_msgs: 50 });
+    const client = stage.client('app', { node: (await membersOf(stage))[1]! });
+    for (const node of world.nodes) thinLinks(stage, node, 250);
+    const payload = 'x'.repeat(30_000);
+    for (let count = 0; count < 4; count++) stage.repeat('publishing', 50, () => client.request('S', payload));
+    await world.sleep(50_000);
+    assert.ok(leadership(stage).term <= 3, `term ${leadership(stage).term}`);
+    for (const node of world.nodes) assert.equal((await health(stage, node, { ready: true }))['status'], 'ok');
   },
 );
