@@ -45,6 +45,8 @@ export const AWAIT_ALL_MS = 5 * FAILOVER_MS;
 /** A log that the disk has not returned is read again after a pause, which doubles each time. */
 export const FIRST_REREAD_MS = 500;
 export const MAX_REREAD_MS = 5_000;
+/** A log whose read hangs at a start counts as not returned after this time, if the group has a leader without it. */
+export const HANGING_LOG_MS = 15_000;
 /** Such a replica declines a leader for this long. By then, a leader that has no majority without it has stepped down. */
 export const OWN_DISK_FIRST_MS = 4 * FAILOVER_MS;
 /** Reads that have ended with errors for this long will hardly succeed. Only the advice to the operator depends on it. */

@@ -279,6 +279,13 @@ export class GroupStorage {
     }
   }
 
+  /** The highest stored index, and at least `least`. It reads no record. */
+  async findTop(least: LogIndex): Promise<LogIndex> {
+    let top = least;
+    for await (const key of this.#data.keys(entriesFrom(this.group, least))) top = indexOfEntryKey(key) ?? top;
+    return top;
+  }
+
   /** True if `record` matches the checksum in the next stored entry, or if there is none to compare with. */
   async fitsBefore(record: Buffer, index: LogIndex): Promise<boolean> {
     const next = await unlessReadFails(this.readEntry((index + 1) as LogIndex), undefined);

@@ -51,7 +51,13 @@ interface LogFinding {
  */
 export async function recoverGroup(
   storage: GroupStorage,
-  options: { readonly bootstrap: Membership; readonly others?: OtherHolders | undefined; readonly logger: Logger },
+  options: {
+    readonly bootstrap: Membership;
+    readonly others?: OtherHolders | undefined;
+    readonly logger: Logger;
+    /** If this resolves before the disk has returned the log, the log counts as unreadable. */
+    readonly endOfPatience?: Promise<void> | undefined;
+  },
 ): Promise<RecoveredGroup | undefined> {
   if (!storage.hasAnything) return undefined;
   const defects: string[] = [];
@@ -72,7 +78,9 @@ export async function recoverGroup(
   if (storage.storage === 'memory') defects.push('its log was in memory');
 
   const snapshot = typeof root === 'object' ? root : emptyState(first).snapshot;
-  const found = await followLog(storage, snapshot);
+  const reading = followLog(storage, snapshot);
+  const found =
+    (await Promise.race([reading, options.endOfPatience ?? reading])) ?? (await unreadLog(storage, snapshot));
   const staged = await storage.readStaged();
   const isLogDamaged = found.defect !== undefined && !found.isUnreadable && staged === undefined;
   if (isLogDamaged) defects.push(found.defect);
@@ -169,6 +177,11 @@ async function followLog(storage: GroupStorage, snapshot: SnapshotPoint): Promis
     }
   }
   return { log, memberships, top, defect, isUnreadable };
+}
+
+async function unreadLog(storage: GroupStorage, { index }: SnapshotPoint): Promise<LogFinding> {
+  const defect = `the disk does not return the entries after ${index}`;
+  return { log: [], memberships: [], top: await storage.findTop(index), defect, isUnreadable: true };
 }
 
 /** State of a group without stored data. A memory group may have persistent pages, after which its log continues. */

@@ -9,7 +9,7 @@ import { isCorruption, StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import { Semaphore } from '../../base/semaphore.ts';
-import { APPLY_BUDGET_MS, SURVEY_GAP_MS } from '../time-limits.ts';
+import { APPLY_BUDGET_MS, HANGING_LOG_MS, SURVEY_GAP_MS } from '../time-limits.ts';
 import { Amnesia } from './amnesia.ts';
 import { AwakeClock } from './awake-clock.ts';
 import { GroupMaintainer } from './group-maintainer.ts';
@@ -286,6 +286,7 @@ export class Host implements RaftHost, GroupHost<Group> {
     const recovered = await recoverGroup(storage, {
       bootstrap: membership,
       others: options.others,
+      endOfPatience: this.#endOfPatience(options),
       logger: this.logger,
     });
     // The leader sends such a replica all that it lacks, so it counts once, however many records that are.
@@ -320,6 +321,16 @@ export class Host implements RaftHost, GroupHost<Group> {
     this.#intake.opened(group);
     this.#clock.start();
     return group.handle;
+  }
+
+  /** A start waits for a log as long as the disk takes, unless a read hangs and the other replicas can send it again. */
+  #endOfPatience({ id, bootstrap, others }: GroupOptions): Promise<void> | undefined {
+    const dueMs = this.runtime.monotonicMs() + HANGING_LOG_MS;
+    const peers = [...new Set([...bootstrap.voters, ...(others?.nodes ?? [])])].filter((node) => node !== this.node);
+    return this.#unopened.whenLed(id, () => {
+      if (this.runtime.monotonicMs() < dueMs || this.#storage.disk.hasHangingRead !== true) return false;
+      return !this.#storage.gate.isClosed && peers.length > 1 && peers.every((node) => this.isAlive(node));
+    });
   }
 
   async salvageGroup<R>(options: SalvageOptions<R>): Promise<R> {

@@ -10,6 +10,8 @@ export class UnopenedGroups {
   /** The stored groups that this node has not opened since its start, each with its latest pre-vote request. */
   readonly #requests: Map<GroupId, GroupMessage | undefined>;
   readonly #firstEntries = new Map<GroupId, { readonly request: GroupMessage; wasReviewed: boolean }>();
+  /** For the stored groups that are being read: a listener for the messages of their leaders. */
+  readonly #leaderWatches = new Map<GroupId, () => void>();
   readonly #startMs: number;
 
   /** `startMs`: a time at which this process already had the store for itself. */
@@ -23,9 +25,20 @@ export class UnopenedGroups {
     const { group, message } = request;
     if (this.#requests.has(group)) {
       if (message.kind === 'requestVote' && message.preVote) this.#requests.set(group, request);
+      if (message.kind === 'appendEntries') this.#leaderWatches.get(group)?.();
     } else if (bringsFirstEntry(message)) {
       this.#firstEntries.set(group, { request, wasReviewed: false });
     }
+  }
+
+  /** Resolves when a leader of the stored group is heard at a moment at which `isTime` holds. Undefined for any other group. */
+  whenLed(group: GroupId, isTime: () => boolean): Promise<void> | undefined {
+    if (!this.#requests.has(group)) return undefined;
+    return new Promise((resolve) => {
+      this.#leaderWatches.set(group, () => {
+        if (isTime()) resolve();
+      });
+    });
   }
 
   /** Drops the first entries that have waited since the last review, because their group may never be opened. */
@@ -48,6 +61,7 @@ export class UnopenedGroups {
   opened(group: GroupId): GroupMessage | undefined {
     const request = this.#requests.get(group) ?? this.#firstEntries.get(group)?.request;
     this.#requests.delete(group);
+    this.#leaderWatches.delete(group);
     this.#firstEntries.delete(group);
     return request;
   }

@@ -233,3 +233,15 @@ for (const [syncsMs, tier] of [
     assertNotLogged(stage, ['cluster.cannotElect']);
   });
 }
+
+scenario(
+  'a node whose read of a log hangs for good at its start gets that log from the leader',
+  CLUSTER,
+  async (stage) => {
+    await fill(stage);
+    startWith('hang', stage.world.nodes.slice(2));
+    await expectNoAdvice(stage, 15_000);
+    await expectAll(stage);
+    await stage.eventually('the replicas agree', () => stage.operator.replicasAgree());
+  },
+);
