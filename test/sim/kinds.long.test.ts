@@ -5,11 +5,12 @@ import { testFound } from './planted/planted-bug.ts';
 import { testFault, testReplay, testRuns } from './runs.ts';
 import { type Kind, KINDS } from './simulation.ts';
 
-const MAIN_KINDS: readonly Kind[] = ['clients', 'devices', 'workers', 'disasters'];
+const MAIN_KINDS: readonly Kind[] = ['clients', 'devices', 'workers', 'sick', 'disasters'];
 const SEEDS = byTier({ merge: 1, all: 3 });
 
-for (const kind of byTier({ merge: MAIN_KINDS, all: KINDS.filter((each) => each !== 'sick') })) testRuns(kind, SEEDS);
-for (const kind of byTier({ merge: [], all: ['clients', 'models', 'moving', 'taking'] } as const)) testReplay(kind);
+for (const kind of byTier({ merge: MAIN_KINDS, all: KINDS })) testRuns(kind, SEEDS);
+for (const kind of byTier({ merge: [], all: ['clients', 'models', 'moving', 'taking', 'sick'] } as const))
+  testReplay(kind);
 testFault('clients', { workloads: ['edges'], durationMs: 2000 }, [
   "copies with their origin's name",
   'links checked at rest',

@@ -1,6 +1,6 @@
 /**
  * Runs one random simulation from start to end. The cluster starts, the workloads begin, drills time a change of
- * leader, and storms of faults follow each other. Then everything must work.
+ * leader, and storms of faults follow each other, or a minority falls sick. Then everything must work.
  */
 import { answerPlanOf, askForAnswers } from './answers/answers.ts';
 import { checkCauses } from './causes/causes.ts';
@@ -34,7 +34,7 @@ const RARE_AFTERMATH_MS = 2000;
 export type Kind = PlanKind | 'disasters' | 'scenarios' | 'answers' | 'disks';
 export const KINDS: readonly Kind[] = [...PLAN_KINDS, 'disasters', 'scenarios', 'answers', 'disks'];
 const OF_ODD_SEEDS: readonly Kind[] = ['clients', 'answers', 'clients', 'scenarios'];
-const OF_EVEN_SEEDS = KINDS.filter((kind) => !OF_ODD_SEEDS.includes(kind) && kind !== 'sick');
+const OF_EVEN_SEEDS = KINDS.filter((kind) => !OF_ODD_SEEDS.includes(kind));
 
 /** The default mix. */
 export function kindOfSeed(seed: number): Kind {
