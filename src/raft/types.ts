@@ -553,7 +553,7 @@ export interface NodeFitness {
   withRoom(nodes: readonly NodeId[], storage: StorageKind): NodeId[];
   /** True if the node may answer late or never: it is out of contact, or its disk, processor or network is sick. */
   isSick(node: NodeId): boolean;
-  /** True if the peer says that its processor or its links are sick, so that even its answers from memory come late. */
+  /** True if the peer is unfit for its processor or its links, so that even its answers from memory come late or never. */
   isLate(node: NodeId): boolean;
   /** See `Unfitness.cause`. Undefined unless the node would give a leadership away again. */
   whyUnfit(node: NodeId): string | undefined;

@@ -223,7 +223,9 @@ export class Fitness implements NodeFitness {
   }
 
   isLate(node: NodeId): boolean {
-    return MAY_FOLLOW_THE_LOAD.includes(presentAilment(this.#peers.get(node)?.vitals));
+    const vitals = this.#peers.get(node)?.vitals;
+    const ailment = presentAilment(vitals);
+    return ailment === 'linkCut' ? vitals!.unheard.includes(this.#options.node) : MAY_FOLLOW_THE_LOAD.includes(ailment);
   }
 
   gradeOf(node: NodeId, storage?: StorageKind): number {

@@ -82,6 +82,16 @@ scenario('lists and the info of an account do not wait for a node that hears no 
   assert.ok(await promptly(stage, api(client, 'INFO')));
 });
 
+scenario('a publish soon follows a leadership away from a node that does not hear its sender', THREE, async (stage) => {
+  await stage.addStream('S', {});
+  const [leader, door] = (await membersOf(stage, 'S')) as [ServerNode, ServerNode];
+  await stage.world.sleep(500);
+  cutOneWay(stage, { from: door, to: leader });
+  const publishing = clientOn(stage, door.name).request('S', '', { headers: { 'Nats-Msg-Id': 1 } });
+  await stage.eventually('the leader hands over', () => stage.inspector.replicaOn('S', door).handle.status.term > 1);
+  assert.match((await promptly(stage, publishing))!.payload, /"seq": ?1/);
+});
+
 scenario('a list waits for the stream of a node that only pauses', THREE, async (stage) => {
   const [leader, other] = metaLeaderAndOther(stage);
   await createStream(stage, 'ALONE', { placement: { tags: [other.name] } });
