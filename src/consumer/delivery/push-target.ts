@@ -19,6 +19,8 @@ const FIRST_WINDOW_BYTES = MAX_WINDOW_BYTES / 16;
 const FAR_WINDOW_DIVISOR = 32;
 /** Its window doubles only while its size times the delay in queues is below this, so small windows catch up with large ones. */
 const MAX_QUEUED_BYTE_MS = 256 * 1024 * 1000;
+/** A round trip may exceed the shortest one by this factor without any queue. */
+const ROUND_TRIP_SPREAD = 1.5;
 const FLOW_TOKEN_LENGTH = 4;
 
 export class PushTarget {
@@ -37,6 +39,8 @@ export class PushTarget {
   #requestAfter = Infinity;
   #bytesAtRequest = 0;
   #requestedMs = 0;
+  /** The part of an answer's delay that the length of the line explains. */
+  #distanceMs = LONGEST_ROUND_TRIP_MS;
   #wasActive: boolean;
   #heartbeatAtMs = Infinity;
   /** When the client is asked to confirm its last deliveries. */
@@ -117,7 +121,9 @@ export class PushTarget {
   flowControl(subject: string, nowMs: number): boolean {
     if (this.#flowReply !== subject) return false;
     this.#flowReply = undefined;
-    if (this.#mayGrow(nowMs)) this.#windowBytes = Math.min(MAX_WINDOW_BYTES, this.#windowBytes * 2);
+    const answerMs = nowMs - this.#requestedMs;
+    this.#distanceMs = Math.min(this.#distanceMs, answerMs * ROUND_TRIP_SPREAD);
+    if (this.#mayGrow(answerMs)) this.#windowBytes = Math.min(MAX_WINDOW_BYTES, this.#windowBytes * 2);
     this.#outstandingBytes = Math.max(0, this.#outstandingBytes - this.#bytesAtRequest);
     this.#bytesAtRequest = 0;
     this.#confirmLater(nowMs);
@@ -128,11 +134,11 @@ export class PushTarget {
    * On a leaf link, all other traffic waits behind a window that the line can't carry. Other mirrors then time out and
    * start again, and each start adds another window.
    */
-  #mayGrow(nowMs: number): boolean {
+  #mayGrow(answerMs: number): boolean {
     if (!this.#isFarCopy) return true;
     // The answer covers only the bytes before its request.
-    const windowMs = ((nowMs - this.#requestedMs) * this.#outstandingBytes) / this.#bytesAtRequest;
-    const queuedMs = windowMs - LONGEST_ROUND_TRIP_MS;
+    const answers = this.#outstandingBytes / this.#bytesAtRequest;
+    const queuedMs = answers * answerMs - Math.max(LONGEST_ROUND_TRIP_MS, answers * this.#distanceMs);
     return this.#stalled() && this.#windowBytes * queuedMs < MAX_QUEUED_BYTE_MS;
   }
 

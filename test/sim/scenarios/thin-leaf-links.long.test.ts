@@ -39,3 +39,18 @@ for (const { mirrors, bytesPerMs, longestAnswerMs, slack, tier } of [
     assert.equal((await Promise.all(answers)).filter((answer) => answer === undefined).length, 0);
   });
 }
+
+scenario('a mirror gains speed on a fast line via satellite', { ...HUB, nodes: 1, isTestOnly: true }, async (stage) => {
+  const { world, operator } = stage;
+  const roundTripMs = 800;
+  const west = startEdge(world, 'west');
+  const edge = stage.client('west', { node: west, stays: true });
+  await createStream(stage, 'OTHER');
+  await createStream(stage, 'S');
+  await Promise.all(Array.from({ length: MESSAGES }, () => operator.admin.request('S', PAYLOAD)));
+  await stage.eventually('the link is up', async () => (await edge.request('OTHER'))?.status === 0);
+  world.network.path(west.host, world.node('n1').host).extraDelayMs = roundTripMs;
+  await createStream(stage, 'S', { mirror: originIn('hub', 'S') }, edge);
+  await world.sleep(12 * roundTripMs);
+  assert.equal((await streamInfo(edge, 'S'))?.state.messages, MESSAGES);
+});
