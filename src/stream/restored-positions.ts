@@ -10,6 +10,7 @@ import { headerValue } from '../base/headers/header-block.ts';
 import type { Lineage } from './lineage.ts';
 import { parseProvenance } from './provenance.ts';
 import { MAX_POSITIONS } from './source-positions.ts';
+import { ORIGIN_CLOCK_SKEW_US } from './time-limits.ts';
 import type { StreamIndex, StreamInstance } from './types.ts';
 
 /** The index of a source has three words, so this is never one. */
@@ -49,11 +50,12 @@ export function copiedBeforeBackupUs(stream: StreamInstance, index: string): num
 
 /**
  * Returns the last sequence that `origin` shares with the stream that had its name at `copiedUs`: that of its last restored
- * message, which is older than the origin itself. Undefined: none of its messages can have been copied.
+ * message from before then. Later ones may have taken the sequences of copied ones, after an earlier restore or in a merge.
+ * Undefined: none of its messages can have been copied.
  */
 export function lastRestoredSeq(origin: StreamIndex, copiedUs: number): number | undefined {
   const { messages, firstSeq } = origin.state();
-  const firstOwnSeq = origin.seqAtTime(origin.createdUs);
+  const firstOwnSeq = origin.seqAtTime(Math.min(origin.createdUs, copiedUs + ORIGIN_CLOCK_SKEW_US) as TimestampUs);
   const firstLaterSeq = origin.seqAtTime((copiedUs + 1) as TimestampUs);
   return messages > 0 && firstSeq < Math.min(firstOwnSeq, firstLaterSeq) ? firstOwnSeq - 1 : undefined;
 }

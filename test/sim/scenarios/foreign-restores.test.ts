@@ -12,7 +12,8 @@ async function restore(
   { operator: { admin } }: Stage,
   config: { readonly name: string; readonly sources?: readonly object[] },
   payloads: readonly string[],
-  timestampUs: number,
+  firstUs: number,
+  stepUs = 0,
 ): Promise<void> {
   const writer = new ArchiveWriter();
   writer.state({ last_seq: payloads.length, consumer_count: 0 });
@@ -20,7 +21,7 @@ async function restore(
     const headers = config.sources ? `NATS/1.0\r\nNats-Stream-Source: LOG ${at + 1} > > LOG formerId\r\n\r\n` : '';
     const buffer = Buffer.from(`LOG${headers}${payload}`);
     const offsets = { subjectStart: 0, headersStart: 3, payloadStart: 3 + headers.length, end: buffer.length };
-    writer.message({ seq: at + 1, timestampUs, buffer, ...offsets });
+    writer.message({ seq: at + 1, timestampUs: firstUs + at * stepUs, buffer, ...offsets });
   }
   writer.end();
   const begun = await api<{ deliver_subject: string }>(admin, `STREAM.RESTORE.${config.name}`, { config, state: {} });
@@ -29,8 +30,8 @@ async function restore(
 }
 
 const restoreCopy = (stage: Stage) => restore(stage, { name: 'ALL', sources: [{ name: 'LOG' }] }, COPIED, LONG_AGO_US);
-const restoreOrigin = (stage: Stage, payloads: string, afterCopyUs = -1) =>
-  restore(stage, { name: 'LOG' }, payloads.split(' '), LONG_AGO_US + afterCopyUs);
+const restoreOrigin = (stage: Stage, payloads: string, afterCopyUs = -1, stepUs = 0) =>
+  restore(stage, { name: 'LOG' }, payloads.split(' '), LONG_AGO_US + afterCopyUs, stepUs);
 
 async function assertAdded(stage: Stage, added: string): Promise<void> {
   const expected = [...COPIED, ...added.split(' ')];
@@ -45,6 +46,8 @@ const ORIGINS: readonly (readonly [origin: string, make: (stage: Stage) => Promi
   ['comes from a later backup', (stage) => restoreOrigin(stage, 'a b c d'), 'd new'],
   ['comes from an earlier backup', (stage) => restoreOrigin(stage, 'a'), 'new'],
   ['was replaced between the two backups', (stage) => restoreOrigin(stage, 'x y', 1), 'x y new'],
+  ['was rolled back before its backup', (stage) => restoreOrigin(stage, 'a x y z', -1, 60e6), 'x y z new'],
+  ['had a clock that was ahead', (stage) => restoreOrigin(stage, 'a b c d', -1, 2e6), 'd new'],
   ['is created again', (stage) => createStream(stage, 'LOG', { num_replicas: 1 }), 'new'],
 ];
 
