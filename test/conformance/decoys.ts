@@ -14,7 +14,8 @@ const PASSING = new Set(['ts', 'cluster', 'consumer_count']);
 
 export class Decoys {
   readonly #keeper: RawClient;
-  readonly #streams: string[] = [];
+  readonly #streams = new Set<string>();
+  readonly #renewed = new Set<string>();
   /** The first answer to each call for a decoy's info. */
   readonly #infos = new Map<string, unknown>();
 
@@ -29,7 +30,7 @@ export class Decoys {
       const prefix = name.startsWith('KV_') ? `$KV.${name.slice(3)}` : `decoy.${keeper.serverName!}.${name}`;
       const config = { name, subjects: [`${prefix}.>`], allow_direct: true, storage: 'memory' };
       assert.ok(await this.#succeeds(`STREAM.CREATE.${name}`, config), `the decoy ${name} is created`);
-      this.#streams.push(name);
+      this.#streams.add(name);
       for (let count = 0; count < MESSAGES; count++) await keeper.request(`${prefix}.decoy`, 'decoy');
       await this.#remember(`STREAM.INFO.${name}`);
     }
@@ -39,7 +40,8 @@ export class Decoys {
   async imitate(subject: string): Promise<void> {
     const [, stream = '', name = ''] = CREATES_CONSUMER.exec(subject) ?? [];
     const consumer = `${stream}.${name}`;
-    if (!this.#streams.includes(stream) || this.#infos.has(`CONSUMER.INFO.${consumer}`)) return;
+    if (!this.#streams.has(stream) || this.#infos.has(`CONSUMER.INFO.${consumer}`)) return;
+    if (!this.#renewed.has(stream)) await this.#renew(stream);
     const config = { durable_name: name, ack_policy: 'explicit', ack_wait: ACK_WAIT_NS };
     if (!(await this.#succeeds(`CONSUMER.CREATE.${consumer}`, { stream_name: stream, config }))) return;
     // The last message is left for a stray pull request.
@@ -57,6 +59,14 @@ export class Decoys {
 
   async remove(): Promise<void> {
     for (const name of this.#streams) await this.#keeper.request(`$JS.API.STREAM.DELETE.${name}`);
+  }
+
+  /** Creates a decoy again, so that it has been both older and younger than the scenario's stream. */
+  async #renew(stream: string): Promise<void> {
+    this.#renewed.add(stream);
+    await this.assertUntouched();
+    await this.#keeper.request(`$JS.API.STREAM.DELETE.${stream}`);
+    await this.addStreams([stream]);
   }
 
   async #remember(call: string): Promise<void> {
