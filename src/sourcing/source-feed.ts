@@ -32,6 +32,8 @@ export class SourceFeed implements UpstreamSink {
   readonly #pipeline: StorePipeline<SourcedMessages>;
   /** Identity of the stream that messages are currently taken from. */
   #identity = '';
+  /** The stream has the messages up to here under the origin's former identity. A restored queue delivers them again. */
+  #takenBeforeSeq = 0;
 
   constructor(options: {
     readonly stream: StreamInstance;
@@ -103,12 +105,14 @@ export class SourceFeed implements UpstreamSink {
     return true;
   }
 
-  begin(identity: string): void {
+  begin(identity: string, _behind: number, sharedSeq = 0): void {
+    this.#takenBeforeSeq = Math.min(this.seq, sharedSeq);
     this.#identity = identity;
     this.#pipeline.clear();
   }
 
   take(delivery: UpstreamDelivery, { seq }: AckReply): void {
+    if (seq <= this.#takenBeforeSeq) return;
     const { subjectBuffer, subjectStart, subjectEnd } = delivery;
     const subject = this.#path.apply(subjectBuffer, subjectStart, subjectEnd);
     this.#writer.add(delivery, { seq, identity: this.#identity }, subject);

@@ -81,9 +81,9 @@ export interface UpstreamSink {
   copied(): Copied;
   /**
    * A new consumer session starts after sequence `behind` of the origin. Received messages that were not proposed yet
-   * are invalid.
+   * are invalid. For `sharedSeq`, see `OriginFacts`.
    */
-  begin(identity: string, behind: number): void;
+  begin(identity: string, behind: number, sharedSeq: number | undefined): void;
   /** True if the stored messages come from a stream with another identity. Not called if that is already known. */
   isOtherStream(origin: OriginFacts): boolean;
   /** True if the messages of an origin with another history may be stored. */
@@ -318,7 +318,7 @@ export class Upstream implements DeliveryReceiver {
     this.#error = undefined;
     this.#endDivergence();
     this.#attempts.succeeded();
-    sink.begin(answer.origin.identity, answer.behind);
+    sink.begin(answer.origin.identity, answer.behind, answer.origin.sharedSeq);
     this.#quietSinceMs = this.#options.runtime.monotonicMs();
     this.#watchSilence();
     for (const delivery of this.#heldOfThisSession()) if (this.isRunning) this.#process(delivery);
