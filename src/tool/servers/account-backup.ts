@@ -12,7 +12,14 @@ import { argument, flag } from '../parameters/index.ts';
 import { backUp, READ_ALL, type BackupOptions } from '../streams/backup.ts';
 import { finishRenames, leftOut, retire, streamChainsIn, timeOf, type Chains } from '../streams/backup-chains.ts';
 import { runToRestore } from '../streams/backup-damage.ts';
-import { discardUnfinished, holdsBackup, isDamage, isUnfinished, readListing } from '../streams/backup-files.ts';
+import {
+  discardUnfinished,
+  holdsBackup,
+  isDamage,
+  isUnfinished,
+  readListing,
+  type BackupPart,
+} from '../streams/backup-files.ts';
 import { applyKeep, checkKeep, KEEP, makeRoom } from '../streams/backup-keep.ts';
 import { LOCK, withChainLock, withLock } from '../streams/backup-lock.ts';
 import { streamInfo } from '../streams/configure.ts';
@@ -21,7 +28,7 @@ import type { Restoration, RestoreJob } from '../streams/restoration.ts';
 import { beginRehearsal, restorationOf, RESTORE_OPTIONS } from '../streams/restore.ts';
 import { noteUnfinished } from '../streams/unfinished.ts';
 import { formatCount } from '../units.ts';
-import { saveInOrder } from './backup-order.ts';
+import { inOrder, saveInOrder } from './backup-order.ts';
 import { levelWithMirrors } from './queue-mirrors.ts';
 
 interface Row {
@@ -217,7 +224,7 @@ export const RESTORE = command({
     const runs = await runsAt(directory, at, report, context);
     const all = new Map<string, Restoration>();
     const saved = runs.map(({ run }) => run);
-    for (const { name, run: own, chains } of runs) {
+    for (const { name, run: own, chains } of originsFirst(runs)) {
       const run = levelWithMirrors(own, saved);
       const { config } = run.backup.parts.at(-1)!;
       all.set(name, await restorationOf({ config, run, chains, merges: merge }, context));
@@ -236,6 +243,21 @@ export const RESTORE = command({
 });
 
 type Chosen = Pick<RestoreJob, 'run' | 'chains'> & { readonly name: string };
+
+/**
+ * A mirror or source that is restored before its origin would follow the stream that a program has put in the origin's
+ * place. It would lose its position, and later copy all restored messages again.
+ */
+function originsFirst(runs: readonly Chosen[]): ReadonlySet<Chosen> {
+  const lastPartOf = ({ run }: Chosen): BackupPart => run.backup.parts.at(-1)!;
+  // A backup without an identity may be that of a deleted stream, and keeps its place (see `runsAt`).
+  const movable = runs.filter((each) => lastPartOf(each).identity !== undefined);
+  const byName = new Map(movable.map((each) => [lastPartOf(each).config.name, each]));
+  return inOrder(runs, (each) => {
+    const { mirror, sources } = lastPartOf(each).config;
+    return (mirror ? [mirror] : (sources ?? [])).flatMap(({ name }) => byName.get(name) ?? []);
+  });
+}
 
 /** Returns the restores that may go ahead. */
 async function checked(all: ReadonlyMap<string, Restoration>, report: Report): Promise<Map<string, Restoration>> {

@@ -140,14 +140,20 @@ async function letterFiltersOf({ config, state }: StreamInfo, context: Context):
  * streams with sources come last, because they may hold what an origin's limits have dropped meanwhile.
  */
 function ordered(members: readonly Member[]): Set<Member> {
-  const [seen, order] = [new Set<Member>(), new Set<Member>()];
-  const visit = (member: Member): void => {
-    if (seen.has(member)) return;
-    seen.add(member);
-    for (const earlier of member.after) visit(earlier);
-    order.add(member);
-  };
   const rankOf = ({ givers, info }: Member): number => (givers.size > 0 ? 0 : info.config.sources?.length ? 2 : 1);
-  for (const member of members.toSorted((a, b) => rankOf(a) - rankOf(b))) visit(member);
+  const ranked = members.toSorted((a, b) => rankOf(a) - rankOf(b));
+  return inOrder(ranked, ({ after }) => after);
+}
+
+/** Keeps the order of `items`, but puts each after its predecessors, where no cycle prevents it. */
+export function inOrder<T>(items: readonly T[], predecessorsOf: (item: T) => readonly T[]): Set<T> {
+  const [seen, order] = [new Set<T>(), new Set<T>()];
+  const visit = (item: T): void => {
+    if (seen.has(item)) return;
+    seen.add(item);
+    for (const earlier of predecessorsOf(item)) visit(earlier);
+    order.add(item);
+  };
+  for (const item of items) visit(item);
   return order;
 }

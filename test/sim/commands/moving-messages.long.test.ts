@@ -68,6 +68,19 @@ class Account {
     await this.#stage.world.sleep(10_000);
   }
 
+  /** A program creates JOBS again and publishes, before a slow restore merges the backup into it. */
+  async loseAndMerge(other: string): Promise<void> {
+    const { world } = this.#stage;
+    for (const name of [other, 'JOBS']) assert.ok(await api(this.#client, `STREAM.DELETE.${name}`));
+    await createStream(this.#stage, 'JOBS', {});
+    await this.crew.fill(this.#client, 'JOBS', 2);
+    const delay = (_count: number, head: string): Promise<unknown> | undefined =>
+      head.includes('STREAM.RESTORE') ? world.sleep(1000) : undefined;
+    const { code, text } = await runCommand(world, `server restore ${this.#backups} --merge`, { delay });
+    assert.equal(code, 0, text);
+    await world.sleep(30_000);
+  }
+
   async payloadsOf(stream: string): Promise<string[]> {
     const { state } = (await streamInfo(this.#client, stream))!;
     const payloads: string[] = [];
@@ -108,7 +121,7 @@ for (const other of byTier({ merge: ['A'], all: ['A', 'Z'] })) {
       source: { sources: [{ name: 'JOBS' }] },
     })) {
       scenario(
-        `the ${kind} ${other} of a busy ${retention} stream is restored without a gap, and continues`,
+        `the ${kind} ${other} of a busy ${retention} stream is restored with each message once, and continues`,
         { nodes: 1 },
         async (stage) => {
           const account = new Account(stage);
@@ -120,16 +133,44 @@ for (const other of byTier({ merge: ['A'], all: ['A', 'Z'] })) {
           await crew.fill(admin, 'JOBS', 3);
           await account.backUpDuring(() => crew.fill(admin, 'JOBS', 3));
           await account.loseAndRestore(other);
-          const restored = [...new Set(await account.payloadsOf(other))];
-          assert.deepEqual(restored, crew.stored.get('JOBS'));
+          assert.deepEqual(await account.payloadsOf(other), crew.stored.get('JOBS'));
           await crew.fill(admin, 'JOBS', 5);
           await stage.world.sleep(5000);
-          assert.deepEqual([...new Set(await account.payloadsOf(other))], crew.stored.get('JOBS'));
+          assert.deepEqual(await account.payloadsOf(other), crew.stored.get('JOBS'));
         },
       );
     }
   }
 }
+
+scenario('a source has each message once after a merge into its origin', { nodes: 1 }, async (stage) => {
+  const account = new Account(stage);
+  await createStream(stage, 'JOBS', {});
+  await createStream(stage, 'A', { sources: [{ name: 'JOBS' }] });
+  await account.crew.fill(stage.operator.admin, 'JOBS', 3);
+  await account.backUpDuring(() => Promise.resolve());
+  await account.loseAndMerge('A');
+  assert.deepEqual(await account.payloadsOf('A'), account.crew.stored.get('JOBS'));
+});
+
+scenario('a source has each message once if its restored queue delivers some again', { nodes: 1 }, async (stage) => {
+  const [account, trial] = [new Account(stage), new Trial(stage, 0)];
+  const { admin } = stage.operator;
+  const backup = trial.directory();
+  await createStream(stage, 'JOBS', QUEUE);
+  await createStream(stage, 'A', { sources: [{ name: 'JOBS' }] });
+  await stage.world.sleep(2000);
+  await account.crew.fill(admin, 'JOBS', 3);
+  await trial.run(`stream backup JOBS ${backup} --consumers`);
+  await account.crew.fill(admin, 'JOBS', 2);
+  await stage.world.sleep(CONFIRMED_MS);
+  assert.ok(await api(admin, 'STREAM.DELETE.JOBS'));
+  await trial.run(`stream restore ${backup}`);
+  await account.crew.fill(admin, 'JOBS', 4);
+  await stage.world.sleep(60_000);
+  assert.deepEqual(await account.payloadsOf('A'), account.crew.stored.get('JOBS'));
+  assert.deepEqual(await account.payloadsOf('JOBS'), []);
+});
 
 scenario(
   'a backup says so if jobs keep moving both ways, and the next one has them all',
