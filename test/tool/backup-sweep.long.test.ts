@@ -203,6 +203,27 @@ describe('a small chain', { skip }, () => {
     }
   });
 
+  test('a configuration that a user has edited is restored, and its chain continues', async () => {
+    const edited = join(root, 'edited');
+    await stage.output(`stream backup S ${edited}`);
+    const path = join(edited, 'backup.json');
+    const text = fs.readFileSync(path, 'utf8');
+    fs.writeFileSync(path, text.replace('"num_replicas": 1', '"num_replicas": 3'));
+    assert.equal((await readBackup(edited)).parts[0].config.num_replicas, 3);
+    fs.writeFileSync(path, text.replaceAll('"S"', '"COPY"'));
+    await stage.output(`stream restore ${edited}`);
+    await assertCopyIs(saved.at(-1)!);
+    assert.match(await stage.output(`stream backup S ${edited} --incremental`), /^Added/);
+  });
+
+  test('a full backup replaces the archive that a killed tool has left', async () => {
+    const left = join(root, 'left');
+    fs.mkdirSync(left);
+    fs.writeFileSync(join(left, 'stream.tar.s2'), 'half');
+    await stage.output(`stream backup S ${left}`);
+    assert.equal(await stage.restored(left), await stage.content('S'));
+  });
+
   test('a read error fails the run, but neither ends nor deletes a chain', async () => {
     for (const file of files().filter(isCurrent)) {
       reset();

@@ -81,6 +81,8 @@ type PartRecord = Omit<BackupPart, 'time'> & {
   readonly time?: string;
   readonly created?: string;
   readonly checksum?: string;
+  /** In `backup.json`: `config` as it was saved. It is in base64, so that replacing text in the file leaves it alone. */
+  readonly unedited?: string;
 };
 
 /**
@@ -95,9 +97,11 @@ export function holdsBackup(directory: string): Promise<boolean> {
   return isThere(join(directory, CONFIG_FILE));
 }
 
-/** True if the directory has any finished file of a chain. */
-export async function holdsChainFiles(directory: string): Promise<boolean> {
-  return (await filesIn(directory)).some((file) => CHAIN_FILE.test(file) && !/\.(new|part)$/.test(file));
+/** True if the directory has any finished file of a chain, other than `ignored`. */
+export async function holdsChainFiles(directory: string, ignored?: string): Promise<boolean> {
+  return (await filesIn(directory)).some(
+    (file) => file !== ignored && CHAIN_FILE.test(file) && !/\.(new|part)$/.test(file),
+  );
 }
 
 /** True if the run that began this chain was killed. Versions before 0.7 left no sign of that. */
@@ -127,12 +131,17 @@ export async function readListing(directory: string): Promise<Listing> {
   const path = join(directory, CONFIG_FILE);
   const record = await readJsonFile(path);
   if (!isRecord(record)) throw new ToolError(`${path} describes no stream`);
-  if (!fitsChecksum(record))
+  if (!fitsChecksum(record) && !isEdited(record, await readFile(path)))
     throw new ToolError(
       `${path} is damaged: its checksum is wrong (if you have edited it, remove the field "checksum")`,
     );
   const { records, damage } = await readIncrements(directory);
-  const partOf = async ({ checksum: _checksum, created: _created, ...part }: PartRecord): Promise<BackupPart> => ({
+  const partOf = async ({
+    checksum: _checksum,
+    created: _created,
+    unedited: _unedited,
+    ...part
+  }: PartRecord): Promise<BackupPart> => ({
     ...part,
     time: part.time ?? (await stat(join(directory, part.file))).mtime.toISOString(),
   });
@@ -178,6 +187,25 @@ function fitsChecksum(record: PartRecord): boolean {
   return record.checksum === undefined || record.checksum === checksumOf(record);
 }
 
+/**
+ * True if only the configuration in `backup.json` has changed, which users edit before a restore. A change of a single
+ * bit is the disk's work, unless it gives another number of replicas, as from 3 to 1.
+ */
+function isEdited(record: PartRecord, content: Buffer): boolean {
+  if (typeof record.unedited !== 'string') return false;
+  const config: StreamDocument = parseObject(Buffer.from(record.unedited, 'base64')) ?? {};
+  if (!fitsChecksum({ ...record, config })) return false;
+  const { num_replicas: replicas = 0 } = record.config;
+  if (replicas > 0 && replicas !== config.num_replicas) return true;
+  return !differInOneBit(content, Buffer.from(`${JSON.stringify({ ...record, config }, null, 2)}\n`));
+}
+
+function differInOneBit(a: Buffer, b: Buffer): boolean {
+  if (a.length !== b.length) return false;
+  const changes = a.map((byte, at) => byte ^ b[at]!).filter((bits) => bits !== 0);
+  return changes.length === 1 && Number.isInteger(Math.log2(changes[0]!));
+}
+
 /** Leaves out `removed` where `live` says the same, because an older version drops it when it adds to the chain. */
 function checksumOf(record: Omit<PartRecord, 'file' | 'created'>): string {
   const covered = { ...record, checksum: undefined, ...(record.live && { removed: undefined }) };
@@ -193,7 +221,8 @@ export async function prepareWhole(directory: string): Promise<void> {
 
 /** Writes `backup.json`. Call it last: this file makes the directory a backup. */
 export async function writeWhole(directory: string, { created, parts: [part] }: Backup): Promise<void> {
-  const record = { ...part, file: undefined, created };
+  const unedited = Buffer.from(JSON.stringify(part.config)).toString('base64');
+  const record = { ...part, file: undefined, created, unedited };
   await replaceFile(directory, CONFIG_FILE, JSON.stringify({ ...record, checksum: checksumOf(record) }, null, 2));
 }
 

@@ -11,6 +11,7 @@ import { argument, flag } from '../parameters/index.ts';
 import { formatBytes, formatCountOf } from '../units.ts';
 import { finishRenames, retireCommand, succeed } from './backup-chains.ts';
 import {
+  DATA_FILE,
   discardPart,
   discardUnfinished,
   holdsChainFiles,
@@ -109,7 +110,8 @@ export function backUp(
   return withChainLock(directory, async () => {
     if (job.incremental) await finishRenames(directory);
     if (await isUnfinished(directory)) await discardUnfinished(directory);
-    if (!(await holdsChainFiles(directory))) return beginChain(job, context);
+    // An archive alone is no backup. The `nats` tool and versions before 0.7 leave one when they are killed.
+    if (!(await holdsChainFiles(directory, job.incremental ? undefined : DATA_FILE))) return beginChain(job, context);
     if (!job.incremental) throw new ToolError(`${directory} already has a backup; --incremental adds to it`);
     const outcome = await addToChain(job, context);
     return 'reason' in outcome ? replaceChain(job, outcome, context) : outcome;
