@@ -39,10 +39,9 @@ export type SyncInterval = 'always' | number;
 
 /**
  * Whether a write is synced: always, as the node's `SyncInterval` says, or at some time within `LAGGING_SYNC_MS`.
- * `private`: only if all writes are synced; the batch holds no promise, and peers don't hear of it. `probe`: as
- * private, but always synced.
+ * `private`: only if all writes are synced; the batch holds no promise, and peers don't hear of it.
  */
-export type Durability = 'forced' | 'configured' | 'lagging' | 'private' | 'probe';
+export type Durability = 'forced' | 'configured' | 'lagging' | 'private';
 
 /** Keys deleted per batch when a group is deleted. */
 const DESTROY_SLICE = 512;
@@ -275,8 +274,7 @@ export class NodeStorage {
     const confirmed = this.unconfirmedStarts.hasChanges ? this.unconfirmedStarts.put(batch) : undefined;
     const counter = this.#journal.seal(batch.disk, batch);
     const isLagging = durability === 'lagging' && this.#options.syncInterval === 'always';
-    const isPrivate = durability === 'private' || durability === 'probe';
-    const sync = durability === 'forced' || durability === 'probe' || (!isLagging && this.#syncIsDue(0));
+    const sync = durability === 'forced' || (!isLagging && this.#syncIsDue(0));
     try {
       await this.disk.write(batch.disk, sync);
     } catch (error) {
@@ -286,9 +284,9 @@ export class NodeStorage {
     }
     invariant(counter >= this.#durableCounter, 'batches must end in the order of the journal');
     // A peer that heard of this batch would take its loss for that of a promise.
-    if (!isLagging && !isPrivate) this.#durableCounter = counter;
+    if (!isLagging && durability !== 'private') this.#durableCounter = counter;
     // The sync of a private batch would be a public one, and two idle peers would cause each other's for ever.
-    if (sync || !isPrivate) this.#unsynced = !sync;
+    if (sync || durability !== 'private') this.#unsynced = !sync;
     this.#lastCountersMs = this.#options.runtime.monotonicMs();
     if (sync) this.#lastSyncMs = this.#lastCountersMs;
     confirmed?.();

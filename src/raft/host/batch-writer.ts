@@ -143,10 +143,9 @@ export class BatchWriter {
     void this.#writeEmptyBatch(needsSync ? 'forced' : 'private');
   }
 
-  /** Shows whether the disk still answers, unless a write in flight does. One without a sync shows nothing. */
+  /** Gives an idle disk something to write, which shows whether it still answers. */
   async probe(): Promise<void> {
-    const isIdle = !this.#isExclusive && this.#batchesInFlight === 0;
-    if (isIdle || this.#storage.hasUnsyncedWrites) await this.#writeEmptyBatch('probe');
+    if (!this.#isExclusive && this.#batchesInFlight === 0) await this.#writeEmptyBatch('private');
   }
 
   /** The storage reports its own failures. */

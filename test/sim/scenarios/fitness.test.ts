@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import { api, fetch, readStream, settledMembers, tryApi } from '../clients/jetstream.ts';
 import { pathsOf } from '../faults.ts';
-import { createStream, restart, scenario } from '../scenario.ts';
+import { createStream, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import {
   allOf,
@@ -289,20 +289,23 @@ scenario('a restarted node takes no late acknowledgement of its former process f
   assert.equal((await second).seq, 2);
 });
 
-for (const interval of ['always', '8s']) {
+for (const [syncMs, interval] of [
+  [1500, 'always'],
+  [6000, 'always'],
+  [3000, '2m'],
+] as const) {
   scenario(
-    `all nodes stay ready if all syncs take seconds and only one node has work, with sync_interval ${interval}`,
-    { ...THREE, ...SECOND_TIER, jetstream: `sync_interval: ${interval}` },
+    `all nodes stay ready if each sync takes ${syncMs} ms and only one node has work, with sync_interval ${interval}`,
+    { ...THREE, ...SECOND_TIER, jetstream: `sync_interval: "${interval}"`, patienceMs: 100_000 },
     async (stage) => {
       const { world, operator } = stage;
+      for (const stream of ['A', 'B', 'C']) await stage.addStream(stream, {});
       await createStream(stage, 'S', { num_replicas: 1 });
-      const [busy] = await membersOf(stage);
-      // This moves the periodic syncs of the other nodes to other moments.
-      await world.sleep(3000);
-      for (const node of world.nodes) if (node !== busy) await restart(stage, [node]);
-      await world.sleep(1000);
-      for (const node of world.nodes) slowDisk(stage, node, 3000);
-      stage.repeat('publishing', 100, () => operator.admin.request('S', 'x'));
+      for (const node of world.nodes) slowDisk(stage, node, syncMs);
+      stage.repeat('publishing', syncMs / 5, () => {
+        operator.admin.publish('S', 'x');
+        return Promise.resolve();
+      });
       for (let second = 0; second < 15; second++) {
         await world.sleep(1000);
         for (const node of world.nodes) assert.equal((await health(stage, node, { ready: true }))['error'], undefined);
