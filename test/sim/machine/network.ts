@@ -44,6 +44,8 @@ interface Segment {
   /** `open` is the first segment to a listener, `end` the last of a pipe. */
   readonly content: Buffer | 'open' | 'end';
   readonly dueMs: number;
+  /** It doesn't arrive before this time, as long as its path loses packets. */
+  readonly repeatedAtMs: number;
   /** Bytes that have not passed a thin path yet. */
   unsentBytes: number;
 }
@@ -143,9 +145,13 @@ export class Socket {
     const { time } = this.#network;
     const bytes = typeof content === 'string' ? 0 : content.length;
     if (time.nowMs >= this.#repeatedAtMs) this.#repeatedAtMs = time.nowMs + this.#network.lossDelayMs(this);
-    const arrivalMs = this.#network.arrivalMs(this) + (this.#repeatedAtMs - time.nowMs);
-    const dueMs = Math.max(arrivalMs, this.#segments.at(-1)?.dueMs ?? 0);
-    this.#segments.push({ content, dueMs, unsentBytes: bytes + PACKET_OVERHEAD_BYTES });
+    const dueMs = Math.max(this.#network.arrivalMs(this), this.#segments.at(-1)?.dueMs ?? 0);
+    this.#segments.push({
+      content,
+      dueMs,
+      repeatedAtMs: this.#repeatedAtMs,
+      unsentBytes: bytes + PACKET_OVERHEAD_BYTES,
+    });
     this.#moveIn(dueMs - time.nowMs);
   }
 
@@ -168,8 +174,11 @@ export class Socket {
     this.#isMoving = false;
     if (first === undefined || peer.#isPaused) return;
     const waitMs = Math.max(first.dueMs, peer.process?.frozenUntilMs ?? 0) - network.time.nowMs;
+    const lostMs = first.repeatedAtMs - network.time.nowMs;
     if (waitMs > 1e-6) {
       this.#moveIn(waitMs);
+    } else if (lostMs > 1e-6 && network.path(this.host, peer.host).lossChance > 0) {
+      this.#moveIn(Math.min(lostMs, MAX_RETRANSMIT_MS));
     } else if (network.isCut(this.host, peer.host)) {
       this.#isMoving = true;
       network.afterCut(this.host, peer.host, this.#move);
