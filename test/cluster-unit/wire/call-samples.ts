@@ -52,10 +52,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
   ],
   leaderLoad: [{}, { messagesPerSecond: 0.5 }],
   retainedWrites: [{ account: 'A' }, undefined],
-  missedOutcome: [
-    { leader: 'n1', sender: 'n2', id: 2 ** 31 + 5 },
-    { frame: Buffer.from('outcome') },
-  ],
+  missedOutcome: [{ leader: 'n1', sender: 'n2', id: 2 ** 31 + 5 }, { frame: Buffer.from('outcome') }],
   deletedConsumers: [
     { group, consumerIds: [1, 2, 3] },
     { group, consumerIds: [2] },
@@ -120,6 +117,8 @@ const id = 'rescue';
 const end = { index, term: 3, checksum: 0xffff_fffe };
 const standing = {
   condition: 'damaged',
+  unread: { isLasting: true },
+  storedThrough: 12,
   end,
   pagesEnd: end,
   term: 4,
@@ -145,8 +144,8 @@ export const RESCUE_SAMPLE: Sample<'rescue'> = [
   {
     survey: { id, readsClosed: true },
     match: { id, ends: [{ group, end }] },
-    weigh: { id, group, untilUs: timestampUs, shared },
-    setAside: { id, group, isOrphan: true, shared },
+    weigh: { id, group, cutAfter: 7, untilUs: timestampUs, shared },
+    setAside: { id, group, isOrphan: true, cutAfter: 7, shared },
     catalogue: { id },
     outcomes: { groups: [group] },
     claim: { id },
