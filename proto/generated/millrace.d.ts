@@ -616,6 +616,7 @@ export namespace millrace {
             $unknowns?: Uint8Array[];
             node: string;
             count: number;
+            earlier: number;
             static encode(message: millrace.Vitals.LateBeats.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
             static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Vitals.LateBeats & millrace.Vitals.LateBeats.$Shape;
         }
@@ -623,6 +624,7 @@ export namespace millrace {
             interface $Properties {
                 node?: (string|null);
                 count?: (number|null);
+                earlier?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = millrace.Vitals.LateBeats.$Properties;

@@ -3038,6 +3038,7 @@ export const millrace = $root.millrace = (() => {
             };
             LateBeats.prototype.node = "";
             LateBeats.prototype.count = 0;
+            LateBeats.prototype.earlier = 0;
             LateBeats.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -3049,6 +3050,8 @@ export const millrace = $root.millrace = (() => {
                     writer.uint32(/* id 1, wireType 2 =*/10).string(message.node);
                 if (message.count != null && $Object.hasOwnProperty.call(message, "count") && message.count !== 0)
                     writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.count);
+                if (message.earlier != null && $Object.hasOwnProperty.call(message, "earlier") && message.earlier !== 0)
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.earlier);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3097,6 +3100,15 @@ export const millrace = $root.millrace = (() => {
                                 message.count = value;
                             else
                                 delete message.count;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.earlier = value;
+                            else
+                                delete message.earlier;
                             continue;
                         }
                     }

@@ -34,7 +34,7 @@ const WELL_PEER: Vitals = {
 
 const SLOW_DISK = { slowDiskShare: 0.8, diskMeanMs: 150 };
 const LATE = { lateTicks: 8, lateTickShare: 1, lateTimeShare: 0.8, tickDelayMs: 2000 };
-const lateBeatsOf = (...nodes: NodeId[]) => ({ lateBeats: nodes.map((node) => ({ node, count: 5 })) });
+const lateBeatsOf = (...nodes: NodeId[]) => ({ lateBeats: nodes.map((node) => ({ node, count: 5, earlier: 0 })) });
 
 const CASES: Record<string, readonly [own: Partial<MachineReadings>, peers: Partial<Vitals>, Ailment | undefined]> = {
   'its disk alone is slow': [SLOW_DISK, {}, 'diskSlow'],

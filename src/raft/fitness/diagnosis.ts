@@ -27,6 +27,8 @@ const STARVED_TICK_SHARE = 0.5;
 const STARVED_TIME_SHARE = 0.35;
 /** So many late beats for each peer show bad links. */
 const LATE_BEATS_PER_PEER = 2;
+/** If all links lose a few packets, each has good moments by chance. So the past of a witness's link counts too. */
+const EARLIER_WEIGHT = 1 / 4;
 
 export interface Examination {
   readonly self: NodeId;
@@ -103,13 +105,13 @@ function lateLinks({ self, machine, lateBeats, peers }: Examination): Diagnosis 
   const hasGoodLink = (peer: Vitals, node: NodeId): boolean =>
     [...peers].some(([far, farPeer]) => {
       if (far === node || peer.unheard.includes(far) || farPeer.unheard.includes(node)) return false;
-      return countOf(peer.lateBeats, far) + countOf(farPeer.lateBeats, node) <= limit;
+      return countOf(peer.lateBeats, far, EARLIER_WEIGHT) + countOf(farPeer.lateBeats, node, EARLIER_WEIGHT) <= limit;
     });
   return witnessed('linksLate', peers, hasGoodLink);
 }
 
-export function countOf(lateBeats: readonly LateBeats[], from: NodeId): number {
-  for (const { node, count } of lateBeats) if (node === from) return count;
+function countOf(lateBeats: readonly LateBeats[], from: NodeId, earlierWeight = 0): number {
+  for (const { node, count, earlier } of lateBeats) if (node === from) return count + earlier * earlierWeight;
   return 0;
 }
 

@@ -103,7 +103,8 @@ export class Fitness implements NodeFitness {
       }
       this.#heard.set(node, vitals);
       isAnyMissed ||= vitals.unheard.length > 0;
-      if (link.lateBeats > 0) lateBeats.push({ node, count: link.lateBeats });
+      const { lateBeats: count, earlierLateBeats: earlier } = link;
+      if (count + earlier > 0) lateBeats.push({ node, count, earlier });
     }
     this.#findUnsteady(nodes);
     const diagnosis = diagnose({ self, machine, lateBeats, unheard, peers: this.#heard });
@@ -177,7 +178,7 @@ export class Fitness implements NodeFitness {
     if (peer === undefined) this.#peers.set(node, (peer = { link: new LinkMeter(), vitals, atMs }));
     peer.vitals = vitals;
     peer.atMs = atMs;
-    peer.link.beat(atMs - vitals.clockMs);
+    peer.link.beat(atMs - vitals.clockMs, (presentAilment(vitals) ?? presentAilment(this.#leave)) !== undefined);
     if (vitals.wantsDiskProbe && !this.#isProbing && this.#machine.diskPeakMs < DISK_PROBE_AFTER_MS) void this.#probe();
   }
 

@@ -12,6 +12,8 @@ const BEATS = 30;
 const KEPT_PER_BEAT = 0.9;
 /** A delay counts only while it grows by this part of the limit, so that one hold-up counts once. */
 const LEAST_GROWTH = 1 / 4;
+/** Half a minute with the default timing. */
+const EARLIER_BEATS = 300;
 /** A peer is unsteady if so many of its recent beats were held up, or were missing when they were due. */
 const UNSTEADY = { lateBeats: 3, missedBeats: 6 };
 
@@ -21,9 +23,15 @@ export class LinkMeter {
   /** The time of arrival minus the time of departure, for the previous beat. */
   #transitMs: number | undefined;
   #delayMs = 0;
+  #earlier = 0;
 
   get lateBeats(): number {
     return this.#late.sum;
+  }
+
+  /** See `LateBeats.earlier`. */
+  get earlierLateBeats(): number {
+    return Math.round(this.#earlier);
   }
 
   get isUnsteady(): boolean {
@@ -35,8 +43,12 @@ export class LinkMeter {
     this.#missed.add(isMissing ? 1 : 0);
   }
 
-  /** A beat has arrived. `transitMs` includes the unknown difference between the two clocks. */
-  beat(transitMs: number): void {
+  /**
+   * A beat has arrived. `transitMs` includes the unknown difference between the two clocks. `isExplained`: one end of the
+   * link is unfit, so its late beats say nothing about the network as a whole.
+   */
+  beat(transitMs: number, isExplained = false): void {
+    this.#earlier += (isExplained ? 0 : this.#late.at(BEATS - 1)) - this.#earlier / EARLIER_BEATS;
     const growthMs = transitMs - (this.#transitMs ?? transitMs);
     this.#transitMs = transitMs;
     this.#delayMs = Math.max(0, this.#delayMs * KEPT_PER_BEAT + growthMs);

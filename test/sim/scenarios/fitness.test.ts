@@ -344,3 +344,21 @@ scenario(
     for (const node of world.nodes) assert.equal((await health(stage, node, { ready: true }))['status'], 'ok');
   },
 );
+
+scenario(
+  'no leadership moves on a network that has been losing a few packets everywhere',
+  { ...THREE, ...THIRD_TIER, patienceMs: 100_000 },
+  async (stage) => {
+    const { world } = stage;
+    await startLoad(stage, 3, 100);
+    for (const node of world.nodes) losePackets(stage, node, 0.05);
+    await world.sleep(15_000);
+    const causes: unknown[] = [];
+    for (const node of world.nodes)
+      node.onLog = (event, { facts }) => {
+        if (event === 'node.unfit') causes.push(facts);
+      };
+    await world.sleep(60_000);
+    assert.deepEqual(causes, []);
+  },
+);
