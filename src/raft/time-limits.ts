@@ -84,6 +84,8 @@ export const FIRST_RECOVERY_MS = 30_000;
 export const LONGEST_RECOVERY_MS = 10 * MINUTE_MS;
 /** An unfit leader waits at most this long for its state machine's last work, which may need the sick disk. */
 export const HURRIED_HANDOVER_MS = 2 * HEARTBEAT_MS;
+/** A leader that loses packets resigns after this time, because TCP may hold up its link to the successor for seconds. */
+export const LOSSY_HANDOVER_MS = 6 * HEARTBEAT_MS;
 /** First pause before an unfit node tries again to give the same group away. It doubles each time. */
 export const EVACUATE_AGAIN_MS = FAILOVER_MS;
 
@@ -118,4 +120,5 @@ assertAscending({ COMMIT_MARK_MS, CLOSE_BEHIND_MS, LEADERLESS_MS, FAR_BEHIND_MS,
 assertAscending({ HEARTBEAT_MS, LOSS_REPORT_MS, LEADERLESS_MS, MAJORITY_LOST_AFTER_MS });
 assertAscending({ SLOW_DISK_WAIT_MS, DISK_PROBE_AFTER_MS, SHARED_STALL_MS });
 assertAscending({ HURRIED_HANDOVER_MS, EVACUATE_AGAIN_MS, SYMPTOM_FREE_MS, FIRST_RECOVERY_MS, LONGEST_RECOVERY_MS });
+assertAscending({ HURRIED_HANDOVER_MS, LOSSY_HANDOVER_MS, EVACUATE_AGAIN_MS });
 assertAscending({ APPLY_BUDGET_MS, HEARTBEAT_MS });

@@ -3,10 +3,10 @@
  * needs this node's disk: the followers commit its last entries, and elect the successor.
  */
 import type { NodeId } from '../../base/brand.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { type Runtime, waitAtMost } from '../../base/runtime.ts';
 import type { Fitness } from '../fitness/fitness.ts';
 import type { Group } from '../group/group.ts';
-import { EVACUATE_AGAIN_MS, LONGEST_RECOVERY_MS } from '../time-limits.ts';
+import { EVACUATE_AGAIN_MS, LONGEST_RECOVERY_MS, LOSSY_HANDOVER_MS } from '../time-limits.ts';
 
 /** More transfers at once would keep the successors too busy to finish any within its time limit. */
 const MAX_TRANSFERS = 256;
@@ -72,11 +72,18 @@ export class Evacuation {
 
   async #giveUp(group: Group, to: NodeId): Promise<void> {
     this.#transfers++;
+    const isLossy = this.#fitness.reasonToLeave === 'linksLate';
+    const outcome = { isTaken: false };
     try {
-      if (await group.handle.transferLeadership(to)) return;
+      const transfer = group.handle.transferLeadership(to).then((isTaken) => {
+        outcome.isTaken = isTaken;
+      });
+      await (isLossy ? waitAtMost(this.#runtime, LOSSY_HANDOVER_MS, transfer) : transfer);
+      if (outcome.isTaken) return;
       // A transfer waits for all commits, which a sick leader may never get. The others then elect as if it had died.
       const mayResign = this.#fitness.reasonToLeave !== 'linkCut' && this.#successorsIn(group).length > 0;
-      if (mayResign) group.step({ kind: 'resign' });
+      // Lossy links hide the successors now and then, most likely just when they have made the transfer fail.
+      if (mayResign || (isLossy && group.takesInputs)) group.step({ kind: 'resign' });
     } catch {
       // The group has failed, and the host has reported that.
     } finally {

@@ -92,6 +92,26 @@ scenario('a publish soon follows a leadership away from a node that does not hea
   assert.match((await promptly(stage, publishing))!.payload, /"seq": ?1/);
 });
 
+scenario('a leader that loses packets resigns if its handover reaches no successor', THREE, async (stage) => {
+  const { world, inspector } = stage;
+  await stage.addStream('S', {});
+  const [leader, ...followers] = (await membersOf(stage, 'S')) as [ServerNode, ...ServerNode[]];
+  const { handle } = inspector.replicaOn('S', leader);
+  // Each step holds up a beat, but for less than an election timeout.
+  for (let step = 0; !leader.logged.has('node.unfit'); step++) {
+    assert.ok(step < 2000);
+    for (const { host } of followers) world.network.path(leader.host, host).extraDelayMs = step % 200 < 100 ? 150 : 0;
+    await world.sleep(2);
+  }
+  assert.equal(handle.status.role, 'leader');
+  // The followers' beats still arrive, but their disks let them elect no leader that would depose this one.
+  for (const to of followers) {
+    cutOneWay(stage, { from: leader, to });
+    stallDisk(stage, to);
+  }
+  await world.within(700, 'the leader resigns', () => handle.status.role !== 'leader');
+});
+
 scenario('a list waits for the stream of a node that only pauses', THREE, async (stage) => {
   const [leader, other] = metaLeaderAndOther(stage);
   await createStream(stage, 'ALONE', { placement: { tags: [other.name] } });
