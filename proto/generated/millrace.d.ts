@@ -576,7 +576,7 @@ export namespace millrace {
         constructor(properties?: millrace.Vitals.$Properties);
         $unknowns?: Uint8Array[];
         clockMs: number;
-        isVoter: boolean;
+        lacksVote: boolean;
         diskPeakMs: number;
         diskMeanMs: number;
         diskKibPerSecond: number;
@@ -594,7 +594,7 @@ export namespace millrace {
     namespace Vitals {
         interface $Properties {
             clockMs?: (number|null);
-            isVoter?: (boolean|null);
+            lacksVote?: (boolean|null);
             diskPeakMs?: (number|null);
             diskMeanMs?: (number|null);
             diskKibPerSecond?: (number|null);

@@ -2819,7 +2819,7 @@ export const millrace = $root.millrace = (() => {
                         this[keys[i]] = properties[keys[i]];
         };
         Vitals.prototype.clockMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
-        Vitals.prototype.isVoter = false;
+        Vitals.prototype.lacksVote = false;
         Vitals.prototype.diskPeakMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         Vitals.prototype.diskMeanMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         Vitals.prototype.diskKibPerSecond = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
@@ -2840,8 +2840,8 @@ export const millrace = $root.millrace = (() => {
                 throw $Error("max depth exceeded");
             if (message.clockMs != null && $Object.hasOwnProperty.call(message, "clockMs") && (typeof message.clockMs === "object" ? message.clockMs.low || message.clockMs.high : message.clockMs !== 0))
                 writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.clockMs);
-            if (message.isVoter != null && $Object.hasOwnProperty.call(message, "isVoter") && message.isVoter !== false)
-                writer.uint32(/* id 2, wireType 0 =*/16).bool(message.isVoter);
+            if (message.lacksVote != null && $Object.hasOwnProperty.call(message, "lacksVote") && message.lacksVote !== false)
+                writer.uint32(/* id 2, wireType 0 =*/16).bool(message.lacksVote);
             if (message.diskPeakMs != null && $Object.hasOwnProperty.call(message, "diskPeakMs") && (typeof message.diskPeakMs === "object" ? message.diskPeakMs.low || message.diskPeakMs.high : message.diskPeakMs !== 0))
                 writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.diskPeakMs);
             if (message.diskMeanMs != null && $Object.hasOwnProperty.call(message, "diskMeanMs") && (typeof message.diskMeanMs === "object" ? message.diskMeanMs.low || message.diskMeanMs.high : message.diskMeanMs !== 0))
@@ -2913,9 +2913,9 @@ export const millrace = $root.millrace = (() => {
                         if (wireType !== 0)
                             break;
                         if (value = reader.bool())
-                            message.isVoter = value;
+                            message.lacksVote = value;
                         else
-                            delete message.isVoter;
+                            delete message.lacksVote;
                         continue;
                     }
                 case 3: {

@@ -32,7 +32,7 @@ async function transfers(migrate: string, unlinkedMs: readonly (number | undefin
     const cluster = {
       node,
       nodes: () => NODES.map((name) => ({ node: name, up: true })),
-      host: { groups: () => (i === 0 ? led : []) },
+      host: { groups: () => (i === 0 ? led : []), fitness: { whyUnfit: () => undefined } },
       catalogue: { streamOfGroup: (group: number) => GROUPS.find(({ id }) => id === group) },
       calls: {
         serve: (_call: string, handler: CallHandler<'leafAccounts'>) => handlers.set(node, handler),

@@ -35,7 +35,7 @@ export type Expression =
     };
 
 const AGGREGATES = new Set(['sum', 'max', 'min', 'count', 'avg', 'topk']);
-const FUNCTIONS = new Set(['rate', 'increase', 'max_over_time', 'histogram_quantile', 'time']);
+const FUNCTIONS = new Set(['rate', 'increase', 'max_over_time', 'avg_over_time', 'histogram_quantile', 'time']);
 /** Operators by precedence, those that bind least first. */
 const PRECEDENCE = [['or'], ['and', 'unless'], ['==', '!=', '<=', '>=', '<', '>'], ['+', '-'], ['*', '/']];
 const TOKEN =
@@ -226,9 +226,9 @@ function select(
 
 function callFunction({ name, args }: Extract<Expression, { kind: 'call' }>, snapshots: readonly Snapshot[]): Value {
   const [range] = args;
-  if (name === 'max_over_time' && range?.kind === 'selector') {
+  if (name.endsWith('_over_time') && range?.kind === 'selector') {
     const points = snapshots.flatMap((snapshot) => select(range, snapshot));
-    return aggregate({ name: 'max', by: points.flatMap(({ labels }) => Object.keys(labels)) }, points);
+    return aggregate({ name: name.replace('_over_time', ''), by: points.flatMap(({ labels }) => Object.keys(labels)) }, points);
   }
   if ((name !== 'rate' && name !== 'increase') || range?.kind !== 'selector')
     throw new Error(`${name} is not evaluated`);

@@ -23,7 +23,7 @@ const WELL: MachineReadings = {
 const WELL_PEER: Vitals = {
   ...QUIET,
   clockMs: 0,
-  isVoter: true,
+  lacksVote: false,
   wantsDiskProbe: false,
   lateBeats: [],
   unheard: [],
@@ -44,7 +44,7 @@ const CASES: Record<string, readonly [own: Partial<MachineReadings>, peers: Part
     'diskSlow',
   ],
   'its disk is slow because it moves far more': [{ ...SLOW_DISK, diskKibPerSecond: 50_000 }, {}, undefined],
-  'the faster peers store nothing': [SLOW_DISK, { isVoter: false }, undefined],
+  'the faster peers store nothing': [SLOW_DISK, { lacksVote: true }, undefined],
   'it is late, and gets little of a core': [{ ...LATE, processorShare: 0.03 }, {}, 'starved'],
   'it is late, and works all the time': [{ ...LATE, ...SLOW_DISK, processorShare: 0.9 }, lateBeatsOf(N1), undefined],
   'it is late on a machine that is overloaded for all': [LATE, { tickDelayMs: 900 }, undefined],

@@ -31,8 +31,8 @@ const EPOCH_US = 1_700_000_000_000_000;
 /** A turn of the real event loop costs more than most events. Only native code needs one, to free its memory. */
 const STEPS_PER_TURN = 1024;
 const SETTLED = Promise.resolve();
-/** The first two phases of an event loop, and how far their events are ahead of the others of the same moment. */
-const PHASE_LEADS = { timers: 2 ** 30, reads: 2 ** 29 };
+/** The phases of an event loop, and how far their events are ahead of the others of the same moment. */
+const PHASE_LEADS = { timers: 2 ** 30, reads: 2 ** 29, any: 0 };
 
 /**
  * Holds the object of one `process.nextTick`. If a full collection finds none, V8 forgets their shape, and from then on

@@ -70,7 +70,7 @@ export const STREAM_SNAPSHOT: Endpoint = {
 async function continues(stream: StreamInstance, cut: Decoded<typeof EARLIER_CUT>): Promise<boolean> {
   const { identity, last_seq: lastSeq = 0, last_ts: lastUs = 0 } = cut;
   const end = { lastSeq, newestSeq: lastSeq, newestUs: lastUs };
-  return identity === (await stream.identity()) && continuesCopy(stream, end);
+  return identity === (await stream.identity()) && stream.query((index) => continuesCopy(index, end));
 }
 
 /** Returns the configuration as a backup keeps it. */

@@ -120,7 +120,7 @@ function cutLink({ self, unheard, peers }: Examination): Diagnosis | undefined {
   let missed = unheard;
   for (const [node, peer] of peers) if (peer.unheard.includes(self)) missed = [...missed, node];
   if (missed.length === 0) return undefined;
-  const linked = [...peers].filter(([node, { isVoter }]) => isVoter && !missed.includes(node));
+  const linked = [...peers].filter(([node, { lacksVote }]) => !lacksVote && !missed.includes(node));
   const cutFrom = missed.filter((node) => linked.some(([, { reached }]) => reached.includes(node)));
   const witnesses = linked.filter(([, { reached }]) => cutFrom.some((node) => reached.includes(node)));
   return cutFrom.length === 0 ? undefined : { ailment: 'linkCut', witnesses: witnesses.map(([node]) => node), cutFrom };
@@ -131,6 +131,6 @@ function witnessed(
   peers: Examination['peers'],
   isBetter: (peer: Vitals, node: NodeId) => boolean,
 ): Diagnosis | undefined {
-  const witnesses = [...peers].filter(([node, peer]) => peer.isVoter && isBetter(peer, node)).map(([node]) => node);
+  const witnesses = [...peers].filter(([node, peer]) => !peer.lacksVote && isBetter(peer, node)).map(([node]) => node);
   return witnesses.length < MIN_WITNESSES ? undefined : { ailment, witnesses };
 }

@@ -113,7 +113,7 @@ export class Fitness implements NodeFitness {
     const needsWitnesses = machine.diskPeakMs < DISK_STALL_MS || leave.witnesses.length === 0;
     this.vitals = {
       clockMs: Math.round(nowMs),
-      isVoter,
+      lacksVote: !isVoter,
       // A slow disk must not pass for a good one because it has had nothing to write since.
       diskPeakMs: Math.max(machine.diskPeakMs, syncMs < DISK_STALL_MS ? 0 : syncMs),
       diskMeanMs: machine.diskMeanMs,
@@ -208,7 +208,7 @@ export class Fitness implements NodeFitness {
   get own(): Unfitness | undefined {
     const ailment = presentAilment(this.#leave);
     if (ailment === undefined) return undefined;
-    const well = [...this.#heard].filter(([node, { isVoter }]) => isVoter && !this.isSick(node));
+    const well = [...this.#heard].filter(([node, { lacksVote }]) => !lacksVote && !this.isSick(node));
     const isDispensable = ailment !== 'linkCut' && this.#leave.isWitnessed && well.length >= MIN_WITNESSES;
     return { ailment, cause: describeAilment(ailment, this.#leave.cutFrom), isDispensable };
   }

@@ -27,8 +27,8 @@ export interface LateBeats {
 export interface Vitals extends MachineVitals {
   /** The sender's monotonic clock. */
   readonly clockMs: number;
-  /** False if the sender has a vote in no group. It may have no disk then, and is no standard for others. */
-  readonly isVoter: boolean;
+  /** True if the sender has a vote in no group. It may have no disk then, and is no standard for others. */
+  readonly lacksVote: boolean;
   /** A write of the sender is overdue. Idle peers write something too, to show whether their disks are any better. */
   readonly wantsDiskProbe: boolean;
   readonly lateBeats: readonly LateBeats[];

@@ -144,7 +144,7 @@ export const NOTICES: readonly NodeFrame[] = [
     receiverCounter: 3,
     vitals: {
       clockMs: 2 ** 40,
-      isVoter: true,
+      lacksVote: true,
       diskPeakMs: 700,
       diskMeanMs: 80,
       diskKibPerSecond: 5000,

@@ -161,8 +161,9 @@ export class Socket {
     this.#isMoving = true;
     const [{ time }, reader] = [this.#network, this.peer.process];
     const readsFirst = reader !== undefined && (reader.wakesWithTimers || continuesRead);
-    const leftMs = readsFirst ? reader.frozenUntilMs - time.nowMs : -1;
-    if (leftMs >= Math.max(0, delayMs)) time.scheduleInPhase(reader!.frozenUntilMs, 'reads', this.#move);
+    const leftMs = reader === undefined ? -1 : reader.frozenUntilMs - time.nowMs;
+    // With a delay instead of the moment, a rounding error could put the read behind the deferred tasks.
+    if (leftMs >= Math.max(0, delayMs)) time.scheduleInPhase(reader!.frozenUntilMs, readsFirst ? 'reads' : 'any', this.#move);
     else time.schedule(delayMs, this.#move);
   }
 

@@ -4,12 +4,13 @@ import type { NodeId, Seq } from '../../../src/base/brand.ts';
 import { UnavailableError } from '../../../src/base/errors.ts';
 import { type GroupStatus, META_GROUP } from '../../../src/raft/index.ts';
 import { MemoryLoss } from '../../../src/raft/group/repair/memory-loss.ts';
+import { DiskWait } from '../../../src/storage/disk-wait.ts';
 import { GroupStorage } from '../../../src/storage/index.ts';
 import { encodeMessage, type SubmissionOutcome } from '../../../src/stream/index.ts';
 import { Stream } from '../../../src/stream/stream.ts';
 import { checkCauses } from '../causes/causes.ts';
 import { addStream, api, settledMembers } from '../clients/jetstream.ts';
-import { faulty, sound, withFaulty } from '../faulty.ts';
+import { faulty, sound, withAllFaulty, withFaulty } from '../faulty.ts';
 import { groupOf, type Replica } from '../inspector.ts';
 import { NO_FRAME_FAULTS } from '../machine/frame-faults.ts';
 import { contentOf, createStream, publishAll, restart, scenario, type ScenarioOptions } from '../scenario.ts';
@@ -114,7 +115,9 @@ scenario(
         append.call(this, batch, entries);
       },
     });
-    await withFaulty(counting, async () => {
+    // Otherwise the follower would accept the checkpoint only after the stall, and so after the append.
+    const openGate = faulty(DiskWait, { isClosed: false });
+    await withAllFaulty([counting, openGate], async () => {
       // Two messages keep the follower's disk busy. The third waits for them, and so will the chunks.
       cast.follower.volume.syncMs = 10_000;
       for (let count = 0; count < 3; count++) {

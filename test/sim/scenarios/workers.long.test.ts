@@ -182,10 +182,11 @@ scenario('a delivery that a broken link has lost is made again by the same leade
     stream_name: 'S',
     config: { durable_name: 'C', ack_policy: 'explicit', deliver_subject: 'to', max_deliver: 2, ack_wait: 3600e9 },
   });
-  const mends = [world.network.cut(leader.host, home.host), world.network.cut(home.host, leader.host)];
+  // If the third node still reached the worker's node, it would take over.
+  const mend = isolate(world, [home]);
   await store(stage, publisher);
   await world.sleep(70_000);
-  for (const mend of mends) mend();
+  mend();
   await world.within(10_000, 'the job arrives', () => got.length > 0);
   assert.deepEqual([attemptsOf(got), await leaderOf(stage)], [[[1, 1]], leader]);
 });
