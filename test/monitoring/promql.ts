@@ -228,7 +228,10 @@ function callFunction({ name, args }: Extract<Expression, { kind: 'call' }>, sna
   const [range] = args;
   if (name.endsWith('_over_time') && range?.kind === 'selector') {
     const points = snapshots.flatMap((snapshot) => select(range, snapshot));
-    return aggregate({ name: name.replace('_over_time', ''), by: points.flatMap(({ labels }) => Object.keys(labels)) }, points);
+    return aggregate(
+      { name: name.replace('_over_time', ''), by: points.flatMap(({ labels }) => Object.keys(labels)) },
+      points,
+    );
   }
   if ((name !== 'rate' && name !== 'increase') || range?.kind !== 'selector')
     throw new Error(`${name} is not evaluated`);

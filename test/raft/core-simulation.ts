@@ -374,7 +374,7 @@ export class CoreSimulation {
     if (random.chance(0.2)) this.#read(member, now);
     if (random.chance(0.01)) {
       const to = random.chance(0.5) ? random.pick([...this.#members.keys()]) : undefined;
-      node.step(random.chance(0.2) ? { kind: 'resign' } : { kind: 'transferLeadership', to }, now);
+      node.step(random.chance(0.2) ? { kind: 'resign', to } : { kind: 'transferLeadership', to }, now);
     }
     if (random.chance(this.#faults.change)) this.#changeMembership(member);
     const any = random.pick(this.#running);

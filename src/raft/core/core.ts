@@ -160,7 +160,7 @@ export class RaftCore {
         this.#asLeader()?.transfer(input.to, effects);
         return;
       case 'resign':
-        this.#resign(effects);
+        this.#resign(effects, input.to);
         return;
       case 'snapshotSent':
         this.#asLeader()?.replicator.snapshotSent(input.to, input.index, input.success, effects);
@@ -397,11 +397,11 @@ export class RaftCore {
     leader.start(this.#firstRecord?.(), effects);
   }
 
-  #resign(effects: Effects): void {
+  #resign(effects: Effects, to?: NodeId): void {
     const leader = this.#asLeader();
     // No other member can be elected before an appointed leader has its majority.
     if (leader === undefined || leader.awaitsMajority) return;
-    if (this.#member.termIsDurable) leader.abdicate(effects);
+    if (this.#member.termIsDurable) leader.abdicate(effects, to);
     this.#becomeFollower(undefined, effects);
   }
 

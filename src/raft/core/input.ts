@@ -51,8 +51,8 @@ export type RaftInput =
   | { readonly kind: 'changeMembership'; readonly change: MembershipChange }
   /** `to` undefined: the voter with the longest log. */
   | { readonly kind: 'transferLeadership'; readonly to: NodeId | undefined }
-  /** The leader steps down at once, and asks the voter with the longest log to campaign. It writes nothing. */
-  | { readonly kind: 'resign' }
+  /** The leader steps down at once, and asks a voter to campaign, if possible `to`. It writes nothing. */
+  | { readonly kind: 'resign'; readonly to?: NodeId | undefined }
   /** Leader: the checkpoint transfer that a `snapshots` effect asked for has ended. */
   | { readonly kind: 'snapshotSent'; readonly to: NodeId; readonly index: LogIndex; readonly success: boolean }
   /**

@@ -413,10 +413,11 @@ export class Leader {
 
   /**
    * A leader that steps down asks the voter with the longest log to campaign, so that the group doesn't wait for an
-   * election timeout.
+   * election timeout. `preferred` counts as that voter if all entries are on their way to it, ahead of this request.
    */
-  abdicate(effects: Effects): void {
-    const to = this.#mostAdvancedVoter();
+  abdicate(effects: Effects, preferred?: NodeId): void {
+    const nextIndex = preferred === undefined ? 0 : (this.#counted(preferred)?.nextIndex ?? 0);
+    const to = nextIndex > this.#member.log.lastIndex ? preferred : this.#mostAdvancedVoter();
     if (to !== undefined) this.#sendTimeoutNow(to, effects);
   }
 

@@ -56,6 +56,8 @@ interface Peer {
   vitals: Vitals;
   /** When the vitals arrived, on the `listenedMs` clock. */
   atMs: number;
+  /** True if it has fallen ill while this node had a cut link, and has not recovered. It may not bear this node's load. */
+  hasFailedAsBridge?: boolean;
 }
 
 export class Fitness implements NodeFitness {
@@ -176,6 +178,9 @@ export class Fitness implements NodeFitness {
     const atMs = this.#options.listenedMs();
     let peer = this.#peers.get(node);
     if (peer === undefined) this.#peers.set(node, (peer = { link: new LinkMeter(), vitals, atMs }));
+    const fallsIll = presentAilment(peer.vitals) === undefined && MAY_FOLLOW_THE_LOAD.includes(presentAilment(vitals));
+    if (vitals.ailment === undefined) peer.hasFailedAsBridge = false;
+    else if (fallsIll && presentAilment(this.#leave) === 'linkCut') peer.hasFailedAsBridge = true;
     peer.vitals = vitals;
     peer.atMs = atMs;
     peer.link.beat(atMs - vitals.clockMs, (presentAilment(vitals) ?? presentAilment(this.#leave)) !== undefined);
@@ -267,11 +272,16 @@ export class Fitness implements NodeFitness {
     const own = this.gradeOf(this.#options.node, storage);
     const spared = able.filter((node) => witnesses.includes(node));
     if (ailment === 'linkCut') {
-      return spared.filter((node) => this.gradeOf(node, storage) <= own && this.#reachesMore(node, voters));
+      const bridges = spared.filter((node) => this.#peers.get(node)?.hasFailedAsBridge !== true);
+      return bridges.filter((node) => this.gradeOf(node, storage) <= own && this.#reachesMore(node, voters));
     }
     // If commits need this node anyway, they are no faster under another leader.
-    if (!isMajority(voters, (node) => spared.includes(node) && this.gradeOf(node) < own)) return [];
-    return spared.filter((node) => this.gradeOf(node, storage) < own && !this.#hadTheSame(node, ailment));
+    const helps = (voter: NodeId, successor: NodeId): boolean =>
+      spared.includes(voter) &&
+      this.gradeOf(voter) < own &&
+      this.#verdictOf(successor)?.cutFrom.includes(voter) !== true;
+    const independent = spared.filter((node) => isMajority(voters, (voter) => helps(voter, node)));
+    return independent.filter((node) => this.gradeOf(node, storage) < own && !this.#hadTheSame(node, ailment));
   }
 
   /** True if `node` reaches more of the voters than this node does, or as many and more of the other nodes. */

@@ -83,7 +83,7 @@ export class Evacuation {
       // A transfer waits for all commits, which a sick leader may never get. The others then elect as if it had died.
       const mayResign = this.#fitness.reasonToLeave !== 'linkCut' && this.#successorsIn(group).length > 0;
       // Lossy links hide the successors now and then, most likely just when they have made the transfer fail.
-      if (mayResign || (isLossy && group.takesInputs)) group.step({ kind: 'resign' });
+      if (mayResign || (isLossy && group.takesInputs)) group.step({ kind: 'resign', to });
     } catch {
       // The group has failed, and the host has reported that.
     } finally {

@@ -163,7 +163,8 @@ export class Socket {
     const readsFirst = reader !== undefined && (reader.wakesWithTimers || continuesRead);
     const leftMs = reader === undefined ? -1 : reader.frozenUntilMs - time.nowMs;
     // With a delay instead of the moment, a rounding error could put the read behind the deferred tasks.
-    if (leftMs >= Math.max(0, delayMs)) time.scheduleInPhase(reader!.frozenUntilMs, readsFirst ? 'reads' : 'any', this.#move);
+    if (leftMs >= Math.max(0, delayMs))
+      time.scheduleInPhase(reader!.frozenUntilMs, readsFirst ? 'reads' : 'any', this.#move);
     else time.schedule(delayMs, this.#move);
   }
 

@@ -362,3 +362,35 @@ scenario(
     assert.deepEqual(causes, []);
   },
 );
+
+scenario(
+  'a leader with a cut link does not hand over again to a node that has fallen ill as its successor',
+  { ...THREE, ...SECOND_TIER, nodes: 5 },
+  async (stage) => {
+    const { world } = stage;
+    const { leader, door, third } = await startLoad(stage, 5, 100);
+    const remote = world.nodes.find((node) => ![leader, door, third].includes(node))!;
+    for (const node of world.nodes) if (node !== remote && node !== third) cutLink(stage, remote, node);
+    await stage.eventually(`${third.name} leads`, () => leadership(stage).leader === third.name);
+    const cure = throttleProcessor(stage, third);
+    await world.sleep(4000);
+    const after = leadership(stage);
+    assert.notEqual(after.leader, third.name);
+    cure();
+    await world.sleep(8000);
+    assert.deepEqual(leadership(stage), after);
+  },
+);
+
+scenario(
+  'with one link cut, the only node that reaches both ends keeps leading, although its disk limps',
+  THREE,
+  async (stage) => {
+    const { leader, door, third } = await startLoad(stage, 3, 100);
+    cutLink(stage, door, third);
+    await stage.world.sleep(2000);
+    slowDisk(stage, leader);
+    await stage.world.sleep(6000);
+    assert.deepEqual(leadership(stage), { leader: leader.name, term: 1 });
+  },
+);
