@@ -38,6 +38,16 @@ const lateBeatsOf = (...nodes: NodeId[]) => ({ lateBeats: nodes.map((node) => ({
 
 const CASES: Record<string, readonly [own: Partial<MachineReadings>, peers: Partial<Vitals>, Ailment | undefined]> = {
   'its disk alone is slow': [SLOW_DISK, {}, 'diskSlow'],
+  'one write takes long, where all disks limp': [
+    { ...SLOW_DISK, diskWaitMs: 1500 },
+    { diskPeakMs: 290, diskMeanMs: 140 },
+    undefined,
+  ],
+  'its disk stalls for long, where all disks limp': [
+    { diskWaitMs: 6000 },
+    { diskPeakMs: 290, diskMeanMs: 140 },
+    'diskStalled',
+  ],
   'its disk is slow under the load that its peers carry too': [
     { ...SLOW_DISK, diskKibPerSecond: 9000 },
     { diskKibPerSecond: 9000 },

@@ -14,6 +14,8 @@ export const MIN_WITNESSES = 2;
 const FAR_LESS = 1 / 4;
 /** For the mean wait, which is also lower on a disk that is just as slow but has less to write. */
 const FAR_LESS_ON_AVERAGE = 1 / 8;
+/** Now and then a write takes a dozen requests in a row. If all disks are slow, that is no stall. */
+const MEAN_TO_STALL = 1 / 32;
 const SLOW_DISK_SHARE = 0.6;
 /** A disk is busy if it moves at least this much, and twice as much as the one with which it is compared. */
 const BUSY_DISK_KIB_PER_SECOND = 4096;
@@ -61,7 +63,10 @@ export function diagnose(examination: Examination): Diagnosis | undefined {
 function stalledDisk({ machine, peers }: Examination): Diagnosis | undefined {
   const { diskWaitMs } = machine;
   if (diskWaitMs < DISK_STALL_MS) return undefined;
-  const isBetter = (peer: Vitals): boolean => peer.diskPeakMs <= diskWaitMs * FAR_LESS && !isDiskBusier(machine, peer);
+  const isBetter = (peer: Vitals): boolean =>
+    peer.diskPeakMs <= diskWaitMs * FAR_LESS &&
+    peer.diskMeanMs <= diskWaitMs * MEAN_TO_STALL &&
+    !isDiskBusier(machine, peer);
   // An operator must hear of a long stall even if no other node can help.
   const shared = diskWaitMs < SHARED_STALL_MS ? undefined : ({ ailment: 'diskStalled', witnesses: [] } as const);
   return witnessed('diskStalled', peers, isBetter) ?? shared;
