@@ -32,6 +32,7 @@ export class JetStreamService {
     const route = new LeaderRoute(cluster, runtime, {
       memoryLimitBytes: options.memoryBudget.limitBytes,
       isLate: (node) => cluster.host.fitness.isLate(node),
+      isSick: (node) => cluster.host.fitness.isSick(node),
       awaited: (group) => {
         awaited.announce(group);
       },

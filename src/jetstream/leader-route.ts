@@ -75,6 +75,8 @@ export type RoutedCluster = Pick<ClusterNode, 'node' | 'leaders' | 'isResponsive
 export class LeaderRoute {
   /** See `NodeFitness.isLate`. */
   readonly isLate: (node: NodeId) => boolean;
+  /** See `NodeFitness.isSick`. */
+  readonly isSick: (node: NodeId) => boolean;
   readonly #cluster: RoutedCluster;
   readonly #runtime: Runtime;
   readonly #awaited: ((group: GroupId) => void) | undefined;
@@ -95,15 +97,18 @@ export class LeaderRoute {
     {
       awaited,
       isLate = () => false,
+      isSick = () => false,
       memoryLimitBytes = Infinity,
     }: {
       readonly awaited?: (group: GroupId) => void;
       readonly isLate?: LeaderRoute['isLate'];
+      readonly isSick?: LeaderRoute['isSick'];
       readonly memoryLimitBytes?: number;
     } = {},
   ) {
     this.#awaited = awaited;
     this.isLate = isLate;
+    this.isSick = isSick;
     this.#maxWaitingBytes = Math.min(MAX_WAITING_BYTES, memoryLimitBytes * MAX_WAITING_SHARE_OF_MEMORY);
     this.#cluster = cluster;
     this.#runtime = runtime;
@@ -309,9 +314,11 @@ export class Lane {
       return false;
     }
     if (!isResponsive) return true;
+    const nowMs = this.#route.nowMs();
+    // A sick node may never answer, so its time runs even before another task waits.
+    if (this.#route.isSick(node)) this.#replacedAtMs ??= nowMs;
     // After a handover, the former leader's answer is worth waiting for, unless that holds up other work.
     if (this.isEmpty && !this.#underWay[0]!.mayRepeat) return false;
-    const nowMs = this.#route.nowMs();
     const isHurried = this.#route.isLate(node) && this.#underWay.every((task) => task.mayRepeat);
     return nowMs - (this.#replacedAtMs ??= nowMs) >= (isHurried ? SICK_NODE_ANSWER_MS : REPLACED_TIMEOUT_MS);
   }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { NodeId } from '../../../src/base/brand.ts';
 import { ELECTION_TIMEOUT_MS } from '../../../src/base/time-limits.ts';
 import { Host } from '../../../src/raft/host/host.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { Device } from '../clients/device.ts';
 import { addStream, api, settledMembers } from '../clients/jetstream.ts';
@@ -91,6 +92,21 @@ scenario('a publish soon follows a leadership away from a node that does not hea
   await stage.eventually('the leader hands over', () => stage.inspector.replicaOn('S', door).handle.status.term > 1);
   assert.match((await promptly(stage, publishing))!.payload, /"seq": ?1/);
 });
+
+scenario(
+  'a publish does not wait behind one that a deaf former leader missed',
+  { ...THREE, ...THIRD_TIER },
+  async (stage) => {
+    await stage.addStream('S', {});
+    const [leader, door] = (await membersOf(stage, 'S')) as [ServerNode, ServerNode];
+    const client = clientOn(stage, door.name);
+    await client.request('S', 'first');
+    const deafening = deafen(stage, leader);
+    client.publish('S', 'has no id, and so is not repeated');
+    await deafening;
+    assert.match((await promptly(stage, client.request('S', 'second')))!.payload, /"seq": ?2/);
+  },
+);
 
 scenario('a leader that loses packets resigns if its handover reaches no successor', THREE, async (stage) => {
   const { world, inspector } = stage;
