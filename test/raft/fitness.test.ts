@@ -88,7 +88,7 @@ test('each relapse doubles the time until a node is fit, and a long time without
   let nowMs = 0;
   const secondsToRecover = (): number => {
     const sickAtMs = nowMs;
-    leave.note({ ailment: 'diskStalled', witnesses: [N2, N3] }, nowMs);
+    leave.note({ ailment: 'diskStalled', betterPeers: [N2, N3] }, nowMs);
     while (leave.ailment !== undefined) leave.note(undefined, (nowMs += 1000));
     return (nowMs - sickAtMs) / 1000;
   };

@@ -1,6 +1,6 @@
 /**
  * Decides whether this node is sick, from its own measurements and those of its peers. A symptom alone proves nothing:
- * all nodes may share it, or the node may only be busy. It counts if *witnesses* show that they are far better off.
+ * all nodes may share it, or the node may only be busy. It counts if there are *better peers*, which have far less of it.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { DISK_STALL_MS } from '../../storage/index.ts';
@@ -9,8 +9,8 @@ import type { MachineReadings } from './machine-meter.ts';
 import type { Ailment, LateBeats, Vitals } from './vitals.ts';
 
 /** No group can do without this node unless two others are well. */
-export const MIN_WITNESSES = 2;
-/** A witness has at most this part of a symptom. */
+export const MIN_BETTER_PEERS = 2;
+/** A better peer has at most this part of a symptom. */
 const FAR_LESS = 1 / 4;
 /** For the mean wait, which is also lower on a disk that is just as slow but has less to write. */
 const FAR_LESS_ON_AVERAGE = 1 / 8;
@@ -29,7 +29,7 @@ const STARVED_TICK_SHARE = 0.5;
 const STARVED_TIME_SHARE = 0.35;
 /** So many late beats for each peer show bad links. */
 const LATE_BEATS_PER_PEER = 2;
-/** If all links lose a few packets, each has good moments by chance. So the past of a witness's link counts too. */
+/** If all links lose a few packets, each has good moments by chance. So the past of a better peer's link counts too. */
 const EARLIER_WEIGHT = 1 / 4;
 
 export interface Examination {
@@ -44,7 +44,7 @@ export interface Examination {
 export interface Diagnosis {
   readonly ailment: Ailment;
   /** The peers that don't have the ailment. Empty for a stalled disk if no majority is better off. */
-  readonly witnesses: readonly NodeId[];
+  readonly betterPeers: readonly NodeId[];
   /** See `Vitals.cutFrom`. */
   readonly cutFrom?: readonly NodeId[];
 }
@@ -68,14 +68,14 @@ function stalledDisk({ machine, peers }: Examination): Diagnosis | undefined {
     peer.diskMeanMs <= diskWaitMs * MEAN_TO_STALL &&
     !isDiskBusier(machine, peer);
   // An operator must hear of a long stall even if no other node can help.
-  const shared = diskWaitMs < SHARED_STALL_MS ? undefined : ({ ailment: 'diskStalled', witnesses: [] } as const);
-  return witnessed('diskStalled', peers, isBetter) ?? shared;
+  const shared = diskWaitMs < SHARED_STALL_MS ? undefined : ({ ailment: 'diskStalled', betterPeers: [] } as const);
+  return unlessShared('diskStalled', peers, isBetter) ?? shared;
 }
 
 function slowDisk({ machine, peers }: Examination): Diagnosis | undefined {
   if (machine.slowDiskShare < SLOW_DISK_SHARE || machine.processorShare >= BUSY_PROCESSOR_SHARE) return undefined;
   const limitMs = machine.diskMeanMs * FAR_LESS_ON_AVERAGE;
-  return witnessed('diskSlow', peers, (peer) => peer.diskMeanMs <= limitMs && !isDiskBusier(machine, peer));
+  return unlessShared('diskSlow', peers, (peer) => peer.diskMeanMs <= limitMs && !isDiskBusier(machine, peer));
 }
 
 function isDiskBusier({ diskKibPerSecond }: MachineReadings, peer: Vitals): boolean {
@@ -86,7 +86,7 @@ function starvation({ machine, peers }: Examination): Diagnosis | undefined {
   const { tickDelayMs, processorShare } = machine;
   if (machine.lateTimeShare < STARVED_TIME_SHARE || processorShare >= STARVED_PROCESSOR_SHARE) return undefined;
   if (machine.lateTickShare < STARVED_TICK_SHARE) return undefined;
-  return witnessed('starved', peers, (peer) => peer.tickDelayMs <= tickDelayMs * FAR_LESS);
+  return unlessShared('starved', peers, (peer) => peer.tickDelayMs <= tickDelayMs * FAR_LESS);
 }
 
 /** A late beat shows a bad link, but not the end that is to blame. That is the node which such links have in common. */
@@ -104,7 +104,7 @@ function lateLinks({ self, machine, lateBeats, peers }: Examination): Diagnosis 
     total += unexplained;
     if (unexplained > 0) affected++;
   }
-  if (total < LATE_BEATS_PER_PEER * peers.size || affected < MIN_WITNESSES || affected <= peers.size / 2)
+  if (total < LATE_BEATS_PER_PEER * peers.size || affected < MIN_BETTER_PEERS || affected <= peers.size / 2)
     return undefined;
   const limit = (total / affected) * FAR_LESS;
   const hasGoodLink = (peer: Vitals, node: NodeId): boolean =>
@@ -112,7 +112,7 @@ function lateLinks({ self, machine, lateBeats, peers }: Examination): Diagnosis 
       if (far === node || peer.unheard.includes(far) || farPeer.unheard.includes(node)) return false;
       return countOf(peer.lateBeats, far, EARLIER_WEIGHT) + countOf(farPeer.lateBeats, node, EARLIER_WEIGHT) <= limit;
     });
-  return witnessed('linksLate', peers, hasGoodLink);
+  return unlessShared('linksLate', peers, hasGoodLink);
 }
 
 function countOf(lateBeats: readonly LateBeats[], from: NodeId, earlierWeight = 0): number {
@@ -120,22 +120,26 @@ function countOf(lateBeats: readonly LateBeats[], from: NodeId, earlierWeight = 
   return 0;
 }
 
-/** One witness is enough: the cut node still counts towards that one's majority. A node that no peer reaches is down. */
+/** One better peer is enough: the cut node still counts towards that one's majority. A node that no peer reaches is down. */
 function cutLink({ self, unheard, peers }: Examination): Diagnosis | undefined {
   let missed = unheard;
   for (const [node, peer] of peers) if (peer.unheard.includes(self)) missed = [...missed, node];
   if (missed.length === 0) return undefined;
   const linked = [...peers].filter(([node, { lacksVote }]) => !lacksVote && !missed.includes(node));
   const cutFrom = missed.filter((node) => linked.some(([, { reached }]) => reached.includes(node)));
-  const witnesses = linked.filter(([, { reached }]) => cutFrom.some((node) => reached.includes(node)));
-  return cutFrom.length === 0 ? undefined : { ailment: 'linkCut', witnesses: witnesses.map(([node]) => node), cutFrom };
+  const betterPeers = linked.filter(([, { reached }]) => cutFrom.some((node) => reached.includes(node)));
+  return cutFrom.length === 0
+    ? undefined
+    : { ailment: 'linkCut', betterPeers: betterPeers.map(([node]) => node), cutFrom };
 }
 
-function witnessed(
+function unlessShared(
   ailment: Ailment,
   peers: Examination['peers'],
   isBetter: (peer: Vitals, node: NodeId) => boolean,
 ): Diagnosis | undefined {
-  const witnesses = [...peers].filter(([node, peer]) => !peer.lacksVote && isBetter(peer, node)).map(([node]) => node);
-  return witnesses.length < MIN_WITNESSES ? undefined : { ailment, witnesses };
+  const betterPeers = [...peers]
+    .filter(([node, peer]) => !peer.lacksVote && isBetter(peer, node))
+    .map(([node]) => node);
+  return betterPeers.length < MIN_BETTER_PEERS ? undefined : { ailment, betterPeers };
 }

@@ -14,7 +14,7 @@ import { DISK_STALL_MS } from '../../storage/index.ts';
 import { DISK_PROBE_AFTER_MS, FIRST_RECOVERY_MS } from '../time-limits.ts';
 import { TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
 import type { NodeFitness, RoomCheck, StorageKind, Unfitness } from '../types.ts';
-import { diagnose, type Diagnosis, MIN_WITNESSES } from './diagnosis.ts';
+import { diagnose, type Diagnosis, MIN_BETTER_PEERS } from './diagnosis.ts';
 import { LinkMeter } from './link-meter.ts';
 import { MachineMeter } from './machine-meter.ts';
 import { describeAilment, SickLeave } from './sick-leave.ts';
@@ -67,7 +67,7 @@ export class Fitness implements NodeFitness {
   readonly #options: FitnessOptions;
   readonly #machine: MachineMeter;
   readonly #leave: SickLeave;
-  /** Nodes of version 0.6 send no vitals. They count as fit, but are no witnesses. */
+  /** Nodes of version 0.6 send no vitals. They count as fit, but are no better peers. */
   readonly #peers = new Map<NodeId, Peer>();
   /** The vitals of the peers that were alive at the latest beat. */
   readonly #heard = new Map<NodeId, Vitals>();
@@ -112,7 +112,7 @@ export class Fitness implements NodeFitness {
     const diagnosis = diagnose({ self, machine, lateBeats, unheard, peers: this.#heard });
     leave.note(diagnosis && this.#unlessCausedByLoad(diagnosis, nowMs), nowMs);
     const syncMs = Math.round(this.#options.latestSyncMs());
-    const needsWitnesses = machine.diskPeakMs < DISK_STALL_MS || leave.witnesses.length === 0;
+    const lacksBetterPeers = machine.diskPeakMs < DISK_STALL_MS || leave.betterPeers.length === 0;
     this.vitals = {
       clockMs: Math.round(nowMs),
       lacksVote: !isVoter,
@@ -122,7 +122,7 @@ export class Fitness implements NodeFitness {
       diskKibPerSecond: machine.diskKibPerSecond,
       tickDelayMs: machine.tickDelayMs,
       // If a probe asked for probes, nodes with slow disks would keep each other writing.
-      wantsDiskProbe: !this.#isProbing && machine.diskWaitMs >= DISK_PROBE_AFTER_MS && needsWitnesses,
+      wantsDiskProbe: !this.#isProbing && machine.diskWaitMs >= DISK_PROBE_AFTER_MS && lacksBetterPeers,
       lateBeats,
       unheard,
       reached: isAnyMissed ? nodes.filter((node) => this.#reachesFlawlessly(node)) : [],
@@ -133,14 +133,14 @@ export class Fitness implements NodeFitness {
   }
 
   /**
-   * A symptom that all witnesses have just had, too, has come with their leaderships. It is excused for as long as it
+   * A symptom that all better peers have just had, too, has come with their leaderships. It is excused for as long as it
    * lasts, because they would have it again.
    */
   #unlessCausedByLoad(diagnosis: Diagnosis, nowMs: number): Diagnosis | undefined {
-    const { ailment, witnesses } = diagnosis;
+    const { ailment, betterPeers } = diagnosis;
     if (presentAilment(this.#leave) === ailment) return diagnosis;
     const continues = this.#excused?.ailment === ailment && nowMs - this.#excused.atMs < FIRST_RECOVERY_MS;
-    const isShared = witnesses.length > 0 && witnesses.every((node) => this.#hadTheSame(node, ailment));
+    const isShared = betterPeers.length > 0 && betterPeers.every((node) => this.#hadTheSame(node, ailment));
     if (!continues && !isShared) return diagnosis;
     this.#excused = { ailment, atMs: nowMs };
     return undefined;
@@ -214,7 +214,7 @@ export class Fitness implements NodeFitness {
     const ailment = presentAilment(this.#leave);
     if (ailment === undefined) return undefined;
     const well = [...this.#heard].filter(([node, { lacksVote }]) => !lacksVote && !this.isSick(node));
-    const isDispensable = ailment !== 'linkCut' && this.#leave.isWitnessed && well.length >= MIN_WITNESSES;
+    const isDispensable = ailment !== 'linkCut' && this.#leave.isWorseOff && well.length >= MIN_BETTER_PEERS;
     return { ailment, cause: describeAilment(ailment, this.#leave.cutFrom), isDispensable };
   }
 
@@ -259,7 +259,7 @@ export class Fitness implements NodeFitness {
 
   /** This node's ailment, while it shows the symptom and peers don't. */
   get reasonToLeave(): Ailment | undefined {
-    return this.#leave.witnesses.length === 0 ? undefined : this.#leave.ailment;
+    return this.#leave.betterPeers.length === 0 ? undefined : this.#leave.ailment;
   }
 
   /**
@@ -267,10 +267,10 @@ export class Fitness implements NodeFitness {
    * replicas count towards a quorum.
    */
   betterLeaders(group: { voters: readonly NodeId[]; able: readonly NodeId[]; storage: StorageKind }): NodeId[] {
-    const { ailment, witnesses } = this.#leave;
+    const { ailment, betterPeers } = this.#leave;
     const { voters, able, storage } = group;
     const own = this.gradeOf(this.#options.node, storage);
-    const spared = able.filter((node) => witnesses.includes(node));
+    const spared = able.filter((node) => betterPeers.includes(node));
     if (ailment === 'linkCut') {
       const bridges = spared.filter((node) => this.#peers.get(node)?.hasFailedAsBridge !== true);
       return bridges.filter((node) => this.gradeOf(node, storage) <= own && this.#reachesMore(node, voters));

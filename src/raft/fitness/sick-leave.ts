@@ -29,10 +29,10 @@ export class SickLeave implements Verdict {
   ailment: Ailment | undefined;
   isRecovering = false;
   cutFrom = NO_NODES;
-  /** The witnesses at the latest beat. Empty as soon as the symptom has gone, although the node is still unfit. */
-  witnesses = NO_NODES;
-  /** True if the latest symptom had witnesses. */
-  isWitnessed = false;
+  /** The better peers at the latest beat. Empty as soon as the symptom has gone, although the node is still unfit. */
+  betterPeers = NO_NODES;
+  /** True if the latest symptom had better peers. */
+  isWorseOff = false;
   readonly #logger: Logger;
   #unfitSinceMs: number | undefined;
   #symptomAtMs = -Infinity;
@@ -59,7 +59,7 @@ export class SickLeave implements Verdict {
     this.#symptomAtMs = nowMs;
   }
 
-  #noteSick({ ailment, witnesses, cutFrom = NO_NODES }: Diagnosis, nowMs: number): void {
+  #noteSick({ ailment, betterPeers, cutFrom = NO_NODES }: Diagnosis, nowMs: number): void {
     if (this.#unfitSinceMs === undefined) {
       const isRelapse = nowMs - this.#symptomAtMs < LONGEST_RECOVERY_MS + this.#recoveryMs;
       this.#recoveryMs = isRelapse ? Math.min(2 * this.#recoveryMs, LONGEST_RECOVERY_MS) : FIRST_RECOVERY_MS;
@@ -70,13 +70,13 @@ export class SickLeave implements Verdict {
     this.ailment = ailment;
     this.isRecovering = false;
     this.cutFrom = cutFrom;
-    this.witnesses = witnesses;
-    this.isWitnessed = witnesses.length > 0;
+    this.betterPeers = betterPeers;
+    this.isWorseOff = betterPeers.length > 0;
     this.#symptomAtMs = nowMs;
   }
 
   #noteWell(nowMs: number): void {
-    this.witnesses = NO_NODES;
+    this.betterPeers = NO_NODES;
     const wellMs = nowMs - this.#symptomAtMs;
     if (this.#unfitSinceMs !== undefined && wellMs >= SYMPTOM_FREE_MS) {
       const seconds = Math.round((nowMs - this.#unfitSinceMs) / SECOND_MS);
