@@ -1,6 +1,6 @@
 /**
  * Decides whether this node is sick, from its own measurements and those of its peers. A symptom alone proves nothing:
- * all nodes may share it, or the node may only be busy. It counts if there are *better peers*, which have far less of it.
+ * all nodes may share it, or the node may only be busy. It counts if *better peers* have far less of it.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { DISK_STALL_MS } from '../../storage/index.ts';
@@ -120,7 +120,7 @@ function countOf(lateBeats: readonly LateBeats[], from: NodeId, earlierWeight = 
   return 0;
 }
 
-/** One better peer is enough: the cut node still counts towards that one's majority. A node that no peer reaches is down. */
+/** One better peer is enough, since this node counts towards its majority. A node that no peer reaches is down. */
 function cutLink({ self, unheard, peers }: Examination): Diagnosis | undefined {
   let missed = unheard;
   for (const [node, peer] of peers) if (peer.unheard.includes(self)) missed = [...missed, node];
