@@ -71,6 +71,8 @@ export const LATE_TICK_MS = 30;
 /** A node judges its present lateness over the short time, and compares itself with its peers over the long one. */
 export const SHORT_LATENESS_MS = 1_000;
 export const LONG_LATENESS_MS = 10_000;
+/** A starved node's ticks were at least this late together. Nodes that share a quota have all felt it by then. */
+export const STARVED_MS = 800;
 /** A beat counts as late if the network has held it up this long. A packet that TCP sends again often takes longer. */
 export const LATE_BEAT_MS = 60;
 /** Period over which a node measures its use of the processor and the disk. */

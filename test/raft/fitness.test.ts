@@ -67,11 +67,18 @@ for (const [title, [own, peer, ailment]] of Object.entries(CASES)) {
   test(`a node is ${ailment === undefined ? 'fit' : 'unfit'} if ${title}`, () => {
     const peers = new Map([N2, N3].map((node) => [node, { ...WELL_PEER, ...peer }]));
     assert.equal(
-      diagnose({ self: N1, machine: { ...WELL, ...own }, lateBeats: [], unheard: [], peers })?.ailment,
+      diagnose({ self: N1, machine: { ...WELL, ...own }, lateBeats: [], unheard: [], peers, overdueMs: () => 0 })
+        ?.ailment,
       ailment,
     );
   });
 }
+
+test('a late node is fit if the vitals in which its peers look punctual are overdue', () => {
+  const peers = new Map([N2, N3].map((node) => [node, WELL_PEER]));
+  const machine = { ...WELL, ...LATE };
+  assert.equal(diagnose({ self: N1, machine, lateBeats: [], unheard: [], peers, overdueMs: () => 900 }), undefined);
+});
 
 test('a drifting clock makes no beat late, one hold-up makes one late, and a growing queue most of them', () => {
   const count = (transitMs: (beat: number) => number): number => {

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { DISK_STALL_MS } from '../../storage/index.ts';
-import { SHARED_STALL_MS } from '../time-limits.ts';
+import { SHARED_STALL_MS, STARVED_MS } from '../time-limits.ts';
 import type { MachineReadings } from './machine-meter.ts';
 import type { Ailment, LateBeats, Vitals } from './vitals.ts';
 
@@ -12,7 +12,7 @@ import type { Ailment, LateBeats, Vitals } from './vitals.ts';
 export const MIN_BETTER_PEERS = 2;
 /** A better peer has at most this part of a symptom. */
 const FAR_LESS = 1 / 4;
-/** For the mean wait, which is also lower on a disk that is just as slow but has less to write. */
+/** For sums and means, which are also lower on a machine that is just as slow but has less to do. */
 const FAR_LESS_ON_AVERAGE = 1 / 8;
 /** Now and then a write takes a dozen requests in a row. If all disks are slow, that is no stall. */
 const MEAN_TO_STALL = 1 / 32;
@@ -39,6 +39,8 @@ export interface Examination {
   readonly unheard: readonly NodeId[];
   /** The latest vitals of the peers that this node hears. */
   readonly peers: ReadonlyMap<NodeId, Vitals>;
+  /** For how long a peer's next vitals have been overdue. */
+  readonly overdueMs: (node: NodeId) => number;
 }
 
 export interface Diagnosis {
@@ -82,11 +84,14 @@ function isDiskBusier({ diskKibPerSecond }: MachineReadings, peer: Vitals): bool
   return diskKibPerSecond >= Math.max(BUSY_DISK_KIB_PER_SECOND, 2 * peer.diskKibPerSecond);
 }
 
-function starvation({ machine, peers }: Examination): Diagnosis | undefined {
+function starvation({ machine, peers, overdueMs }: Examination): Diagnosis | undefined {
   const { tickDelayMs, processorShare } = machine;
   if (machine.lateTimeShare < STARVED_TIME_SHARE || processorShare >= STARVED_PROCESSOR_SHARE) return undefined;
-  if (machine.lateTickShare < STARVED_TICK_SHARE) return undefined;
-  return unlessShared('starved', peers, (peer) => peer.tickDelayMs <= tickDelayMs * FAR_LESS);
+  if (machine.lateTickShare < STARVED_TICK_SHARE || tickDelayMs < STARVED_MS) return undefined;
+  // A peer that has just begun to starve too is late with the vitals that would show it.
+  const isBetter = (peer: Vitals, node: NodeId): boolean =>
+    peer.tickDelayMs <= tickDelayMs * FAR_LESS_ON_AVERAGE && overdueMs(node) <= tickDelayMs * FAR_LESS;
+  return unlessShared('starved', peers, isBetter);
 }
 
 /** A late beat shows a bad link, but not the end that is to blame. That is the node which such links have in common. */

@@ -56,6 +56,8 @@ interface Peer {
   vitals: Vitals;
   /** When the vitals arrived, on the `listenedMs` clock. */
   atMs: number;
+  /** When the next ones are due, on the monotonic clock. */
+  dueMs: number;
   /** True if it has fallen ill while this node had a cut link, and has not recovered. It may not bear this node's load. */
   hasFailedAsBridge?: boolean;
 }
@@ -109,7 +111,8 @@ export class Fitness implements NodeFitness {
       if (count + earlier > 0) lateBeats.push({ node, count, earlier });
     }
     this.#findUnsteady(nodes);
-    const diagnosis = diagnose({ self, machine, lateBeats, unheard, peers: this.#heard });
+    const overdueMs = (node: NodeId): number => nowMs - this.#peers.get(node)!.dueMs;
+    const diagnosis = diagnose({ self, machine, lateBeats, unheard, peers: this.#heard, overdueMs });
     leave.note(diagnosis && this.#unlessCausedByLoad(diagnosis, nowMs), nowMs);
     const syncMs = Math.round(this.#options.latestSyncMs());
     const lacksBetterPeers = machine.diskPeakMs < DISK_STALL_MS || leave.betterPeers.length === 0;
@@ -177,12 +180,13 @@ export class Fitness implements NodeFitness {
   received(node: NodeId, vitals: Vitals): void {
     const atMs = this.#options.listenedMs();
     let peer = this.#peers.get(node);
-    if (peer === undefined) this.#peers.set(node, (peer = { link: new LinkMeter(), vitals, atMs }));
+    if (peer === undefined) this.#peers.set(node, (peer = { link: new LinkMeter(), vitals, atMs, dueMs: 0 }));
     const fallsIll = presentAilment(peer.vitals) === undefined && MAY_FOLLOW_THE_LOAD.includes(presentAilment(vitals));
     if (vitals.ailment === undefined) peer.hasFailedAsBridge = false;
     else if (fallsIll && presentAilment(this.#leave) === 'linkCut') peer.hasFailedAsBridge = true;
     peer.vitals = vitals;
     peer.atMs = atMs;
+    peer.dueMs = this.#options.runtime.monotonicMs() + this.#options.timing.heartbeatMs;
     peer.link.beat(atMs - vitals.clockMs, (presentAilment(vitals) ?? presentAilment(this.#leave)) !== undefined);
     if (vitals.wantsDiskProbe && !this.#isProbing && this.#machine.diskPeakMs < DISK_PROBE_AFTER_MS) void this.#probe();
   }
