@@ -74,10 +74,12 @@ for (const [title, [own, peer, ailment]] of Object.entries(CASES)) {
   });
 }
 
-test('a late node is fit if the vitals in which its peers look punctual are overdue', () => {
+test('a late node is fit if the vitals in which its peers look punctual predate most of its own delays', () => {
   const peers = new Map([N2, N3].map((node) => [node, WELL_PEER]));
   const machine = { ...WELL, ...LATE };
-  assert.equal(diagnose({ self: N1, machine, lateBeats: [], unheard: [], peers, overdueMs: () => 900 }), undefined);
+  const ailmentAt = (overdueMs: number) =>
+    diagnose({ self: N1, machine, lateBeats: [], unheard: [], peers, overdueMs: () => overdueMs })?.ailment;
+  assert.deepEqual([700, 1100].map(ailmentAt), ['starved', undefined]);
 });
 
 test('a drifting clock makes no beat late, one hold-up makes one late, and a growing queue most of them', () => {

@@ -27,6 +27,8 @@ const STARVED_PROCESSOR_SHARE = 0.12;
 const STARVED_TICK_SHARE = 0.5;
 /** A process under a quota that it uses up in each period is late for half of the time at least. */
 const STARVED_TIME_SHARE = 0.35;
+/** A starved node reads its peers' vitals a pause late. They still count if it had half of its delays before them. */
+const OVERDUE_SHARE = 1 / 2;
 /** So many late beats for each peer show bad links. */
 const LATE_BEATS_PER_PEER = 2;
 /** If all links lose a few packets, each has good moments by chance. So the past of a better peer's link counts too. */
@@ -90,7 +92,7 @@ function starvation({ machine, peers, overdueMs }: Examination): Diagnosis | und
   if (machine.lateTickShare < STARVED_TICK_SHARE || tickDelayMs < STARVED_MS) return undefined;
   // A peer that has just begun to starve too is late with the vitals that would show it.
   const isBetter = (peer: Vitals, node: NodeId): boolean =>
-    peer.tickDelayMs <= tickDelayMs * FAR_LESS_ON_AVERAGE && overdueMs(node) <= tickDelayMs * FAR_LESS;
+    peer.tickDelayMs <= tickDelayMs * FAR_LESS_ON_AVERAGE && overdueMs(node) <= tickDelayMs * OVERDUE_SHARE;
   return unlessShared('starved', peers, isBetter);
 }
 
