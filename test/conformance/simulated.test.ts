@@ -20,7 +20,7 @@ import { edgesOf, EXPORTS, GUEST_ACCOUNT, isThroughImports, type Side, userAt, t
 
 /** A tier plays one of this many scenarios, by the number of nodes. */
 const EVERY = byTier({ sample: { 1: 6, 3: 40 }, merge: { 1: 1, 3: 5 }, all: { 1: 1, 3: 1 } });
-/** The same for each other way in, by the nodes of the hub. */
+/** For each other way in, a tier plays one of this many scenarios, by the number of nodes in the hub. */
 const EVERY_BY_WAY = byTier<{ 1?: number; 3?: number }>({ sample: {}, merge: { 1: 25 }, all: { 1: 1, 3: 4 } });
 
 const program = new NodeProgram<typeof Questioner>(join(import.meta.dirname, '..', 'sim', 'answers', 'questioner.ts'));

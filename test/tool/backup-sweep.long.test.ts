@@ -93,7 +93,7 @@ async function build(shape: Shape): Promise<void> {
   }
 }
 
-/** Of a long chain, only the first and last increments. */
+/** Returns the files to damage. From a long chain it takes only the first and last increments. */
 function files(): string[] {
   const all = fs
     .readdirSync(original)

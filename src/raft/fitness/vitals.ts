@@ -20,7 +20,7 @@ export interface LateBeats {
   readonly node: NodeId;
   /** How many of that node's recent beats the network has held up. */
   readonly count: number;
-  /** The same for about half a minute before those, while both nodes were well. */
+  /** How many beats it held up in about half a minute before those, while both nodes were well. */
   readonly earlier: number;
 }
 

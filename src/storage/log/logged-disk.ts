@@ -64,7 +64,7 @@ export interface LoggedDiskOptions {
   readonly copy?: IndexCopy;
   /** Default: the system's. */
   readonly runtime?: Runtime;
-  /** The same as that of `files` and `database`. */
+  /** Pass the instance that `files` and `database` use. */
   readonly wait?: DiskWait;
   /** Distinguishes this node's log from others. An unsigned 32-bit number. */
   readonly databaseMark: number;

@@ -19,7 +19,7 @@ export class WholeEntries {
   readonly #stream: Stream;
   readonly #history: History;
   #replica: StreamReplica | undefined;
-  /** What the stream showed before the entry that is unfinished. */
+  /** The stream showed this state before the replica began the unfinished entry. */
   #before: object | undefined;
   #isInSlice = false;
 
