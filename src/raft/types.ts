@@ -555,6 +555,8 @@ export interface NodeFitness {
   isSick(node: NodeId): boolean;
   /** True if the peer is unfit for its processor or its links, so that even its answers from memory come late or never. */
   isLate(node: NodeId): boolean;
+  /** True if either node reports that it has no link to the other. Neither is sick for that alone. */
+  isLinkCut(a: NodeId, b: NodeId): boolean;
   /** See `Unfitness.cause`. Undefined unless the node would give a leadership away again. */
   whyUnfit(node: NodeId): string | undefined;
 }

@@ -53,7 +53,7 @@ export const STREAM_LIST: Endpoint = {
   },
 };
 
-/** Waits only briefly for a stream that is deleted meanwhile, or that depends on sick nodes. */
+/** Waits only briefly for a stream that is deleted meanwhile, or that depends on sick nodes or a cut link. */
 async function gatherInfos(backend: ApiBackend, page: readonly StreamAssignment[]): Promise<(Info | undefined)[]> {
   const infos = new Map<StreamAssignment, Info | undefined>();
   const asked = page.filter((stream) => mayHaveLeader(backend, stream));
@@ -66,7 +66,7 @@ async function gatherInfos(backend: ApiBackend, page: readonly StreamAssignment[
     const open = asked.filter((stream) => !infos.has(stream) && backend.catalogue.streamOfGroup(stream.group));
     if (open.length === 0) break;
     const sick = nodesNotToAwait(backend.cluster);
-    if (!open.some((stream) => hasMajority(stream, (node) => !sick.has(node)))) break;
+    if (!open.some((stream) => hasWorkingMajority(backend, stream, sick))) break;
   }
   return page.map((stream) => infos.get(stream));
 }
@@ -76,6 +76,13 @@ function mayHaveLeader(backend: ApiBackend, stream: StreamAssignment): boolean {
   return (
     backend.cluster.leaders.leaderOf(stream.group) !== undefined || hasMajority(stream, (node) => backend.isUp(node))
   );
+}
+
+/** True if one of the stream's nodes reaches a majority, without any node that is `sick`. */
+function hasWorkingMajority(backend: ApiBackend, stream: StreamAssignment, sick: ReadonlySet<NodeId>): boolean {
+  const { fitness } = backend.cluster.host;
+  const well = [...stream.members, ...(stream.reconfiguration?.origin.members ?? [])].filter((node) => !sick.has(node));
+  return well.some((leader) => hasMajority(stream, (node) => !sick.has(node) && !fitness.isLinkCut(leader, node)));
 }
 
 function hasMajority({ members, reconfiguration }: StreamAssignment, counts: (node: NodeId) => boolean): boolean {

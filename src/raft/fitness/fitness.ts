@@ -238,6 +238,10 @@ export class Fitness implements NodeFitness {
     return ailment === 'linkCut' ? vitals!.unheard.includes(this.#options.node) : MAY_FOLLOW_THE_LOAD.includes(ailment);
   }
 
+  isLinkCut(a: NodeId, b: NodeId): boolean {
+    return this.#verdictOf(a)?.cutFrom.includes(b) === true || this.#verdictOf(b)?.cutFrom.includes(a) === true;
+  }
+
   gradeOf(node: NodeId, storage?: StorageKind): number {
     if (!this.#isInContact(node)) return GRADES.silent;
     const verdict = this.#verdictOf(node);

@@ -9,7 +9,7 @@ import { Device } from '../clients/device.ts';
 import { addStream, api, settledMembers } from '../clients/jetstream.ts';
 import { createStream, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
-import { cutOneWay, stallDisk, throttleProcessor } from '../sick/ailments.ts';
+import { cutLink, cutOneWay, stallDisk, throttleProcessor } from '../sick/ailments.ts';
 import { tagNodes } from '../sick/sick-run.ts';
 import type { Stage } from '../stage.ts';
 import type { World } from '../world.ts';
@@ -81,6 +81,24 @@ scenario('lists and the info of an account do not wait for a node that hears no 
   const client = clientOn(stage, 'n1');
   assert.deepEqual(await promptly(stage, missingFromList(client)), ['ALONE']);
   assert.ok(await promptly(stage, api(client, 'INFO')));
+});
+
+scenario('a list does not wait for a stream whose majority needs a cut link', { ...THREE, nodes: 5 }, async (stage) => {
+  const { world, inspector } = stage;
+  const [metaLeader, other] = metaLeaderAndOther(stage);
+  await stage.addStream('SPLIT', { placement: { tags: [`!${metaLeader.name}`, `!${other.name}`] } });
+  const [bridge, a, b] = (await membersOf(stage, 'SPLIT')) as [ServerNode, ServerNode, ServerNode];
+  const client = clientOn(stage, metaLeader.name);
+  cutLink(stage, a, b);
+  await stage.eventually('both ends report the cut', () => [a, b].every(({ logged }) => logged.has('node.unfit')));
+  // A leader that reaches both ends is still worth the wait.
+  bridge.freeze(300);
+  assert.deepEqual(await missingFromList(client), []);
+
+  bridge.kill();
+  await world.sleep(2500);
+  assert.equal(inspector.replicaOn('SPLIT', a).handle.status.leader, undefined);
+  assert.deepEqual(await promptly(stage, missingFromList(client)), ['SPLIT']);
 });
 
 scenario('a publish soon follows a leadership away from a node that does not hear its sender', THREE, async (stage) => {
