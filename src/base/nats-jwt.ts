@@ -4,7 +4,7 @@
  *
  * The official library supports this as well, but needs ten milliseconds to verify a signature; see nkey.ts.
  */
-import { parseObject, type JsonObject } from './json-fields.ts';
+import { numberIn, parseObject, textIn, type JsonObject } from './json-fields.ts';
 import { decodeSignature, isSignedBy, type NkeyKind } from './nkey.ts';
 
 const MAX_BYTES = 1024 * 1024;
@@ -111,18 +111,16 @@ function read(fields: Readonly<Record<string, unknown>>, hasOldAlgorithm: boolea
   const version = written ?? (isUntyped && !hasOldAlgorithm ? 2 : 1);
   const kind = (version === 1 ? fields['type'] : undefined) ?? type ?? 'generic';
   if (typeof kind !== 'string' || (version !== 1 && version !== 2)) return undefined;
-  const text = (name: string): string => (typeof fields[name] === 'string' ? fields[name] : '');
-  const time = (name: string): number => (typeof fields[name] === 'number' ? fields[name] : 0);
   return {
     kind: Object.hasOwn(ISSUERS, kind) ? (kind as ClaimsKind) : 'generic',
     version,
-    issuer: text('iss'),
-    subject: text('sub'),
-    audience: text('aud'),
-    name: text('name'),
-    issuedAt: time('iat'),
-    expiresAt: time('exp'),
-    notBefore: time('nbf'),
+    issuer: textIn(fields, 'iss'),
+    subject: textIn(fields, 'sub'),
+    audience: textIn(fields, 'aud'),
+    name: textIn(fields, 'name'),
+    issuedAt: numberIn(fields, 'iat'),
+    expiresAt: numberIn(fields, 'exp'),
+    notBefore: numberIn(fields, 'nbf'),
     nats: nats as Record<string, unknown>,
   };
 }
