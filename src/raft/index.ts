@@ -12,7 +12,8 @@
  *     core/core.ts            the algorithm, and where it departs from the paper. input.ts and effects.ts are its
  *                             interface; election.ts, leader.ts and follower.ts have the rules of the roles.
  *     group/group.ts          one group on this node. Its parts only read the group's state, and return actions.
- *     host/host.ts            the loop that steps all groups, sends their messages and writes their entries.
+ *     host/host.ts            opens and closes the groups of this node, and gives them their ticks.
+ *     host/turn-loop.ts       the loop that steps all groups, sends their messages and writes their entries.
  *
  * The rest serves groups that run for a long time, or on faulty machines:
  *

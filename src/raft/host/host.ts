@@ -1,7 +1,6 @@
 /**
- * Runs all Raft groups of a node, which share its timer, disk and network. Inputs are collected until the next turn.
- * Each turn steps every group with work, sends one frame per peer, and writes one batch for all groups
- * (batch-writer.ts).
+ * Runs all Raft groups of a node, which share its timer, disk and network. The host opens and closes them, gives them
+ * their ticks, and keeps in touch with their peers. They do their work in turns (turn-loop.ts).
  */
 import { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
@@ -9,7 +8,7 @@ import { isCorruption, StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import { Semaphore } from '../../base/semaphore.ts';
-import { APPLY_BUDGET_MS, HANGING_LOG_MS, SURVEY_GAP_MS } from '../time-limits.ts';
+import { HANGING_LOG_MS, SURVEY_GAP_MS } from '../time-limits.ts';
 import { Amnesia } from './amnesia.ts';
 import { AwakeClock } from './awake-clock.ts';
 import { GroupMaintainer } from './group-maintainer.ts';
@@ -29,7 +28,6 @@ import type { GroupHost } from '../group/group-host.ts';
 import { NO_METRICS, type HostMetrics } from '../host-metrics.ts';
 import type { PeerMessage } from '../messages.ts';
 import type { Beat, NodeFrame, RaftFrame } from '../frames.ts';
-import { GroupQueue } from './group-queue.ts';
 import { MessageOutbox } from './message-outbox.ts';
 import { Peers } from './peers.ts';
 import { RecordRepair } from './record-repair.ts';
@@ -48,6 +46,7 @@ import { Salvage } from './salvage.ts';
 import { Scrubber } from './scrubber.ts';
 import { DiskGroups } from './stored-groups.ts';
 import { DEFAULT_TIMING, TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
+import { TurnLoop } from './turn-loop.ts';
 import type {
   GroupCare,
   GroupHandle,
@@ -78,10 +77,6 @@ const UNFIT_TIMEOUTS = 1;
 const BEATS_PER_REVIEW = 10;
 /** Part of the node's memory that the applied entries of all logs may take. */
 const LOG_MEMORY_SHARE = 1 / 24;
-/** Maximum number of steps per group and turn: a group may propose new entries while it is being stepped. */
-const MAX_PASSES = 4;
-/** A leader's frames below this size take less time on the disk than on the way to a follower and back. */
-const SMALL_FRAMES_BYTES = 32 * 1024;
 
 export interface RaftHostOptions {
   readonly node: NodeId;
@@ -134,15 +129,12 @@ export class Host implements RaftHost, GroupHost<Group> {
   readonly #scrubber: Scrubber;
   readonly #cutFiles: CutFileCheck;
   readonly #writer: BatchWriter;
+  readonly #turns: TurnLoop;
   readonly #amnesia: Amnesia;
   readonly #intake: FrameIntake;
   readonly #clock: AwakeClock;
   readonly #firstElections = new FirstElections();
   readonly #unopened: UnopenedGroups;
-  readonly #dirty = new GroupQueue('turn');
-  readonly #appliers = new GroupQueue('apply');
-  /** Groups that need ticks. Idle groups are not in this set and cost nothing. */
-  readonly #awake = new Set<Group>();
   /**
    * Nodes that share a group with this one, sorted. After a group was closed, the list may have stale nodes until the
    * next review.
@@ -152,8 +144,6 @@ export class Host implements RaftHost, GroupHost<Group> {
   #toCheckpoint: Group[] = [];
   /** True if this node has a vote in any group, as of the last review. */
   #isVoter = false;
-  #turnScheduled = false;
-  #inTurn = false;
   #stopped = false;
 
   constructor(options: RaftHostOptions) {
@@ -186,9 +176,10 @@ export class Host implements RaftHost, GroupHost<Group> {
       failed: this.groupFailed.bind(this),
       // Without delay: followers and clients wait for the last write, and the disk for the next one.
       free: () => {
-        this.#turn();
+        this.#turns.run();
       },
     });
+    this.#turns = this.#makeTurnLoop();
     this.stored = new DiskGroups(options.storage, this.#memory, options.runtime, this.#writeNow);
     this.setAside = new SetAsideStore(options.storage, this.#writeNow);
     this.#scrubber = new Scrubber({
@@ -225,6 +216,17 @@ export class Host implements RaftHost, GroupHost<Group> {
 
   readonly #writeNow = (batch: WriteBatch): Promise<void> =>
     this.#writer.exclusively(() => this.#storage.commit(batch, 'forced'));
+
+  #makeTurnLoop(): TurnLoop {
+    return new TurnLoop({
+      runtime: this.runtime,
+      outbox: this.#outbox,
+      writer: this.#writer,
+      isStopped: () => this.#stopped,
+      sendCounter: this.#sendCounter,
+      failed: this.groupFailed.bind(this),
+    });
+  }
 
   #makeFitness(): Fitness {
     return new Fitness({
@@ -512,8 +514,7 @@ export class Host implements RaftHost, GroupHost<Group> {
   }
 
   markDirty(group: Group): void {
-    this.#dirty.add(group);
-    this.#scheduleTurn();
+    this.#turns.add(group);
   }
 
   send({ id: group, identity }: Group, message: PeerMessage, mayWait = false): void {
@@ -613,80 +614,6 @@ export class Host implements RaftHost, GroupHost<Group> {
     this.sendFrame(to, { kind: 'journal', counter }, 'control');
   };
 
-  // --- Turns ---
-
-  /**
-   * Schedules a turn for new input, without delay: if the disk is busy, more input is collected anyway until the next
-   * write.
-   */
-  #scheduleTurn(): void {
-    if (this.#turnScheduled || this.#inTurn || this.#stopped) return;
-    this.#turnScheduled = true;
-    this.runtime.soon(this.#scheduledTurn);
-  }
-
-  /** Schedules another turn for the remaining work, after sockets were served. */
-  #continueLater(): void {
-    if (this.#turnScheduled) return;
-    this.#turnScheduled = true;
-    this.runtime.defer(this.#scheduledTurn);
-  }
-
-  readonly #scheduledTurn = (): void => {
-    this.#turnScheduled = false;
-    this.#turn();
-  };
-
-  #turn(): void {
-    if (this.#stopped || this.#inTurn) return;
-    this.#inTurn = true;
-    for (let pass = 0; pass < MAX_PASSES && this.#dirty.size > 0; pass++) this.#stepDirty();
-    // The disk and the followers work on the new entries while this node applies committed ones.
-    const ledBytes = this.#outbox.flush(this.#sendCounter);
-    if (ledBytes > 0 && ledBytes < SMALL_FRAMES_BYTES) this.#writer.letFramesGoFirst();
-    this.#writer.write();
-    this.#applySome();
-    for (let pass = 0; pass < MAX_PASSES && this.#dirty.size > 0; pass++) this.#stepDirty();
-    this.#outbox.flush(this.#sendCounter);
-    this.#inTurn = false;
-    this.#writer.write();
-    if (this.#dirty.size > 0 || this.#appliers.size > 0) this.#continueLater();
-  }
-
-  /** Lets every group with work carry out all effects that need no disk. */
-  #stepDirty(): void {
-    for (let left = this.#dirty.size; left > 0; left--) {
-      const group = this.#dirty.shift();
-      if (!group.isInUse) continue;
-      try {
-        group.process();
-        group.handle.welcomeProposals();
-      } catch (error) {
-        this.groupFailed(group, error);
-      }
-      if (group.isResting) this.#awake.delete(group);
-      else this.#awake.add(group);
-      if (group.needsDisk) this.#writer.add(group);
-      if (group.hasToApply) this.#appliers.add(group);
-    }
-  }
-
-  #applySome(): void {
-    if (this.#appliers.size === 0) return;
-    const end = this.runtime.monotonicMs() + APPLY_BUDGET_MS;
-    while (this.#appliers.size > 0) {
-      const group = this.#appliers.at(0);
-      try {
-        while (group.applySlice()) if (this.runtime.monotonicMs() >= end) return;
-      } catch (error) {
-        this.groupFailed(group, error);
-      }
-      this.#appliers.shift();
-      if (group.isInUse) this.#dirty.add(group);
-      if (this.#appliers.size > 0 && this.runtime.monotonicMs() >= end) return;
-    }
-  }
-
   #fail(error: StorageError): void {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -701,7 +628,7 @@ export class Host implements RaftHost, GroupHost<Group> {
   #ticked(tick: number): void {
     const isBeat = tick % TICKS_PER_HEARTBEAT === 0;
     if (isBeat) {
-      if (this.#outbox.release()) this.#scheduleTurn();
+      if (this.#outbox.release()) this.#turns.schedule();
       const beatsLeft = BEATS_PER_REVIEW - ((tick / TICKS_PER_HEARTBEAT) % BEATS_PER_REVIEW);
       if (beatsLeft === BEATS_PER_REVIEW) this.#reviewGroups();
       this.#beginSomeCheckpoints(beatsLeft);
@@ -712,8 +639,9 @@ export class Host implements RaftHost, GroupHost<Group> {
       this.#writer.syncIfDue();
     }
     this.#firstElections.advance(tick);
-    for (const group of this.#awake) {
-      if (!group.isInUse) this.#awake.delete(group);
+    const { awake } = this.#turns;
+    for (const group of awake) {
+      if (!group.isInUse) awake.delete(group);
       else if (!this.#firstElections.holdsBack(group)) this.#tick(group, tick, isBeat);
     }
   }
