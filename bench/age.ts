@@ -37,9 +37,9 @@ function report(what: string, value: string, isWithinBound = true): void {
   if (!isWithinBound) process.exitCode = 1;
 }
 
-/** A number from a file in /proc/<pid>. */
-function kernelFigure({ pid }: ServerProcess, file: 'status' | 'io', name: string): number {
-  return Number(new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/${file}`, 'utf8'))?.[1]);
+/** A number from /proc/<pid>/status. */
+function kernelFigure({ pid }: ServerProcess, name: string): number {
+  return Number(new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
 }
 
 /** Makes the same request for each of `calls`, one after the other. Returns the last answer. */
@@ -76,7 +76,7 @@ async function fill(node: ServerProcess): Promise<number> {
   const tenths: { all: number; anonymous: number }[] = [];
   let samples: typeof tenths = [];
   const sample = (): void => {
-    const [all, anonymous] = ['VmRSS', 'RssAnon'].map((name) => kernelFigure(node, 'status', name) * 1024);
+    const [all, anonymous] = ['VmRSS', 'RssAnon'].map((name) => kernelFigure(node, name) * 1024);
     samples.push({ all: all!, anonymous: anonymous! });
   };
   const timer = setInterval(sample, SAMPLE_MS);
@@ -114,7 +114,7 @@ async function reportDisk(node: ServerProcess): Promise<void> {
 }
 
 async function reportWrites(node: ServerProcess): Promise<void> {
-  const writtenBytes = kernelFigure(node, 'io', 'write_bytes');
+  const writtenBytes = await node.writtenBytes();
   report('bytes written for each live byte', (writtenBytes / (await storeSize(node)).liveBytes).toFixed(2));
 }
 
@@ -206,7 +206,7 @@ async function measure(node: ServerProcess): Promise<void> {
   await delay(REST_MS);
   await reportDisk(node);
   await reportWrites(node);
-  report('most resident memory', mib(kernelFigure(node, 'status', 'VmHWM') * 1024));
+  report('most resident memory', mib(kernelFigure(node, 'VmHWM') * 1024));
   await killAndStart(node, messages);
   await reportReplay(node);
   await reportStalls(node);

@@ -67,6 +67,7 @@ interface NodeOptions {
   readonly monitorPort: number;
   readonly mqttPort?: number;
   readonly directory: string;
+  readonly storeDir?: string;
   readonly binary: string;
   readonly env: NodeJS.ProcessEnv;
   readonly guard?: Guard;
@@ -80,6 +81,8 @@ export class ServerProcess {
   /** 0: the node has no such listener. */
   readonly mqttPort: number;
   readonly directory: string;
+  /** Its `store_dir`, which may be the mount point of a volume. */
+  readonly storeDir: string;
   /** The executable for the next start. */
   binary: string;
   /** Further flags for the next start. */
@@ -98,6 +101,7 @@ export class ServerProcess {
     this.monitorPort = options.monitorPort;
     this.mqttPort = options.mqttPort ?? 0;
     this.directory = options.directory;
+    this.storeDir = options.storeDir ?? join(options.directory, options.name);
     this.binary = options.binary;
     this.#env = { NODE_OPTIONS: process.env['NODE_OPTIONS'], ...options.env };
     this.#guard = options.guard ?? (commonGuard ??= new Guard());
@@ -160,6 +164,11 @@ export class ServerProcess {
   async residentBytes(): Promise<number> {
     const status = await readFile(`/proc/${this.pid}/status`, 'utf8');
     return Number(/VmRSS:\s+(\d+) kB/.exec(status)?.[1]) * 1024;
+  }
+
+  /** Bytes that the process has sent to the disk, or left for the kernel to write. It counts whole folios of the cache. */
+  async writtenBytes(): Promise<number> {
+    return Number(/^write_bytes: (\d+)/m.exec(await readFile(`/proc/${this.pid}/io`, 'utf8'))?.[1]);
   }
 
   /** Processor time used so far, in seconds. */
@@ -321,19 +330,18 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
     const [mqttPort = 0] = await freePorts(options.mqtt === undefined ? 0 : 1, reservation);
     const hasJetStream = i < options.nodes - (options.withoutJetStream ?? 0);
     if (hasJetStream && !isOnDisk && binary === MILLRACE) await addSparseReserve(join(directory, name));
+    const storeDir = join(options.storeRoot ?? volumes?.root ?? directory, name);
     const config = [
       `server_name: ${name}`,
       `listen: "127.0.0.1:${port}"`,
       `http: "127.0.0.1:${monitorPort}"`,
-      hasJetStream
-        ? `jetstream { store_dir: "${join(options.storeRoot ?? volumes?.root ?? directory, name)}"\n${options.jetstream ?? ''}\n}`
-        : '',
+      hasJetStream ? `jetstream { store_dir: "${storeDir}"\n${options.jetstream ?? ''}\n}` : '',
       cluster,
       mqttPort === 0 ? '' : `mqtt { listen: "127.0.0.1:${mqttPort}"\n${options.mqtt ?? ''}\n}`,
       options.config ?? '',
     ];
     await writeFile(join(directory, `${name}.conf`), config.join('\n'));
-    nodes.push({ name, port, monitorPort, mqttPort, directory, binary, env: options.env ?? {}, guard });
+    nodes.push({ name, port, monitorPort, mqttPort, directory, storeDir, binary, env: options.env ?? {}, guard });
   }
   const isShared = options.oneProcess === true && nodes.length > 1 && binary === MILLRACE;
   const servers = isShared

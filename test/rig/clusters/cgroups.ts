@@ -23,7 +23,11 @@ export interface MemoryCgroups {
 }
 
 /** Creates a group for each of the named nodes. Undefined: this process may not do that. */
-export function memoryCgroups(nodes: readonly string[], limitBytes: number): MemoryCgroups | undefined {
+export function memoryCgroups(
+  nodes: readonly string[],
+  limitBytes: number,
+  binary = MILLRACE,
+): MemoryCgroups | undefined {
   const groups = nodes.flatMap((node) => createCgroup('memory', node, limitBytes) ?? []);
   const directory = mkdtempSync(join(tmpdir(), 'millrace-cgroups-'));
   const remove = (): void => {
@@ -37,7 +41,7 @@ export function memoryCgroups(nodes: readonly string[], limitBytes: number): Mem
   const launcher = join(directory, 'launcher');
   // The second argument is the configuration file, which has the node's name.
   const group = `${groups[0]!.slice(0, -nodes[0]!.length)}$(basename "$2" .conf)`;
-  writeFileSync(launcher, `#!/bin/sh\necho $$ >"${group}/cgroup.procs" && exec "${MILLRACE}" "$@"\n`, { mode: 0o755 });
+  writeFileSync(launcher, `#!/bin/sh\necho $$ >"${group}/cgroup.procs" && exec "${binary}" "$@"\n`, { mode: 0o755 });
   return { launcher, remove };
 }
 
