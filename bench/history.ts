@@ -8,22 +8,14 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
-import { MILLRACE, startServers, type ServerProcess, type Servers } from '../test/harness/server-process.ts';
+import { startServers, type ServerOptions, type ServerProcess, type Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
-import { memoryCgroups } from '../test/rig/clusters/cgroups.ts';
 import { OUTAGES } from '../test/rig/faults/outages.ts';
 import { SteadyClient } from '../test/rig/steady-client.ts';
-import { median } from './contest.ts';
-import { runLoad } from './load-generator.ts';
+import { median, PATIENCE_MS, untilCalm, withMemoryLimit } from './contest.ts';
+import { CONFIG, fillOrders, LIMIT_BYTES, MESSAGES, PAYLOAD_BYTES, REGIONS, STREAM } from './orders.ts';
 
-const MESSAGES = Number(process.env['MESSAGES'] ?? 120_000_000);
 const TRIES = Number(process.env['TRIES'] ?? 5);
-const LIMIT_BYTES = 2 ** 30;
-const STREAM = 'ORDERS';
-const REGIONS = ['eu', 'us', 'asia', 'africa'];
-const SUBJECTS_PER_REGION = 250_000;
-const PAYLOAD_BYTES = 32;
-const FILL_WINDOW = 8000;
 const SHAPES = ['orders.%.>', 'orders.%.*.log', 'orders.%.*.*', '*.%.>', '*.%.*.log', '*.%.*.*'];
 const FILTERS = [
   ...SHAPES.flatMap((shape) => REGIONS.slice(0, 3).map((region) => shape.replace('%', region))),
@@ -40,8 +32,7 @@ const ATTEMPT_MS = 200;
 /** Before each change. A returning node makes its peers more patient, and they need some seconds to forget that. */
 const WARM_UP_MS = 5_000;
 const AFTERMATH_MS = 5_000;
-const CALM = { seconds: 5, cores: 0.2 };
-const PATIENCE_MS = 3_600_000;
+const CALM = { calmMs: 5_000, cores: 0.2 };
 const MOST_PAUSE_RATIO = 1.5;
 
 interface StreamInfo {
@@ -88,17 +79,11 @@ function settled({ first }: Servers, followers: number): Promise<StreamInfo> {
 
 /** Filling one replica and copying it is quicker than filling three. Resolves with the last sequence. */
 async function fill(servers: Servers, messages: number): Promise<number> {
-  const config = { name: STREAM, subjects: ['orders.>'] };
   const { streams } = await api<{ streams: string[] | null }>(servers.first, 'STREAM.NAMES');
-  if (!streams?.includes(STREAM)) await api(servers.first, `STREAM.CREATE.${STREAM}`, config);
+  if (!streams?.includes(STREAM)) await api(servers.first, `STREAM.CREATE.${STREAM}`, CONFIG);
   const { state, cluster } = await settled(servers, 0);
-  const { port } = servers.byName(cluster.leader!);
-  for (let stored = state.last_seq; stored < messages; stored += REGIONS.length * SUBJECTS_PER_REGION) {
-    const publish = (subject: string): Promise<unknown> =>
-      runLoad('js', port, subject, SUBJECTS_PER_REGION, PAYLOAD_BYTES, FILL_WINDOW, SUBJECTS_PER_REGION);
-    await Promise.all(REGIONS.map((region) => publish(`orders.${region}.customer-#.log`)));
-  }
-  await api(servers.first, `STREAM.UPDATE.${STREAM}`, { ...config, num_replicas: 3 });
+  await fillOrders(servers.byName(cluster.leader!), messages - state.last_seq);
+  await api(servers.first, `STREAM.UPDATE.${STREAM}`, { ...CONFIG, num_replicas: 3 });
   return (await settled(servers, 2)).state.last_seq;
 }
 
@@ -120,14 +105,6 @@ async function addConsumers(node: ServerProcess, lastSeq: number): Promise<void>
     await waitFor('a consumer', create, PATIENCE_MS);
   }
   console.log(`  creating the missing consumers took ${((performance.now() - beginMs) / 1000).toFixed(1)} s`);
-}
-
-/** New replicas build their spans, and all count for new consumers. The benchmark is about the time after that. */
-async function isCalm({ nodes }: Servers): Promise<boolean> {
-  const used = (): Promise<number[]> => Promise.all(nodes.map((node) => node.cpuSeconds()));
-  const before = await used();
-  await delay(CALM.seconds * 1000);
-  return (await used()).every((seconds, at) => seconds - before[at]! < CALM.seconds * CALM.cores);
 }
 
 function startPublisher(connection: NatsConnection): SteadyClient {
@@ -190,13 +167,13 @@ async function observe(servers: Servers, change: Change): Promise<Observed> {
 }
 
 /** Returns the observations by the kind of change. */
-async function measure(binary: string, messages: number, storeRoot?: string): Promise<Map<string, Observed[]>> {
+async function measure(options: ServerOptions, messages: number, storeRoot?: string): Promise<Map<string, Observed[]>> {
   console.log(`${messages} messages`);
-  const env = { MILLRACE_MEMORY_LIMIT: String(LIMIT_BYTES) };
-  const servers = await startServers({ nodes: 3, binary, env, ...(storeRoot !== undefined && { storeRoot }) });
+  const servers = await startServers({ ...options, ...(storeRoot !== undefined && { storeRoot }) });
   try {
     await addConsumers(servers.first, await fill(servers, messages));
-    await waitFor('calm nodes', () => isCalm(servers), PATIENCE_MS);
+    // New replicas build their spans, and all count for new consumers. The benchmark is about the time after that.
+    await untilCalm(servers, CALM);
     const results = new Map<string, Observed[]>();
     for (const [kind, change] of Object.entries(CHANGES)) {
       const all: Observed[] = [];
@@ -225,12 +202,8 @@ function compare(kind: string, empty: readonly Observed[], long: readonly Observ
   }
 }
 
-const group = memoryCgroups(['n1', 'n2', 'n3'], LIMIT_BYTES);
-if (group === undefined) console.log('This process may not create a cgroup, so the kernel does not enforce the limit.');
-try {
-  const empty = await measure(group?.launcher ?? MILLRACE, 0);
-  const long = await measure(group?.launcher ?? MILLRACE, MESSAGES, process.env['STORE']);
+await withMemoryLimit({ nodes: 3 }, LIMIT_BYTES, async (options) => {
+  const empty = await measure(options, 0);
+  const long = await measure(options, MESSAGES, process.env['STORE']);
   for (const [kind, observed] of long) compare(kind, empty.get(kind)!, observed);
-} finally {
-  group?.remove();
-}
+});

@@ -4,11 +4,10 @@
  * subjects: memory, what questions about many subjects cost, and how soon the stream answers after `kill -9`.
  * SCALE (default 1) multiplies the number of messages and subjects.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { AckPolicy, connect, DeliverPolicy, type StreamConfig } from 'nats';
 import { callApi } from '../test/harness/api-call.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
-import { contest, type Contestant, type Result } from './contest.ts';
+import { contest, timed, type Contestant, type Result, type Timed } from './contest.ts';
 import { runLoad } from './load-generator.ts';
 
 const SCALE = Number(process.env['SCALE'] ?? 1);
@@ -19,7 +18,6 @@ const MESSAGE_BYTES = 16;
 const IN_FLIGHT = 2000;
 const STREAM = 'LARGE';
 const SUBJECT = 'large';
-const PROBE_PAUSE_MS = 1;
 const PATIENCE = { timeout: 60_000 };
 const CONNECT_TIMEOUT_MS = 500;
 
@@ -37,34 +35,6 @@ async function fill(at: Contestant, { messages, subjects, config }: Load): Promi
 
 async function publish({ servers }: Contestant, { messages, subjects }: Load): Promise<void> {
   await runLoad('js', servers.first.port, `${SUBJECT}.#`, messages, MESSAGE_BYTES, IN_FLIGHT, subjects);
-}
-
-interface Timed {
-  readonly ms: number;
-  /** The longest that a request of another client took meanwhile. */
-  readonly worstMs: number;
-}
-
-/** Runs `task` while another client asks for answers all the time. */
-async function timed(at: Contestant, task: () => Promise<unknown>): Promise<Timed> {
-  const probe = await connect({ servers: at.servers.urls });
-  let worstMs = 0;
-  const ended = new AbortController();
-  const probing = (async (): Promise<void> => {
-    while (!ended.signal.aborted) {
-      const begin = performance.now();
-      await probe.flush();
-      worstMs = Math.max(worstMs, performance.now() - begin);
-      await delay(PROBE_PAUSE_MS);
-    }
-  })();
-  const begin = performance.now();
-  await task();
-  const ms = performance.now() - begin;
-  ended.abort();
-  await probing;
-  await probe.close();
-  return { ms, worstMs };
 }
 
 function inWords({ ms, worstMs }: Timed): string {

@@ -7,6 +7,7 @@
 //   loadgen ws     PORT SUBJECT COUNT SIZE FRAME             core publishes over a WebSocket, in frames of about FRAME
 //                                                            bytes, at least one message each
 //   loadgen js     PORT SUBJECT COUNT SIZE WINDOW [KEYS]     stream publishes, WINDOW of them unacknowledged
+//   loadgen fill   PORT SUBJECT COUNT SIZE WINDOW KEYS       the same with random text, and few of them ask for an ack
 //   loadgen each   PORT SUBJECT COUNT SIZE LINKS             stream publishes on LINKS connections, one at a time on each
 //   loadgen pull   PORT STREAM CONSUMER COUNT BATCH ACK      pull requests of BATCH, one after the other; ACK 1: ack each
 //   loadgen push   PORT COUNT CONSUMERS LINKS                what push consumers deliver to _PUSH.0, _PUSH.1 ..., a
@@ -340,7 +341,7 @@ static size_t expand(char *to, const char *text, size_t n, long number) {
 
 static conn *dial_for_requests(int port, long count) {
   latencies = malloc(sizeof(double) * (count + 1));
-  sent_at = malloc(sizeof(double) * window);
+  sent_at = calloc(window, sizeof(double));
   conn *c = dial(port);
   putf(c, "SUB _INBOX.%d.* 1\r\n", getpid());
   barrier(c);
@@ -348,6 +349,10 @@ static conn *dial_for_requests(int port, long count) {
 }
 
 // Keys come in an order that a cache would not like, and each of them comes.
+static long next_number(const requests *r) {
+  return r->keys ? (long)(((unsigned long)r->sent * 2654435761u) % (unsigned long)r->keys) : r->sent;
+}
+
 static void send_requests(conn *c, requests *r) {
   static char subject[1024], payload[1 << 20];
   size_t subject_len = strlen(r->subject);
@@ -355,7 +360,7 @@ static void send_requests(conn *c, requests *r) {
   double at = now();
   if (!varies) memcpy(payload, r->payload, size);
   while (r->sent < r->count && r->sent - answered < window) {
-    long number = r->keys ? (long)(((unsigned long)r->sent * 2654435761u) % (unsigned long)r->keys) : r->sent;
+    long number = next_number(r);
     int n = expand(subject, r->subject, subject_len, number);
     if (varies) size = expand(payload, r->payload, r->size, number);
     putf(c, "PUB %.*s _INBOX.%d.%ld %d\r\n", n, subject, getpid(), r->sent, size);
@@ -374,6 +379,37 @@ static int run_requests(const char *mode, int port, requests *r) {
     if (stalled(answered)) break;
   }
   return report(mode, answered, answered, now() - start);
+}
+
+static void put_random_text(conn *c, size_t n) {
+  static uint64_t state = 88172645463325252u;
+  char *to = reserve(c, n + 8);
+  for (size_t i = 0; i < n; i += 8) {
+    state ^= state << 13, state ^= state >> 7, state ^= state << 17;  // xorshift64
+    uint64_t characters = (state & 0x3f3f3f3f3f3f3f3f) + 0x3030303030303030;
+    memcpy(to + i, &characters, 8);
+  }
+  c->out_len += n;
+}
+
+// Only the last message of each quarter of the window asks for an ack, so the caller must check that all were stored.
+static int run_fill(int port, requests *r) {
+  long quarter = (window + 3) / 4, acks = (r->count + quarter - 1) / quarter, asked = 0;
+  size_t subject_len = strlen(r->subject);
+  conn *c = dial_for_requests(port, acks);
+  double start = now();
+  while (answered < acks && !errors && !stalled(answered)) {
+    while (r->sent < r->count && asked - answered < 4) {
+      char subject[1024];
+      int n = expand(subject, r->subject, subject_len, next_number(r));
+      if (++r->sent % quarter && r->sent < r->count) putf(c, "PUB %.*s %d\r\n", n, subject, r->size);
+      else putf(c, "PUB %.*s _INBOX.%d.%ld %d\r\n", n, subject, getpid(), asked++, r->size);
+      put_random_text(c, r->size);
+      put(c, "\r\n", 2);
+    }
+    turn(c, on_answer);
+  }
+  return report("fill", r->sent, 0, now() - start);
 }
 
 static requests *shared_requests;
@@ -656,6 +692,10 @@ int main(int argc, char **argv) {
     if (!strcmp(mode, "js") && argc >= 7) {
       requests r = publishes(argv[3], argv[4], argv[5], argv[6], argc > 7 ? argv[7] : "0");
       return run_requests(mode, port, &r);
+    }
+    if (!strcmp(mode, "fill") && argc >= 8) {
+      requests r = publishes(argv[3], argv[4], argv[5], argv[6], argv[7]);
+      return run_fill(port, &r);
     }
     if (!strcmp(mode, "each") && argc >= 7) {
       requests r = publishes(argv[3], argv[4], argv[5], argv[6], "0");
