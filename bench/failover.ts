@@ -8,17 +8,22 @@
  * | step-down, stop | the leader is asked to step down, or gets SIGTERM |
  * | starved | three nodes share 15 % of a core; needs the right to create a cgroup |
  * | distant | a round trip between nodes takes 80 ms |
+ * | own-killed, own-frozen | the clients are connected to the leader that fails, and must find another node |
+ * | own-killed-short, own-frozen-short | the same with the shorter timers of docs/clients.md |
+ *
+ * One try of `own-frozen` takes seven minutes, so that part runs only if it is named. TRIES is 1 for it by default, and 3
+ * for the other `own-` parts.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { connect } from '@nats-io/transport-node';
+import { connect, type ConnectionOptions } from '@nats-io/transport-node';
 import type { ServerProcess, Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
 import { limitProcessorTime } from '../test/rig/clusters/cgroups.ts';
 import { Network } from '../test/rig/clusters/network.ts';
 import { OUTAGES, type Outage } from '../test/rig/faults/outages.ts';
-import { streamConfig, StreamLoad, type Mark } from '../test/rig/loads/stream-load.ts';
+import { streamConfig, StreamLoad, type Mark, type StreamPlan } from '../test/rig/loads/stream-load.ts';
 import { SteadyClient } from '../test/rig/steady-client.ts';
-import { contest, leaderOf, median, type Contestant, type Result } from './contest.ts';
+import { contest, leaderOf, median, runParts, type Contestant, type Result } from './contest.ts';
 
 const TRIES = Number(process.env['TRIES'] ?? 20);
 const SECONDS = Number(process.env['SECONDS'] ?? 60);
@@ -35,11 +40,38 @@ const AFTERMATH_MS = 500;
 const PUBLISH_EVERY_MS = 10;
 /** After the last ack, the worker has this long for the remaining jobs. It is less than the ack wait. */
 const LAST_JOBS_MS = 5_000;
+/** Longer than the client stays with a silent node by default. */
+const RECONNECT_PATIENCE_MS = 900_000;
+
+/** Where the clients connect, and how they differ from the defaults of the official library. */
+interface Setup {
+  readonly node: 'follower' | 'leader';
+  readonly connection?: ConnectionOptions;
+  readonly plan: Pick<StreamPlan, 'publishes' | 'timeoutMs'>;
+}
+
+const AT_FOLLOWER: Setup = {
+  node: 'follower',
+  connection: { ignoreClusterUpdates: true },
+  plan: { publishes: 'once' },
+};
+const AT_LEADER: Setup = { node: 'leader', plan: { publishes: 'awaited' } };
+const SHORT_TIMERS: Setup = {
+  node: 'leader',
+  connection: { pingInterval: 1000, timeout: 2000, maxReconnectAttempts: -1 },
+  plan: { publishes: 'awaited', timeoutMs: 1500 },
+};
+
+interface Trial {
+  readonly isPlanned?: boolean;
+  readonly setup?: Setup;
+  readonly tries?: number;
+}
 
 /** Takes the leader away. Resolves with the function that brings it back. */
 type Change = (leader: ServerProcess, at: Contestant) => Promise<() => void>;
 
-/** A publisher without ids or repetitions and a worker, on one connection of the official client with its defaults. */
+/** A publisher and a worker, on one connection of the official client. */
 interface Clients {
   readonly load: StreamLoad;
   /** Forgets what was observed until now. */
@@ -62,14 +94,19 @@ interface Observed {
 }
 
 /** Resolves when the first job was delivered. */
-async function startClients({ url }: ServerProcess, stream: string, pauseMs: number): Promise<Clients> {
-  const connection = await connect({ servers: url, ignoreClusterUpdates: true });
-  const client = new SteadyClient();
+async function startClients(
+  { url }: ServerProcess,
+  stream: string,
+  pauseMs: number,
+  setup = AT_FOLLOWER,
+): Promise<Clients> {
+  const connection = await connect({ servers: url, ...setup.connection });
+  const client = new SteadyClient({ patienceMs: RECONNECT_PATIENCE_MS });
   const load = await StreamLoad.open(client, {
     stream,
     publishers: [connection],
     workers: [connection],
-    publishes: 'once',
+    ...setup.plan,
     pauseMs,
   });
   load.startPublishing();
@@ -115,27 +152,28 @@ async function isWhole({ jsm, servers }: Contestant): Promise<boolean> {
 }
 
 /** Makes one change, and returns what the clients saw from then on. */
-async function observe(at: Contestant, change: Change, isPlanned: boolean, number: number): Promise<Observed> {
+async function observe(at: Contestant, change: Change, trial: Trial, number: number): Promise<Observed> {
+  const { isPlanned = false, setup = AT_FOLLOWER } = trial;
   await waitFor('all replicas being current', () => isWhole(at));
   const leader = await leaderOf(STREAM, at);
-  const entry = at.servers.nodes.filter((node) => node !== leader)[number % 2]!;
-  const clients = await startClients(entry, STREAM, PUBLISH_EVERY_MS);
+  const entry = setup.node === 'leader' ? leader : at.servers.nodes.filter((node) => node !== leader)[number % 2]!;
+  const clients = await startClients(entry, STREAM, PUBLISH_EVERY_MS, setup);
   // Not in step with heartbeats, which would give each election the same time.
   await delay(WARM_UP_MS + Math.random() * 100);
   const mark = clients.mark();
   const undo = await change(leader, at);
   if (isPlanned) await delay(AFTERMATH_MS);
-  await clients.load.progress(1, { mark });
+  await clients.load.progress(1, { mark, ...(entry === leader && { patienceMs: RECONNECT_PATIENCE_MS }) });
   const observed = await clients.finish(mark, isPlanned);
   undo();
   await leader.ready();
   return observed;
 }
 
-async function observeAll(at: Contestant, change: Change, isPlanned: boolean): Promise<Observed[]> {
+async function observeAll(at: Contestant, change: Change, trial: Trial): Promise<Observed[]> {
   await waitFor('the stream', () => at.jsm.streams.add(streamConfig(STREAM) as { name: string }));
   const all: Observed[] = [];
-  for (let number = 0; number < TRIES; number++) all.push(await observe(at, change, isPlanned, number));
+  for (let number = 0; number < (trial.tries ?? TRIES); number++) all.push(await observe(at, change, trial, number));
   return all;
 }
 
@@ -150,8 +188,8 @@ function total(quantity: string, values: readonly number[]): Result {
   return [quantity, String(values.reduce((sum, value) => sum + value, 0))];
 }
 
-async function failures(at: Contestant, change: Change): Promise<Result[]> {
-  const all = await observeAll(at, change, false);
+async function failures(at: Contestant, change: Change, trial: Trial = {}): Promise<Result[]> {
+  const all = await observeAll(at, change, trial);
   return [
     spread(
       'to the next ack',
@@ -234,15 +272,24 @@ async function throughRelays(
   });
 }
 
+function ownNode(title: string, outage: Outage, setup: Setup, usualTries = 3): Promise<void> {
+  const tries = Number(process.env['TRIES'] ?? usualTries);
+  return contest(`own node ${title}, ${tries} times`, (at) => failures(at, by(outage), { setup, tries }));
+}
+
 const PARTS: Record<string, () => Promise<void>> = {
   killed: () => contest(`leader killed, ${TRIES} times`, (at) => failures(at, by(OUTAGES.kill))),
   frozen: () => contest(`leader frozen, ${TRIES} times`, (at) => failures(at, by(OUTAGES.freeze))),
   'black-holed': () =>
     throughRelays(`leader black-holed, ${TRIES} times`, 0, (at, network) => failures(at, by(OUTAGES.cut, network))),
   'step-down': () =>
-    contest(`leader steps down, ${TRIES} times`, async (at) => harm(await observeAll(at, stepDown, true))),
+    contest(`leader steps down, ${TRIES} times`, async (at) =>
+      harm(await observeAll(at, stepDown, { isPlanned: true })),
+    ),
   stop: () =>
-    contest(`leader is stopped, ${TRIES} times`, async (at) => harm(await observeAll(at, by(OUTAGES.stop), true))),
+    contest(`leader is stopped, ${TRIES} times`, async (at) =>
+      harm(await observeAll(at, by(OUTAGES.stop), { isPlanned: true })),
+    ),
   starved: () =>
     contest(`${STARVED_CORES * 100} % of a core for three nodes, ${SECONDS} s`, (at) =>
       calm(at, () =>
@@ -256,9 +303,13 @@ const PARTS: Record<string, () => Promise<void>> = {
     throughRelays(`${ROUND_TRIP_MS} ms between nodes, ${SECONDS} s`, ROUND_TRIP_MS / 2, (at) =>
       calm(at, () => () => undefined),
     ),
+  'own-killed': () => ownNode('killed', OUTAGES.kill, AT_LEADER),
+  'own-killed-short': () => ownNode('killed, short timers', OUTAGES.kill, SHORT_TIMERS),
+  'own-frozen': () => ownNode('frozen', OUTAGES.freeze, AT_LEADER, 1),
+  'own-frozen-short': () => ownNode('frozen, short timers', OUTAGES.freeze, SHORT_TIMERS),
 };
 
-const chosen = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PARTS);
-const unknown = chosen.find((name) => !Object.hasOwn(PARTS, name));
-if (unknown !== undefined) throw new Error(`no part is called ${unknown}; there are ${Object.keys(PARTS).join(', ')}`);
-for (const name of chosen) await PARTS[name]!();
+await runParts(
+  PARTS,
+  Object.keys(PARTS).filter((name) => name !== 'own-frozen'),
+);
