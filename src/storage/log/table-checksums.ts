@@ -7,6 +7,7 @@
  */
 import { join } from 'node:path';
 import { ByteReader } from '../../base/bytes/byte-cursors.ts';
+import { copyBytes } from '../../base/bytes/byte-writing.ts';
 import { crc32c, maskedCrc32c } from '../../base/bytes/checksum.ts';
 import { isMissing, writeDurably } from '../../base/durable-files.ts';
 import type { FileSystem } from '../../base/file-system.ts';
@@ -62,12 +63,12 @@ function wrongEntriesOfBlock(block: Buffer, isIntact: ValueCheck): number[] {
   for (const entries = new ByteReader(block), end = endOfEntries(block); entries.at < end;) {
     const [sharedBytes, ownBytes, valueBytes] = [entries.varint(), entries.varint(), entries.varint()];
     if (stored.length !== sharedBytes + ownBytes) stored = Buffer.concat([stored], sharedBytes + ownBytes);
-    entries.at += block.copy(stored, sharedBytes, entries.at, entries.at + ownBytes);
+    copyBytes(stored, sharedBytes, block, entries.at, (entries.at += ownBytes));
+    const kind = stored[stored.length - KEY_SUFFIX_BYTES];
+    if (kind === DELETION && valueBytes === 0) continue;
     const key = stored.subarray(0, -KEY_SUFFIX_BYTES);
     const value = block.subarray(entries.at, (entries.at += valueBytes));
-    const kind = stored[key.length];
-    const isRight = kind === VALUE ? isIntact(key, value) : kind === DELETION && valueBytes === 0;
-    if (!isRight) wrong.push(crc32c(value, crc32c(key)));
+    if (kind !== VALUE || !isIntact(key, value)) wrong.push(crc32c(value, crc32c(key)));
   }
   return wrong;
 }
