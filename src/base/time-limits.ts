@@ -35,6 +35,11 @@ export const SLOW_NODE_ANSWER_MS = 2 * NODE_ANSWER_MS;
 export const SICK_NODE_ANSWER_MS = 2 * HEARTBEAT_MS;
 /** A replica that keeps up counts as current if it was in contact within this time. */
 export const CURRENT_WITHIN_MS = 10 * FAILOVER_MS;
+/**
+ * Each node has one slot for heavy upkeep in this time (time/upkeep-rota.ts). A garbage collection in each takes about a
+ * hundredth of a core.
+ */
+export const UPKEEP_ROUND_MS = 5 * SECOND_MS;
 
 // Polling and logging
 

@@ -374,7 +374,7 @@ export class Server {
       scrubIntervalMs: () => this.#state.options.jetStream?.scrubIntervalMs ?? 0,
       fatal: this.#parts.fatal,
     });
-    const { cluster } = open;
+    const { cluster, rota } = open;
     this.#link.connect(cluster, this.#routing);
     serveConsole(cluster, this.#console);
     this.#logins.operator?.countClientsWith(cluster, this.#frontEnd);
@@ -388,7 +388,7 @@ export class Server {
     shareSubjects(options, this.#jetStreamParts);
     const [runtime, meter] = [this.#runtime, this.#machine.memory];
     const memory = new MemoryGuard({ meter, budget: this.#routing.memoryBudget, runtime, logger: this.#logger });
-    const garbage = new GarbageWatch({ runtime, collect: () => meter.collect(), usedMs: processorMs, heldBytes });
+    const garbage = new GarbageWatch({ runtime, rota, collect: () => meter.collect(), usedMs: processorMs, heldBytes });
     const node = {
       ...open,
       memory,

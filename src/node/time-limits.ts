@@ -8,11 +8,6 @@ export const V8_OPTIONS_AFTER_MS = 5000;
 
 // Memory
 
-/**
- * Interval of looking for garbage. It is also the least time between two collections, which then take about a hundredth
- * of a core.
- */
-export const GARBAGE_POLL_MS = 5000;
 /** A node that falls idle after less processor time than this has left too little garbage for a collection. */
 export const GARBAGE_WORK_MS = 500;
 /**

@@ -5,6 +5,7 @@ import type { NodeId } from '../base/brand.ts';
 import { StorageError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
+import type { UpkeepRota } from '../base/time/upkeep-rota.ts';
 import { describeDeniedAccess } from './denied-access.ts';
 import { DiskSpace } from './disk-space.ts';
 import { DiskWait } from './disk-wait.ts';
@@ -59,6 +60,8 @@ export interface OpenNodeStorageOptions {
   readonly encryption?: EncryptionOptions | undefined;
   /** Default: the system's files, and LevelDB. */
   readonly devices?: StoreDevices;
+  /** Default: upkeep runs whenever it is due. */
+  readonly rota?: UpkeepRota;
 }
 
 type Options = OpenNodeStorageOptions & StoreDevices;
@@ -227,7 +230,7 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
 }
 
 async function openDisk(
-  { files, indexes, directory, runtime, logger }: Options,
+  { files, indexes, directory, runtime, logger, rota }: Options,
   options: {
     readonly create: boolean;
     readonly mayHaveGaps: boolean;
@@ -251,6 +254,7 @@ async function openDisk(
       files: new DirectoryFiles(logDirectory, files, options.space, options.wait),
       runtime,
       wait: options.wait,
+      rota,
       segmentBytes: options.space.segmentBytes,
       database,
       copy: new IndexCopy({

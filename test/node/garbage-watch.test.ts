@@ -2,20 +2,27 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { UpkeepRota } from '../../src/base/time/upkeep-rota.ts';
 import { GarbageWatch } from '../../src/node/memory/garbage-watch.ts';
 import { FakeRuntime } from '../stream/stream-fixture.ts';
 
 const MIB = 2 ** 20;
 
 /** Returns a function that lets time pass under a load, and resolves with the number of collections so far. */
-function watchedNode(liveMib: number): (seconds: number, cores: number, garbageMib?: number) => Promise<number> {
+function watchedNode(
+  liveMib: number,
+  name = 'a',
+  nodes = [name],
+): (seconds: number, cores: number, garbageMib?: number) => Promise<number> {
   const runtime = new FakeRuntime();
   let [usedMs, heldMib, collections] = [0, liveMib, 0];
   const collect = (): Promise<number> => {
     heldMib = liveMib;
     return Promise.resolve(collections++);
   };
-  new GarbageWatch({ runtime, usedMs: () => usedMs, heldBytes: () => heldMib * MIB, collect }).start();
+  const rota = new UpkeepRota(runtime);
+  rota.share(name, nodes);
+  new GarbageWatch({ runtime, rota, usedMs: () => usedMs, heldBytes: () => heldMib * MIB, collect }).start();
   return async (seconds, cores, garbageMib = 0) => {
     for (let second = 0; second < seconds; second++) {
       usedMs += cores * 1000;
@@ -38,6 +45,18 @@ test('a node collects its garbage once after each period of work', async () => {
 test('a node that works collects when garbage has piled up, but at most every five seconds', async () => {
   assert.equal(await watchedNode(20)(160, 0.5, 0.5), 3);
   assert.equal(await watchedNode(20)(60, 1, 100), 12);
+});
+
+test('three nodes with the same load collect as often as one, but never in the same second', async () => {
+  const nodes = ['a', 'b', 'c'].map((name, _, all) => watchedNode(20, name, all));
+  let total = 0;
+  for (let second = 0; second < 62; second++) {
+    const before = total;
+    total = 0;
+    for (const after of nodes) total += await after(1, 1, 100);
+    assert.ok(total <= before + 1, `second ${second}`);
+  }
+  assert.ok(total >= 35 && total <= 36, `${total} collections`);
 });
 
 test('a large node that works leaves its collections to V8', async () => {

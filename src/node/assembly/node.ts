@@ -7,6 +7,7 @@ import { type Logger, logSentence } from '../../base/logger.ts';
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { UpkeepRota } from '../../base/time/upkeep-rota.ts';
 import {
   type ClusterNode,
   createCluster,
@@ -39,6 +40,7 @@ const NO_TRANSPORT: RaftTransport = { send: () => undefined, pendingBytes: () =>
 export interface OpenNode {
   readonly cluster: ClusterNode;
   readonly storage: NodeStorage;
+  readonly rota: UpkeepRota;
   /** Undefined: this server is in no cluster. */
   readonly links: NodeLinks | undefined;
 }
@@ -77,7 +79,10 @@ export async function openNode(options: ServerOptions, parts: NodeParts): Promis
   const node = (options.serverName ?? unnamed) as NodeId;
   const named: Named = { node, clusterName: clusterOptions?.name ?? '', runtime, logger };
   const links = clusterOptions && (await openLinks(options, named, parts));
-  const storage = await (jetStream === undefined ? openVolatileStorage(named) : openStorage(jetStream, named, machine));
+  const rota = new UpkeepRota(runtime);
+  const storage = await (jetStream === undefined
+    ? openVolatileStorage(named)
+    : openStorage(jetStream, named, machine, rota));
   const transport = links?.raft ?? NO_TRANSPORT;
   const createHost = machine.factories?.createRaftHost ?? createRaftHost;
   // Removed messages keep their space until the next checkpoint, which a small volume can't afford for long.
@@ -95,7 +100,15 @@ export async function openNode(options: ServerOptions, parts: NodeParts): Promis
   });
   const { serverId } = parts;
   late.cluster = await joinCluster(options, { named, serverId, machine, host, links, hasOperator, fatal });
-  return { cluster: late.cluster, storage, links };
+  shareRota(rota, late.cluster);
+  return { cluster: late.cluster, storage, rota, links };
+}
+
+function shareRota(rota: UpkeepRota, cluster: ClusterNode): void {
+  cluster.onNodesChange(() => {
+    const names = cluster.nodes().map(({ node }) => node);
+    rota.share(cluster.node, names);
+  });
 }
 
 function openLinks(options: ServerOptions, named: Named, { machine, memoryBudget }: NodeParts): Promise<NodeLinks> {
@@ -120,7 +133,12 @@ function openLinks(options: ServerOptions, named: Named, { machine, memoryBudget
   });
 }
 
-async function openStorage(jetStream: JetStreamOptions, named: Named, machine: Machine): Promise<NodeStorage> {
+async function openStorage(
+  jetStream: JetStreamOptions,
+  named: Named,
+  machine: Machine,
+  rota: UpkeepRota,
+): Promise<NodeStorage> {
   const { storeDir: directory, sync: syncInterval, encryption } = jetStream;
   // The store of a single server may become that of a cluster's first node.
   const formerNodes = named.clusterName === '' ? [] : [named.node, UNNAMED_NODE];
@@ -131,6 +149,7 @@ async function openStorage(jetStream: JetStreamOptions, named: Named, machine: M
     bootstrap: true,
     syncInterval,
     encryption,
+    rota,
     devices: machine.store,
   });
   if (jetStream.storeDirIsTemporary) {

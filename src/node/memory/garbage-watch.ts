@@ -1,11 +1,13 @@
 /**
  * Triggers garbage collections, so that the process's memory stays in line with its load. The launcher lets the heap
  * grow far before V8 collects it, which suits a flood. A node with less to do would keep minutes of garbage, and a node
- * that falls idle the buffers of its last messages.
+ * that falls idle the buffers of its last messages. It looks once in each round of the rota, in this node's slot.
  */
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import type { Runtime, Timer } from '../../base/runtime.ts';
-import { GARBAGE_POLL_MS, GARBAGE_WORK_MS } from '../time-limits.ts';
+import { UPKEEP_ROUND_MS } from '../../base/time-limits.ts';
+import type { UpkeepRota } from '../../base/time/upkeep-rota.ts';
+import { GARBAGE_WORK_MS } from '../time-limits.ts';
 
 /** A node is idle while it uses less than this share of a core. */
 const IDLE_SHARE = 0.05;
@@ -18,6 +20,7 @@ const MAX_HELD_BYTES = 128 * 2 ** 20;
 
 export interface GarbageWatchOptions {
   readonly runtime: Runtime;
+  readonly rota: UpkeepRota;
   readonly collect: () => Promise<unknown>;
   /** Processor time that the process has used. */
   readonly usedMs: () => number;
@@ -38,11 +41,13 @@ export class GarbageWatch {
   }
 
   start(): void {
-    const { runtime, usedMs } = this.#options;
+    const { runtime, rota, usedMs } = this.#options;
     const beforeMs = usedMs();
     this.#noteBytes();
-    this.#timer = runtime.after(GARBAGE_POLL_MS, () => {
-      if (this.#fellIdle(usedMs() - beforeMs) || this.#hasGrown()) this.#collect();
+    // A timer that fires a little early must not find the same slot again.
+    const periodMs = rota.untilSlotMs(UPKEEP_ROUND_MS / 2) ?? UPKEEP_ROUND_MS;
+    this.#timer = runtime.after(periodMs, () => {
+      if (this.#fellIdle({ spentMs: usedMs() - beforeMs, periodMs }) || this.#hasGrown()) this.#collect();
       this.start();
     });
   }
@@ -51,8 +56,8 @@ export class GarbageWatch {
     this.#timer?.cancel();
   }
 
-  #fellIdle(spentMs: number): boolean {
-    const isIdle = spentMs < GARBAGE_POLL_MS * IDLE_SHARE;
+  #fellIdle({ spentMs, periodMs }: { readonly spentMs: number; readonly periodMs: number }): boolean {
+    const isIdle = spentMs < periodMs * IDLE_SHARE;
     if (!isIdle) this.#workMs += spentMs;
     if (!isIdle || this.#workMs < GARBAGE_WORK_MS) return false;
     this.#workMs = 0;

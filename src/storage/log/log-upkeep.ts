@@ -4,9 +4,12 @@
  *
  * How much garbage stays depends on the load, because cleaning a segment writes its live values again. A busy node only
  * cleans segments that are half empty. A calm one keeps garbage below an eighth of its data, plus half a segment.
+ *
+ * Settling, compacting and copying the index delay clients. Under a steady load they wait for the node's slot in the rota.
  */
 import { StorageError, unlessReadFails } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
+import type { UpkeepRota } from '../../base/time/upkeep-rota.ts';
 import type { GroupId } from '../format/entry.ts';
 import { MAX_ERASE_PAUSE_MS, STUCK_SEGMENT_RETRY_MS, UPKEEP_REVIEW_MS } from '../time-limits.ts';
 import type { BatchLog, LoggedBatch } from './batch-log.ts';
@@ -26,6 +29,8 @@ const LOAD_REVIEWS = 4;
  */
 const IDLE = { maxBytes: 256 * 1024, slack: 1 / 16, share: 1 / 16 };
 const LOADS = [IDLE, { maxBytes: 8 * 1024 * 1024, slack: 1 / 2, share: 1 / 8 }];
+/** A load above this share of a segment is a flood, whose garbage can't wait for the node's slot. */
+const FLOOD = 1 / 2;
 /** An idle node leaves at most this share of a segment for its next start to replay. */
 const IDLE_REPLAY = 1 / 16;
 /** Cleaning leaves a little garbage itself. */
@@ -39,6 +44,7 @@ const ERASE_PAUSES = 3;
 
 export interface DiskForUpkeep {
   readonly runtime: Runtime;
+  readonly rota: UpkeepRota | undefined;
   readonly log: BatchLog;
   readonly index: ValueIndex;
   readonly segmentBytes: number;
@@ -67,6 +73,8 @@ export class LogUpkeep {
   /** The load between the last reviews, newest first. */
   readonly #loads = new Array<number>(LOAD_REVIEWS).fill(0);
   #timer: Timer | undefined;
+  /** Defined while the current task waits for the node's slot. */
+  #stopWaiting: (() => void) | undefined;
   /** The erasure that has not begun yet, to which others can be added. */
   #nextErasure: { readonly erased: Erased; readonly done: Promise<void> } | undefined;
   #erasableAtMs = 0;
@@ -95,6 +103,7 @@ export class LogUpkeep {
   indexed(): void {
     const { segmentBytes, index } = this.#disk;
     if (Math.max(this.#bytesSinceSettled, index.freedBytes) >= segmentBytes) this.#cleanSoon();
+    if (!this.#mayWaitForSlot()) this.#stopWaiting?.();
   }
 
   /** See `LoggedDisk.startUpkeep`. */
@@ -115,6 +124,7 @@ export class LogUpkeep {
   /** Runs `task` after all others. If it fails, so does the disk. */
   exclusively<T>(task: () => Promise<T>): Promise<T> {
     this.#tasks++;
+    this.#stopWaiting?.();
     const done = this.#queue.then(task).catch((error: unknown) => {
       this.#isOver = true;
       throw this.#disk.failed(error);
@@ -150,6 +160,7 @@ export class LogUpkeep {
   async stop(): Promise<void> {
     this.#isOver = true;
     this.#timer?.cancel();
+    this.#stopWaiting?.();
     await this.#queue;
   }
 
@@ -161,6 +172,7 @@ export class LogUpkeep {
   /** Cleans the segments that `choose` names, again and again, until it names none or other work waits. */
   async #cleanWhile(choose: () => Promise<readonly number[]> | readonly number[]): Promise<void> {
     for (;;) {
+      await this.#ownSlot();
       await this.settle();
       await this.cleaner.removeCleaned();
       if (this.#isOver || this.#tasks > 1) return;
@@ -168,6 +180,25 @@ export class LogUpkeep {
       if (segments.length === 0) return;
       for (const segment of segments) await this.cleaner.clean(segment);
     }
+  }
+
+  /** Resolves in this node's next slot, or as soon as the work can't wait. */
+  async #ownSlot(): Promise<void> {
+    const waitMs = this.#disk.rota?.untilSlotMs();
+    if (waitMs === undefined || !this.#mayWaitForSlot()) return;
+    let timer: Timer | undefined;
+    await new Promise<void>((resolve) => {
+      this.#stopWaiting = resolve;
+      timer = this.#disk.runtime.after(waitMs, resolve);
+    });
+    timer?.cancel();
+    this.#stopWaiting = undefined;
+  }
+
+  /** An idle node delays no clients. It may also be idle because its disk is full. */
+  #mayWaitForSlot(): boolean {
+    const bytes = this.#loadBytes();
+    return !this.#isOver && this.#tasks === 1 && bytes > IDLE.maxBytes && bytes < this.#disk.segmentBytes * FLOOD;
   }
 
   #reviewLater(): void {
@@ -191,6 +222,7 @@ export class LogUpkeep {
       this.#startUnlessBusy(() => this.#cleanWhile(() => this.#closed(this.#mostWasteful())));
     } else if (index.churnBytes > Math.max(this.#slackBytes(load), index.bytes * INDEX_CHURN)) {
       this.#startUnlessBusy(async () => {
+        await this.#ownSlot();
         await this.#disk.whenSpaceIsFree();
         await index.compact();
       });
@@ -201,8 +233,12 @@ export class LogUpkeep {
 
   /** Undefined if the node is busy. */
   #currentLoad(): Load | undefined {
-    const bytes = this.#loads.reduce((sum, each) => sum + each);
+    const bytes = this.#loadBytes();
     return LOADS.find(({ maxBytes }) => bytes <= maxBytes);
+  }
+
+  #loadBytes(): number {
+    return this.#loads.reduce((sum, each) => sum + each);
   }
 
   #mostWasteful(): number[] {

@@ -9,6 +9,7 @@ import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
 import { Semaphore } from '../../base/semaphore.ts';
 import { nextSlice } from '../../base/slices.ts';
+import type { UpkeepRota } from '../../base/time/upkeep-rota.ts';
 import type { DiskWait } from '../disk-wait.ts';
 import type { GroupId } from '../format/entry.ts';
 import { INDEX_GATHERING_MS } from '../time-limits.ts';
@@ -66,6 +67,8 @@ export interface LoggedDiskOptions {
   readonly runtime?: Runtime;
   /** Pass the instance that `files` and `database` use. */
   readonly wait?: DiskWait;
+  /** Default: upkeep runs whenever it is due. */
+  readonly rota?: UpkeepRota | undefined;
   /** Distinguishes this node's log from others. An unsigned 32-bit number. */
   readonly databaseMark: number;
   readonly mayBeLarge: (key: Buffer) => boolean;
@@ -144,6 +147,7 @@ export class LoggedDisk implements KeyValueDisk {
     this.#indexed = { ...start, number: last };
     this.#upkeep = new LogUpkeep({
       runtime: this.#runtime,
+      rota: options.rota,
       log,
       index,
       segmentBytes: options.segmentBytes ?? SEGMENT_BYTES,
