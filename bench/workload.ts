@@ -4,7 +4,8 @@
  */
 import { readFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
-import { startServers, type ServerOptions, type ServerProcess } from '../test/harness/server-process.ts';
+import { rationSpent } from '../test/harness/modelled-device.ts';
+import { startServers, type ServerOptions, type ServerProcess, type Servers } from '../test/harness/server-process.ts';
 import { metricsOf } from '../test/rig/clusters/local-nodes.ts';
 import { ApplicationLoad, type LoadPlan } from './application-load.ts';
 import { median, sumOf } from './contest.ts';
@@ -18,9 +19,11 @@ const { values } = parseArgs({
     seconds: { type: 'string', default: '10' },
   },
 });
-const { PEER, BASE, ALWAYS = '1', RUNS = '5' } = process.env;
+const { PEER, BASE, VOLUMES, ALWAYS = '1', RUNS = '5' } = process.env;
 
 const COLUMNS = ['ack p50', 'ack p99', 'deliv p50', 'deliv p99', 'cores', 'MiB', 'µs/msg', 'writes/msg', 'syncs/msg'];
+/** What each volume has to do, on average. A disk that the nodes share has no such figures. */
+if (VOLUMES !== undefined) COLUMNS.push('ops/s', 'MiB/s');
 
 type Contestant = readonly [label: string, options: ServerOptions];
 
@@ -43,6 +46,17 @@ async function syncs(node: ServerProcess): Promise<number> {
   return Number(/^millrace_fsync_duration_seconds_count\S* (\d+)/m.exec(metrics)?.[1]);
 }
 
+/** The operations and MiB that a volume has served so far, on average. */
+function volumeUse({ nodes }: Servers): number[] {
+  if (VOLUMES === undefined) return [];
+  let [operations, bytes] = [0, 0];
+  for (const spent of nodes.map(({ storeDir }) => rationSpent(storeDir))) {
+    operations += spent.operations;
+    bytes += spent.bytes;
+  }
+  return [operations / nodes.length, bytes / nodes.length / 2 ** 20];
+}
+
 /** Returns the 50th and the 99th percentile. */
 function spread(latencies: number[]): number[] {
   latencies.sort((a, b) => a - b);
@@ -61,12 +75,14 @@ async function measure([, options]: Contestant, plan: LoadPlan): Promise<number[
     const before = {
       syncs: await sumOf(servers, syncs),
       writes: await sumOf(servers, writeCalls),
+      volume: volumeUse(servers),
       cpu: await cpuSeconds(),
     };
     const startMs = performance.now();
     const { acks, deliveries } = await load.run(Number(values.seconds));
     const cpu = (await cpuSeconds()) - before.cpu;
-    const cores = (cpu * 1000) / (performance.now() - startMs);
+    const seconds = (performance.now() - startMs) / 1000;
+    const volume = volumeUse(servers).map((count, at) => (count - before.volume[at]!) / seconds);
     const mib = (await sumOf(servers, (node) => node.residentBytes())) / servers.nodes.length / 2 ** 20;
     const costs = [
       cpu * 1e6,
@@ -74,7 +90,8 @@ async function measure([, options]: Contestant, plan: LoadPlan): Promise<number[
       (await sumOf(servers, syncs)) - before.syncs,
     ];
     load.close();
-    return [...spread(acks), ...spread(deliveries), cores, mib, ...costs.map((cost) => cost / acks.length)];
+    const perMessage = costs.map((cost) => cost / acks.length);
+    return [...spread(acks), ...spread(deliveries), cpu / seconds, mib, ...perMessage, ...volume];
   } finally {
     await servers.stop('SIGKILL');
   }

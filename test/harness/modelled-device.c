@@ -1,10 +1,11 @@
 /*
  * A file that behaves like a cloud's network disk, for a loop device on top of it (modelled-device.ts).
  *
- *     modelled-device IMAGE DEVICE VOLUME
+ *     modelled-device IMAGE DEVICE VOLUME SPENT
  *
  * DEVICE shows the content of IMAGE. Each request has a thread, which sleeps until two token buckets have paid for the
  * request, then for the latency, and then for as long as a stall lasts. Only after that does it touch the image.
+ * SPENT is a file of two doubles, which count the operations and the bytes.
  *
  * Each line of the input sets the model: operations a second, bytes a second, latency in ms, and 1 for a stall or 0.
  * At the end of the input the limits are lifted, and VOLUME and DEVICE are unmounted as soon as they are unused. So a
@@ -17,6 +18,7 @@
 #include <math.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -41,6 +43,9 @@ static struct bucket operations, bytes;
 static double latency_seconds;
 static int is_stalled;
 static int image;
+static struct {
+  double operations, bytes;
+} *spent;
 static const char *device_path, *volume_path;
 
 /* Takes tokens, and returns the seconds until the bucket has earned them. */
@@ -57,7 +62,10 @@ static double take(struct bucket *bucket, double tokens) {
 
 static void wait_for_turn(size_t size) {
   pthread_mutex_lock(&lock);
-  double seconds = latency_seconds + fmax(take(&operations, ceil(size / OPERATION_BYTES)), take(&bytes, size));
+  double count = ceil(size / OPERATION_BYTES);
+  spent->operations += count;
+  spent->bytes += size;
+  double seconds = latency_seconds + fmax(take(&operations, count), take(&bytes, size));
   pthread_mutex_unlock(&lock);
   if (seconds > 0) usleep(seconds * 1e6);
   pthread_mutex_lock(&lock);
@@ -113,8 +121,9 @@ static int write_image(const char *path, const char *from, size_t size, off_t of
 }
 
 int main(int argc, char **argv) {
-  if (argc != 4 || (image = open(argv[1], O_RDWR)) < 0) {
-    fputs("usage: modelled-device IMAGE DEVICE VOLUME, where IMAGE can be written\n", stderr);
+  if (argc != 5 || (image = open(argv[1], O_RDWR)) < 0 ||
+      (spent = mmap(NULL, sizeof *spent, PROT_READ | PROT_WRITE, MAP_SHARED, open(argv[4], O_RDWR), 0)) == MAP_FAILED) {
+    fputs("usage: modelled-device IMAGE DEVICE VOLUME SPENT, where IMAGE and SPENT can be written\n", stderr);
     return 2;
   }
   device_path = argv[2];

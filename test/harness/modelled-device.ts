@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { statSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import { temporaryDirectory } from './temporary-directory.ts';
@@ -30,6 +30,12 @@ export function volumeKind(name: string): VolumeKind {
   throw new Error(`the kind of volume must be among ${Object.keys(VOLUME_KINDS).join(', ')}, not "${name}"`);
 }
 
+/** What the device that is mounted at `folder` has charged to its ration so far, for reads and writes. */
+export function rationSpent(folder: string): { readonly operations: number; readonly bytes: number } {
+  const [operations, bytes] = new Float64Array(Uint8Array.from(readFileSync(`${folder}.spent`)).buffer);
+  return { operations: operations!, bytes: bytes! };
+}
+
 function compile(): string {
   const output = join(temporaryDirectory('device'), 'modelled-device');
   const source = join(import.meta.dirname, 'modelled-device.c');
@@ -48,8 +54,9 @@ export class ModelledDevice {
     this.#file = `${image}.device`;
     this.#folder = folder;
     writeFileSync(this.#file, '');
+    writeFileSync(`${folder}.spent`, new Float64Array(2));
     // Detached, because it must outlive an interrupted run to unmount its volume.
-    this.#process = spawn((executable ??= compile()), [image, this.#file, folder], {
+    this.#process = spawn((executable ??= compile()), [image, this.#file, folder, `${folder}.spent`], {
       stdio: ['pipe', 'ignore', 'inherit'],
       detached: true,
     });
