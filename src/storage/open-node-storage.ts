@@ -255,6 +255,7 @@ async function openDisk(
       runtime,
       wait: options.wait,
       rota,
+      roomBytes,
       segmentBytes: options.space.segmentBytes,
       database,
       copy: new IndexCopy({

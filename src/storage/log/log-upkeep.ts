@@ -5,7 +5,7 @@
  * How much garbage stays depends on the load, because cleaning a segment writes its live values again. A busy node only
  * cleans segments that are half empty. A calm one keeps garbage below an eighth of its data, plus half a segment.
  *
- * Settling, compacting and copying the index delay clients. Under a steady load they wait for the node's slot in the rota.
+ * Cleaning and compacting delay clients, so under a steady load they begin in the node's slot of the rota.
  */
 import { StorageError, unlessReadFails } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
@@ -31,6 +31,8 @@ const IDLE = { maxBytes: 256 * 1024, slack: 1 / 16, share: 1 / 16 };
 const LOADS = [IDLE, { maxBytes: 8 * 1024 * 1024, slack: 1 / 2, share: 1 / 8 }];
 /** A load above this share of a segment is a flood, whose garbage can't wait for the node's slot. */
 const FLOOD = 1 / 2;
+/** Upkeep waits for the node's slot only while the disk has room for this many segments. */
+const ROOM_TO_WAIT = 8;
 /** An idle node leaves at most this share of a segment for its next start to replay. */
 const IDLE_REPLAY = 1 / 16;
 /** Cleaning leaves a little garbage itself. */
@@ -50,6 +52,7 @@ export interface DiskForUpkeep {
   readonly segmentBytes: number;
   readonly isIntact: ValueCheck;
   isStalled(): boolean;
+  roomBytes(): number;
   /** End of the batches that are in the index. */
   indexed(): ReplayStart;
   /** Resolves when the changes, and all before them, are durable and in the index. */
@@ -103,7 +106,7 @@ export class LogUpkeep {
   indexed(): void {
     const { segmentBytes, index } = this.#disk;
     if (Math.max(this.#bytesSinceSettled, index.freedBytes) >= segmentBytes) this.#cleanSoon();
-    if (!this.#mayWaitForSlot()) this.#stopWaiting?.();
+    if (this.#stopWaiting !== undefined && !this.#mayWaitForSlot()) this.#stopWaiting();
   }
 
   /** See `LoggedDisk.startUpkeep`. */
@@ -171,11 +174,12 @@ export class LogUpkeep {
 
   /** Cleans the segments that `choose` names, again and again, until it names none or other work waits. */
   async #cleanWhile(choose: () => Promise<readonly number[]> | readonly number[]): Promise<void> {
+    // Only the first round waits. With one round in each slot, a large deletion would take many minutes to free.
+    await this.#ownSlot();
     for (;;) {
-      await this.#ownSlot();
       await this.settle();
       await this.cleaner.removeCleaned();
-      if (this.#isOver || this.#tasks > 1) return;
+      if (this.#mustYield()) return;
       const segments = await choose();
       if (segments.length === 0) return;
       for (const segment of segments) await this.cleaner.clean(segment);
@@ -195,10 +199,16 @@ export class LogUpkeep {
     this.#stopWaiting = undefined;
   }
 
-  /** An idle node delays no clients. It may also be idle because its disk is full. */
   #mayWaitForSlot(): boolean {
+    const { segmentBytes } = this.#disk;
     const bytes = this.#loadBytes();
-    return !this.#isOver && this.#tasks === 1 && bytes > IDLE.maxBytes && bytes < this.#disk.segmentBytes * FLOOD;
+    const isSteady = bytes > IDLE.maxBytes && bytes < segmentBytes * FLOOD;
+    return isSteady && !this.#mustYield() && this.#disk.roomBytes() > segmentBytes * ROOM_TO_WAIT;
+  }
+
+  /** True if the disk is closing, or another task waits for the current one. */
+  #mustYield(): boolean {
+    return this.#isOver || this.#tasks > 1;
   }
 
   #reviewLater(): void {
@@ -223,6 +233,7 @@ export class LogUpkeep {
     } else if (index.churnBytes > Math.max(this.#slackBytes(load), index.bytes * INDEX_CHURN)) {
       this.#startUnlessBusy(async () => {
         await this.#ownSlot();
+        if (this.#mustYield() || this.#currentLoad() === undefined) return;
         await this.#disk.whenSpaceIsFree();
         await index.compact();
       });
