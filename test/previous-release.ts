@@ -4,7 +4,7 @@
  * meet is replaced: the executable, the command line and the launcher.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { extractSources, findRelease, LAST_RELEASE } from './harness/releases.ts';
@@ -17,6 +17,21 @@ const INSIDE =
   /^(auth\/(permissions\/|claims-download)|conformance\/(compatibility-page|simulated)|tool\/(documentation|expressions|keep-alive|output|parse|send-archive|units)\.)/;
 /** The modules through which tests run the command line and the launcher in their own process. */
 const ENTRANCES = ['tool', 'launcher'];
+/** Tests that expect a wrong result, which the changelog names as corrected. They are skipped, with the reason. */
+const CORRECTED = [
+  {
+    version: '0.6.0',
+    file: 'tool/backup-cut.nightly.test.ts',
+    title: 'a run reads only what it adds to a large chain, unless it is told to read all',
+    reason: 'it expects a backup to overlook a flipped bit in its chain',
+  },
+];
+
+function skipCorrected(checkout: string, { file, title, reason }: (typeof CORRECTED)[number]): void {
+  const path = join(checkout, 'test', file);
+  writeFileSync(path, readFileSync(path, 'utf8').replace(`test('${title}'`, `test.skip('${title}'`));
+  console.log(`Skipping "${title}": ${reason}.`);
+}
 
 const [first = '', ...others] = process.argv.slice(2);
 const named = findRelease(first);
@@ -33,6 +48,7 @@ try {
   for (const module of ENTRANCES) {
     writeFileSync(join(checkout, 'src', module, 'index.ts'), `export * from '../../current/${module}/index.ts';\n`);
   }
+  for (const test of CORRECTED) if (test.version === release.version) skipCorrected(checkout, test);
   const files = readdirSync(join(checkout, 'test'), { recursive: true, encoding: 'utf8' })
     .filter((file) => OUTSIDE.test(file) && !INSIDE.test(file))
     .filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter)));
