@@ -266,6 +266,8 @@ function aggregateValues(name: string, values: readonly number[]): number {
       return values.length;
     case 'max':
       return Math.max(...values);
+    case 'avg':
+      return aggregateValues('sum', values) / values.length;
     case 'min':
       return Math.min(...values);
     default:
