@@ -89,7 +89,7 @@ test('a drifting clock makes no beat late, one hold-up makes one late, and a gro
     return meter.lateBeats;
   };
   const heldUp = (beat: number): number => (beat < 5 ? 0 : Math.max(0, 1000 - 100 * beat));
-  assert.deepEqual([count((beat) => 2 * beat), count(heldUp), count((beat) => 30 * beat)], [0, 1, 17]);
+  assert.deepEqual([count((beat) => 25 * beat), count(heldUp), count((beat) => 30 * beat)], [0, 1, 17]);
 });
 
 test('each relapse doubles the time until a node is fit, and a long time without one resets it', () => {

@@ -10,8 +10,11 @@ import { Samples } from './samples.ts';
 const BEATS = 30;
 /** The part of a delay that is remembered with each beat. Forgetting the rest cancels the drift of the clocks. */
 const KEPT_PER_BEAT = 0.9;
-/** A delay counts only while it grows by this part of the limit, so that one hold-up counts once. */
-const LEAST_GROWTH = 1 / 4;
+/**
+ * A delay counts only while it grows by this part of the limit, so that one hold-up counts once. It is more than a clock
+ * gains in one beat if it runs a quarter faster than the peer's, which is the most that a lease allows.
+ */
+const LEAST_GROWTH = 1 / 2;
 /** Half a minute with the default timing. */
 const EARLIER_BEATS = 300;
 /** A peer is unsteady if so many of its recent beats were held up, or were missing when they were due. */

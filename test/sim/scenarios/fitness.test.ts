@@ -394,3 +394,18 @@ scenario(
     assert.deepEqual(leadership(stage), { leader: leader.name, term: 1 });
   },
 );
+
+scenario(
+  "a node whose clock runs a quarter faster than its peers' stays fit",
+  { ...THREE, ...SECOND_TIER },
+  async (stage) => {
+    const { world, operator } = stage;
+    for (const [at, node] of world.nodes.entries()) {
+      node.kill();
+      node.clockRate = at === 0 ? 10 / 9 : 8 / 9;
+      node.start();
+    }
+    await world.sleep(5000);
+    assert.ok(await operator.areHealthy());
+  },
+);
