@@ -48,7 +48,8 @@ async function writeUntil(endMs: number, socket: Duplex): Promise<void> {
   const publish = `PUB ${SUBJECT} flood.acks ${MESSAGE_BYTES}\r\n${'x'.repeat(MESSAGE_BYTES)}\r\n`;
   const chunk = Buffer.from(publish.repeat(CHUNK));
   while (performance.now() < endMs && !socket.destroyed) {
-    if (!socket.write(chunk)) await Promise.race([once(socket, 'drain'), delay(endMs - performance.now())]);
+    if (socket.write(chunk)) continue;
+    await Promise.race([once(socket, 'drain'), delay(Math.max(0, endMs - performance.now()))]);
   }
 }
 
