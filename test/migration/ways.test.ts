@@ -90,7 +90,7 @@ class Estate {
     return connection;
   }
 
-  /** Runs the commands in their order. Those that go on until Ctrl-C end when they have said something. */
+  /** Runs the commands in their order. Those that go on until Ctrl-C end when their copies are up to date. */
   async run(lines: readonly string[]): Promise<void> {
     const [older, newer] = this.urls;
     const millrace = new CommandLine(newer);
@@ -99,9 +99,9 @@ class Estate {
       const words = shellWords(line.replaceAll('nats://old:4222', older).replaceAll('nats://new:4222', newer));
       if (words.includes('--follow')) {
         const command: LastingCommand = await millrace.begin(words);
+        await command.saying('All copies are up to date');
         const { code, stderr } = await command.interrupt();
         assert.equal(code, 0, `millrace ${line}: ${stderr}`);
-        assert.match(stderr, /up to date/);
       } else {
         const { code, stderr } = await millrace.run(words);
         assert.equal(code, 0, `millrace ${line}: ${stderr}`);
