@@ -102,6 +102,7 @@ class Estate {
         await command.saying('All copies are up to date');
         const { code, stderr } = await command.interrupt();
         assert.equal(code, 0, `millrace ${line}: ${stderr}`);
+        assert.match(stderr, /up to date/);
       } else {
         const { code, stderr } = await millrace.run(words);
         assert.equal(code, 0, `millrace ${line}: ${stderr}`);
