@@ -4,6 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdir } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { startServers } from './harness/server-process.ts';
 
@@ -63,6 +64,9 @@ async function referencePasses(attempt: () => Promise<boolean>): Promise<boolean
 async function scenariosOnReference(): Promise<boolean> {
   const reference = await startServers({ nodes: 1, binary: PEER });
   try {
+    // After the last stream is deleted, the reference removes the empty folder in the background. A stream that is
+    // created in that moment fails, so the folder must never be empty.
+    await mkdir(join(reference.first.storeDir, 'jetstream', '$G', 'streams', '.keep'), { recursive: true });
     return await passes(['conformance/conformance.nightly'], { TARGET: reference.urls[0] });
   } finally {
     await reference.stop();
