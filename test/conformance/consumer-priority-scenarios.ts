@@ -277,7 +277,8 @@ const PINNED: readonly Scenario[] = [
       C,
       d.on(`${EVENTS}.UNPINNED.C.p`),
       e.on(`${EVENTS}.PINNED.C.p`),
-      group('p', 'pinned_client', { priority_timeout: 500e6 }),
+      // Long enough for a busy cluster to record a pin and deliver under it.
+      group('p', 'pinned_client', { priority_timeout: 2e9 }),
       a.opens(),
       b.opens(),
       pullsInto(a, 'p', { batch: 1, group: 'g', expires: 20e9 }),

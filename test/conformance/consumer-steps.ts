@@ -155,10 +155,10 @@ export class Ear {
 
   async #take(count: number): Promise<Reply[]> {
     const { received } = this.#subscription!;
-    await waitFor(
-      `${count} messages on ${this.subject}, of which came ${JSON.stringify(received.map(shown))}`,
-      () => received.length >= count,
-    );
+    await waitFor(`${count} messages on ${this.subject}`, () => {
+      assert.ok(received.length >= count, `only these came: ${JSON.stringify(received.map(shown))}`);
+      return true;
+    });
     const replies = received.splice(0, count);
     this.#taken.push(...replies);
     return replies;
