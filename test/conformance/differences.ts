@@ -332,8 +332,8 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     isNoticeable: true,
-    what: 'A nak of the last attempt ends it at once, whatever its delay. A late nak of an earlier attempt does not.',
-    why: 'The reference server holds back MAX_DELIVERIES, and a place in `max_ack_pending`, until the delay has passed and a client pulls.',
+    what: 'A late nak of an earlier attempt does not end the last one.',
+    why: 'The reference server gives the message up while a worker still has it.',
   },
   {
     topic: 'Configuration',

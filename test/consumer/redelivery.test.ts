@@ -70,24 +70,36 @@ test('a message without attempts left gives one advisory and awaits no ack, but 
   assert.equal(group.info().numRedelivered, 0);
 });
 
-for (const nak of ['-NAK', '-NAK {"delay":60000000000}']) {
-  test(`${nak} of the last attempt gives the advisory without a pull, and only once`, async () => {
-    const group = await groupWith({ maxDeliver: 1 }, 1);
+for (const nak of ['-NAK', '-NAK {"delay":500000000}']) {
+  test(`${nak} of the last attempt gives one advisory and makes room, when the next attempt would be sent`, async () => {
+    const group = await groupWith({ maxDeliver: 1, maxAckPending: 1 }, 2);
     group.pull();
     const [message] = await group.run(10);
     group.ack(message!.reply, nak);
-    assert.deepEqual(summary(await group.run(20)), [NAKED, MAX_DELIVERIES]);
+    assert.deepEqual(summary(await group.run(20)), [NAKED]);
+    group.pull();
+    assert.deepEqual(summary(await group.run(600)), [MAX_DELIVERIES, 'inbox m2']);
+  });
+
+  test(`${nak} of the last attempt gives the advisory within the ack wait, even if no client pulls`, async () => {
+    const group = await groupWith({ maxDeliver: 1, ackWaitMs: 1000 }, 1);
+    group.pull();
+    const [message] = await group.run(10);
     group.ack(message!.reply, nak);
+    assert.deepEqual(summary(await group.run(1100)), [NAKED, MAX_DELIVERIES]);
     group.pull();
     assert.deepEqual(await group.run(20), []);
   });
 
-  test(`${nak} of the last attempt makes room within max_ack_pending`, async () => {
-    const group = await groupWith({ maxDeliver: 1, maxAckPending: 1 }, 2);
-    group.pull({ batch: 2 });
+  test(`raising max_deliver after ${nak} of the last attempt brings the message back`, async () => {
+    const group = await groupWith({ maxDeliver: 1 }, 1);
+    group.pull();
     const [message] = await group.run(10);
     group.ack(message!.reply, nak);
-    assert.deepEqual(attempts(await group.run(20)), ['2#1']);
+    await group.run(100);
+    await group.create(consumerConfig({ maxDeliver: 2 }), 'update');
+    group.pull();
+    assert.deepEqual(attempts(await group.run(600)), ['1#2']);
   });
 
   test(`a late ${nak} of an earlier attempt does not end the last one`, async () => {

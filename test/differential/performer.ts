@@ -219,8 +219,13 @@ export class Performer {
     if (as === 'next')
       return this.#received(name, await this.session.request(subject, '+NXT {"batch":1,"no_wait":true}'));
     const confirmation = (await this.session.request(subject, ACK_BODIES[as])).map(statusOf);
-    const acked = tokensOf(subject)['seq'];
-    return { acked, confirmation, pulled: pulls ? await this.#pull({ name, batch: 1 }, consumer) : undefined };
+    const { seq: acked, attempts } = tokensOf(subject);
+    return {
+      acked,
+      attempts,
+      confirmation,
+      pulled: pulls ? await this.#pull({ name, batch: 1 }, consumer) : undefined,
+    };
   }
 
   #received(name: string, replies: readonly Reply[]): Json[] {

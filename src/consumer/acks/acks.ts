@@ -189,10 +189,11 @@ export class Acks {
     // A late nak of an earlier attempt must not take a job from the worker that has it now, or end a last attempt.
     if ((jobs !== undefined || isLast) && tokens.attempts < attempts) return;
     // A delayed message, or one without further attempts, may make room for a new one.
-    if ((jobs !== undefined || isLast) && ledger.full) this.#effects.mayDeliver = true;
+    if (jobs !== undefined && ledger.full) this.#effects.mayDeliver = true;
     const delayMs = askedMs || configuredDelayMs(jobs, attempts);
-    if (isLast) {
-      // No attempt follows, so the advisory, the key and the dead letter don't wait for a delay or a pull request.
+    if (jobs !== undefined && isLast) {
+      // The key and the dead letter wait for no delay or pull request. A plain consumer does, as on the reference
+      // server, so that raising `max_deliver` meanwhile brings the message back.
       redelivery.delete(seq);
       ledger.giveUp(seq, attempts);
     } else if (delayMs > 0) {

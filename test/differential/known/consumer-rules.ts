@@ -25,7 +25,7 @@ const ACK_STATE = /^(ack_floor\.|num_ack_pending|num_redelivered)/;
 
 export const CONSUMER_RULES: readonly KnownDifference[] = [
   {
-    row: 'A nak of the last attempt',
+    row: 'A late nak of an earlier attempt',
     diverges: true,
     explains: (mismatch, evidence) => {
       const { step, answer, before } = evidence;
@@ -38,7 +38,8 @@ export const CONSUMER_RULES: readonly KnownDifference[] = [
         memberOf(delivery, 'seq') === memberOf(answer, 'acked') &&
         Number(memberOf(delivery, 'attempts')) >= Number(maxDeliver);
       const isAboutAcks = consumerAt(mismatch, evidence, ACK_STATE)?.name === step.name;
-      return isAboutAcks && Number(maxDeliver) > 0 && deliveries.some(isLastAttempt);
+      const isLate = Number(memberOf(answer, 'attempts')) < Number(maxDeliver);
+      return isAboutAcks && isLate && deliveries.some(isLastAttempt);
     },
   },
   {
