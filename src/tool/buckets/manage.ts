@@ -46,8 +46,8 @@ export const EDIT = command({
   parameters: { bucket: BUCKET, ...BUCKET_OPTIONS, force: FORCE, dryRun: flag('Only print the changes') },
   examples: ['kv edit settings --history 10', 'kv edit settings --replicas 3'],
   run: async (input, context) => {
-    const { config: before } = await bucketInfo(context, input.bucket);
-    const after = { ...before, ...changedFields(input, before) };
+    const before = await bucketInfo(context, input.bucket);
+    const after = { ...before.config, ...changedFields(input, before.config) };
     await editStream(context, before, after, { ...input, text: (info) => statusText(info, context) });
   },
 });

@@ -6,9 +6,10 @@ import type { ApiClient, PartialList } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { apiCode, STREAM_NOT_FOUND, UsageError } from '../failure.ts';
 import { flag, nameArgument, numberArgument, optional, text } from '../parameters/index.ts';
-import { changedConfig, tightens, type StreamDocument } from './stream-config.ts';
+import { changedConfig, type StreamDocument } from './stream-config.ts';
 import { STREAM_CONFIG_OPTIONS } from './config-options.ts';
 import { streamText } from './info-text.ts';
+import { loweredLimits, removalText } from './lowered-limits.ts';
 
 export const NAME = nameArgument('STREAM', 'Name of the stream');
 export const FORCE = flag('Skip the confirmation', { short: 'f' });
@@ -82,8 +83,8 @@ export const EDIT = command({
   ],
   run: async (input, context) => {
     const api = await context.api();
-    const { config: before } = await streamInfo(api, input.stream);
-    const after = { ...(await changedConfig(before, input)), name: input.stream };
+    const before = await streamInfo(api, input.stream);
+    const after = { ...(await changedConfig(before.config, input)), name: input.stream };
     if (input.noMirror) delete after.mirror;
     if (input.noTransform) delete after.subject_transform;
     if (input.noRepublish) delete after.republish;
@@ -101,17 +102,21 @@ interface EditOptions {
 /** Prints the changes, asks for confirmation if they may remove messages, and updates the stream. Also for buckets. */
 export async function editStream(
   context: Context,
-  before: StreamDocument,
+  { config: before, state }: StreamInfo,
   after: StreamDocument,
   { dryRun, force, pedantic = false, text }: EditOptions,
 ): Promise<void> {
   const changes = differences(before, after);
   await context.output.say(changes.length === 0 ? 'Nothing changes.\n' : differencesText(changes));
+  const lowered = loweredLimits(before, after);
+  for (const removal of lowered.flatMap((limit) => removalText(limit, state) ?? [])) {
+    await context.output.say(`${removal}\n`);
+  }
   if (dryRun) {
     if (context.output.json) await context.output.document(after, String);
     return;
   }
-  if (tightens(before, after)) await context.confirm('Messages beyond the new limits are removed. Continue?', force);
+  if (lowered.length > 0) await context.confirm('Messages beyond the new limits are removed. Continue?', force);
   if (after.retention === 'interest' && before.retention !== 'interest')
     await context.caution('Messages that no consumer needs are removed.', force);
   const info = await update(context, after, pedantic);

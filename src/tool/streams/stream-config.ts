@@ -129,14 +129,3 @@ function settingsOf({ reads, acceptDeadLetters, followNewOrigin }: StreamConfigI
     follow_new_origin: switched(followNewOrigin),
   };
 }
-
-const LIMITS = ['max_msgs', 'max_bytes', 'max_age', 'max_msgs_per_subject'] as const;
-
-/** Returns true if a limit is new or lower, so that the change may remove messages. */
-export function tightens(before: StreamDocument, after: StreamDocument): boolean {
-  return LIMITS.some((limit) => effective(after[limit]) < effective(before[limit]));
-}
-
-function effective(limit: number | undefined): number {
-  return limit === undefined || limit <= 0 ? Infinity : limit;
-}
