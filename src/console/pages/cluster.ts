@@ -179,7 +179,8 @@ function replicaColumn(server: string): SortableColumn<StreamRow> {
       if (replica === undefined) return undefined;
       const [text, kind] = REPLICA_STATES[replica.state];
       if (replica.copy !== undefined && replica.state === 'behind') return chip(replica.copy, kind);
-      return chip(replica.lag > 0 && replica.state !== 'current' ? `${text}: ${count(replica.lag)}` : text, kind);
+      if (replica.lag <= 0 || replica.state === 'current') return chip(text, kind);
+      return chip(`${text}: lacks ${count(replica.lag)} log ${replica.lag === 1 ? 'entry' : 'entries'}`, kind);
     },
   };
 }
