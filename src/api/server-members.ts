@@ -7,6 +7,7 @@
 import { int, text } from '../base/api-decoder.ts';
 import { BAD_REQUEST, CLUSTER_REQUIRED, NOT_A_CLUSTER_MEMBER, rescueRefused } from '../base/api-errors.ts';
 import type { NodeId } from '../base/brand.ts';
+import { reportIfBug } from '../base/caught-bugs.ts';
 import type { ApiBackend } from './backend.ts';
 import { decodeBody, failure, isEmptyBody, success } from './call.ts';
 import type { Answer, Call, Endpoint } from './call.ts';
@@ -70,7 +71,7 @@ async function evacuate({ backend, locks }: Call, server: NodeId): Promise<void>
         if (assignment?.members.includes(server) === true) await replaceMember(backend, assignment, server);
       };
       // There is a new meta leader. The operator can see what is left, and repeat the call.
-      await locks.run(account, move).catch(() => undefined);
+      await locks.run(account, move).catch(reportIfBug);
     }
   }
 }

@@ -5,6 +5,7 @@ import { list, struct, text, strings } from '../base/api-decoder.ts';
 import { CLUSTER_REQUIRED, CONSUMER_NOT_FOUND, noSuitablePeers } from '../base/api-errors.ts';
 import type { ApiError } from '../base/api-errors.ts';
 import type { NodeId } from '../base/brand.ts';
+import { reportIfBug } from '../base/caught-bugs.ts';
 import { hasTag } from '../cluster/index.ts';
 import type { ApiBackend } from './backend.ts';
 import { decodeOptionalBody, failure, success } from './call.ts';
@@ -66,9 +67,8 @@ function stepDownStream(call: StreamCall): Answer {
 
 /** Starts the transfer. The answer does not wait for the new leader. */
 function begin(transfer: () => Promise<boolean>): Answer {
-  transfer().catch(() => {
-    // The transfer failed, or there already is another leader. The group keeps the leader that it has.
-  });
+  // The transfer failed, or there already is another leader. The group keeps the leader that it has.
+  transfer().catch(reportIfBug);
   return success({ success: true });
 }
 

@@ -10,7 +10,17 @@ export function errorText(error: unknown): string {
 
 /** Like `errorText`, for logs: an error that points to a bug starts with its class, as in `TypeError: ...`. */
 export function errorWithClass(error: unknown): string {
-  return withCauses(error, (each) => (BUG_CLASSES.some((bug) => each instanceof bug) ? String(each) : each.message));
+  return withCauses(error, (each) => (isBug(each) ? String(each) : each.message));
+}
+
+/** Returns the first among `error` and its causes that points to a bug. */
+export function bugIn(error: unknown): Error | undefined {
+  if (!(error instanceof Error)) return undefined;
+  return isBug(error) ? error : bugIn(error.cause);
+}
+
+function isBug(error: Error): boolean {
+  return BUG_CLASSES.some((bug) => error instanceof bug);
 }
 
 function withCauses(error: unknown, describe: (error: Error) => string): string {

@@ -3,6 +3,7 @@
  * times requests out. A call to the node itself goes straight to its handler, so a single server encodes nothing.
  */
 import type { NodeId } from '../base/brand.ts';
+import { reportIfBug } from '../base/caught-bugs.ts';
 import { UnavailableError } from '../base/errors.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import type { Answer, CallHandler, CallName, Question } from './call-table.ts';
@@ -170,6 +171,7 @@ export class Calls {
     try {
       send({ id, outcome: 'done', answer: await handler(question, from) });
     } catch (error) {
+      reportIfBug(error);
       const outcome = error instanceof UnavailableError && error.safeToRetry ? 'refused' : 'failed';
       const reason = error instanceof Error ? error.message : String(error);
       send({ id, outcome, reason: reason.slice(0, MAX_REASON_CHARS) });

@@ -4,6 +4,7 @@
  */
 import { formatAddress, type Address } from '../base/address.ts';
 import type { NodeId } from '../base/brand.ts';
+import { fallBackTo } from '../base/caught-bugs.ts';
 import { UnavailableError, StorageError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { NODE_ANSWER_MS } from '../base/time-limits.ts';
@@ -111,10 +112,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
       },
       isRetired: (peer) => this.catalogue.isRetired(peer),
       reachedBy: (peer) =>
-        this.calls.call(peer, 'reachedNodes', {}, NODE_ANSWER_MS).then(
-          ({ nodes }) => nodes,
-          () => [],
-        ),
+        this.calls.call(peer, 'reachedNodes', {}, NODE_ANSWER_MS).then(({ nodes }) => nodes, fallBackTo([])),
       changed: () => {
         this.#nodesChanged();
       },

@@ -3,6 +3,7 @@
  * it has heard of has either sent its subscriptions or could not be connected.
  */
 import type { NodeId } from '../base/brand.ts';
+import { reportIfBug } from '../base/caught-bugs.ts';
 import { UnavailableError } from '../base/errors.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import type { Calls } from './calls.ts';
@@ -45,6 +46,7 @@ export class FirstContact {
       try {
         await this.#options.calls.call(node, 'echo', {}, ECHO_TIMEOUT_MS);
       } catch (error) {
+        reportIfBug(error);
         if (error instanceof UnavailableError && error.reason === 'timeout') continue;
       }
       this.settle(node);

@@ -14,6 +14,7 @@
  * Publishes wait during the transfer. Otherwise they could be lost with the leader's last entries.
  */
 import type { NodeId } from '../base/brand.ts';
+import { reportIfBug } from '../base/caught-bugs.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import type { GroupHandle, GroupId } from '../raft/index.ts';
@@ -85,6 +86,7 @@ export class Reconfigurator {
     };
     // After each step the state is checked again, because a report may be late or lost.
     this.#step(group, drive).then(again, (error: unknown) => {
+      reportIfBug(error);
       logger.debug({ group, reason: String(error) }, 'stream.reconfigurationWaits');
       again();
     });

@@ -3,6 +3,7 @@
  * requests (request-side.ts), and runs the repairs of the cluster, which need both. The server starts and stops all of
  * that through this class.
  */
+import { reportIfBug } from '../base/caught-bugs.ts';
 import { META_GROUP } from '../raft/index.ts';
 import { peersJson, replaceMember } from '../api/index.ts';
 import { AwaitedStreams } from './awaited-streams.ts';
@@ -120,6 +121,7 @@ export class JetStreamService {
           const reason = replaced.ok ? undefined : replaced.error.description;
           logger.info({ account, stream, node, reason }, replaced.ok ? 'stream.rehomed' : 'stream.notRehomed');
         } catch (error) {
+          reportIfBug(error);
           logger.debug({ account, stream, node, reason: String(error) }, 'stream.notRehomed');
         }
       },

@@ -9,6 +9,7 @@
  * until its connection ends.
  */
 import type { NodeId } from '../base/brand.ts';
+import { settleAll } from '../base/caught-bugs.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { shortHash } from '../base/short-hash.ts';
 import { SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
@@ -120,7 +121,7 @@ export class Delegates implements InterestWatcher {
   /** Waits until every other node has seen this node's claim, and this node all earlier ones. */
   async #decide(hub: Hub, cluster: NonNullable<DelegatesOptions['cluster']>): Promise<void> {
     const others = cluster.nodes().filter(({ node, up }) => up && node !== cluster.node);
-    await Promise.allSettled(others.map(({ node }) => cluster.calls.call(node, 'echo', {}, SLOW_NODE_ANSWER_MS)));
+    await settleAll(others.map(({ node }) => cluster.calls.call(node, 'echo', {}, SLOW_NODE_ANSWER_MS)));
     const { withdraw } = hub;
     // The connection to the hub has ended.
     if (withdraw === undefined) return;

@@ -4,6 +4,7 @@
  * without one can neither copy from the hub nor answer it. If no node is linked, leaders stay where they are.
  */
 import type { NodeId } from '../base/brand.ts';
+import { settleAll } from '../base/caught-bugs.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import { NODE_ANSWER_MS } from '../base/time-limits.ts';
 import type { ClusterNode } from '../cluster/index.ts';
@@ -61,7 +62,7 @@ export class LeaderMigration {
       if (to !== undefined && !this.#stopped) await group.transferLeadership(to);
     });
     // The next review repeats a transfer that failed.
-    await Promise.allSettled(transfers);
+    await settleAll(transfers);
   }
 
   /** Returns the accounts whose links the leader of `group` needs, if one of them is in `cutOff`. */
@@ -82,7 +83,7 @@ export class LeaderMigration {
       const answer = await cluster.calls.call(node, 'leafAccounts', {}, NODE_ANSWER_MS);
       linked.set(node, answer.linked);
     });
-    await Promise.allSettled(answers);
+    await settleAll(answers);
     return linked;
   }
 

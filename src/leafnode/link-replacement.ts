@@ -2,6 +2,7 @@
  * Closes the old leaf link of a server that has linked again, to any node of this cluster. The old link may have broken
  * without a sign on this side. Until it ends, it takes its share of the messages for queue groups, and loses them.
  */
+import { reportIfBug } from '../base/caught-bugs.ts';
 import { SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { OpenLink } from './open-link.ts';
@@ -48,7 +49,7 @@ export class LinkReplacement {
     for (const { node, up } of cluster.nodes()) {
       if (!up || node === cluster.node) continue;
       // A node that misses the notice finds its link stale later.
-      cluster.calls.call(node, 'leafLinked', key, SLOW_NODE_ANSWER_MS).catch(() => undefined);
+      cluster.calls.call(node, 'leafLinked', key, SLOW_NODE_ANSWER_MS).catch(reportIfBug);
     }
   }
 

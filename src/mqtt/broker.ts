@@ -1,4 +1,5 @@
 /** The MQTT broker of a node. It keeps track of the accounts, and of where each one's streams are. */
+import { settleAll } from '../base/caught-bugs.ts';
 import { majorityOf } from '../base/majority.ts';
 import type { Duplex } from 'node:stream';
 import { LimitedLog } from '../base/limited-log.ts';
@@ -178,7 +179,7 @@ export class Broker {
   #retainedWrittenElsewhere(account: string): Promise<unknown> {
     const { cluster } = this.#parts;
     const others = cluster === undefined ? [] : peersToAsk(cluster, RETAINED_WRITES_MS);
-    return Promise.allSettled(
+    return settleAll(
       others.map(({ node, timeoutMs }) => cluster!.calls.call(node, 'retainedWrites', { account }, timeoutMs)),
     );
   }

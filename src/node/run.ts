@@ -7,7 +7,7 @@ import { systemMachine } from './assembly/machine.ts';
 import { writePidFile, type ServerCommand } from './cli/index.ts';
 import { createLogger } from '../logging/index.ts';
 import { Server } from './server.ts';
-import { exitOnUncaught, installSignalHandlers } from './signals.ts';
+import { exitOnUncaught, installSignalHandlers, logCaughtBugs } from './signals.ts';
 import { tuneV8 } from './v8-tuning.ts';
 
 /** Resolves once the server is ready. If it can't start, the process ends. */
@@ -18,7 +18,9 @@ export async function run(
   const { options, program, warnings } = command;
   const log = createLogger(options.log, program);
   exitOnUncaught(log.logger);
-  tuneV8(new SystemRuntime());
+  const runtime = new SystemRuntime();
+  logCaughtBugs(runtime, log.logger);
+  tuneV8(runtime);
   for (const warning of [...warnings, memoryLimitWarning()]) {
     if (warning !== undefined) log.logger.warn(logSentence(warning), 'config.warning');
   }

@@ -1,6 +1,9 @@
-/** Handles the process's signals, and logs uncaught errors before the process ends. */
-import { logSentence } from '../base/logger.ts';
+/** Handles the process's signals, and logs the errors that point to a bug, whether they were caught or not. */
+import { onCaughtBug } from '../base/caught-bugs.ts';
+import { LimitedLog } from '../base/limited-log.ts';
+import { logSentence, type Logger } from '../base/logger.ts';
 import { sourceStack } from '../base/platform/source-stack.ts';
+import type { Runtime } from '../base/runtime.ts';
 import type { ServerLogger } from '../logging/index.ts';
 
 export interface SignalActions {
@@ -71,4 +74,13 @@ export function exitOnUncaught(logger: ServerLogger): () => void {
     process.off('uncaughtException', uncaught);
     process.off('unhandledRejection', uncaught);
   };
+}
+
+/** Logs the bugs after which the server continues, at a bounded rate. Returns a function that ends the logging. */
+export function logCaughtBugs(runtime: Runtime, logger: Logger): () => void {
+  const log = new LimitedLog(runtime, logger);
+  return onCaughtBug((bug) => {
+    // Reading the source maps would hold up a running server, and the build keeps the names of functions.
+    log.write('error', { kind: 'bug', source: bug.message }, 'bug.caught', () => ({ stack: bug.stack }));
+  });
 }

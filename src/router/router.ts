@@ -3,6 +3,7 @@
  * nodes. Every message then goes through message-path.ts. Subjects given as strings are byte strings
  * (protocol/bytes.ts).
  */
+import { settleAll } from '../base/caught-bugs.ts';
 import { type DeliveryOutcome, denialNotice } from '../base/delivery-denial.ts';
 import type { DeliveryStamp, DeliveryTracking } from '../base/delivery-stamp.ts';
 import { readUint32 } from '../base/bytes/big-endian.ts';
@@ -140,7 +141,7 @@ export class SubjectRouter implements Router {
   /** Resolves when other nodes send nothing more for the subscriptions that were withdrawn before this turn. */
   async lastMessages(): Promise<void> {
     const { traffic } = this.#options;
-    await Promise.allSettled([...this.#peers.keys()].map(async (node) => traffic.echo?.(node)));
+    await settleAll([...this.#peers.keys()].map(async (node) => traffic.echo?.(node)));
   }
 
   /** Undefined until `keepLateReplies` was called. */

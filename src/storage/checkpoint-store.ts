@@ -4,6 +4,7 @@
  * root's base and C. Older versions are deleted afterwards. The root also contains the number and the combined checksum
  * of the live pages, so that a missing page, or an old version that reappears, is detected.
  */
+import { reportIfBug } from '../base/caught-bugs.ts';
 import { invariant, StorageError } from '../base/errors.ts';
 import { decodeMembership, encodeMembership } from './format/membership.ts';
 import type { SnapshotPoint } from './format/stored-state.ts';
@@ -277,7 +278,7 @@ export class CheckpointStore {
   async warm(page: string): Promise<void> {
     const version = this.#live.get(page)?.version;
     if (version === undefined) return;
-    await this.#disk.get(pageKey(this.#group, Buffer.from(page, 'latin1'), version)).catch(() => undefined);
+    await this.#disk.get(pageKey(this.#group, Buffer.from(page, 'latin1'), version)).catch(reportIfBug);
   }
 
   /** Returns the size of a page, or 0 if a later checkpoint has replaced it. Undefined: it is missing or damaged. */

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { crc32c } from '../base/bytes/checksum.ts';
 import type { NodeId } from '../base/brand.ts';
+import { reportIfBug } from '../base/caught-bugs.ts';
 import { StorageError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
@@ -221,7 +222,7 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
     });
     disk.pinned.pin(pinnedLocations(storage));
     // The writer learns of a failure.
-    disk.startUpkeep().catch(() => undefined);
+    disk.startUpkeep().catch(reportIfBug);
     return storage;
   } catch (error) {
     await disk.close();

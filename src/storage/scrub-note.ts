@@ -1,5 +1,6 @@
 /** Remembers across restarts how far the search for damage has come. Losing the file only costs a repeated search. */
 import { join } from 'node:path';
+import { reportIfBug } from '../base/caught-bugs.ts';
 import { writeDurably } from '../base/durable-files.ts';
 import type { FileSystem } from '../base/file-system.ts';
 import type { GroupId, LogIndex } from './format/entry.ts';
@@ -34,6 +35,6 @@ export class ScrubNote {
 
   /** Never rejects: the search must go on when the disk is full. */
   async write(progress: ScrubProgress): Promise<void> {
-    await writeDurably(this.#files, this.#path, sealJson(KEY, progress)).catch(() => undefined);
+    await writeDurably(this.#files, this.#path, sealJson(KEY, progress)).catch(reportIfBug);
   }
 }

@@ -3,6 +3,7 @@
  * these and continues, so the test would otherwise pass. It covers the logs of processes, and components in this
  * process.
  */
+import { onCaughtBug } from '../../src/base/caught-bugs.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { errorWithClass } from '../../src/base/error-text.ts';
 
@@ -41,4 +42,11 @@ export function checkLogCall(fields: object, event: string): void {
 /** Makes the logger that tests give to components check each call. */
 export function watchSilentLogger(): void {
   Object.assign(silentLogger, { debug: checkLogCall, info: checkLogCall, warn: checkLogCall, error: checkLogCall });
+}
+
+/** Fails the running test if a component in this process catches a bug and continues. */
+export function watchCaughtBugs(): void {
+  onCaughtBug((bug) => {
+    failOnExceptions('bug.caught', [String(bug.stack)]);
+  });
 }

@@ -1,4 +1,5 @@
 /** Runs before the code of each test file. */
-import { watchSilentLogger } from './logged-exceptions.ts';
+import { watchCaughtBugs, watchSilentLogger } from './logged-exceptions.ts';
 
 watchSilentLogger();
+watchCaughtBugs();

@@ -4,6 +4,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { loadCompress } from '../../src/archive/index.ts';
+import { onCaughtBug } from '../../src/base/caught-bugs.ts';
 import { errorWithClass } from '../../src/base/error-text.ts';
 import { loadClusteredCode } from '../../src/cluster/index.ts';
 import { loadLeafNodes, loadMqtt, loadWebSockets } from '../../src/node/assembly/optional-code.ts';
@@ -150,6 +151,7 @@ export class World {
       else history.violation(error instanceof Error ? `${errorWithClass(error)}\n${error.stack}` : String(error));
     };
     process.on('unhandledRejection', failed).on('uncaughtException', failed);
+    const stopWatching = onCaughtBug(failed);
     let isOver = false;
     script().then(() => (isOver = true), failed);
     let [events, sinceMs] = [0, 0];
@@ -167,6 +169,7 @@ export class World {
       failed(error);
     } finally {
       process.off('unhandledRejection', failed).off('uncaughtException', failed);
+      stopWatching();
     }
   }
 }

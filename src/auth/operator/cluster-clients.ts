@@ -5,6 +5,7 @@
  * reports again, until the account is within its limit.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { FrontEnd, OtherServers } from '../../server/index.ts';
@@ -96,9 +97,8 @@ export class ClusterClients implements OtherServers {
       accounts: Array.from(named, (account) => ({ account, ...this.#here(account) })),
     };
     for (const node of to) {
-      this.#options.cluster.calls.call(node, 'accountClients', report, CLIENT_COUNTS_TIMEOUT_MS).catch(() => {
-        // A node whose link broke gets a complete report later.
-      });
+      // A node whose link broke gets a complete report later.
+      this.#options.cluster.calls.call(node, 'accountClients', report, CLIENT_COUNTS_TIMEOUT_MS).catch(reportIfBug);
     }
   }
 

@@ -4,6 +4,7 @@
  * it might consider a group new that it had held, and left, before.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
@@ -59,6 +60,7 @@ export class CatalogueCurrency {
       if (index === undefined && node !== undefined) {
         // The node may not lead any more. The next attempt asks the current leader.
         const answer = await calls.call(node, 'catalogueIndex', {}, limit.ms).catch((error: unknown) => {
+          reportIfBug(error);
           if (!(error instanceof UnavailableError) || error.reason !== 'timeout') return undefined;
           logger.warn({ reason: error.message }, 'catalogue.delayed');
           limit.exceeded();

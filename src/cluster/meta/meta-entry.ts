@@ -3,6 +3,7 @@
  * (formation.ts), or joins an existing one. It leaves a group only if that has no streams, to enter another one.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { StorageError } from '../../base/errors.ts';
 import { type Logger, logSentence } from '../../base/logger.ts';
 import { majorityOf } from '../../base/majority.ts';
@@ -213,7 +214,7 @@ export class MetaEntry {
   /** See `RaftHost.newGroupsBeginAt`. */
   newGroupsBeginAt(firstGroup: GroupId): void {
     // A failed write was already reported as fatal.
-    if (this.firstGroup === ALL_GROUPS) void this.#keeper!.update({ firstGroup }).catch(() => undefined);
+    if (this.firstGroup === ALL_GROUPS) void this.#keeper!.update({ firstGroup }).catch(reportIfBug);
   }
 
   /** Returns the routes and nodes that this node awaits to found a cluster. Undefined: it is not about to found one. */
@@ -298,6 +299,7 @@ export class MetaEntry {
       if (leader !== knownNodes.self.node) await calls.call(leader, 'comeBack', {}, JOIN_TIMEOUT_MS);
       this.#isUnconfirmed = false;
     } catch (error) {
+      reportIfBug(error);
       logger.debug({ leader, reason: String(error) }, 'meta.comeBackFailed');
       this.#retry();
     }
@@ -347,6 +349,7 @@ export class MetaEntry {
         const group = await calls.call(leader, knownNodes.self.jetstream ? 'join' : 'observe', {}, JOIN_TIMEOUT_MS);
         if (group.id === metaId && this.#mayJoin(metaId)) await this.#open(group);
       } catch (error) {
+        reportIfBug(error);
         // The leader may have lost its quorum, its leadership or the link. The loop repeats the request.
         logger.debug({ leader, reason: String(error) }, 'meta.joinFailed');
       }
@@ -396,7 +399,7 @@ export class MetaEntry {
     const changed =
       addresses.size !== stored.size || [...addresses].some(([node, address]) => stored.get(node) !== address);
     // These addresses only save a search by the routes. A failed write was already reported as fatal.
-    if (changed) void keeper.update({ addresses }).catch(() => undefined);
+    if (changed) void keeper.update({ addresses }).catch(reportIfBug);
   }
 }
 

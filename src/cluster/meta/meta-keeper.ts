@@ -13,6 +13,7 @@
  * as a learner without promises.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
@@ -101,6 +102,7 @@ export class MetaKeeper {
       try {
         await this.#review();
       } catch (error) {
+        reportIfBug(error);
         // Another leader took over, or there is no quorum: the current leader will check again.
         this.#options.logger.debug({ reason: String(error) }, 'meta.membershipUnchanged');
         this.#timer?.cancel();

@@ -4,6 +4,7 @@
  * them.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { KnownNodes } from '../known-nodes.ts';
@@ -65,9 +66,9 @@ export class StoredIdentity {
     // A node that has shown the new identity must not be admitted with the former one again: that is another disk.
     const awaited = survivors.filter((node) => idOf(node) !== formed?.id);
     if (next?.voters.some((node) => idOf(node) === next.id) === true) {
-      void this.commit(next.id).catch(() => undefined);
+      void this.commit(next.id).catch(reportIfBug);
     } else if (awaited.length < survivors.length && knownNodes.self.metaId === formed?.id) {
-      void this.#update({ survivors: awaited }).catch(() => undefined);
+      void this.#update({ survivors: awaited }).catch(reportIfBug);
     }
   }
 

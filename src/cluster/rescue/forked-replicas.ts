@@ -4,6 +4,7 @@
  * replica ignores the leader until its log is found in the leader's, or until it has set aside what that log lacks.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
@@ -39,6 +40,7 @@ export class ForkedReplicas {
       const leader = host.care(group)?.ignoredLeader;
       if (leader === undefined || steps.isClaimed) continue;
       await this.#join(group, leader).catch((error: unknown) => {
+        reportIfBug(error);
         // Any other error means that a node has failed, or has changed the stream while it was read.
         const level = error instanceof RescueObstacle ? 'error' : 'debug';
         if (level === 'error') this.#nextSetAsideMs = runtime.monotonicMs() + SET_ASIDE_RETRY_MS;

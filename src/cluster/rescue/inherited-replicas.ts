@@ -5,6 +5,7 @@
  * with its other replicas, and has set aside what they lack.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { type GroupId, type LogEnd, META_GROUP } from '../../raft/index.ts';
 import type { MetaMember } from '../meta/meta-member.ts';
 import { SET_ASIDE_RETRY_MS } from '../time-limits.ts';
@@ -51,6 +52,7 @@ export class InheritedReplicas {
     this.#isBusy = true;
     // Any other error than an obstacle means that a node has failed.
     const failed = (error: unknown): undefined => {
+      reportIfBug(error);
       const level = error instanceof RescueObstacle ? 'error' : 'debug';
       if (level === 'error') this.#nextReviewMs = runtime.monotonicMs() + SET_ASIDE_RETRY_MS;
       logger[level]({ reason: (error as Error).message }, 'group.keepsOtherHistory');

@@ -3,6 +3,7 @@
  * afterwards.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import type { GroupId } from '../../raft/index.ts';
 import { REPORT_COPYING_MS, REPORT_LEADERLESS_MS, RESCUE_POLL_MS } from '../time-limits.ts';
@@ -94,7 +95,7 @@ async function askLeaders(
   const ask = async (node: NodeId): Promise<(readonly [GroupId, Outcome])[]> => {
     const groups = streams.filter((_, at) => leaders[at] === node).map(({ group }) => group);
     // If the node has failed, its streams count as stopped.
-    const answer = await steps.ask(node, 'outcomes', { groups }).catch(() => undefined);
+    const answer = await steps.ask(node, 'outcomes', { groups }).catch(reportIfBug);
     return groups.map((group, at) => [group, answer?.outcomes[at] ?? STOPPED]);
   };
   return (await Promise.all(Array.from(new Set(leaders), ask))).flat();

@@ -10,6 +10,7 @@
  * Nothing records the progress. If a node fails on the way, the next rescue finds what is left to do.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { settleAll } from '../../base/caught-bugs.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import { type GroupId, META_GROUP, type Term } from '../../raft/index.ts';
@@ -76,7 +77,7 @@ export class RescueRun {
       return await work();
     } finally {
       // A node that can't be reached ends the claim by itself.
-      await Promise.allSettled(nodes.map((node) => this.#ask(node, 'release', {})));
+      await settleAll(nodes.map((node) => this.#ask(node, 'release', {})));
     }
   }
 

@@ -2,6 +2,7 @@
  * Detects groups of this node that can't elect a leader, and reports why and what an operator can do. If an operator
  * could make no better choice, it starts the rescue itself.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { LEADERLESS_MS } from '../../base/time-limits.ts';
@@ -140,6 +141,7 @@ export class RescueWatch {
       );
       if (isAutomatic && isDue && !this.#isRescuing) void this.#rescue();
     } catch (error) {
+      reportIfBug(error);
       // A node has just failed. The next tick looks again.
       logger.debug({ reason: String(error) }, 'rescue.surveyFailed');
       this.#conclude(new Map(), false);
@@ -150,6 +152,7 @@ export class RescueWatch {
   async #rescue(): Promise<void> {
     this.#isRescuing = true;
     await this.#options.rescue().catch((error: unknown) => {
+      reportIfBug(error);
       if (error instanceof RescueObstacle) this.#obstacle = error.message;
       this.#options.logger.info({ reason: (error as Error).message }, 'rescue.postponed');
     });

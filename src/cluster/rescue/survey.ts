@@ -3,6 +3,7 @@
  * catalogue assigns each stream.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { isFailedRead } from '../../base/errors.ts';
 import type { GroupId, LogEnd, RaftHost, Standing } from '../../raft/index.ts';
 import { type CatalogueState, holdersOf } from '../catalogue/catalogue-state.ts';
@@ -70,6 +71,7 @@ export class Surveyor {
 /** A replica that the disk has not returned may be the best one, so the survey must fail rather than leave it out. */
 function nothingUnlessUnread(error: unknown): undefined {
   if (isFailedRead(error)) throw error;
+  reportIfBug(error);
 }
 
 export function isSameEnd(a: LogEnd, b: LogEnd): boolean {

@@ -7,6 +7,7 @@
  * and nothing on them is lost if the peer is heard again.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { Outbox } from '../outbox.ts';
@@ -214,7 +215,7 @@ export class PeerLink {
         stall.reached();
       },
       // The next probe follows.
-      () => undefined,
+      reportIfBug,
     );
   }
 

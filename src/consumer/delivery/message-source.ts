@@ -4,6 +4,7 @@
  * `wait`, and `onReady` is called when it can be read.
  */
 import type { Seq } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import {
   type CursorStep,
   emptyStoredMessage,
@@ -82,7 +83,7 @@ export class MessageSource {
       this.#counting = undefined;
     });
     // A count fails only when this replica ends or replaces its state.
-    counting.then(this.#onReady, () => undefined);
+    counting.then(this.#onReady, reportIfBug);
     return counting;
   }
 

@@ -4,6 +4,7 @@
  * earlier term can be left over.
  */
 import type { Seq } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { emptyStamp } from '../../base/delivery-stamp.ts';
 import { ignoreLostLeadership } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -403,7 +404,8 @@ export class LeaderTerm {
     consumer.drain(true);
     try {
       await this.recorder.recorded(consumer);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return; // Leadership was lost. The next leader continues from the same record.
     }
     const registration = this.#services.registry.get(consumer.name);

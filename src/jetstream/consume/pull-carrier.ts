@@ -8,6 +8,7 @@
  * leader may have lost requests because its link broke: it then withdraws the ones that it still has.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import { afterReads, type Runtime } from '../../base/runtime.ts';
 import { SICK_NODE_ANSWER_MS } from '../../base/time-limits.ts';
@@ -164,7 +165,7 @@ export class PullCarrier {
     if (echo === undefined) {
       // The answer takes the same link as the messages. Without an answer, the requests move on all the same.
       const timeoutMs = route.isLate(node) ? SICK_NODE_ANSWER_MS : LAST_MESSAGES_MS;
-      echo = cluster.calls.call(node, 'echo', {}, timeoutMs).catch(() => undefined);
+      echo = cluster.calls.call(node, 'echo', {}, timeoutMs).catch(reportIfBug);
       this.#lastMessages.set(node, echo);
       runtime.soon(() => this.#lastMessages.delete(node));
     }

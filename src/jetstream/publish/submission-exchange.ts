@@ -5,6 +5,7 @@
  * A leader that has refused a submission also refuses those that were sent after it, until the sender has had all
  * answers and starts again. Otherwise publishes of one connection could be stored in another order.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { MemoryShare } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
@@ -102,7 +103,7 @@ export class SubmissionExchange {
       NODE_ANSWER_MS,
     );
     // The former leader may be dead.
-    const answer = await asked.catch(() => undefined);
+    const answer = await asked.catch(reportIfBug);
     if (answer !== undefined) this.#receiveOutcome(leader, answer.frame);
   }
 

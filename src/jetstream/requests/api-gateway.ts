@@ -2,6 +2,7 @@
  * Handles an API request on the node where it arrives: determines which node has to answer, asks it, and publishes
  * exactly one answer. Above a limit of open requests, further ones are dropped, as in the reference server.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { startsWith } from '../../base/bytes/starts-with.ts';
@@ -188,7 +189,7 @@ export class ApiGateway implements ServiceHandler {
     // A forwarded request does not wait for the leader again.
     const forwarded = { ...request, forwarded: true };
     const attempt: Attempt = () => this.#cluster.calls.call(node, 'api', forwarded, ABANDONED_MS);
-    const response = await this.#askWithRoom(node, forwarded, publisher, attempt).catch(() => undefined);
+    const response = await this.#askWithRoom(node, forwarded, publisher, attempt).catch(reportIfBug);
     return response ?? this.#api.unavailable(request);
   }
 

@@ -1,4 +1,5 @@
 /** Adds up an account's stored bytes, consumers and API calls over all nodes. */
+import { settleAll } from '../../base/caught-bugs.ts';
 import { SLOW_NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import { type ClusterNode, peersToAsk } from '../../cluster/index.ts';
 import { assignedConfig, sumOfUsage, type AccountUsage } from '../../api/index.ts';
@@ -60,7 +61,7 @@ export class ClusterUsage {
     const answers = peersToAsk(this.#cluster, SLOW_NODE_ANSWER_MS).map(({ node, timeoutMs }) =>
       this.#cluster.calls.call(node, 'usage', question, question.totalsOnly ? timeoutMs : SLOW_NODE_ANSWER_MS),
     );
-    const answered = (await Promise.allSettled(answers)).filter((answer) => answer.status === 'fulfilled');
+    const answered = (await settleAll(answers)).filter((answer) => answer.status === 'fulfilled');
     return answered.map(({ value }) => value);
   }
 }

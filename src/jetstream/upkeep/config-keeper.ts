@@ -3,6 +3,7 @@
  * stream. But a rescue may continue a stream with a later history than the catalogue's. The catalogue then adopts the
  * stream's configuration, because the messages were stored under its limits.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { assignedConfig, plainConfig } from '../../api/index.ts';
 import type { Logger } from '../../base/logger.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
@@ -61,6 +62,7 @@ export class ConfigKeeper {
           streams.wake(group);
         },
         (error: unknown) => {
+          reportIfBug(error);
           // An overloaded leader refuses too, and then no other will come and notice.
           logger.debug({ group, error: String(error) }, 'stream configuration deferred');
           runtime.after(CONFIG_RETRY_MS, this.review.bind(this, group));
@@ -80,6 +82,7 @@ export class ConfigKeeper {
     const offer = { group, groupName: assignment.groupName, revision: instance.configRevision, config };
     this.#offering.add(group);
     await cluster.calls.call(leader, 'adoptConfig', offer, ADOPTION_TIMEOUT_MS).catch((error: unknown) => {
+      reportIfBug(error);
       // The meta group has no leader, or one of version 0.4.
       logger.debug({ group, error: String(error) }, 'stream.configNotAdopted');
     });

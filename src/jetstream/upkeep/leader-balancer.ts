@@ -6,6 +6,7 @@
  * up its leaderships is handed none until it restarts.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { fallBackTo, settleAll } from '../../base/caught-bugs.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
@@ -138,7 +139,7 @@ export class LeaderBalancer {
       if (local === undefined) continue;
       const { account, name: stream } = local.assignment;
       this.#movedMs.set(group, runtime.monotonicMs());
-      const isMoved = await local.instance.transferLeadership(to).catch(() => false);
+      const isMoved = await local.instance.transferLeadership(to).catch(fallBackTo(false));
       if (isMoved) logger.info({ account, stream, to }, 'stream.leaderBalanced');
     }
   }
@@ -150,7 +151,7 @@ export class LeaderBalancer {
       if (answer !== undefined) loads.set(node, answer.messagesPerSecond);
     });
     // A node that is too busy to answer gets nothing.
-    await Promise.allSettled(questions);
+    await settleAll(questions);
     return loads;
   }
 

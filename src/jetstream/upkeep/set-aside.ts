@@ -3,6 +3,7 @@
  * The archive is that of an ordinary backup, before compression. Entries that the disk doesn't return are kept where
  * they lie, and get an archive of their own when it does.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { ArchiveWriter, type WrittenMessage } from '../../archive/index.ts';
 import {
   archivedConfigJson,
@@ -98,7 +99,7 @@ export class SetAside {
 
   start(): void {
     // The storage reports its own failures.
-    this.#options.host.setAside.deleteUnfinished().catch(() => undefined);
+    this.#options.host.setAside.deleteUnfinished().catch(reportIfBug);
     for (const item of this.list()) this.#log(item);
     this.#readAgainLater();
   }
@@ -160,6 +161,7 @@ export class SetAside {
     if (this.#nextReading !== undefined || this.list().every((item) => item.unreadEntries === undefined)) return;
     this.#nextReading = runtime.after(UNREAD_ASIDE_RETRY_MS, () => {
       this.#readAgain().catch((error: unknown) => {
+        reportIfBug(error);
         logger.debug({ reason: String(error) }, 'setAside.notReadAgain');
       });
     });

@@ -1,5 +1,6 @@
 /** Transfers the leadership of a stream for which this node has no space left to a member that has some. */
 import type { NodeId } from '../../base/brand.ts';
+import { fallBackTo } from '../../base/caught-bugs.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { GroupId } from '../../raft/index.ts';
 import { HANDOVER_RETRY_MS, HANDOVER_TIMEOUT_MS } from '../time-limits.ts';
@@ -48,7 +49,7 @@ export class StreamHandover {
 
   async #run(group: GroupId, targets: readonly NodeId[], attempt: Attempt): Promise<void> {
     for (const target of targets) {
-      if (await this.#options.transfer(group, target).catch(() => false)) break;
+      if (await this.#options.transfer(group, target).catch(fallBackTo(false))) break;
     }
     attempt.isUnderWay = false;
     attempt.untilMs = this.#options.runtime.monotonicMs() + HANDOVER_RETRY_MS;

@@ -1,5 +1,6 @@
 /** Builds the console's views of the whole cluster, by asking each server for its part and combining the parts. */
 import { Cache } from '../../base/cache.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { VIEW_FRESH_MS } from '../time-limits.ts';
 import { RANKS } from './conditions.ts';
 import type { RowState } from '../../console/shapes.ts';
@@ -78,7 +79,8 @@ export class Gathering {
   async #ask(node: string, body: Buffer): Promise<ViewPart | undefined> {
     try {
       return JSON.parse((await this.#peers.ask(node, body)).toString('utf8')) as ViewPart;
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       // The server is down or too busy. The page says which servers are missing.
       return undefined;
     }

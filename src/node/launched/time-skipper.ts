@@ -3,6 +3,7 @@
  * due, and reports when the next is. The launcher (launcher/clock.ts) leads all nodes from deadline to deadline.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { settleAll } from '../../base/caught-bugs.ts';
 import type { TimeQuestion, TimeReport } from '../../base/launch-protocol.ts';
 import { majorityOf } from '../../base/majority.ts';
 import { elapsedMs, pause, type SkippingRuntime, type Timer } from '../../base/runtime.ts';
@@ -53,7 +54,7 @@ export class TimeSkipper {
     const workers = question === undefined ? 'idle' : await this.#workers.run(question, isHeld);
     // An echo follows this node's deliveries and forwarded acks on their link, so they have arrived when it returns.
     const echoes = peers.map((peer) => node.cluster.calls.call(peer as NodeId, 'echo', {}, NODE_ANSWER_MS));
-    await Promise.allSettled(echoes);
+    await settleAll(echoes);
     const dueInMs = Math.min(report.dueInMs ?? Infinity, willInMs);
     return {
       awaited: report.awaited,

@@ -3,6 +3,7 @@
  * records, transfers of leadership and changes of members.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { isCorruption, isFailedRead, StorageError, UnavailableError } from '../../base/errors.ts';
 import { waitAtMost } from '../../base/runtime.ts';
 import { HURRIED_HANDOVER_MS } from '../time-limits.ts';
@@ -172,7 +173,10 @@ export class Handle implements GroupHandle {
   }
 
   obtainRecord(index: LogIndex): Promise<RecordOutcome> {
-    return this.readRecord(index).catch(() => this.#group.outcomeOfRepair(index));
+    return this.readRecord(index).catch((error: unknown) => {
+      reportIfBug(error);
+      return this.#group.outcomeOfRepair(index);
+    });
   }
 
   packOf(index: LogIndex): PackSpan | undefined {

@@ -2,6 +2,7 @@
  * Writes the pending changes of all Raft groups to disk in shared batches. While one batch is written, the next one is
  * collected (group commit). Once that has enough new entries, it is written beside the first.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { invariant, StorageError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { Group } from '../group/group.ts';
@@ -150,7 +151,7 @@ export class BatchWriter {
 
   /** The storage reports its own failures. */
   #writeEmptyBatch(durability: Durability): Promise<void> {
-    return this.exclusively(() => this.#storage.commit(this.#storage.begin(), durability)).catch(() => undefined);
+    return this.exclusively(() => this.#storage.commit(this.#storage.begin(), durability)).catch(reportIfBug);
   }
 
   /** Runs a write after all earlier ones have ended, and before any later one begins. */

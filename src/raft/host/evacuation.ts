@@ -3,6 +3,7 @@
  * needs this node's disk: the followers commit its last entries, and elect the successor.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { type Runtime, waitAtMost } from '../../base/runtime.ts';
 import type { Fitness } from '../fitness/fitness.ts';
 import type { Group } from '../group/group.ts';
@@ -84,8 +85,9 @@ export class Evacuation {
       const mayResign = this.#fitness.reasonToLeave !== 'linkCut' && this.#successorsIn(group).length > 0;
       // Lossy links hide the successors now and then, most likely just when they have made the transfer fail.
       if (mayResign || (isLossy && group.takesInputs)) group.step({ kind: 'resign', to });
-    } catch {
+    } catch (error) {
       // The group has failed, and the host has reported that.
+      reportIfBug(error);
     } finally {
       this.#transfers--;
       this.#startTransfers();

@@ -5,6 +5,7 @@
  * intact copy.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { fallBackTo } from '../../base/caught-bugs.ts';
 import { afterReads, type Timer } from '../../base/runtime.ts';
 import { chainChecksum, chains, isCompacted, openRecord } from '../../storage/format/index.ts';
 import { IndexRanges } from '../../storage/index.ts';
@@ -301,7 +302,7 @@ export class GroupDamage {
       if (isCompacted(record) && index > core.snapshotIndex) return false;
       const next = opened[at + 1];
       if (typeof next === 'object' && next.index === index + 1) return chains(next.record, chainChecksum(record));
-      return this.#entries.has(index + 1) || storage.fitsBefore(record, index).catch(() => true);
+      return this.#entries.has(index + 1) || storage.fitsBefore(record, index).catch(fallBackTo(true));
     };
     const verified: Entry[] = [];
     for (let start = 0; start < opened.length; start += CHECKS_AT_ONCE) {

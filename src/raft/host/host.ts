@@ -2,6 +2,7 @@
  * Runs all Raft groups of a node, which share its timer, disk and network. The host opens and closes them, gives them
  * their ticks, and keeps in touch with their peers. They do their work in turns (turn-loop.ts).
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { isCorruption, StorageError } from '../../base/errors.ts';
@@ -459,7 +460,7 @@ export class Host implements RaftHost, GroupHost<Group> {
       if (this.#stopped) throw new StorageError('STORAGE_CLOSED', 'the node has stopped');
     });
     // The storage reports its own failures.
-    if (wasErasing) void this.#storage.disk.erase?.(id, IndexRanges.from([[1, Infinity]])).catch(() => undefined);
+    if (wasErasing) void this.#storage.disk.erase?.(id, IndexRanges.from([[1, Infinity]])).catch(reportIfBug);
   }
 
   receive(from: NodeId, frame: RaftFrame): void {

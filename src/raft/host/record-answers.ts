@@ -1,4 +1,5 @@
 /** Reads a replica's answer to a request for entries that another replica, or this one, can't read. */
+import { fallBackTo, reportIfBug } from '../../base/caught-bugs.ts';
 import { type FoundStep, IndexRanges } from '../../storage/index.ts';
 import type { Group } from '../group/group.ts';
 
@@ -29,7 +30,7 @@ export async function answerOf(group: Group, requested: IndexRanges): Promise<An
   const withoutProof = { ...answer, lacking: new IndexRanges() };
   // Mending the index takes a while, for which the records that are there should not wait.
   if (answer.records.length > 0) return { ...withoutProof, covered: answer.covered.without(answer.lacking) };
-  const isMended = await group.storage.cold.mendIndexFor(answer.lacking).catch(() => undefined);
+  const isMended = await group.storage.cold.mendIndexFor(answer.lacking).catch(reportIfBug);
   if (isMended === undefined) return withoutProof;
   return isMended ? answerOf(group, requested) : answer;
 }
@@ -41,7 +42,7 @@ async function readAnswer(group: Group, requested: IndexRanges): Promise<Answer>
   const read = ([first, last]: readonly [number, number]): Promise<FoundStep> =>
     storage.cold
       .readStep(first, last, ANSWER_BYTES / spans.length)
-      .catch(() => ({ entries: [], unreadable: IndexRanges.from([[first, last]]), through: last }));
+      .catch(fallBackTo({ entries: [], unreadable: IndexRanges.from([[first, last]]), through: last }));
   const answer = { covered: new IndexRanges(), records: [] as Buffer[], lacking: new IndexRanges() };
   for (const [at, { entries, unreadable, through }] of (await Promise.all(spans.map(read))).entries()) {
     const stored = new Map(entries.map(({ index, record }) => [index, record]));

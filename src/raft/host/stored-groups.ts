@@ -2,6 +2,7 @@
  * Reads groups straight from the disk, whether they are open or not, and changes only labels. A rescue needs that for the
  * groups that the catalogue doesn't know yet, and for entries that were never committed on this node.
  */
+import { fallBackTo, reportIfBug } from '../../base/caught-bugs.ts';
 import { StorageError, UnavailableError } from '../../base/errors.ts';
 import { silentLogger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -200,8 +201,8 @@ export function readingHandle(storage: GroupStorage): GroupHandle {
     status: WITHOUT_LEADER,
     readRecord: (index) => storage.readRecord(index),
     obtainRecord: async (index) => {
-      const record = await storage.readRecord(index).catch(() => undefined);
-      return record ?? ((await storage.cold.isProvenBad(index).catch(() => false)) ? 'lost' : 'unavailable');
+      const record = await storage.readRecord(index).catch(reportIfBug);
+      return record ?? ((await storage.cold.isProvenBad(index).catch(fallBackTo(false))) ? 'lost' : 'unavailable');
     },
     cachedRecord: (index) => storage.cachedRecord(index),
     findCachedBody: (index, into) => storage.cold.packs.cachedPack(index)?.findBody(index, into) === true,

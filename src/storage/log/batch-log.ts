@@ -4,6 +4,7 @@
  * incomplete record at the end of the old one does no harm.
  */
 import { crc32c } from '../../base/bytes/checksum.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { invariant, StorageError } from '../../base/errors.ts';
 import { openFileShares } from '../../base/platform/open-files.ts';
 import { SystemRuntime } from '../../base/runtime.ts';
@@ -237,7 +238,8 @@ export class BatchLog {
     if (this.#next !== undefined) return this.#next;
     const segment = this.#highest + 1;
     const next = { segment, file: this.#files.create(segment) };
-    next.file.catch(() => {
+    next.file.catch((error: unknown) => {
+      reportIfBug(error);
       if (this.#next === next) this.#next = undefined;
     });
     return (this.#next = next);
@@ -424,7 +426,7 @@ async function release(open: OpenFile): Promise<void> {
   open.unwanted = true;
   if (open.users > 0) return;
   const file = await open.file.catch(() => undefined);
-  await file?.close().catch(() => undefined);
+  await file?.close().catch(reportIfBug);
 }
 
 export function unreadable({ segment, offset, bytes }: Location): StorageError {

@@ -2,6 +2,7 @@
  * Watches the reads of the batch log. A read that fails is reported, and has no result. So has one that hangs, if its
  * caller can turn to another replica. A caller that decides where a log ends can't, and waits as long as the disk takes.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { afterReads, type Runtime } from '../../base/runtime.ts';
 import { READ_FAILURE_REPORT_MS, READ_TIMEOUT_MS } from '../time-limits.ts';
 import type { Location } from './batch-record.ts';
@@ -71,6 +72,7 @@ export class GuardedReads {
         resolve(value);
       };
       read().then(end, (error: unknown) => {
+        reportIfBug(error);
         this.#report(location, error instanceof Error ? error.message : String(error));
         end(undefined);
       });

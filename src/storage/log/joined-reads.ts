@@ -3,6 +3,7 @@
  * data asks for many values at once, and so gets a few large, sequential reads. A read costs the way to another thread
  * and back, which on a busy node takes far longer than its bytes.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { takeAll } from '../../base/collections.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { BLOCK_BYTES, type Location } from './batch-record.ts';
@@ -55,7 +56,7 @@ async function readTogether(requests: readonly Request[], read: ReadValue): Prom
   const { segment, offset } = requests[0]!.location;
   const bytes = requests.reduce((end, request) => Math.max(end, endOf(request)), 0) - offset;
   // One bad sector, or the end of a file that was cut, must not fail its neighbours: each then gets a read of its own.
-  const joined = requests.length > 1 ? await read({ segment, offset, bytes }).catch(() => undefined) : undefined;
+  const joined = requests.length > 1 ? await read({ segment, offset, bytes }).catch(reportIfBug) : undefined;
   for (const { location, resolve } of requests) {
     if (joined === undefined) {
       resolve(read(location));

@@ -7,6 +7,7 @@
  *
  * Cleaning and compacting delay clients, so under a steady load they begin in the node's slot of the rota.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { StorageError, unlessReadFails } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { UpkeepRota } from '../../base/time/upkeep-rota.ts';
@@ -169,7 +170,7 @@ export class LogUpkeep {
 
   #startUnlessBusy(task: () => Promise<void>): void {
     // The writer learns of a failure.
-    if (this.#hasBegun && this.#tasks === 0 && !this.#isOver) this.exclusively(task).catch(() => undefined);
+    if (this.#hasBegun && this.#tasks === 0 && !this.#isOver) this.exclusively(task).catch(reportIfBug);
   }
 
   /** Cleans the segments that `choose` names, again and again, until it names none or other work waits. */

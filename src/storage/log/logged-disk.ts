@@ -4,6 +4,7 @@
  * would write a message to its own log, to a table, and again whenever tables are merged, and each write would have to
  * wait for a growing file.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { invariant, StorageError } from '../../base/errors.ts';
 import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
@@ -488,8 +489,9 @@ export class LoggedDisk implements KeyValueDisk {
       await stopped;
       await this.#caughtUp();
       if (this.#indexed.number !== this.#index.replayStart.number) await this.#upkeep.settle();
-    } catch {
+    } catch (error) {
       // The failure was reported to the writer already, and closing writes nothing important.
+      reportIfBug(error);
     }
     await this.#log.close();
     await this.#index.close();

@@ -4,6 +4,7 @@
  * also finds what no checksum of a value can: keys that the merge has dropped.
  */
 import { join } from 'node:path';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { FileSystem, OpenFile } from '../../base/file-system.ts';
 import { openFileShares } from '../../base/platform/open-files.ts';
 import { isWholeTable } from './table-checksums.ts';
@@ -42,7 +43,7 @@ export class MergedTables {
       if (tables.has(name)) continue;
       this.#open.delete(name);
       // A failed read says nothing about the bytes that LevelDB got.
-      const content = await readAll(file, table.bytes).catch(() => undefined);
+      const content = await readAll(file, table.bytes).catch(reportIfBug);
       if (content !== undefined && !isWholeTable(content)) this.#damaged ??= table;
       await file.close();
     }

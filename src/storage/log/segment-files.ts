@@ -3,6 +3,7 @@
  * full.
  */
 import { dirname, join } from 'node:path';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { FileSystem, OpenFile } from '../../base/file-system.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import { SystemRuntime } from '../../base/runtime.ts';
@@ -122,7 +123,7 @@ export class DirectoryFiles implements SegmentFiles {
       return new Segment(plain, synced, this.#shared);
     } catch (error) {
       // The name must be free for the next attempt.
-      await new Segment(plain, synced, this.#shared).close().catch(() => undefined);
+      await new Segment(plain, synced, this.#shared).close().catch(reportIfBug);
       await this.#files.remove(path).catch(() => undefined);
       throw error;
     }

@@ -3,6 +3,7 @@
  * the removal, and replicas remove the messages when they apply it. If the stream uses delete markers, the last message
  * of a subject is replaced by one.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { goDurationText } from '../../base/time/go-duration.ts';
 import { US_PER_MS } from '../../base/time/units.ts';
 import { encodeMessage, MessageHeaders } from '../messages/message-headers.ts';
@@ -106,8 +107,9 @@ export class ExpiryKeeper {
       if (below > 0) await this.#execute({ op: 'expire', below });
       if (seqs.length > 0) await this.#gate.pass(() => this.#remove(seqs));
       isDone = true;
-    } catch {
+    } catch (error) {
       // The term is over, or too many operations wait. The next leader, or the next check, expires the messages.
+      reportIfBug(error);
     }
     if (this.#isOver) return;
     this.#isBusy = false;

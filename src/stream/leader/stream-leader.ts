@@ -4,6 +4,7 @@
  * everything that earlier leaders have acknowledged.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { nextSlice } from '../../base/slices.ts';
@@ -195,7 +196,7 @@ export class StreamLeader {
   #identify(): void {
     this.#identified = this.#log({ op: 'identify', life: String(this.term) });
     // An error is reported to callers that ask for the identity.
-    this.#identified.catch(() => undefined);
+    this.#identified.catch(reportIfBug);
   }
 
   #newUpkeep(): Upkeep {

@@ -2,6 +2,7 @@
  * Runs the background tasks of a stream's leader: expiring messages and their ids, firing schedules, removing what a
  * changed configuration no longer allows, and completing purges. The leader only proposes; replicas apply.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { ExpiryKeeper } from '../expiry/expiry-keeper.ts';
 import { IdKeeper } from '../publish/id-keeper.ts';
 import type { PurgeKeeper } from '../removal/purge-keeper.ts';
@@ -71,7 +72,8 @@ export class Upkeep {
         this.#isSweeping = false;
         this.schedule();
       },
-      () => {
+      (error: unknown) => {
+        reportIfBug(error);
         // The term is over, or too many operations wait. The next applied entry or the next leader continues.
         this.#isSweeping = false;
       },

@@ -2,6 +2,7 @@
  * Frees the message ids of a stream that went idle, on a timer of its leader. Replicas forget expired ids only when
  * they apply a batch, so the leader proposes an empty one once all ids have expired.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { UpkeepContext } from '../leader/upkeep-context.ts';
 import { ID_EXPIRY_INTERVAL } from '../time-limits.ts';
 import { WallTimer } from '../wall-timer.ts';
@@ -20,7 +21,7 @@ export class IdKeeper {
       this.#isWaiting = false;
       if (this.#dueUs() > context.clock.nowUs()) this.schedule();
       // If the entry is refused, the next applied one or the next leader sets the timer again.
-      else context.passTime().catch(() => undefined);
+      else context.passTime().catch(reportIfBug);
     });
   }
 

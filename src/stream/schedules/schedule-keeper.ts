@@ -3,6 +3,7 @@
  * it creates. Everything follows from the stored schedules and the times when they last fired. So the leader of the
  * next term computes the plan again, and a schedule that missed several times fires once.
  */
+import { reportIfBug } from '../../base/caught-bugs.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { CLOCK_CHECK_MS } from '../../base/time-limits.ts';
@@ -172,7 +173,8 @@ export class ScheduleKeeper {
     }
     try {
       if (batch.length > 0) await this.#produce(batch);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       // The term is over, or too many operations wait.
       await pause(this.#runtime, SCHEDULE_RETRY_MS);
     }

@@ -2,6 +2,7 @@
  * Starts and tracks the stream backups that this node sends, and the restores that it receives. Only the meta leader
  * that started a restore can complete it. A new meta leader deletes the streams of unfinished restores.
  */
+import { settleAll } from '../../../base/caught-bugs.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
@@ -116,7 +117,7 @@ export class ArchiveService {
     const deletions = this.#abandoned().map(({ account, name }) =>
       meta.writer.change({ kind: 'deleteStream', account, name }),
     );
-    void Promise.allSettled(deletions).then((results) => {
+    void settleAll(deletions).then((results) => {
       if (results.some(({ status }) => status === 'rejected')) this.#cleanLater();
     });
   }

@@ -4,6 +4,7 @@
  * requests only the rest.
  */
 import type { NodeId } from '../../../base/brand.ts';
+import { fallBackTo } from '../../../base/caught-bugs.ts';
 import type { CopyProgress } from '../../../base/copy-progress.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import { openRecord, type SnapshotPoint } from '../../../storage/format/index.ts';
@@ -104,10 +105,7 @@ export class SnapshotReceiver {
 
   async *#accept(reception: Reception): AsyncGenerator<Action> {
     const storage = this.#storage;
-    const isListed = await storage.cold.packs.listed().then(
-      () => true,
-      () => false,
-    );
+    const isListed = await storage.cold.packs.listed().then(() => true, fallBackTo(false));
     if (this.#reception !== reception) return;
     const packsFrom = (isListed ? storage.packsFrom : undefined) ?? 0;
     yield this.#reply(reception, 'accepted', storage.staged?.index ?? 0, {
