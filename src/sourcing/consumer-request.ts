@@ -71,7 +71,7 @@ export function createRequest(options: CreateOptions): ConsumerRequest {
 
 /** Restarts a consumer that the user created. */
 export function resetRequest(source: StreamSource, name: string, copied: Copied): ConsumerRequest {
-  const headers = copied.end === undefined ? NO_BYTES : Buffer.from(`NATS/1.0\r\n${copiedLines(copied)}\r\n`);
+  const headers = Buffer.from(`NATS/1.0\r\n${copiedLines(copied)}\r\n`);
   return { subject: apiSubject(source, `CONSUMER.RESET.${source.name}.${name}`), headers, body: NO_BYTES };
 }
 

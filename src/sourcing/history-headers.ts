@@ -13,8 +13,6 @@ const MIRROR_END = 'Millrace-Mirror-End';
 const COPIED_AT = 'Millrace-Copied-At';
 /** In the answer of an origin that has checked the mirror's end. */
 const STORAGE = 'Millrace-Origin-Storage';
-/** In the answer of an origin that has taken a new identity since it was copied. */
-const SHARED_SEQ = 'Millrace-Shared-Sequence';
 
 /** The history that a mirror or source has copied so far. */
 export interface Copied {
@@ -32,14 +30,17 @@ export interface OriginFacts {
   readonly identity: string;
   /** Undefined if the origin has not checked the mirror's end: it is nats-server, or Millrace before 0.3. */
   readonly storage: StreamConfig['storage'] | undefined;
-  /** Up to this sequence, the origin has the messages of the former identity that was copied. Since version 0.7. */
-  readonly sharedSeq?: number | undefined;
 }
 
 export function copiedLines({ identity, end, beforeBackupUs }: Copied): string {
   const endLine = end === undefined ? '' : `${MIRROR_END}: ${end.lastSeq} ${end.newestSeq} ${end.newestUs}\r\n`;
   const timeLine = beforeBackupUs === undefined ? '' : `${COPIED_AT}: ${beforeBackupUs}\r\n`;
   return `${IDENTITY}: ${identity}\r\n${endLine}${timeLine}`;
+}
+
+/** True for the request of a mirror or source, even if that has copied nothing yet. */
+export function asksForIdentity(headers: Buffer): boolean {
+  return headerValue(headers, IDENTITY) !== undefined;
 }
 
 export function readCopied(headers: Buffer): Copied {
@@ -50,18 +51,15 @@ export function readCopied(headers: Buffer): Copied {
   return { identity: headerValue(headers, IDENTITY) ?? '', end, beforeBackupUs: timeUs > 0 ? timeUs : undefined };
 }
 
-export function originHeaders({ identity, storage, sharedSeq }: OriginFacts): Buffer {
+export function originHeaders({ identity, storage }: OriginFacts): Buffer {
   const storageLine = storage === undefined ? '' : `${STORAGE}: ${storage}\r\n`;
-  const sharedLine = sharedSeq === undefined ? '' : `${SHARED_SEQ}: ${sharedSeq}\r\n`;
-  return Buffer.from(`NATS/1.0\r\n${IDENTITY}: ${identity}\r\n${storageLine}${sharedLine}\r\n`);
+  return Buffer.from(`NATS/1.0\r\n${IDENTITY}: ${identity}\r\n${storageLine}\r\n`);
 }
 
 export function readOriginFacts(headers: Buffer): OriginFacts {
   const storage = headerValue(headers, STORAGE);
-  const sharedSeq = parseWholeNumber(headerValue(headers, SHARED_SEQ) ?? '');
   return {
     identity: headerValue(headers, IDENTITY, 'latin1') ?? '',
     storage: storage === 'file' || storage === 'memory' ? storage : undefined,
-    sharedSeq: sharedSeq > 0 ? sharedSeq : undefined,
   };
 }

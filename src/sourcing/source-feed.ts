@@ -32,8 +32,6 @@ export class SourceFeed implements UpstreamSink {
   readonly #pipeline: StorePipeline<SourcedMessages>;
   /** Identity of the stream that messages are currently taken from. */
   #identity = '';
-  /** The stream has the messages up to here under the origin's former identity. A restored queue delivers them again. */
-  #takenBeforeSeq = 0;
 
   constructor(options: {
     readonly stream: StreamInstance;
@@ -105,14 +103,12 @@ export class SourceFeed implements UpstreamSink {
     return true;
   }
 
-  begin(identity: string, _behind: number, sharedSeq = 0): void {
-    this.#takenBeforeSeq = Math.min(this.seq, sharedSeq);
+  begin(identity: string): void {
     this.#identity = identity;
     this.#pipeline.clear();
   }
 
   take(delivery: UpstreamDelivery, { seq }: AckReply): void {
-    if (seq <= this.#takenBeforeSeq) return;
     const { subjectBuffer, subjectStart, subjectEnd } = delivery;
     const subject = this.#path.apply(subjectBuffer, subjectStart, subjectEnd);
     this.#writer.add(delivery, { seq, identity: this.#identity }, subject);

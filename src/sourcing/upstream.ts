@@ -81,9 +81,9 @@ export interface UpstreamSink {
   copied(): Copied;
   /**
    * A new consumer session starts after sequence `behind` of the origin. Received messages that were not proposed yet
-   * are invalid. For `sharedSeq`, see `OriginFacts`.
+   * are invalid.
    */
-  begin(identity: string, behind: number, sharedSeq: number | undefined): void;
+  begin(identity: string, behind: number): void;
   /** True if the stored messages come from a stream with another identity. Not called if that is already known. */
   isOtherStream(origin: OriginFacts): boolean;
   /** True if the messages of an origin with another history may be stored. */
@@ -318,7 +318,7 @@ export class Upstream implements DeliveryReceiver {
     this.#error = undefined;
     this.#endDivergence();
     this.#attempts.succeeded();
-    sink.begin(answer.origin.identity, answer.behind, answer.origin.sharedSeq);
+    sink.begin(answer.origin.identity, answer.behind);
     this.#quietSinceMs = this.#options.runtime.monotonicMs();
     this.#watchSilence();
     for (const delivery of this.#heldOfThisSession()) if (this.isRunning) this.#process(delivery);
@@ -436,13 +436,13 @@ export class Upstream implements DeliveryReceiver {
       this.#status(delivery);
       return;
     }
-    // A user's consumer keeps its deliver subject if it is created again, which may be on another stream of that name.
-    if (reply.deliverySeq === 1 && reply.attempts === 1 && this.#deliverySeq > 0) {
-      this.#lost('the consumer has started again');
+    // A redelivered message was already handled the first time.
+    if (reply.attempts > 1) return;
+    // A consumer that is restored or created again keeps its deliver subject, but its sequences may name other messages.
+    if (reply.seq <= this.#streamSeq || reply.deliverySeq <= this.#deliverySeq) {
+      this.#lost('the consumer has gone back');
       return;
     }
-    // A redelivered message was already handled the first time.
-    if (reply.attempts > 1 || reply.deliverySeq <= this.#deliverySeq) return;
     if (reply.deliverySeq !== this.#deliverySeq + 1) {
       this.#lost('a delivery is missing');
       return;

@@ -1,15 +1,15 @@
 /**
  * Handles CONSUMER.RESET, after which the consumer delivers again from `seq` on, or, without one, from the message
- * after its ack floor. A mirror that reads through a user's consumer begins each session with this call.
+ * after its ack floor. A mirror or source that reads through a user's consumer begins each session with this call.
  */
 import { decodeRequest, uint64 } from '../../base/api-decoder.ts';
 import { invalidJson } from '../../base/api-errors.ts';
 import { plainJsonError } from '../../base/json.ts';
-import { readCopied } from '../../sourcing/index.ts';
+import { asksForIdentity, originHeaders, readCopied } from '../../sourcing/index.ts';
 import { failure, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
 import { describeConsumer } from './consumer-answers.ts';
-import { sharedHistory, UNCHECKED } from './shared-history.ts';
+import { sharedHistory, UNCHECKED, type SharedHistory } from './shared-history.ts';
 
 const REQUEST = { rootType: 'JSApiConsumerResetRequest', fields: { seq: uint64 } } as const;
 
@@ -28,12 +28,23 @@ async function reset(call: StreamCall): Promise<Answer> {
   if (call.consumers.info(name) === undefined) return { kind: 'raw', response: { kind: 'none' } };
   const body = decodeRequest(call.request.body, REQUEST, false);
   if (!body.ok) return failure(invalidJson(plainJsonError(body.error)));
-  const isMirror = readCopied(call.request.headers).end !== undefined;
-  const history = isMirror ? await sharedHistory(call) : UNCHECKED;
+  const history = await historyFor(call);
   if (!history.ok) return history.refusal;
   const result = await call.consumers.reset(name, body.value.seq ?? 0);
   if (!result.ok) return failure(result.error);
   const info = await call.consumers.countedInfo(name);
   if (info === undefined) return { kind: 'raw', response: { kind: 'none' } };
   return success({ ...describeConsumer(call, info), reset_seq: result.value }, history.headers);
+}
+
+/**
+ * A source is never refused, since the consumer decides where it continues. It needs the identity all the same: without
+ * it, it would take the messages of a restored or recreated stream for those that it has, and acknowledge them.
+ */
+async function historyFor(call: StreamCall): Promise<SharedHistory> {
+  const { headers } = call.request;
+  if (!asksForIdentity(headers)) return UNCHECKED;
+  if (readCopied(headers).end !== undefined) return sharedHistory(call);
+  const identity = await call.stream.identity();
+  return { ok: true, lastSharedSeq: Infinity, headers: originHeaders({ identity, storage: undefined }) };
 }

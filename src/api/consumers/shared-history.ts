@@ -28,6 +28,7 @@ export const UNCHECKED: SharedHistory = { ok: true, lastSharedSeq: Infinity, hea
 export async function sharedHistory({ request, stream }: StreamCall): Promise<SharedHistory> {
   const { identity: copied, end, beforeBackupUs } = readCopied(request.headers);
   const identity = await stream.identity();
+  const headers = originHeaders({ identity, storage: end && stream.config.storage });
   // A stream that began as a mirror has the messages and sequences of its origin, and takes its place after a move.
   const isSame = copied === '' || copied === identity || copied === stream.originIdentity;
   const sharedSeq = isSame
@@ -37,9 +38,6 @@ export async function sharedHistory({ request, stream }: StreamCall): Promise<Sh
           lastSharedSeq(copied, identity, index.lineage().ancestors) ??
           (beforeBackupUs === undefined ? undefined : lastRestoredSeq(index, beforeBackupUs)),
       );
-  // A queue removes what its source skips, so a sequence that was estimated from a time is not named.
-  const provenSeq = beforeBackupUs !== undefined || sharedSeq === Infinity ? undefined : sharedSeq;
-  const headers = originHeaders({ identity, storage: end && stream.config.storage, sharedSeq: provenSeq });
   // A leader that was replaced, and doesn't know it yet, may lack messages that the mirror has.
   if (end !== undefined && end.lastSeq > stream.state().lastSeq) await stream.readBarrier();
   const isShared =

@@ -8,6 +8,7 @@ export const NS_PER_MS = 1e6;
 export const ATTEMPT_MS = 2000;
 
 export const STREAM_NOT_FOUND = 10_059;
+const NOT_FOUND = 404;
 
 export interface ApiError {
   readonly code: number;
@@ -155,4 +156,17 @@ export async function readStream(world: World, client: Client, stream: string): 
   const { name, num_pending: batch } = reader;
   const read = batch === 0 ? [] : await fetch(world, client, { consumer: `${stream}.${name}`, batch, expiresMs: 1000 });
   return read.length === batch ? read : undefined;
+}
+
+/** The payloads in a stream of any retention, read without a consumer. None if the stream doesn't exist. */
+export async function storedPayloads(client: Client, stream: string): Promise<string[]> {
+  const payloads: string[] = [];
+  for (let seq = 1; ;) {
+    const request = { seq, next_by_subj: '>' };
+    const got = await tryApi<{ message: { seq: number; data: string } }>(client, `STREAM.MSG.GET.${stream}`, request);
+    if (got.kind === 'refused' && got.error?.code === NOT_FOUND) return payloads;
+    if (got.kind !== 'done') throw new Error(`${stream} can't be read: ${JSON.stringify(got)}`);
+    payloads.push(atob(got.value.message.data));
+    seq = got.value.message.seq + 1;
+  }
 }
