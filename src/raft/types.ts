@@ -133,9 +133,10 @@ export interface StateMachine {
   /**
    * This leader is about to transfer its leadership. The state machine should now propose everything that must not be
    * lost. Leadership moves when the promise resolves, which should be soon. Afterwards either `statusChanged` reports
-   * another leader, or `staysLeader` is called.
+   * another leader, or `staysLeader` is called. An unfit leader passes `hurriedMs`: the time for work that its
+   * successor can make up for.
    */
-  beforeHandover?(): Promise<void>;
+  beforeHandover?(hurriedMs?: number): Promise<void>;
   /** The leadership transfer failed: if this node still leads, it continues. */
   staysLeader?(): void;
 

@@ -399,8 +399,8 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
     return UNREQUESTED.has((JSON.parse(entryPayload(body).toString()) as LoggedOperation).op);
   }
 
-  beforeHandover(): Promise<void> {
-    return this.consumers.term?.beforeHandover() ?? Promise.resolve();
+  beforeHandover(hurriedMs?: number): Promise<void> {
+    return this.consumers.term?.beforeHandover(hurriedMs) ?? Promise.resolve();
   }
 
   staysLeader(): void {

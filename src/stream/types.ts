@@ -495,7 +495,7 @@ export interface LedConsumers {
    */
   expiryGuard(): ((seq: number) => boolean) | undefined;
   /** See raft's `StateMachine`. */
-  beforeHandover(): Promise<void>;
+  beforeHandover(hurriedMs?: number): Promise<void>;
   staysLeader(): void;
 }
 

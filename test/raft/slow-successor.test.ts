@@ -35,10 +35,13 @@ test('a leader accepts no entries while its successor writes its vote, so that n
   assert.deepEqual(cluster.leaders, ['n2']);
 });
 
-test('a leader gives the transfer up if the disk of its successor stays stalled', () => {
+test('a leader hands over to another voter if the disk of its successor stays stalled', () => {
   const cluster = transferToSlowDisk();
   wait(cluster, 5, ['n2', 'n3']);
-  assert.equal(cluster.core('n1').canPropose, true);
+  assert.deepEqual(cluster.leaders, ['n3']);
+  cluster.slowDisks.delete('n2');
+  cluster.run();
+  assert.deepEqual(cluster.leaders, ['n3']);
 });
 
 test('a leader gives the transfer up after one election timeout if the node of its successor is silent', () => {

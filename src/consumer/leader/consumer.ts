@@ -79,6 +79,8 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
   /** Number of witnesses whose answers the next delivery waits for. */
   #holds = 0;
   #isSending = false;
+  /** True once the node is about to stop. */
+  #isStopping = false;
   #closed = false;
 
   readonly #onInterestChange = (): void => {
@@ -135,6 +137,17 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     return !this.#core.ledger.held.isEmpty && this.#core.dispatcher.push?.active !== false;
   }
 
+  /** True if it has unsent messages that no other leader will send once their delivery is recorded. */
+  get owesMessages(): boolean {
+    return this.config.ackPolicy === 'none' && this.hasUnsent;
+  }
+
+  /** True if it must begin no delivery. A node that stops may not live to send what it records without acks. */
+  get #isLeaving(): boolean {
+    if (!this.#services.isServing()) return true;
+    return this.#isStopping && this.config.ackPolicy === 'none' && this.#core.dispatcher.recordsFirst;
+  }
+
   // ---- begin and end --------------------------------------------------------------------------------------------
 
   /** `isInherited`: an earlier leader had the consumer. */
@@ -162,6 +175,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
   }
 
   deposed(known: ReadonlySet<string>): void {
+    if (this.#isLeaving && this.owesMessages) this.#sendRecorded();
     this.#core.deposed(known);
     this.#close();
   }
@@ -171,7 +185,16 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     this.#close();
   }
 
+  /** Sends the owed messages that are recorded. That needs neither the disk nor a lease: see `afterRecord`. */
+  sendOwed(): void {
+    if (!this.owesMessages) return;
+    this.#sendRecorded();
+    this.#carryOut();
+  }
+
   serverStopping(): void {
+    this.#isStopping = true;
+    this.sendOwed();
     this.#core.serverStopping();
     this.#carryOut();
   }
@@ -341,7 +364,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     dispatcher.beginSlice();
     this.#sendRecorded();
     const isStopped = this.#core.paused || this.#core.draining || this.#holds > 0;
-    const more = !isStopped && this.#services.isServing() && this.#deliverWithin(budget);
+    const more = !isStopped && !this.#isLeaving && this.#deliverWithin(budget);
     this.#carryOut();
     for (const { tokens, payload, reply } of this.#core.takeEarlyAcks())
       this.ack(tokens, payload, 0, payload.length, reply);
@@ -365,7 +388,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
   #sendRecorded(): void {
     const { dispatcher } = this.#core;
     const slice = dispatcher.push === undefined ? RECORDED_PER_PULL_SLICE : RECORDED_PER_PUSH_SLICE;
-    let left = this.config.ackPolicy === 'none' ? slice : Infinity;
+    let left = this.config.ackPolicy === 'none' && !this.#isLeaving ? slice : Infinity;
     for (; left > 0 && dispatcher.nextRecorded(); left--) dispatcher.sentRecorded(this.#send(dispatcher.delivery));
     if (left === 0) this.#effects.mayDeliver = true;
   }

@@ -495,10 +495,23 @@ export class LeaderTerm {
   /**
    * Stops new deliveries and acks. Resolves when all progress is replicated, and every message that the log counts as
    * delivered is sent, so that the next leader starts from the full record and no attempt is used up.
+   * `hurriedMs` shortens the wait, except for messages that would be lost.
    */
-  beforeHandover(): Promise<void> {
+  async beforeHandover(hurriedMs = HANDOVER_TIMEOUT_MS): Promise<void> {
+    const { runtime } = this.#services;
+    const endMs = runtime.monotonicMs() + HANDOVER_TIMEOUT_MS;
     this.#leaving = true;
-    return waitAtMost(this.#services.runtime, HANDOVER_TIMEOUT_MS, this.#finishDeliveries());
+    const owing = [...this.#consumers.values()].filter((each) => each.owesMessages);
+    const finished = waitAtMost(runtime, hurriedMs, this.#finishDeliveries());
+    for (const consumer of owing) {
+      consumer.sendOwed();
+      await nextSlice(runtime);
+    }
+    await finished;
+    // Past this limit, Raft's transfer still waits for the commit, and fails without it.
+    while (this.recorder.isReplicating && owing.some((each) => each.owesMessages) && runtime.monotonicMs() < endMs) {
+      await pause(runtime, UNSENT_CHECK_MS);
+    }
   }
 
   /** A recorded message may still wait for a confirmation of leadership or for the disk, and sending it adds steps. */

@@ -128,6 +128,11 @@ export class ProgressRecorder implements ProgressSink {
     return this.#closed || (this.#dirty.size === 0 && !this.#sweep && !this.#busy);
   }
 
+  /** True if an entry is in the log, and not applied yet. It may be committed even if this leader leaves. */
+  get isReplicating(): boolean {
+    return this.#busy && this.#unsent === undefined;
+  }
+
   /** True if a delivery or an answer waits for progress that is not recorded yet. */
   get isAwaited(): boolean {
     return !this.isIdle && (this.#urgent || (this.#busy && this.#urgentInFlight));

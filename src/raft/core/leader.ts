@@ -124,7 +124,7 @@ export class Leader {
 
   /**
    * Returns false if no quorum was heard from for an election timeout. Another leader may exist then, so this one must
-   * step down (§6.2).
+   * step down (§6.2). It must also do so if its successor's campaign is overdue.
    */
   heartbeat(nodeContact: NodeContact | undefined, effects: Effects): boolean {
     this.#member.handOut(effects);
@@ -133,6 +133,11 @@ export class Leader {
     // A stall of this process is no silence of its peers: `nodeContact` leaves it out.
     if (!this.awaitsMajority && now - this.#lastQuorumContact(nodeContact) >= electionTimeoutMinMs) return false;
     if (this.#transfer !== undefined && this.#isOverdue(this.#transfer, nodeContact)) {
+      if (this.#isCampaigning(this.#transfer, nodeContact)) {
+        // The target's new term will end this one as soon as its disk answers. Now no entry is open, and none is lost.
+        this.abdicate(effects, this.#mostAdvancedVoter(this.#transfer.to));
+        return false;
+      }
       this.#rounds.restoreLease();
       this.#transfer = undefined;
       this.#replicator.transfersOver = true;
@@ -370,10 +375,10 @@ export class Leader {
     this.#continueTransfer(effects);
   }
 
-  #mostAdvancedVoter(): NodeId | undefined {
+  #mostAdvancedVoter(except?: NodeId): NodeId | undefined {
     let best: NodeId | undefined;
     for (const [node, progress] of this.#peers) {
-      if (!this.#member.membership.voters.includes(node) || progress.repair !== undefined) continue;
+      if (node === except || !this.#member.membership.voters.includes(node) || progress.repair !== undefined) continue;
       if (best === undefined || progress.matchIndex > this.#peers.get(best)!.matchIndex) best = node;
     }
     return best;
@@ -391,17 +396,21 @@ export class Leader {
     this.#transfer.timeoutNowRound = this.#rounds.latest;
   }
 
-  /**
-   * True if the transfer should be given up. A target that was told, and has answered no heartbeat since, is about to
-   * depose this leader if its node is alive. Entries that the leader accepted meanwhile would get no answer.
-   */
-  #isOverdue({ to, since, timeoutNowRound }: Transfer, nodeContact: NodeContact | undefined): boolean {
+  /** True if the transfer should be given up. */
+  #isOverdue(transfer: Transfer, nodeContact: NodeContact | undefined): boolean {
     const { now, electionTimeoutMinMs, failureTimeoutMs } = this.#member;
+    const timeouts = this.#isCampaigning(transfer, nodeContact) ? TIMEOUTS_WITH_CANDIDATE : 1;
+    return now - transfer.since >= Math.max(timeouts * electionTimeoutMinMs, failureTimeoutMs);
+  }
+
+  /**
+   * A target that was told, and has answered no heartbeat since, is about to depose this leader if its node is alive.
+   * Entries that the leader accepted meanwhile would get no answer.
+   */
+  #isCampaigning({ to, timeoutNowRound }: Transfer, nodeContact: NodeContact | undefined): boolean {
+    const { now, electionTimeoutMinMs } = this.#member;
     const isAlive = now - (nodeContact?.(to) ?? Number.NEGATIVE_INFINITY) < electionTimeoutMinMs;
-    const isCampaigning =
-      timeoutNowRound !== undefined && (this.#peers.get(to)?.ackedRound ?? Infinity) < timeoutNowRound;
-    const slowLimitMs = isAlive && isCampaigning ? TIMEOUTS_WITH_CANDIDATE * electionTimeoutMinMs : 0;
-    return now - since >= Math.max(electionTimeoutMinMs, failureTimeoutMs, slowLimitMs);
+    return isAlive && timeoutNowRound !== undefined && (this.#peers.get(to)?.ackedRound ?? Infinity) < timeoutNowRound;
   }
 
   /** Starts a new round for the request, later than any round up to which followers consider transfers over. */

@@ -5,7 +5,6 @@
 import type { NodeId } from '../../base/brand.ts';
 import { reportIfBug } from '../../base/caught-bugs.ts';
 import { isCorruption, isFailedRead, StorageError, UnavailableError } from '../../base/errors.ts';
-import { waitAtMost } from '../../base/runtime.ts';
 import { HURRIED_HANDOVER_MS } from '../time-limits.ts';
 import type { Action } from './actions.ts';
 import type { Applier } from './applier.ts';
@@ -65,6 +64,8 @@ export class Handle implements GroupHandle {
   #couldPropose = false;
   /** Bytes that were proposed while an earlier entry waited for the local disk. */
   #aheadBytes = 0;
+  /** Calls of `transferLeadership` in progress. */
+  #handovers = 0;
 
   constructor(node: NodeView, group: HandledGroup) {
     this.id = group.id;
@@ -233,18 +234,14 @@ export class Handle implements GroupHandle {
   async transferLeadership(to?: NodeId): Promise<boolean> {
     const { machine, members, isLeader } = this.#group;
     if (!isLeader) return false;
-    if (!members.isAlone) await this.#finishWork();
+    this.#handovers++;
+    // An unfit leader may now propose what has waited for its disk. Sent to the successor, it would lose its order.
+    const isUnfit = this.#node.fitness.reasonToLeave !== undefined;
+    if (isUnfit) this.welcomeProposals();
+    if (!members.isAlone) await machine.beforeHandover?.(isUnfit ? HURRIED_HANDOVER_MS : undefined);
     const taken = await this.#transfer(to ?? this.#fittestSuccessor());
-    if (!taken) machine.staysLeader?.();
+    if (--this.#handovers === 0 && !taken) machine.staysLeader?.();
     return taken;
-  }
-
-  #finishWork(): Promise<void> | undefined {
-    const { runtime, fitness } = this.#node;
-    const work = this.#group.machine.beforeHandover?.();
-    return work === undefined || fitness.reasonToLeave === undefined
-      ? work
-      : waitAtMost(runtime, HURRIED_HANDOVER_MS, work);
   }
 
   /** Undefined if no voter keeps up. Among equally fit ones, the longest log wins. */
