@@ -54,6 +54,10 @@ export const LOG_PERIOD_MS = 5 * SECOND_MS;
 
 // The machine
 
+/** A disk has *stalled* when a request has waited this long. Its node is then unfit to lead. */
+export const DISK_STALL_MS = 2 * SECOND_MS;
+/** It has *paused* after this part of that time. Its node then avoids it where that is free, but moves nothing. */
+export const DISK_PAUSE_MS = DISK_STALL_MS / 4;
 /** Longest time for which a slice of long work holds the event loop. */
 export const SLICE_MS = 5;
 /** A smaller change of the system clock is no step: it may come from reading two clocks one after the other. */
@@ -72,6 +76,7 @@ export function assertAscending(timesMs: Readonly<Record<string, number>>): void
   }
 }
 
+assertAscending({ stallAndFailoverMs: DISK_STALL_MS + FAILOVER_MS, LEADER_WAIT_MS });
 assertAscending({
   threeHeartbeatsMs: 3 * HEARTBEAT_MS,
   ELECTION_TIMEOUT_MS,

@@ -19,14 +19,14 @@ export function fittestPeer(
   return fittest[Math.floor(runtime.random() * fittest.length)];
 }
 
-/** Returns the group's leader if that is well, while this node is sick. This node's replica may then never catch up. */
+/** Returns the group's leader if that is well, while this node is sick or avoids its disk, and may never catch up. */
 export function leaderToReadFrom(
   cluster: Pick<ClusterNode, 'node' | 'host' | 'leaders'>,
   group: GroupId,
 ): NodeId | undefined {
   const { fitness } = cluster.host;
-  const leader = fitness.isSick(cluster.node) ? cluster.leaders.leaderOf(group) : undefined;
-  return leader === undefined || fitness.isSick(leader) ? undefined : leader;
+  const leader = fitness.avoidsDisk || fitness.isSick(cluster.node) ? cluster.leaders.leaderOf(group) : undefined;
+  return leader === undefined || leader === cluster.node || fitness.isSick(leader) ? undefined : leader;
 }
 
 /** If most nodes seem sick, the cause is probably on this node, or shared by all. */

@@ -40,7 +40,7 @@ export const ISOLATION: IsolationRule = {
     jetstream: {
       section: jetStream,
       kept: `enabled max_memory_store max_file_store limits domain sync_interval strict unique_tag balance_leaders
-        scrub_interval encryption_key prev_encryption_key cipher max_outstanding_catchup meta_compact`,
+        scrub_interval encryption_key prev_encryption_key cipher max_outstanding_catchup meta_compact sick_leader_patience`,
       cut: 'store_dir tpm',
     },
     cluster: {

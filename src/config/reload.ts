@@ -114,6 +114,7 @@ const ORDERED: readonly ReloadRule[] = [
   OF_JETSTREAM.strict,
   OF_JETSTREAM.uniqueTag,
   OF_JETSTREAM.balanceLeaders,
+  OF_JETSTREAM.sickLeaderPatienceMs,
   OF_JETSTREAM.scrubIntervalMs,
   fixed('JetStreamKey', ({ jetStream }) => jetStream?.encryption && { passphrase: jetStream.encryption.passphrase }),
   fixed('JetStreamCipher', (options) => options.jetStream?.encryption?.cipher),

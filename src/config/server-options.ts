@@ -2,6 +2,7 @@
  * The options of a server, after file, flags and defaults were combined, and the tables that describe them. The options
  * are frozen, and read once. `websocket`, `mqtt` and `leafnodes` have their tables beside their checks.
  */
+import { DISK_PAUSE_MS, DISK_STALL_MS } from '../base/time-limits.ts';
 import { goDurationText } from '../base/time/go-duration.ts';
 import type { EncryptionOptions } from '../storage/index.ts';
 import type { LeafNodeOptions } from './leafnodes.ts';
@@ -152,6 +153,10 @@ export const JETSTREAM = {
   uniqueTag: optional('unique_tag', text, { fixedAs: 'JetStreamUniqueTag' }),
   /** Whether this server gives and takes leaderships of streams, to even out the load. */
   balanceLeaders: option('balance_leaders', flag, true),
+  /** How long a sick disk may hold up a leader before it hands over. Infinity: no sickness moves a leadership. */
+  sickLeaderPatienceMs: option('sick_leader_patience', patience, DISK_STALL_MS, {
+    show: (ms) => (ms === Infinity ? 'off' : goDurationText(ms)),
+  }),
   /** Time in which the server reads all that it stores once, in search of damage. 0: never. */
   scrubIntervalMs: option(
     'scrub_interval',
@@ -343,4 +348,12 @@ function clusterCredentials(reading: Reading): ClusterCredentials | undefined {
     reading.problems.error(reading.position, 'cluster.authorization: both "user" and "password" are needed');
   }
   return undefined;
+}
+
+/** A duration or `off`, which the grammar reads as false unless it is quoted. */
+function patience(reading: Reading): number | undefined {
+  const { value } = reading;
+  const isOff =
+    value.kind === 'boolean' ? !value.value : value.kind === 'string' && value.value.toLowerCase() === 'off';
+  return isOff ? Infinity : duration({ min: DISK_PAUSE_MS })(reading);
 }

@@ -4,7 +4,6 @@ import type { Runtime } from '../base/runtime.ts';
 import { type Catalogue, type ClusterNode, type StreamAssignment } from '../cluster/index.ts';
 import type { ConsumerSet } from '../consumer/index.ts';
 import type { GroupId, GroupStatus } from '../raft/index.ts';
-import { DISK_STALL_MS } from '../storage/index.ts';
 import type { StreamInstance } from '../stream/index.ts';
 import { StreamSourcing } from '../sourcing/index.ts';
 
@@ -44,17 +43,16 @@ export class LocalStreams {
     return this.#open.get(group);
   }
 
-  /** False while the replica is behind, and for a follower whose disk has stalled, which is about to fall behind. */
+  /** False while the replica is behind, and for a follower whose disk has paused, which is about to fall behind. */
   isReadable(group: GroupId): boolean {
     if (this.#unreadable.has(group)) return false;
     const { node } = this.#cluster;
-    return !this.isDiskStalled || (this.#leaders.get(group) ?? node) === node;
+    return !this.avoidsDisk || (this.#leaders.get(group) ?? node) === node;
   }
 
-  /** False if the disk is merely as slow as those of the other nodes. */
-  get isDiskStalled(): boolean {
-    const { fitness } = this.#cluster.host;
-    return fitness.diskWaitMs >= DISK_STALL_MS && fitness.isSick(this.#cluster.node);
+  /** See `NodeFitness.avoidsDisk`. */
+  get avoidsDisk(): boolean {
+    return this.#cluster.host.fitness.avoidsDisk;
   }
 
   find(account: string, name: string): LocalStream | undefined {

@@ -372,6 +372,7 @@ export class Server {
       serverId: this.#serverId,
       hasOperator: () => hasOperator(this.#state.options),
       scrubIntervalMs: () => this.#state.options.jetStream?.scrubIntervalMs ?? 0,
+      patienceMs: () => this.#state.options.jetStream?.sickLeaderPatienceMs ?? Infinity,
       fatal: this.#parts.fatal,
     });
     const { cluster, rota } = open;

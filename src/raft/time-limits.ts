@@ -1,5 +1,12 @@
 /** The fixed timeouts and intervals of Raft. `timing.ts` has the times that a configuration may change. */
-import { assertAscending, FAILOVER_MS, HEARTBEAT_MS, LEADERLESS_MS, NODE_ANSWER_MS } from '../base/time-limits.ts';
+import {
+  assertAscending,
+  DISK_PAUSE_MS,
+  FAILOVER_MS,
+  HEARTBEAT_MS,
+  LEADERLESS_MS,
+  NODE_ANSWER_MS,
+} from '../base/time-limits.ts';
 import { MINUTE_MS } from '../base/time/units.ts';
 
 /** Longest time that an election allows for slow disks. One write that hung must not put off the next campaign for long. */
@@ -64,8 +71,6 @@ export const DAMAGE_LINE_MS = 1_000;
 export const SLOW_DISK_WAIT_MS = 50;
 /** When a write has waited this long, the node asks its peers to try their disks. */
 export const DISK_PROBE_AFTER_MS = 100;
-/** A stall of this length is reported even if no peer is better off. */
-export const SHARED_STALL_MS = 2_000;
 /** A tick counts as late from this delay on. */
 export const LATE_TICK_MS = 30;
 /** A node judges its present lateness over the short time, and compares itself with its peers over the long one. */
@@ -120,7 +125,7 @@ export const MAX_ERASE_PAUSE_MS = 10 * MINUTE_MS;
 assertAscending({ PIECE_QUEUE_MS, CATCH_UP_IDLE_MS, MAX_ASSUMED_DELAY_MS });
 assertAscending({ COMMIT_MARK_MS, CLOSE_BEHIND_MS, LEADERLESS_MS, FAR_BEHIND_MS, CONTACT_BREAK_MS });
 assertAscending({ HEARTBEAT_MS, LOSS_REPORT_MS, LEADERLESS_MS, MAJORITY_LOST_AFTER_MS });
-assertAscending({ SLOW_DISK_WAIT_MS, DISK_PROBE_AFTER_MS, SHARED_STALL_MS });
+assertAscending({ SLOW_DISK_WAIT_MS, DISK_PROBE_AFTER_MS, DISK_PAUSE_MS });
 assertAscending({ HURRIED_HANDOVER_MS, EVACUATE_AGAIN_MS, SYMPTOM_FREE_MS, FIRST_RECOVERY_MS, LONGEST_RECOVERY_MS });
 assertAscending({ HURRIED_HANDOVER_MS, LOSSY_HANDOVER_MS, EVACUATE_AGAIN_MS });
 assertAscending({ APPLY_BUDGET_MS, HEARTBEAT_MS });

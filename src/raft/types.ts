@@ -546,6 +546,8 @@ export interface NodeFitness {
   readonly own: Unfitness | undefined;
   /** For how long a request had been waiting for this node's disk at the latest beat. */
   readonly diskWaitMs: number;
+  /** True while this node's disk has paused, unless it is merely as slow as the others. Reads should go elsewhere. */
+  readonly avoidsDisk: boolean;
   /** Set by the module that knows how much each node may store. */
   hasRoom: RoomCheck;
   /** 0 for a fit node, and the higher the worse it would lead. With `storage`, a lack of room counts too. */

@@ -5,11 +5,12 @@
  */
 import { Fifo } from '../base/fifo.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { DISK_PROBE_MS, DISK_STALL_MS } from './time-limits.ts';
+import { DISK_PAUSE_MS } from '../base/time-limits.ts';
+import { DISK_PROBE_MS } from './time-limits.ts';
 
 /** Ask it before a call that could wait for the disk on the event loop. */
 export interface DiskGate {
-  /** True during a stall. Each late answer opens the gate for a while, so a disk that is only slow starves no work. */
+  /** True while the disk has paused. Each late answer opens the gate for a while, so a disk that is only slow starves no work. */
   readonly isClosed: boolean;
   /** Returns true if the gate is closed, and then calls `onOpen` once when it opens. */
   turnsAway(onOpen: () => void): boolean;
@@ -59,8 +60,8 @@ export class DiskWait implements DiskGate {
     return sinceMs === Infinity ? 0 : this.#runtime.monotonicMs() - sinceMs;
   }
 
-  get isStalled(): boolean {
-    return this.ms >= DISK_STALL_MS;
+  get isPaused(): boolean {
+    return this.ms >= DISK_PAUSE_MS;
   }
 
   /** True if only reads are unanswered. A synced write would tell a stall from a bad place. */
@@ -73,8 +74,8 @@ export class DiskWait implements DiskGate {
   /** Only the end of a write opens the gate, so it closes only while one is in flight. */
   get isClosed(): boolean {
     if (this.#turnedAway !== undefined) return true;
-    if (this.#writes === 0 || !this.isStalled) return false;
-    if (this.#runtime.monotonicMs() - this.#openedMs < DISK_STALL_MS) return false;
+    if (this.#writes === 0 || !this.isPaused) return false;
+    if (this.#runtime.monotonicMs() - this.#openedMs < DISK_PAUSE_MS) return false;
     this.#turnedAway = new Set();
     return true;
   }
@@ -160,7 +161,7 @@ export class DiskWait implements DiskGate {
   /** The disk works, so reads that hang in bad places must not keep others from it. */
   #passHangingReads(): void {
     const nowMs = this.#runtime.monotonicMs();
-    for (const read of this.#reads) if (nowMs - read.sinceMs >= DISK_STALL_MS) this.#reads.delete(read);
+    for (const read of this.#reads) if (nowMs - read.sinceMs >= DISK_PAUSE_MS) this.#reads.delete(read);
     this.#startQueuedReads();
   }
 }

@@ -49,6 +49,6 @@ export type { ScrubProgress } from './scrub-note.ts';
 export { SetAsideStore } from './set-aside-store.ts';
 export type { IndexDatabases, StoreDevices } from './store-devices.ts';
 export { systemDevices } from './system-devices.ts';
-export { WARM_PAGE_MS, DISK_STALL_MS } from './time-limits.ts';
+export { WARM_PAGE_MS } from './time-limits.ts';
 export { openVolatileStorage } from './volatile-storage.ts';
 export { WriteBatch } from './write-batch.ts';

@@ -211,9 +211,9 @@ export class NodeStorage {
     return this.#options.wait?.ms ?? 0;
   }
 
-  /** True while `diskWaitMs` is at least `DISK_STALL_MS`. */
-  get isDiskStalled(): boolean {
-    return this.#options.wait?.isStalled ?? false;
+  /** True while `diskWaitMs` is at least `DISK_PAUSE_MS`. */
+  get isDiskPaused(): boolean {
+    return this.#options.wait?.isPaused ?? false;
   }
 
   /** See `DiskWait.latestSyncMs`. */

@@ -1,5 +1,5 @@
 /** Timeouts and intervals of the storage engine. */
-import { assertAscending, HEARTBEAT_MS } from '../base/time-limits.ts';
+import { assertAscending, DISK_PAUSE_MS, HEARTBEAT_MS } from '../base/time-limits.ts';
 
 // Free space
 
@@ -11,10 +11,8 @@ export const SPACE_POLL_MS = 1000;
 
 // Stalls
 
-/** A disk counts as stalled while a request has waited for this long. See disk-wait.ts. */
-export const DISK_STALL_MS = 500;
 /** When only reads have waited for this long, the node tests the disk with a write. */
-export const DISK_PROBE_MS = DISK_STALL_MS / 2;
+export const DISK_PROBE_MS = DISK_PAUSE_MS / 2;
 /** While a request has waited for this long, not even a small write without a sync is made on the event loop. */
 export const QUICK_WRITE_WAIT_MS = 20;
 /** A page of a checkpoint that was read within this time is taken to be in the system's cache. */
@@ -46,5 +44,5 @@ export const READ_FAILURE_REPORT_MS = 10_000;
 /** Interval of the log lines about the progress of encrypting a store. */
 export const ENCRYPTION_PROGRESS_MS = 10_000;
 
-assertAscending({ QUICK_WRITE_WAIT_MS, DISK_PROBE_MS, DISK_STALL_MS });
+assertAscending({ QUICK_WRITE_WAIT_MS, DISK_PROBE_MS, DISK_PAUSE_MS });
 assertAscending({ SPACE_FRESH_MS, SPACE_RETRY_MS, SPACE_POLL_MS });

@@ -73,6 +73,7 @@ test('all options of a JetStream cluster node are read', () => {
     strict: false,
     uniqueTag: undefined,
     balanceLeaders: true,
+    sickLeaderPatienceMs: 2000,
     scrubIntervalMs: 86_400_000,
     encryption: undefined,
     limits: {

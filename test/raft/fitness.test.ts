@@ -32,11 +32,14 @@ const WELL_PEER: Vitals = {
   cutFrom: [],
 };
 
+const EXAMINED = { self: N1, stallMs: 2000, isSlownessLasting: true, lateBeats: [], unheard: [] };
 const SLOW_DISK = { slowDiskShare: 0.8, diskMeanMs: 150 };
 const LATE = { lateTicks: 8, lateTickShare: 1, lateTimeShare: 0.8, tickDelayMs: 2000 };
 const lateBeatsOf = (...nodes: NodeId[]) => ({ lateBeats: nodes.map((node) => ({ node, count: 5, earlier: 0 })) });
 
 const CASES: Record<string, readonly [own: Partial<MachineReadings>, peers: Partial<Vitals>, Ailment | undefined]> = {
+  'its disk alone has paused': [{ diskWaitMs: 1999 }, {}, undefined],
+  'its disk alone has stalled': [{ diskWaitMs: 2000 }, {}, 'diskStalled'],
   'its disk alone is slow': [SLOW_DISK, {}, 'diskSlow'],
   'one write takes long, where all disks limp': [
     { ...SLOW_DISK, diskWaitMs: 1500 },
@@ -66,11 +69,7 @@ const CASES: Record<string, readonly [own: Partial<MachineReadings>, peers: Part
 for (const [title, [own, peer, ailment]] of Object.entries(CASES)) {
   test(`a node is ${ailment === undefined ? 'fit' : 'unfit'} if ${title}`, () => {
     const peers = new Map([N2, N3].map((node) => [node, { ...WELL_PEER, ...peer }]));
-    assert.equal(
-      diagnose({ self: N1, machine: { ...WELL, ...own }, lateBeats: [], unheard: [], peers, overdueMs: () => 0 })
-        ?.ailment,
-      ailment,
-    );
+    assert.equal(diagnose({ ...EXAMINED, machine: { ...WELL, ...own }, peers, overdueMs: () => 0 })?.ailment, ailment);
   });
 }
 
@@ -78,7 +77,7 @@ test('a late node is fit if the vitals in which its peers look punctual predate 
   const peers = new Map([N2, N3].map((node) => [node, WELL_PEER]));
   const machine = { ...WELL, ...LATE };
   const ailmentAt = (overdueMs: number) =>
-    diagnose({ self: N1, machine, lateBeats: [], unheard: [], peers, overdueMs: () => overdueMs })?.ailment;
+    diagnose({ ...EXAMINED, machine, peers, overdueMs: () => overdueMs })?.ailment;
   assert.deepEqual([700, 1100].map(ailmentAt), ['starved', undefined]);
 });
 

@@ -6,7 +6,7 @@ import { ClassicLevel } from 'classic-level';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { DiskWait } from '../../src/storage/disk-wait.ts';
 import { LevelDisk } from '../../src/storage/log/level-disk.ts';
-import { DISK_STALL_MS } from '../../src/storage/time-limits.ts';
+import { DISK_PAUSE_MS } from '../../src/base/time-limits.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 class SetClock extends SystemRuntime {
@@ -27,10 +27,10 @@ test('the oldest unanswered write counts, whatever else the disk answers', async
   wait.endWrite(wait.beginWrite());
   const last = wait.beginWrite();
   await wait.read(() => Promise.resolve());
-  clock.nowMs = DISK_STALL_MS;
-  assert.deepEqual([wait.ms, wait.isStalled], [DISK_STALL_MS, true]);
+  clock.nowMs = DISK_PAUSE_MS;
+  assert.deepEqual([wait.ms, wait.isPaused], [DISK_PAUSE_MS, true]);
   wait.endWrite(first);
-  assert.deepEqual([wait.ms, wait.isStalled], [DISK_STALL_MS - 100, false]);
+  assert.deepEqual([wait.ms, wait.isPaused], [DISK_PAUSE_MS - 100, false]);
   wait.endWrite(last);
   assert.equal(wait.ms, 0);
 });
@@ -53,14 +53,14 @@ test('the gate opens for a while with each late sync, but not with a write into 
   const first = wait.beginWrite();
   wait.beginWrite();
   assert.equal(wait.whenOpen(), undefined);
-  clock.nowMs = DISK_STALL_MS;
+  clock.nowMs = DISK_PAUSE_MS;
   const opened = wait.whenOpen();
   wait.endWrite(wait.beginWrite(), false);
   assert.ok(wait.isClosed);
   wait.endWrite(first);
   await opened;
-  assert.deepEqual([wait.isStalled, wait.isClosed], [true, false]);
-  clock.nowMs += DISK_STALL_MS;
+  assert.deepEqual([wait.isPaused, wait.isClosed], [true, false]);
+  clock.nowMs += DISK_PAUSE_MS;
   assert.ok(wait.isClosed);
 });
 
@@ -74,14 +74,14 @@ test('reads that hang take only their share of the threads, until a write shows 
       return hang();
     });
   }
-  clock.nowMs = DISK_STALL_MS;
+  clock.nowMs = DISK_PAUSE_MS;
   await setImmediate();
   assert.deepEqual([begun, wait.needsProbe, wait.isClosed], [2, true, false]);
   const probe = wait.beginWrite();
   assert.deepEqual([wait.needsProbe, wait.isClosed], [false, true]);
   wait.endWrite(probe);
   await setImmediate();
-  assert.deepEqual([begun, wait.isStalled], [4, false]);
+  assert.deepEqual([begun, wait.isPaused], [4, false]);
 });
 
 test("no call that takes LevelDB's mutex begins during a stall, and all end after it", async ({ mock }) => {
@@ -93,7 +93,7 @@ test("no call that takes LevelDB's mutex begins during a stall, and all end afte
   const spies = methods.map((name) => mock.method(ClassicLevel.prototype, name));
   const called = (): string[] => methods.filter((_, at) => spies[at]!.mock.callCount() > 0);
   const write = wait.beginWrite();
-  clock.nowMs = DISK_STALL_MS;
+  clock.nowMs = DISK_PAUSE_MS;
   const keys = index.keys({ from: Buffer.of(1), to: Buffer.of(2) });
   const work = Promise.all([
     index.getMany([Buffer.of(1)]),

@@ -35,7 +35,7 @@ export class ReadableReplicas implements ApiReplicas {
     this.#cluster = options.cluster;
     this.#streams = streams;
     this.#seen = options.seen;
-    this.#stalledReads = new StalledReads(options.runtime, () => streams.isDiskStalled);
+    this.#stalledReads = new StalledReads(options.runtime, () => streams.avoidsDisk);
     this.#mirrors = new DirectMirrors(options);
     const replica = (group: GroupId): StreamInstance | undefined =>
       streams.isReadable(group) ? streams.get(group)?.instance : undefined;

@@ -56,6 +56,8 @@ export interface NodeParts {
   readonly hasOperator?: (() => boolean) | undefined;
   /** A reload may change it. */
   readonly scrubIntervalMs: () => number;
+  /** The option `sick_leader_patience`. A reload may change it. */
+  readonly patienceMs: () => number;
   /** Called when the node must stop, because its state can't be trusted any more. */
   readonly fatal: (error: Error) => void;
 }
@@ -69,7 +71,7 @@ interface Named {
 
 /** Opens the storage and the links of the node. Start its `cluster` once everything that listens to it is ready. */
 export async function openNode(options: ServerOptions, parts: NodeParts): Promise<OpenNode> {
-  const { machine, metrics, memoryBudget, hasOperator, scrubIntervalMs, fatal } = parts;
+  const { machine, metrics, memoryBudget, hasOperator, scrubIntervalMs, patienceMs, fatal } = parts;
   const late: { cluster?: ClusterNode } = {};
   const logger = namingStreams(parts.logger, (group) => late.cluster?.catalogue.streamOfGroup(group as GroupId));
   const { runtime } = machine;
@@ -96,6 +98,7 @@ export async function openNode(options: ServerOptions, parts: NodeParts): Promis
     memoryBudget,
     checkpoints,
     scrubIntervalMs,
+    patienceMs,
     onFatal: fatal,
   });
   const { serverId } = parts;

@@ -3,8 +3,8 @@
  * all nodes may share it, or the node may only be busy. It counts if *better peers* have far less of it.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { DISK_STALL_MS } from '../../storage/index.ts';
-import { SHARED_STALL_MS, STARVED_MS } from '../time-limits.ts';
+import { DISK_PAUSE_MS, DISK_STALL_MS } from '../../base/time-limits.ts';
+import { STARVED_MS } from '../time-limits.ts';
 import type { MachineReadings } from './machine-meter.ts';
 import type { Ailment, LateBeats, Vitals } from './vitals.ts';
 
@@ -37,6 +37,10 @@ const EARLIER_WEIGHT = 1 / 4;
 export interface Examination {
   readonly self: NodeId;
   readonly machine: MachineReadings;
+  /** `DISK_STALL_MS`, or the operator's shorter patience. */
+  readonly stallMs: number;
+  /** False while a single pause may explain the disk's readings. */
+  readonly isSlownessLasting: boolean;
   readonly lateBeats: readonly LateBeats[];
   readonly unheard: readonly NodeId[];
   /** The latest vitals of the peers that this node hears. */
@@ -64,19 +68,27 @@ export function diagnose(examination: Examination): Diagnosis | undefined {
   );
 }
 
-function stalledDisk({ machine, peers }: Examination): Diagnosis | undefined {
+function stalledDisk(examination: Examination): Diagnosis | undefined {
+  const { diskWaitMs } = examination.machine;
+  if (diskWaitMs < examination.stallMs) return undefined;
+  // An operator must hear of a stall even if no other node can help.
+  const shared = diskWaitMs < DISK_STALL_MS ? undefined : ({ ailment: 'diskStalled', betterPeers: [] } as const);
+  return pausedDisk(examination) ?? shared;
+}
+
+/** Returns the diagnosis to come if this node's disk has paused, unlike those of its peers. */
+export function pausedDisk({ machine, peers }: Pick<Examination, 'machine' | 'peers'>): Diagnosis | undefined {
   const { diskWaitMs } = machine;
-  if (diskWaitMs < DISK_STALL_MS) return undefined;
+  if (diskWaitMs < DISK_PAUSE_MS) return undefined;
   const isBetter = (peer: Vitals): boolean =>
     peer.diskPeakMs <= diskWaitMs * FAR_LESS &&
     peer.diskMeanMs <= diskWaitMs * MEAN_TO_STALL &&
     !isDiskBusier(machine, peer);
-  // An operator must hear of a long stall even if no other node can help.
-  const shared = diskWaitMs < SHARED_STALL_MS ? undefined : ({ ailment: 'diskStalled', betterPeers: [] } as const);
-  return unlessShared('diskStalled', peers, isBetter) ?? shared;
+  return unlessShared('diskStalled', peers, isBetter);
 }
 
-function slowDisk({ machine, peers }: Examination): Diagnosis | undefined {
+function slowDisk({ machine, peers, isSlownessLasting }: Examination): Diagnosis | undefined {
+  if (!isSlownessLasting) return undefined;
   if (machine.slowDiskShare < SLOW_DISK_SHARE || machine.processorShare >= BUSY_PROCESSOR_SHARE) return undefined;
   const limitMs = machine.diskMeanMs * FAR_LESS_ON_AVERAGE;
   return unlessShared('diskSlow', peers, (peer) => peer.diskMeanMs <= limitMs && !isDiskBusier(machine, peer));

@@ -10,11 +10,11 @@ import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import { isMajority } from '../../base/majority.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { DISK_STALL_MS } from '../../storage/index.ts';
+import { DISK_PAUSE_MS, DISK_STALL_MS } from '../../base/time-limits.ts';
 import { DISK_PROBE_AFTER_MS, FIRST_RECOVERY_MS } from '../time-limits.ts';
 import { TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
 import type { NodeFitness, RoomCheck, StorageKind, Unfitness } from '../types.ts';
-import { diagnose, type Diagnosis, MIN_BETTER_PEERS } from './diagnosis.ts';
+import { diagnose, type Diagnosis, MIN_BETTER_PEERS, pausedDisk } from './diagnosis.ts';
 import { LinkMeter } from './link-meter.ts';
 import { MachineMeter } from './machine-meter.ts';
 import { describeAilment, SickLeave } from './sick-leave.ts';
@@ -36,12 +36,15 @@ const GRADES = {
 
 /** These may come from the load of leading, and would then follow the leaderships from node to node. */
 const MAY_FOLLOW_THE_LOAD: readonly (Ailment | undefined)[] = ['starved', 'linksLate'];
+const OF_THE_DISK: readonly (Ailment | undefined)[] = ['diskStalled', 'diskSlow'];
 
 export interface FitnessOptions {
   readonly node: NodeId;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly timing: Timing;
+  /** See `RaftHostOptions.patienceMs`. */
+  readonly patienceMs: () => number;
   readonly isAlive: (node: NodeId) => boolean;
   /** See `AwakeClock.listenedMs`. */
   readonly listenedMs: () => number;
@@ -75,6 +78,9 @@ export class Fitness implements NodeFitness {
   readonly #heard = new Map<NodeId, Vitals>();
   #unsteady: readonly NodeId[] = [];
   #isProbing = false;
+  #isDiskPausedAlone = false;
+  /** True if the present ailment has outlasted the operator's patience. */
+  #isPatienceOver = false;
   /** The latest symptom that was put down to the load. */
   #excused: { readonly ailment: Ailment; readonly atMs: number } | undefined;
 
@@ -93,7 +99,7 @@ export class Fitness implements NodeFitness {
 
   /** Judges this node, and renews its vitals. `nodes` share a group with it. */
   beat(nodes: readonly NodeId[], isVoter: boolean): void {
-    const { node: self, runtime, isAlive, diskWaitMs } = this.#options;
+    const { runtime, isAlive, diskWaitMs } = this.#options;
     const [machine, leave] = [this.#machine, this.#leave];
     const nowMs = runtime.monotonicMs();
     machine.beat(diskWaitMs());
@@ -111,16 +117,14 @@ export class Fitness implements NodeFitness {
       if (count + earlier > 0) lateBeats.push({ node, count, earlier });
     }
     this.#findUnsteady(nodes);
-    const overdueMs = (node: NodeId): number => nowMs - this.#peers.get(node)!.dueMs;
-    const diagnosis = diagnose({ self, machine, lateBeats, unheard, peers: this.#heard, overdueMs });
-    leave.note(diagnosis && this.#unlessCausedByLoad(diagnosis, nowMs), nowMs);
+    this.#judge(lateBeats, unheard, nowMs);
     const syncMs = Math.round(this.#options.latestSyncMs());
-    const lacksBetterPeers = machine.diskPeakMs < DISK_STALL_MS || leave.betterPeers.length === 0;
+    const lacksBetterPeers = machine.diskPeakMs < DISK_PAUSE_MS || leave.betterPeers.length === 0;
     this.vitals = {
       clockMs: Math.round(nowMs),
       lacksVote: !isVoter,
       // A slow disk must not pass for a good one because it has had nothing to write since.
-      diskPeakMs: Math.max(machine.diskPeakMs, syncMs < DISK_STALL_MS ? 0 : syncMs),
+      diskPeakMs: Math.max(machine.diskPeakMs, syncMs < DISK_PAUSE_MS ? 0 : syncMs),
       diskMeanMs: machine.diskMeanMs,
       diskKibPerSecond: machine.diskKibPerSecond,
       tickDelayMs: machine.tickDelayMs,
@@ -133,6 +137,27 @@ export class Fitness implements NodeFitness {
       isRecovering: leave.isRecovering,
       cutFrom: leave.cutFrom,
     };
+  }
+
+  #judge(lateBeats: readonly LateBeats[], unheard: readonly NodeId[], nowMs: number): void {
+    const [machine, leave, peers] = [this.#machine, this.#leave, this.#heard];
+    const patienceMs = this.#options.patienceMs();
+    const stallMs = Math.min(patienceMs, DISK_STALL_MS);
+    const diagnosis = diagnose({
+      self: this.#options.node,
+      machine,
+      stallMs,
+      isSlownessLasting: OF_THE_DISK.includes(presentAilment(leave)) || machine.hasDiskBeenSlowFor(stallMs),
+      lateBeats,
+      unheard,
+      peers,
+      overdueMs: (node) => nowMs - this.#peers.get(node)!.dueMs,
+    });
+    leave.note(diagnosis && this.#unlessCausedByLoad(diagnosis, nowMs), nowMs);
+    this.#isDiskPausedAlone = pausedDisk({ machine, peers }) !== undefined;
+    const ailment = presentAilment(leave);
+    if (ailment === undefined || patienceMs === Infinity) this.#isPatienceOver = false;
+    else this.#isPatienceOver ||= !OF_THE_DISK.includes(ailment) || machine.hasDiskBeenSlowFor(patienceMs);
   }
 
   /**
@@ -214,6 +239,10 @@ export class Fitness implements NodeFitness {
     return this.#machine.diskWaitMs;
   }
 
+  get avoidsDisk(): boolean {
+    return this.#isDiskPausedAlone || (this.diskWaitMs >= DISK_PAUSE_MS && this.isSick(this.#options.node));
+  }
+
   get own(): Unfitness | undefined {
     const ailment = presentAilment(this.#leave);
     if (ailment === undefined) return undefined;
@@ -236,6 +265,11 @@ export class Fitness implements NodeFitness {
     const vitals = this.#peers.get(node)?.vitals;
     const ailment = presentAilment(vitals);
     return ailment === 'linkCut' ? vitals!.unheard.includes(this.#options.node) : MAY_FOLLOW_THE_LOAD.includes(ailment);
+  }
+
+  /** True if the peer is late, and should be replaced as a leader for that. */
+  isTooLateToLead(node: NodeId): boolean {
+    return this.isLate(node) && this.#options.patienceMs() !== Infinity;
   }
 
   isLinkCut(a: NodeId, b: NodeId): boolean {
@@ -265,9 +299,9 @@ export class Fitness implements NodeFitness {
     return node === this.#options.node ? this.#leave : this.#peers.get(node)?.vitals;
   }
 
-  /** This node's ailment, while it shows the symptom and peers don't. */
+  /** This node's ailment, while it shows the symptom and peers don't, once the patience is over. */
   get reasonToLeave(): Ailment | undefined {
-    return this.#leave.betterPeers.length === 0 ? undefined : this.#leave.ailment;
+    return this.#isPatienceOver && this.#leave.betterPeers.length > 0 ? this.#leave.ailment : undefined;
   }
 
   /**

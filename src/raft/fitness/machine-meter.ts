@@ -1,5 +1,6 @@
 /** Measures how promptly this node's disk and processor serve it, and how much work it asks of them. */
 import type { ProcessUsage, Runtime } from '../../base/runtime.ts';
+import { DISK_PAUSE_MS } from '../../base/time-limits.ts';
 import { SECOND_MS } from '../../base/time/units.ts';
 import {
   LATE_TICK_MS,
@@ -48,6 +49,8 @@ export class MachineMeter implements MachineReadings {
   /** The sum of the delays of ticks since the last beat. */
   #stoodStillMs = 0;
   #beatAtMs: number;
+  /** The latest series of long waits for the disk. It ends when the disk has been quick for the time of a pause. */
+  #slowSpell = { fromMs: 0, untilMs: -Infinity, longestWaitMs: 0 };
 
   constructor(runtime: Runtime, tickMs: number) {
     this.#tickMs = tickMs;
@@ -80,6 +83,12 @@ export class MachineMeter implements MachineReadings {
     return this.#tickDelays.countAtLeast(LATE_TICK_MS);
   }
 
+  /** True if one wait for the disk has lasted `ms`, or a series of waits that is not mostly a single pause. */
+  hasDiskBeenSlowFor(ms: number): boolean {
+    const { fromMs, untilMs, longestWaitMs } = this.#slowSpell;
+    return this.diskWaitMs >= ms || untilMs - fromMs >= Math.max(ms, longestWaitMs + ms / 2);
+  }
+
   /** A tick came `delayMs` after its time. */
   ticked(delayMs: number): void {
     const countedMs = delayMs < LATE_TICK_MS ? 0 : Math.round(delayMs);
@@ -98,9 +107,19 @@ export class MachineMeter implements MachineReadings {
     const waitMs = Math.min(requestAgeMs, this.diskWaitMs + nowMs - this.#beatAtMs) - this.#stoodStillMs;
     this.diskWaitMs = Math.max(0, Math.round(waitMs));
     this.#diskWaits.add(this.diskWaitMs);
+    if (this.diskWaitMs >= SLOW_DISK_WAIT_MS) this.#extendSlowSpell(nowMs);
     this.#stoodStillMs = 0;
     this.#beatAtMs = nowMs;
     if (nowMs - this.#usageAtMs >= USAGE_PERIOD_MS) this.#measureUsage(nowMs);
+  }
+
+  #extendSlowSpell(nowMs: number): void {
+    const { fromMs, untilMs, longestWaitMs } = this.#slowSpell;
+    const beganMs = nowMs - this.diskWaitMs;
+    this.#slowSpell =
+      beganMs - untilMs < DISK_PAUSE_MS
+        ? { fromMs, untilMs: nowMs, longestWaitMs: Math.max(longestWaitMs, this.diskWaitMs) }
+        : { fromMs: beganMs, untilMs: nowMs, longestWaitMs: this.diskWaitMs };
   }
 
   #measureUsage(nowMs: number): void {

@@ -526,7 +526,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     if (effects.sendOncePersisted.length > 0 && !this.#disk.isWriting && !this.#disk.hasWork) {
       this.#sendPromises(effects.sendOncePersisted);
       clearArray(effects.sendOncePersisted);
-    } else if (effects.sendOncePersisted.length > MAX_STALLED_PROMISES && this.storage.node.isDiskStalled) {
+    } else if (effects.sendOncePersisted.length > MAX_STALLED_PROMISES && this.storage.node.isDiskPaused) {
       effects.dropRepeatedPromises();
     }
   }

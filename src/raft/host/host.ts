@@ -21,6 +21,7 @@ import { worthReleasing } from '../group/upkeep/log-budget.ts';
 import { makeMembership } from '../../storage/format/index.ts';
 import { CutFileCheck } from './cut-file-check.ts';
 import { Evacuation } from './evacuation.ts';
+import { DISK_STALL_MS } from '../../base/time-limits.ts';
 import { Fitness } from '../fitness/fitness.ts';
 import { FirstElections } from './first-elections.ts';
 import { FrameIntake } from './frame-intake.ts';
@@ -93,6 +94,8 @@ export interface RaftHostOptions {
   readonly checkpoints?: Partial<CheckpointPolicy>;
   /** Time in which the node reads all that it stores once. Default, or 0: never. */
   readonly scrubIntervalMs?: () => number;
+  /** How long a sick disk may hold up a leader before it hands over. Infinity: no sickness moves a leadership. */
+  readonly patienceMs?: () => number;
   /** The disk failed: all groups have stopped, and the process should exit. */
   readonly onFatal?: (error: StorageError) => void;
 }
@@ -235,6 +238,7 @@ export class Host implements RaftHost, GroupHost<Group> {
       timing: this.timing,
       isAlive: (node) => this.isAlive(node),
       listenedMs: () => this.#clock.listenedMs,
+      patienceMs: this.#options.patienceMs ?? (() => DISK_STALL_MS),
       diskWaitMs: () => this.#storage.diskWaitMs,
       latestSyncMs: () => this.#storage.latestSyncMs,
       probeDisk: () => this.#writer.probe(),
@@ -563,7 +567,7 @@ export class Host implements RaftHost, GroupHost<Group> {
 
   failureTimeoutMs(node: NodeId | undefined): number {
     // Late beats earn a busy leader more time, but not one that wants to be replaced.
-    const isSick = node !== undefined && this.fitness.isLate(node);
+    const isSick = node !== undefined && this.fitness.isTooLateToLead(node);
     return isSick ? this.timing.electionTimeoutMinMs * this.#clock.slowness : this.#peers.failureTimeoutMs(node);
   }
 

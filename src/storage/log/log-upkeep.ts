@@ -52,7 +52,7 @@ export interface DiskForUpkeep {
   readonly index: ValueIndex;
   readonly segmentBytes: number;
   readonly isIntact: ValueCheck;
-  isStalled(): boolean;
+  isPaused(): boolean;
   roomBytes(): number;
   /** End of the batches that are in the index. */
   indexed(): ReplayStart;
@@ -222,7 +222,7 @@ export class LogUpkeep {
 
   #review(): void {
     // A stalled disk completes no work, which must not be taken for idleness.
-    if (this.#disk.isStalled()) return;
+    if (this.#disk.isPaused()) return;
     if (++this.#reviews % (STUCK_SEGMENT_RETRY_MS / UPKEEP_REVIEW_MS) === 0) this.cleaner.retryStuck();
     const load = this.#currentLoad();
     this.#loads.pop();

@@ -156,7 +156,7 @@ export class LoggedDisk implements KeyValueDisk {
       index,
       segmentBytes: options.segmentBytes ?? SEGMENT_BYTES,
       isIntact: options.isIntact ?? (() => true),
-      isStalled: () => options.wait?.isStalled === true,
+      isPaused: () => options.wait?.isPaused === true,
       indexed: () => this.#indexed,
       writeThrough: (changes) => this.#writeThrough(changes),
       whenSpaceIsFree: () => options.files.whenSpaceIsFree?.(),

@@ -28,7 +28,7 @@ const CHANGING = {
     leafnodes { port: 7422, reconnect: 7001s, write_deadline: 7001s, authorization { timeout: 7001 }
       remotes: [{ url: "nats://192.0.2.9:7001", account: SPARE7001 }]
     }`,
-  jetstream: `balance_leaders: $FLAG, scrub_interval: 7001s
+  jetstream: `balance_leaders: $FLAG, scrub_interval: 7001s, sick_leader_patience: 7001s
     limits { max_ack_pending: 7001, max_request_batch: 7001, duplicate_window: 7001s, default_max_consumers: 7001 }`,
   mqtt: `ack_wait: 7001s, max_ack_pending: 7001, js_api_timeout: 7001s, stream_replicas: 3
     consumer_inactive_threshold: 7001s, reject_qos2_publish: $FLAG, downgrade_qos2_subscribe: $FLAG

@@ -1,8 +1,9 @@
 /** Tests that a node whose disk stalls keeps its event loop away from the disk, and still serves its clients. */
 import assert from 'node:assert/strict';
+import { DISK_PAUSE_MS } from '../../../src/base/time-limits.ts';
 import type { Effects } from '../../../src/raft/core/effects.ts';
 import { META_GROUP } from '../../../src/raft/index.ts';
-import { DISK_STALL_MS, WARM_PAGE_MS } from '../../../src/storage/index.ts';
+import { WARM_PAGE_MS } from '../../../src/storage/index.ts';
 import { Stream } from '../../../src/stream/stream.ts';
 import { SECOND_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
@@ -25,7 +26,7 @@ import { stallDisk } from '../sick/ailments.ts';
 import type { Stage } from '../stage.ts';
 
 const MESSAGES = 300;
-const KNOWN_MS = DISK_STALL_MS + 200;
+const KNOWN_MS = DISK_PAUSE_MS + 200;
 const OPTIONS = { inspected: { afterEntries: 40, trailingEntries: 8 }, isTestOnly: true, ...SECOND_TIER };
 
 async function store(client: Client, subject: string, payload = 'old'): Promise<number> {
