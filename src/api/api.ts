@@ -29,9 +29,10 @@ import { failure } from './call.ts';
 import type { Answer, ApiTotals, Call, Endpoint } from './call.ts';
 import { unmetCondition } from './conditions.ts';
 import { mayRepeat, type RoutedRequest } from './routes.ts';
-import { CONSUMER_LEADER_STEPDOWN, STREAM_LEADER_STEPDOWN } from './stepdown.ts';
 import { STREAM_INFO } from './streams/stream-info.ts';
 import { assignedConfig } from './streams/stream-info-json.ts';
+import { STREAM_PURGE } from './streams/stream-purge.ts';
+import { STREAM_SNAPSHOT } from './streams/stream-snapshot.ts';
 import { EXPIRY_WAIT_MS } from './time-limits.ts';
 import { treeBytesOf } from './tree-bytes.ts';
 
@@ -52,8 +53,6 @@ const LEADERLESS: ApiResponse = { kind: 'leaderless' };
 const INTERNAL_ERROR = streamFailed('internal error');
 /** The internal error for direct gets, whose errors are status messages. */
 const INTERNAL_ERROR_STATUS: ApiResponse = { kind: 'messages', runs: [statusReply('500 Internal Error')] };
-/** The calls about a stream that an operator needs while its leader's disk stalls. */
-const WITHOUT_DISK = new Set([STREAM_INFO, STREAM_LEADER_STEPDOWN, CONSUMER_LEADER_STEPDOWN]);
 
 type StreamEndpoint = Extract<Endpoint, { answeredBy: 'streamLeader' }>;
 
@@ -261,6 +260,8 @@ export class Api {
       this.#answerAsLeader(endpoint, call, assignment),
     );
     if (answer !== undefined) return answer;
+    // Only the client's node may repeat a purge, because it holds back the client's later publishes meanwhile.
+    if (endpoint === STREAM_PURGE) throw new UnavailableError('notLeader', 'this node does not lead the stream');
     if (call.request.forwarded !== true) {
       const response = await this.#backend.askStreamLeader(assignment, call.request, LEADER_WAIT_MS);
       if (response !== undefined) return { kind: 'raw', response };
@@ -289,8 +290,8 @@ export class Api {
   ): Promise<Answer | undefined> {
     const local = this.#backend.replicas.localStream(call.account, call.args[0]!);
     if (local?.stream.status.role !== 'leader' || !local.stream.status.ready) return undefined;
-    if (local.stream.awaitsDisk && !WITHOUT_DISK.has(endpoint)) {
-      throw new UnavailableError('notReady', 'the disk of this node has stalled');
+    if (local.stream.awaitsDisk && searchesIndex(endpoint)) {
+      throw new UnavailableError('notReady', 'the disk of this node has paused');
     }
     const unmet = unmetCondition(call, this.#backend.catalogue.stream(call.account, call.args[0]!));
     if (unmet !== undefined) return failure(unmet);
@@ -346,6 +347,11 @@ export class Api {
     if (totals === undefined) this.#totals.set(account, (totals = { total: 0, errors: 0, inflight: 0 }));
     return totals;
   }
+}
+
+/** Such a call is turned away while the disk pauses. A change never is, because later publishes would overtake it. */
+function searchesIndex(endpoint: StreamEndpoint): boolean {
+  return endpoint === STREAM_SNAPSHOT || (endpoint.onlyReads === true && endpoint !== STREAM_INFO);
 }
 
 function answersDirectGets(assignment: StreamAssignment): boolean {

@@ -17,4 +17,5 @@ export type * from './backend.ts';
 export { findEndpoint, mayRepeat, routed, type RoutedRequest } from './routes.ts';
 export { NO_USAGE, sumOfUsage, tierName } from './account-tiers.ts';
 export { archivedConfigJson } from './streams/stream-snapshot.ts';
+export { purgeFilterOf } from './streams/stream-purge.ts';
 export { plainConfig } from './streams/stream-request.ts';

@@ -2,7 +2,7 @@
  * Handles STREAM.PURGE, which removes all messages, or those whose subject matches `filter`. With `seq` it removes only
  * messages before that sequence, with `keep` all but the newest ones. A request has one of the two at most.
  */
-import { subjectText, uint64 } from '../../base/api-decoder.ts';
+import { decodeRequest, subjectText, uint64 } from '../../base/api-decoder.ts';
 import { BAD_REQUEST, purgeFailed, STREAM_SEALED } from '../../base/api-errors.ts';
 import { MAX_CHOSEN_SEQ } from '../../stream/index.ts';
 import { decodeOptionalBody, failure, flawOf, success } from '../call.ts';
@@ -12,6 +12,12 @@ const REQUEST = {
   rootType: 'JSApiStreamPurgeRequest',
   fields: { filter: subjectText, seq: uint64, keep: uint64 },
 } as const;
+
+/** Returns the filter in the body of a request; empty if there is none. */
+export function purgeFilterOf(body: Buffer): string {
+  const decoded = decodeRequest(body, REQUEST, false);
+  return decoded.ok ? (decoded.value.filter ?? '') : '';
+}
 
 export const STREAM_PURGE: Endpoint = {
   subject: 'STREAM.PURGE.*',

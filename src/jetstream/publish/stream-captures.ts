@@ -91,10 +91,14 @@ export class StreamCaptures {
    * See `StreamIngest.settled`.
    */
   settled(account: string, stream: string, maxWaitMs?: number): Promise<void> | undefined {
-    const assignment = this.#cluster.catalogue.stream(account, stream);
-    const ingest = assignment && this.#captures.get(assignment.group)?.ingest;
+    const ingest = this.ingestOf(account, stream);
     if (ingest === undefined || ingest.isSettled) return undefined;
     return maxWaitMs === undefined ? ingest.settled() : waitAtMost(this.#runtime, maxWaitMs, ingest.settled());
+  }
+
+  ingestOf(account: string, stream: string): StreamIngest | undefined {
+    const assignment = this.#cluster.catalogue.stream(account, stream);
+    return assignment && this.#captures.get(assignment.group)?.ingest;
   }
 
   /** Waits for the publishes to all streams that arrived at this node. */

@@ -6,6 +6,8 @@
  */
 import { renewedIfEmpty } from '../../base/collections.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { isValidSubject, SubjectMatcher } from '../../base/subjects.ts';
+import { LEADER_WAIT_MS } from '../../base/time-limits.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { StreamConfig } from '../../stream/index.ts';
 import type { CaptureHandler, Publication, Publisher, Router } from '../../router/index.ts';
@@ -15,6 +17,7 @@ import type { ReportDrop } from './dropped-publishes.ts';
 import type { OpenSubmission, SubmissionPool } from './open-submission.ts';
 import type { PublishAckWriter } from './publish-ack.ts';
 import { PendingSubmission, type PendingSubmissions, type SubmissionPort } from './pending-submission.ts';
+import { PurgeOrder } from './purge-order.ts';
 import { MIN_WINDOW_TO_REPEAT_MS } from '../time-limits.ts';
 
 /** A submission of this size is sent at once, so that the disk works while the rest of the socket is parsed. */
@@ -56,6 +59,11 @@ export class StreamIngest implements CaptureHandler {
   readonly #paused = new Set<Publisher>();
   /** Callers of `settled`, with the submissions that they wait for. */
   readonly #barriers = new Set<Barrier>();
+  /** The connections that have unanswered purges, by their ids. Undefined if there are none. */
+  #purging: Map<number, PurgeOrder<PendingSubmission>> | undefined;
+  /** Where the open submission has to wait, if anywhere. */
+  #openWaitsIn: PurgeOrder<PendingSubmission> | undefined;
+  #transformsSubjects = false;
   #closed = false;
 
   constructor(options: {
@@ -115,7 +123,8 @@ export class StreamIngest implements CaptureHandler {
   }
 
   /** Takes the stream's present settings. */
-  follow({ noAck, duplicateWindowMs, maxMsgSize }: StreamConfig): void {
+  follow({ noAck, duplicateWindowMs, maxMsgSize, subjectTransform }: StreamConfig): void {
+    this.#transformsSubjects = subjectTransform !== undefined;
     this.#keepReplies = !noAck;
     this.duplicateWindowMs = duplicateWindowMs;
     this.maxMessageBytes = maxMsgSize < 0 ? Infinity : maxMsgSize;
@@ -127,6 +136,7 @@ export class StreamIngest implements CaptureHandler {
       this.#dropped('no_room', 1);
       return false;
     }
+    if (this.#purging !== undefined) this.#separateHeld(publication, this.#purging.get(publisher.connectionId));
     const open = (this.#open ??= this.#pool.take());
     const before = open.bytes;
     this.#quota.charge(publisher, open.add(publication, publisher, this.#keepReplies));
@@ -141,6 +151,32 @@ export class StreamIngest implements CaptureHandler {
       this.#isOneByOne = false;
     }
     return true;
+  }
+
+  /** A message that has to wait for a purge shares its submission only with others that wait for the same. */
+  #separateHeld(publication: Publication, order: PurgeOrder<PendingSubmission> | undefined): void {
+    if (order === this.#openWaitsIn) return;
+    const waitsIn = order?.mustHold(publication) === true ? order : undefined;
+    if (waitsIn === this.#openWaitsIn) return;
+    this.#sendOpen();
+    this.#openWaitsIn = waitsIn;
+  }
+
+  /** Holds back the connection's next publishes that a purge could remove, until the returned function is called. */
+  beginPurge({ connectionId }: Publisher, filter: string): () => void {
+    this.#sendOpen();
+    const isComparable = isValidSubject(filter) && !this.#transformsSubjects;
+    const purge = { filter: isComparable ? new SubjectMatcher([filter]) : undefined };
+    const purging = (this.#purging ??= new Map<number, PurgeOrder<PendingSubmission>>());
+    const order = purging.get(connectionId) ?? new PurgeOrder();
+    purging.set(connectionId, order);
+    order.begin(purge);
+    return () => {
+      this.#sendOpen();
+      for (const pending of order.end(purge)) this.#lane.send(pending, pending.deadlineMs - this.#route.nowMs());
+      if (order.isEmpty) purging.delete(connectionId);
+      if (purging.size === 0) this.#purging = undefined;
+    };
   }
 
   /**
@@ -187,7 +223,13 @@ export class StreamIngest implements CaptureHandler {
     this.#open = undefined;
     const pending = new PendingSubmission(submission, this.#results);
     this.#pending.add(pending);
-    this.#lane.send(pending);
+    if (this.#openWaitsIn === undefined) {
+      this.#lane.send(pending);
+    } else {
+      pending.deadlineMs = this.#route.nowMs() + LEADER_WAIT_MS;
+      this.#openWaitsIn.hold(pending);
+      this.#openWaitsIn = undefined;
+    }
     if (!this.#route.isCrowded || !this.#pending.has(pending)) return;
     for (const publisher of submission.publishers) this.#pause(publisher);
   }

@@ -9,7 +9,7 @@ import { startsWith } from '../../base/bytes/starts-with.ts';
 import { ABANDONED_MS, LEADER_WAIT_MS } from '../../base/time-limits.ts';
 import type { Answer, ClusterNode } from '../../cluster/index.ts';
 import type { Logger } from '../../base/logger.ts';
-import { type Api, type ApiResponse, mayRepeat, routed, type RoutedRequest } from '../../api/index.ts';
+import { type Api, type ApiResponse, mayRepeat, purgeFilterOf, routed, type RoutedRequest } from '../../api/index.ts';
 import type { Publication, Publisher, Router, ServiceHandler } from '../../router/index.ts';
 import { EARLIER_PUBLISHES_MS } from '../time-limits.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
@@ -119,10 +119,14 @@ export class ApiGateway implements ServiceHandler {
     const bytes =
       REQUEST_BYTES + REQUEST_COPIES * (subject.length + reply.length + request.headers.length + request.body.length);
     this.#quota.charge(publisher, bytes);
+    const endPurge = subject.startsWith(PURGE_PREFIX)
+      ? this.#captures.ingestOf(request.account, request.args[0]!)?.beginPurge(publisher, purgeFilterOf(request.body))
+      : undefined;
     this.#answer(request, publisher)
       .catch((error: unknown) => this.#api.failed(request, error))
       .then((response) => {
         this.#quota.release(publisher, bytes);
+        endPurge?.();
         if (response.kind === 'json' && response.progress !== undefined) {
           this.#seen.note(response.progress.group, response.progress.appliedIndex);
         }
@@ -141,6 +145,8 @@ export class ApiGateway implements ServiceHandler {
     const arrivedMs = this.#route.nowMs();
     const earlier = this.#earlierMessages(request);
     if (earlier.length > 0) await this.#counted(Promise.all(earlier));
+    // Its client has given up, and it could undo what others have done since.
+    if (this.#route.nowMs() - arrivedMs > ABANDONED_MS) return this.#api.unavailable(request);
     const response = await askLeader(
       { cluster: this.#cluster, route: this.#route },
       {
