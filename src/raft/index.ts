@@ -27,6 +27,7 @@
  * storage/ keeps the data, and cluster/ carries the frames. docs/internals/raft.md has the details.
  */
 export { type CheckpointPolicy, DEFAULT_CHECKPOINT_POLICY } from './group/checkpoints/checkpointer.ts';
+export { GRADES } from './fitness/fitness.ts';
 export { type Ailment, AILMENTS } from './fitness/vitals.ts';
 export type * from './frames.ts';
 export { createRaftHost } from './host/host.ts';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { place, type Candidate, type Placement, type PlacementRequest } from '../../src/cluster/catalogue/placement.ts';
+import { GRADES } from '../../src/raft/index.ts';
 import { nodeId } from './link-harness.ts';
 
 const GIB = 1024 ** 3;
@@ -34,6 +35,17 @@ test('a single replica is placed on the node with the most free space, or if equ
   assert.deepEqual(members(place(request(), roomy)), ['n2']);
   const alike = [candidate('n1', { held: 2 }), candidate('n2', { held: 1, availableBytes: GIB * 0.999 })];
   assert.deepEqual(members(place(request(), alike)), ['n2']);
+});
+
+test('an almost full node comes after those that recover or are slow, and before one whose disk has stalled', () => {
+  const nodes = [
+    candidate('n1', { availableBytes: GIB / 10 }),
+    candidate('n2', { grade: GRADES.diskStalled }),
+    candidate('n3', { grade: GRADES.diskSlow, replicated: 5 }),
+    candidate('n4', { grade: GRADES.recovering, replicated: 5 }),
+  ];
+  const chosen = [1, 2, 3].map((replicas) => members(place(request({ replicas }), nodes)).join(' '));
+  assert.deepEqual(chosen, ['n4', 'n3 n4', 'n1 n3 n4']);
 });
 
 test('several replicas are placed on the nodes with the fewest replicated streams', () => {

@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { majorityOf } from '../../base/majority.ts';
+import { GRADES } from '../../raft/index.ts';
 
 export interface Candidate {
   readonly node: NodeId;
@@ -55,6 +56,8 @@ const NO_JETSTREAM_TAG = '!jetstream';
  * Free room is compared in steps of this fraction of the largest one. Otherwise one node would get all small streams.
  */
 const ROOM_STEPS = 32;
+/** A node with no more steps than this ranks as a full one: sickness passes, but a replica stays. */
+const ALMOST_FULL_STEPS = ROOM_STEPS / 8;
 
 /**
  * Chooses nodes. Offline nodes are only chosen if the others already form a quorum, so that the group can elect its
@@ -105,10 +108,11 @@ function inOrder({ keep, replicas }: PlacementRequest, fitting: readonly Candida
     if (replicas > 1 && a.replicated !== b.replicated) return a.replicated - b.replicated;
     return room(b) - room(a) || a.held - b.held || byName(a, b);
   };
+  const rank = (one: Candidate): number => Math.max(one.grade ?? 0, room(one) <= ALMOST_FULL_STEPS ? GRADES.full : 0);
   const position = ({ node }: Candidate): number => keep.indexOf(node);
   const kept = fitting.filter((one) => position(one) >= 0).sort((a, b) => position(a) - position(b));
   const others = fitting.filter((one) => position(one) < 0);
-  const online = others.filter((one) => one.online).sort((a, b) => byFitness(a, b) || byLoad(a, b));
+  const online = others.filter((one) => one.online).sort((a, b) => rank(a) - rank(b) || byLoad(a, b));
   return [...kept, ...online, ...others.filter((one) => !one.online).sort(byLoad)];
 }
 

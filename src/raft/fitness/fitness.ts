@@ -21,7 +21,7 @@ import { describeAilment, SickLeave } from './sick-leave.ts';
 import { type Ailment, type LateBeats, presentAilment, type Verdict, type Vitals } from './vitals.ts';
 
 /** How badly a node would lead. A slow leader is better than one that must refuse all messages. */
-const GRADES = {
+export const GRADES = {
   fit: 0,
   recovering: 1,
   linkCut: 2,
