@@ -23,8 +23,8 @@ export interface CallTable {
   leafLinked(question: { route: string; remote: string; attempt: number }): void;
   leafAccounts(question: Nothing): { linked: readonly string[] };
   usage(question: { account: string; totalsOnly: boolean }): Usage;
-  /** No answer: the node accepts no leaderships now. */
-  leaderLoad(question: Nothing): { messagesPerSecond: number } | undefined;
+  /** No answer: the node accepts no leaderships now. `isReturn`: they were its own, so its load doesn't matter. */
+  leaderLoad(question: { isReturn?: boolean }): { messagesPerSecond: number } | undefined;
   witness(question: InGroup<{ witness: string; term: number; consumerIds: readonly number[] }>): {
     marks: readonly number[];
     gaps: readonly number[];

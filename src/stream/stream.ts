@@ -268,6 +268,10 @@ export class Stream extends StreamReads implements SalvagingMachine<SalvageRepor
     return this.group.transferLeadership(to);
   }
 
+  async transferBetweenBatches(to: NodeId): Promise<boolean> {
+    return this.#leader?.transferBetweenBatches(to) ?? false;
+  }
+
   async identity(): Promise<string> {
     return this.#requireLeader().identity();
   }

@@ -317,6 +317,8 @@ export interface StreamInstance extends StreamReader {
   /** True if this node leads, and its lease makes `readBarrier` unnecessary right now. */
   hasReadLease(): boolean;
   transferLeadership(to?: NodeId): Promise<boolean>;
+  /** Transfers at a moment when no atomic or fast batch is open. Resolves with false if none comes soon. */
+  transferBetweenBatches(to: NodeId): Promise<boolean>;
   /**
    * Identity of the stream: different for each stream of the same name, and after each loss of its memory or its end. Mirrors
    * and sources must then not continue by sequence. Only on the leader. @throws {UnavailableError}

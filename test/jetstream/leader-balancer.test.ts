@@ -32,7 +32,7 @@ class Cluster {
   moves = 0;
   #countedUntilMs = 0;
   readonly #time = new VirtualTime();
-  readonly #handlers = new Map<NodeId, () => unknown>();
+  readonly #handlers = new Map<NodeId, (question: object) => unknown>();
   readonly #listeners = new Map<NodeId, (from: NodeId, frame: Buffer) => void>();
 
   /** The first node leads all streams. */
@@ -73,9 +73,10 @@ class Cluster {
         node,
         nodes: () => NODES.map((each) => ({ node: each, up: true, tags: [each] })),
         host: { fitness: { gradeOf: (each: NodeId) => Number(this.recovering.has(each)) } },
+        leaders: { onChange: () => undefined },
         calls: {
           serve: (_: string, answer: () => unknown) => this.#handlers.set(node, answer),
-          call: (to: NodeId) => Promise.resolve(this.#handlers.get(to)!()),
+          call: (to: NodeId, _: string, question: object) => Promise.resolve(this.#handlers.get(to)!(question)),
         },
         onTraffic: (_: number, listener: () => void) => this.#listeners.set(node, listener),
         send: (to: NodeId, _: number, frame: Buffer) => this.#listeners.get(to)?.(node, frame),
@@ -93,12 +94,12 @@ class Cluster {
     const others = leads ? NODES.filter((other) => other !== node) : [];
     const peers = others.map((other) => ({ node: other, keepsUp: other !== lagging }));
     const status = { role: leads ? 'leader' : 'follower', ready: leads, term, voters: NODES, peers };
-    const transferLeadership = (to: NodeId): Promise<boolean> => {
+    const transferBetweenBatches = (to: NodeId): Promise<boolean> => {
       Object.assign(stream, { leader: to, term: term + 1 });
       this.moves++;
       return Promise.resolve(true);
     };
-    const instance = { status, config, state: () => ({ lastSeq: this.#lastSeqOf(stream) }), transferLeadership };
+    const instance = { status, config, state: () => ({ lastSeq: this.#lastSeqOf(stream) }), transferBetweenBatches };
     return { assignment: { group, members: NODES }, instance, consumers: { deliveriesInTerm: 0 } };
   }
 }

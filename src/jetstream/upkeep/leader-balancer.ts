@@ -1,6 +1,7 @@
 /**
  * Spreads the leaders of streams over the nodes by load. Each node measures what it leads. If that has been much more
- * than another member leads for two periods, it hands a few streams over, as it would before a planned stop.
+ * than another member leads for two periods, it hands a few streams over, as it would before a planned stop. It also
+ * returns the streams that it has taken over from a sick node, once that is fit again.
  *
  * An operator's choice wins: a leader that a step-down has chosen stays for its term, and a node that was told to give
  * up its leaderships is handed none until it restarts.
@@ -21,13 +22,14 @@ import {
 import type { GroupId, Term } from '../../raft/index.ts';
 import type { LocalStream, LocalStreams } from '../local-streams.ts';
 import { BALANCING_PERIOD_MS, MOVE_AGAIN_MS } from '../time-limits.ts';
+import { DisplacedLeaders } from './displaced-leaders.ts';
 import { chooseMoves, MIN_LOAD, type MovableStream } from './leader-moves.ts';
 
 /** `u32 group | f64 term`: an operator chooses the leader of this term. */
 const NOTICE_BYTES = 12;
 
 export interface LeaderBalancerOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'host' | 'calls' | 'send' | 'onTraffic'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'host' | 'leaders' | 'calls' | 'send' | 'onTraffic'>;
   readonly streams: Pick<LocalStreams, 'all' | 'get'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
@@ -49,6 +51,8 @@ export class LeaderBalancer {
   #led = new Map<GroupId, Led>();
   readonly #chosenTerms = new Map<GroupId, Term>();
   readonly #movedMs = new Map<GroupId, number>();
+  readonly #displaced: DisplacedLeaders;
+  #isReturning = false;
   #measuredMs = 0;
   /** Until this time the load is about to change, because another node has asked for it and may hand streams over. */
   #askedUntilMs = 0;
@@ -58,7 +62,11 @@ export class LeaderBalancer {
   /** Connects to the cluster, which must not have been started yet. */
   constructor(options: LeaderBalancerOptions) {
     this.#options = options;
-    options.cluster.calls.serve('leaderLoad', () => this.#describeLoad());
+    this.#displaced = new DisplacedLeaders(options.cluster.host.fitness);
+    options.cluster.leaders.onChange((group, leader) => {
+      if (leader !== undefined) this.#displaced.noteLeader(group, leader);
+    });
+    options.cluster.calls.serve('leaderLoad', ({ isReturn = false }) => this.#describeLoad(isReturn));
     options.cluster.onTraffic(TRAFFIC.chosenLeader, (_from, notice) => {
       const group = notice.length === NOTICE_BYTES ? (notice.readUInt32BE(0) as GroupId) : undefined;
       if (group !== undefined) this.#chosenTerms.set(group, notice.readDoubleBE(4) as Term);
@@ -108,15 +116,18 @@ export class LeaderBalancer {
     }
     this.#led = led;
     this.#measuredMs = nowMs;
+    this.#displaced.keepOnly((group) => streams.get(group) !== undefined);
     for (const group of this.#chosenTerms.keys()) if (streams.get(group) === undefined) this.#chosenTerms.delete(group);
     for (const [group, atMs] of this.#movedMs) if (nowMs - atMs >= MOVE_AGAIN_MS) this.#movedMs.delete(group);
   }
 
   /** Reports the higher of the latest loads, so that a pause is not taken for free capacity. */
-  #describeLoad(): Answer<'leaderLoad'> {
+  #describeLoad(isReturn: boolean): Answer<'leaderLoad'> {
     const { streams, runtime, isEnabled } = this.#options;
     const nowMs = runtime.monotonicMs();
-    if (!this.#acceptsLeaderships || !isEnabled() || nowMs < this.#askedUntilMs) return undefined;
+    if (!this.#acceptsLeaderships || !isEnabled()) return undefined;
+    if (isReturn) return { messagesPerSecond: 0 };
+    if (nowMs < this.#askedUntilMs) return undefined;
     let load = 0;
     for (const { assignment, instance } of streams.all()) {
       const led = this.#led.get(assignment.group);
@@ -130,24 +141,45 @@ export class LeaderBalancer {
   }
 
   async #review(): Promise<void> {
-    const { streams, runtime, logger, isEnabled } = this.#options;
+    const { runtime, isEnabled } = this.#options;
+    if (!isEnabled() || this.#isReturning) return;
+    this.#isReturning = true;
+    const hasReturned = await this.#returnStreams();
+    this.#isReturning = false;
     const ownLoad = [...this.#led.values()].reduce((sum, led) => sum + sustainedLoad(led), 0);
-    if (!isEnabled() || ownLoad < MIN_LOAD) return;
+    if (hasReturned || ownLoad < MIN_LOAD) return;
     const loads = await this.#askLoads(new Set(this.#movableStreams().flatMap(({ successors }) => successors)));
     for (const { group, to } of chooseMoves(ownLoad, this.#movableStreams(), loads)) {
-      const local = streams.get(group);
-      if (local === undefined) continue;
-      const { account, name: stream } = local.assignment;
       this.#movedMs.set(group, runtime.monotonicMs());
-      const isMoved = await local.instance.transferLeadership(to).catch(fallBackTo(false));
-      if (isMoved) logger.info({ account, stream, to }, 'stream.leaderBalanced');
+      await this.#move(group, to);
     }
   }
 
-  async #askLoads(nodes: ReadonlySet<NodeId>): Promise<ReadonlyMap<NodeId, number>> {
+  /** Resolves with true if a stream has moved, which outdates the measured loads. */
+  async #returnStreams(): Promise<boolean> {
+    let hasReturned = false;
+    for (const [group, to] of [...this.#displaced.byGroup]) {
+      const local = this.#options.streams.get(group);
+      if (local === undefined || !this.#successorsIn(local, this.#options.cluster.nodes()).includes(to)) continue;
+      const willing = await this.#askLoads(new Set([to]), true);
+      if (willing.has(to) && (await this.#move(group, to))) hasReturned = true;
+    }
+    return hasReturned;
+  }
+
+  async #move(group: GroupId, to: NodeId): Promise<boolean> {
+    const local = this.#options.streams.get(group);
+    if (local === undefined) return false;
+    const { account, name: stream } = local.assignment;
+    const isMoved = await local.instance.transferBetweenBatches(to).catch(fallBackTo(false));
+    if (isMoved) this.#options.logger.info({ account, stream, to }, 'stream.leaderBalanced');
+    return isMoved;
+  }
+
+  async #askLoads(nodes: ReadonlySet<NodeId>, isReturn = false): Promise<ReadonlyMap<NodeId, number>> {
     const loads = new Map<NodeId, number>();
     const questions = [...nodes].map(async (node) => {
-      const answer = await this.#options.cluster.calls.call(node, 'leaderLoad', {}, NODE_ANSWER_MS);
+      const answer = await this.#options.cluster.calls.call(node, 'leaderLoad', { isReturn }, NODE_ANSWER_MS);
       if (answer !== undefined) loads.set(node, answer.messagesPerSecond);
     });
     // A node that is too busy to answer gets nothing.
@@ -157,18 +189,25 @@ export class LeaderBalancer {
 
   #movableStreams(): MovableStream[] {
     const { cluster, streams } = this.#options;
-    const nodes = new Map(cluster.nodes().map((info) => [info.node, info]));
+    const nodes = cluster.nodes();
     return [...this.#led].flatMap(([group, led]) => {
       const local = streams.get(group);
-      const isHeld = this.#chosenTerms.get(group) === led.term || this.#movedMs.has(group);
-      if (local?.instance.status.term !== led.term || isHeld || sustainedLoad(led) === 0 || !mayMove(local)) return [];
-      const { peers, voters } = local.instance.status;
-      const isFit = (node: NodeId): boolean => cluster.host.fitness.gradeOf(node, local.instance.config.storage) === 0;
-      const able = peers.filter(
-        ({ node, keepsUp }) => keepsUp && voters.includes(node) && isFit(node) && fits(nodes.get(node), local),
-      );
-      return { group, load: sustainedLoad(led), successors: able.map(({ node }) => node) };
+      const isHeld = this.#movedMs.has(group) || sustainedLoad(led) === 0;
+      if (local?.instance.status.term !== led.term || isHeld || allowsBatches(local)) return [];
+      return { group, load: sustainedLoad(led), successors: this.#successorsIn(local, nodes) };
     });
+  }
+
+  /** The members to which this node may hand the stream now. */
+  #successorsIn(local: LocalStream, nodes: readonly NodeInfo[]): NodeId[] {
+    const { assignment, instance } = local;
+    const { ready, term, peers, voters } = instance.status;
+    if (!ready || this.#chosenTerms.get(assignment.group) === term || assignment.reconfiguration !== undefined)
+      return [];
+    const isFit = (node: NodeId): boolean =>
+      this.#options.cluster.host.fitness.gradeOf(node, instance.config.storage) === 0 &&
+      nodes.some((info) => info.node === node && fits(info, local));
+    return peers.filter(({ node, keepsUp }) => keepsUp && voters.includes(node) && isFit(node)).map(({ node }) => node);
   }
 }
 
@@ -177,13 +216,13 @@ function sustainedLoad({ loads }: Led): number {
   return loads.length < 2 ? 0 : Math.min(...loads);
 }
 
-/** A change of leader would abandon the open batches of publishers. */
-function mayMove({ assignment, instance: { config } }: LocalStream): boolean {
-  return assignment.reconfiguration === undefined && !config.allowAtomic && !config.allowBatched;
+/** Such a stream may have no moment without an open batch. */
+function allowsBatches({ instance: { config } }: LocalStream): boolean {
+  return config.allowAtomic || config.allowBatched;
 }
 
-function fits(node: NodeInfo | undefined, { instance: { config } }: LocalStream): boolean {
-  if (node?.up !== true) return false;
+function fits(node: NodeInfo, { instance: { config } }: LocalStream): boolean {
+  if (!node.up) return false;
   return (
     (node.memoryPressure ?? 'normal') === 'normal' && (config.placement?.tags ?? []).every((tag) => hasTag(node, tag))
   );

@@ -70,6 +70,10 @@ export class AtomicIntake {
     });
   }
 
+  get hasOpenBatch(): boolean {
+    return this.#batches.size > 0;
+  }
+
   /**
    * Handles a message with a batch id. `answer` is called once: with an empty reply for a message that was kept, with
    * the result of the batch, or with undefined if the result is unknown.

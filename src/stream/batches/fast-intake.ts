@@ -60,6 +60,10 @@ export class FastIntake {
     this.#runtime = options.runtime;
   }
 
+  get hasOpenBatch(): boolean {
+    return this.#batches.size > 0;
+  }
+
   /** Handles a message whose reply subject has the form of a fast batch. */
   take(message: MessageDraft, reply: string, config: StreamConfig, respond: FastAnswer): void {
     const parsed = parseFastReply(reply);

@@ -31,6 +31,10 @@ export class OpenBatches {
     this.#expired = options.expired;
   }
 
+  get size(): number {
+    return this.#batches.size;
+  }
+
   get(id: string): OpenBatch | undefined {
     return this.#batches.get(id);
   }

@@ -3,11 +3,12 @@
  * and starts the background tasks. Each term has a new `StreamLeader`, from the moment at which the node has applied
  * everything that earlier leaders have acknowledged.
  */
-import type { Seq, TimestampUs } from '../../base/brand.ts';
+import type { NodeId, Seq, TimestampUs } from '../../base/brand.ts';
 import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { pause, type Runtime } from '../../base/runtime.ts';
 import { nextSlice } from '../../base/slices.ts';
+import { FAILOVER_MS, SHORT_POLL_MS } from '../../base/time-limits.ts';
 import type { GroupHandle, Term } from '../../raft/index.ts';
 import { headerRules, LEVEL_OF, type RuleSettings } from '../apply-level.ts';
 import type { AbandonReason } from '../batches/atomic-intake.ts';
@@ -86,6 +87,8 @@ export class StreamLeader {
   readonly #sink: PublishSink;
   /** Settles when the stream's identity is recorded. */
   #identified: Promise<unknown> = Promise.resolve();
+  /** True while publishes wait at their senders for the next leader, so that no batch begins here. */
+  #isLeaving = false;
 
   constructor(term: Term, state: ReplicatedState, dependencies: LeaderDependencies) {
     const { group, runtime, clock, replies, read, totals } = dependencies;
@@ -122,7 +125,27 @@ export class StreamLeader {
 
   /** See `StreamInstance.submit`. */
   submit(submission: Submission): void {
-    this.#admission.submit(submission);
+    if (this.#isLeaving) submission.settle({ kind: 'refused', reason: 'handingOver' });
+    else this.#admission.submit(submission);
+  }
+
+  /** See `StreamInstance.transferBetweenBatches`. */
+  async transferBetweenBatches(to: NodeId): Promise<boolean> {
+    const { group, runtime } = this.#dependencies;
+    const { allowAtomic, allowBatched } = this.#state.config;
+    if (!allowAtomic && !allowBatched) return group.transferLeadership(to);
+    const endMs = runtime.monotonicMs() + FAILOVER_MS;
+    try {
+      while (runtime.monotonicMs() < endMs) {
+        this.#isLeaving = !this.#intake.hasOpenBatch;
+        // A complete batch that still waits to be proposed would be refused too.
+        if (this.#isLeaving && this.proposer.isSettled) return await group.transferLeadership(to);
+        await pause(runtime, SHORT_POLL_MS);
+      }
+      return false;
+    } finally {
+      this.#isLeaving = false;
+    }
   }
 
   /** Starts the background tasks. Call it once, after the consumers have begun their term. */

@@ -41,6 +41,10 @@ export class PublishIntake {
     this.#rewriters = this.#rewritersFor(options.config);
   }
 
+  get hasOpenBatch(): boolean {
+    return this.#atomic.hasOpenBatch || this.#fast.hasOpenBatch;
+  }
+
   /** False if these publishes can be proposed unchanged. */
   isNeededFor({ batchReplies }: Submission): boolean {
     if (batchReplies !== undefined) return true;

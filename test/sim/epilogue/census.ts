@@ -20,7 +20,7 @@ const BOUNDED = [
   // by the pending messages: see `checkRedeliveries`
   'RedeliveryQueue.#queued',
   // until the next round of balancing
-  'LeaderBalancer.#chosenTerms LeaderBalancer.#led',
+  'LeaderBalancer.#chosenTerms LeaderBalancer.#led DisplacedLeaders.',
   // arrays that are cut only when they are mostly unused
   'AckPending.#witnesses RedeliveryQueue.#seqs GroupQueue.',
   // by node, by account or by consumer, and built when first needed
