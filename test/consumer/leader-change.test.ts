@@ -24,6 +24,22 @@ test('a handover sends every message whose delivery is recorded, also if the lea
   assert.deepEqual(attempts(await pulled(group, 5)), ['3#1', '4#1', '5#1']);
 });
 
+for (const [title, isRecorded] of [
+  ['are recorded', true],
+  ['are being recorded', false],
+] as const) {
+  test(`a hurried handover without a lease sends all messages without acks that ${title}`, async () => {
+    const group = await groupWith({ ackPolicy: 'none' }, 500, THREE);
+    group.pull({ batch: 500 });
+    await group.run(0);
+    group.leader.doubts = new Promise(() => undefined);
+    const early = isRecorded ? await group.run(20) : [];
+    assert.ok(early.length < 500);
+    await group.settle(group.consumers.term!.beforeHandover(0));
+    assert.equal(attempts([...early, ...group.outlet.take()]).length, 500);
+  });
+}
+
 test('a leader that stays after all serves the pulls that waited during the handover', async () => {
   const group = await groupWith({}, 1, THREE);
   group.pull();

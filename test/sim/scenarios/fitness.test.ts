@@ -102,7 +102,7 @@ for (const [title, [cause, strike]] of Object.entries(SICK_LEADERS)) {
     assert.ok([load.door.name, load.third.name].includes(after.leader!));
     await stage.world.sleep(4000);
     const longestMs = await load.finish();
-    assert.ok(longestMs < 2000, `clients waited for ${longestMs} ms`);
+    assert.ok(longestMs < (title === 'whose disk stalls' ? 3000 : 2000), `clients waited for ${longestMs} ms`);
     cure();
     await stage.healthy();
     assert.deepEqual(leadership(stage), after);
@@ -156,18 +156,18 @@ scenario('a leader with a stalled disk gives away its hibernating groups too', T
     streams.filter((stream) => (leadership(stage, stream).leader ?? leader.name) === leader.name);
   assert.notDeepEqual(led(), []);
   stallDisk(stage, leader);
-  await stage.world.sleep(1500);
+  await stage.world.sleep(3000);
   assert.deepEqual(led(), []);
 });
 
 scenario(
-  'clients wait less than two seconds when the disks of a leader and a follower of five stall',
+  'clients wait less than three seconds when the disks of a leader and a follower of five stall',
   { ...THREE, nodes: 5 },
   async (stage) => {
     const load = await startLoad(stage, 5);
     for (const node of [load.leader, load.third]) stallDisk(stage, node);
     await stage.world.sleep(4000);
-    assert.ok((await load.finish()) < 2000);
+    assert.ok((await load.finish()) < 3000);
   },
 );
 
@@ -267,7 +267,7 @@ scenario(
       await stage.world.sleep(7000);
     }
     assert.equal(leadership(stage).term, 2);
-    assert.ok((await load.finish()) < 2000);
+    assert.ok((await load.finish()) < 3000);
   },
 );
 

@@ -162,6 +162,9 @@ scenario(
       addConsumer(client, 'S.NEW', { ack_policy: 'explicit', filter_subject: 'S.3' }),
       api(client, 'CONSUMER.INFO.S.SOME'),
       api(client, 'STREAM.PURGE.S', { filter: 'S.9' }),
+      api(client, 'STREAM.PURGE.S', { keep: 200 }),
+      api(client, 'CONSUMER.RESET.S.MIDDLE', { seq: 210 }),
+      addConsumer(client, 'S.SOME', { ack_policy: 'explicit', filter_subject: 'S.*' }),
       api(client, 'STREAM.MSG.DELETE.S', { seq: 120 }),
     ]);
     await world.sleep(10_000);

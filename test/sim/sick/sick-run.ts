@@ -18,8 +18,6 @@ import { type Errand, type Terms, Visit } from './visit.ts';
 
 const PROMPT: Terms = { limitMs: HANDOVER_MS, isBinding: true };
 const THROUGH_FAILOVER: Terms = { limitMs: FAILOVER_MS, isBinding: true };
-/** A request that can't be repeated may be lost with a dead leader too. */
-const AT_RISK: Terms = { limitMs: FAILOVER_MS, isBinding: false };
 /** Long enough for idle groups to hibernate. */
 const IDLE_MS = 1000;
 const WARM_UP_MS = 500;
@@ -46,6 +44,7 @@ export class SickRun {
   readonly #errands: Errands;
   readonly #devices: DeviceErrands | undefined;
   readonly #slack: number;
+  readonly #adaptsInMs: number;
   readonly #visits: Promise<void>[] = [];
 
   constructor(stage: Stage, plan: Plan, ailments: readonly AilmentName[]) {
@@ -57,6 +56,7 @@ export class SickRun {
     const serving = nodes.filter((node) => this.#serviceOf(node) !== undefined);
     this.#clients = serving.map((node) => stage.client('customer', { node, stays: true }));
     this.#slack = Math.max(...ailments.map((name) => AILMENTS[name].slack ?? 1));
+    this.#adaptsInMs = Math.max(...ailments.map((name) => AILMENTS[name].adaptsInMs ?? FAILOVER_MS));
     this.#errands = new Errands(stage);
     this.#devices = plan.timesDevices ? new DeviceErrands(stage) : undefined;
   }
@@ -67,14 +67,16 @@ export class SickRun {
     const { world, random, history } = stage;
     await this.#setUp();
     await world.sleep(IDLE_MS);
+    // A request that can't be repeated may be lost with a dead leader too.
+    const atRisk: Terms = { limitMs: this.#adaptsInMs, isBinding: false };
     // An idle cluster may not notice a fault, so its time to adapt begins with the first request.
     const isIdle = random.chance(0.2);
-    if (!isIdle) await this.#work(WARM_UP_MS, AT_RISK);
+    if (!isIdle) await this.#work(WARM_UP_MS, atRisk);
     const changes = this.#countLeaderChanges();
     const cure = allOf([...this.#sick].map(([node, name]) => AILMENTS[name].begin(stage, node, this.#healthy)));
     for (const name of this.#sick.values()) history.count(`ailment ${name}`);
     if (isIdle) await world.sleep(5 * IDLE_MS * random.next());
-    await this.#work(this.#slack * FAILOVER_MS, AT_RISK);
+    await this.#work(this.#slack * this.#adaptsInMs, atRisk);
 
     history.note('CLIENTS', 'expect prompt answers');
     const client = random.pick(this.#clients.filter(({ node }) => !this.#sick.has(node)));

@@ -12,16 +12,23 @@ interface Ailment {
   readonly serves?: 'forwarded' | 'all';
   /** Factor for the time limits, where docs/rare-cases.md says that the cluster needs longer. */
   readonly slack?: number;
+  /** The time to adapt, if it is not that of a failover. */
+  readonly adaptsInMs?: number;
   /** `peers`: the nodes of the healthy majority. */
   begin(stage: Stage, node: ServerNode, peers: readonly ServerNode[]): ailments.Cure;
 }
 
+/** A leader is patient with its disk. */
+const SICK_DISK_MS = 3000;
+
 const TABLE = {
   stalledDisk: {
+    adaptsInMs: SICK_DISK_MS,
     serves: 'forwarded',
     begin: (stage, node) => ailments.stallDisk(stage, node, stage.random.pick(['all', 'syncs'])),
   },
   slowDisk: {
+    adaptsInMs: SICK_DISK_MS,
     serves: 'forwarded',
     begin: (stage, node) =>
       ailments.slowDisk(stage, node, stage.random.pick([300, 300, 1500]), stage.random.pick(['all', 'syncs'])),
