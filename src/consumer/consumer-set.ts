@@ -83,7 +83,7 @@ class StreamConsumers implements ConsumerSet {
    */
   readonly #creations = new NamedLocks();
   readonly #arriving = new ArrivingConsumers();
-  readonly #ackTokens: AckTokens = { attempts: 0, seq: 0, consumerSeq: 0, timeUs: 0 };
+  readonly #ackTokens: AckTokens = { attempts: 0, seq: 0, consumerSeq: 0, timeUs: 0, isAmbiguous: false };
 
   constructor(host: ConsumerHost, options: ConsumerSetOptions) {
     const { runtime, outlet, logger, domain } = options;
@@ -295,6 +295,7 @@ class StreamConsumers implements ConsumerSet {
     if (ackPolicy === undefined || ackPolicy === 'none' || ackPolicy === 'flow_control') return false;
     const form = parseAckTokens(ack.subject, ack.start, ack.end, ack.open, this.#ackTokens);
     if (form === 'foreign') return false;
+    this.#ackTokens.isAmbiguous = ack.isAmbiguous === true;
     // While no leader is elected the ack is dropped: the next leader delivers the message again.
     if (form === 'ack') consumer?.ack(this.#ackTokens, ack.payload, ack.payloadStart, ack.payloadEnd, ack.reply);
     return true;

@@ -204,8 +204,10 @@ export interface Outlet {
   watchWorker(worker: string, onChange: () => void): DeliveryTarget;
   /** Sends a status message to the target itself. `headers`: a header block including its blank line. */
   status(target: DeliveryTarget, headers: Buffer, reply?: string): boolean;
-  /** Publishes a message to any subject: advisories, empty answers to acks, and acks for the next leader. */
+  /** Publishes a message to any subject: advisories, and empty answers to acks. */
   publish(subject: string, payload: Buffer): void;
+  /** Sends an ack to the stream's next leader, and to no other receiver of its subject. Only a cluster needs it. */
+  passOnAck?(subject: string, payload: Buffer): void;
   /** False if `publish` would reach no receiver. */
   isHeard(subject: string): boolean;
   /** True if too many bytes wait for the target's slowest connection: pause deliveries instead of filling memory. */
@@ -418,6 +420,8 @@ export interface ConsumerSet extends ConsumerMachine {
       readonly start: number;
       readonly end: number;
       readonly open: boolean;
+      /** See `AckTokens`. */
+      readonly isAmbiguous?: boolean;
       readonly payload: Buffer;
       readonly payloadStart: number;
       readonly payloadEnd: number;

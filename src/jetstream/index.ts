@@ -17,6 +17,7 @@
  * dead/ carries dead letters between streams. upkeep/ has the work around the requests: storage limits, advisories, and
  * moving leaders and replicas. docs/internals/publish.md and pull.md each follow one request through the code.
  */
+export { AckBorders } from './consume/ack-borders.ts';
 export { JetStreamService } from './jetstream-service.ts';
 export type { LocalStream } from './local-streams.ts';
 export { WHOLE_API } from './request-side.ts';

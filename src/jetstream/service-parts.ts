@@ -8,6 +8,7 @@ import type { BatchLimits } from '../stream/index.ts';
 import type { AccountLimits, ServerLimits } from '../api/index.ts';
 import type { RefusalCounts } from '../server/index.ts';
 import type { Router, TurnEnd } from '../router/index.ts';
+import type { AckBorders } from './consume/ack-borders.ts';
 import type { Witnesses } from './consume/witnesses.ts';
 import type { Advisories } from './upkeep/advisories.ts';
 import type { LeaderRoute } from './leader-route.ts';
@@ -28,6 +29,7 @@ export interface JetStreamServiceOptions {
   readonly replyLayout: 'short' | 'long';
   /** Whether clients may get deliveries from another JetStream, through a leaf link of any node. */
   readonly mayBeLinked: () => boolean;
+  readonly ackBorders: AckBorders;
   readonly serverVersion: string;
   readonly systemAccount: string;
   /**

@@ -84,6 +84,7 @@ export interface LinkParts {
 export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   /** A message over a link is always for subscribers without a queue group, too. */
   readonly plain = true;
+  readonly role = 'outsider';
   readonly settings: LinkSettings;
   readonly leaf: LeafPeer;
   readonly traffic: LinkTraffic = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0, dropped: 0 };

@@ -42,6 +42,8 @@ export class AccountSubjects implements Flushable {
   readonly streamImports: StreamImports = new StreamImports(this);
   /** Publisher of the messages that the server itself creates. It has no connection, and is never paused. */
   readonly ownPublisher: Publisher;
+  /** Like `ownPublisher`, for `Router.tellService`. */
+  readonly directPublisher: Publisher;
   readonly statistics: MatchStatistics = { inserts: 0, removes: 0, matches: 0, computed: 0 };
   /** The messages of this account that went to other nodes, and came from them. */
   readonly routed = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0 };
@@ -75,6 +77,7 @@ export class AccountSubjects implements Flushable {
     this.routes = new RouteTable(options.turnEnd);
     const ignore = (): void => undefined;
     this.ownPublisher = { connectionId: 0, account: name, pause: ignore, resume: ignore, description: NO_CLIENT };
+    this.directPublisher = { ...this.ownPublisher, role: 'server' };
   }
 
   /** Undefined: the account has no subject mappings. */

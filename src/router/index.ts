@@ -10,7 +10,7 @@ export type { Interest, QueueGroup } from './interest.ts';
 export { LeafPeer, type LeafPort } from './leaf-peer.ts';
 export type { MatchResult } from './match/match-result.ts';
 export type { PeerStatistics, RoutedTraffic, RoutePeer } from './nodes/route-peer.ts';
-export { streamsIn } from './own-receivers.ts';
+export { passToServices, streamsIn } from './own-receivers.ts';
 export { type Ground, mayPublish, mayRelay, type Permitted, type PublishGate, RELAY_MARK } from './publish-gate.ts';
 export { type AccountImport, SubjectRouter } from './router.ts';
 export { type Choice, Source } from './source.ts';

@@ -55,6 +55,11 @@ export class Members {
     return this.far.flatMap(({ subscriber }) => (subscriber.kind === 'node' ? subscriber : []));
   }
 
+  /** Whether a server beyond a leaf link of any node has interest. */
+  get isWantedBeyondLink(): boolean {
+    return !this.far.every(isInCluster);
+  }
+
   /** The number of subscribers in this cluster. */
   get members(): number {
     return this.local.length + membersOf(this.far.filter(isInCluster));

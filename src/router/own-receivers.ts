@@ -4,6 +4,7 @@ import type { Message } from '../protocol/index.ts';
 import { ImportedPublisher, withoutRequestInfo } from './imports/request-info.ts';
 import type { ServiceImports } from './imports/service-imports.ts';
 import type { MatchResult } from './match/match-result.ts';
+import type { Source } from './source.ts';
 import type { Handler, Sender, StreamImport, Subscriber, Subscription } from './subscription.ts';
 import { untraced } from './trace/message-trace.ts';
 import type { CaptureHandler, InPlaceReceiver, ReceivedMessage, ServiceHandler } from './types.ts';
@@ -67,6 +68,16 @@ export class ServiceReceiver implements Handler {
     if (source.trace?.only === true) return true;
     return this.#service.handle(inOneBuffer(message, source), source.publisher ?? source.account.ownPublisher);
   }
+}
+
+/** Passes a message to the services of the sender's account, and to no other receiver. False: none took it. */
+export function passToServices(source: Source, message: Message): boolean {
+  let taken = false;
+  for (const { subscriber } of source.account.match(message.buffer, message.subjectStart, message.subjectEnd)
+    .handlers) {
+    if (subscriber.kind === 'service' && subscriber.take(message, source, undefined)) taken = true;
+  }
+  return taken;
 }
 
 /** Returns the message as streams and services need it: in one buffer, and without information about the client. */

@@ -21,7 +21,7 @@ import type { MatchResult } from './match/match-result.ts';
 import { type KeptFromService, MessagePath } from './message-path.ts';
 import { RoutePeer, type RoutedTraffic } from './nodes/route-peer.ts';
 import { RoutedFrameReader } from './nodes/routed-frame.ts';
-import { DeferredReceiver, OwnSubscriber, ServiceReceiver, StreamReceiver } from './own-receivers.ts';
+import { DeferredReceiver, OwnSubscriber, passToServices, ServiceReceiver, StreamReceiver } from './own-receivers.ts';
 import { type GateSettings, mayPublish, PublishGate } from './publish-gate.ts';
 import { isInCluster } from './interest.ts';
 import { Route } from './route.ts';
@@ -328,6 +328,11 @@ export class SubjectRouter implements Router {
     const own = this.#ownSource(account);
     const isToServer = isServerReply(message.buffer, message.subjectStart, message.subjectEnd);
     return this.#publishOwn(isToServer ? new Source('vouched', own.account) : own, message);
+  }
+
+  tellService(account: string, given: Parameters<Router['publish']>[1]): boolean {
+    const subjects = this.account(account);
+    return passToServices(new Source('vouched', subjects, subjects.directPublisher), messageOf(given));
   }
 
   #publishOwn(source: Source, message: Message): boolean {

@@ -44,6 +44,8 @@ export interface Publisher extends Stallable {
   readonly isFallingBehind?: boolean;
   /** True once the client's connection has ended. */
   readonly closed?: boolean;
+  /** `outsider`: its messages have crossed a leaf link or an import. `server`: they come from `tellService`. */
+  readonly role?: 'outsider' | 'server';
   /** The linked server, if the publisher is a leaf link. */
   readonly leaf?: { readonly isHub: boolean; readonly spokeCluster: string } | undefined;
   /** Facts about the publisher for API audit and monitoring, ready for JSON. */
@@ -230,6 +232,11 @@ export interface Router {
   request(account: string, message: Parameters<Router['publish']>[1]): boolean;
   /** Like `publish`, for an ack or another answer. It reaches a service on a reply subject that only servers hand out. */
   answer(account: string, message: Parameters<Router['publish']>[1]): boolean;
+  /**
+   * Hands a message to the account's own service for its subject. No mapping, subscriber, link or import sees it.
+   * Returns false if the service has not taken it.
+   */
+  tellService(account: string, message: Parameters<Router['publish']>[1]): boolean;
   /** Like `publish`, for a user without a connection. The account's mappings apply, and then its rights. */
   publishAsClient(
     account: string,

@@ -10,6 +10,7 @@ import type { Runtime } from '../base/runtime.ts';
 import { combinedWorker, NO_WORKER, RECEIPT_PREFIX, UNHEARD, UNKNOWN_WORKER } from '../base/worker-receipt.ts';
 import { Message } from '../protocol/index.ts';
 import { AccountSubjects, type Announce } from './account-subjects.ts';
+import { passToServices } from './own-receivers.ts';
 import { Route } from './route.ts';
 import { Source } from './source.ts';
 import type { Receipts, Subscriber } from './subscription.ts';
@@ -104,11 +105,7 @@ export class Workers implements Receipts, Flushable {
   flush(): void {
     const unsent = this.#unsent;
     this.#unsent = [];
-    for (const { source, receipt } of unsent) {
-      for (const { subscriber } of source.account.match(receipt.buffer, 0, receipt.subjectEnd).handlers) {
-        if (subscriber.kind === 'service') subscriber.take(receipt, source, undefined);
-      }
-    }
+    for (const { source, receipt } of unsent) passToServices(source, receipt);
   }
 
   /** From now on, all nodes can tell whether the connection is open. */

@@ -390,6 +390,8 @@ function textOf(outgoing: Outgoing): string | undefined {
       return `${outgoing.inbox} <- ${statusText(outgoing.headers)}`;
     case 'publish':
       return `${outgoing.subject} <- answer`;
+    case 'passOnAck':
+      return `next leader <- ${outgoing.subject}`;
     case 'advise':
       return `advisory ${advisoryText(outgoing.advisory)}`;
     case 'lost':

@@ -96,6 +96,7 @@ class Bench {
       route: new LeaderRoute(cluster as unknown as ClusterNode, this.runtime),
       runtime: this.runtime,
       domain: '',
+      ackBorders: { addresseeOf: () => 'ours' },
       memoryBudget: { limitBytes: Infinity },
       turnEnd: {
         add: (flushable: { flush(): void }) =>

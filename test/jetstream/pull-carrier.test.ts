@@ -102,6 +102,7 @@ class Bench {
       turnEnd,
       runtime,
       domain: '',
+      ackBorders: { addresseeOf: () => 'ours' },
       mayBeLinked: () => false,
       memoryBudget: { limitBytes },
       localConsumers: () => undefined,

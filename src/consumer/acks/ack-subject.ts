@@ -92,6 +92,8 @@ export interface AckTokens {
   consumerSeq: number;
   /** Time at which the message was stored, possibly with a fraction; 0 if unreadable. */
   timeUs: number;
+  /** True if a consumer in another domain or account may have written these numbers. */
+  isAmbiguous?: boolean;
 }
 
 /**

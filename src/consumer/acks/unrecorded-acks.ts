@@ -35,15 +35,14 @@ export class UnrecordedAcks {
     this.#inEntry = 0;
   }
 
-  /** Publishes the acks again, as their clients did. */
+  /** Sends the acks to the next leader. */
   passOn(effects: ConsumerEffects, { replies, stream }: CoreEnvironment, consumer: string): void {
     if (this.#payloads.length === 0) return;
     const writer = new AckReplyWriter(replies.ack, consumer);
     for (const [at, payload] of this.#payloads.entries()) {
       const [attempts = 0, seq = 0, consumerSeq = 0] = this.#numbers.slice(at * NUMBERS, (at + 1) * NUMBERS);
       const bytes = writer.write(attempts, seq, consumerSeq, stream.timeOf(seq as Seq), 0);
-      const subject = writer.buffer.toString('latin1', 0, bytes);
-      effects.publish(subject, payload);
+      effects.passOnAck(writer.text(bytes), payload);
     }
   }
 }

@@ -14,11 +14,12 @@
 import type { Testimony } from '../../base/delivery-stamp.ts';
 import { LEVEL_OF, subjectFilter } from '../../stream/index.ts';
 import { expireAcks, lastAckMs, nextAckMs, openDeliveries } from '../acks/ack-deadlines.ts';
+import { isOfOpenDelivery, isSettled, isStaleAck } from '../acks/ack-match.ts';
+import { ackKind } from '../acks/ack-payload.ts';
 import { AckSampling } from '../acks/ack-sampling.ts';
 import type { AckTokens } from '../acks/ack-subject.ts';
 import { Acks } from '../acks/acks.ts';
 import { EarlyAcks, type EarlyAck } from '../acks/early-acks.ts';
-import { isStaleAck } from '../acks/stale-acks.ts';
 import { UnrecordedAcks } from '../acks/unrecorded-acks.ts';
 import { WorkerWatch } from '../acks/worker-watch.ts';
 import type { AttemptFacts } from '../advisories.ts';
@@ -290,7 +291,14 @@ export class ConsumerCore {
   ack(tokens: AckTokens, payload: Buffer, start: number, end: number, reply: string): void {
     const { deliveredStreamSeq, pending, jobs } = this.ledger.state;
     if (tokens.seq === 0 || isStaleAck(tokens, pending, this.#environment.stream)) return;
-    if (tokens.seq <= deliveredStreamSeq || tokens.seq <= (jobs?.highestDelivered ?? 0)) {
+    const isReached = tokens.seq <= deliveredStreamSeq || tokens.seq <= (jobs?.highestDelivered ?? 0);
+    if (tokens.isAmbiguous === true && !isOfOpenDelivery(tokens, this.ledger, this.#environment.stream)) {
+      // The ack changes nothing. But its worker may have missed the confirmation of the first one.
+      const isRepeat = isReached && isSettled(tokens, this.ledger) && ackKind(payload, start, end) !== 'next';
+      if (isRepeat) this.#effects.answerWhenRecorded = reply;
+      return;
+    }
+    if (isReached) {
       this.used();
       this.#acks.handle(tokens, payload, start, end, reply);
       return;

@@ -16,7 +16,7 @@ export type Outgoing =
   | { readonly kind: 'tell'; readonly inbox: string; readonly headers: Buffer }
   /** The target gets nothing more: close it. */
   | { readonly kind: 'close'; readonly target: DeliveryTarget }
-  | { readonly kind: 'publish'; readonly subject: string; readonly payload: Buffer }
+  | { readonly kind: 'publish' | 'passOnAck'; readonly subject: string; readonly payload: Buffer }
   | { readonly kind: 'advise'; readonly advisory: Advisory }
   /** The consumer passes over message `seq`, or waits for it: log that. */
   | { readonly kind: 'lost' | 'unavailable'; readonly seq: number };
@@ -57,11 +57,11 @@ export class ConsumerEffects {
 
   /** Sends an empty answer to an ack. */
   answer(reply: string): void {
-    this.publish(reply, NO_PAYLOAD);
+    this.out.push({ kind: 'publish', subject: reply, payload: NO_PAYLOAD });
   }
 
-  publish(subject: string, payload: Buffer): void {
-    this.out.push({ kind: 'publish', subject, payload });
+  passOnAck(subject: string, payload: Buffer): void {
+    this.out.push({ kind: 'passOnAck', subject, payload });
   }
 
   advise(advisory: Advisory): void {

@@ -475,6 +475,9 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
       case 'publish':
         outlet.publish(outgoing.subject, outgoing.payload);
         return;
+      case 'passOnAck':
+        outlet.passOnAck?.(outgoing.subject, outgoing.payload);
+        return;
       case 'advise':
         advisories.publish(this.name, outgoing.advisory);
         return;

@@ -15,7 +15,7 @@ const DOT = 0x2e;
 const DOTS_IN_ACK = 8;
 const NUMBERS_IN_ACK = 5;
 /** Stands for the domain if there is none. */
-const NO_DOMAIN = '_';
+export const NO_DOMAIN = '_';
 
 const RECENT_ADDRESSES = 256;
 

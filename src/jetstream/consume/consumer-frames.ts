@@ -17,6 +17,9 @@ const NOTE_BYTES = 9;
 const RECEIVED_BYTES = 24;
 const KEPT = 1;
 const REPLACES = 2;
+/** Version 0.7 ignores these two. */
+const FROM_SERVER = 4;
+const FROM_OUTSIDER = 8;
 /** The writer reuses a buffer up to this size. */
 const MAX_KEPT_BYTES = 64 * 1024;
 
@@ -75,6 +78,8 @@ function newParts(subject: number, reply: number, headers: number, payload: numb
   };
 }
 
+export type AckSender = NonNullable<Publisher['role']>;
+
 /** Flags that the sending node sets on a message. */
 export interface MessageNote {
   /** The term whose leader the message is meant for. */
@@ -85,6 +90,8 @@ export interface MessageNote {
   readonly replaces: boolean;
   /** With `replaces`: the last message that has reached the client, if any. */
   readonly received?: ReceivedPosition | undefined;
+  /** For an ack: the `role` of its publisher. */
+  readonly sender?: AckSender | undefined;
 }
 
 /** A message for a stream's consumer, on its way to the stream's leader. */
@@ -129,12 +136,13 @@ export class ConsumerFrameWriter {
     this.#bytes += length;
   }
 
-  #addNote({ term, isKept, replaces, received }: MessageNote): void {
+  #addNote({ term, isKept, replaces, received, sender }: MessageNote): void {
     const length = PREFIX_BYTES + NOTE_BYTES + (received === undefined ? 0 : RECEIVED_BYTES);
     this.#reserve(length);
     const at = this.#bytes + PREFIX_BYTES;
     this.#buffer.fill(0, this.#buffer.writeUInt32BE(length, this.#bytes), at);
-    this.#buffer[at] = (isKept ? KEPT : 0) | (replaces ? REPLACES : 0);
+    const from = (sender === 'server' ? FROM_SERVER : 0) | (sender === 'outsider' ? FROM_OUTSIDER : 0);
+    this.#buffer[at] = (isKept ? KEPT : 0) | (replaces ? REPLACES : 0) | from;
     this.#bytes = this.#buffer.writeDoubleBE(term, at + 1);
     if (received === undefined) return;
     for (const number of [received.seq, received.consumerSeq, received.timeUs]) {
@@ -190,6 +198,7 @@ function noteIn({ buffer, payloadStart, payloadEnd }: ForwardedParts): MessageNo
     term: buffer.readDoubleBE(payloadStart + 1),
     isKept: (flags & KEPT) !== 0,
     replaces: (flags & REPLACES) !== 0,
+    sender: senderIn(flags),
     received:
       payloadEnd - at < RECEIVED_BYTES
         ? undefined
@@ -199,6 +208,11 @@ function noteIn({ buffer, payloadStart, payloadEnd }: ForwardedParts): MessageNo
             timeUs: buffer.readDoubleBE(at + 16),
           },
   };
+}
+
+function senderIn(flags: number): AckSender | undefined {
+  if ((flags & FROM_OUTSIDER) !== 0) return 'outsider';
+  return (flags & FROM_SERVER) !== 0 ? 'server' : undefined;
 }
 
 const NO_PARTS = {

@@ -34,11 +34,13 @@ import { whenPassed } from '../leader-call.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';
 import { PULL_RECORDING_MS } from '../time-limits.ts';
 import { splitAckAndPull } from './ack-and-pull.ts';
+import type { AckBorders } from './ack-borders.ts';
 import { AddressReader, type ConsumerAddress } from './consumer-address.ts';
 import {
   ConsumerFrameWriter,
   joinParts,
   messagesOf,
+  type AckSender,
   type ConsumerMessage,
   type ForwardedParts,
   type MessageNote,
@@ -54,6 +56,10 @@ const MAX_LINK_BYTES = 32 * 1024 * 1024;
 const MAX_LINK_SHARE_OF_MEMORY = 1 / 8;
 
 const NO_PAYLOAD: Buffer = Buffer.alloc(0);
+const NOTE_FROM: Readonly<Record<AckSender, MessageNote>> = {
+  server: { term: 0, isKept: false, replaces: false, sender: 'server' },
+  outsider: { term: 0, isKept: false, replaces: false, sender: 'outsider' },
+};
 
 export class ConsumerGateway implements ServiceHandler, Flushable {
   readonly #cluster: ClusterNode;
@@ -89,6 +95,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     /** JetStream domain. Empty: none. */
     readonly domain: string;
     readonly mayBeLinked: () => boolean;
+    readonly ackBorders: Pick<AckBorders, 'addresseeOf'>;
     readonly router: Router;
     readonly turnEnd: TurnEnd;
     readonly runtime: Runtime;
@@ -102,7 +109,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     this.#router = options.router;
     this.#turnEnd = options.turnEnd;
     this.#maxLinkBytes = Math.min(MAX_LINK_BYTES, options.memoryBudget.limitBytes * MAX_LINK_SHARE_OF_MEMORY);
-    this.#local = new LocalConsumers(options.localConsumers);
+    this.#local = new LocalConsumers(options.localConsumers, options.ackBorders);
     this.#outcomes = {
       handle: (message) => {
         if (!this.#isLeftToSender(message) && !this.#handleHere(message)) this.#refuse(message);
@@ -163,7 +170,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
 
   /**
    * Handles a message to `$JS.ACK.>` or `$JS.FC.>`, or a pull request that names its worker. Returns false if there is
-   * no such consumer.
+   * no such consumer; for an ack of the server itself, only if there is no such stream.
    */
   handle(publication: ForwardedParts, publisher: Publisher): boolean {
     const address = this.#addresses.read(publication, publisher.account);
@@ -190,9 +197,12 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
       address.kind === 'next' ? this.#pulls?.carry(publication, publisher.account, address, group) : undefined;
     if (carried !== undefined) return carried;
     const leader = this.#handlerNow(group);
-    if (leader === this.#cluster.node) return this.#local.handle(group, address, publication);
-    if (leader === undefined || !this.#forward(this.#outgoing, leader, publisher.account, publication)) {
-      this.#wait(group, address, { account: publisher.account, parts: publication, publisher, relayed: false });
+    const { account, role } = publisher;
+    const note = role !== undefined && address.kind === 'ack' ? NOTE_FROM[role] : undefined;
+    if (leader === this.#cluster.node)
+      return this.#local.handle(assignment, address, publication, note) || role === 'server';
+    if (leader === undefined || !this.#forward(this.#outgoing, leader, account, publication, note)) {
+      this.#wait(group, address, { account, parts: publication, publisher, relayed: false, note });
     }
     return true;
   }
@@ -263,7 +273,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   #handleHere({ account, parts, note }: ConsumerMessage): boolean {
     const address = this.#addresses.read(parts, account);
     const assignment = address && this.#cluster.catalogue.stream(account, address.stream);
-    return assignment !== undefined && this.#local.handle(assignment.group, address!, parts, note);
+    return assignment !== undefined && this.#local.handle(assignment, address!, parts, note);
   }
 
   #groupOf({ account, parts }: ConsumerMessage): GroupId | undefined {
@@ -290,11 +300,16 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   #forwardWaiting(leader: NodeId, message: ConsumerMessage): boolean {
     const { account, parts, publisher, relayed, note } = message;
     if (note?.isKept === true) return true;
-    if (publisher !== undefined) return this.#forward(this.#outgoing, leader, account, parts);
+    if (publisher !== undefined) return this.#forward(this.#outgoing, leader, account, parts, note);
     const group = this.#groupOf(message);
     const term = group === undefined ? 0 : this.#cluster.leaders.termOf(group);
     if (relayed && term <= (note?.term ?? Infinity)) return false;
-    return this.#forward(this.#relayed, leader, account, parts, { term, isKept: false, replaces: false });
+    return this.#forward(this.#relayed, leader, account, parts, {
+      term,
+      isKept: false,
+      replaces: false,
+      sender: note?.sender,
+    });
   }
 
   #forward(
@@ -375,8 +390,8 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     const { account, parts, relayed } = message;
     const address = this.#addresses.read(parts, account);
     if (address === undefined) return;
-    const group = this.#cluster.catalogue.stream(account, address.stream)?.group;
-    if (group === undefined) {
+    const assignment = this.#cluster.catalogue.stream(account, address.stream);
+    if (assignment === undefined) {
       // The sender of a kept request takes this node's former process for the leader, and will ask the next one.
       if (this.#knowsAllStreams) this.#refuse(message);
       else if (message.note?.isKept !== true)
@@ -385,10 +400,11 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
         });
       return;
     }
+    const { group } = assignment;
     const isWaiting = this.#waitingIn(relayed ? this.#relayedLanes : this.#lanes, group) !== undefined;
     if (isWaiting || this.#handlerOf(group) !== this.#cluster.node) this.#wait(group, address, message);
     else if (this.#isLeftToSender(message)) return;
-    else if (!this.#local.handle(group, address, parts, message.note)) this.#refuse(message);
+    else if (!this.#local.handle(assignment, address, parts, message.note)) this.#refuse(message);
   }
 
   /** Ends a pull request with its counts, so that its client sends another. Returns false for any other message. */

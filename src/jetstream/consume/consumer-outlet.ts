@@ -144,6 +144,11 @@ export class RouterOutlet implements Outlet {
     this.#router.flushSoon();
   }
 
+  passOnAck(subject: string, payload: Buffer): void {
+    this.#router.tellService(this.#account, { subject, payload });
+    this.#router.flushSoon();
+  }
+
   isHeard(subject: string): boolean {
     return this.#router.isHeard(this.#account, subject);
   }

@@ -1,6 +1,8 @@
 /** Hands the acks and pull requests of clients to the consumers of a stream that this node leads. */
+import type { StreamAssignment } from '../../cluster/index.ts';
 import type { ConsumerSet } from '../../consumer/index.ts';
 import type { GroupId } from '../../raft/index.ts';
+import type { AckBorders } from './ack-borders.ts';
 import type { ConsumerAddress, ReplyAddress } from './consumer-address.ts';
 import type { ForwardedParts, MessageNote } from './consumer-frames.ts';
 
@@ -8,12 +10,14 @@ const NO_PAYLOAD: Buffer = Buffer.alloc(0);
 
 export class LocalConsumers {
   readonly #consumersOf: (group: GroupId) => ConsumerSet | undefined;
+  readonly #borders: Pick<AckBorders, 'addresseeOf'>;
   /** Reused for every ack. */
   readonly #ack = {
     subject: NO_PAYLOAD,
     start: 0,
     end: 0,
     open: false,
+    isAmbiguous: false,
     payload: NO_PAYLOAD,
     payloadStart: 0,
     payloadEnd: 0,
@@ -21,8 +25,9 @@ export class LocalConsumers {
   };
 
   /** `consumersOf` returns undefined if this node has no replica of the stream. */
-  constructor(consumersOf: (group: GroupId) => ConsumerSet | undefined) {
+  constructor(consumersOf: (group: GroupId) => ConsumerSet | undefined, borders: Pick<AckBorders, 'addresseeOf'>) {
     this.#consumersOf = consumersOf;
+    this.#borders = borders;
   }
 
   /** False if this node does not lead the stream, or is about to hand over. */
@@ -31,14 +36,22 @@ export class LocalConsumers {
   }
 
   /** Returns false if there is no such consumer. */
-  handle(group: GroupId, address: ConsumerAddress, parts: ForwardedParts, note?: MessageNote): boolean {
+  handle(
+    { group, account }: StreamAssignment,
+    address: ConsumerAddress,
+    parts: ForwardedParts,
+    note?: MessageNote,
+  ): boolean {
     const consumers = this.#consumersOf(group);
     if (consumers === undefined) return false;
     const { buffer } = parts;
     const reply = parts.replyEnd > parts.replyStart ? buffer.toString('latin1', parts.replyStart, parts.replyEnd) : '';
     switch (address.kind) {
-      case 'ack':
-        return this.#handleAck(consumers, address, parts, reply);
+      case 'ack': {
+        const addressee = this.#borders.addresseeOf(account, address, note?.sender);
+        this.#ack.isAmbiguous = addressee === 'either';
+        return addressee === 'namesake' || this.#handleAck(consumers, address, parts, reply);
+      }
       case 'next':
         if (note?.replaces === true) consumers.withdrawPulls(address.consumer, reply, note.received);
         return consumers.pull(address.consumer, {

@@ -18,7 +18,7 @@ const NO_ANSWER = 'JetStream does not answer';
 const INBOX = '_INBOX.console.';
 
 export interface SessionParts {
-  readonly router: Pick<Router, 'subscribe' | 'publishAsClient' | 'flushSoon'>;
+  readonly router: Pick<Router, 'subscribe' | 'publishAsClient' | 'tellService' | 'flushSoon'>;
   /** Returns the server's limit. */
   readonly maxPayloadBytes: () => number;
   readonly authenticator: Authenticator;
@@ -102,6 +102,16 @@ export class UserSession {
     if (!this.#send(message, '')) throw new ConsoleError(503, NO_ANSWER);
   }
 
+  /** Hands an ack to the account's own consumer, if the user would be allowed to publish it. @throws {ConsoleError} */
+  ack(message: SessionRequest): void {
+    const { router } = this.#parts;
+    this.#checkSize(message);
+    if (!mayPublish(this.identity, Buffer.from(message.subject))) throw notPermitted(message.subject);
+    const isTaken = router.tellService(this.identity.account, { ...message, subject: byteString(message.subject) });
+    if (!isTaken) throw new ConsoleError(503, NO_ANSWER);
+    router.flushSoon();
+  }
+
   /** Resolves with the first answer that is a JSON object and `isAwaited`. */
   async #request(
     message: SessionRequest,
@@ -148,17 +158,21 @@ export class UserSession {
 
   /** Returns false if there was no receiver. @throws {ConsoleError} if a client of this user would be refused */
   #send(message: SessionRequest, reply: string): boolean {
-    const { router, maxPayloadBytes } = this.#parts;
+    const { router } = this.#parts;
     const { identity } = this;
-    const limit = Math.min(maxPayloadBytes(), identity.maxPayload ?? Infinity);
-    if (message.payload.length + (message.headers?.length ?? 0) > limit) {
-      throw new ConsoleError(413, `The message is larger than max_payload, which is ${limit} bytes`);
-    }
+    this.#checkSize(message);
     const given = { ...message, subject: byteString(message.subject), reply };
     const outcome = router.publishAsClient(identity.account, given, identity);
     if (outcome === 'refused') throw notPermitted(message.subject);
     router.flushSoon();
     return outcome === 'taken';
+  }
+
+  #checkSize({ headers, payload }: SessionRequest): void {
+    const limit = Math.min(this.#parts.maxPayloadBytes(), this.identity.maxPayload ?? Infinity);
+    if (payload.length + (headers?.length ?? 0) > limit) {
+      throw new ConsoleError(413, `The message is larger than max_payload, which is ${limit} bytes`);
+    }
   }
 }
 

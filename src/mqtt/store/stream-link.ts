@@ -12,6 +12,7 @@ import {
   type Flushable,
   type InPlaceReceiver,
   type MessageInPlace,
+  passToServices,
   type Publisher,
   Source,
   streamsIn,
@@ -98,6 +99,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
   /** The broker's traffic stays out of accounts that import this one's subjects, and is never mapped. */
   readonly #source: Source;
   readonly #pastStreams: Source;
+  readonly #direct: Source;
   readonly #pending = new OpenRequests<Pending>();
   #answered: Pending[] = [];
   #lastAnswerMs = 0;
@@ -115,6 +117,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
     this.#replyPrefix = replyPrefix;
     this.#source = new Source('broker', this.account);
     this.#pastStreams = new Source('broker', this.account).passingStreams();
+    this.#direct = new Source('broker', this.account, this.account.directPublisher);
     this.#unsubscribe = context.router.subscribeInPlace(account, `${replyPrefix}*`, this);
   }
 
@@ -194,14 +197,15 @@ export class StreamLink implements InPlaceReceiver, Flushable {
     }
   }
 
-  /** Publishes a message that needs no answer, such as an ack. Both are byte strings. */
+  /** Sends a message that needs no answer. An ack for a stream of this cluster stays in it. Both are byte strings. */
   tell(subject: string, payload = ''): void {
     const buffer = Buffer.from(subject + payload, 'latin1');
     const message = new Message();
     message.setBuffer(buffer);
     message.subjectEnd = subject.length;
     message.setBody(buffer, subject.length, subject.length, buffer.length);
-    this.#context.router.path.publish(this.#source, message);
+    if (this.#isRemote || !passToServices(this.#direct, message))
+      this.#context.router.path.publish(this.#source, message);
   }
 
   receive(message: MessageInPlace): void {

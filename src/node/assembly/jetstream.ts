@@ -12,7 +12,7 @@ import type {
   ServerOptions,
   StorageBudget,
 } from '../../config/index.ts';
-import { JetStreamService, type StreamFactories, WHOLE_API } from '../../jetstream/index.ts';
+import { AckBorders, JetStreamService, type StreamFactories, WHOLE_API } from '../../jetstream/index.ts';
 import type { ServerLogger } from '../../logging/index.ts';
 import { keepableBytes } from '../../storage/index.ts';
 import type { OpenNode } from './node.ts';
@@ -57,6 +57,9 @@ export function createJetStream(
   const { budget = NO_BUDGET } = parts;
   const accounts = new Map<string, AccountJetStreamOptions | undefined>();
   const importsApi = new Set<string>();
+  const replyLayout = options.featureFlags.js_ack_fc_v2 ? 'long' : 'short';
+  const { routing, logger } = parts;
+  const ackBorders = new AckBorders({ ...routing, catalogue: cluster.catalogue, logger, domain, replyLayout });
   const service = new JetStreamService({
     ...parts.routing,
     runtime: parts.runtime,
@@ -64,7 +67,8 @@ export function createJetStream(
     cluster,
     domain,
     maxPendingBytes: options.maxPendingBytes,
-    replyLayout: options.featureFlags.js_ack_fc_v2 ? 'long' : 'short',
+    replyLayout,
+    ackBorders,
     mayBeLinked: () => domain !== '' || parts.state.options.leafNodes !== undefined,
     serverVersion: COMPATIBLE_VERSION,
     systemAccount: options.security.systemAccount,
@@ -107,6 +111,8 @@ export function createJetStream(
       accounts.set(name, settings);
       if (imports.some((each) => replacesApi(each, settings !== undefined))) importsApi.add(name);
       else importsApi.delete(name);
+      const hasHub = parts.state.options.leafNodes?.remotes.some(({ account }) => account === name) === true;
+      ackBorders.accountChanged(name, { imports, hasHub });
       service.accountChanged(name);
     },
     accountGone: (name) => {

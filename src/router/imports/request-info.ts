@@ -23,6 +23,7 @@ export interface ServerNames {
 
 /** Represents a client in another account. */
 export class ImportedPublisher implements Publisher {
+  readonly role = 'outsider';
   readonly account: string;
   readonly original: Publisher;
   /** Maps the replies for its requests back to the client's account. */

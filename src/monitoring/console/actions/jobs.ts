@@ -46,7 +46,7 @@ async function answerJob(
   if (details === undefined) throw new ConsoleError(503, `The leader of ${stream} does not answer`);
   const change = changeSince({ seq, deliveries, termination: text(input, 'termination') }, details);
   if (change !== undefined) throw new ConsoleError(409, change);
-  session.publish({
+  session.ack({
     subject: `$JS.ACK.${consumerPath}.${deliveries}.${seq}.${delivered.consumer_seq}.0.0`,
     payload: Buffer.from(answer),
   });

@@ -1,0 +1,124 @@
+/**
+ * Knows where an ack may be meant for a namesake: a stream of the same name beyond a border, which is a leaf link or an
+ * import. A consumer accepts such an ack only for a delivery that it knows (../../consumer/acks/ack-match.ts).
+ *
+ * A border is remembered until the process ends, because workers still hold its deliveries after it has closed.
+ */
+import { fromByteString } from '../../base/byte-string.ts';
+import type { Logger } from '../../base/logger.ts';
+import { subjectsCollide } from '../../base/subjects.ts';
+import type { ClusterNode } from '../../cluster/index.ts';
+import type { AccountImport, Interest, SubjectRouter } from '../../router/index.ts';
+import { NO_DOMAIN, type ReplyAddress } from './consumer-address.ts';
+import type { AckSender } from './consumer-frames.ts';
+
+const ACK_PREFIX = '$JS.ACK.';
+const ALL_ACKS = `${ACK_PREFIX}>`;
+/** If links name more streams than this in an account, any stream is assumed to have a namesake. */
+const MAX_FAR_NAMES = 4096;
+const ADVICE =
+  'acks for this stream look like those for another site or account: ' +
+  'give each site its own domain, and set feature_flags { js_ack_fc_v2: true } on all servers';
+
+/** Whom an ack is for: the consumer here that has its names, a namesake, or either of them. */
+export type Addressee = 'ours' | 'namesake' | 'either';
+
+class Border {
+  /** True if any stream of the account may have a namesake. */
+  coversAll = false;
+  /** The streams and domains whose acks linked servers have asked for. Both follow `$JS.ACK`, each in its layout. */
+  readonly farNames = new Set<string>();
+  /** The accounts from which this one imports acks, or which import its own. */
+  readonly partners = new Set<string>();
+}
+
+interface Options {
+  readonly router: Pick<SubjectRouter, 'account'>;
+  readonly catalogue: Pick<ClusterNode['catalogue'], 'onChange' | 'stream' | 'streams'>;
+  readonly logger: Logger;
+  /** Empty: none. */
+  readonly domain: string;
+  readonly replyLayout: 'short' | 'long';
+}
+
+export class AckBorders {
+  readonly #options: Options;
+  /** Has no entry for an account that keeps its acks to itself. */
+  readonly #borders = new Map<string, Border>();
+  readonly #watched = new Set<string>();
+  #owesAdvice: boolean;
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.#owesAdvice = options.replyLayout === 'short';
+    options.catalogue.onChange(({ current }) => {
+      if (current !== undefined) this.#adviseOn(current.account, current.name);
+    });
+  }
+
+  /** `sender` undefined: a client of the account, or any sender whose ack has passed a node of version 0.7. */
+  addresseeOf(account: string, address: ReplyAddress, sender: AckSender | undefined): Addressee {
+    if (sender === 'server') return 'ours';
+    const isShort = address.account === undefined;
+    if (isShort && sender === 'outsider') return this.#options.replyLayout === 'long' ? 'namesake' : 'either';
+    const border = this.#borders.size === 0 ? undefined : this.#borders.get(account);
+    if (border === undefined) return 'ours';
+    if (isShort) return border.coversAll || border.farNames.has(address.stream) ? 'either' : 'ours';
+    return border.farNames.has(this.#options.domain || NO_DOMAIN) ? 'either' : 'ours';
+  }
+
+  /** `hasHub`: the account has a remote. Its hub may be out of reach, or hide the streams of other spokes. */
+  accountChanged(account: string, { imports, hasHub }: { imports: readonly AccountImport[]; hasHub: boolean }): void {
+    if (hasHub) this.#borderOf(account).coversAll = true;
+    for (const { kind, account: exporter, subject, local } of imports) {
+      if (kind !== 'service') continue;
+      if (subjectsCollide(local, ALL_ACKS)) this.#addPartner(account, exporter);
+      if (subjectsCollide(subject, ALL_ACKS)) this.#addPartner(exporter, account);
+    }
+    if (!this.#watched.has(account)) this.#watchLinks(account);
+  }
+
+  #addPartner(account: string, partner: string): void {
+    const border = this.#borderOf(account);
+    if (border.partners.has(partner)) return;
+    border.coversAll = true;
+    border.partners.add(partner);
+    for (const { name } of this.#options.catalogue.streams(partner)) this.#adviseOn(account, name);
+  }
+
+  #watchLinks(account: string): void {
+    const subjects = this.#options.router.account(account);
+    const interestChanged = (interest: Interest): void => {
+      if (!interest.filter.startsWith(ACK_PREFIX) || !interest.isWantedBeyondLink) return;
+      this.#addFarName(account, fromByteString(interest.filter.split('.')[2]!));
+    };
+    this.#watched.add(account);
+    subjects.watch({ interestChanged });
+    for (const interest of subjects.interests()) interestChanged(interest);
+  }
+
+  #addFarName(account: string, name: string): void {
+    const border = this.#borderOf(account);
+    if (name === '>' || name === '*' || border.farNames.size === MAX_FAR_NAMES) border.coversAll = true;
+    else border.farNames.add(name);
+    this.#adviseOn(account, name);
+  }
+
+  /** Logs the advice for the first stream that is seen to have a namesake. */
+  #adviseOn(account: string, stream: string): void {
+    const { catalogue, logger } = this.#options;
+    const border = this.#borders.get(account);
+    const isIn = (owner: string): boolean => catalogue.stream(owner, stream) !== undefined;
+    // Every MQTT broker has these streams, and keeps their acks in its cluster.
+    if (!this.#owesAdvice || border === undefined || stream.startsWith('$MQTT_') || !isIn(account)) return;
+    if (!border.farNames.has(stream) && ![...border.partners].some(isIn)) return;
+    this.#owesAdvice = false;
+    logger.warn({ account, stream, advice: ADVICE }, 'stream.hasNamesake');
+  }
+
+  #borderOf(account: string): Border {
+    let border = this.#borders.get(account);
+    if (border === undefined) this.#borders.set(account, (border = new Border()));
+    return border;
+  }
+}
