@@ -45,6 +45,12 @@ const OBSTACLES: readonly Obstacle[] = [
     titles: ['subscribers get the original subject'],
   },
   {
+    on: 'both',
+    isOurs: true,
+    why: 'an ack without a time may be meant for a stream of the same name elsewhere',
+    titles: ['an ack whose sequence is no number is not answered; its time and the rest are not looked at'],
+  },
+  {
     on: 'links',
     isOurs: true,
     why: 'we announce the subjects of acks for each stream, and not for each consumer',
@@ -66,12 +72,11 @@ export const NEEDING_LOCAL_LEADER: ReadonlySet<string> = new Set([
   'if the inbox of a request has no subscriber, the next request is served',
 ]);
 
-/** A decoy would rightly take part in these: by its advisories, as a responder, or by an ack that names no time. */
+/** A decoy would rightly take part in these: by its advisories, or as a responder. */
 const WITHOUT_DECOYS = new Set([
   ...ACKS_WITHOUT_CONSUMER,
   'advisories report the creation and deletion of consumers',
   'the subject of an advisory contains the non-ASCII name of the consumer',
-  'an ack whose sequence is no number is not answered; its time and the rest are not looked at',
 ]);
 
 export function decoysFor({ title, streams }: Scenario): readonly string[] {

@@ -6,7 +6,11 @@ import type { ConsumerDetails } from '../../src/console/shapes.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 
-const CONFIG = 'authorization { user: ops, password: secret }\nconsole: actions';
+const CONFIG = `console: actions
+authorization { users: [
+  { user: ops, password: secret }
+  { user: narrow, password: secret, permissions: { publish: ["$JS.API.>", "$JS.ACK.ALLOWED.c.>"] } }
+] }`;
 
 describe('a job in the console', () => {
   let servers: Servers;
@@ -24,10 +28,10 @@ describe('a job in the console', () => {
   const next = (stream: string): Promise<Msg> =>
     nats.request(`$JS.API.CONSUMER.MSG.NEXT.${stream}.c`, '', { ...PATIENT, noMux: true });
 
-  async function act(name: string, input: object): Promise<string> {
+  async function act(name: string, input: object, user = 'ops'): Promise<string> {
     const response = await fetch(consoleUrl(`do/${name}`), {
       method: 'POST',
-      headers: { 'Content-Type': 'application/json', Authorization: `Basic ${btoa('ops:secret')}` },
+      headers: { 'Content-Type': 'application/json', Authorization: `Basic ${btoa(`${user}:secret`)}` },
       body: JSON.stringify({ consumer: 'c', seq: 1, ...input }),
     });
     return `${response.status} ${await response.text()}`;
@@ -54,6 +58,15 @@ describe('a job in the console', () => {
       const { rows } = (await response.json()) as { readonly rows: readonly ConsumerDetails[] };
       assert.equal(rows[0]?.termination, expected, stream);
     }
+  });
+
+  test('terminating a job needs the permission for its ack, but publishes none', async () => {
+    const acks = nats.subscribe('$JS.ACK.>');
+    for (const stream of ['ALLOWED', 'DENIED']) await runningJob(stream, RetentionPolicy.Workqueue);
+    assert.match(await act('terminateJob', { stream: 'ALLOWED', deliveries: 1 }, 'narrow'), /^200 /);
+    assert.match(await act('terminateJob', { stream: 'DENIED', deliveries: 1 }, 'narrow'), /^403 .*\$JS\.ACK\.DENIED/);
+    await acks.drain();
+    assert.equal(acks.getReceived(), 0);
   });
 
   test('a job is left alone if it was delivered again, is finished, or would not become the promised letter', async () => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { EXPORTS, GUEST_ACCOUNT } from '../../conformance/ways-in.ts';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
+import { Device } from '../clients/device.ts';
 import { ackConfirmed, addConsumer, api, type ConsumerInfo, fetch, streamInfo } from '../clients/jetstream.ts';
 import type { Message } from '../clients/message-reader.ts';
 import { createStream, scenario } from '../scenario.ts';
@@ -125,5 +126,76 @@ scenario(
       return (JSON.parse(answer!.payload) as ConsumerInfo).num_pending;
     };
     assert.deepEqual([await pendingFrom(timeNs), await pendingFrom(timeNs + 1n)], [1, 0]);
+  },
+);
+
+for (const [settings, advice] of [
+  ['', ['S']],
+  ['feature_flags { js_ack_fc_v2: true }', []],
+] as const) {
+  const title = `a server ${settings ? 'with long ack subjects reports no' : 'reports only the first'} namesake`;
+  scenario(title, { ...HUB, nodes: 1 }, async (stage) => {
+    const node = startEdge(stage.world, 'west', settings);
+    const [west, reported] = [stage.client('west', { node, stays: true }), [] as unknown[]];
+    node.onLog = (event, { stream }) => event === 'stream.hasNamesake' && reported.push(stream);
+    await stage.eventually('the edge has a link', () => node.logged.has('leaf.created'));
+    for (const name of ['ALONE', 'S', 'T']) await createStream(stage, name, {}, west);
+    for (const name of ['S', 'T']) await createStream(stage, name);
+    await stage.world.sleep(1000);
+    assert.deepEqual(reported, advice);
+  });
+}
+
+scenario('a hub remembers a namesake whose link has ended', { ...HUB, nodes: 3 }, async (stage) => {
+  const { hub, west, east } = await mirrored(stage, ['job']);
+  await createStream(stage, 'ALONE');
+  await hub.request('ALONE', 'job');
+  for (const { node } of [west, east]) node.kill();
+  await stage.world.sleep(1000);
+  for (const stream of ['S', 'ALONE']) {
+    await addConsumer(hub, `${stream}.C`, {});
+    const withoutTime = { ...(await pull(hub, 'hub', `${stream}.C`)), reply: `$JS.ACK.${stream}.C.1.1.1.0.0` };
+    assert.equal(await ackConfirmed(hub, withoutTime), stream === 'ALONE', stream);
+  }
+});
+
+scenario("a namesake's ack for a removed message covers no earlier ones", IMPORTING, async (stage) => {
+  const [app, guest] = [stage.operator.admin, stage.client('guest', { user: 'guest' })];
+  let jobs: Message[] = [];
+  for (const client of [app, guest]) {
+    await createStream(stage, 'S', { subjects: [client.user] }, client);
+    await addConsumer(client, 'S.C', { ack_policy: 'all' });
+    for (const payload of ['first', 'second']) await client.request(client.user, payload);
+    jobs = await fetch(stage.world, client, { consumer: 'S.C', batch: 2, expiresMs: 1000 });
+  }
+  await api(app, 'STREAM.MSG.DELETE.S', { seq: 2 });
+  assert.ok(await ackConfirmed(guest, jobs[1]!));
+  await stage.world.sleep(200);
+  assert.equal((await api<ConsumerInfo>(app, 'CONSUMER.INFO.S.C'))?.num_ack_pending, 1);
+  assert.ok(stage.world.nodes.every(({ logged }) => logged.has('stream.hasNamesake')));
+});
+
+scenario(
+  "the MQTT broker's acks reach its consumers without being published",
+  { nodes: 3, mqtt: '' },
+  async (stage) => {
+    const { world, operator } = stage;
+    const published: string[] = [];
+    let received = 0;
+    operator.admin.subscribe('$JS.ACK.>', ({ subject }) => published.push(subject));
+    for (const node of world.nodes)
+      new Device(world, node.name, {
+        node,
+        version: 5,
+        filters: [{ topic: 'door', qos: 1 }],
+        receive: () => received++,
+      });
+    await world.sleep(5000);
+    new Device(world, 'publisher', { node: world.node('n1'), version: 5 }).publish('door', 'open', 1, () => undefined);
+    await stage.eventually('all devices have the message', () => received === world.nodes.length);
+    await stage.eventually('the acks remove it', async () => {
+      return (await streamInfo(operator.admin, '$MQTT_msgs'))?.state.messages === 0;
+    });
+    assert.deepEqual(published, []);
   },
 );
