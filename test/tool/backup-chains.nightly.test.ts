@@ -9,7 +9,7 @@ import { after, afterEach, before, test } from 'node:test';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { BackupStage, chainNames } from './backup-stage.ts';
+import { asBeforeManifests, BackupStage, chainNames } from './backup-stage.ts';
 import { CommandLine } from './command-line.ts';
 
 const millrace = new CommandLine();
@@ -213,6 +213,7 @@ test('a stream that was deleted long ago is left out, and the dry run finds what
   await stage.removeAll();
 
   // Versions before 0.3 left such a backup in place.
+  asBeforeManifests(directory);
   renameSync(join(directory, readdirSync(directory).sort()[0]!), join(directory, 'A_OLD'));
   await stage.add('NAME', 'newer');
   await stage.output('stream add OTHER --subjects SUBJECT');

@@ -1,7 +1,8 @@
 /**
  * Shorthands for the tests of backups: they run commands, and read the content of streams and backups for comparisons.
  */
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { after } from 'node:test';
 import { connect, type NatsConnection } from 'nats';
 import { PATIENT } from '../harness/patience.ts';
@@ -88,4 +89,15 @@ export function chainNames(directory: string): string {
     .sort()
     .map((name) => name.replace(/\.\d{4}-.*Z$/, '.*'))
     .join(' ');
+}
+
+/** Removes the manifests of a backup, and the fields of its records that came with them. */
+export function asBeforeManifests(directory: string): void {
+  const older = (key: string, value: unknown): unknown =>
+    ['run', 'base', 'checksum'].includes(key) ? undefined : value;
+  for (const file of readdirSync(directory, { recursive: true, encoding: 'utf8' })) {
+    const path = join(directory, file);
+    if (basename(file).startsWith('run-')) rmSync(path);
+    else if (file.endsWith('.json')) writeFileSync(path, JSON.stringify(JSON.parse(readFileSync(path, 'utf8')), older));
+  }
 }

@@ -93,12 +93,12 @@ async function build(shape: Shape): Promise<void> {
   }
 }
 
-/** Returns the files to damage. From a long chain it takes only the first and last increments. */
+/** Returns the files to damage. From a long chain it takes only the first and last increments, and no manifests. */
 function files(): string[] {
   const all = fs
     .readdirSync(original)
     .flatMap((chain) => fs.readdirSync(join(original, chain)).map((file) => join(chain, file)));
-  return all.filter((file) => !/increment-(?!1\.|2\.|99\.)/.test(file)).sort();
+  return all.filter((file) => !/run-|increment-(?!1\.|2\.|99\.)/.test(file)).sort();
 }
 
 const restoreLine = (options = ''): string => `stream restore ${directory}/S --name COPY --subjects copy ${options}`;

@@ -6,9 +6,10 @@ import type { StreamInfo } from '@nats-io/jetstream';
 import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { apiCode, NAME_IN_USE, ToolError } from '../failure.ts';
-import { chainsIn, hasChain, leftOut, runAt } from '../streams/backup-chains.ts';
+import { chainsIn, commandText, hasChain, type Chains } from '../streams/backup-chains.ts';
 import { keptMessages } from '../streams/backup-content.ts';
 import { holdsBackup, type Backup } from '../streams/backup-files.ts';
+import { chooseRun, lastRunOf } from '../streams/backup-runs.ts';
 import { isClosed, reopen } from '../streams/closed-stream.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { ancestorsOf, wasRestored } from '../streams/newcomers.ts';
@@ -74,15 +75,29 @@ type Found = Pick<SavedStream, 'directory' | 'backup' | 'config'>;
 async function readBackups(directory: string, chosen: readonly string[], context: Context): Promise<readonly Found[]> {
   const isSingle = await holdsBackup(directory);
   const all = isSingle ? new Map([[directory, { directory, retired: [] }]]) : await chainsIn(directory);
-  const found: Found[] = [];
-  for (const [name, chains] of all) {
-    if (!(await hasChain(chains))) continue;
-    const run = await runAt(chains, Infinity).catch((error: unknown) => {
-      if (isSingle || chosen.length === 0 || chosen.includes(name)) throw error;
-    });
-    if (run?.isGone === true) context.note(leftOut(name, run));
-    else if (run !== undefined) found.push({ ...run, config: run.backup.parts.at(-1)!.config });
+  const isChosen = (name: string): boolean => isSingle || chosen.length === 0 || chosen.includes(name);
+  const backups = new Map<string, Chains>();
+  for (const [name, chains] of all) if (await hasChain(chains)) backups.set(name, chains);
+  const partialCommand = commandText('server restore', directory, { stream: chosen, partial: true });
+  const streams = isSingle
+    ? []
+    : [
+        ...(
+          await chooseRun(backups, { at: undefined, partial: false, partialCommand, note: context.note.bind(context) })
+        ).streams,
+      ];
+  for (const [name, chains] of backups) {
+    if (streams.some((each) => each.name === name)) continue;
+    const saved = (await lastRunOf(name, chains, undefined))!;
+    // Unlike a restore, an import is the last use of its source, so it overlooks no backup that was only begun.
+    if (isSingle || saved.run === undefined) streams.push(saved);
   }
+  const found = streams
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .flatMap(({ name, run, problem }) => {
+      if (run === undefined && isChosen(name)) throw problem;
+      return run === undefined ? [] : { ...run, config: run.backup.parts.at(-1)!.config };
+    });
   if (found.length === 0) throw new ToolError(`${directory} holds no backup`);
   return found;
 }

@@ -1,91 +1,30 @@
-/** The commands `account backup` and `account restore`, for all streams of an account, with one directory for each. */
+/** The commands `account backup` and `server backup`, for all streams of an account, with one directory for each. */
 import { mkdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StreamInfo, StreamState } from '@nats-io/jetstream';
-import { MQTT_GATE_STREAM, MQTT_STREAM_PREFIX } from '../../base/mqtt-session-api.ts';
 import { command } from '../command.ts';
 import type { Context } from '../context.ts';
-import { AdvisedError, apiCode, describe, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
+import { AdvisedError, apiCode, isVolumeFull, STREAM_NOT_FOUND } from '../failure.ts';
 import { mapConcurrently } from '../map-concurrently.ts';
-import type { Column } from '../output/index.ts';
 import { argument, flag } from '../parameters/index.ts';
 import { backUp, READ_ALL, type BackupOptions } from '../streams/backup.ts';
-import { finishRenames, leftOut, retire, streamChainsIn, timeOf, type Chains } from '../streams/backup-chains.ts';
-import { runToRestore } from '../streams/backup-damage.ts';
-import {
-  discardUnfinished,
-  holdsBackup,
-  isDamage,
-  isUnfinished,
-  readListing,
-  type BackupPart,
-} from '../streams/backup-files.ts';
+import { finishRenames, retire, streamChainsIn, type Chains } from '../streams/backup-chains.ts';
+import { discardUnfinished, holdsBackup, isDamage, isUnfinished, readListing } from '../streams/backup-files.ts';
 import { applyKeep, checkKeep, KEEP, makeRoom } from '../streams/backup-keep.ts';
 import { LOCK, withChainLock, withLock } from '../streams/backup-lock.ts';
+import {
+  entryOf,
+  manifestsIn,
+  readManifest,
+  writeManifest,
+  type ManifestCopies,
+  type ManifestEntry,
+} from '../streams/backup-manifest.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { leftFolders, leftFolderText } from '../streams/left-folders.ts';
-import type { Restoration, RestoreJob } from '../streams/restoration.ts';
-import { beginRehearsal, restorationOf, RESTORE_OPTIONS } from '../streams/restore.ts';
 import { noteUnfinished } from '../streams/unfinished.ts';
-import { formatCount } from '../units.ts';
-import { inOrder, saveInOrder } from './backup-order.ts';
-import { levelWithMirrors } from './queue-mirrors.ts';
-
-interface Row {
-  readonly stream: string;
-  readonly messages?: number;
-  readonly error?: string | undefined;
-}
-
-const COLUMNS: readonly Column<Row>[] = [
-  { title: 'Stream', cell: ({ stream }) => stream },
-  { title: 'Messages', align: 'right', cell: ({ messages }) => (messages === undefined ? '' : formatCount(messages)) },
-  { title: 'Problem', cell: ({ error }) => error ?? '' },
-];
-
-/** The outcome for each stream. One that fails doesn't hold up the others. */
-class Report {
-  readonly #context: Context;
-  readonly #rows = new Map<string, Row>();
-
-  constructor(context: Context) {
-    this.#context = context;
-  }
-
-  /** A stream has one row, which keeps its first problem. */
-  add(row: Row): void {
-    const before = this.#rows.get(row.stream);
-    this.#rows.set(row.stream, { ...before, ...row, error: before?.error ?? row.error });
-  }
-
-  fail(stream: string, error: unknown): void {
-    this.add({ stream, error: describe(error) });
-    if (error instanceof AdvisedError) this.#context.note(`${stream}: ${error.advice}`);
-  }
-
-  /** Runs `work`. If that fails, the stream gets a row with the problem, and the result is undefined. */
-  async attempt<T>(stream: string, work: () => Promise<T>): Promise<T | undefined> {
-    try {
-      return await work();
-    } catch (error) {
-      if (this.#context.brokenOff) throw error;
-      this.fail(stream, error);
-      return undefined;
-    }
-  }
-
-  get failed(): ReadonlySet<string> {
-    return new Set([...this.#rows.values()].filter(({ error }) => error !== undefined).map(({ stream }) => stream));
-  }
-
-  /** @throws {ToolError} if a stream failed */
-  async show(): Promise<void> {
-    const { output } = this.#context;
-    const rows = [...this.#rows.values()].sort((a, b) => (a.stream < b.stream ? -1 : 1));
-    await output.document(rows, () => output.table(COLUMNS, rows, 'No streams.'));
-    if (this.failed.size > 0) throw new ToolError(`${this.failed.size} of ${rows.length} streams failed`);
-  }
-}
+import { saveInOrder } from './backup-order.ts';
+import { Report } from './backup-report.ts';
 
 const BACKUP_PARAMETERS = {
   directory: argument('DIRECTORY', 'Directory of the backup; it is created if it does not exist'),
@@ -111,7 +50,7 @@ export const VERIFIED_BACKUP = command({
   run: (input, context) => backUpAccount({ ...input, incremental: true, verifies: true }, context),
 });
 
-type AccountBackup = Omit<BackupOptions, 'consumers' | 'rereads'> & {
+type AccountBackup = Omit<BackupOptions, 'consumers' | 'rereads' | 'run'> & {
   readonly keep: number | undefined;
   readonly readAll: boolean;
 };
@@ -121,44 +60,80 @@ async function backUpAccount(input: AccountBackup, context: Context): Promise<vo
   checkKeep(input);
   const api = await context.api();
   await mkdir(directory, { recursive: true });
-  await withLock(join(directory, LOCK), async () => {
+  await withLock(join(directory, LOCK), async (confirmLock) => {
     const report = new Report(context);
+    const all = await streamChainsIn(directory);
+    const [last] = await manifestsIn(all);
+    const id = new Date(Math.max(Date.now(), last === undefined ? 0 : Date.parse(last.id) + 1)).toISOString();
     const listed = await api.list<string>('STREAM.NAMES', 'streams');
+    const retired: string[] = [];
     // A list in pages can skip a stream while others are deleted, so each one with a backup is asked for by name.
-    const saved = input.incremental ? [...(await streamChainsIn(directory)).keys()] : [];
-    const infos = await mapConcurrently([...new Set([...listed, ...saved])], (name) =>
-      report.attempt(name, () => infoOrRetire(name, directory, context)),
+    const infos = await mapConcurrently([...new Set([...listed, ...(input.incremental ? all.keys() : [])])], (name) =>
+      report.attempt(name, () => infoOrRetire(name, directory, retired, context)),
     );
     const streams = infos.filter((info) => info !== undefined);
     noteUnfinished(streams, context);
     for (const folder of await leftFolders(directory)) context.note(leftFolderText(folder));
-    const doubted =
-      keep !== undefined && streams.length > 0 ? await makeRoomForAll(directory, keep, report, context) : [];
-    const save = async (info: StreamInfo, isRepeated: boolean): Promise<StreamState | undefined> => {
-      const stream = info.config.name;
-      const rereads = input.readAll || doubted.includes(stream) ? 'all' : 'share';
-      const options: BackupOptions = {
-        ...input,
-        directory: join(directory, stream),
-        consumers: true,
-        rereads,
-        ...(isRepeated && { incremental: true, check: false, rereads: 'nothing' }),
-      };
-      const result = await report.attempt(stream, () => backUp(info, options, context));
-      if (result !== undefined) report.add({ stream, messages: result.messages });
-      if (result?.problem !== undefined) report.fail(stream, result.problem);
-      return result?.state;
+    const deletes = keep !== undefined && streams.length > 0;
+    if (keep !== undefined && !deletes) context.note('The account has no streams, so --keep deletes nothing.');
+    const doubted = deletes ? await makeRoomForAll(directory, await limitBefore(last, keep), report, context) : [];
+    const saved = await saveAll(streams, { ...input, doubted, run: { id, follows: last?.id } }, report, context);
+
+    const failed = [...report.failed].flatMap(([stream, error]) => (saved.has(stream) ? [] : { stream, error }));
+    const changed = saved.size > 0 ? [...saved.keys()].map((name) => join(directory, name)) : retired;
+    const finish = async (): Promise<void> => {
+      await confirmLock();
+      await writeManifest({ id, time: new Date().toISOString(), streams: [...saved.values()], failed }, changed);
     };
-    await saveInOrder(streams, save, context);
-    if (keep !== undefined && streams.length === 0)
-      context.note('The account has no streams, so --keep deletes nothing.');
-    else if (keep !== undefined) await keepOnly(directory, keep, report, context);
-    await report.show();
+    await finish().catch(async (error: unknown) => {
+      if (!deletes || !isVolumeFull(error)) throw error;
+      await keepOnly(directory, Date.now() - keep, report, context);
+      await finish();
+    });
+    if (deletes) await keepOnly(directory, Date.now() - keep, report, context);
+    await report.end();
   });
 }
 
-/** Undefined: the stream no longer exists. Its chain then ends, so that a restore doesn't bring it back unasked. */
-async function infoOrRetire(stream: string, parent: string, context: Context): Promise<StreamInfo | undefined> {
+/** Resolves with the entries of the manifest. `doubted`: the streams whose chains must be read whole. */
+async function saveAll(
+  streams: readonly StreamInfo[],
+  job: AccountBackup & Pick<BackupOptions, 'run'> & { readonly doubted: readonly string[] },
+  report: Report,
+  context: Context,
+): Promise<ReadonlyMap<string, ManifestEntry>> {
+  const saved = new Map<string, ManifestEntry>();
+  const save = async (info: StreamInfo, isRepeated: boolean): Promise<StreamState | undefined> => {
+    const stream = info.config.name;
+    const options: BackupOptions = {
+      ...job,
+      directory: join(job.directory, stream),
+      consumers: true,
+      rereads: job.readAll || job.doubted.includes(stream) ? 'all' : 'share',
+      ...(isRepeated && { incremental: true, check: false, rereads: 'nothing' }),
+    };
+    saved.delete(stream);
+    const result = await report.attempt(stream, () => backUp(info, options, context));
+    if (result === undefined) return undefined;
+    saved.set(stream, entryOf(stream, result.backup));
+    report.succeed(stream, result.messages);
+    if (result.problem !== undefined) report.fail(stream, result.problem);
+    return result.backup.parts.at(-1)!.state;
+  };
+  await saveInOrder(streams, save, context);
+  return saved;
+}
+
+/**
+ * Undefined: the stream no longer exists. Its chain then ends, so that a restore doesn't bring it back unasked, and the
+ * chain's new directory is added to `retired`.
+ */
+async function infoOrRetire(
+  stream: string,
+  parent: string,
+  retired: string[],
+  context: Context,
+): Promise<StreamInfo | undefined> {
   const directory = join(parent, stream);
   // Not every name of a directory can be part of a subject.
   if (/[\s*>]/.test(stream)) return undefined;
@@ -180,132 +155,40 @@ async function infoOrRetire(stream: string, parent: string, context: Context): P
       if (!isDamage(error)) throw error;
     });
     if (listing && listing.backup.parts[0].config.name !== stream) return;
-    context.note(`${stream} no longer exists; kept its backup as ${await retire(directory, Date.now())}`);
+    retired.push(await retire(directory, Date.now()));
+    context.note(`${stream} no longer exists; kept its backup as ${retired.at(-1)!}`);
   });
   return undefined;
 }
 
+/** Until this run has finished, `--keep` spares the chains of the last one that has. A killed run may have retired them. */
+async function limitBefore(last: ManifestCopies | undefined, keepMs: number): Promise<number> {
+  const manifest = last && (await readManifest(last).catch(() => undefined));
+  return Math.min(Date.now() - keepMs, manifest === undefined ? Infinity : Date.parse(manifest.time));
+}
+
 /** Returns the chains of the streams for which `--keep` has work. Those of a stream that has failed are left alone. */
-async function expiredIn(directory: string, keepMs: number, { failed }: Report): Promise<[string, Chains][]> {
+async function expiredIn(directory: string, limitMs: number, { failed }: Report): Promise<[string, Chains][]> {
   const all = [...(await streamChainsIn(directory))];
-  return all.filter(
-    ([name, { retired }]) => !failed.has(name) && retired.some(({ endMs }) => endMs < Date.now() - keepMs),
-  );
+  return all.filter(([name, { retired }]) => !failed.has(name) && retired.some(({ endMs }) => endMs < limitMs));
 }
 
 /** Resolves with the streams in whose chains it has met a problem. */
-async function makeRoomForAll(directory: string, keepMs: number, report: Report, context: Context): Promise<string[]> {
+async function makeRoomForAll(directory: string, limitMs: number, report: Report, context: Context): Promise<string[]> {
   const doubted: string[] = [];
-  for (const [name, chains] of await expiredIn(directory, keepMs, report))
-    if (!(await makeRoom(chains.directory, keepMs, context))) doubted.push(name);
+  for (const [name, chains] of await expiredIn(directory, limitMs, report))
+    if (!(await makeRoom(chains.directory, limitMs, context))) doubted.push(name);
   return doubted;
 }
 
-async function keepOnly(directory: string, keepMs: number, report: Report, context: Context): Promise<void> {
-  for (const [name, chains] of await expiredIn(directory, keepMs, report)) {
+async function keepOnly(directory: string, limitMs: number, report: Report, context: Context): Promise<void> {
+  for (const [name, chains] of await expiredIn(directory, limitMs, report)) {
     await report.attempt(name, async () => {
-      const problem = await applyKeep(chains.directory, keepMs, context);
+      const problem = await applyKeep(chains.directory, limitMs, context);
       if (problem !== undefined) throw new AdvisedError(problem, 'If that chain stays unusable, delete its directory.');
       const last = chains.retired.at(-1)!.directory;
       if (!(await holdsBackup(chains.directory)) && (await holdsBackup(last)))
         context.note(`${name} no longer exists. Its last chain stays until you delete ${last}`);
     });
   }
-}
-
-export const RESTORE = command({
-  summary: 'Restore all streams of an account',
-  details:
-    'A stream that programs or MQTT devices have created again makes way, and keeps its messages and consumers, though a stream in which programs have stored messages needs --merge. Other streams that exist are reported as failures, and not changed. Those that no longer existed at the time of the backup are left out, and named.',
-  parameters: { directory: argument('DIRECTORY', 'Directory with the backup'), ...RESTORE_OPTIONS },
-  examples: ['account restore ./backup', 'account restore ./backup --dry-run'],
-  run: async ({ directory, at, merge, dryRun }, context) => {
-    const report = new Report(context);
-    const runs = await runsAt(directory, at, report, context);
-    const all = new Map<string, Restoration>();
-    const saved = runs.map(({ run }) => run);
-    for (const { name, run: own, chains } of originsFirst(runs)) {
-      const run = levelWithMirrors(own, saved);
-      const { config } = run.backup.parts.at(-1)!;
-      all.set(name, await restorationOf({ config, run, chains, merges: merge }, context));
-    }
-    const rehearsal = dryRun ? await beginRehearsal(context) : undefined;
-    if (rehearsal === undefined) await restoreAll(await checked(all, report), report);
-    else {
-      for (const [stream, restoration] of all)
-        await report.attempt(stream, async () => {
-          report.add({ stream, messages: await restoration.rehearse(rehearsal) });
-        });
-    }
-    await report.show();
-    rehearsal?.end();
-  },
-});
-
-type Chosen = Pick<RestoreJob, 'run' | 'chains'> & { readonly name: string };
-
-/**
- * A mirror or source that is restored before its origin would follow the stream that a program has put in the origin's
- * place. It would lose its position, and later copy all restored messages again.
- */
-function originsFirst(runs: readonly Chosen[]): ReadonlySet<Chosen> {
-  const lastPartOf = ({ run }: Chosen): BackupPart => run.backup.parts.at(-1)!;
-  // A backup without an identity may be that of a deleted stream, and keeps its place (see `runsAt`).
-  const movable = runs.filter((each) => lastPartOf(each).identity !== undefined);
-  const byName = new Map(movable.map((each) => [lastPartOf(each).config.name, each]));
-  return inOrder(runs, (each) => {
-    const { mirror, sources } = lastPartOf(each).config;
-    return (mirror ? [mirror] : (sources ?? [])).flatMap(({ name }) => byName.get(name) ?? []);
-  });
-}
-
-/** Returns the restores that may go ahead. */
-async function checked(all: ReadonlyMap<string, Restoration>, report: Report): Promise<Map<string, Restoration>> {
-  for (const [stream, restoration] of all) await report.attempt(stream, () => restoration.check());
-  const { failed } = report;
-  return new Map([...all].filter(([stream]) => !failed.has(stream)));
-}
-
-/**
- * The MQTT broker must not see sessions without their queues, or queues without their sessions. It pauses while one of
- * its streams is sealed, so the least important one is sealed first, and restored last.
- */
-async function restoreAll(all: Map<string, Restoration>, report: Report): Promise<void> {
-  const gate = [...all].filter(([stream]) => stream === MQTT_GATE_STREAM);
-  const others = [...all].filter(([stream]) => stream !== MQTT_GATE_STREAM);
-  for (const [stream, restoration] of gate) await report.attempt(stream, () => restoration.reserve());
-  for (const [stream, restoration] of others) await report.attempt(stream, () => restoration.holdEarly());
-  const isMqtt = ([stream]: readonly [string, unknown]): boolean => stream.startsWith(MQTT_STREAM_PREFIX);
-  const { failed } = report;
-  for (const [stream, restoration] of [...others.filter(isMqtt), ...gate, ...others.filter((each) => !isMqtt(each))]) {
-    if (failed.has(stream)) continue;
-    await report.attempt(stream, async () => {
-      report.add({ stream, messages: (await restoration.carryOut()).state.messages });
-    });
-  }
-}
-
-/**
- * Returns the runs to restore, newest first: versions before 0.3 left the backup of a deleted stream in place, and it
- * must not take the subjects of its successor. @throws {ToolError} if all streams are left out
- */
-async function runsAt(
-  directory: string,
-  at: string | undefined,
-  report: Report,
-  context: Context,
-): Promise<readonly Chosen[]> {
-  const all = await streamChainsIn(directory);
-  const runs: Chosen[] = [];
-  for (const [name, chains] of all) {
-    await report.attempt(name, async () => {
-      const run = await runToRestore(chains, at);
-      if (run === undefined) context.note(`Left out ${name}, which has only later backups.`);
-      else if (run.isGone) context.note(leftOut(name, run));
-      else runs.push({ name, run, chains });
-    });
-  }
-  if (all.size > 0 && runs.length + report.failed.size === 0)
-    throw new ToolError('the backup of that time has no streams; --at names another time');
-  return runs.sort((a, b) => Date.parse(timeOf(b.run)) - Date.parse(timeOf(a.run)));
 }

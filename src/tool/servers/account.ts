@@ -3,7 +3,8 @@ import type { AccountLimits, JetStreamAccountStats } from '@nats-io/jetstream';
 import { command, group } from '../command.ts';
 import type { Fact } from '../output/index.ts';
 import { formatBytes, formatCount } from '../units.ts';
-import { BACKUP, RESTORE } from './account-backup.ts';
+import { BACKUP } from './account-backup.ts';
+import { RESTORE } from './account-restore.ts';
 import { CONNECTIONS } from './connections.ts';
 
 const INFO = command({

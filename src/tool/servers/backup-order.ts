@@ -15,6 +15,7 @@ import { consumersOf } from '../streams/closed-stream.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { settingInForce } from '../streams/settings.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
+import { feedsOf, inOrder, isQueue, takesDeadLetters } from '../streams/stream-links.ts';
 
 /** Each round after the first adds a part to the chains that it saves again. */
 const MAX_ROUNDS = 4;
@@ -79,11 +80,6 @@ async function mayLackMessages(member: Member, api: ApiClient): Promise<boolean>
   return now?.state.last_seq !== member.state.last_seq;
 }
 
-/** True if the stream removes the messages that its consumers have acknowledged. */
-export function isQueue({ retention }: StreamDocument): boolean {
-  return ['workqueue', 'interest'].includes(retention ?? '');
-}
-
 function link(giver: Member, receiver: Member): void {
   receiver.after.push(giver);
   receiver.givers.set(giver, 0);
@@ -93,19 +89,19 @@ function link(giver: Member, receiver: Member): void {
 function linkCopies(members: readonly Member[]): void {
   const byName = new Map(members.map((member) => [member.info.config.name, member]));
   for (const member of members) {
-    const { mirror, sources = [] } = member.info.config;
-    for (const { name } of mirror === undefined ? sources : [mirror]) {
+    const { config } = member.info;
+    for (const { name } of feedsOf(config)) {
       const origin = byName.get(name);
       if (origin === undefined || origin === member) continue;
       if (isQueue(origin.info.config)) link(origin, member);
       // A mirror that is ahead of its restored origin would stop.
-      else if (mirror !== undefined) origin.after.push(member);
+      else if (config.mirror !== undefined) origin.after.push(member);
     }
   }
 }
 
 async function linkDeadLetters(members: readonly Member[], context: Context): Promise<void> {
-  const holders = members.filter(({ info }) => settingInForce(info.config.metadata, 'accept_dead_letters') === 'true');
+  const holders = members.filter(({ info }) => takesDeadLetters(info.config));
   if (holders.length === 0) return;
   const filters = await mapConcurrently(members, ({ info }) => letterFiltersOf(info, context));
   for (const [at, member] of members.entries()) {
@@ -143,17 +139,4 @@ function ordered(members: readonly Member[]): Set<Member> {
   const rankOf = ({ givers, info }: Member): number => (givers.size > 0 ? 0 : info.config.sources?.length ? 2 : 1);
   const ranked = members.toSorted((a, b) => rankOf(a) - rankOf(b));
   return inOrder(ranked, ({ after }) => after);
-}
-
-/** Keeps the order of `items`, but puts each after its predecessors, where no cycle prevents it. */
-export function inOrder<T>(items: readonly T[], predecessorsOf: (item: T) => readonly T[]): Set<T> {
-  const [seen, order] = [new Set<T>(), new Set<T>()];
-  const visit = (item: T): void => {
-    if (seen.has(item)) return;
-    seen.add(item);
-    for (const earlier of predecessorsOf(item)) visit(earlier);
-    order.add(item);
-  };
-  for (const item of items) visit(item);
-  return order;
 }

@@ -40,6 +40,8 @@ export interface Chains {
   readonly directory: string;
   /** Oldest first. */
   readonly retired: readonly RetiredChain[];
+  /** The directories of complete chains that a killed run has not renamed. */
+  readonly leftBehind?: readonly string[];
 }
 
 /** One run of a backup: a chain without the parts after it. */
@@ -54,14 +56,15 @@ export interface Run {
 
 /** Returns the chains in a directory by the name of their current one, sorted. */
 export async function chainsIn(parent: string): Promise<ReadonlyMap<string, Chains>> {
-  const all = new Map<string, { directory: string; retired: RetiredChain[] }>();
+  const all = new Map<string, { directory: string; retired: RetiredChain[]; leftBehind: string[] }>();
   const entries = (await readdir(parent, { withFileTypes: true })).filter((entry) => !entry.isFile());
   for (const entry of entries.map(({ name }) => name).sort()) {
     const isLeftBehind = LEFT_BEHIND.test(entry) && (await holdsBackup(join(parent, entry)));
     const [, stem, hour, minute, second] = (isLeftBehind ? LEFT_BEHIND : RETIRED).exec(entry) ?? [];
     const name = stem ?? entry;
-    const chains = all.get(name) ?? { directory: join(parent, name), retired: [] };
+    const chains = all.get(name) ?? { directory: join(parent, name), retired: [], leftBehind: [] };
     all.set(name, chains);
+    if (isLeftBehind) chains.leftBehind.push(join(parent, entry));
     if (hour !== undefined)
       chains.retired.push({ directory: join(parent, entry), endMs: Date.parse(`${hour}:${minute!}:${second!}`) });
   }
@@ -140,9 +143,20 @@ export function timeOf({ backup }: Run): string {
   return backup.parts.at(-1)!.time;
 }
 
-/** The command that restores the backup in a directory, as a shell takes it. */
-export function restoreCommand(directory: string): string {
-  return `millrace stream restore ${quoted(directory)}`;
+/** By their names on the command line. A list repeats its option. */
+export type CommandOptions = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>;
+
+/** A command with one argument, as a shell takes it. */
+export function commandText(command: string, argument: string, options: CommandOptions): string {
+  const words = Object.entries(options).flatMap(([option, value = false]) => {
+    if (typeof value === 'boolean') return value ? `--${option}` : [];
+    return [value].flat().map((each) => `--${option} ${quoted(String(each))}`);
+  });
+  return ['millrace', command, quoted(argument), ...words].join(' ');
+}
+
+export function restoreCommand(directory: string, options: CommandOptions = {}): string {
+  return commandText('stream restore', directory, options);
 }
 
 /** The command by which a person ends the current chain. */
@@ -151,7 +165,7 @@ export function retireCommand(directory: string): string {
 }
 
 function quoted(path: string): string {
-  return /^[\w./+-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
+  return /^[\w./:+-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 }
 
 /** Tells the user how to restore a stream that was gone. */

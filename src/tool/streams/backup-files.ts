@@ -10,7 +10,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { mkdir, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { StreamState } from '@nats-io/jetstream';
 import { gapsBetween } from '../../base/bytes/sequence-runs.ts';
@@ -31,6 +31,8 @@ const UNFINISHED_FILE = `${CONFIG_FILE}.new`;
 const INCREMENT_FILE = /^increment-(\d+)\.(?:s2|live)$/;
 /** All files of a chain, also while they are written. */
 const CHAIN_FILE = /^(backup\.json|stream\.tar\.s2|increments\.json|increment-\d+\.(s2|live))(\.new|\.part)?$/;
+/** See backup-manifest.ts. The groups are the parts of the run's id, between its colons. */
+export const MANIFEST_FILE = /^run-(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)\.json$/;
 const READ_BYTES = 128 * 1024;
 /** Without the list, version 0.2 fails to restore a chain. With a longer one, reading the chain takes much memory. */
 const MAX_LISTED_RANGES = 500_000;
@@ -44,6 +46,14 @@ export interface BackupFile {
   readonly sha256: string | undefined;
 }
 
+/** Names the run of an account's backup that has written a part. */
+export interface RunStamp {
+  /** When the run began, but later than `follows` whatever the clock says. */
+  readonly id: string;
+  /** The id of the last run that had finished by then. It tells a lost manifest from one that was never written. */
+  readonly follows: string | undefined;
+}
+
 /** An archive, with configuration and state of the stream at its cut. Versions before 0.3 wrote no optional field. */
 export interface BackupPart extends BackupFile {
   readonly config: StreamDocument;
@@ -51,6 +61,11 @@ export interface BackupPart extends BackupFile {
   readonly bytes: number | undefined;
   /** When the part was complete, in RFC 3339. If it names none, when its file was last changed. */
   readonly time: string;
+  readonly isDatedByFile?: true;
+  /** `single`: written by `stream backup`. Since version 0.8. */
+  readonly run?: RunStamp | 'single' | undefined;
+  /** For an increment: the time of its full backup. Since version 0.8. */
+  readonly base?: string | undefined;
   /** The next three are from the cut, if the server has sent one (archive/cut.ts). */
   readonly identity?: string | undefined;
   readonly lineage?: object | undefined;
@@ -135,7 +150,7 @@ export async function readListing(directory: string): Promise<Listing> {
     throw new ToolError(
       `${path} is damaged: its checksum is wrong (if you have edited it, remove the field "checksum")`,
     );
-  const { records, damage } = await readIncrements(directory);
+  const { records, damage } = await readIncrements(directory, record);
   const partOf = async ({
     checksum: _checksum,
     created: _created,
@@ -144,12 +159,17 @@ export async function readListing(directory: string): Promise<Listing> {
   }: PartRecord): Promise<BackupPart> => ({
     ...part,
     time: part.time ?? (await stat(join(directory, part.file))).mtime.toISOString(),
+    ...(part.time === undefined && { isDatedByFile: true }),
   });
   const parts = await Promise.all([partOf({ ...record, file: DATA_FILE }), ...records.map(partOf)]);
   return { backup: { created: record.created, parts }, damage };
 }
 
-async function readIncrements(directory: string): Promise<{ records: PartRecord[]; damage: string | undefined }> {
+/** Chains use the same names, so a copy from which nothing is deleted keeps the increments of earlier ones. */
+async function readIncrements(
+  directory: string,
+  whole: PartRecord,
+): Promise<{ records: PartRecord[]; damage: string | undefined }> {
   const path = join(directory, INCREMENTS_FILE);
   // The directory is read before the list, because a run may add to both meanwhile.
   const files = await readdir(directory);
@@ -164,15 +184,44 @@ async function readIncrements(directory: string): Promise<{ records: PartRecord[
     return lines.slice(1).map((line) => parseObject(Buffer.from(line)));
   });
   const records: PartRecord[] = [];
-  for (const record of Array.isArray(listed) ? (listed as unknown[]) : [undefined]) {
+  const all = Array.isArray(listed) ? (listed as unknown[]) : [undefined];
+  const isLeftOver = all.every((record) => isRecord(record) && fitsChecksum(record) && predates(record, whole));
+  for (const record of isLeftOver ? [] : all) {
     const { archive } = filesOfPart(records.length + 1);
     if (!isRecord(record) || record.file !== archive || !fitsChecksum(record))
       return { records, damage: damage ?? `${path} is damaged: its record of ${archive} is wrong` };
+    if (record.base !== undefined && record.base !== whole.time)
+      return { records, damage: `${path} belongs to another full backup` };
     records.push(record);
   }
   // A killed run may have left one increment that is not listed.
-  if (highest > records.length + 1) damage ??= `${path} is out of date: it lacks ${filesOfPart(highest).archive}`;
+  const unlisted = filesOfPart(highest).archive;
+  if (highest > all.length + 1 && !(await isOfRetiredChain(directory, unlisted)))
+    damage ??= `${path} is out of date: it lacks ${unlisted}`;
   return { records, damage };
+}
+
+/** True if an increment belongs to an earlier chain. Without `base`, its time isn't enough: clocks may go back. */
+function predates({ base, time, identity, state }: PartRecord, whole: PartRecord): boolean {
+  if (base !== undefined) return base < (whole.time ?? '');
+  return (
+    Date.parse(time ?? '') < Date.parse(whole.time ?? '') &&
+    (identity !== whole.identity || state.last_seq <= whole.state.last_seq)
+  );
+}
+
+/** True if a chain beside this one lists the file's checksum. */
+async function isOfRetiredChain(directory: string, file: string): Promise<boolean> {
+  const hash = createHash('sha256');
+  if (!(await isThere(join(directory, file)))) return false;
+  for await (const chunk of readPart(directory, { file, sha256: undefined })) hash.update(chunk);
+  const sha256 = hash.digest('hex');
+  const parent = dirname(directory);
+  for (const other of (await filesIn(parent)).filter((name) => name.startsWith(`${basename(directory)}.`))) {
+    const list = await readFile(join(parent, other, INCREMENTS_FILE), 'utf8').catch(ignoreAbsence);
+    if (list?.includes(sha256) === true) return true;
+  }
+  return false;
 }
 
 function isRecord(value: unknown): value is PartRecord {
@@ -208,8 +257,11 @@ function differInOneBit(a: Buffer, b: Buffer): boolean {
 
 /** Leaves out `removed` where `live` says the same, because an older version drops it when it adds to the chain. */
 function checksumOf(record: Omit<PartRecord, 'file' | 'created'>): string {
-  const covered = { ...record, checksum: undefined, ...(record.live && { removed: undefined }) };
-  return createHash('sha256').update(JSON.stringify(covered)).digest('hex');
+  return digestOf({ ...record, checksum: undefined, ...(record.live && { removed: undefined }) });
+}
+
+export function digestOf(json: unknown): string {
+  return createHash('sha256').update(JSON.stringify(json)).digest('hex');
 }
 
 /** Call it before the first archive of a chain is written. */
@@ -242,7 +294,7 @@ export async function writeIncrements(directory: string, { parts: [, ...later] }
   await replaceFile(directory, INCREMENTS_FILE, `[\n${lines.join(',\n')}\n]`);
 }
 
-async function replaceFile(directory: string, file: string, text: string): Promise<void> {
+export async function replaceFile(directory: string, file: string, text: string): Promise<void> {
   await confirmLock(directory);
   await replaceDurably(systemFiles, join(directory, file), `${text}\n`);
 }
@@ -268,7 +320,8 @@ export async function discardUnfinished(directory: string): Promise<void> {
 
 /** Leaves out the files that a user has put there. `backup.json` and `backup.json.new` come first. */
 export async function chainFilesIn(directory: string): Promise<string[]> {
-  return (await filesIn(directory)).filter((file) => CHAIN_FILE.test(file)).sort();
+  const isOurs = (file: string): boolean => CHAIN_FILE.test(file) || MANIFEST_FILE.test(basename(file, '.new'));
+  return (await filesIn(directory)).filter(isOurs).sort();
 }
 
 export async function removeIfEmpty(directory: string): Promise<void> {

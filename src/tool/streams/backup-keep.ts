@@ -46,13 +46,12 @@ class WholeChain {
 }
 
 /**
- * Deletes a stream's chains that were retired more than `keepMs` ago. The newest chain that is whole stays, however old it
+ * Deletes a stream's chains that were retired before `limitMs`. The newest chain that is whole stays, however old it
  * is, and so do all after it. Resolves with the problem if a chain that it had to read was damaged or unreadable.
  */
-export function applyKeep(directory: string, keepMs: number, context: Context): Promise<string | undefined> {
+export function applyKeep(directory: string, limitMs: number, context: Context): Promise<string | undefined> {
   return withChainLock(directory, async () => {
     await finishRenames(directory);
-    const limitMs = Date.now() - keepMs;
     const chains: RetiredChain[] = [];
     for (const chain of (await chainsOf(directory)).retired) {
       // The directory of a deleted chain stays if a user has put files there.
@@ -89,9 +88,9 @@ async function deleteChains(proof: WholeChain, limitMs: number, context: Context
  * Applies `--keep` before a run, because on a full volume the run would fail. Resolves with false if it has met a
  * problem. The run must then read all of its chain, so that it doesn't add to a damaged one.
  */
-export async function makeRoom(directory: string, keepMs: number, context: Context): Promise<boolean> {
+export async function makeRoom(directory: string, limitMs: number, context: Context): Promise<boolean> {
   try {
-    return (await applyKeep(directory, keepMs, context)) === undefined;
+    return (await applyKeep(directory, limitMs, context)) === undefined;
   } catch (error) {
     context.note(`Could not make room beside ${directory}: ${describe(error)}`);
     return false;

@@ -24,13 +24,14 @@ export interface Wanted {
   readonly stream: string;
   readonly consumers: boolean;
   readonly check: boolean;
+  readonly run: BackupPart['run'];
 }
 
 export async function receiveWhole(directory: string, wanted: Wanted, context: Context): Promise<BackupPart> {
   const transfer =
     (await openWithCut(wanted, { with_cut: true }, context)) ??
     (await openSnapshot(await context.api(), wanted.stream, wanted));
-  return receivePart(directory, 0, transfer, context);
+  return { ...(await receivePart(directory, 0, transfer, context)), run: wanted.run };
 }
 
 /** Receives the next part of the chain. If there can be none, resolves with the reason. */
@@ -53,7 +54,7 @@ export async function receiveIncrement(
     return 'the stream was created again, or has lost messages';
   }
   const part = transfer && (await receivePart(directory, parts.length, transfer, context));
-  if (part?.live !== undefined) return part;
+  if (part?.live !== undefined) return { ...part, run: wanted.run, base: parts[0].time };
   await discardPart(directory, parts.length);
   return unable;
 }

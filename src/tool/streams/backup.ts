@@ -28,7 +28,6 @@ import { withChainLock } from './backup-lock.ts';
 import { rereadAll, rereadShare, verify } from './backup-rereading.ts';
 import { receiveIncrement, receiveWhole, type Wanted } from './backup-transfer.ts';
 import { NAME, streamInfo } from './configure.ts';
-import type { Snapshot } from './snapshot.ts';
 import { noteUnfinished } from './unfinished.ts';
 
 /** After this many parts, the next backup begins a new chain, because a restore reads all parts. */
@@ -56,16 +55,17 @@ export const BACKUP = command({
     const info = await streamInfo(await context.api(), input.stream);
     noteUnfinished([info], context);
     const options = { ...input, directory: resolve(directory), verifies: keep !== undefined || input.readAll };
-    const isSound = keep === undefined || (await makeRoom(options.directory, keep, context));
+    const isSound = keep === undefined || (await makeRoom(options.directory, Date.now() - keep, context));
     const rereads = input.readAll || !isSound ? 'all' : 'share';
-    const { config, state, bytes, added, problem } = await backUp(info, { ...options, rereads }, context);
+    const { backup, bytes, added, problem } = await backUp(info, { ...options, rereads, run: 'single' }, context);
+    const { config, state } = backup.parts.at(-1)!;
     await context.output.document({ config, state, bytes, directory }, () => {
       const what = formatCountOf(state.messages, 'message');
       const how = added ? `Added the new messages to ${directory}: it has ${input.stream}` : `Wrote ${input.stream}`;
       return `${how} with ${what}${added ? '' : ` to ${directory}`} (${formatBytes(bytes)}).\n`;
     });
     if (problem !== undefined) throw problem;
-    const spared = keep === undefined ? undefined : await applyKeep(options.directory, keep, context);
+    const spared = keep === undefined ? undefined : await applyKeep(options.directory, Date.now() - keep, context);
     if (spared !== undefined) throw new ToolError(spared);
   },
 });
@@ -80,7 +80,8 @@ export interface BackupOptions extends Omit<Wanted, 'stream'> {
   readonly rereads: 'all' | 'share' | 'nothing';
 }
 
-interface BackupResult extends Snapshot {
+interface BackupResult {
+  readonly backup: Backup;
   /** Bytes written by this backup. */
   readonly bytes: number;
   /** Number of messages that a restore gives. */
@@ -141,8 +142,7 @@ async function beginChain(job: Job, context: Context): Promise<BackupResult> {
     throw error;
   }
   await writeWhole(directory, backup);
-  const { config, state } = backup.parts.at(-1)!;
-  return { config, state, messages, bytes: backup.parts.reduce((sum, part) => sum + part.bytes!, 0), added: false };
+  return { backup, messages, bytes: backup.parts.reduce((sum, part) => sum + part.bytes!, 0), added: false };
 }
 
 async function addToChain(job: Job, context: Context): Promise<BackupResult | ChainEnd> {
@@ -174,7 +174,7 @@ async function addToChain(job: Job, context: Context): Promise<BackupResult | Ch
     return messages;
   }
   await writeIncrements(directory, backup);
-  return { config: part.config, state: part.state, messages, bytes: part.bytes!, added: true, problem };
+  return { backup, messages, bytes: part.bytes!, added: true, problem };
 }
 
 async function rereadParts({ directory, rereads }: Job, backup: Backup, context: Context): Promise<readonly number[]> {

@@ -82,13 +82,25 @@ export function oldestFirst(holdings: readonly Holding[]): Holding[] {
   return holdings.toSorted((a, b) => Date.parse(a.created) - Date.parse(b.created));
 }
 
-/** No program can undo this, so the stream acknowledges no message that its holding would miss. */
+/**
+ * No program can undo this, so the stream acknowledges no message that its holding would miss. It gives up its sources
+ * now, since a later deletion would delete the consumers of the same names on their restored origins.
+ */
 export async function seal(api: ApiClient, newcomer: StreamInfo, restore: UnfinishedRestore): Promise<void> {
   const { config, created, state } = await stillThere(api, newcomer);
   if (unfinishedOf(config)?.work === 'restore' || config.mirror !== undefined) return;
-  const unsealed = Object.fromEntries(CHANGED_BY_SEALING.map((option) => [option, config[option]]));
+  const { subjects = [], sources = [] } = config as StreamDocument;
+  const unsealed = {
+    ...Object.fromEntries(CHANGED_BY_SEALING.map((option) => [option, config[option]])),
+    ...(sources.length > 0 && { subjects, sources }),
+  };
+  // Without subjects or sources, a stream would get its name as a subject, which another one may have.
+  const unfed = { sources: [], subjects: subjects.length > 0 ? subjects : [SUBJECTS + shortHash(config.name)] };
   const pauses = state.messages > 0 ? usersPauses(config, await consumersOf(api, config.name)) : formerPauses(config);
-  const sealed = marked({ ...config, sealed: true }, { ...restore, pauses, unsealed });
+  const sealed = marked(
+    { ...config, ...(sources.length > 0 && unfed), sealed: true },
+    { ...restore, pauses, unsealed },
+  );
   await api.onlyIf({ created }).request(`STREAM.UPDATE.${config.name}`, sealed);
 }
 

@@ -46,7 +46,8 @@ async function entriesOf(directory: string, prefix: string): Promise<string[]> {
 
 export function leftFolderText({ directory, backup, stream }: LeftFolder): string {
   const messages = formatCountOf(backup.parts.at(-1)!.state.messages, 'message');
-  return `An interrupted restore of ${stream} has left ${messages} in ${directory}. A restore with --merge takes them along. If ${stream} has been restored without them, get them with: ${restoreCommand(directory)} --name ${stream}_NEWER --subjects ${stream}_NEWER`;
+  const name = `${stream}_NEWER`;
+  return `An interrupted restore of ${stream} has left ${messages} in ${directory}. A restore with --merge takes them along. If ${stream} has been restored without them, get them with: ${restoreCommand(directory, { name, subjects: name })}`;
 }
 
 export async function removeLeftFolder({ directory }: LeftFolder): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * Restores one stream: checks the backup, deals with an existing stream of that name, and sends the archive. It keeps no
+ * The steps of restoring one stream: it deals with an existing stream of that name, and sends the archive. It keeps no
  * state of its own from one step to the next that the cluster doesn't have, so any run can finish an earlier one.
  *
  * A stream in the way is sealed only after the merge was rehearsed (restore-rehearsal.ts).
@@ -8,17 +8,26 @@
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo } from '@nats-io/jetstream';
-import { MQTT_STREAM_PREFIX } from '../../base/mqtt-session-api.ts';
 import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
-import { AdvisedError, apiCode, describe, isForbidden, NAME_IN_USE, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
+import {
+  AdvisedError,
+  apiCode,
+  ApiRefusal,
+  describe,
+  isForbidden,
+  NAME_IN_USE,
+  STREAM_NOT_FOUND,
+  ToolError,
+} from '../failure.ts';
 import { harmlessLine } from '../output/index.ts';
 import { RESTORE_AGAIN_MS } from '../time-limits.ts';
 import { formatCountOf } from '../units.ts';
 import { encodeArchive } from './archives.ts';
-import { restoreCommand, timeOf, type Chains, type Run } from './backup-chains.ts';
-import { contentOf } from './backup-content.ts';
-import { checkFiles } from './backup-damage.ts';
+import { commandText, type Run } from './backup-chains.ts';
+import { checkBackup, contentOf } from './backup-content.ts';
+import { isClosed } from './closed-stream.ts';
+import { streamInfo } from './configure.ts';
 import { Departure } from './departure.ts';
 import {
   hold,
@@ -35,11 +44,13 @@ import { leftFolders, leftFolderText, removeLeftFolder, type LeftFolder } from '
 import { lackingAtFirst, lackingNewer } from './merge/comparison.ts';
 import { exceededLimit, merge, type Merged, type Newer } from './merge/merged-content.ts';
 import { changedOptions, InexactMerge } from './merge/options.ts';
-import { identityOf, isAfter, occupantOf, type Occupant } from './newcomers.ts';
+import { identityOf, isAfter, MAKING_WAY, occupantOf, type Occupant } from './newcomers.ts';
+import type { Member } from './restore-plan.ts';
 import { Rehearsal, type Newcomer } from './restore-rehearsal.ts';
 import { InterruptedRestore, sendArchive } from './send-archive.ts';
 import { contentFor, sendBackup, withAncestors } from './send-backup.ts';
 import type { StreamDocument } from './stream-config.ts';
+import { feedsOf } from './stream-links.ts';
 import { unfinishedOf, type UnfinishedRestore } from './unfinished.ts';
 
 /** The answer of a server before 0.5 to a deletion with a condition. */
@@ -49,10 +60,16 @@ const MAX_ATTEMPTS = 5;
 /** The room of a deleted stream is free a moment later, so a restore that lacks room is tried this often. */
 const ATTEMPTS_FOR_ROOM = 3;
 
-export interface RestoreJob {
+/** The stream that has the name stays, so the backup needs another one. */
+export class NameTaken extends AdvisedError {}
+
+type Survey = Pick<Member, 'occupant' | 'isBegun'>;
+
+interface RestoreJob {
   readonly config: StreamDocument;
   readonly run: Run;
-  readonly chains: Chains;
+  /** The value of `--at` that chooses the run. */
+  readonly at: string;
   /** Whether the messages of a stream that was created again may follow those of the backup. */
   readonly merges: boolean;
 }
@@ -69,8 +86,6 @@ export class Restoration {
   #folders: readonly LeftFolder[] = [];
   #departure: Departure | undefined;
   #knowsConditions = true;
-  /** Knows the account as `check` has found it, and serves for the newcomer of that time. */
-  #rehearsal: Rehearsal | undefined;
   /** The creation time of the newcomer for which the merge was rehearsed. */
   #rehearsed: string | undefined;
   /** True once this run may have sealed a newcomer. */
@@ -82,72 +97,126 @@ export class Restoration {
     this.#job = job;
     this.#context = context;
     this.#name = job.config.name!;
-    this.#mark = { work: 'restore', stream: this.#name, backup: identityOf(job.run.backup), at: timeOf(job.run) };
+    this.#mark = { work: 'restore', stream: this.#name, backup: identityOf(job.run.backup), at: job.at };
   }
 
-  /** The dry run. Resolves with the number of messages. @throws {ToolError} */
-  async rehearse(rehearsal: Rehearsal): Promise<number> {
-    await checkFiles(this.#job.run, this.#job.chains);
-    if (rehearsal.hasServer) await this.#survey();
-    const messages = await this.#rehearseIn(rehearsal);
+  /** Finds what earlier runs have left, and the stream in the way. Changes nothing. */
+  async survey(): Promise<Survey> {
+    const { run, merges } = this.#job;
+    const api = await this.#context.api();
+    this.#departure = await Departure.plan(api, this.#job.config, run);
+    for (const note of this.#departure?.notes ?? []) this.#context.note(harmlessLine(note));
+    // A user who may not list streams can't have begun a merge, which needs that.
+    this.#context.ignoreComplaints();
+    const listing = api.isOurs ? holdingsOf(api, this.#name) : Promise.resolve([]);
+    this.#holdings = await listing.catch((error: unknown) => {
+      if (!isForbidden(error)) throw error;
+      return [];
+    });
+    const { kind } = await this.#look(merges);
+    const foreign = this.#holdings.find(
+      ({ restore, messages, created }) =>
+        restore.backup !== this.#mark.backup && messages > 0 && !isAfter(run.backup, created),
+    );
+    if (foreign !== undefined && kind !== 'restored') {
+      throw new AdvisedError(
+        new ToolError(`the restore of another backup of ${this.#name} is unfinished`),
+        `Finish it with --at ${foreign.restore.at} --merge, or give up its newer messages with: ${commandText('stream rm', foreign.name, { force: true })}`,
+      );
+    }
+    const folders = (await leftFolders(dirname(run.directory))).filter(({ stream }) => stream === this.#name);
+    const fits = ({ created }: LeftFolder): boolean =>
+      merges && api.isOurs && kind !== 'other' && kind !== 'original' && isAfter(run.backup, created);
+    this.#folders = folders.filter(fits);
+    for (const folder of folders) if (!fits(folder)) this.#context.note(leftFolderText(folder));
+    return this.#surveyed;
+  }
+
+  /** A newcomer may still make way if it has got its first messages since the survey. */
+  async surveyAgain(): Promise<Survey> {
+    await this.#look(this.#job.merges || this.#occupant.kind === 'newcomer');
+    return this.#surveyed;
+  }
+
+  get #surveyed(): Survey {
+    const occupant = this.#occupant;
+    const isBegun = occupant.kind === 'newcomer' ? isSealedForRestore(occupant.info) : this.#holdings.length > 0;
+    return { occupant, isBegun };
+  }
+
+  /** Changes nothing. Resolves with the number of messages. @throws {ToolError} if the restore would fail */
+  async rehearse(rehearsal: Rehearsal, isDryRun: boolean): Promise<number> {
+    const { config, run } = this.#job;
+    const occupant = this.#occupant;
+    const newcomer = occupant.kind === 'newcomer' || occupant.kind === 'written' ? occupant.info : undefined;
+    const { state } = run.backup.parts.at(-1)!;
+    // After the seal, only a merge or a failure brings the stream back into service.
+    if (!isDryRun && this.#surveyed.isBegun) return state.messages;
+    const verifies = isDryRun || occupant.kind === 'newcomer';
+    const messages = verifies ? await checkBackup(run.directory, run.backup, this.#context) : state.messages;
+    try {
+      if (occupant.kind !== 'restored' || isClosed(config))
+        await rehearsal.restore(config, run, newcomer && this.#newcomerOf(newcomer));
+    } catch (error) {
+      if (newcomer === undefined || isSealedForRestore(newcomer)) throw error;
+      throw isPassing(error) ? error : this.#refusal(error);
+    }
+    this.#rehearsed = newcomer?.created;
+    if (!isDryRun) return messages;
     await this.#departure?.askServer();
-    if (this.#occupant.kind === 'none' && this.#holdings.length > 0) await this.#plan([]);
-    if (this.#occupant.kind === 'newcomer')
-      this.#context.note(`${this.#name} was created again. A restore keeps its messages and consumers.`);
+    if (occupant.kind === 'none' && this.#holdings.length > 0) await this.#plan([]);
     for (const { name } of this.#holdings)
       this.#context.note(`The restore of ${this.#name} is unfinished. A restore takes the content of ${name} along.`);
     return messages;
   }
 
-  /** Changes nothing. @throws {ToolError} if the backup is damaged, or the stream in its way must stay */
-  async check(): Promise<void> {
-    await checkFiles(this.#job.run, this.#job.chains);
-    await this.#survey();
-    if (this.#occupant.kind === 'newcomer') this.#rehearsal = await Rehearsal.begin(this.#context);
+  /** Creates the stream if there is none, so that it can be sealed. */
+  async reserve(): Promise<void> {
+    const api = await this.#context.api();
+    if (this.#occupant.kind !== 'none' || !api.isOurs) return;
+    // If another client was faster, its stream serves as well. Any other refusal comes again in the restore.
+    await api.request(`STREAM.CREATE.${this.#name}`, this.#job.config).catch(() => undefined);
   }
 
   /**
-   * Stops a newcomer that would act on the other streams while they are restored: one of the MQTT broker, or one that
-   * copies others. A mirror can't be sealed, and is deleted. Any other stays in service until its turn.
+   * Stops a newcomer that would act on other streams while they are restored. It is sealed, and keeps programs from taking
+   * the name again. A mirror can't be sealed, and is deleted. @throws {ToolError} if it was used since the plan
    */
-  async holdEarly(): Promise<void> {
-    if (this.#occupant.kind !== 'newcomer') return;
-    const { info } = this.#occupant;
-    const { mirror, sources = [] } = info.config;
-    if (mirror === undefined && sources.length === 0 && !this.#name.startsWith(MQTT_STREAM_PREFIX)) return;
+  async makeWay(): Promise<void> {
+    const { occupant } = await this.surveyAgain();
+    const used = new ApiRefusal(`${this.#name} has come into use meanwhile`, NAME_IN_USE);
+    if (occupant.kind === 'none' || occupant.kind === 'restored') return;
+    if (occupant.kind !== 'newcomer') throw used;
+    const { info } = occupant;
     await this.#rehearseOnce(info);
     this.#hasBegun = true;
     const api = await this.#context.api();
-    if (info.config.mirror === undefined) return seal(api, info, this.#mark);
+    if (info.config.mirror === undefined) {
+      await seal(api, info, this.#mark);
+      if (feedsOf(this.#job.config).length > 0 && (await streamInfo(api, this.#name)).state.last_seq > 0) throw used;
+      return;
+    }
     await this.#preserve(api);
     await this.#delete(api, info);
     if (!this.#knowsConditions) await this.#delete(api, info);
     this.#occupant = { kind: 'none' };
   }
 
-  /** Like `holdEarly`, but first creates the stream if there is none. */
-  async reserve(): Promise<void> {
-    const api = await this.#context.api();
-    if (this.#occupant.kind === 'none' && api.isOurs) {
-      // If another client was faster, its stream serves as well. Any other refusal comes again in the restore.
-      await api.request(`STREAM.CREATE.${this.#name}`, this.#job.config).catch(() => undefined);
-      await this.#look(true);
-    }
-    await this.holdEarly();
+  /** Call it after a step has failed. Puts back a newcomer that has made way, and resolves with the error to report. */
+  async giveUp(error: unknown): Promise<unknown> {
+    const isBack = await this.#putBack().catch(() => false);
+    return isBack ? this.#refusal(error) : this.#advised(error);
   }
 
-  /** Call it after `check`. @throws {ToolError} */
+  /** @throws {ToolError} */
   async carryOut(): Promise<StreamInfo> {
     const api = await this.#context.api();
     const occupant = this.#occupant;
-    if (occupant.kind === 'restored' && (this.#job.merges || this.#holdings.length > 0)) {
+    if (occupant.kind === 'restored') {
       this.#context.note(`${this.#name} was restored before, and stays as it is.`);
       return this.#cleanUp(api, occupant);
     }
-    const restored = await this.#sendUntilAccepted(api).catch(async (error: unknown) => {
-      const isBack = await this.#putBack(api).catch(() => false);
-      throw isBack ? this.#refusal(error) : this.#advised(error);
-    });
+    const restored = await this.#sendUntilAccepted(api);
     const kept = this.#holdings.reduce((sum, { messages }) => sum + messages, 0);
     const info = await this.#cleanUp(api, restored);
     if (kept > 0) this.#context.note(`Merged ${formatCountOf(kept, 'newer message')} into ${this.#name}.`);
@@ -158,23 +227,22 @@ export class Restoration {
   async #sendUntilAccepted(api: ApiClient): Promise<Restored> {
     for (let attempt = 1; ; attempt++) {
       try {
-        // Since the check, other streams were restored, and a program may have stored messages in this one.
+        // Since the survey, other streams were restored, and a program may have stored messages in this one.
         const now = attempt === 1 && this.#occupant.kind === 'newcomer' ? await this.#look(true) : undefined;
         return now?.kind === 'restored' ? now : await this.#send(api);
       } catch (error) {
-        const before = this.#occupant;
         const isInterrupted = error instanceof InterruptedRestore;
         const lacksRoom =
           this.#hasBegun && attempt < ATTEMPTS_FOR_ROOM && /insufficient|resource limits/.test(describe(error));
         const isReplaced = apiCode(error) === NAME_IN_USE || apiCode(error) === STREAM_NOT_FOUND;
-        const mayPass = isInterrupted || lacksRoom || (isReplaced && before.kind !== 'restored');
+        const mayPass = isInterrupted || lacksRoom || isReplaced;
         if (!mayPass || attempt === MAX_ATTEMPTS) throw error;
         if (isInterrupted) this.#context.note(`The restore of ${this.#name} was interrupted, and begins again.`);
         if (isInterrupted || lacksRoom) await delay(RESTORE_AGAIN_MS);
-        const occupant = await this.#look(this.#job.merges || before.kind === 'newcomer');
+        const { occupant } = await this.surveyAgain();
         // An election may have come between the last step and its answer, or an earlier run has just ended.
         if (occupant.kind === 'restored') return occupant;
-        if (occupant.kind === 'other') throw error;
+        if (occupant.kind !== 'none' && occupant.kind !== 'newcomer') throw error;
       }
     }
   }
@@ -209,22 +277,7 @@ export class Restoration {
 
   /** Call it just before a newcomer is sealed. @throws {ToolError} if the merge could not be exact, or would fail */
   async #rehearseOnce(newcomer: StreamInfo): Promise<void> {
-    // After the seal, only a merge or a failure brings the stream back into service.
-    if (this.#rehearsed === newcomer.created || isSealedForRestore(newcomer)) return;
-    const rehearsal = this.#rehearsal ?? new Rehearsal(this.#context);
-    this.#rehearsal = undefined;
-    await this.#rehearseIn(rehearsal);
-    this.#rehearsed = newcomer.created;
-  }
-
-  async #rehearseIn(rehearsal: Rehearsal): Promise<number> {
-    const newcomer = this.#occupant.kind === 'newcomer' ? this.#newcomerOf(this.#occupant.info) : undefined;
-    try {
-      return await rehearsal.restore(this.#job.config, this.#job.run, newcomer);
-    } catch (error) {
-      const isPassing = error instanceof InterruptedRestore || apiCode(error) === STREAM_NOT_FOUND;
-      throw isPassing || newcomer?.plan === undefined ? error : this.#refusal(error);
-    }
+    if (this.#rehearsed !== newcomer.created) await this.rehearse(new Rehearsal(this.#context), false);
   }
 
   #newcomerOf(info: StreamInfo): Newcomer {
@@ -235,14 +288,16 @@ export class Restoration {
     };
     return {
       info,
+      isAskedFor: this.#occupant.kind === 'newcomer',
       needsHolding: info.state.messages > 0 && !isHeld,
       plan: isSealedForRestore(info) ? undefined : plan,
     };
   }
 
   /** Gives a newcomer that has made way its place back, with all that it had. Resolves with false if it has not. */
-  async #putBack(api: ApiClient): Promise<boolean> {
+  async #putBack(): Promise<boolean> {
     if (!this.#hasBegun && this.#holdings.length === 0) return false;
+    const api = await this.#context.api();
     const occupant = await this.#look(true);
     const sealed = occupant.kind === 'newcomer' ? occupant.info : undefined;
     if (sealed ? !isSealedForRestore(sealed) : occupant.kind !== 'none') return false;
@@ -272,23 +327,21 @@ export class Restoration {
   #refusal(error: unknown): unknown {
     if (error instanceof AdvisedError) return error;
     const reason = new ToolError(`${this.#name} can't be merged with its backup: ${describe(error)}`, { cause: error });
-    return new AdvisedError(reason, `${this.#name} stays in service. To have both: ${this.#commandForBoth}`);
+    return new NameTaken(reason, `${this.#name} stays in service.`);
   }
 
   #advised(error: unknown): unknown {
     if (error instanceof AdvisedError) return error;
     const names = this.#holdings.filter(({ unsaved }) => unsaved === undefined).map(({ name }) => name);
-    if (names.length > 0 || this.#hasBegun) {
+    if (this.#occupant.kind === 'written')
+      return new NameTaken(error, `A program has created ${this.#name} meanwhile, and its messages need --merge.`);
+    if (names.length > 0 || (this.#hasBegun && this.#occupant.kind !== 'other')) {
       const place = names.length > 0 ? names.join(', ') : `${this.#name}, which may be sealed`;
-      const remedy =
-        error instanceof InexactMerge
-          ? `For the backup's: ${this.#commandForBoth}`
-          : 'To finish, run this command again.';
-      return new AdvisedError(error, `The newer messages are kept in ${place}. ${remedy}`);
+      const kept = `The newer messages are kept in ${place}.`;
+      if (error instanceof InexactMerge) return new NameTaken(error, kept);
+      return new AdvisedError(error, `${kept} To finish, run this command again.`);
     }
-    if (apiCode(error) !== NAME_IN_USE) return error;
-    const rule = 'Only a stream that was created anew after the backup makes way.';
-    return new AdvisedError(error, `${rule} To have both: ${this.#commandForBoth}`);
+    return apiCode(error) === NAME_IN_USE ? new NameTaken(error, MAKING_WAY) : error;
   }
 
   #noteChanges(): void {
@@ -301,46 +354,6 @@ export class Restoration {
       this.#context.note(`The ${exceeded} of ${this.#name} has dropped the oldest messages of the backup.`);
   }
 
-  get #commandForBoth(): string {
-    const other = `${this.#name}_OLD`;
-    return `${this.#command} --name ${other}${/^(KV|OBJ)_/.test(other) ? '' : ` --subjects ${other}`}`;
-  }
-
-  get #command(): string {
-    return `${restoreCommand(this.#job.chains.directory)} --at ${timeOf(this.#job.run)}`;
-  }
-
-  /** Finds what earlier runs have left, and the stream in the way. */
-  async #survey(): Promise<void> {
-    const { run, merges } = this.#job;
-    const api = await this.#context.api();
-    this.#departure = await Departure.plan(api, this.#job.config, run);
-    for (const note of this.#departure?.notes ?? []) this.#context.note(harmlessLine(note));
-    // A user who may not list streams can't have begun a merge, which needs that.
-    this.#context.ignoreComplaints();
-    const listing = api.isOurs ? holdingsOf(api, this.#name) : Promise.resolve([]);
-    this.#holdings = await listing.catch((error: unknown) => {
-      if (!isForbidden(error)) throw error;
-      return [];
-    });
-    const { kind } = await this.#look(merges);
-    const foreign = this.#holdings.find(
-      ({ restore, messages, created }) =>
-        restore.backup !== this.#mark.backup && messages > 0 && !isAfter(run.backup, created),
-    );
-    if (foreign !== undefined && kind !== 'restored') {
-      throw new AdvisedError(
-        new ToolError(`the restore of another backup of ${this.#name} is unfinished`),
-        `Finish it with --at ${foreign.restore.at} --merge, or give up its newer messages with: millrace stream rm '${foreign.name}'`,
-      );
-    }
-    const folders = (await leftFolders(dirname(run.directory))).filter(({ stream }) => stream === this.#name);
-    const fits = ({ created }: LeftFolder): boolean =>
-      merges && api.isOurs && kind !== 'other' && isAfter(run.backup, created);
-    this.#folders = folders.filter(fits);
-    for (const folder of folders) if (!fits(folder)) this.#context.note(leftFolderText(folder));
-  }
-
   async #look(mayMerge: boolean): Promise<Occupant> {
     const { config, run } = this.#job;
     const merges = mayMerge || this.#holdings.some(({ messages }) => messages > 0);
@@ -349,12 +362,7 @@ export class Restoration {
     const isSpent = ({ name }: Holding): boolean => occupant.kind === 'newcomer' && occupant.holdings.includes(name);
     this.#spent.push(...this.#holdings.filter(isSpent));
     this.#holdings = this.#holdings.filter((holding) => !isSpent(holding));
-    if (occupant.kind !== 'written') return occupant;
-    const isRenamed = this.#name !== run.backup.parts.at(-1)!.config.name;
-    throw new AdvisedError(
-      new ToolError(`the name ${this.#name} is taken by another stream, which has stored messages`),
-      `To keep them after those of the backup: ${isRenamed ? 'add --merge' : `${this.#command} --merge`}`,
-    );
+    return occupant;
   }
 
   #holds(created: string): boolean {
@@ -436,6 +444,11 @@ export class Restoration {
 interface Restored extends Pick<Occupant & { readonly kind: 'restored' }, 'info' | 'ancestors'> {
   /** See `lackingAtFirst`. */
   readonly lacking?: number;
+}
+
+/** True if a rehearsal has met an election, or a stream that was replaced. The restore then rehearses again. */
+export function isPassing(error: unknown): boolean {
+  return error instanceof InterruptedRestore || apiCode(error) === STREAM_NOT_FOUND;
 }
 
 function isSealedForRestore({ config }: StreamInfo): boolean {

@@ -1,6 +1,6 @@
 /**
- * Rehearses restores, for a dry run or before a running stream makes way, and changes nothing. It verifies the backup, and
- * works out what the server would refuse. The result of a merge is also tried on the server (merge/trial.ts).
+ * Rehearses restores, for a dry run or before a running stream makes way, and changes nothing. It works out
+ * what the server would refuse. The result of a merge is also tried on the server (merge/trial.ts).
  */
 import type { JetStreamAccountStats, StreamInfo, StreamState } from '@nats-io/jetstream';
 import { SubjectOverlap } from '../../base/matching/subject-overlap.ts';
@@ -10,7 +10,6 @@ import { describe, ToolError } from '../failure.ts';
 import { formatBytes } from '../units.ts';
 import type { BackupConsumer } from './archives.ts';
 import type { Run } from './backup-chains.ts';
-import { verify } from './backup-rereading.ts';
 import { isClosed, openConfig } from './closed-stream.ts';
 import { holdingConfig } from './holdings.ts';
 import type { Merged } from './merge/merged-content.ts';
@@ -21,7 +20,7 @@ import type { StreamDocument } from './stream-config.ts';
 interface Target {
   readonly streams: readonly StreamInfo[];
   readonly silent: readonly string[];
-  readonly isCluster: boolean;
+  readonly isSingle: boolean;
   readonly account: JetStreamAccountStats;
 }
 
@@ -33,6 +32,8 @@ interface Sized {
 /** The running stream that would make way. */
 export interface Newcomer {
   readonly info: StreamInfo;
+  /** False if the merge is only rehearsed to see whether it can be advised. */
+  readonly isAskedFor: boolean;
   /** True if it has messages that are in no holding stream yet. */
   readonly needsHolding: boolean;
   /** Plans the merge. `held`: the consumers that its holding would keep. Undefined if an earlier run has tried it. */
@@ -80,25 +81,40 @@ export class Rehearsal {
     const api = await context.api();
     const { found: streams, silent } = await api.partialList<StreamInfo>('STREAM.LIST', 'streams');
     const account = await api.request<JetStreamAccountStats>('INFO');
-    return new Rehearsal(context, { streams, silent, isCluster: api.connection.info?.cluster !== undefined, account });
+    const { cluster, jetstream } = api.connection.info ?? {};
+    // Behind a leaf link or an import, other servers than this one have the streams.
+    const isSingle = cluster === undefined && jetstream === true && context.settings.apiPrefix === '$JS.API';
+    return new Rehearsal(context, { streams, silent, isSingle, account });
   }
 
   get hasServer(): boolean {
     return this.#target !== undefined;
   }
 
-  /**
-   * Resolves with the number of messages.
-   * @throws {ToolError} if the backup is damaged, or would be refused
-   */
-  async restore(config: StreamDocument, run: Run, newcomer: Newcomer | undefined): Promise<number> {
-    const messages = await verify(run.directory, run.backup, this.#context);
+  get streams(): readonly StreamInfo[] {
+    return this.#target?.streams ?? [];
+  }
+
+  /** Begins another rehearsal, on the server as this one has found it. */
+  again(): Rehearsal {
+    return new Rehearsal(this.#context, this.#target);
+  }
+
+  /** @throws {ToolError} if it would be refused */
+  async restore(config: StreamDocument, run: Run, newcomer: Newcomer | undefined): Promise<void> {
     this.#place(newcomer ? withSubjectsOf(newcomer.info, config, run) : config, run, newcomer);
     if (newcomer?.plan !== undefined) {
       const { merged, held } = await newcomer.plan();
-      await tryMerge(await this.#context.api(), newcomer.info, merged, held);
+      await tryMerge(await this.#context.api(), newcomer.info, merged, held, newcomer.isAskedFor);
     }
-    return messages;
+  }
+
+  /** Counts a stream as created, or returns why it doesn't fit beside the others. */
+  add(config: StreamDocument, ownBytes: number): string | undefined {
+    const bytes = sizeOf({ config, bytes: ownBytes });
+    const problem = this.#conflict(config) ?? this.#conflict(openConfig(config)) ?? this.#lack(config, bytes);
+    if (problem === undefined) this.#restored.push({ config, bytes });
+    return problem;
   }
 
   /** Counts the stream as restored. @throws {ToolError} if it doesn't fit beside the others */
@@ -122,10 +138,8 @@ export class Rehearsal {
       this.#context.note(`${config.name!} is still there, and ${state}. Back it up and delete it before the restore.`);
       this.#replaced.add(config.name!);
     }
-    const bytes = sizeOf({ config, bytes: backup.parts.at(-1)!.state.bytes + (holding?.bytes ?? 0) });
-    const problem = this.#conflict(config) ?? this.#conflict(openConfig(config)) ?? this.#lack(config, bytes);
+    const problem = this.add(config, backup.parts.at(-1)!.state.bytes + (holding?.bytes ?? 0));
     if (problem !== undefined) throw new ToolError(problem);
-    this.#restored.push({ config, bytes });
   }
 
   /**
@@ -152,8 +166,8 @@ export class Rehearsal {
 
   #lack({ num_replicas: replicas = 1, storage }: StreamDocument, bytes: number): string | undefined {
     if (this.#target === undefined) return undefined;
-    const { isCluster, account } = this.#target;
-    if (replicas > 1 && !isCluster) return `it has ${replicas} replicas, and this is a single server`;
+    const { isSingle, account } = this.#target;
+    if (replicas > 1 && isSingle) return `it has ${replicas} replicas, and this is a single server`;
     // An account with tiers has no limits in general.
     if (account.tiers !== undefined) return undefined;
     const { max_streams: maxStreams, max_memory: maxMemory, max_storage: maxStorage } = account.limits;

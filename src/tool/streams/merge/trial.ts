@@ -12,18 +12,23 @@ import { holdingConfig, holdingName, notesOf } from '../holdings.ts';
 import { tryCall, tryDeleting, tryPausing, tryReading, tryRestoring, tryUpdating } from '../permissions.ts';
 import { sendArchive } from '../send-archive.ts';
 import type { StreamDocument } from '../stream-config.ts';
+import { detached } from '../stream-links.ts';
 import type { Merged } from './merged-content.ts';
 import { limitOf } from './options.ts';
 
 /** The answer to a restore whose archive was refused. */
 const RESTORE_FAILED = 10062;
 
-/** `held`: the consumers that its holding would keep. @throws {Error} with the reason if the merge would fail */
+/**
+ * `held`: the consumers that its holding would keep. A merge that is not `isAskedFor` takes no room for its messages.
+ * @throws {Error} with the reason if the merge would fail
+ */
 export async function tryMerge(
   api: ApiClient,
   newcomer: StreamInfo,
   merged: Merged,
   held: readonly BackupConsumer[],
+  isAskedFor: boolean,
 ): Promise<void> {
   const { name } = newcomer.config;
   const hasMessages = newcomer.state.messages > 0;
@@ -36,7 +41,7 @@ export async function tryMerge(
   const extra = notesOf(hasMessages ? held : [], { created: newcomer.created, state: content.state });
   async function* messages(): Messages {
     let timestampUs = 0;
-    for await (const some of hasMessages ? content.messages : []) {
+    for await (const some of hasMessages && isAskedFor ? content.messages : []) {
       timestampUs = some.at(-1)?.timestampUs ?? timestampUs;
       yield some;
     }
@@ -83,15 +88,13 @@ async function tryHolding(api: ApiClient, { config: { name }, created }: StreamI
  */
 function trialConfig(newcomer: StreamInfo, config: StreamDocument, extra: ReturnType<typeof notesOf>): StreamDocument {
   const { name, subjects } = holdingConfig(newcomer, newcomer.config.name, 0);
-  const { republish: _republish, subject_transform: _transform, mirror: _mirror, sources: _sources, ...own } = config;
   const growth = Math.max(0, limitOf(config.max_bytes) - Math.max(0, newcomer.config.max_bytes));
   const maxBytes = Math.min(limitOf(config.max_bytes), newcomer.state.bytes + growth) + extra.bytes;
   const orNone = (limit: number): number => (limit === Infinity ? -1 : limit);
   return {
-    ...own,
+    ...detached(config),
     name: name!,
     subjects: subjects!,
-    mirror_direct: false,
     metadata: {},
     max_bytes: orNone(maxBytes),
     max_msgs: orNone(limitOf(config.max_msgs) + extra.notes.length),

@@ -3,10 +3,10 @@
  * have later sequences, and would stop if the queue gave those out again. The restored queue therefore skips them, as if
  * it had passed their messages on already.
  */
-import type { Run } from '../streams/backup-chains.ts';
-import type { BackupPart } from '../streams/backup-files.ts';
-import type { Lineage } from '../streams/newcomers.ts';
-import { isQueue } from './backup-order.ts';
+import type { Run } from './backup-chains.ts';
+import type { BackupPart } from './backup-files.ts';
+import type { Lineage } from './newcomers.ts';
+import { isQueue } from './stream-links.ts';
 
 /** Returns `run`, with a later last sequence if a mirror among `all` needs that. */
 export function levelWithMirrors(run: Run, all: readonly Run[]): Run {

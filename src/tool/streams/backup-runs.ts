@@ -1,0 +1,218 @@
+/**
+ * Chooses the run of an account's backup that a restore takes, and finds the files that its manifest names. Other tools
+ * and versions before 0.8 wrote no manifest, so in their backups each stream takes its own last run.
+ */
+import { AdvisedError, ToolError } from '../failure.ts';
+import { mapConcurrently } from '../map-concurrently.ts';
+import { leftOut, restoreCommand, runAt, runsOf, timeOf, type Chains, type Run } from './backup-chains.ts';
+import { damageOf, type Findings } from './backup-damage.ts';
+import { readListing, type BackupPart } from './backup-files.ts';
+import { entryOf, manifestsIn, readManifest, type Manifest, type ManifestEntry } from './backup-manifest.ts';
+
+export interface SavedStream {
+  /** The name of its directory. */
+  readonly name: string;
+  /** Undefined: its directories are lost. */
+  readonly chains: Chains | undefined;
+  /** Undefined: `problem` says why it can't be read. */
+  readonly run?: Run | undefined;
+  readonly problem?: unknown;
+  /** As the manifest has them. */
+  readonly origins?: readonly string[];
+  /** True if it failed in the chosen run, so that `run` is an earlier one. */
+  readonly isStale?: boolean;
+}
+
+export interface SavedRun {
+  /** The value of `--at` that chooses it. */
+  readonly at: string | undefined;
+  readonly streams: readonly SavedStream[];
+}
+
+type AllChains = ReadonlyMap<string, Chains>;
+
+interface RunChoice {
+  readonly at: string | undefined;
+  /** Takes the last backup of each stream, whether or not its run was whole. */
+  readonly partial: boolean;
+  /** The command to advise if only that is possible. */
+  readonly partialCommand: string;
+  readonly note: (line: string) => void;
+}
+
+/** The runs that a stream's records list, and the first problem in reading those. */
+interface Records {
+  readonly chains: Chains;
+  readonly runs: readonly Run[];
+  readonly problem: unknown;
+}
+
+/** @throws {ToolError} if no run is known to be the last one that has finished */
+export async function chooseRun(all: AllChains, choice: RunChoice): Promise<SavedRun> {
+  const { at, partial, note } = choice;
+  const refusal = (reason: unknown): ToolError =>
+    new AdvisedError(reason, `To take the last backup of each stream, from whichever run: ${choice.partialCommand}`);
+  const manifest = await manifestAt(all, at).catch((error: unknown) => {
+    if (!partial) throw refusal(error);
+    return undefined;
+  });
+  const records = new Map(
+    await mapConcurrently([...all], async ([name, chains]) => [name, await recordsOf(chains, manifest)] as const),
+  );
+  const laterOf = (name: string): BackupPart[] => laterParts(records.get(name)!.runs, manifest, at);
+  if (partial) {
+    note(
+      'Taking the last backup of each stream. Messages that moved between streams of different runs may be missing.',
+    );
+    // A copy of the backups may still have the directory of a deleted stream.
+    const exists = (name: string): boolean => !manifest || isNamed(name, manifest) || laterOf(name).length > 0;
+    return eachLastRun(new Map([...all].filter(([name]) => exists(name))), at, note);
+  }
+
+  const later = [...all.keys()].flatMap(laterOf).sort((a, b) => Date.parse(a.time) - Date.parse(b.time));
+  const lastUnstamped = later.findLastIndex(({ run }) => run === undefined);
+  const unfinished = later.slice(lastUnstamped + 1).flatMap(({ run }) => (typeof run === 'object' ? run : []));
+  const lost = unfinished.findLast(({ follows = '' }) => follows > (manifest?.id ?? ''));
+  if (lost !== undefined) throw refusal(`the manifest of the run of ${lost.follows!} is missing`);
+  if (unfinished.length > 0) {
+    const problem = `run of ${unfinished.at(-1)!.id} is unfinished${at === undefined ? '' : ' at that time'}`;
+    if (!manifest && lastUnstamped < 0) throw refusal(`the ${problem}, and no earlier one has finished`);
+    note(`The ${problem}, so an earlier run is taken. With --partial, a restore takes what it has saved.`);
+  }
+  if (!manifest || lastUnstamped >= 0)
+    return eachLastRun(all, unfinished[0] ? new Date(Date.parse(unfinished[0].id) - 1).toISOString() : at, note);
+
+  for (const [name, chains] of all) {
+    if (!isNamed(name, manifest)) await noteLeftOut(name, chains, manifest, note);
+    else if (laterOf(name).some(({ run }) => run === 'single'))
+      note(`${name} has a later backup of its own, which a restore takes only with --partial.`);
+  }
+  return { at: manifest.time, streams: await streamsOf(manifest, records, note) };
+}
+
+/** Finds the last run before `at` in which the files of all these streams are intact. */
+export async function lastWholeRunOf(all: AllChains, { at, streams }: SavedRun): Promise<SavedRun | undefined> {
+  const findings: Findings = new Map();
+  const records = await mapConcurrently(streams, async ({ chains }) => chains && recordsOf(chains));
+  for (const copies of await manifestsIn(all)) {
+    const manifest = await readManifest(copies).catch(() => undefined);
+    if (manifest === undefined || !isBy(at, manifest.time)) continue;
+    const whole: SavedStream[] = [];
+    for (const [position, { name }] of streams.entries()) {
+      const entry = manifest.streams.find(({ stream }) => stream === name);
+      const saved = entry && (await locate(entry, records[position]));
+      if (saved?.run !== undefined && (await damageOf(saved.run, findings)) === undefined) whole.push(saved);
+    }
+    if (whole.length === streams.length) return { at: manifest.time, streams: whole };
+  }
+  return undefined;
+}
+
+/** Reads the last run of one stream before `at`. Undefined: all are later. */
+export function lastRunOf(name: string, chains: Chains, at: string | undefined): Promise<SavedStream | undefined> {
+  return runAt(chains, at === undefined ? Infinity : Date.parse(at)).then(
+    (run) => run && { name, chains, run },
+    (problem: unknown) => ({ name, chains, problem }),
+  );
+}
+
+function isBy(at: string | undefined, time: string): boolean {
+  return at === undefined || Date.parse(time) <= Date.parse(at);
+}
+
+function isNamed(name: string, { streams, failed }: Manifest): boolean {
+  return [streams, failed].some((some) => some.some(({ stream }) => stream === name));
+}
+
+async function manifestAt(all: AllChains, at: string | undefined): Promise<Manifest | undefined> {
+  for (const copies of await manifestsIn(all)) {
+    const manifest = await readManifest(copies).catch((error: unknown) => {
+      if (isBy(at, copies.id)) throw error;
+    });
+    if (manifest && isBy(at, manifest.time)) return manifest;
+  }
+  return undefined;
+}
+
+/** Leaves out the chains that had ended before the run `since`. */
+async function recordsOf(chains: Chains, since?: Manifest): Promise<Records> {
+  const sinceMs = since === undefined ? 0 : Math.min(Date.parse(since.id), Date.parse(since.time));
+  const retired = chains.retired.filter(({ endMs }) => endMs >= sinceMs).map(({ directory }) => directory);
+  const runs: Run[] = [];
+  let problem: unknown;
+  for (const directory of [...retired, chains.directory, ...(chains.leftBehind ?? [])]) {
+    try {
+      const { backup, damage } = await readListing(directory);
+      runs.push(...runsOf(directory, backup));
+      problem ??= damage && new ToolError(damage);
+    } catch (error) {
+      problem ??= error;
+    }
+  }
+  return { chains, runs, problem };
+}
+
+/** Returns the parts that were written after the manifest's run. The time of a file may be that of its copy. */
+function laterParts(runs: readonly Run[], manifest: Manifest | undefined, at: string | undefined): BackupPart[] {
+  const isLater = ({ run, time, isDatedByFile }: BackupPart): boolean =>
+    !manifest || (typeof run === 'object' ? run.id > manifest.id : !isDatedByFile && !isBy(manifest.time, time));
+  return runs.map(({ backup }) => backup.parts.at(-1)!).filter((part) => isLater(part) && isBy(at, part.time));
+}
+
+async function streamsOf(
+  manifest: Manifest,
+  records: ReadonlyMap<string, Records>,
+  note: RunChoice['note'],
+): Promise<SavedStream[]> {
+  const streams: SavedStream[] = [];
+  for (const entry of manifest.streams) streams.push(await locate(entry, records.get(entry.stream)));
+  for (const { stream: name, error } of manifest.failed) {
+    const chains = records.get(name)?.chains;
+    const { run } = (chains && (await lastRunOf(name, chains, manifest.time))) ?? {};
+    if (run === undefined || run.isGone) {
+      streams.push({ name, chains, problem: new ToolError(`its backup failed in this run: ${error}`) });
+      continue;
+    }
+    note(`${name} failed in this run (${error}). Its last backup is from an earlier run, of ${timeOf(run)}.`);
+    streams.push({ name, chains, run, isStale: true });
+  }
+  return streams;
+}
+
+/** The chain may have been retired since. A copy can then have it twice, and once partly overwritten. */
+async function locate(entry: ManifestEntry, records: Records | undefined): Promise<SavedStream> {
+  const { stream: name, origins } = entry;
+  const { file } = entry.files[0]!;
+  const { chains, runs = [], problem } = records ?? {};
+  const found = runs.filter(
+    ({ backup }) => backup.parts.at(-1)!.file === file && entryOf(name, backup).chain === entry.chain,
+  );
+  for (const run of found)
+    if (run === found.at(-1) || (await damageOf(run).catch(String)) === undefined) return { name, chains, run };
+  return { name, chains, origins, problem: problem ?? new ToolError(`${name}/${file} of this run is missing`) };
+}
+
+async function noteLeftOut(name: string, chains: Chains, { time }: Manifest, note: RunChoice['note']): Promise<void> {
+  const { run } = (await lastRunOf(name, chains, time)) ?? {};
+  if (run?.isGone === true) note(leftOut(name, run));
+  else
+    note(
+      `Left out ${name}, which is not part of this run.${run ? ` To get it: ${restoreCommand(run.directory)}` : ''}`,
+    );
+}
+
+/**
+ * The newest come first: versions before 0.3 left the backup of a deleted stream in place, and it must not take the
+ * subjects of its successor.
+ */
+async function eachLastRun(all: AllChains, at: string | undefined, note: RunChoice['note']): Promise<SavedRun> {
+  const streams: SavedStream[] = [];
+  for (const [name, chains] of all) {
+    const saved = await lastRunOf(name, chains, at);
+    if (saved === undefined) note(`Left out ${name}, which has only later backups.`);
+    else if (saved.run?.isGone === true) note(leftOut(name, saved.run));
+    else streams.push(saved);
+  }
+  const savedMs = ({ run }: SavedStream): number => (run === undefined ? 0 : Date.parse(timeOf(run)));
+  return { at, streams: streams.sort((a, b) => savedMs(b) - savedMs(a)) };
+}
