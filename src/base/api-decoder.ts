@@ -3,6 +3,7 @@
  * not match is refused with the same text as in the reference server. Names match without regard to case, the last of
  * several equal ones counts, `null` leaves a field unset, and the first error in the text is reported.
  */
+import { excerpt, quotedExcerpt } from './excerpt.ts';
 import { parseGoTime } from './time/go-time.ts';
 import { parseJson } from './json.ts';
 import type { JsonValue } from './json.ts';
@@ -55,8 +56,8 @@ export class DecodeContext {
   }
 
   mismatch(value: JsonValue, typeName: string, digits = ''): null {
-    const found = value.kind === 'number' && digits !== '' ? `number ${digits}` : value.kind;
-    const fieldPath = `${this.rootType}.${this.path.join('.')}`;
+    const found = value.kind === 'number' && digits !== '' ? `number ${excerpt(digits)}` : value.kind;
+    const fieldPath = `${this.rootType}.${excerpt(this.path.join('.'))}`;
     if (this.path.length === 0) {
       return this.fail(`json: cannot unmarshal ${found} into Go value of type server.${this.rootType}`);
     }
@@ -108,7 +109,7 @@ export function struct<F extends Fields>(typeName: string, fields: F): Shape<Dec
       for (const [name, sent] of value.fields) {
         const field = byName.get(name.toLowerCase());
         if (field === undefined) {
-          if (context.strict) context.fail(`json: unknown field ${JSON.stringify(name)}`);
+          if (context.strict) context.fail(`json: unknown field ${quotedExcerpt(name)}`);
           continue;
         }
         context.path.push(field.name);
@@ -210,7 +211,7 @@ export const sentTime: Shape<SentTime> = {
 /** A field that has one of a few strings. `null` is not allowed. `refusal` makes the error text from the raw value. */
 export function choice<T extends string>(
   values: Readonly<Record<string, T>>,
-  refusal: (raw: string) => string = (raw) => `can not unmarshal ${JSON.stringify(raw)}`,
+  refusal: (raw: string) => string = (raw) => `can not unmarshal ${quotedExcerpt(raw)}`,
   fold = false,
 ): Shape<T> {
   const byText = new Map(Object.entries(values));

@@ -1,4 +1,5 @@
 /** The errors of the JetStream API, with the reference server's code, err_code and text. */
+import { excerpt, SENTENCE_BYTES } from './excerpt.ts';
 
 export interface ApiError {
   /** An HTTP status code. */
@@ -7,8 +8,9 @@ export interface ApiError {
   readonly description: string;
 }
 
+/** A description that repeats long input is shortened. */
 export function apiError(code: number, errCode: number, description: string): ApiError {
-  return { code, errCode, description };
+  return { code, errCode, description: excerpt(description, SENTENCE_BYTES) };
 }
 
 // Sorted by err_code. Errors with variable parts are functions.

@@ -29,16 +29,7 @@ const NULL: JsonValue = { kind: 'null' };
 const TRUE: JsonValue = { kind: 'bool', value: true };
 const FALSE: JsonValue = { kind: 'bool', value: false };
 const WHITE_SPACE = ' \t\r\n';
-const SIMPLE_ESCAPES: ReadonlyMap<string, string> = new Map([
-  ['"', '"'],
-  ['\\', '\\'],
-  ['/', '/'],
-  ['b', '\b'],
-  ['f', '\f'],
-  ['n', '\n'],
-  ['r', '\r'],
-  ['t', '\t'],
-]);
+const ESCAPE = /\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y;
 
 /** Parses one JSON value, with optional white space around it. Never throws. */
 export function parseJson(text: string): JsonResult {
@@ -154,38 +145,26 @@ class JsonParser {
 
   #string(): Extract<JsonValue, { kind: 'string' }> | null {
     const start = this.#at++;
-    let value = '';
     for (;;) {
-      const plainStart = this.#at;
       while (isPlain(this.#text.charCodeAt(this.#at))) this.#at++;
-      value += this.#text.slice(plainStart, this.#at);
       const char = this.#text[this.#at];
       if (char === undefined) return this.#fail('unexpected EOF');
       if (char === '"') break;
       if (char !== '\\') return this.#unexpected('in string');
-      const escaped = this.#escape();
-      if (escaped === null) return null;
-      value += escaped;
+      if (!this.#takes(ESCAPE)) return this.#invalidEscape();
     }
-    this.#at++;
+    const raw = this.#text.slice(start, ++this.#at);
+    // Joining the pieces here would take an object on the heap for each escape.
+    const value = JSON.parse(raw) as string;
     // Half a surrogate pair has no UTF-8 form, so it is replaced.
     const wellFormed = value.replace(/[\ud800-\udfff]/gu, '\ufffd');
-    return { kind: 'string', value: wellFormed, raw: this.#text.slice(start, this.#at) };
+    return { kind: 'string', value: wellFormed, raw };
   }
 
-  #escape(): string | null {
+  #invalidEscape(): null {
     const letter = this.#text[this.#at + 1];
     if (letter === undefined) return this.#fail('unexpected EOF');
-    const simple = SIMPLE_ESCAPES.get(letter);
-    if (simple !== undefined) {
-      this.#at += 2;
-      return simple;
-    }
     const digits = this.#text.slice(this.#at + 2, this.#at + 6);
-    if (letter === 'u' && /^[0-9a-fA-F]{4}$/.test(digits)) {
-      this.#at += 6;
-      return String.fromCharCode(Number.parseInt(digits, 16));
-    }
     const sequence = letter === 'u' ? `\\u${digits}` : `\\${letter}`;
     return this.#fail(`invalid escape sequence \`${sequence}\` in string at offset ${this.#byteOffset(this.#at + 1)}`);
   }
@@ -255,8 +234,8 @@ function isPlain(code: number): boolean {
 
 /** True if `text` is a decimal 64-bit integer with an optional sign. */
 export function isInt64(text: string): boolean {
-  const digits = /^[+-]?0*(\d+)$/.exec(text)?.[1];
-  if (digits === undefined) return false;
+  if (!/^[+-]?\d+$/.test(text)) return false;
+  const digits = text.replace(/^[+-]?0*/, '');
   if (digits.length !== MAX_INT64.length) return digits.length < MAX_INT64.length;
   return digits <= MAX_INT64 || (text.startsWith('-') && digits === MIN_INT64);
 }

@@ -6,6 +6,7 @@
  * Other servers and earlier versions store such keys and ignore them. A key that was stored that way is dormant: it has
  * no effect and is not checked for as long as its value stays the same.
  */
+import { quotedExcerpt } from './excerpt.ts';
 
 type Metadata = Readonly<Record<string, string>>;
 
@@ -16,7 +17,6 @@ const ACTIVE_KEY = '_millrace.active';
 export const CLOSED_KEY = 'millrace.closed';
 /** Value of `millrace.order_window` if it is not set. */
 export const DEFAULT_ORDER_WINDOW = 100_000;
-const MAX_QUOTED_CHARS = 80;
 
 /** For each feature, the names of its settings without the prefix. The first one turns the feature on. */
 export type Features = readonly (readonly [main: string, ...details: string[]])[];
@@ -51,7 +51,7 @@ export class SettingKeys {
       this.#values.set(name, value);
       if (feature === undefined) {
         const known = features.flat().map((each) => SETTING_PREFIX + each);
-        this.#problem ??= `unknown setting ${quoted(key)}, allowed are ${known.join(', ')}`;
+        this.#problem ??= `unknown setting ${quotedExcerpt(key)}, allowed are ${known.join(', ')}`;
       } else if (metadata[SETTING_PREFIX + feature[0]] === undefined || isDormant(feature[0])) {
         this.refuse(name, `requires ${SETTING_PREFIX}${feature[0]}`);
       } else if (!isHeld(name) && !rulesAreKnown(name, value)) {
@@ -77,7 +77,7 @@ export class SettingKeys {
     const text = this.#values.get(name);
     if (text === undefined) return undefined;
     const value = parse(text);
-    if (value === undefined) this.refuse(name, `must be ${allowed}, not ${quoted(text)}`);
+    if (value === undefined) this.refuse(name, `must be ${allowed}, not ${quotedExcerpt(text)}`);
     return value;
   }
 
@@ -88,10 +88,6 @@ export class SettingKeys {
 
 export function isSettingKey(key: string): boolean {
   return key.startsWith(SETTING_PREFIX) && key !== CLOSED_KEY;
-}
-
-function quoted(text: string): string {
-  return JSON.stringify(text.length > MAX_QUOTED_CHARS ? `${text.slice(0, MAX_QUOTED_CHARS)}...` : text);
 }
 
 /** The metadata for an answer or a backup, which names the features in force if there are any. */

@@ -1,6 +1,7 @@
 /** Creates the server's log, based on pino, and reopens or reconfigures it after a signal or a reload. */
 import { pino, type Logger as PinoLogger } from 'pino';
 import { errorWithClass } from '../base/error-text.ts';
+import { excerpt, SENTENCE_BYTES } from '../base/excerpt.ts';
 import type { Logger } from '../base/logger.ts';
 import { systemTimeUs } from '../base/runtime.ts';
 import type { LogOptions } from '../config/index.ts';
@@ -141,6 +142,16 @@ function describeErrors(fields: Fields): Fields {
   return described;
 }
 
+/** Shortens the texts of a line, which may repeat a client's input. Traces and the reason for an exit stay whole. */
+function withExcerpts(fields: Fields): Fields {
+  const shortened = { ...fields };
+  for (const [key, value] of Object.entries(fields)) {
+    if (typeof value === 'string') shortened[key] = excerpt(value, SENTENCE_BYTES);
+    else if (key === 'facts') shortened[key] = withExcerpts(value as Fields);
+  }
+  return shortened;
+}
+
 interface Output {
   readonly root: PinoLogger;
   readonly options: () => LogOptions;
@@ -159,16 +170,16 @@ function adapt(output: Output, bindings: Fields = {}): ServerLogger {
       if (options().trace) root.trace(bind(fields), event);
     },
     debug: (fields, event) => {
-      if (options().debug) root.debug(bind(fields), event);
+      if (options().debug) root.debug(withExcerpts(bind(fields)), event);
     },
     info: (fields, event) => {
-      root.info(bind(fields), event);
+      root.info(withExcerpts(bind(fields)), event);
     },
     warn: (fields, event) => {
-      root.warn(bind(fields), event);
+      root.warn(withExcerpts(bind(fields)), event);
     },
     error: (fields, event) => {
-      root.error(bind(fields), event);
+      root.error(withExcerpts(bind(fields)), event);
     },
     fatal: (fields, event) => {
       root.fatal(bind(fields), event);

@@ -1,4 +1,5 @@
 /** Parses the parameters of a monitoring request. Errors have the reference server's texts. */
+import { quotedExcerpt } from '../base/excerpt.ts';
 
 /** Answered with status 400 and the message as text. */
 export class BadParameter extends Error {
@@ -62,7 +63,7 @@ export class Query {
   }
 
   #undecodable(name: string, type: keyof typeof GO_PARSERS): BadParameter {
-    const cause = `strconv.${GO_PARSERS[type]}: parsing ${JSON.stringify(this.text(name))}: invalid syntax`;
+    const cause = `strconv.${GO_PARSERS[type]}: parsing ${quotedExcerpt(this.text(name))}: invalid syntax`;
     return new BadParameter(`Error decoding ${type} for '${name}': ${cause}`);
   }
 }

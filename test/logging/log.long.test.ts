@@ -238,3 +238,14 @@ test(
     }
   },
 );
+
+for (const format of ['text', 'json'] as const) {
+  test(`a line of the ${format} log has only an excerpt of a long text`, () =>
+    withLog({ format }, async ({ logger }, file) => {
+      const long = `first${'é\u0000'.repeat(100_000)}last`;
+      logger.warn({ ...logSentence(long, { fact: long }), error: new Error(long) }, 'refused');
+      const line = await written(file);
+      assert.ok(Buffer.byteLength(line) < 10_000, `${line.length} characters`);
+      assert.match(line, /first.*\.\.\..*last/);
+    }));
+}

@@ -2,6 +2,7 @@
  * Parses the times in requests: RFC 3339 with the small deviations that the reference server accepts, and with its
  * error texts.
  */
+import { excerpt } from '../excerpt.ts';
 import type { TimestampUs } from '../brand.ts';
 import { formatRfc3339 } from './rfc3339.ts';
 
@@ -151,10 +152,10 @@ function twoDigits(value: number): string {
   return String(value).padStart(2, '0');
 }
 
-/** Quotes a text, with hexadecimal codes for bytes that are not printable. */
+/** Quotes an excerpt, with hexadecimal codes for bytes that are not printable. */
 function quoted(text: string): string {
   let shown = '';
-  for (const byte of Buffer.from(text)) {
+  for (const byte of Buffer.from(excerpt(text))) {
     const char = String.fromCharCode(byte);
     if (char === '"' || char === '\\') shown += `\\${char}`;
     else if (byte < 0x20 || byte >= 0x80) shown += `\\x${byte.toString(16).padStart(2, '0')}`;

@@ -1,6 +1,7 @@
 /**
  * Checks the settings for how a consumer delivers: push or pull with their limits, direct consumers, and ack sampling.
  */
+import { quotedExcerpt } from '../../base/excerpt.ts';
 import {
   ACK_POLICY_REQUIRED_FOR_PENDING,
   DELIVER_SUBJECT_FORMS_CYCLE,
@@ -73,10 +74,10 @@ export function checkSampling(sampleFreq: string): ApiError | undefined {
   if (sampleFreq === '') return undefined;
   const percentage = sampleFreq.replace(/%$/, '');
   if (!/^[+-]?[0-9]+$/.test(percentage)) {
-    return invalidSampling(`strconv.Atoi: parsing ${JSON.stringify(percentage)}: invalid syntax`);
+    return invalidSampling(`strconv.Atoi: parsing ${quotedExcerpt(percentage)}: invalid syntax`);
   }
   if (Math.abs(Number(percentage)) > Number.MAX_SAFE_INTEGER) {
-    return invalidSampling(`strconv.Atoi: parsing ${JSON.stringify(percentage)}: value out of range`);
+    return invalidSampling(`strconv.Atoi: parsing ${quotedExcerpt(percentage)}: value out of range`);
   }
   return Number(percentage) < 0 ? invalidSampling('<nil>') : undefined;
 }

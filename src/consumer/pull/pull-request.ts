@@ -1,4 +1,5 @@
 /** Parses the body of a pull request, as sent to `MSG.NEXT` or after `+NXT`. */
+import { excerpt } from '../../base/excerpt.ts';
 import { isInt64, parsePlainJson, type JsonValue } from '../../base/json.ts';
 import { NS_PER_MS } from '../../base/time/units.ts';
 
@@ -174,7 +175,7 @@ function kindOf(value: unknown, wanted: string): string {
   if (typeof value === 'boolean') return 'bool';
   if (typeof value !== 'number' && !(value instanceof OddNumber)) return typeof value;
   const text = value instanceof OddNumber ? value.text : String(value);
-  return wanted === 'string' || wanted === 'bool' ? 'number' : `number ${text}`;
+  return wanted === 'string' || wanted === 'bool' ? 'number' : `number ${excerpt(text)}`;
 }
 
 /** The nearest safe integer: so large a value means "no limit". */

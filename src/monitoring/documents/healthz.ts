@@ -1,4 +1,5 @@
 /** Answers health probes at `/healthz`, with checks from "are the listeners open" to "is every stream current". */
+import { quotedExcerpt } from '../../base/excerpt.ts';
 import { logSentence } from '../../base/logger.ts';
 import { unlessEmpty } from '../format.ts';
 import { withAdvice } from '../group-contact.ts';
@@ -157,7 +158,7 @@ function checkMeta({ meta, advice }: Readiness): HealthError | undefined {
 function checkAssets(sources: MonitoringSources, readiness: Readiness, scope: Scope): readonly HealthError[] {
   const { account, stream, consumer } = scope;
   if (account !== '' && !sources.accounts().some(({ name }) => name === account)) {
-    return [notFound('ACCOUNT', scope, `JetStream account ${JSON.stringify(account)} not found`)];
+    return [notFound('ACCOUNT', scope, `JetStream account ${quotedExcerpt(account)} not found`)];
   }
   const assets = readiness
     .assets()

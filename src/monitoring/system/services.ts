@@ -3,6 +3,7 @@
  * and the few that clients of other accounts may send about their own account. The answers contain monitoring
  * documents.
  */
+import { excerpt, SENTENCE_BYTES } from '../../base/excerpt.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { AccountRegistry } from '../../auth/index.ts';
@@ -192,7 +193,7 @@ export class SystemServices {
   }
 
   #failed(code: number, description: string): object {
-    return { server: this.#options.header.next(), error: { code, description } };
+    return { server: this.#options.header.next(), error: { code, description: excerpt(description, SENTENCE_BYTES) } };
   }
 
   #statsz(): object {

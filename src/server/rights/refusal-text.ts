@@ -1,11 +1,9 @@
 /** Formats the log message for a refused login. */
+import { excerpt } from '../../base/excerpt.ts';
 import { printable, quoted } from '../../logging/index.ts';
 import type { Refusal } from './connection-auth.ts';
 
-/** A client chooses its name, and a callout service its reason. */
-const MAX_SHOWN_CHARS = 256;
-
 export function refusalText({ user, why }: Pick<Refusal, 'user' | 'why'>): string {
-  const who = user === '' ? '' : ` - User ${quoted(user.slice(0, MAX_SHOWN_CHARS))}`;
-  return `authentication error${who} - ${printable(why.slice(0, MAX_SHOWN_CHARS))}`;
+  const who = user === '' ? '' : ` - User ${quoted(excerpt(user))}`;
+  return `authentication error${who} - ${printable(excerpt(why))}`;
 }

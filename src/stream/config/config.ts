@@ -2,6 +2,7 @@
  * Normalises and validates a stream's configuration: defaults, errors and their texts, allowed updates, and when two
  * configurations are equal. Plain functions of plain data.
  */
+import { quotedExcerpt } from '../../base/excerpt.ts';
 import {
   invalidStreamConfig,
   MAX_BYTES_REQUIRED,
@@ -254,7 +255,7 @@ function checkOverlaps({ subjects }: StreamConfigRequest): ApiError | undefined 
   for (const subject of subjects) {
     const other = earlier.find(subject);
     if (other !== undefined) {
-      return invalidStreamConfig(`subject ${JSON.stringify(other)} overlaps with ${JSON.stringify(subject)}`);
+      return invalidStreamConfig(`subject ${quotedExcerpt(other)} overlaps with ${quotedExcerpt(subject)}`);
     }
     earlier.add(subject);
   }

@@ -2,6 +2,7 @@
  * Validates a stream's mirror and sources, by themselves and against the other streams that the account can see. Plain
  * functions of plain data; checks run in the reference server's order.
  */
+import { quotedExcerpt } from '../../base/excerpt.ts';
 import {
   externalApiOverlaps,
   externalDeliveryInvalid,
@@ -167,7 +168,7 @@ function checkPrefixes(config: StreamConfig, visible: VisibleStream): ApiError |
   }
   for (const api of prefixes.map((prefix) => prefix.api).filter(Boolean)) {
     if (!isLiteralSubject(api)) {
-      const quoted = JSON.stringify(api);
+      const quoted = quotedExcerpt(api);
       return invalidStreamConfig(`stream external api prefix ${quoted} must be a valid subject without wildcards`);
     }
     if (subjectsCollide(api, API_PREFIX)) return externalApiOverlaps(api);

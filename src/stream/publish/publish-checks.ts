@@ -9,6 +9,7 @@
  * subject, and where messages in flight cause errors 10158 and 10164. Here all checks run when the entry is applied, so
  * no message is ever in flight.
  */
+import { quotedExcerpt } from '../../base/excerpt.ts';
 import {
   ATOMIC_DUPLICATE_ID,
   ATOMIC_PUBLISH_DISABLED,
@@ -398,7 +399,7 @@ export class PublishChecks {
         this.rollup = 'all';
         return undefined;
       default:
-        return rollupFailed(`rollup value invalid: ${JSON.stringify(value)}`);
+        return rollupFailed(`rollup value invalid: ${quotedExcerpt(value)}`);
     }
   }
 
