@@ -21,6 +21,10 @@ export const DOWNLOAD_TIMEOUT_MS = 1900;
 export const FIRST_SYNC_MS = 500;
 /** How long a server listens for the claims that it lacks, after it has asked the others. */
 export const SYNC_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
+/** A write of claims that takes longer is reported as failed, while the client that pushed them still waits. */
+export const CLAIMS_WRITE_TIMEOUT_MS = 3000;
+/** Pause before claims that the disk has refused are written again. */
+export const CLAIMS_RETRY_MS = 1000;
 /** Changes of the resolvers within this time cause one round of requests. */
 export const RESOLVERS_SETTLE_MS = 500;
 /** How long the answers of a hub's resolvers are awaited. */
@@ -32,4 +36,5 @@ export const RENEWAL_GAP_MS = 1000;
 /** Time limit for telling another node how many clients each account has here. */
 export const CLIENT_COUNTS_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
 
+assertAscending({ CLAIMS_WRITE_TIMEOUT_MS, CLIENT_TIMEOUT_MS });
 assertAscending({ MAX_REVIEW_MS, MAX_TIMER_MS });

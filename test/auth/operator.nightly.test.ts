@@ -1,7 +1,7 @@
 /** How changes of accounts by an operator affect connected clients, and the directory of claims. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -85,6 +85,21 @@ test('an account can be pushed, listed, looked up and deleted', async () => {
   assert.match(await end(client), /Account Authentication Expired/i);
   assert.equal((await readdir(directory)).includes(`${name}.jwt.deleted`), true);
   assert.equal(await ask(`$SYS.REQ.ACCOUNT.${name}.CLAIMS.LOOKUP`), '');
+});
+
+test('a revocation is in force although its file can not be written, and the push says so', async () => {
+  const account = createAccount();
+  await push(await operator.account('SICK', account));
+  const user = await createTestUser(account);
+  const client = await login(user);
+  const file = join(directory, `${publicKey(account)}.jwt`);
+  await mkdir(`${file}.new`);
+  const revoking = await operator.account('SICK', account, { revocations: { [publicKey(user.key)]: seconds() } });
+  assert.match(await ask('$SYS.REQ.CLAIMS.UPDATE', revoking), /"code":500.*in force, but could not be written/);
+  await assert.rejects(login(user));
+  assert.match(await end(client), /Revoked/i);
+  await rmdir(`${file}.new`);
+  await waitFor('the file', async () => (await readFile(file, 'utf8')) === revoking);
 });
 
 test('claims with a faulty part are refused whole, and the working ones stay', async () => {

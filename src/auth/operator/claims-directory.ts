@@ -1,13 +1,14 @@
 /**
  * Stores the signed claims of accounts as files, one for each account, under the names that the reference server and
- * its tools use. All files are read at the start and by `read`. Otherwise the claims are served from memory.
+ * its tools use. All files are read at the start and by `read`. Otherwise the claims are served from memory,
+ * where each change takes effect at once, whatever the disk does.
  */
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
-import { rename, rm, writeFile } from 'node:fs/promises';
+import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isNkey } from '../../base/nkey.ts';
-import { Semaphore } from '../../base/semaphore.ts';
+import { ClaimsWriter, type ClaimsWriterOptions } from './claims-writer.ts';
 
 const SUFFIX = '.jwt';
 const DELETED = '.deleted';
@@ -22,18 +23,18 @@ export class ClaimsDirectory {
   #jwts = new Map<string, string>();
   /** Claims of deleted accounts, kept because other servers may still send them. */
   #deleted = new Map<string, string>();
-  /** Writes happen one after another, so that the last one wins. */
-  readonly #writes = new Semaphore(1);
+  readonly #writer: ClaimsWriter;
 
   /** @throws errors of the file system */
-  constructor(directory: string, limit: number) {
+  constructor(directory: string, limit: number, { runtime, logger }: Omit<ClaimsWriterOptions, 'write'>) {
+    this.#writer = new ClaimsWriter({ runtime, logger, write: (account) => this.#write(account) });
     this.#directory = directory;
     this.#limit = limit;
     mkdirSync(directory, { recursive: true });
     this.read();
   }
 
-  /** Reads all files again. @throws errors of the file system */
+  /** Reads all files again. Changes that they don't have yet stay in force. @throws errors of the file system */
   read(): void {
     const read = { [SUFFIX]: new Map<string, string>(), [SUFFIX + DELETED]: new Map<string, string>() };
     for (const file of readdirSync(this.#directory).sort()) {
@@ -41,6 +42,10 @@ export class ClaimsDirectory {
       const into = read[`.${rest.join('.')}`];
       if (into === undefined || !isNkey('account', account)) continue;
       into.set(account, readFileSync(join(this.#directory, file), 'utf8').trim());
+    }
+    for (const account of this.#writer.unwritten()) {
+      copyEntry(account, { from: this.#jwts, to: read[SUFFIX] });
+      copyEntry(account, { from: this.#deleted, to: read[SUFFIX + DELETED]! });
     }
     this.#jwts = read[SUFFIX]!;
     this.#deleted = read[SUFFIX + DELETED]!;
@@ -54,8 +59,8 @@ export class ClaimsDirectory {
     return this.#deleted.get(account) === jwt;
   }
 
-  get isFull(): boolean {
-    return this.#limit > 0 && this.#jwts.size >= this.#limit;
+  hasRoomFor(account: string): boolean {
+    return this.#limit <= 0 || this.#jwts.size < this.#limit || this.#jwts.has(account);
   }
 
   accounts(): readonly string[] {
@@ -76,29 +81,50 @@ export class ClaimsDirectory {
     return sum;
   }
 
-  /** Resolves when the file is stored completely. @throws errors of the file system */
-  async save(account: string, jwt: string): Promise<void> {
+  /** Resolves with true when the file is stored, or with false if that has to wait for a sick disk. */
+  save(account: string, jwt: string): Promise<boolean> {
     this.#jwts.delete(account);
     this.#jwts.set(account, jwt);
     this.#deleted.delete(account);
-    const path = this.#path(account);
-    await this.#writes.run(async () => {
-      await writeFile(`${path}.new`, jwt, { mode: FILE_MODE, flush: true });
-      await rename(`${path}.new`, path);
-    });
+    return this.#writer.changed(account);
   }
 
-  /** Deletes the file if `forever` is set; otherwise renames it. @throws errors of the file system */
-  async delete(account: string, { forever }: { readonly forever: boolean }): Promise<void> {
+  /** Deletes the file if `forever` is set; otherwise renames it. Resolves like `save`. */
+  delete(account: string, { forever }: { readonly forever: boolean }): Promise<boolean> {
     const jwt = this.#jwts.get(account);
-    if (jwt === undefined) return;
     this.#jwts.delete(account);
-    if (!forever) this.#deleted.set(account, jwt);
-    const path = this.#path(account);
-    await this.#writes.run(() => (forever ? rm(path, { force: true }) : rename(path, path + DELETED)));
+    if (forever) this.#deleted.delete(account);
+    else if (jwt !== undefined) this.#deleted.set(account, jwt);
+    return this.#writer.changed(account);
   }
 
-  #path(account: string): string {
-    return join(this.#directory, account + SUFFIX);
+  stop(): void {
+    this.#writer.stop();
   }
+
+  async #write(account: string): Promise<void> {
+    const path = join(this.#directory, account + SUFFIX);
+    const [jwt, deleted] = [this.#jwts.get(account), this.#deleted.get(account)];
+    if (jwt !== undefined) return replaceFile(path, jwt);
+    if (deleted === undefined) return rm(path, { force: true });
+    // Renaming works on a full disk too. But the file may be missing or outdated, if an earlier write has failed.
+    await rename(path, path + DELETED).catch(ignoreMissing);
+    const stored = await readFile(path + DELETED, 'utf8').catch(ignoreMissing);
+    if (stored?.trim() !== deleted) await replaceFile(path + DELETED, deleted);
+  }
+}
+
+async function replaceFile(path: string, jwt: string): Promise<void> {
+  await writeFile(`${path}.new`, jwt, { mode: FILE_MODE, flush: true });
+  await rename(`${path}.new`, path);
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+}
+
+function copyEntry(account: string, { from, to }: Record<'from' | 'to', Map<string, string>>): void {
+  const jwt = from.get(account);
+  if (jwt === undefined) to.delete(account);
+  else to.set(account, jwt);
 }

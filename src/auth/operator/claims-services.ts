@@ -2,7 +2,7 @@
  * Serves the system account's requests about the claims of accounts (`nsc push` and `nsc pull`), and catches up with
  * other servers after an absence.
  */
-import { errorText } from '../../base/error-text.ts';
+import { excerpt, SENTENCE_BYTES } from '../../base/excerpt.ts';
 import { textsIn } from '../../base/json-fields.ts';
 import type { Logger } from '../../base/logger.ts';
 import { decodeClaims } from '../../base/nats-jwt.ts';
@@ -14,7 +14,7 @@ import { flawOf, readAccount } from '../claims/index.ts';
 import { FIRST_SYNC_MS, SYNC_TIMEOUT_MS } from '../time-limits.ts';
 import type { ClaimsDirectory } from './claims-directory.ts';
 import type { ClaimsInquiry } from './claims-inquiry.ts';
-import { type ClaimsStore, isNewer, subjectOf } from './claims-store.ts';
+import { type ClaimsStore, isNewer, NOT_WRITTEN, STORE_FULL, subjectOf } from './claims-store.ts';
 import type { TrustedAccounts } from './trusted-accounts.ts';
 
 const PACK_SUBJECT = '$SYS.REQ.CLAIMS.PACK';
@@ -83,11 +83,11 @@ export class ClaimsServices {
     const { router, systemAccount, header } = this.#options;
     router.subscribe(systemAccount, subject, (message) => {
       void handle(message).then((outcome) => {
-        const { account } = outcome;
+        const account = excerpt(outcome.account);
         const answer =
           'done' in outcome
             ? { data: { account, code: 200, message: outcome.done } }
-            : { error: { account, code: 500, description: outcome.failed } };
+            : { error: { account, code: 500, description: excerpt(outcome.failed, SENTENCE_BYTES) } };
         this.#answer(message.reply, JSON.stringify({ server: header(), ...answer }));
       });
     });
@@ -121,10 +121,11 @@ export class ClaimsServices {
     if (isNew && kind === 'cache' && account !== systemAccount)
       return { account, done: 'jwt update skipped, the account is not in use here' };
     if (isNew && kind === undefined) return failed('the account is not known here');
-    const refused = await store.keep(account, jwt);
-    if (refused !== undefined) return failed(refused);
+    if (isNew && store.directory?.hasRoomFor(account) === false) return failed(STORE_FULL);
+    // Only the answer waits for the disk. A revocation must not.
     accounts.put(jwt);
-    return { account, done: 'jwt updated' };
+    const problem = await store.keep(account, jwt);
+    return problem === undefined ? { account, done: 'jwt updated' } : failed(problem);
   }
 
   async #delete(
@@ -148,15 +149,9 @@ export class ClaimsServices {
     const isList = Array.isArray(nats['accounts']) && named.every((account) => isNkey('account', account));
     if (!isList) return failed('malformed request');
     if (named.includes(systemAccount)) return failed('the system account can not be deleted');
-    const known = named.filter((account) => directory.get(account) !== undefined);
-    for (const account of known) {
-      try {
-        await directory.delete(account, { forever: hardDelete || isCache });
-      } catch (error) {
-        return failed(errorText(error));
-      }
-      accounts.remove(account);
-    }
+    const written = named.map((account) => directory.delete(account, { forever: hardDelete || isCache }));
+    for (const account of named) accounts.remove(account);
+    if ((await Promise.all(written)).includes(false)) return failed(NOT_WRITTEN);
     // Accounts that are gone already count too, so a repeated request gets the same answer.
     return { account: 'n/a', done: `deleted ${named.length} accounts` };
   }
@@ -195,7 +190,7 @@ export class ClaimsServices {
     const { store, accounts } = this.#options;
     for (const account of store.directory?.accounts() ?? []) {
       const jwt = await store.find(account);
-      if (jwt !== undefined && accounts.put(jwt) === undefined) await store.keep(account, jwt);
+      if (jwt !== undefined && accounts.put(jwt) === undefined) void store.keep(account, jwt);
     }
   }
 }

@@ -2,10 +2,14 @@
 import type { Logger } from '../../base/logger.ts';
 import type { DirectoryResolverOptions, OperatorOptions } from '../../config/index.ts';
 import { decodeClaims } from '../../base/nats-jwt.ts';
+import type { Runtime } from '../../base/runtime.ts';
 import { GrowingLimit } from '../../base/time/growing-limit.ts';
 import { DOWNLOAD_TIMEOUT_MS } from '../time-limits.ts';
 import { ClaimsDirectory } from './claims-directory.ts';
 import type { ClaimsInquiry } from './claims-inquiry.ts';
+
+export const STORE_FULL = 'jwt store is full';
+export const NOT_WRITTEN = 'the change is in force, but could not be written yet';
 
 export class ClaimsStore {
   readonly #operator: OperatorOptions;
@@ -17,11 +21,12 @@ export class ClaimsStore {
   inquiry: ClaimsInquiry | undefined;
 
   /** @throws errors of the file system */
-  constructor(operator: OperatorOptions, logger: Logger) {
+  constructor(operator: OperatorOptions, logger: Logger, runtime: Runtime) {
     this.#operator = operator;
     this.#logger = logger;
     const from = this.directoryOptions;
-    this.directory = from && new ClaimsDirectory(from.directory, from.kind === 'full' ? from.limit : 0);
+    this.directory =
+      from && new ClaimsDirectory(from.directory, from.kind === 'full' ? from.limit : 0, { runtime, logger });
   }
 
   get directoryOptions(): DirectoryResolverOptions | undefined {
@@ -33,12 +38,12 @@ export class ClaimsStore {
    * Returns all claims known without asking other servers. Claims from the configuration are stored, unless newer ones
    * exist.
    */
-  async known(): Promise<readonly string[]> {
+  known(): readonly string[] {
     const { directory } = this;
     const { preload } = this.#operator;
     if (directory === undefined) return preload.map(({ jwt }) => jwt);
     for (const { account, jwt } of preload) {
-      if (isNewer(jwt, directory.get(account))) await directory.save(account, jwt);
+      if (isNewer(jwt, directory.get(account))) void directory.save(account, jwt);
     }
     return directory.entries().map(([, jwt]) => jwt);
   }
@@ -58,20 +63,14 @@ export class ClaimsStore {
     return jwt !== undefined && subjectOf(jwt) === account ? jwt : undefined;
   }
 
-  /** Stores the claims if the configuration asks for that. Returns an error text, or undefined. */
+  /** Stores the claims if the configuration asks for that. Resolves with an error text, or undefined. */
   async keep(account: string, jwt: string): Promise<string | undefined> {
     const { directory, directoryOptions: options } = this;
     if (directory === undefined || options === undefined) return undefined;
-    const isNew = directory.get(account) === undefined;
-    if (isNew && options.kind === 'full' && directory.isFull) return 'jwt store is full';
-    try {
-      await directory.save(account, jwt);
-      if (options.kind === 'cache') await makeRoom(directory, options.limit);
-      return undefined;
-    } catch (error) {
-      this.#logger.error({ account, error: String(error) }, 'account.claimsNotKept');
-      return 'the claims could not be written';
-    }
+    if (!directory.hasRoomFor(account)) return STORE_FULL;
+    const written = directory.save(account, jwt);
+    if (options.kind === 'cache') makeRoom(directory, options.limit);
+    return (await written) ? undefined : NOT_WRITTEN;
   }
 
   async #download(url: string, account: string): Promise<string | undefined> {
@@ -90,10 +89,10 @@ export class ClaimsStore {
 }
 
 /** Deletes the accounts that were stored longest ago. */
-async function makeRoom(directory: ClaimsDirectory, limit: number): Promise<void> {
+function makeRoom(directory: ClaimsDirectory, limit: number): void {
   const accounts = directory.accounts();
   const surplus = limit > 0 ? accounts.slice(0, Math.max(0, accounts.length - limit)) : [];
-  for (const account of surplus) await directory.delete(account, { forever: true });
+  for (const account of surplus) void directory.delete(account, { forever: true });
 }
 
 /** True if the claims `jwt` must replace the `known` ones. */

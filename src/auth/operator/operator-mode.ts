@@ -47,7 +47,7 @@ export class OperatorMode {
   constructor(given: OperatorModeOptions) {
     const options = { ...given, operator: { ...given.operator } };
     this.#options = options;
-    this.#store = new ClaimsStore(options.operator, options.logger);
+    this.#store = new ClaimsStore(options.operator, options.logger, options.runtime);
     this.#accounts = new TrustedAccounts({ ...options, find: (account) => this.#find(account) });
   }
 
@@ -56,7 +56,7 @@ export class OperatorMode {
     const { logger, operator, systemAccount } = this.#options;
     const missing = 'error resolving system account: account missing';
     void this.#store.probe();
-    const refused = this.#accounts.putAll(await this.#store.known());
+    const refused = this.#accounts.putAll(this.#store.known());
     for (const reason of new Set(refused)) logger.warn({ reason }, 'account.claimsRefused');
     if (operator.systemAccount === undefined) logger.warn({}, 'Trusted Operators should utilize a System Account');
     else if ((await this.#accounts.lookup(systemAccount)) === undefined) {
@@ -117,13 +117,7 @@ export class OperatorMode {
     if (isPinnedAnew)
       for (const { name } of this.#options.registry.all())
         if (this.#accounts.get(name) !== undefined) this.#review(name);
-    this.#takeOver().catch((error: unknown) => {
-      this.#options.logger.error({ error: String(error) }, 'account.claimsNotKept');
-    });
-  }
-
-  async #takeOver(): Promise<void> {
-    const known = await this.#store.known();
+    const known = this.#store.known();
     // With other resolvers there may be accounts that this server received or requested, which must be kept.
     const isAll = this.#options.operator.resolver.kind === 'memory';
     const refused = this.#accounts.replace(isAll ? known : [...this.#accounts.claims(), ...known]);
@@ -134,6 +128,7 @@ export class OperatorMode {
     this.#services?.stop();
     this.#hub?.stop();
     this.#accounts.stop();
+    this.#store.directory?.stop();
   }
 
   /** Without it, no user could push the first claims to an empty resolver. */
@@ -145,7 +140,7 @@ export class OperatorMode {
   async #find(account: string): Promise<string | undefined> {
     const jwt = await this.#store.find(account);
     const isTrusted = jwt !== undefined && readAccount(jwt, this.#options.operator.trustedKeys).ok;
-    if (isTrusted) await this.#store.keep(account, jwt);
+    if (isTrusted) void this.#store.keep(account, jwt);
     return jwt;
   }
 }
