@@ -1360,7 +1360,7 @@ export namespace millrace {
         consumers: number;
         tiers: { [k: string]: millrace.Usage.Tier.$Properties };
         callsElsewhere?: (millrace.Usage.ApiCalls.$Properties|null);
-        unlimited: { [k: string]: number };
+        streamBytes: { [k: string]: number };
         static encode(message: millrace.Usage.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Usage & millrace.Usage.$Shape;
     }
@@ -1371,7 +1371,7 @@ export namespace millrace {
             consumers?: (number|null);
             tiers?: ({ [k: string]: millrace.Usage.Tier.$Properties }|null);
             callsElsewhere?: (millrace.Usage.ApiCalls.$Properties|null);
-            unlimited?: ({ [k: string]: number }|null);
+            streamBytes?: ({ [k: string]: number }|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.Usage.$Properties;

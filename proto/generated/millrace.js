@@ -6397,7 +6397,7 @@ export const millrace = $root.millrace = (() => {
     millrace.Usage = (function() {
         const Usage = function (properties) {
             this.tiers = {};
-            this.unlimited = {};
+            this.streamBytes = {};
             if (properties)
                 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                     if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -6408,7 +6408,7 @@ export const millrace = $root.millrace = (() => {
         Usage.prototype.consumers = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         Usage.prototype.tiers = $util.emptyObject;
         Usage.prototype.callsElsewhere = null;
-        Usage.prototype.unlimited = $util.emptyObject;
+        Usage.prototype.streamBytes = $util.emptyObject;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         // Virtual OneOf for proto3 optional field
@@ -6436,9 +6436,9 @@ export const millrace = $root.millrace = (() => {
                 }
             if (message.callsElsewhere != null && $Object.hasOwnProperty.call(message, "callsElsewhere"))
                 $root.millrace.Usage.ApiCalls.encode(message.callsElsewhere, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
-            if (message.unlimited != null && $Object.hasOwnProperty.call(message, "unlimited"))
-                for (let keys = $Object.keys(message.unlimited), i = 0; i < keys.length; ++i)
-                    writer.uint32(/* id 6, wireType 2 =*/50).fork().uint32(/* id 1, wireType 0 =*/8).uint32(keys[i]).uint32(/* id 2, wireType 0 =*/16).uint64(message.unlimited[keys[i]]).ldelim();
+            if (message.streamBytes != null && $Object.hasOwnProperty.call(message, "streamBytes"))
+                for (let keys = $Object.keys(message.streamBytes), i = 0; i < keys.length; ++i)
+                    writer.uint32(/* id 6, wireType 2 =*/50).fork().uint32(/* id 1, wireType 0 =*/8).uint32(keys[i]).uint32(/* id 2, wireType 0 =*/16).uint64(message.streamBytes[keys[i]]).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -6544,8 +6544,8 @@ export const millrace = $root.millrace = (() => {
                 case 6: {
                         if (wireType !== 2)
                             break;
-                        if (message.unlimited === $util.emptyObject)
-                            message.unlimited = {};
+                        if (message.streamBytes === $util.emptyObject)
+                            message.streamBytes = {};
                         let end2 = reader.size() + reader.pos;
                         if (end2 > reader.len)
                             throw $RangeError("index out of range");
@@ -6572,7 +6572,7 @@ export const millrace = $root.millrace = (() => {
                         if (reader.pos !== end2)
                             throw $RangeError("index out of range");
                         reader.len = end;
-                        message.unlimited[key] = value;
+                        message.streamBytes[key] = value;
                         continue;
                     }
                 }

@@ -134,7 +134,7 @@ export interface SnapshotRequest {
 export interface RestoreRequest {
   /**
    * All messages are loaded: makes the stream visible to clients. Resolves with the answer for the client, or with
-   * undefined if that failed.
+   * undefined if that failed. @throws {NoRoomError} if they exceed the account's limit
    */
   complete(): Promise<Buffer | undefined>;
   /** Returns the error answer for a client. */
@@ -223,7 +223,11 @@ export interface ApiBackend {
   readonly catalogue: Catalogue;
   /** The limits of each account; undefined if it has no JetStream. */
   readonly accounts: ReadonlyMap<string, AccountLimits | undefined>;
-  readonly usage: { total(account: string): Promise<AccountUsage> };
+  readonly usage: {
+    total(account: string): Promise<AccountUsage>;
+    /** The bytes of each of the account's streams by group, as the fullest replica that answers has them now. */
+    byStream(account: string): Promise<ReadonlyMap<number, number>>;
+  };
   readonly archives: ApiArchives;
   readonly redrives: { streamsOf(account: string): RedriveStreams };
   readonly balancer: {

@@ -97,8 +97,8 @@ interface TierUsage {
 interface Usage extends TierUsage {
   tiers: Readonly<Record<string, TierUsage>>;
   callsElsewhere?: { total: number; errors: number } | undefined;
-  /** The bytes of the node's streams without `max_bytes`, by group. */
-  unlimited: Readonly<Record<number, number>>;
+  /** The bytes of the node's streams, by group. Versions before 0.8 leave out those with `max_bytes`. */
+  streamBytes: Readonly<Record<number, number>>;
 }
 
 interface ApiQuestion {

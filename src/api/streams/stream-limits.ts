@@ -107,13 +107,15 @@ function checkAccount(
   if (limit < 0 && limits.maxStreams < 0) return undefined;
   const sharesLimits = (replicas: number): boolean => limitsFor(general, replicas) === limits;
   const copies = (replicas: number): number => (general.tiers === undefined ? replicas : 1);
+  // Streams that are being restored count too, although clients don't see them yet.
+  const { catalogue } = backend.cluster;
   let streams = 0;
   let reserved = 0;
-  for (const kind of backend.catalogue.kinds(account).filter(({ replicas }) => sharesLimits(replicas))) {
+  for (const kind of catalogue.kinds(account).filter(({ replicas }) => sharesLimits(replicas))) {
     streams += kind.streams;
     if (kind.storage === config.storage) reserved += kind.reservedBytes * copies(kind.replicas);
   }
-  const listed = backend.catalogue.stream(account, config.name);
+  const listed = catalogue.stream(account, config.name);
   const own = listed && assignedConfig(listed);
   if (own !== undefined && sharesLimits(own.numReplicas)) {
     streams--;
@@ -124,6 +126,28 @@ function checkAccount(
   const wanted = claim(config) * copies(config.numReplicas);
   if (limit < 0 || (isCounted && wanted <= claim(before) * copies(before.numReplicas))) return undefined;
   return reserved + wanted > limit ? insufficient(config) : undefined;
+}
+
+/**
+ * Whether the messages of a loaded backup fit beside the account's visible streams. While loading, the stream's leader
+ * knew only what the other nodes had stored a while ago, so this asks them. Run it under the account's lock: of several
+ * restores that don't fit together, the first to finish then succeed.
+ */
+export async function restoredBytesFit(backend: ApiBackend, restored: StreamAssignment): Promise<boolean> {
+  const { account, storage } = restored;
+  const general = backend.accounts.get(account);
+  const limits = general && limitsFor(general, assignedConfig(restored).numReplicas);
+  if (general === undefined || limits === undefined) return false;
+  const limit = storage === 'file' ? limits.maxStorageBytes : limits.maxMemoryBytes;
+  if (limit < 0) return true;
+  const bytes = await backend.usage.byStream(account);
+  const counted = (stream: StreamAssignment): number => {
+    const { numReplicas } = assignedConfig(stream);
+    if (stream.storage !== storage || limitsFor(general, numReplicas) !== limits) return 0;
+    return (bytes.get(stream.group) ?? 0) * (general.tiers === undefined ? numReplicas : 1);
+  };
+  const others = backend.catalogue.streams(account).reduce((sum, stream) => sum + counted(stream), 0);
+  return counted(restored) <= Math.max(0, limit - others);
 }
 
 function insufficient({ storage }: Reservation): ApiError {

@@ -8,6 +8,7 @@
  */
 import { flag, int64, list, mapOf, struct, text, uint64 } from '../../base/api-decoder.ts';
 import {
+  ACCOUNT_RESOURCES_EXCEEDED,
   BAD_REQUEST,
   INSUFFICIENT_RESOURCES,
   JETSTREAM_UNAVAILABLE,
@@ -20,7 +21,7 @@ import {
   SUBJECTS_OVERLAP,
 } from '../../base/api-errors.ts';
 import type { ApiError } from '../../base/api-errors.ts';
-import { UnavailableError } from '../../base/errors.ts';
+import { NoRoomError, UnavailableError } from '../../base/errors.ts';
 import { heldInBackup } from '../../base/setting-keys.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import { normaliseStreamConfig, withStreamSettings } from '../../stream/index.ts';
@@ -29,7 +30,7 @@ import { encodeError, encodeSuccess } from '../answer-envelope.ts';
 import { decodeBody, failure, isEmptyBody, success } from '../call.ts';
 import type { Answer, Call, Endpoint } from '../call.ts';
 import { assignedConfig } from './stream-info-json.ts';
-import { checkRoom, configLimits } from './stream-limits.ts';
+import { checkRoom, configLimits, restoredBytesFit } from './stream-limits.ts';
 import { answerWithInfo, plainConfig, creation } from './stream-request.ts';
 import { STREAM_CONFIG_REQUEST, toStreamConfigRequest } from './stream-wire.ts';
 
@@ -145,13 +146,15 @@ async function begin(call: Call, config: StreamConfig): Promise<Begun> {
 async function complete(call: Call, assignment: StreamAssignment, config: StreamConfig): Promise<Buffer | undefined> {
   const { backend, account } = call;
   try {
-    const result = await backend.cluster.meta.writer.change({
-      kind: 'updateStream',
-      account,
-      name: config.name,
-      config: plainConfig(config),
-      expectedRevision: assignment.revision,
-    });
+    const result = await ifItFits(call, assignment, () =>
+      backend.cluster.meta.writer.change({
+        kind: 'updateStream',
+        account,
+        name: config.name,
+        config: plainConfig(config),
+        expectedRevision: assignment.revision,
+      }),
+    );
     if (result.kind !== 'applied') return undefined;
     backend.advisories.streamAction(account, config.name, 'create');
     return await finalAnswer(call, result.assignment);
@@ -162,16 +165,27 @@ async function complete(call: Call, assignment: StreamAssignment, config: Stream
 }
 
 /** Ends a trial. The answer waits for the deletion, so that the name and the room are free again. */
-async function discard({ backend, account }: Call, { name, group }: StreamAssignment): Promise<Buffer | undefined> {
-  const { catalogue, meta } = backend.cluster;
+async function discard(call: Call, assignment: StreamAssignment): Promise<Buffer | undefined> {
+  const { account, name, group } = assignment;
+  const { catalogue, meta } = call.backend.cluster;
   try {
-    if (catalogue.stream(account, name)?.group !== group) return undefined;
-    await meta.writer.change({ kind: 'deleteStream', account, name });
-    return encodeSuccess(FINAL_RESPONSE_TYPE, {});
+    return await ifItFits(call, assignment, async () => {
+      if (catalogue.stream(account, name)?.group !== group) return undefined;
+      await meta.writer.change({ kind: 'deleteStream', account, name });
+      return encodeSuccess(FINAL_RESPONSE_TYPE, {});
+    });
   } catch (error) {
     if (error instanceof UnavailableError) return undefined;
     throw error;
   }
+}
+
+/** Runs the last step of a restore. @throws {NoRoomError} instead, if the account has no room for the messages */
+function ifItFits<T>({ backend, account, locks }: Call, loaded: StreamAssignment, step: () => Promise<T>): Promise<T> {
+  return locks.run(account, async () => {
+    if (!(await restoredBytesFit(backend, loaded))) throw new NoRoomError(ACCOUNT_RESOURCES_EXCEEDED.description);
+    return step();
+  });
 }
 
 async function finalAnswer(call: Call, assignment: StreamAssignment): Promise<Buffer | undefined> {

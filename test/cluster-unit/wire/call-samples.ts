@@ -48,7 +48,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
   leafAccounts: [{}, { linked: ['A', 'B'] }],
   usage: [
     { account: 'A', totalsOnly: true },
-    { ...tier, tiers: { R3: tier }, callsElsewhere: { total: 5, errors: 1 }, unlimited: { 7: 2 ** 35, 8: 0 } },
+    { ...tier, tiers: { R3: tier }, callsElsewhere: { total: 5, errors: 1 }, streamBytes: { 7: 2 ** 35, 8: 0 } },
   ],
   leaderLoad: [{}, { messagesPerSecond: 0.5 }],
   retainedWrites: [{ account: 'A' }, undefined],

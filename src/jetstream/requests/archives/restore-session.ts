@@ -2,6 +2,7 @@
  * Receives one backup from a client: sends the contents of each chunk to the stream's leader, and then acknowledges the
  * chunk.
  */
+import { NoRoomError } from '../../../base/errors.ts';
 import type { MemoryShare } from '../../../base/memory-budget.ts';
 import { byteString } from '../../../base/byte-string.ts';
 import type { Seq, TimestampUs } from '../../../base/brand.ts';
@@ -57,7 +58,7 @@ export class RestoreSession {
   /** The complete parts of the current chunk. */
   #parts: ArchivePart[] = [];
   /** Consumers from the backup. They are created after all messages, because these must exist if they are pending. */
-  readonly #consumers: ArchivePart[] = [];
+  readonly #consumers = new Map<string, ArchivePart>();
   #consumerBytes = 0;
   #lastSeq = 0;
   /** Undefined for a backup of the reference server, or of version 0.1. */
@@ -138,7 +139,7 @@ export class RestoreSession {
       if (this.#problem === undefined) await this.#load(payload);
     } catch (error) {
       // Any other exception is logged as the problem of this restore, and must not end the node.
-      this.#problem = error instanceof ArchiveError ? error.message : String(error);
+      this.#problem = error instanceof ArchiveError || error instanceof NoRoomError ? error.message : String(error);
       // The sender expects errors only as the answer to its last message.
       if (payload.length === 0) this.#end(this.#problem, this.#options.request.refuse(this.#problem));
     }
@@ -158,7 +159,10 @@ export class RestoreSession {
     if (this.#problem !== undefined) throw new ArchiveError(this.#problem);
     if (!this.#reader.complete || !this.#decoder.atBoundary) throw new ArchiveError('s2: corrupt input');
     this.#closeBatch();
-    this.#parts.push({ consumer: '', body: emptySequencedBatch((this.#lastSeq + 1) as Seq) }, ...this.#consumers);
+    this.#parts.push(
+      { consumer: '', body: emptySequencedBatch((this.#lastSeq + 1) as Seq) },
+      ...this.#consumers.values(),
+    );
     await this.#sendParts();
     const lineage = this.#lineage ?? this.#positions.lineage();
     const problem = lineage && (await this.#options.target.sendLineage(this.#options.assignment, lineage));
@@ -198,10 +202,11 @@ export class RestoreSession {
     this.#consumerBytes += json.length;
     this.#options.share.charge(json.length);
     if (this.#options.share.isOverdrawn) throw new ArchiveError('the server has too little memory for its consumers');
-    if (name === '' || this.#consumers.length >= MAX_CONSUMERS || this.#consumerBytes > MAX_CONSUMER_BYTES) {
+    if (name === '' || this.#consumers.size >= MAX_CONSUMERS || this.#consumerBytes > MAX_CONSUMER_BYTES) {
       throw new ArchiveError('the archive has a consumer without a name, or too many of them');
     }
-    this.#consumers.push({ consumer: name, body: Buffer.from(json) });
+    if (this.#consumers.has(name)) throw new ArchiveError(`the archive has consumer ${name} twice`);
+    this.#consumers.set(name, { consumer: name, body: Buffer.from(json) });
   }
 
   #addMessage(message: ArchivedMessage): void {
