@@ -46,6 +46,8 @@ export class ProtocolWriter {
   #bytesUnderWay = 0;
   /** When the current write began, on the monotonic clock of `nowMs`. Undefined: nothing is being written. */
   #writingSinceMs: number | undefined;
+  /** When the first write began since the writer was last empty. */
+  #busySinceMs: number | undefined;
   #onDrained: (() => void) | undefined;
   readonly #nowMs: () => number;
 
@@ -70,6 +72,11 @@ export class ProtocolWriter {
   /** Returns the age of the current write, or 0 if there is none. */
   writingMs(nowMs: number): number {
     return this.#writingSinceMs === undefined ? 0 : nowMs - this.#writingSinceMs;
+  }
+
+  /** For how long output has waited for the transport without a break, over any number of writes. */
+  get busyMs(): number {
+    return this.#busySinceMs === undefined ? 0 : this.#nowMs() - this.#busySinceMs;
   }
 
   /** Adds a control line, ASCII or a byte string, including its line end. */
@@ -166,6 +173,7 @@ export class ProtocolWriter {
     const leaving = this.#takeChunks();
     this.#leaving = leaving;
     this.#writingSinceMs = this.#nowMs();
+    this.#busySinceMs ??= this.#writingSinceMs;
     const last = leaving.length - 1;
     if (last > 0) this.#transport.cork();
     for (let at = 0; at <= last; at++) {
@@ -212,6 +220,7 @@ export class ProtocolWriter {
       this.flush();
       return;
     }
+    this.#busySinceMs = undefined;
     const task = this.#onDrained;
     this.#onDrained = undefined;
     task?.();

@@ -27,6 +27,7 @@ export type {
   MessageInPlace,
   Publication,
   Publisher,
+  StallCause,
   PublishRights,
   ReceivedMessage,
   RouteHandle,

@@ -12,10 +12,13 @@ export type { Publication } from '../protocol/index.ts';
 export interface Stallable {
   /**
    * Pauses the publisher for a few milliseconds, without a call of `resume`, because a receiver of its messages is
-   * about to be overrun.
+   * about to be overrun. For a `flush`, it pauses at most until the turn ends.
    */
-  stall?(): void;
+  stall?(awaited?: StallCause): void;
 }
+
+/** What a stalled publisher waits for: a slow receiver, or only the write of the output that this turn has gathered. */
+export type StallCause = 'reader' | 'flush';
 
 /** The part of a user's identity that decides about its publishes. Subjects are byte strings. */
 export interface PublishRights {

@@ -33,7 +33,14 @@ import { clientLabel } from './trace/client-label.ts';
 import { ClientTrace } from './trace/client-trace.ts';
 import type { ConnectionSecurity } from './tls/index.ts';
 import { TracedOperations } from './trace/traced-operations.ts';
-import { mayPublish, type Publisher, type QueueGroup, type StandIn, type Subscription } from '../router/index.ts';
+import {
+  mayPublish,
+  type Publisher,
+  type StallCause,
+  type QueueGroup,
+  type StandIn,
+  type Subscription,
+} from '../router/index.ts';
 import { type Linger, NATS_CLIENT } from './transport/transport-kinds.ts';
 import { Transport, type TransportOwner } from './transport/transport.ts';
 
@@ -316,8 +323,8 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
     this.#transport.gate.pause({ listening: true });
   }
 
-  stall(): void {
-    if (this.#transport.gate.stall(this.#context.pool.share.isUsedUp)) this.#context.statistics.stalledClients++;
+  stall(awaited?: StallCause): void {
+    if (this.#transport.stall(awaited)) this.#context.statistics.stalledClients++;
   }
 
   /** Undefined until the client has logged in. */

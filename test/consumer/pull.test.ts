@@ -241,6 +241,14 @@ test('a client that reads too slowly gets nothing more until it has caught up', 
   assert.deepEqual(summary(await group.run(20)), ['slow m2']);
 });
 
+test('a consumer that only its own slice has congested continues in the next turn', async () => {
+  const group = await groupWith({}, 100);
+  let checks = 0;
+  group.outlet.congested = () => ++checks % 2 === 0;
+  group.pull({ batch: 100 });
+  assert.equal((await group.run(1)).length, 100);
+});
+
 test('messages that must be read from disk are delivered as soon as they are read', async () => {
   const group = await groupWith();
   await group.storeMany(2);

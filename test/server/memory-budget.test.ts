@@ -4,6 +4,8 @@ import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MemoryBudget } from '../../src/base/memory-budget.ts';
+import { STALL_MS } from '../../src/server/time-limits.ts';
+import { SECOND_TIER } from '../harness/seeds.ts';
 import { CONNECT, startServer, TestClient, type TestServer, until } from './harness.ts';
 
 const KIB = 1024;
@@ -91,6 +93,44 @@ test('of many subscribers that read nothing, the slowest are closed, and one tha
   assert.equal(reader.received.split('MSG news').length - 1, 100);
   await assertAllReleased(server);
 });
+
+for (const [state, words] of [
+  ['isLow', 'low'],
+  ['isUsedUp', 'used up'],
+] as const) {
+  test(`while the share for output is ${words}, a publisher waits only for its own slow receivers`, async () => {
+    const server = smallServer(256 * MIB);
+    const { output } = server.budget.shares;
+    const deaf = await deafSubscriber(server, 'slow');
+    const reader = await TestClient.connected(server, `${CONNECT}SUB quick 1\r\n`);
+    const [bystander, sender] = [await TestClient.connected(server), await TestClient.connected(server)];
+    while (!output[state]) server.frontEnd.router.publish('$G', { subject: 'slow', payload: Buffer.alloc(500 * KIB) });
+    await pass(server, STALL_MS);
+
+    // The clock stands still, so a stalled publisher stays stalled.
+    sender.send(`${publish('slow', 1)}PING\r\n`);
+    const heard = sender.received;
+    await bystander.roundTrip(publish('quick', 8 * KIB).repeat(20));
+    await until('all messages', () => reader.received.split('MSG quick').length - 1 === 20);
+    assert.equal(sender.received, heard);
+    assert.deepEqual([deaf.closed, deaf.isFallingBehind], [false, true]);
+    await assertAllReleased(server);
+  });
+}
+
+test(
+  'a burst that is larger than the share for output closes none of many subscribers that keep up',
+  SECOND_TIER,
+  async () => {
+    const server = smallServer(256 * MIB);
+    const subscribe = (): Promise<TestClient> => TestClient.connected(server, `${CONNECT}SUB news 1\r\n`);
+    const readers = await Promise.all(Array.from({ length: 300 }, subscribe));
+    const sender = await TestClient.connected(server);
+    await sender.roundTrip(publish('news', 8 * KIB).repeat(20));
+    await until('all messages', () => readers.every(({ received }) => received.split('MSG news').length - 1 === 20));
+    await assertAllReleased(server);
+  },
+);
 
 test('a message for many subscribers is charged once', async () => {
   const server = smallServer();

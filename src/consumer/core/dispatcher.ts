@@ -96,6 +96,8 @@ export class Dispatcher {
   rate: DeliveryRate;
   /** Time at which a postponed delivery may be tried again. */
   retryAtMs = Infinity;
+  /** True if this slice has found too much output waiting for the clients. */
+  isCongested = false;
   /** True if the last slice ended at a message that is being loaded from disk. */
   isLoading = false;
   /** Until when recorded messages wait for the subscriber that has left. */
@@ -183,7 +185,7 @@ export class Dispatcher {
   beginSlice(): void {
     this.#nowMs = this.#environment.nowMs();
     this.#nowUs = this.#environment.runtime.wallUs();
-    this.isLoading = false;
+    this.isLoading = this.isCongested = false;
     this.#wantsWitnesses = this.#environment.isInCluster === true && this.#canResend();
     this.order?.lookUpKeys();
   }
@@ -261,7 +263,8 @@ export class Dispatcher {
       return false;
     }
     const readiness = this.push === undefined ? this.#pulls.ready(this.#nowMs, this.#messageWaits) : this.push.ready();
-    if (readiness === 'congested') this.#retryAt(this.#nowMs + CONGESTION_RETRY_MS);
+    this.isCongested = readiness === 'congested';
+    if (this.isCongested) this.#retryAt(this.#nowMs + CONGESTION_RETRY_MS);
     if (readiness === 'ineligible') this.#endNoWaitRequests();
     return readiness === 'ready' && this.#ledger.log.bytes <= MAX_UNRECORDED_BYTES && !this.#ledger.held.isFull;
   }

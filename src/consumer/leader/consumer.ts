@@ -373,9 +373,11 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
 
   #deliverWithin(budget: DeliveryBudget): boolean {
     const { dispatcher } = this.#core;
+    const { messages } = budget;
     while (budget.messages > 0 && budget.bytes > 0) {
       const step = dispatcher.next();
-      if (step === 'none') return false;
+      // A client that keeps up has room again as soon as this slice is written.
+      if (step === 'none') return dispatcher.isCongested && budget.messages < messages;
       if (step === 'send') dispatcher.sent(this.#send(dispatcher.delivery));
       if (this.#closed) return false;
       budget.messages--;

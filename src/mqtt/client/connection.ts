@@ -44,7 +44,7 @@ import {
 import { mqttAttempt, type MqttLogin } from '../mqtt-login.ts';
 import { recordLogin } from '../past-rights.ts';
 import { printable, quoted } from '../../logging/index.ts';
-import type { Publisher } from '../../router/index.ts';
+import type { Publisher, StallCause } from '../../router/index.ts';
 import type { MqttAccount } from '../account.ts';
 import type { BrokerContext } from '../context.ts';
 import { Author } from '../publish/author.ts';
@@ -441,8 +441,8 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Tra
     this.transport.gate.resume();
   }
 
-  stall(): void {
-    if (this.transport.gate.stall(this.#context.pool.share.isUsedUp)) this.#context.statistics.stalledClients++;
+  stall(awaited?: StallCause): void {
+    if (this.transport.stall(awaited)) this.#context.statistics.stalledClients++;
   }
 
   logRefusal(kind: string, subject: string): void {

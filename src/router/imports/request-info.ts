@@ -9,7 +9,7 @@ import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { signedUserJson } from '../../base/signed-user.ts';
 import { NS_PER_MS } from '../../base/time/units.ts';
 import { NO_BYTES } from '../../protocol/index.ts';
-import type { Publisher } from '../types.ts';
+import type { Publisher, StallCause } from '../types.ts';
 import type { ReplyTable } from './reply-table.ts';
 
 const REQUEST_INFO = 'Nats-Request-Info';
@@ -57,8 +57,8 @@ export class ImportedPublisher implements Publisher {
     this.original.resume();
   }
 
-  stall(): void {
-    this.original.stall?.();
+  stall(awaited?: StallCause): void {
+    this.original.stall?.(awaited);
   }
 }
 

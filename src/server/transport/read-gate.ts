@@ -30,6 +30,7 @@ export class ReadGate {
   #aheadBytes = 0;
   /** Whether the connection was stalled since the last chunk arrived. That happens once per chunk, not per message. */
   #stalled = false;
+  #awaitsFlush = false;
   #held = false;
   #closed = false;
 
@@ -80,7 +81,8 @@ export class ReadGate {
    * repeated for each message of the chunk.
    */
   stall(isUrgent = false): boolean {
-    if ((this.#stalled && (!isUrgent || this.isPaused)) || this.#closed) return false;
+    const isWaiting = this.#pauses > (this.#awaitsFlush ? 1 : 0);
+    if ((this.#stalled && (!isUrgent || isWaiting)) || this.#closed) return false;
     this.#stalled = true;
     this.stalls++;
     this.pause();
@@ -88,6 +90,17 @@ export class ReadGate {
       this.resume();
     });
     return true;
+  }
+
+  /** Pauses the input until the output of this turn has been written. */
+  awaitFlush(): void {
+    if (this.isPaused || this.#closed) return;
+    this.#awaitsFlush = true;
+    this.pause();
+    this.#runtime.defer(() => {
+      this.#awaitsFlush = false;
+      this.resume();
+    });
   }
 
   /** Pauses the input until the peer has read the pending output of `writer`. */

@@ -8,7 +8,8 @@
 import type { Duplex } from 'node:stream';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { type ChunkPool, type CloseReason, type Message, ProtocolWriter } from '../../protocol/index.ts';
-import type { Flushable, Publisher, TurnEnd } from '../../router/index.ts';
+import type { Flushable, Publisher, StallCause, TurnEnd } from '../../router/index.ts';
+import { STALL_MS } from '../time-limits.ts';
 import type { ClientMemory } from './client-memory.ts';
 import { ConnectionMemory, type StreamLayers } from './connection-memory.ts';
 import { PeerProgress } from './peer-progress.ts';
@@ -100,6 +101,8 @@ export class Transport implements Flushable {
   #lingering: Timer | undefined;
   /** At most this much of the pending output is paced. */
   #pacedBytes = 0;
+  /** The output that all connections held when the parser last began or resumed. */
+  #outputBeforeBytes = 0;
   /** Undefined until a tick finds a write that waits. */
   #progress: PeerProgress | undefined;
 
@@ -153,10 +156,20 @@ export class Transport implements Flushable {
   /** Only the gate calls this. */
   resumeParsing(): void {
     this.silentSinceMs = this.#context.runtime.monotonicMs();
+    this.#outputBeforeBytes = this.#pool.share.heldBytes;
     this.#owner.parser.resume();
     this.#owner.afterRead();
     this.chargeInput();
     if (this.#peerEnd !== undefined) this.#peerEnded(this.#peerEnd);
+  }
+
+  /** See `Publisher.stall`. Returns true if a pause for a slow receiver has begun. */
+  stall(awaited: StallCause = 'reader'): boolean {
+    const { share } = this.#pool;
+    if (awaited === 'reader') return this.gate.stall(share.isUsedUp);
+    // With many receivers, one read makes megabytes of output. It continues while there is room for as much again.
+    if (!share.hasRoomFor(share.heldBytes - this.#outputBeforeBytes)) this.gate.awaitFlush();
+    return false;
   }
 
   /** Brings the charge for the unparsed input up to date. */
@@ -175,6 +188,7 @@ export class Transport implements Flushable {
     this.lastReadMs = this.silentSinceMs;
     this.receivedBytes += chunk.length;
     this.gate.chunkArrived(chunk.length);
+    this.#outputBeforeBytes = this.#pool.share.heldBytes;
     this.#owner.parser.feed(chunk);
     this.#owner.afterRead();
     this.chargeInput();
@@ -217,7 +231,10 @@ export class Transport implements Flushable {
 
   /** True earlier than local publishers are stalled, because more messages from other nodes are on their way. */
   get isFallingBehind(): boolean {
-    return this.#isAbove(BEHIND_SHARE, this.writer.pendingBytes);
+    const bytes = this.writer.pendingBytes;
+    return (
+      this.#isAbove(BEHIND_SHARE, bytes) || (this.#lacksRoom(bytes) && (this.#isSlow || this.#pool.share.isUsedUp))
+    );
   }
 
   /**
@@ -241,8 +258,9 @@ export class Transport implements Flushable {
   }
 
   /**
-   * Call this for each delivery. It stalls the publisher if this client's output or that of all clients nears its limit,
-   * and evicts the client beyond it. `queuedBytes` wait outside the writer, and are charged to the same share.
+   * Call this for each delivery. It stalls the publisher if this client's output nears its limit, and evicts the client
+   * beyond it. If the output of all clients nears its limit, only a slow client stalls the publisher: for any other, it
+   * is enough that the output is written. `queuedBytes` wait outside the writer, and are charged to the same share.
    */
   checkBacklog(publisher: Publisher | undefined, queuedBytes = 0): void {
     const isNearLimit = this.writer.pendingBytes > this.#owner.limits.maxPending * STALL_SHARE;
@@ -256,11 +274,20 @@ export class Transport implements Flushable {
     const isOverLimit = this.backlogBytes + queuedBytes > this.#owner.limits.maxPending;
     if (isOverLimit || lacksMemory) this.evict('Slow Consumer (Pending Bytes)');
     else if (this.#isAbove(STALL_SHARE, bytes)) publisher?.stall?.();
+    else if (this.#lacksRoom(bytes)) publisher?.stall?.(queuedBytes > 0 || this.#isSlow ? 'reader' : 'flush');
   }
 
   #isAbove(share: number, bytes: number): boolean {
-    if (bytes <= NEGLIGIBLE_BYTES) return false;
-    return bytes > this.#owner.limits.maxPending * share || this.#context.memory.budget.outputMustWait(bytes);
+    return bytes > NEGLIGIBLE_BYTES && bytes > this.#owner.limits.maxPending * share;
+  }
+
+  #lacksRoom(bytes: number): boolean {
+    return bytes > NEGLIGIBLE_BYTES && this.#context.memory.budget.outputMustWait(bytes);
+  }
+
+  /** The pending bytes don't tell: until the turn ends, even the fastest peer has all of that turn's output pending. */
+  get #isSlow(): boolean {
+    return this.writer.busyMs >= STALL_MS;
   }
 
   /**
