@@ -454,6 +454,8 @@ export namespace millrace {
         preVote: boolean;
         voteGranted: boolean;
         journal: number;
+        hasWholeLog: boolean;
+        isEmptied?: (boolean|null);
         static encode(message: millrace.RequestVoteReply.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.RequestVoteReply & millrace.RequestVoteReply.$Shape;
     }
@@ -462,6 +464,8 @@ export namespace millrace {
             preVote?: (boolean|null);
             voteGranted?: (boolean|null);
             journal?: (number|null);
+            hasWholeLog?: (boolean|null);
+            isEmptied?: (boolean|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.RequestVoteReply.$Properties;

@@ -2175,6 +2175,15 @@ export const millrace = $root.millrace = (() => {
         RequestVoteReply.prototype.preVote = false;
         RequestVoteReply.prototype.voteGranted = false;
         RequestVoteReply.prototype.journal = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        RequestVoteReply.prototype.hasWholeLog = false;
+        RequestVoteReply.prototype.isEmptied = null;
+        // OneOf field names bound to virtual getters and setters
+        let $oneOfFields;
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(RequestVoteReply.prototype, "_isEmptied", {
+            get: $util.oneOfGetter($oneOfFields = ["isEmptied"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
         RequestVoteReply.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
@@ -2188,6 +2197,10 @@ export const millrace = $root.millrace = (() => {
                 writer.uint32(/* id 2, wireType 0 =*/16).bool(message.voteGranted);
             if (message.journal != null && $Object.hasOwnProperty.call(message, "journal") && (typeof message.journal === "object" ? message.journal.low || message.journal.high : message.journal !== 0))
                 writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.journal);
+            if (message.hasWholeLog != null && $Object.hasOwnProperty.call(message, "hasWholeLog") && message.hasWholeLog !== false)
+                writer.uint32(/* id 4, wireType 0 =*/32).bool(message.hasWholeLog);
+            if (message.isEmptied != null && $Object.hasOwnProperty.call(message, "isEmptied"))
+                writer.uint32(/* id 5, wireType 0 =*/40).bool(message.isEmptied);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -2245,6 +2258,22 @@ export const millrace = $root.millrace = (() => {
                             message.journal = value;
                         else
                             delete message.journal;
+                        continue;
+                    }
+                case 4: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.hasWholeLog = value;
+                        else
+                            delete message.hasWholeLog;
+                        continue;
+                    }
+                case 5: {
+                        if (wireType !== 0)
+                            break;
+                        message.isEmptied = reader.bool();
+                        message._isEmptied = "isEmptied";
                         continue;
                     }
                 }

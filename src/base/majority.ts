@@ -7,3 +7,8 @@ export function majorityOf(voters: number): number {
 export function isMajority<T>(voters: readonly T[], counts: (voter: T) => boolean): boolean {
   return voters.filter(counts).length >= majorityOf(voters.length);
 }
+
+/** True if at least half of the voters count, so that every majority includes one of them. */
+export function overlapsEveryMajority<T>(voters: readonly T[], counts: (voter: T) => boolean): boolean {
+  return 2 * voters.filter(counts).length >= Math.max(1, voters.length);
+}

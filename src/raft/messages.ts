@@ -30,6 +30,10 @@ export interface RequestVoteReply extends Addressed {
   readonly kind: 'requestVoteReply';
   readonly preVote: boolean;
   readonly voteGranted: boolean;
+  /** True if the sender is sure to have every entry that it has acknowledged. */
+  readonly hasWholeLog: boolean;
+  /** True if the sender has lost its whole log, and has no entry that the candidate lacks. Absent before 0.8.0. */
+  readonly isEmptied?: boolean;
   /** Counter of the sender's last durable batch when the message is sent. Set by the host. */
   journal: number;
 }

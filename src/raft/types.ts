@@ -379,7 +379,7 @@ export interface Standing {
   readonly voterSets: readonly (readonly NodeId[])[];
   readonly mayVote: boolean;
   readonly mayCampaign: boolean;
-  /** True for an appointed leader, until a majority holds its log. */
+  /** True for a leader that no majority has elected, until a majority holds its log. */
   readonly awaitsMajority: boolean;
   readonly fork?: Fork | undefined;
   /**
@@ -404,6 +404,8 @@ export interface Appointment {
 /** An operator's actions on one group of this node. */
 export interface GroupCare {
   standing(): Standing;
+  /** The other one of two voters, if this replica is sure to have every entry that the group has committed. */
+  readonly dispensableVoter: NodeId | undefined;
   /** If the start has ended the log at a defect, reads it once more, and continues with all that is intact now. */
   readAgain(): Promise<void>;
   /**
@@ -430,7 +432,7 @@ export interface GroupCare {
   discard(): Promise<void>;
   /**
    * Makes this replica the leader without an election. Entries that it lacks are lost. Every other replica must be
-   * fenced, or never take part in the group again. @throws {UnavailableError}
+   * fenced, or be unable to commit without this one. @throws {UnavailableError}
    */
   appoint(appointment: Appointment): Promise<void>;
   /** Makes this replica the only member of a group that has no other replica, but lists this one under another name. */

@@ -11,7 +11,7 @@ import type { PeerMessage } from '../../src/raft/messages.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../../src/storage/format/record.ts';
 import { CoreChecks } from './core-checks.ts';
 import { effectLines, messageText } from './event-text.ts';
-import { CoreNode, ELECTION_TIMEOUT_MIN_MS } from './core-node.ts';
+import { CoreNode, ELECTION_TIMEOUT_MIN_MS, NO_HARD_STATE } from './core-node.ts';
 
 const QUIET_AFTER_ROUNDS = 200;
 
@@ -257,8 +257,8 @@ export class CoreCluster {
     const { disk } = this.node(id);
     this.crash(id);
     disk.repairing = true;
-    disk.hardState = undefined;
     disk.cutTo(keepThrough);
+    disk.hardState = { ...NO_HARD_STATE, term: disk.termAt(disk.lastIndex) ?? NO_HARD_STATE.term };
     this.#checks.forgetPromises(id as NodeId);
     this.restart(id);
   }

@@ -59,11 +59,10 @@ export class SimDisk {
   }
 
   /** Replaces the disk by an empty one. At its next start the node finds that it has to join its group again. */
-  empty(): void {
+  empty(membership = makeMembership({ voters: [] })): void {
     this.cutTo(0);
     this.hardState = NO_HARD_STATE;
     this.repairing = true;
-    const membership = makeMembership({ voters: [] });
     this.checkpoint = { point: { index: 0 as LogIndex, term: 0 as Term, checksum: 0, membership }, state: [] };
   }
 

@@ -12,6 +12,8 @@ const QUICK_SEEDS = 200;
 const STARVED_SEEDS = 100;
 /** Runs in which leaders hold entries back from spare members. */
 const HOLDING_SEEDS = 100;
+/** Runs for each even number of voters. */
+const EVEN_SEEDS = 50;
 /** The rarest planted bugs show in about one run of a thousand. */
 const MOST_PLANTED_SEEDS = 20_000;
 
@@ -33,6 +35,13 @@ test('runs stay safe while leaders hold entries back from spare members', async 
     return holds > 10 * length;
   });
 });
+
+for (const evenVoters of [2, 4] as const) {
+  test(`${evenVoters} voters lose nothing, and recover, when the disks of half of them are emptied`, async () => {
+    for (const seed of seedsUpTo(EVEN_SEEDS)) run({ seed, evenVoters, starved: seed % 3 === 0 });
+    await searchSeeds(EVEN_SEEDS, (seed) => run({ seed, evenVoters }).survivedTerms.size > 0);
+  });
+}
 
 function run(options: SimulationOptions): CoreSimulation {
   try {

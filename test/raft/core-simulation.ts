@@ -6,7 +6,8 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { CommitRule } from '../../src/raft/core/input.ts';
-import { makeMembership } from '../../src/storage/format/membership.ts';
+import { isPair, members } from '../../src/raft/core/membership.ts';
+import { makeMembership, type Membership } from '../../src/storage/format/membership.ts';
 import { decodeRaft, encodeRaft } from '../../src/cluster/wire/raft-frames.ts';
 import type { GroupMessage, PeerMessage } from '../../src/raft/messages.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../../src/storage/format/record.ts';
@@ -43,6 +44,8 @@ export interface SimulationOptions {
   readonly starved?: boolean;
   /** Not a bug: leaders hold most entries back from spare members. */
   readonly holding?: boolean;
+  /** Not a bug: the group begins with this many voters, and often has the disks of half of them emptied. */
+  readonly evenVoters?: 2 | 4;
 }
 
 interface Travelling {
@@ -66,6 +69,10 @@ interface Member {
   failureTimeoutMs: number;
 }
 
+function hasHalf({ voters, outgoing }: Membership, counts: (voter: NodeId) => boolean): boolean {
+  return [voters, outgoing].every((nodes) => 2 * nodes.filter(counts).length >= nodes.length);
+}
+
 export class CoreSimulation {
   readonly #random: Random;
   readonly #options: SimulationOptions;
@@ -85,10 +92,13 @@ export class CoreSimulation {
   #quietBeats = 0;
   /** The limit per message: some runs send one entry at a time, others several. */
   readonly #appendBytes: number;
+  readonly #firstMembers: Membership;
   /** Every message that left a node, in order; used to compare runs. */
   readonly trace: string[] = [];
   /** How often a leader was found holding entries back. */
   holds = 0;
+  /** The terms whose leader was elected by only half of the voters. */
+  readonly survivedTerms = new Set<number>();
   readonly #faults: {
     loss: number;
     delay: number;
@@ -118,16 +128,20 @@ export class CoreSimulation {
       stall: some(0.01),
       slowDisk: some(0.3),
       change: some(0.03),
-      amnesia: some(0.004),
+      amnesia: options.evenVoters === undefined ? some(0.004) : 0.01 * random.next(),
     };
     this.#appendBytes = random.pick([1, 100, 200]);
     const ids = ['n1', 'n2', 'n3', 'n4', 'n5'] as NodeId[];
-    const voters = ids.slice(0, Math.max(this.#fewestVoters, random.pick([1, 2, 3, 3, 3, 4, 5, 5])));
-    const first = { membership: makeMembership({ voters }), firstLeader: random.chance(0.5) ? voters[0] : undefined };
+    const voters = ids.slice(
+      0,
+      options.evenVoters ?? Math.max(this.#fewestVoters, random.pick([1, 2, 3, 3, 3, 4, 5, 5])),
+    );
+    this.#firstMembers = makeMembership({ voters });
+    const first = { membership: this.#firstMembers, firstLeader: random.chance(0.5) ? voters[0] : undefined };
     for (const id of ids) this.#addMember(id, first);
   }
 
-  /** With fewer than three voters, the loss of one disk can destroy the only proof of what was committed. */
+  /** With fewer than three voters, a disk that loses only a part of its log stops the group until a rescue. */
   get #fewestVoters(): number {
     return this.#faults.amnesia > 0 ? 3 : 1;
   }
@@ -155,6 +169,7 @@ export class CoreSimulation {
       },
       stepped: (stepper) => {
         this.#checks.stepped(stepper);
+        if (stepper.core.restoresMajority) this.survivedTerms.add(stepper.core.currentTerm);
       },
       effects: (owner, effects) => {
         assert.equal(effects.brokenChain, undefined, `${owner.id} sees a broken chain`);
@@ -349,6 +364,10 @@ export class CoreSimulation {
    */
   #loseDisk(member: Member): void {
     const { node } = member;
+    if (this.#options.evenVoters !== undefined) {
+      this.#emptyUpToHalf(member);
+      return;
+    }
     const others = [...this.#members.values()].filter((other) => other !== member);
     if (others.some(({ node: other }) => other.disk.repairing || !other.isUp)) return;
     if (node.disk.hardState === undefined) return;
@@ -359,6 +378,41 @@ export class CoreSimulation {
     disk.hardState = { ...NO_HARD_STATE, term: disk.termAt(disk.lastIndex) ?? NO_HARD_STATE.term };
     this.#checks.forgetPromises(node.id);
     member.restartAt = this.#time + this.#random.below(500);
+  }
+
+  /** Empties a disk, unless that leaves fewer than half of the latest voters intact. */
+  #emptyUpToHalf(member: Member): void {
+    const { node } = member;
+    const isLeft = (voter: NodeId): boolean => voter !== node.id && this.#isIntact(voter);
+    const membership = this.#latestMembership;
+    if (membership === undefined || !members(membership).includes(node.id) || !hasHalf(membership, isLeft)) return;
+    this.#empty(node, this.#firstMembers);
+    member.restartAt = this.#time + this.#random.below(500);
+  }
+
+  /** No entry names a group's first members, so a host gives them to a replica that may be repaired from the log. */
+  #empty(node: CoreNode, membership?: Membership): void {
+    node.crash();
+    node.disk.empty(membership);
+    this.#checks.forgetPromises(node.id);
+  }
+
+  readonly #isIntact = (id: NodeId): boolean => !this.#members.get(id)!.node.disk.repairing;
+
+  /** The membership in the best log of the intact nodes that are up. */
+  get #latestMembership(): Membership | undefined {
+    const cores = [...this.#members.values()].flatMap(({ node }) =>
+      node.isUp && this.#isIntact(node.id) ? node.core : [],
+    );
+    return cores.sort((a, b) => b.lastEntry.term - a.lastEntry.term || b.lastIndex - a.lastIndex)[0]?.membership;
+  }
+
+  /** True if a change of members has left the intact nodes unable to prove that they have every committed entry. */
+  get #needsRescue(): boolean {
+    if (this.#options.evenVoters === undefined || this.#faults.change === 0) return false;
+    const membership = this.#latestMembership!;
+    const hasLostTwo = !membership.voters.every(this.#isIntact) && !membership.learners.every(this.#isIntact);
+    return !hasHalf(membership, this.#isIntact) || (isPair(membership) && hasLostTwo);
   }
 
   // --- Requests ---
@@ -411,7 +465,13 @@ export class CoreSimulation {
 
   #changeMembership(member: Member): void {
     const ids = this.#random.shuffled([...this.#members.keys()]);
-    const count = Math.max(this.#fewestVoters, 1 + this.#random.below(5));
+    const { evenVoters } = this.#options;
+    const count =
+      evenVoters === undefined
+        ? Math.max(this.#fewestVoters, 1 + this.#random.below(5))
+        : this.#random.pick([evenVoters, 2, 3, 4]);
+    // Groups mostly grow or shrink, so that the direct step from two voters to three is frequent.
+    if (evenVoters !== undefined && this.#random.chance(0.7)) ids.sort();
     const learners = ids.slice(count, count + this.#random.below(2));
     const change = { voters: ids.slice(0, count), learners };
     member.node.step({ kind: 'changeMembership', change }, this.#clock(member));
@@ -447,12 +507,16 @@ export class CoreSimulation {
     this.#faulty = false;
     this.#cut = new Map();
     for (const member of this.#members.values()) {
+      // A replica that restarts in the middle of its copy no longer counts as emptied. A memory group then drops it.
+      if (this.#options.evenVoters !== undefined && member.node.disk.repairing)
+        this.#empty(member.node, this.#firstMembers);
       if (!member.node.isUp) this.#restart(member);
       member.stalledUntil = 0;
       member.failureTimeoutMs = 0;
       member.node.step({ kind: 'wake' }, this.#clock(member));
     }
     const leader = this.#settle();
+    if (leader === undefined) return;
     if (this.#fewestVoters > 1 && leader.core.membership.voters.length > 2) this.#emptyOneWhileIdle(leader);
   }
 
@@ -464,10 +528,8 @@ export class CoreSimulation {
     const leading = this.#members.get(leader.id)!;
     leader.checkpoint(this.#clock(leading));
     const emptied = this.#members.get(leader.core.membership.voters.find((voter) => voter !== leader.id)!)!;
-    const { disk, id } = emptied.node;
-    emptied.node.crash();
-    disk.empty();
-    this.#checks.forgetPromises(id);
+    const { id } = emptied.node;
+    this.#empty(emptied.node);
     this.#tellOfRebirth(id);
     for (let tick = 0; tick < UNAWARE_TICKS; tick++) this.#tick();
     emptied.node.restart(this.#clock(emptied));
@@ -478,8 +540,8 @@ export class CoreSimulation {
     assert.fail(`seed ${this.#options.seed}: ${id} was not repaired while idle: ${this.#describe()}`);
   }
 
-  /** Runs until the group is at rest with equal replicas, and returns its leader. */
-  #settle(): CoreNode {
+  /** Runs until the group is at rest with equal replicas, and returns its leader. Undefined: it rightly has none. */
+  #settle(): CoreNode | undefined {
     let proposed = false;
     for (let tick = 0; tick < HEALING_TICKS; tick++) {
       this.#tick();
@@ -490,6 +552,7 @@ export class CoreSimulation {
       const { node } = leader;
       if (node.core.canHibernate && this.#isAtRest(node)) return node;
     }
+    if (this.#needsRescue) return undefined;
     assert.fail(`seed ${this.#options.seed}: no rest after healing: ${this.#describe()}`);
   }
 
@@ -510,7 +573,7 @@ export class CoreSimulation {
       const position = `term ${core.currentTerm} last ${core.lastIndex} commit ${core.commitIndex}`;
       const { voters, outgoing, learners } = core.membership;
       const membership = `voters ${voters.join()} from ${outgoing.join()} learners ${learners.join()}`;
-      return `\n${node.id}: ${core.role} ${position} snapshot ${core.snapshotIndex} ${membership}`;
+      return `\n${node.id}: ${core.repairing ? 'repairing' : core.role} ${position} snapshot ${core.snapshotIndex} ${membership}`;
     });
     return lines.join('; ');
   }

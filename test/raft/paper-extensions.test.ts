@@ -332,6 +332,8 @@ describe('leadership transfer', () => {
       term: 2,
       preVote: true,
       voteGranted: false,
+      hasWholeLog: true,
+      isEmptied: false,
       journal: 0,
     };
     cluster.step('n2', { kind: 'peer', message: refusal as unknown as PeerMessage });

@@ -74,7 +74,7 @@ export async function moveObstacle(backend: ApiBackend, assignment: StreamAssign
 /**
  * Chooses the nodes that will hold the stream with `config`. Of the present ones the leader is preferred, then those
  * that are up to date; the first `replicas` of them stay as long as they are suitable. Without a leader the call fails,
- * because only a leader can change the members of the group.
+ * because only a leader, or the survivor of two voters, can change the members of the group.
  */
 export async function newMembers(
   backend: ApiBackend,
@@ -82,9 +82,9 @@ export async function newMembers(
   config: StreamConfig,
   wish: { readonly without?: readonly NodeId[]; readonly placement?: PlacementWish['placement'] } = {},
 ): Promise<NewMembers> {
-  const standing = await membersByStanding(backend, assignment);
-  if (standing === undefined) return { ok: false, error: JETSTREAM_UNAVAILABLE };
   const { without = [], placement = config.placement } = wish;
+  const standing = (await membersByStanding(backend, assignment)) ?? survivorOf(backend, assignment, without);
+  if (standing === undefined) return { ok: false, error: JETSTREAM_UNAVAILABLE };
   const { numReplicas: replicas, storage, maxBytes } = config;
   const keep = standing.filter((node) => assignment.members.includes(node) && !without.includes(node));
   const placed = backend.cluster.meta.writer.place({ replicas, storage, maxBytes, placement, keep, without });
@@ -101,6 +101,18 @@ async function membersByStanding(backend: ApiBackend, assignment: StreamAssignme
     offline ? Infinity : current ? 0 : 1 + lag;
   const others = [...replicas].sort((a, b) => compare(rank(a), rank(b)));
   return [leader, ...others.map(({ name }) => name)];
+}
+
+/** Returns the one of two members that stays, if the other is `leaving` because it was removed from the cluster. */
+function survivorOf(
+  backend: ApiBackend,
+  { members, reconfiguration }: StreamAssignment,
+  leaving: readonly NodeId[],
+): NodeId[] | undefined {
+  const [survivor, ...others] = members.filter((node) => !backend.catalogue.wasRemoved(node));
+  if (members.length !== 2 || reconfiguration !== undefined || survivor === undefined || others.length > 0)
+    return undefined;
+  return leaving.length > 0 && !leaving.includes(survivor) && backend.isUp(survivor) ? [survivor] : undefined;
 }
 
 /** Compares two ranks. Subtracting them would not work: both may be infinite. */

@@ -1,9 +1,10 @@
 /** Says why a group can't elect a leader, and what helps. It names the rescue only where waiting can't help. Pure. */
 import type { NodeId } from '../../base/brand.ts';
-import { isMajority } from '../../base/majority.ts';
+import { isMajority, overlapsEveryMajority } from '../../base/majority.ts';
 import { type GroupId, META_GROUP } from '../../raft/index.ts';
 import { type Condition, type Diagnosis, nodesThatAre } from './diagnosis.ts';
-import { dividedNodes, isOpen, type Situation } from './situation.ts';
+import { type DiagnosedStream, dividedNodes, isOpen, type Situation } from './situation.ts';
+import type { Surveys } from './survey.ts';
 
 export const COMMAND = '"millrace server rescue"';
 export const KEEPS_READING = 'nothing is given up, and the reads are repeated: check the disks';
@@ -18,10 +19,7 @@ const STATES: readonly (readonly [Condition, string])[] = [
 export function adviceFor(situation: Situation, remedy: string | undefined): Map<GroupId, string> {
   const { meta, stopped, surveys, silent } = situation;
   const [advice, divided] = [new Map<GroupId, string>(), dividedNodes(situation)];
-  const groups = stopped.filter((stream) => {
-    const startsAgain = stream.storage === 'memory' && nodesThatAre('silent', stream).length === 0;
-    return isOpen(stream, surveys) && !startsAgain;
-  });
+  const groups = stopped.filter((stream) => isOpen(stream, surveys) && !startsAgain(stream, surveys));
   const all: (Diagnosis & { readonly group: GroupId })[] =
     meta.canElect || isOpening(meta) ? groups : [{ ...meta, group: META_GROUP }, ...groups];
   const unreadOf = (group: GroupId, node: NodeId) => {
@@ -39,6 +37,18 @@ export function adviceFor(situation: Situation, remedy: string | undefined): Map
     advice.set(diagnosis.group, `too few replicas may vote (${stateOf(diagnosis, divided, unread)}); ${text}`);
   }
   return advice;
+}
+
+/** True for a memory stream whose remaining replicas are about to drop their messages, or to elect a leader. */
+function startsAgain(stream: DiagnosedStream, surveys: Surveys): boolean {
+  const { storage, group, holders } = stream;
+  if (storage !== 'memory' || nodesThatAre('silent', stream).length > 0) return false;
+  const whole = nodesThatAre('whole', stream);
+  const keepsMessages = (node: NodeId): boolean =>
+    surveys
+      .get(node)!
+      .open[group]!.voterSets.every((voters) => overlapsEveryMajority(voters, (voter) => whole.includes(voter)));
+  return holders.length === 2 || !whole.some(keepsMessages);
 }
 
 /** True if all nodes answer, and none has more than the first entry of a new cluster. Some may not have entered it yet. */

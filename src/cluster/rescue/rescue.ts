@@ -29,6 +29,7 @@ import { type Look, RescueRun } from './rescue-run.ts';
 import { RescueWatch } from './rescue-watch.ts';
 import { assess, catalogueSource, hasWork, mayRescueItself, type Situation } from './situation.ts';
 import { CLAIMED, type Question, RescueSteps, type StepsOptions } from './steps.ts';
+import { Survivors } from './survivors.ts';
 
 /** The apply level of the first version whose nodes can compare logs, and set messages aside. */
 const SETS_ASIDE_LEVEL = 7;
@@ -59,17 +60,20 @@ export class ClusterRescue implements Rescue {
     const answering = (): NodeId[] => this.#answering();
     const shared = { ...options, steps: this.#steps, askPatiently, isOld, answering };
     const forked = new ForkedReplicas(shared);
+    const look = (): Promise<Situation> => this.#look(answering());
+    const survivors = new Survivors({ ...shared, look });
     this.#inherited = new InheritedReplicas(shared);
     this.#watch = new RescueWatch({
       ...options,
       tick: () => {
         this.#steps.review();
         void forked.review();
+        void survivors.review();
         void this.#inherited.review();
       },
       obstacles: () => options.knownNodes.obstacles(),
       processes: () => this.#answering().map(processOf).join(),
-      look: () => this.#look(this.#answering()),
+      look,
       rescue: async () => {
         if (this.#isOfNewestVersion()) await this.#run(undefined);
       },

@@ -28,6 +28,8 @@
  * - A replica that finds it has lost something it had promised is *repairing*: it neither campaigns nor votes, and does
  *   not count towards a quorum, until a leader has vouched for it (progress.ts says why that is enough). Each repair
  *   has a number, so that a late message that ended an earlier repair can't end a later one.
+ * - Half of the voters, such as one of two, elect a leader if all the others say that they were emptied (election.ts).
+ *   That leader repairs them before it commits anything. docs/internals/raft.md says why this is safe.
  * - A member always answers a leader or candidate of an older term with its own term. With PreVote, other members may
  *   ignore a member whose term is ahead; without this answer, it and an old leader could wait for each other forever.
  * - A restarted member refuses votes for one election timeout, because it may have helped to grant a lease before. No
@@ -58,7 +60,7 @@ import { acknowledgeSnapshot, refuseAppend, takeAppend } from './follower.ts';
 import type { CoreOptions, NodeContact, RaftInput } from './input.ts';
 import type { HardState, Membership, SnapshotPoint } from '../../storage/format/index.ts';
 import { Leader, type Mandate } from './leader.ts';
-import { isVoter, members } from './membership.ts';
+import { isPair, isVoter, members } from './membership.ts';
 import type { Progress } from './progress.ts';
 import { MemberState, type Transfer } from './member-state.ts';
 
@@ -273,6 +275,24 @@ export class RaftCore {
     return this.#asLeader()?.awaitsMajority ?? false;
   }
 
+  /** See `Leader.restoresMajority`. */
+  get restoresMajority(): boolean {
+    return this.#asLeader()?.restoresMajority ?? false;
+  }
+
+  /** True during a repair that began with an empty log. */
+  get isEmptied(): boolean {
+    return this.#member.isEmptied;
+  }
+
+  /** The other one of two voters, if this member is sure to have every entry that the group has committed. */
+  get dispensableVoter(): NodeId | undefined {
+    const { membership, node, hasWholeLog, possibleVoters } = this.#member;
+    const hasEveryCommit =
+      isPair(membership) && isVoter(membership, node) && hasWholeLog && possibleVoters.length === 0;
+    return hasEveryCommit ? membership.voters.find((voter) => voter !== node) : undefined;
+  }
+
   /** False while the term or the vote is on its way to the disk. */
   get termIsDurable(): boolean {
     return this.#member.termIsDurable;
@@ -384,7 +404,7 @@ export class RaftCore {
     if (role.kind !== 'candidate' && role.kind !== 'preCandidate') return;
     const { outcome } = role.kind === 'preCandidate' ? role.preVotes : role.votes;
     // A voter with a slow disk answers every campaign after its timeout. Asking for pre-votes has changed nothing.
-    if (role.votes?.outcome === 'won') this.#becomeLeader(effects);
+    if (role.votes?.outcome === 'won') this.#becomeLeader(effects, role.votes.hasMajority ? 'elected' : 'survived');
     else if (outcome === 'won') this.#campaign(undefined, effects);
     else if (outcome === 'lost') this.#becomeFollower(undefined, effects);
   }
@@ -394,7 +414,7 @@ export class RaftCore {
     const leader = new Leader(this.#member, mandate);
     this.#role = leader;
     effects.statusChanged = true;
-    leader.start(this.#firstRecord?.(), effects);
+    leader.start(this.#firstRecord?.(mandate === 'survived'), effects);
   }
 
   #resign(effects: Effects, to?: NodeId): void {
@@ -566,6 +586,9 @@ export class RaftCore {
   #answerEarlierTerm(message: PeerMessage, effects: Effects): void {
     if (message.kind === 'appendEntries') refuseAppend(this.#member, message, effects);
     else if (message.kind === 'requestVote') refuseVote(this.#member, message, effects);
+    // An emptied voter may have lost its term too. It learns the new one from the campaign that follows the pre-vote.
+    else if (message.kind === 'requestVoteReply' && message.isEmptied === true)
+      this.#requestVoteReply(message, effects);
   }
 
   #requestVote(message: RequestVote, effects: Effects): void {
@@ -580,8 +603,8 @@ export class RaftCore {
   #requestVoteReply(reply: RequestVoteReply, effects: Effects): void {
     const role = this.#role;
     if (role.kind !== 'preCandidate' && role.kind !== 'candidate') return;
-    if (reply.preVote && role.kind === 'preCandidate') role.preVotes.record(reply.from, reply.voteGranted);
-    if (!reply.preVote && reply.term === this.#member.currentTerm) role.votes?.record(reply.from, reply.voteGranted);
+    if (reply.preVote && role.kind === 'preCandidate') role.preVotes.record(reply);
+    if (!reply.preVote && reply.term === this.#member.currentTerm) role.votes?.record(reply);
     this.#countVotes(effects);
   }
 
@@ -597,6 +620,7 @@ export class RaftCore {
 
   #heardFromLeader(leader: NodeId, hibernating: boolean, effects: Effects): void {
     this.#member.lastLeaderContact = this.#member.now;
+    this.#member.wasLastLeader = false;
     if (this.#role.kind === 'leader') return;
     if (this.#role.kind !== 'follower') this.#becomeFollower(leader, effects);
     if (this.#role.kind !== 'follower') return;

@@ -3,35 +3,67 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
+import { isMajority, overlapsEveryMajority } from '../../base/majority.ts';
 import type { RequestVote, RequestVoteReply } from '../messages.ts';
 import type { Term } from '../types.ts';
 import type { Effects } from './effects.ts';
-import { isVoter, members } from './membership.ts';
+import { isVoter, members, voterSets } from './membership.ts';
 import { isQuorum } from './quorum.ts';
 import type { MemberState, Transfer } from './member-state.ts';
 
 const NO_TERM = 0 as Term;
 
+type Answer = Pick<RequestVoteReply, 'voteGranted' | 'hasWholeLog' | 'isEmptied'>;
+
 /** The answers to one round of vote requests. This node's own vote is included from the start. */
 export class Tally {
   readonly #member: MemberState;
-  readonly #votes = new Map<NodeId, boolean>();
+  readonly #answers = new Map<NodeId, Answer>();
 
   constructor(member: MemberState) {
     this.#member = member;
-    this.#votes.set(member.node, true);
+    this.#answers.set(member.node, { voteGranted: true, hasWholeLog: member.hasWholeLog });
   }
 
-  record(voter: NodeId, granted: boolean): void {
-    if (!this.#votes.has(voter)) this.#votes.set(voter, granted);
+  record(reply: RequestVoteReply): void {
+    if (!this.#answers.has(reply.from)) this.#answers.set(reply.from, reply);
   }
 
   /** Computed on each call, because the membership can change while votes arrive. */
   get outcome(): 'won' | 'lost' | 'open' {
-    const { membership } = this.#member;
-    if (isQuorum(membership, (voter) => this.#votes.get(voter) === true)) return 'won';
-    return isQuorum(membership, (voter) => this.#votes.get(voter) !== false) ? 'open' : 'lost';
+    if (this.hasMajority || this.#hasAllSurvivors) return 'won';
+    const mayHelp = (voter: NodeId): boolean =>
+      !this.#answers.has(voter) || this.#hasVoted(voter) || this.#isEmptied(voter);
+    return isQuorum(this.#member.membership, mayHelp) ? 'open' : 'lost';
   }
+
+  get hasMajority(): boolean {
+    return isQuorum(this.#member.membership, this.#hasVoted);
+  }
+
+  /**
+   * True if half of the voters were emptied, and the others have voted with whole logs. Those overlap with every
+   * majority, so one of them has each committed entry, and no rival can win this term.
+   */
+  get #hasAllSurvivors(): boolean {
+    const { membership, possibleVoters } = this.#member;
+    const isSurvivor = (node: NodeId): boolean => this.#hasVoted(node) && this.#answers.get(node)!.hasWholeLog;
+    const agrees = (voters: readonly NodeId[]): boolean =>
+      isMajority(voters, this.#hasVoted) ||
+      (overlapsEveryMajority(voters, isSurvivor) &&
+        voters.every((voter) => isSurvivor(voter) || this.#isEmptied(voter)));
+    return voterSets(membership).every(agrees) && possibleVoters.every(isSurvivor);
+  }
+
+  readonly #hasVoted = (node: NodeId): boolean => this.#answers.get(node)?.voteGranted === true;
+
+  #isEmptied(node: NodeId): boolean {
+    return this.#answers.get(node)?.isEmptied === true;
+  }
+}
+
+function electorate({ membership, possibleVoters }: MemberState): NodeId[] {
+  return members(membership).filter((node) => isVoter(membership, node) || possibleVoters.includes(node));
 }
 
 /**
@@ -42,7 +74,7 @@ export function requestVotes(
   member: MemberState,
   campaign: { readonly term: Term; readonly preVote: boolean; readonly transfer: Transfer | undefined },
   effects: Effects,
-  asked: readonly NodeId[] = members(member.membership).filter((node) => isVoter(member.membership, node)),
+  asked: readonly NodeId[] = electorate(member),
 ): void {
   invariant(campaign.preVote || member.votedFor === member.node, 'a candidate must vote for itself first');
   for (const to of asked) {
@@ -97,6 +129,8 @@ export function refuseVote(member: MemberState, message: RequestVote, effects: E
 }
 
 function voteReply(member: MemberState, message: RequestVote, term: Term, voteGranted: boolean): RequestVoteReply {
-  const { preVote, from } = message;
-  return { kind: 'requestVoteReply', from: member.node, to: from, term, preVote, voteGranted, journal: 0 };
+  const { preVote, from: to, lastLogIndex, lastLogTerm } = message;
+  const { node: from, hasWholeLog, log } = member;
+  const isEmptied = member.isEmptied && log.isUpToDate(lastLogIndex, lastLogTerm) && member.admitsEmptiedTo(to);
+  return { kind: 'requestVoteReply', from, to, term, preVote, voteGranted, hasWholeLog, isEmptied, journal: 0 };
 }

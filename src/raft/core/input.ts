@@ -99,8 +99,15 @@ export interface CoreOptions {
    * processes.
    */
   readonly repairNumber: () => number;
-  /** Returns the record with which a new leader opens its term. Default, and if it returns none: an empty entry. */
-  readonly firstRecord?: () => Buffer | undefined;
+  /**
+   * Returns the record with which a new leader opens its term. Default, and if it returns none: an empty entry.
+   * `isSurvivor`: it has won without a majority, because the other voters were emptied.
+   */
+  readonly firstRecord?: (isSurvivor: boolean) => Buffer | undefined;
+  /** True if the log may lack acknowledged entries although no loss was found. Default: never. */
+  readonly doubtsLog?: () => boolean;
+  /** False if an empty log must not count as emptied in this candidate's election. Default: it always does. */
+  readonly admitsEmptiedTo?: (candidate: NodeId) => boolean;
   /**
    * Shortest silence of a leader after which a member may campaign. Members refuse votes for as long after each message
    * from a leader.

@@ -6,11 +6,12 @@
 import type { NodeContact } from './input.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
+import { overlapsEveryMajority } from '../../base/majority.ts';
 import type { AppendEntriesReply } from '../messages.ts';
 import { allocateRecord } from '../../storage/format/index.ts';
 import type { LogIndex, Term } from '../types.ts';
 import type { Effects } from './effects.ts';
-import { isJoint, isVoter, members, type MembershipChange } from './membership.ts';
+import { isJoint, isVoter, members, type MembershipChange, voterSets } from './membership.ts';
 import { MembershipDriver } from './membership-driver.ts';
 import { Progress } from './progress.ts';
 import { reachedByQuorum } from './quorum.ts';
@@ -28,8 +29,8 @@ interface Transfer {
   timeoutNowRound: number | undefined;
 }
 
-/** How a member became the leader. */
-export type Mandate = 'elected' | 'appointed';
+/** How a member became the leader. `survived`: elected by half of the voters, because the others were emptied. */
+export type Mandate = 'elected' | 'survived' | 'appointed';
 
 export class Leader {
   readonly kind = 'leader';
@@ -78,6 +79,11 @@ export class Leader {
   /** True for an appointed leader, until a majority holds its log. No other member can be elected before. */
   get awaitsMajority(): boolean {
     return this.#mandate === 'appointed' && !this.ready;
+  }
+
+  /** True for a survivor, until it has repaired enough emptied voters for a majority. */
+  get restoresMajority(): boolean {
+    return this.#mandate === 'survived' && !this.ready;
   }
 
   get canPropose(): boolean {
@@ -158,7 +164,7 @@ export class Leader {
     const { node, now, membership } = this.#member;
     return reachedByQuorum(membership, (voter) => {
       if (voter === node) return now;
-      const progress = this.#counted(voter);
+      const progress = this.restoresMajority ? this.#peers.get(voter) : this.#counted(voter);
       if (progress === undefined) return Number.NEGATIVE_INFINITY;
       return Math.max(progress.lastContact, nodeContact?.(voter) ?? Number.NEGATIVE_INFINITY);
     });
@@ -234,13 +240,20 @@ export class Leader {
 
   /**
    * Sets how far the log of a member that lost data must reach, once a quorum without it has confirmed this leader. An
-   * appointed leader has no such quorum, but its log is complete by definition.
+   * appointed leader has no such quorum, but its log is complete by definition. A survivor needs only half of the voters:
+   * no other leader can have been elected without one of them.
    */
   #vouch(progress: Progress): void {
     const { repair } = progress;
     if (repair === undefined || repair.throughIndex !== undefined) return;
-    if (this.awaitsMajority) repair.throughIndex = this.#firstIndex;
+    if (this.awaitsMajority || this.#isConfirmedSurvivor(repair.sinceRound)) repair.throughIndex = this.#firstIndex;
     else if (this.ready && this.#rounds.confirmed >= repair.sinceRound) repair.throughIndex = this.#member.commitIndex;
+  }
+
+  #isConfirmedSurvivor(round: number): boolean {
+    if (!this.restoresMajority) return false;
+    const hasAnswered = (voter: NodeId): boolean => this.#answeredRoundOf(voter) >= round;
+    return voterSets(this.#member.membership).every((voters) => overlapsEveryMajority(voters, hasAnswered));
   }
 
   /** Undefined if the voter must not count towards a quorum. */
@@ -267,6 +280,7 @@ export class Leader {
   }
 
   #becameReady(effects: Effects): void {
+    this.#member.wasLastLeader = true;
     effects.statusChanged = true;
     const reads = this.#earlyReads;
     this.#earlyReads = [];

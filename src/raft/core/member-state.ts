@@ -16,7 +16,7 @@ import type { Entry, EntryKind, GroupId, LogIndex, Term } from '../types.ts';
 import type { Effects } from './effects.ts';
 import { type CommitRule, type CoreLimits, type CoreOptions, DEFAULT_LIMITS } from './input.ts';
 import { LogWindow } from './log-window.ts';
-import { MembershipHistory, membershipRecord } from './membership.ts';
+import { isPair, MembershipHistory, membershipRecord } from './membership.ts';
 
 /** Lease as a part of the shortest election timeout. The rest allows for clocks that run at different rates. */
 const LEASE_PART = 0.8;
@@ -48,6 +48,8 @@ export class MemberState {
   readonly leaseMs: number;
   readonly log: LogWindow;
   readonly memberships: MembershipHistory;
+  readonly admitsEmptiedTo: (candidate: NodeId) => boolean;
+  readonly #doubtsLog: () => boolean;
 
   #currentTerm = 0 as Term;
   #votedFor: NodeId | undefined;
@@ -65,6 +67,9 @@ export class MemberState {
   #repair = 0;
   /** True from the end of a repair until that is on disk. */
   #isEndingRepair = false;
+  #isEmptied = false;
+  /** True if this process has committed entries as the leader, and has followed no other leader since. */
+  wasLastLeader = false;
 
   /** Time of the current step. */
   now = 0;
@@ -83,6 +88,8 @@ export class MemberState {
     this.limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.commitRule = options.commitRule ?? ownTermOnly;
     this.#repairNumber = options.repairNumber;
+    this.#doubtsLog = options.doubtsLog ?? (() => false);
+    this.admitsEmptiedTo = options.admitsEmptiedTo ?? (() => true);
     this.electionTimeoutMinMs = options.electionTimeoutMinMs;
     this.leaseMs = options.leaseMs ?? options.electionTimeoutMinMs * LEASE_PART;
     if (options.state.kind === 'created') {
@@ -102,7 +109,7 @@ export class MemberState {
     this.#voteFloor = hardState.voteFloor;
     this.#commitIndex = Math.min(Math.max(state.commitIndex, state.snapshot.index), this.log.lastIndex) as LogIndex;
     this.#applyIndex = state.snapshot.index;
-    if (repairing) this.#repair = this.#repairNumber();
+    if (repairing) this.#enterRepair();
   }
 
   get currentTerm(): Term {
@@ -156,8 +163,26 @@ export class MemberState {
     return this.#repair;
   }
 
+  /** True during a repair that began with an empty log. */
+  get isEmptied(): boolean {
+    return this.#isEmptied;
+  }
+
+  /** True if the log is sure to have every entry that this member has acknowledged. */
+  get hasWholeLog(): boolean {
+    return !this.repairing && !this.#doubtsLog();
+  }
+
   get membership(): Membership {
     return this.memberships.current;
+  }
+
+  /**
+   * Learners that may have become voters, and have committed entries, without this member's knowledge. Only the direct
+   * step from two voters to three allows that, because it is committed without the old majority.
+   */
+  get possibleVoters(): readonly NodeId[] {
+    return isPair(this.membership) && !this.wasLastLeader ? this.membership.learners : [];
   }
 
   /**
@@ -313,6 +338,7 @@ export class MemberState {
   install(snapshot: SnapshotPoint, effects: Effects): void {
     if (snapshot.index <= this.#commitIndex) return;
     invariant(snapshot.term <= this.#currentTerm, 'a member must enter the term of a snapshot before it installs it');
+    this.wasLastLeader = false;
     // If the log agrees with the snapshot, the entries after it stay: this member may have acknowledged them (§7).
     const keepLog = this.log.termAt(snapshot.index) === snapshot.term;
     if (keepLog) {
@@ -340,8 +366,13 @@ export class MemberState {
     this.appendOwn(membershipRecord(membership), 'membership', effects);
   }
 
-  beginRepair(effects: Effects): void {
+  #enterRepair(): void {
     this.#repair = this.#repairNumber();
+    this.#isEmptied ||= this.log.lastIndex === 0;
+  }
+
+  beginRepair(effects: Effects): void {
+    this.#enterRepair();
     // An earlier leader vouched for the state before this loss.
     effects.repaired = false;
     effects.statusChanged = true;
@@ -354,6 +385,7 @@ export class MemberState {
   endRepair(effects: Effects): void {
     invariant(this.repairing, 'only a repair that has begun can end');
     this.#repair = 0;
+    this.#isEmptied = false;
     this.#isEndingRepair = true;
     this.#voteFloor = (this.#currentTerm + VOTE_LEAP) as Term;
     effects.hardState = this.hardState;

@@ -9,7 +9,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
 import type { Effects } from './effects.ts';
-import { isJoint, members, type MembershipChange, membershipRecord, sameMembership } from './membership.ts';
+import { isJoint, isPair, members, type MembershipChange, membershipRecord, sameMembership } from './membership.ts';
 import { makeMembership, type Membership } from '../../storage/format/index.ts';
 import type { Progress } from './progress.ts';
 import type { MemberState } from './member-state.ts';
@@ -73,8 +73,9 @@ export class MembershipDriver {
     if (!newVoters.every((node) => this.#caughtUp(node))) return undefined;
     if (target.voters.some((node) => this.#peers.get(node)?.repair !== undefined)) return undefined;
     // A joint step from two voters would need both until it ends, so it could not end if the leader failed. Any two of
-    // the three include one of the old two, which makes the direct step safe (thesis §4.1).
-    if (current.voters.length === 2 && target.voters.length === 3 && newVoters.length === 1) return target;
+    // the three include one of the old two, which makes the direct step safe (thesis §4.1). Also see
+    // `MemberState.possibleVoters`.
+    if (isPair(current) && target.voters.length === 3 && newVoters.length === 1) return target;
     return makeMembership({ voters: target.voters, outgoing: current.voters, learners: target.learners, generation });
   }
 

@@ -28,6 +28,16 @@ export function isVoter(membership: Membership, node: NodeId): boolean {
   return membership.voters.includes(node) || membership.outgoing.includes(node);
 }
 
+/** Sets of voters that must each agree; two sets during a change of membership. */
+export function voterSets(membership: Membership): (readonly NodeId[])[] {
+  return isJoint(membership) ? [membership.voters, membership.outgoing] : [membership.voters];
+}
+
+/** True if the group has exactly two voters, and is not in a joint step. */
+export function isPair(membership: Membership): boolean {
+  return membership.voters.length === 2 && !isJoint(membership);
+}
+
 /** All nodes that receive the log, sorted. Peers are visited in this order. */
 export function members(membership: Membership): NodeId[] {
   return sortedUnique([...membership.voters, ...membership.outgoing, ...membership.learners]);

@@ -14,13 +14,16 @@ export class GroupMembers {
   #all: readonly NodeId[];
   /** See `GroupOptions.others`. Empty once a leader is known. */
   #others: readonly NodeId[];
+  /** The latest `GroupOptions.others`, also after a leader is known. Undefined if the group has no such list. */
+  #holders: readonly NodeId[] | undefined;
 
   /** `membership`: returns the core's current membership. */
-  constructor(node: NodeView, membership: () => Membership, others: readonly NodeId[]) {
+  constructor(node: NodeView, membership: () => Membership, others: readonly NodeId[] | undefined) {
     this.#node = node;
     this.#membership = membership;
     this.#all = members(membership());
-    this.#others = others;
+    this.#others = others ?? [];
+    this.#holders = others;
   }
 
   /** All members, sorted, as of the last `refresh`. */
@@ -36,6 +39,11 @@ export class GroupMembers {
   /** Members and possible members: this node asks all of them what they remember about it. */
   get relatives(): readonly NodeId[] {
     return this.#others.length === 0 ? this.#all : [...this.#all, ...this.#others];
+  }
+
+  /** True if the group was taken from `node`, whatever the log of that node says. */
+  hasLeft(node: NodeId): boolean {
+    return this.#holders?.includes(node) === false;
   }
 
   get isVoter(): boolean {
@@ -69,6 +77,7 @@ export class GroupMembers {
    * waited for.
    */
   reviseOthers(nodes: readonly NodeId[]): void {
+    this.#holders = nodes;
     if (this.#others.length > 0) this.#others = nodes;
   }
 

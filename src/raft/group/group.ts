@@ -101,7 +101,7 @@ export class Group implements HandledGroup, GroupForUpkeep {
     this.#core = this.#makeCore(state);
     const { membership, snapshotIndex, lastEntry } = this.#core;
     this.forkStatus = new ForkStatus(lastEntry);
-    this.members = new GroupMembers(host, () => this.#core.membership, options.others?.nodes ?? []);
+    this.members = new GroupMembers(host, () => this.#core.membership, options.others?.nodes);
     this.handle = new Handle(host, this);
     const machine = options.machine(this.handle);
     this.machine = machine;
@@ -131,12 +131,20 @@ export class Group implements HandledGroup, GroupForUpkeep {
 
   #makeCore(state: CoreOptions['state']): RaftCore {
     const { node, timing, runtime, flows } = this.#host;
+    const { condition, storage } = this;
     return new RaftCore({
       node,
       group: this.id,
       state,
       repairNumber: () => 1 + Math.floor(runtime.random() * REPAIR_NUMBERS),
-      firstRecord: () => (this.condition.log === 'whole' ? undefined : this.machine.forkRecord?.()),
+      firstRecord: (isSurvivor) => {
+        if (isSurvivor && storage.storage === 'file' && !condition.hasCaughtUp) return this.machine.forkRecord?.();
+        return condition.log === 'whole' ? undefined : this.machine.forkRecord?.();
+      },
+      doubtsLog: () => storage.storage === 'file' && condition.log !== 'whole',
+      // A log that is damaged or unread only looks empty.
+      admitsEmptiedTo: (candidate) =>
+        condition.log !== 'damaged' && this.cutLog === undefined && !this.members.hasLeft(candidate),
       electionTimeoutMinMs: timing.electionTimeoutMinMs,
       limits: {
         windowBytes: WINDOW_BYTES,
@@ -371,6 +379,10 @@ export class Group implements HandledGroup, GroupForUpkeep {
     }
     if (message.kind === 'appendEntries') {
       this.#receiveEntries(message);
+      return;
+    }
+    if (message.kind === 'requestVoteReply') {
+      this.step({ kind: 'peer', message: this.#repair.memoryLoss.completeReply(message) });
       return;
     }
     if (message.kind === 'requestVote') {

@@ -60,6 +60,7 @@ const NEXT_LOG: Record<LogCondition, Partial<Record<LogEvent, LogCondition>>> = 
 export class ReplicaCondition {
   #state: StateCondition = 'loading';
   #log: LogCondition = 'whole';
+  #hasCaughtUp = false;
   readonly #waiting: (() => void)[] = [];
 
   get state(): StateCondition {
@@ -68,6 +69,11 @@ export class ReplicaCondition {
 
   get log(): LogCondition {
     return this.#log;
+  }
+
+  /** False if the replica has not been current since it was opened. Its disk may then be an older copy, unnoticed. */
+  get hasCaughtUp(): boolean {
+    return this.#hasCaughtUp;
   }
 
   get takesInputs(): boolean {
@@ -84,6 +90,7 @@ export class ReplicaCondition {
 
   noteOfLog(event: LogEvent): void {
     this.#log = NEXT_LOG[this.#log][event] ?? this.#log;
+    this.#hasCaughtUp ||= event === 'caughtUp';
   }
 
   close(): void {

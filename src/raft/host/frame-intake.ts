@@ -68,7 +68,8 @@ export class FrameIntake {
     switch (message.kind) {
       case 'requestVote':
       case 'timeoutNow':
-        if (this.#options.amnesia.mayVote(group.members.voterSets)) group.receive(message);
+        // An emptied replica may not even know the voters. It only refuses, and the candidate must learn why.
+        if (group.core.isEmptied || this.#options.amnesia.mayVote(group.members.voterSets)) group.receive(message);
         return;
       case 'requestVoteReply':
       case 'appendEntriesReply':

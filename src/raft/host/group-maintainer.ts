@@ -6,7 +6,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { StorageError, UnavailableError } from '../../base/errors.ts';
 import { nextSlice } from '../../base/slices.ts';
 import { VOTE_LEAP } from '../core/member-state.ts';
-import { isJoint } from '../core/membership.ts';
+import { voterSets } from '../core/membership.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
 import { DataCheck } from '../group/upkeep/data-check.ts';
@@ -44,14 +44,18 @@ export class GroupMaintainer implements GroupCare {
       end: this.entryAt(core.lastIndex)!,
       pagesEnd: { index, term },
       term: Math.max(hardState.term, hardState.voteFloor) as Term,
-      voterSets: isJoint(membership) ? [membership.voters, membership.outgoing] : [membership.voters],
+      voterSets: voterSets(membership),
       mayVote: mayVote && !core.repairing,
       mayCampaign: mayVote && core.mayCampaign,
-      awaitsMajority: core.awaitsMajority,
+      awaitsMajority: core.awaitsMajority || core.restoresMajority,
       fork: storage.isForked ? forkStatus.fork : undefined,
       ...(unread && { unread }),
       ...(isCut && { storedThrough: storage.top }),
     };
+  }
+
+  get dispensableVoter(): NodeId | undefined {
+    return this.#group.core.dispensableVoter;
   }
 
   async readAgain(): Promise<void> {
@@ -135,7 +139,7 @@ export class GroupMaintainer implements GroupCare {
     await group.prepareToLead();
     if (group.isReplacing) throw new UnavailableError('closed', `group ${group.id}: its state is being replaced`);
     group.giveUpCutEntries();
-    group.condition.noteOfLog('doubt');
+    if (this.dispensableVoter === undefined || !group.condition.hasCaughtUp) group.condition.noteOfLog('doubt');
     const membership = makeMembership(members);
     this.#host.logger.warn({ group: group.id, ...group.core.lastEntry, voters: membership.voters }, 'group.appointed');
     // Rolled-back disks have forgotten their latest terms, which must not be used again.

@@ -84,6 +84,8 @@ const plainMessage = fc.oneof(
     kind: fc.constant('requestVoteReply' as const),
     preVote: fc.boolean(),
     voteGranted: fc.boolean(),
+    hasWholeLog: fc.boolean(),
+    isEmptied: fc.boolean(),
     journal: safe,
   }),
   fc.record({ ...reply, success: fc.constant(true), matchIndex: index, conflictIndex: none, conflictTerm: none }),

@@ -42,6 +42,8 @@ class GroupFacts {
   readonly requests = new Map<string, RequestVote>();
   /** The candidate to which a node has sent its vote. */
   readonly votes = new Map<string, NodeId>();
+  /** The nodes that have refused their vote while they repaired a log that had been empty. */
+  readonly emptied = new Set<string>();
   readonly acknowledged = new Map<string, number>();
   /** How far a node had acknowledged when it deleted its replica. The reply may reach the leader after that. */
   readonly heldUntilDeleted = new Map<string, number>();
@@ -64,6 +66,8 @@ export class RaftSteps {
   /** For what a leader knows of a member: how many replies the member had sent when it began. */
   readonly #repliesBefore = new WeakMap<object, number>();
   readonly #seen = new WeakMap<Group, Seen>();
+  /** The replicas whose log was seen empty in their present repair. */
+  readonly #emptied = new WeakSet<Group>();
 
   constructor(history: History, { keepsCommits }: { readonly keepsCommits: boolean }) {
     this.#history = history;
@@ -141,6 +145,7 @@ export class RaftSteps {
       facts.requests.set(key, message);
       vote = from;
     } else if (kind === 'requestVoteReply') {
+      if (this.#emptied.has(group)) facts.emptied.add(key);
       if (!message.voteGranted) return;
       facts.votes.set(key, (vote = to));
     } else if (kind === 'appendEntriesReply') {
@@ -181,6 +186,8 @@ export class RaftSteps {
     const seen = this.#seen.get(group);
     const { votedFor } = core.hardState;
     this.#seen.set(group, { core, commitIndex, membership, term, votedFor, isLeader, isRepairing });
+    if (!isRepairing) this.#emptied.delete(group);
+    else if (core.lastIndex === 0) this.#emptied.add(group);
     if (seen === undefined) this.#opened(group, member);
     else if (seen.core !== core) this.#reloaded(group, seen.core);
     if (seen?.core !== core) {
@@ -257,13 +264,21 @@ export class RaftSteps {
   #elected(group: Group, seen: Seen): void {
     const { core } = group;
     const { node } = group.storage.node;
-    const { votes, committed, replicas } = this.#factsOf(group);
+    const { votes, emptied, committed, replicas } = this.#factsOf(group);
     if (core.awaitsMajority || core.currentTerm === 1) return;
-    const isElected = isQuorum(
-      seen.membership,
-      (voter) => voter === node || votes.get(`${core.currentTerm}/${voter}`) === node,
+    const isElected = [seen.membership.voters, seen.membership.outgoing].every((voters) => {
+      const keys = voters.filter((voter) => voter !== node).map((voter) => `${core.currentTerm}/${voter}`);
+      const missing = keys.filter((key) => votes.get(key) !== node);
+      // Exactly half is enough if the other half was emptied.
+      return 2 * missing.length === voters.length
+        ? missing.every((key) => emptied.has(key))
+        : 2 * missing.length < voters.length;
+    });
+    this.#check(
+      group,
+      isElected && seen.membership.voters.length > 0,
+      () => `leads in term ${core.currentTerm} without the votes of a majority`,
     );
-    this.#check(group, isElected, () => `leads in term ${core.currentTerm} without the votes of a majority`);
     if (!this.#isLasting(group)) return;
     const hasAll = committed.index <= core.snapshotIndex || core.termAt(committed.index) === committed.term;
     // The votes of an old term may arrive after another leader has committed more.

@@ -30,7 +30,7 @@ function complaints(history: History): string[] {
 
 function vote(from: string, to: string, term: number): PeerMessage {
   const addresses = { from: node(from), to: node(to), term: term as Term };
-  return { kind: 'requestVoteReply', ...addresses, preVote: false, voteGranted: true, journal: 0 };
+  return { kind: 'requestVoteReply', ...addresses, preVote: false, voteGranted: true, hasWholeLog: true, journal: 0 };
 }
 
 function lead(from: string, term: number): PeerMessage {

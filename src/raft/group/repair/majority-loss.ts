@@ -1,8 +1,8 @@
 /**
  * Decides when a replica of an in-memory group drops its data because the group can no longer elect a leader.
  *
- * A restarted member neither votes nor counts until a leader has repaired it, and that leader needs a majority of
- * members that were not restarted. So if half of the voters lose their memory at about the same time, the others can't
+ * A restarted member neither votes nor counts until a leader has repaired it, and that leader needs the votes of at
+ * least half of the voters. So if most of them lose their memory at about the same time, the others can't
  * elect a leader. They then drop their data as a restart of their process would, and the group starts again by the
  * rules in memory-loss.ts. Dropping is therefore as safe as a restart, even if the decision was wrong.
  *
@@ -10,7 +10,7 @@
  * would then be used twice, and may have later persistent pages on disk.
  */
 import type { NodeId } from '../../../base/brand.ts';
-import { isMajority } from '../../../base/majority.ts';
+import { isMajority, overlapsEveryMajority } from '../../../base/majority.ts';
 import { MAJORITY_LOST_AFTER_MS, LOSS_REPORT_MS } from '../../time-limits.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
@@ -61,6 +61,8 @@ export class MajorityLoss {
     // A surviving leader may have begun to repair this replica before it stepped down. No election can use that copy.
     if (repairing && wasEmptied) return true;
     const canVote = (voter: NodeId): boolean => !(voter === this.#node.node ? repairing : this.hasNothing(voter));
-    return !voterSets.every((voters) => isMajority(voters, canVote));
+    // Half of the voters have every committed entry, and keep it. They can elect once the others have nothing left.
+    const areEnough = repairing ? isMajority : overlapsEveryMajority;
+    return !voterSets.every((voters) => areEnough(voters, canVote));
   }
 }
