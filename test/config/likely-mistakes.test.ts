@@ -70,6 +70,13 @@ test('a certificate gets a warning outside the time in which it is valid', { ski
   assert.match(certificateFlaw(new X509Certificate(expired.certificate), [], 0) ?? '', /^is not valid before/);
 });
 
+test('sick_leader_patience is off, or a duration of at least half a second', () => {
+  const patienceOf = (value: string) =>
+    load(`jetstream { sick_leader_patience: ${value} }`).options.jetStream?.sickLeaderPatienceMs;
+  assert.deepEqual(['off', '"off"', '"500ms"', '10s'].map(patienceOf), [Infinity, Infinity, 500, 10_000]);
+  for (const value of ['on', '2', '"0s"', '"499ms"']) assert.throws(() => patienceOf(value), /sick_leader_patience/);
+});
+
 test('scrub_interval may be given in days', () => {
   assert.equal(load('jetstream { scrub_interval: "7d" }').options.jetStream?.scrubIntervalMs, 7 * 86_400_000);
 });

@@ -27,12 +27,12 @@ export const MESSAGE_DELETE: Endpoint = {
     if (stream.config.sealed) return failure(STREAM_SEALED);
     if (stream.config.denyDelete) return failure(messageDeleteFailed('message delete not permitted'));
     const seq = body.value.seq ?? 0;
-    await stream.readBarrier();
     // This check only saves a log entry, and may need the disk. Applying the entry repeats it.
-    const missing = await stream.query((index) =>
-      stream.awaitsDisk ? undefined : missingMessage(index, stream.config, seq),
-    );
-    if (missing !== undefined) return failure(missing);
+    if (!stream.awaitsDisk) {
+      await stream.readBarrier();
+      const missing = await stream.query((index) => missingMessage(index, stream.config, seq));
+      if (missing !== undefined) return failure(missing);
+    }
     const result = await stream.execute({ op: 'deleteMessage', seq, erase: body.value.no_erase !== true });
     return result.kind === 'done' ? success({ success: true }) : failure(result.error);
   },

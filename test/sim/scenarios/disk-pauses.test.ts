@@ -236,3 +236,21 @@ for (const [nodes, pauseMs] of [
     assert.equal((await api<{ num_pending: number }>(client, 'CONSUMER.INFO.S.NEW'))?.num_pending, 1);
   });
 }
+
+for (const subject of ['S.old', 'OTHER']) {
+  const title = `a deletion stays ahead of the next publish through a handover, behind a write to ${subject}`;
+  scenario(title, { ...THREE, ...SECOND_TIER }, async (stage) => {
+    const { leader, others, client } = await setUp(stage, LONG);
+    await createStream(stage, 'OTHER', { num_replicas: 3 });
+    await client.request('S.key', 'old');
+    await stage.world.sleep(2000);
+    stallDisk(stage, leader, 'syncs');
+    void stage.client('other', { node: others[1]! }).request(subject, 'x');
+    await stage.world.sleep(800);
+    const deleted = api(client, 'STREAM.MSG.DELETE.S', { seq: LONG + 1, no_erase: true });
+    await stage.world.sleep(10);
+    const answer = await client.request('S.key', 'new', { headers: { 'Nats-Expected-Last-Subject-Sequence': 0 } });
+    assert.ok(await deleted);
+    assert.equal(outcomeOf(answer).kind, 'done');
+  });
+}
