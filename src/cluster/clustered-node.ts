@@ -396,6 +396,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#backlogs.get(node)?.close();
     this.#backlogs.delete(node);
     this.calls.closed(node);
+    this.#knownNodes.lost(node);
     this.interest.lost(node);
     this.leaders.lost(node);
     this.#unreached(node);

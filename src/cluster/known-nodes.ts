@@ -52,6 +52,8 @@ export class KnownNodes {
   readonly #options: KnownNodesOptions;
   #self: Description;
   readonly #known = new Map<NodeId, Description>();
+  /** Nodes that have described themselves over their present link, on which every change follows in order. */
+  readonly #reporting = new Set<NodeId>();
   readonly #routes: ConfiguredRoutes;
   readonly identity: ClusterIdentity;
   /** Addresses of other nodes before this node was restarted. They may belong to different nodes now. */
@@ -211,8 +213,28 @@ export class KnownNodes {
     if (this.#hasSearched) this.#updateExpected();
   }
 
-  /** A node described itself. */
+  /** A node described itself in a handshake. */
   introduced(peer: Description): void {
+    this.#note(this.#unlessOvertaken(peer));
+  }
+
+  /** The link to `node` broke. */
+  lost(node: NodeId): void {
+    this.#reporting.delete(node);
+  }
+
+  /**
+   * A greeting and its answer travel beside the link, so they may be older than what the link has brought. They then
+   * only tell the address. But a link that has gone silent doesn't speak for a process that has started since.
+   */
+  #unlessOvertaken(peer: Description): Description {
+    const known = this.#known.get(peer.node);
+    if (known === undefined || !this.#reporting.has(peer.node)) return peer;
+    if (known.instance === peer.instance) return { ...known, address: peer.address };
+    return this.#reached(peer.node) ? known : peer;
+  }
+
+  #note(peer: Description): void {
     if (peer.node === this.#self.node) {
       if (peer.instance === this.#self.instance) this.#identify(peer);
       return;
@@ -235,6 +257,7 @@ export class KnownNodes {
     if (before !== undefined) this.identity.changed(before, metaId);
     // The node had no identity when the link was established, and has joined another cluster since.
     const isForeign = metaId !== before && this.identity.refusal(metaId, 'called', from) !== undefined;
+    this.#reporting.add(from);
     if (isForeign) this.#options.links.disconnect(from);
     else this.#learn(nodes);
     return true;
@@ -248,7 +271,7 @@ export class KnownNodes {
     for (const [position, node] of nodes.entries()) {
       const news = position === 0 || (node.node !== this.#self.node && !this.#known.has(node.node));
       const isOneOfUs = this.identity.refusal(node.metaId, 'called', node.node) === undefined;
-      if (news && isOneOfUs) this.introduced(this.#withAddress(node));
+      if (news && isOneOfUs) this.#note(this.#withAddress(node));
     }
   }
 
@@ -412,7 +435,8 @@ export class KnownNodes {
     this.#failures.delete(address);
     this.#routes.answered(address, peer.node);
     // The node is reachable at this address, whatever address it reports itself.
-    this.#learn([peer.address.startsWith(':') ? { ...peer, address } : peer, ...nodes.slice(1)]);
+    const located = peer.address.startsWith(':') ? { ...peer, address } : peer;
+    this.#learn([this.#unlessOvertaken(located), ...nodes.slice(1)]);
   }
 
   /** Returns a reason to reject the node that answered a greeting, or undefined. */
