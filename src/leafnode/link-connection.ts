@@ -208,7 +208,7 @@ export class LinkConnection implements TransportOwner {
     const { transport, limits } = this;
     const { writer } = transport;
     const pulse = this.#pulse;
-    transport.observeProgress(nowMs);
+    transport.observeProgress(nowMs, this.liveness.pongWait);
     pulse.observe(nowMs, { receivedBytes: this.#receivedBytes, progressMs: transport.lastProgressMs });
     const write = { bytes: writer.pendingBytes - writer.gatheredBytes, ageMs: writer.writingMs(nowMs) };
     if (pulse.isStuck(write, limits.writeDeadlineMs)) {

@@ -1,6 +1,7 @@
 /** Decides when to send a PING to a client and when to close its connection, and measures the round trip. */
 import type { Runtime } from '../base/runtime.ts';
 import { FIRST_PING_MS, ROUND_TRIP_AGE_MS } from './time-limits.ts';
+import type { PongWait } from './transport/peer-progress.ts';
 
 const FIRST_PING_JITTER = 0.2;
 
@@ -15,6 +16,7 @@ export class ConnectionLiveness {
   #nextPingMs: number;
   #lastActivityMs: number;
   #outstanding = 0;
+  #pongWait: PongWait | undefined;
   #pingedMs = 0;
   #roundTripMs: number | undefined;
   #greetingMs: number | undefined;
@@ -45,6 +47,11 @@ export class ConnectionLiveness {
     this.#greetingMs ??= this.#runtime.monotonicMs() - this.#acceptedMs;
   }
 
+  /** Undefined while no PONG is awaited. */
+  get pongWait(): PongWait | undefined {
+    return this.#pongWait;
+  }
+
   get lastActivityMs(): number {
     return this.#lastActivityMs;
   }
@@ -66,6 +73,7 @@ export class ConnectionLiveness {
       this.#measuredMs = nowMs;
     }
     this.#outstanding = 0;
+    this.#pongWait = undefined;
   }
 
   /** Returns what to do now. For 'ping', the caller sends a PING. `greeted`: the client has received its first PONG. */
@@ -85,6 +93,7 @@ export class ConnectionLiveness {
 
   #ping(nowMs: number): 'ping' {
     this.#outstanding++;
+    this.#pongWait ??= { sinceMs: nowMs, pingIntervalMs: this.#pingIntervalMs };
     this.#pingedMs = nowMs;
     return 'ping';
   }

@@ -405,7 +405,7 @@ export class ClientConnection implements Client, SessionConnection, TransportOwn
   /** Does what depends on time: sends PINGs, and closes clients that do not answer, read or log in. */
   tick(nowMs: number): void {
     if (this.closed) return;
-    this.#transport.tick(nowMs);
+    this.#transport.tick(nowMs, this.liveness.pongWait);
     if (this.closeReason !== undefined || this.#closeIfExpired()) return;
     const { connected, loggingIn } = this.#session;
     const unknown = this.#context.authenticator.anonymous === undefined && !connected && !loggingIn;

@@ -42,9 +42,17 @@ const PEERS = [
   ['a leaf link that sends nothing', 'leaf', overTcp, AS_LEAF],
 ] as const;
 
+/** The smaller backlog fits into the kernel's buffers, so that no write has to wait. */
+const CASES = [15, 3]
+  .flatMap((megabytes) => PEERS.map((peer) => [megabytes, ...peer] as const))
+  .filter(
+    // The server sends no PINGs to a device.
+    ([megabytes, , listener]) => megabytes > 3 || listener !== 'mqtt',
+  );
+
 describe('on a slow line', { concurrency: true, skip: needsOpenssl || needsProc }, () => {
-  for (const [who, listener, dial, greeting] of PEERS) {
-    test(`${who} is closed only after it has stopped reading`, async (context) => {
+  for (const [megabytes, who, listener, dial, greeting] of CASES) {
+    test(`${who} is closed only after it has stopped reading ${megabytes} MiB`, async (context) => {
       const authority = new Authority();
       context.after(() => {
         authority.remove();
@@ -72,7 +80,7 @@ describe('on a slow line', { concurrency: true, skip: needsOpenssl || needsProc 
         return isSubscribed;
       });
 
-      publisher.publish('data', randomBytes(15 * 2 ** 20));
+      publisher.publish('data', randomBytes(megabytes * 2 ** 20));
       const closing = /Slow Consumer|Stale Connection/;
       await waitFor('slow reading', () => relay.forwardedBytes > READ_BYTES, 60_000);
       assert.doesNotMatch(await node.log(), closing);

@@ -20,10 +20,15 @@ function handleOf(socket: Duplex): Handle {
   return handle?._parent ?? handle ?? {};
 }
 
-/** Returns how many bytes the kernel has accepted so far. Undefined unless `socket` is a TCP or TLS socket that is full. */
-export function acceptedBytes(socket: Duplex): number | undefined {
-  const { bytesWritten, writeQueueSize = 0 } = handleOf(socket);
-  return bytesWritten === undefined || writeQueueSize === 0 ? undefined : bytesWritten - writeQueueSize;
+/** True for a TCP or TLS socket with bytes for which the kernel has no room. */
+export function isFull(socket: Duplex): boolean {
+  return (handleOf(socket).writeQueueSize ?? 0) > 0;
+}
+
+/** Returns how many bytes the kernel has accepted so far; 0 unless `socket` is a TCP or TLS socket. */
+export function acceptedBytes(socket: Duplex): number {
+  const { bytesWritten = 0, writeQueueSize = 0 } = handleOf(socket);
+  return bytesWritten - writeQueueSize;
 }
 
 /** A row of a socket table, with its send queue in hexadecimal and its inode. */

@@ -12,7 +12,7 @@ import type { Flushable, Publisher, StallCause, TurnEnd } from '../../router/ind
 import { STALL_MS } from '../time-limits.ts';
 import type { ClientMemory } from './client-memory.ts';
 import { ConnectionMemory, type StreamLayers } from './connection-memory.ts';
-import { PeerProgress } from './peer-progress.ts';
+import { PeerProgress, type PongWait } from './peer-progress.ts';
 import { ReadGate } from './read-gate.ts';
 import type { Linger, TransportKind } from './transport-kinds.ts';
 
@@ -103,7 +103,7 @@ export class Transport implements Flushable {
   #pacedBytes = 0;
   /** The output that all connections held when the parser last began or resumed. */
   #outputBeforeBytes = 0;
-  /** Undefined until a tick finds a write that waits. */
+  /** Undefined until a tick finds a write that waits, or a PING without an answer. */
   #progress: PeerProgress | undefined;
 
   constructor(
@@ -307,16 +307,16 @@ export class Transport implements Flushable {
   }
 
   /** Brings `lastProgressMs` up to date. `tick` includes this. */
-  observeProgress(nowMs: number): void {
+  observeProgress(nowMs: number, pongWait?: PongWait): void {
     const writingMs = this.writer.writingMs(nowMs);
-    if (writingMs > 0) this.#progress ??= new PeerProgress(this.#stream);
-    this.#progress?.observe(nowMs, writingMs);
+    if (writingMs > 0 || pongWait !== undefined) this.#progress ??= new PeerProgress(this.#stream);
+    this.#progress?.observe(nowMs, writingMs, pongWait);
   }
 
   /** Evicts the peer if a write has made no progress within the deadline. */
-  tick(nowMs: number): void {
+  tick(nowMs: number, pongWait?: PongWait): void {
     if (this.gate.isPaused) this.silentSinceMs = nowMs;
-    this.observeProgress(nowMs);
+    this.observeProgress(nowMs, pongWait);
     const stalledMs = Math.min(this.writer.writingMs(nowMs), nowMs - this.lastProgressMs);
     if (stalledMs >= this.#owner.limits.writeDeadlineMs) this.evict('Slow Consumer (Write Deadline)');
   }
