@@ -1,6 +1,6 @@
 /**
- * Functions that empty or shorten arrays, sets and maps on the hot path, without the allocations and the garbage that
- * the built-in methods cause in V8.
+ * Functions that empty, shorten or split arrays, sets and maps. Those for the hot path avoid the allocations and the
+ * garbage that the built-in methods cause in V8.
  */
 
 export const NO_ITEMS: readonly never[] = [];
@@ -30,4 +30,16 @@ export function dropFirst(array: unknown[], count: number): void {
  */
 export function renewedIfEmpty<T>(set: Set<T>): Set<T> {
   return set.size === 0 ? new Set() : set;
+}
+
+/** Cuts `items` into batches, each of which ends as soon as it has `fullBytes`. */
+export function* inBatches<T>(items: readonly T[], fullBytes: number, bytesOf: (item: T) => number): Iterable<T[]> {
+  let start = 0;
+  let bytes = 0;
+  for (const [at, item] of items.entries()) {
+    bytes += bytesOf(item);
+    if (bytes < fullBytes && at < items.length - 1) continue;
+    yield items.slice(start, at + 1);
+    [start, bytes] = [at + 1, 0];
+  }
 }

@@ -91,7 +91,10 @@ export interface KeyValueDisk {
   getNow(key: Buffer): Buffer | undefined;
   /** Like `get`, for a search for damage: it reads past the system's cache, and doesn't count as load. */
   getUncached?(key: Buffer): Promise<Buffer | undefined>;
-  /** Entries in ascending order, as of this call. Unlike `get`, it waits for a slow disk without a limit. */
+  /**
+   * Entries in ascending order, as of this call; a range with records or packs may show later changes too. Unlike `get`,
+   * it waits for a slow disk without a limit.
+   */
   entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]>;
   /** Only the keys, which is much faster if values are large. */
   keys(range: KeyRange): AsyncIterable<Buffer>;

@@ -5,6 +5,7 @@
  * wait for a growing file.
  */
 import { reportIfBug } from '../../base/caught-bugs.ts';
+import { inBatches } from '../../base/collections.ts';
 import { invariant, StorageError } from '../../base/errors.ts';
 import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
@@ -57,7 +58,7 @@ export const SEGMENT_BYTES = 64 * 1024 * 1024;
 const GATHERED_CHANGES = 1024;
 const GATHERED_BYTES = 4 * 1024 * 1024;
 /** `entries` reads up to this many values at once, or this many bytes of them from the log. */
-const ENTRIES_AT_ONCE = { count: 256, bytes: 1024 * 1024 };
+const ENTRIES_AT_ONCE = { count: 1000, bytes: 1024 * 1024 };
 
 export interface LoggedDiskOptions {
   readonly files: SegmentFiles;
@@ -260,22 +261,25 @@ export class LoggedDisk implements KeyValueDisk {
     }
   }
 
+  /**
+   * The index's iterator is closed before each read of the log. Such a read may never return, and an open iterator holds
+   * up compaction, and with it all erasing and cleaning.
+   */
   async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
     await this.#caughtUpIn(range);
-    const unread: IndexEntry[] = [];
-    let bytes = 0;
-    for await (const entry of this.#index.entries(range)) {
-      const [key, stored, location] = entry;
-      if (location === undefined && unread.length === 0) {
-        yield [key, stored];
-        continue;
+    for (let rest = range; ;) {
+      const unread: IndexEntry[] = [];
+      for await (const entry of this.#index.entries(rest)) {
+        const [key, stored, location] = entry;
+        if (location === undefined && unread.length === 0) yield [key, stored];
+        else if (unread.push(entry) === ENTRIES_AT_ONCE.count) break;
       }
-      bytes += location?.bytes ?? 0;
-      if (unread.push(entry) < ENTRIES_AT_ONCE.count && bytes < ENTRIES_AT_ONCE.bytes) continue;
-      bytes = 0;
-      yield* await this.#withValues(unread.splice(0));
+      for (const some of inBatches(unread, ENTRIES_AT_ONCE.bytes, ([, , location]) => location?.bytes ?? 0)) {
+        yield* await this.#withValues(some);
+      }
+      if (unread.length < ENTRIES_AT_ONCE.count) return;
+      rest = { from: Buffer.concat([unread.at(-1)![0], Buffer.of(0)]), to: range.to };
     }
-    yield* await this.#withValues(unread);
   }
 
   async #withValues(entries: readonly IndexEntry[]): Promise<(readonly [Buffer, Buffer])[]> {

@@ -3,6 +3,7 @@
  * again to the end of the log, and the segment is deleted. That only happens after the index has stored the new
  * positions in its tables, so that no restart can need the old segment.
  */
+import { inBatches } from '../../base/collections.ts';
 import { unlessReadFails } from '../../base/errors.ts';
 import type { BatchLog, LogPosition } from './batch-log.ts';
 import type { Change, Location } from './batch-record.ts';
@@ -173,7 +174,7 @@ export class SegmentCleaner {
       ([, location], at) => locations[at] !== undefined && isSameLocation(locations[at], location),
     );
     let writing: Promise<void> | undefined;
-    for (const batch of inBatches(living)) {
+    for (const batch of inBatches(living, BYTES_PER_BATCH, ([, { bytes }]) => bytes)) {
       const [changes] = await Promise.all([this.#changesFor(batch, how), writing]);
       if (changes === undefined) return false;
       writing = this.#write(changes);
@@ -196,16 +197,5 @@ export class SegmentCleaner {
       else changes.push({ kind: 'bulk', key, value: recode(key, value) ?? value });
     }
     return changes;
-  }
-}
-
-function* inBatches(candidates: readonly Candidate[]): Iterable<readonly Candidate[]> {
-  let start = 0;
-  let bytes = 0;
-  for (const [at, [, location]] of candidates.entries()) {
-    bytes += location.bytes;
-    if (bytes < BYTES_PER_BATCH && at < candidates.length - 1) continue;
-    yield candidates.slice(start, at + 1);
-    [start, bytes] = [at + 1, 0];
   }
 }
