@@ -135,9 +135,9 @@ async function openStore(options: Options, store: Store): Promise<NodeStorage> {
   const space = new DiskSpace(files, directory, { runtime, logger });
   await space.beforeOpen();
   const { databaseId, lock } = identity;
-  const rebuild = (reason: string, onlyIfExact = false): Promise<RebuildOutcome> =>
-    rebuildIndex({ ...options, databaseId, reason, onlyIfExact });
   const cipher = storeKey && new ValueCipher(storeKey, encryption!.cipher);
+  const rebuild = (reason: string, onlyIfExact = false): Promise<RebuildOutcome> =>
+    rebuildIndex({ ...options, databaseId, reason, onlyIfExact, isIntact: valueCheck(cipher) });
   const parts = { space, databaseId, cipher, plainThrough: lock?.plainThrough };
   let { index } = store;
   if (await wasFoundDamaged(files, directory)) index = await rebuild('a read failed before the last stop');

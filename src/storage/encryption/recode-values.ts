@@ -5,10 +5,8 @@
 import { type BatchLog, unreadable } from '../log/batch-log.ts';
 import type { Change, Location } from '../log/batch-record.ts';
 import type { Recode, SegmentCleaner } from '../log/segment-cleaner.ts';
-import type { ValueIndex } from '../log/value-index.ts';
+import { OTHERS_KEYS, type ValueIndex } from '../log/value-index.ts';
 
-/** All keys except for the index's own. */
-const ALL_VALUES = { from: Buffer.from([0]), to: Buffer.from([0xff]) };
 const BYTES_PER_BATCH = 1024 * 1024;
 /** Replaces a large value whose file is short or missing. It is shorter than any record. */
 const LOST = Buffer.alloc(1);
@@ -63,7 +61,7 @@ async function readLastCopy(log: BatchLog, location: Location): Promise<Buffer> 
 async function recodeIndexed({ log, index, write }: RecodingParts, { through, recode }: Recoding): Promise<void> {
   let changes: Change[] = [];
   let bytes = 0;
-  for await (const [key, stored, location] of index.entries(ALL_VALUES)) {
+  for await (const [key, stored, location] of index.entries(OTHERS_KEYS)) {
     if (location !== undefined && location.segment > through) continue;
     const value = recode(key, location === undefined ? stored : await readLastCopy(log, location));
     if (value === undefined) continue;

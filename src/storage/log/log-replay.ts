@@ -82,37 +82,59 @@ function countFinished(batches: readonly LoggedBatch[], knownDurable: number): n
 }
 
 /** Which batches a log lacks: none, some within a segment, or some between two segments. */
-export type Coverage = 'whole' | 'hasHoles' | 'lacksSegments';
+type Coverage = 'whole' | 'hasHoles' | 'lacksSegments';
+
+/** What `finishedBatches` has missed so far. */
+class Gaps {
+  coverage: Coverage = 'whole';
+  /** Number of the last missing batch. */
+  lastLost = 0;
+}
 
 /**
- * Adds the log to an index that may be far behind it, as far as the batches were certainly finished. `findReplay` judges
+ * The batches after an index that may be far behind the log, as far as they were certainly finished. `findReplay` judges
  * the rest. Values are not read, because their own checksums reveal damage, which then costs no more than one value.
  */
-export async function indexFinishedBatches(log: BatchLog, index: ValueIndex): Promise<Coverage> {
+export async function* finishedBatches(
+  log: BatchLog,
+  index: ValueIndex,
+  gaps = new Gaps(),
+): AsyncIterable<LoggedBatch> {
   const segments = log.sealedSegments().filter((segment) => segment >= index.replayStart.segment);
-  let coverage: Coverage = 'whole';
-  let [number, start] = [index.latest, index.replayStart];
-  let slice: LoggedBatch[] = [];
+  let number = index.latest;
+  if (number === 0 && segments.length === 0) gaps.coverage = 'lacksSegments';
   for (const [at, segment] of segments.entries()) {
     const finished = await lastFinished(log, segment, segments.slice(at + 1));
     let isFirst = true;
     for await (const batch of log.batches(segment, 0, true)) {
-      // One damaged batch at the border of two segments costs less than the tables, which lose whole blocks.
+      // One damaged batch at the border of two segments is a hole like any other.
       const maxLacking = segments[at - 1] === segment - 1 ? 1 : 0;
-      if (batch.number > number + 1 + maxLacking && isFirst) coverage = 'lacksSegments';
+      if (batch.number > number + 1 + maxLacking && isFirst) gaps.coverage = 'lacksSegments';
       isFirst = false;
       if (batch.number <= number || batch.number > finished) continue;
-      if (batch.number > number + 1 && coverage === 'whole') coverage = 'hasHoles';
+      if (batch.number > number + 1) {
+        gaps.lastLost = batch.number - 1;
+        if (gaps.coverage === 'whole') gaps.coverage = 'hasHoles';
+      }
       number = batch.number;
-      start = { number, segment, offset: batch.end };
-      if (slice.push(coverage === 'whole' ? batch : withoutMoves(batch)) < REPLAY_SLICE) continue;
-      await index.apply(slice);
-      slice = [];
+      yield batch;
     }
+  }
+}
+
+/** Adds `finishedBatches` to the index. */
+export async function indexFinishedBatches(log: BatchLog, index: ValueIndex): Promise<Gaps> {
+  const gaps = new Gaps();
+  let start = index.replayStart;
+  const slice: LoggedBatch[] = [];
+  for await (const batch of finishedBatches(log, index, gaps)) {
+    start = { number: batch.number, segment: batch.segment, offset: batch.end };
+    slice.push(gaps.coverage === 'whole' ? batch : withoutMoves(batch));
+    if (slice.length === REPLAY_SLICE) await index.apply(slice.splice(0));
   }
   if (slice.length > 0) await index.apply(slice);
   await index.settle(start);
-  return number === 0 && segments.length === 0 ? 'lacksSegments' : coverage;
+  return gaps;
 }
 
 /** A start uses the numbers of unfinished batches again. At the end of the log, later batches say what was durable. */

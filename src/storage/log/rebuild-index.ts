@@ -3,9 +3,10 @@
  * damaged database is renamed and never changed, so that it can still be examined.
  *
  * The new index starts as the copy of the old one (index-copy.ts), or empty, and gets the batches that follow in the
- * log. If none is missing, it is exact. If whole segments are, the readable tables of the damaged index take its place.
- * Data may be missing then, and the node must ask its peers about every group. A group without peers is only opened if
- * its own checksums prove that it is complete.
+ * log. If none is missing, it is exact. If single batches are, the readable tables of the damaged index supply what those
+ * had written (lost-writes.ts). If whole segments are, the tables take its place. In both cases data may be missing, and
+ * the node must ask its peers about every group. A group without peers is only opened if its own checksums prove that it
+ * is complete.
  */
 import { join } from 'node:path';
 import { crc32c } from '../../base/bytes/checksum.ts';
@@ -20,8 +21,12 @@ import { GROUPS_RANGE, holdsRecords } from '../keys.ts';
 import type { StoreDevices } from '../store-devices.ts';
 import { GuardedReads } from './guarded-reads.ts';
 import { DirectoryFiles } from './segment-files.ts';
-import { type Coverage, indexFinishedBatches } from './log-replay.ts';
+import { finishedBatches, indexFinishedBatches } from './log-replay.ts';
 import { SEGMENT_BYTES } from './logged-disk.ts';
+import { addLostWrites, removeKnownWrites } from './lost-writes.ts';
+import { unhiddenName } from './table-checksums.ts';
+import { restoreTables } from './table-copy.ts';
+import type { ValueCheck } from './value-check.ts';
 import { ValueIndex } from './value-index.ts';
 
 const NEW_DIRECTORY = `${DATABASE_DIRECTORY}.new`;
@@ -35,6 +40,7 @@ export interface RebuildOptions extends StoreDevices {
   readonly databaseId: string;
   readonly runtime: Runtime;
   readonly logger: Logger;
+  readonly isIntact: ValueCheck;
   /** The old index's defect, for the log line. */
   readonly reason: string;
   /** The old index can be opened but lacks data, so it is only replaced by an exact one. */
@@ -59,13 +65,14 @@ export async function rebuildIndex(options: RebuildOptions): Promise<RebuildOutc
     });
     const hasCopy = restored === true;
     if (!hasCopy) await files.remove(built);
-    const coverage = await followLog(built, hasCopy, options);
+    const { coverage, lastLost } = await withNewIndex(hasCopy, options, indexFinishedBatches);
     if (onlyIfExact && coverage !== 'whole') return 'kept';
     // The next start may be able to read the copy, and then loses nothing.
     if (coverage !== 'whole' && restored instanceof StorageError) throw restored;
     const usesTables = coverage === 'lacksSegments' && (await salvageTables(salvaged, options));
+    const isFilled = coverage === 'hasHoles' && (await fillHoles(hasCopy, lastLost, options));
     const keptAs = await putInPlace(usesTables ? salvaged : built, options);
-    const source = usesTables ? 'tables and log' : hasCopy ? 'copy and log' : 'log';
+    const source = usesTables || isFilled ? 'tables and log' : hasCopy ? 'copy and log' : 'log';
     logger.warn({ directory, keptAs, source, isExact: coverage === 'whole' }, 'index.rebuilt');
     return coverage === 'whole' ? 'exact' : 'salvaged';
   } catch (cause) {
@@ -82,7 +89,35 @@ function errorChain(error: unknown): string {
   return error instanceof Error ? `${error.message} ${errorChain(error.cause)}` : '';
 }
 
-async function followLog(built: string, hasCopy: boolean, options: RebuildOptions): Promise<Coverage> {
+/** Builds the new index once more, now with the help of the damaged one's tables. Returns false if none is of use. */
+async function fillHoles(hasCopy: boolean, lastLost: number, options: RebuildOptions): Promise<boolean> {
+  const { files, indexes, directory, isIntact } = options;
+  const [built, salvaged] = [join(directory, NEW_DIRECTORY), join(directory, SALVAGED_DIRECTORY)];
+  const copy = join(directory, INDEX_COPY_DIRECTORY);
+  // Without the copy's tables, a damaged block could uncover a value so old that it would pass for a lost write.
+  if (hasCopy && !(await restoreTables(files, copy, salvaged))) return false;
+  if (!(await salvageTables(salvaged, options))) return false;
+  await files.remove(built);
+  if (hasCopy && !(await indexes.restore(copy, built))) throw unreadable(copy);
+  const database = await indexes.open(salvaged, { create: false });
+  try {
+    const tables = await ValueIndex.open(database, holdsRecords);
+    await withNewIndex(hasCopy, options, async (log, index) => {
+      await removeKnownWrites(tables, { copy: index, batches: finishedBatches(log, index), lastLost });
+      await indexFinishedBatches(log, index);
+      await addLostWrites(tables, index, isIntact);
+    });
+  } finally {
+    await database.close();
+  }
+  return true;
+}
+
+async function withNewIndex<T>(
+  hasCopy: boolean,
+  options: RebuildOptions,
+  use: (log: BatchLog, index: ValueIndex) => Promise<T>,
+): Promise<T> {
   const { files, indexes, directory, databaseId } = options;
   const segments = new DirectoryFiles(join(directory, LOG_DIRECTORY), files);
   const log = await BatchLog.open(
@@ -91,9 +126,9 @@ async function followLog(built: string, hasCopy: boolean, options: RebuildOption
     SEGMENT_BYTES,
     new GuardedReads(options.runtime),
   );
-  const database = await indexes.open(built, { create: !hasCopy });
+  const database = await indexes.open(join(directory, NEW_DIRECTORY), { create: !hasCopy });
   try {
-    return await indexFinishedBatches(log, await ValueIndex.open(database, holdsRecords));
+    return await use(log, await ValueIndex.open(database, holdsRecords));
   } finally {
     await database.close();
     await log.close();
@@ -102,15 +137,16 @@ async function followLog(built: string, hasCopy: boolean, options: RebuildOption
 
 /**
  * Makes a database of the damaged one's tables, and returns false if none is of use. It begins with hard links, because
- * tables never change once written.
+ * tables never change once written. Tables that are in `salvaged` already take precedence.
  */
 async function salvageTables(salvaged: string, { files, indexes, directory }: RebuildOptions): Promise<boolean> {
   const damaged = await findDamaged(files, directory);
   if (damaged === undefined) return false;
   await files.makeDirectory(salvaged);
+  const skipped = new Set([LOCK_FILE, ...(await files.list(salvaged))]);
   for (const name of await files.list(join(directory, damaged))) {
     const path = join(directory, damaged, name);
-    if (name === LOCK_FILE || !(await files.stat(path)).isFile()) continue;
+    if (skipped.has(unhiddenName(name)) || !(await files.stat(path)).isFile()) continue;
     await requireReadable(files, path);
     await linkOrCopy(files, path, join(salvaged, name));
   }
@@ -135,7 +171,7 @@ async function requireReadable(files: FileSystem, path: string): Promise<void> {
 }
 
 /** Peers are no reason to go on without the file, because their disks may be failing in the same way. */
-function unreadable(path: string, cause: unknown): StorageError {
+function unreadable(path: string, cause?: unknown): StorageError {
   const advice = 'mend the disk, or move that file away to give up what it holds';
   return new StorageError('STORAGE_READ', `the index has no whole copy, and ${path} can't be read: ${advice}`, {
     cause,

@@ -85,13 +85,17 @@ export async function hideTables(files: FileSystem, paths: readonly string[]): P
   for (const path of paths) await files.rename(path, path + HIDDEN);
 }
 
+export function unhiddenName(name: string): string {
+  return name.endsWith(HIDDEN) ? name.slice(0, -HIDDEN.length) : name;
+}
+
 export async function removeHiddenTables(files: FileSystem, directory: string): Promise<void> {
   for (const path of await hiddenTables(files, directory)) await files.remove(path);
 }
 
 /** Marks the damaged blocks, so that a repair leaves them out. Tables are replaced, because they may be hard links. */
 export async function markDamagedBlocks(files: FileSystem, directory: string): Promise<void> {
-  for (const path of await hiddenTables(files, directory)) await files.rename(path, path.slice(0, -HIDDEN.length));
+  for (const path of await hiddenTables(files, directory)) await files.rename(path, unhiddenName(path));
   for await (const { path, content, blocks } of damagedTables(files, directory)) {
     await files.remove(path);
     if (blocks === undefined) continue;

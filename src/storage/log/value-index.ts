@@ -30,7 +30,8 @@ import { openValue, sealNumber, sealValue } from '../sealed-value.ts';
 import type { ValueCheck } from './value-check.ts';
 
 const SPACE = 0xff;
-const OTHERS_KEYS: KeyRange = { from: Buffer.from([0]), to: Buffer.from([SPACE]) };
+/** All keys except for the index's own. */
+export const OTHERS_KEYS: KeyRange = { from: Buffer.from([0]), to: Buffer.from([SPACE]) };
 const COUNTS: KeyRange = { from: Buffer.from([SPACE, 1]), to: Buffer.from([SPACE, 2]) };
 const LATEST_KEY = Buffer.from([SPACE, 2]);
 const START_KEY = Buffer.from([SPACE, 3]);
@@ -78,6 +79,8 @@ interface IndexCopy {
 export interface ReplayStart extends LogPosition {
   readonly number: number;
 }
+
+type IndexedBatch = Pick<LoggedBatch, 'number' | 'segment' | 'offset' | 'changes'>;
 
 export class ValueIndex {
   readonly #database: IndexDatabase;
@@ -217,7 +220,7 @@ export class ValueIndex {
   }
 
   /** Adds batches of the log, in order. Calls must not overlap. */
-  async apply(batches: readonly LoggedBatch[]): Promise<void> {
+  async apply(batches: readonly IndexedBatch[]): Promise<void> {
     const locations = await this.#locationsBefore(batches);
     const update = this.#database.batch();
     const counted = new Set(this.#recounted);
@@ -240,7 +243,7 @@ export class ValueIndex {
    * The last put under each key whose value is never in the log. An update is atomic, so it needs no earlier one, and
    * the counters of peers are put with almost every batch. Keys count as equal if they are the same buffer.
    */
-  #lastSmallPuts(batches: readonly LoggedBatch[]): Map<Buffer, LoggedChange> {
+  #lastSmallPuts(batches: readonly IndexedBatch[]): Map<Buffer, LoggedChange> {
     const puts = new Map<Buffer, LoggedChange>();
     for (const { changes } of batches) {
       for (const change of changes)
@@ -254,7 +257,7 @@ export class ValueIndex {
    * not looked up: after a few hundred reads that pass over a table, LevelDB merges it with all tables that it
    * overlaps.
    */
-  async #locationsBefore(batches: readonly LoggedBatch[]): Promise<Map<string, Location>> {
+  async #locationsBefore(batches: readonly IndexedBatch[]): Promise<Map<string, Location>> {
     const keys: Buffer[] = [];
     for (const { changes } of batches) {
       for (const { kind, key, formerBytes } of changes) {
@@ -274,7 +277,7 @@ export class ValueIndex {
 
   #apply(
     update: DiskBatch,
-    batch: LoggedBatch,
+    batch: IndexedBatch,
     change: LoggedChange,
     locations: Map<string, Location>,
     counted: Set<number>,

@@ -1,0 +1,76 @@
+/**
+ * Recovers what damaged batches of the log had written, from the salvaged tables of the old index.
+ *
+ * Neither source is enough alone. One batch may hold the checkpoints of all groups, while the tables lack whole blocks,
+ * and show older values in their place. But the copy of the index and the intact batches account for every other write.
+ * So the tables are stripped of those, and what remains was written by a damaged batch.
+ *
+ * Deletions are not recovered, because a key that the tables lack may just as well have been in a damaged block.
+ */
+import type { LoggedBatch } from './batch-log.ts';
+import { type Location, locationOf } from './batch-record.ts';
+import { REPLAY_SLICE } from './log-replay.ts';
+import type { ValueCheck } from './value-check.ts';
+import { isSameLocation, OTHERS_KEYS, type ValueIndex } from './value-index.ts';
+
+type Stored = Buffer | Location;
+/** Without `stored`, it stands for any value of the key. */
+type KnownWrite = readonly [key: Buffer, stored?: Stored];
+
+export interface KnownHistory {
+  /** The new index, before it gets any of `batches`. */
+  readonly copy: ValueIndex;
+  readonly batches: AsyncIterable<LoggedBatch>;
+  /** Number of the last damaged batch. */
+  readonly lastLost: number;
+}
+
+/** Deletes from `tables` all that `history` accounts for. */
+export async function removeKnownWrites(tables: ValueIndex, history: KnownHistory): Promise<void> {
+  for await (const writes of inSlices(knownWrites(history))) {
+    const found = await Promise.all(writes.map(([key]) => tables.get(key)));
+    const known = writes.filter(([, stored], at) => found[at] !== undefined && isSame(found[at], stored ?? found[at]));
+    const changes = known.map(([key]) => ({ kind: 'delete', key }) as const);
+    await tables.apply([{ number: tables.latest, segment: 0, offset: 0, changes }]);
+  }
+}
+
+/** Call it after `removeKnownWrites`, when `index` has the intact batches. */
+export async function addLostWrites(tables: ValueIndex, index: ValueIndex, isIntact: ValueCheck): Promise<void> {
+  for await (const entries of inSlices(tables.entries(OTHERS_KEYS))) {
+    // When LevelDB merges a damaged block, the result gets a valid checksum.
+    const intact = entries.filter(([key, value]) => isIntact(key, value));
+    if (intact.length === 0) continue;
+    await index.apply(
+      intact.map(([key, value, location]) => ({
+        number: index.latest,
+        segment: location?.segment ?? 0,
+        offset: 0,
+        changes: [location === undefined ? { kind: 'put', key, value } : { kind: 'bulk', key, ...location }],
+      })),
+    );
+  }
+  await index.settle(index.replayStart);
+}
+
+async function* knownWrites({ copy, batches, lastLost }: KnownHistory): AsyncIterable<KnownWrite> {
+  for await (const [key, value, location] of copy.entries(OTHERS_KEYS)) yield [key, location ?? value];
+  for await (const batch of batches) {
+    for (const change of batch.changes) {
+      if (batch.number > lastLost) yield [change.key];
+      else if (change.kind === 'put') yield [change.key, change.value];
+      else if (change.kind !== 'delete') yield [change.key, locationOf(change, batch)];
+    }
+  }
+}
+
+function isSame(a: Stored, b: Stored): boolean {
+  if (Buffer.isBuffer(a)) return Buffer.isBuffer(b) && a.equals(b);
+  return !Buffer.isBuffer(b) && isSameLocation(a, b);
+}
+
+async function* inSlices<T>(items: AsyncIterable<T>): AsyncIterable<T[]> {
+  const slice: T[] = [];
+  for await (const item of items) if (slice.push(item) === REPLAY_SLICE) yield slice.splice(0);
+  if (slice.length > 0) yield slice;
+}
