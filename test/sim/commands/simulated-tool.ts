@@ -1,7 +1,8 @@
 /**
  * Runs the real command-line tool, with its client library, as a process of a simulated world. Each run evaluates the
- * tool's bundle anew, so it remembers nothing of an earlier one, and it can be killed after any of its requests.
+ * tool's bundle anew, so it remembers nothing of an earlier one, and it can be killed at any of its steps.
  */
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { runTool } from '../../../src/tool/index.ts';
@@ -35,6 +36,18 @@ export interface ToolRun {
   readonly code: number | undefined;
   /** All that it has printed. */
   readonly text: string;
+  readonly stdout: string;
+  /** The number of its writes to the server and calls to the file system. */
+  readonly steps: number;
+}
+
+/** Returns the arguments of each command that an output advises, as a shell reads them up to the end of their line. */
+export function advisedCommands(text: string): string[][] {
+  return [...text.matchAll(/\bmillrace ((?:stream|server|account|consumer) .*)/g)].map(([, line]) =>
+    execFileSync('sh', ['-c', `printf '%s\\0' ${line!}`], { cwd: scratch, encoding: 'utf8' })
+      .split('\0')
+      .slice(0, -1),
+  );
 }
 
 export function urlOf(world: World, user = 'app'): string {
@@ -42,35 +55,46 @@ export function urlOf(world: World, user = 'app'): string {
 }
 
 export interface Mishaps {
-  /** The number of the last message that leaves the process. No answer to that one is read. */
-  readonly killedAfter?: number;
+  /**
+   * The last message that leaves the process: its number, or a pattern for the first lines of all messages up to it. No
+   * answer to that one is read.
+   */
+  readonly killedAfter?: number | RegExp;
+  /** The number of the first step that doesn't happen (see `ToolRun.steps`). */
+  readonly killedAtStep?: number;
   /** Called for each message, with its number and its first line. It and all later ones wait for the result. */
   readonly delay?: (count: number, head: string) => Promise<unknown> | undefined;
 }
 
 export function runCommand(
   world: World,
-  line: string,
-  { killedAfter = Infinity, delay }: Mishaps = {},
+  line: string | readonly string[],
+  { killedAfter = Infinity, killedAtStep, delay }: Mishaps = {},
 ): Promise<ToolRun> {
   const own = new Process(HOST, world.time, world.random.fork());
-  world.history.note('TOOL', line);
+  const words = typeof line === 'string' ? line.trim().split(/ +/) : line;
+  world.history.note('TOOL', words.join(' '));
   return new Promise((resolve, reject) => {
-    let [text, sent] = ['', 0];
+    let [text, stdout, steps] = ['', '', 0];
+    const sent: string[] = [];
     let delayed: Promise<unknown> | undefined;
     const end = (code: number | undefined): void => {
       if (!own.isAlive) return;
       own.stop();
       world.network.processEnded(own);
       world.history.note('TOOL', `${code === undefined ? 'IS KILLED' : `ends with ${code}`} ${text.slice(0, 600)}`);
-      resolve({ code, text });
+      resolve({ code, text, stdout, steps });
+    };
+    const step = (): void => {
+      if (++steps === killedAtStep) end(undefined);
     };
     const write = (bytes: Buffer, send: (bytes: Buffer) => void): void => {
+      step();
       for (let at = 0; at < bytes.length && own.isAlive;) {
         const [head, payloadBytes] = COMMAND.exec(bytes.toString('latin1', at, at + LONGEST_LINE))!;
         const next = at + head.length + (payloadBytes === undefined ? 0 : Number(payloadBytes) + 2);
         const message = bytes.subarray(at, next);
-        delayed ??= payloadBytes === undefined ? undefined : delay?.(sent + 1, head);
+        delayed ??= payloadBytes === undefined ? undefined : delay?.(sent.length + 1, head);
         if (delayed === undefined) send(message);
         else {
           void delayed.then(() => {
@@ -79,15 +103,21 @@ export function runCommand(
           });
         }
         at = next;
-        if (payloadBytes === undefined || ++sent < killedAfter) continue;
+        if (payloadBytes === undefined) continue;
+        sent.push(head);
+        if (killedAfter instanceof RegExp ? !killedAfter.test(sent.join('')) : sent.length < killedAfter) continue;
         world.history.note('TOOL', `sends its last message: ${head.trim()}`);
         end(undefined);
       }
     };
     const temporary = mkdtempSync(join(scratch, 'tmp-'));
-    const program = tool.start({ world, process: own, temporaryDirectory: temporary, write });
-    const output = { write: (more: string): boolean => (text += more) !== '' };
-    const io = { stdin: {}, stdout: output, stderr: output, env: { NATS_URL: urlOf(world), HOME: temporary } };
-    program.runTool(line.split(' '), io as unknown as Parameters<typeof runTool>[1]).then(end, reject);
+    const program = tool.start({ world, process: own, temporaryDirectory: temporary, write, beforeFileCall: step });
+    const stderr = { write: (more: string): boolean => (text += more) !== '' };
+    const print = (more: string): boolean => {
+      stdout += more;
+      return stderr.write(more);
+    };
+    const io = { stdin: {}, stdout: { write: print }, stderr, env: { NATS_URL: urlOf(world), HOME: temporary } };
+    program.runTool(words, io as unknown as Parameters<typeof runTool>[1]).then(end, reject);
   });
 }

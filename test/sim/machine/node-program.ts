@@ -24,6 +24,8 @@ export interface ProgramMachine {
   readonly temporaryDirectory?: string;
   /** Called with the bytes that the program writes to a server, and the function that sends them. */
   readonly write?: (bytes: Buffer, send: (bytes: Buffer) => void) => void;
+  /** Called before each call of `fs/promises`, which has no effect if this ends the process. */
+  readonly beforeFileCall?: () => void;
 }
 
 export class NodeProgram<Exports> {
@@ -103,7 +105,7 @@ function modulesOf(machine: ProgramMachine): Record<string, object> {
     net: { ...net, createConnection: connector(machine) },
     os: { ...os, tmpdir: () => temporaryDirectory },
     'timers/promises': { setTimeout: (delayMs: number) => own.sleep(delayMs) },
-    'fs/promises': promisesOf(own),
+    'fs/promises': promisesOf(machine),
     fs: {
       ...fs,
       createReadStream: (path: string, { highWaterMark }: { readonly highWaterMark: number }) =>
@@ -126,15 +128,16 @@ function* piecesOf(content: Buffer, bytes: number): Generator<Buffer> {
   for (let at = 0; at < content.length; at += bytes) yield content.subarray(at, at + bytes);
 }
 
-function promisesOf(own: Process): object {
+function promisesOf({ process: own, beforeFileCall }: ProgramMachine): object {
   const atOnce =
     <A extends unknown[]>(call: (...args: A) => unknown) =>
-    (...args: A): Promise<unknown> =>
-      own.isAlive
-        ? new Promise((resolve) => {
-            resolve(call(...args));
-          })
-        : NEVER;
+    (...args: A): Promise<unknown> => {
+      beforeFileCall?.();
+      if (!own.isAlive) return NEVER;
+      return new Promise((resolve) => {
+        resolve(call(...args));
+      });
+    };
   const names = [
     'access',
     'mkdir',
