@@ -25,11 +25,30 @@ const CORRECTED = [
     title: 'a run reads only what it adds to a large chain, unless it is told to read all',
     reason: 'it expects a backup to overlook a flipped bit in its chain',
   },
+  {
+    version: '0.7.0',
+    file: 'tool/backup-chains.nightly.test.ts',
+    title: 'a stream that was deleted long ago is left out, and the dry run finds what the restore refuses',
+    reason: 'it expects a restore to take a directory that the last run has not saved',
+  },
+  {
+    version: '0.7.0',
+    file: 'tool/backup-sweep.long.test.ts',
+    title: 'the ${name} deals with each file that is missing, cut or flipped',
+    reason: 'it takes the manifests of earlier runs for files that a stream needs',
+  },
+  {
+    version: '0.7.0',
+    file: 'tool/backup-sweep.long.test.ts',
+    title: 'a read error fails the run, but neither ends nor deletes a chain',
+    reason: 'it takes the manifests of earlier runs for files that a stream needs',
+  },
 ];
 
 function skipCorrected(checkout: string, { file, title, reason }: (typeof CORRECTED)[number]): void {
   const path = join(checkout, 'test', file);
-  writeFileSync(path, readFileSync(path, 'utf8').replace(`test('${title}'`, `test.skip('${title}'`));
+  const quoted = title.includes('${') ? `\`${title}\`` : `'${title}'`;
+  writeFileSync(path, readFileSync(path, 'utf8').replace(`test(${quoted}`, `test.skip(${quoted}`));
   console.log(`Skipping "${title}": ${reason}.`);
 }
 

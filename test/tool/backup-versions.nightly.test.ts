@@ -81,6 +81,16 @@ describe('backups and earlier versions', { skip: missingReleases() }, () => {
     assert.equal(await old.content('RETIRED'), '1:a 3:c 5:d');
   });
 
+  test('a run of the old tool after the last manifest is the one that is restored', async () => {
+    const directory = join(root, 'downgrade');
+    await current.removeAll();
+    await current.add('D', 'a');
+    await current.backUp(`server backup ${directory}`);
+    await current.publish('D', 'b');
+    await oldTool(atNew, `server backup ${directory}`, await executableOf(WITHOUT_CHECKSUMS));
+    assert.match(await current.output(`server restore ${directory} --dry-run`), /^D +2$/m);
+  });
+
   test('this tool and that of 0.6 take turns on one chain, and a list that is lost is noticed', async () => {
     const [directory, tool] = [join(root, 'turns'), await executableOf(WITHOUT_CHECKSUMS)];
     await current.removeAll();
