@@ -78,7 +78,8 @@ describe('runs of a backup', { skip: process.env['TARGET'] !== undefined && 'onl
     damage(lastManifest(directory, 'A'));
     assert.match(await dryRun(directory), /^0: A 1 B 1\n/);
     rmSync(join(directory, 'A'), { recursive: true });
-    assert.match(await dryRun(directory), /^1: A A\/stream.tar.s2 of this run is missing B 1\n/);
+    for (const option of ['', '--partial'])
+      assert.match(await dryRun(`${directory} ${option}`), /^1: A A\/stream.tar.s2 of this run is missing B 1\n/);
     damage(lastManifest(directory, 'B'));
     assert.match(await dryRun(directory), /^1: \n.* is damaged/);
   });

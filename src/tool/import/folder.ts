@@ -5,8 +5,8 @@
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
-import { apiCode, NAME_IN_USE, ToolError } from '../failure.ts';
-import { chainsIn, commandText, hasChain, type Chains } from '../streams/backup-chains.ts';
+import { AdvisedError, apiCode, NAME_IN_USE, ToolError } from '../failure.ts';
+import { chainsIn, hasChain, type Chains } from '../streams/backup-chains.ts';
 import { keptMessages } from '../streams/backup-content.ts';
 import { holdsBackup, type Backup } from '../streams/backup-files.ts';
 import { chooseRun, lastRunOf } from '../streams/backup-runs.ts';
@@ -78,14 +78,10 @@ async function readBackups(directory: string, chosen: readonly string[], context
   const isChosen = (name: string): boolean => isSingle || chosen.length === 0 || chosen.includes(name);
   const backups = new Map<string, Chains>();
   for (const [name, chains] of all) if (await hasChain(chains)) backups.set(name, chains);
-  const partialCommand = commandText('server restore', directory, { stream: chosen, partial: true });
-  const streams = isSingle
-    ? []
-    : [
-        ...(
-          await chooseRun(backups, { at: undefined, partial: false, partialCommand, note: context.note.bind(context) })
-        ).streams,
-      ];
+  const note = context.note.bind(context);
+  const last = isSingle ? undefined : await chooseRun(backups, { at: undefined, partial: false, note });
+  if (last?.flaw !== undefined) throw new AdvisedError(last.flaw, "You can still import each stream's own directory.");
+  const streams = [...(last?.streams ?? [])];
   for (const [name, chains] of backups) {
     if (streams.some((each) => each.name === name)) continue;
     const saved = (await lastRunOf(name, chains, undefined))!;

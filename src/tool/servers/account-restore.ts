@@ -2,7 +2,7 @@
 import { command } from '../command.ts';
 import { ToolError } from '../failure.ts';
 import { argument, flag, list } from '../parameters/index.ts';
-import { commandText, streamChainsIn } from '../streams/backup-chains.ts';
+import { streamChainsIn } from '../streams/backup-chains.ts';
 import { chooseRun } from '../streams/backup-runs.ts';
 import { RESTORE_OPTIONS } from '../streams/restore.ts';
 import { Report } from './backup-report.ts';
@@ -23,11 +23,9 @@ export const RESTORE = command({
   },
   examples: ['account restore ./backup', 'account restore ./backup --dry-run'],
   run: async (input, context) => {
-    const { directory, at, partial, merge, stream: chosen } = input;
+    const { directory, at, partial, stream: chosen } = input;
     const all = await streamChainsIn(directory);
-    const given = { at, stream: chosen, merge, 'allow-repeats': input.allowRepeats };
-    const partialCommand = commandText('server restore', directory, { ...given, partial: true });
-    const run = await chooseRun(all, { at, partial, partialCommand, note: context.note.bind(context) });
+    const run = await chooseRun(all, { at, partial, note: context.note.bind(context) });
     if (all.size > 0 && run.streams.length === 0)
       throw new ToolError('the backup of that time has no streams; --at names another time');
     const absent = chosen.filter((name) => !run.streams.some((each) => each.name === name));

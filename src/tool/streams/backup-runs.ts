@@ -2,11 +2,11 @@
  * Chooses the run of an account's backup that a restore takes, and finds the files that its manifest names. Other tools
  * and versions before 0.8 wrote no manifest, so in their backups each stream takes its own last run.
  */
-import { AdvisedError, ToolError } from '../failure.ts';
+import { ToolError } from '../failure.ts';
 import { mapConcurrently } from '../map-concurrently.ts';
 import { leftOut, restoreCommand, runAt, runsOf, timeOf, type Chains, type Run } from './backup-chains.ts';
 import { damageOf, type Findings } from './backup-damage.ts';
-import { readListing, type BackupPart } from './backup-files.ts';
+import { filesIn, isUnfinished, readListing, type BackupPart } from './backup-files.ts';
 import { entryOf, manifestsIn, readManifest, type Manifest, type ManifestEntry } from './backup-manifest.ts';
 
 export interface SavedStream {
@@ -27,6 +27,8 @@ export interface SavedRun {
   /** The value of `--at` that chooses it. */
   readonly at: string | undefined;
   readonly streams: readonly SavedStream[];
+  /** Why no run is known to be the last finished one. `streams` are then those that `--partial` would take. */
+  readonly flaw?: unknown;
 }
 
 type AllChains = ReadonlyMap<string, Chains>;
@@ -35,8 +37,6 @@ interface RunChoice {
   readonly at: string | undefined;
   /** Takes the last backup of each stream, whether or not its run was whole. */
   readonly partial: boolean;
-  /** The command to advise if only that is possible. */
-  readonly partialCommand: string;
   readonly note: (line: string) => void;
 }
 
@@ -47,36 +47,44 @@ interface Records {
   readonly problem: unknown;
 }
 
-/** @throws {ToolError} if no run is known to be the last one that has finished */
-export async function chooseRun(all: AllChains, choice: RunChoice): Promise<SavedRun> {
-  const { at, partial, note } = choice;
-  const refusal = (reason: unknown): ToolError =>
-    new AdvisedError(reason, `To take the last backup of each stream, from whichever run: ${choice.partialCommand}`);
+export async function chooseRun(all: AllChains, { at, partial, note }: RunChoice): Promise<SavedRun> {
+  let damage: unknown;
   const manifest = await manifestAt(all, at).catch((error: unknown) => {
-    if (!partial) throw refusal(error);
+    damage = error;
     return undefined;
   });
   const records = new Map(
     await mapConcurrently([...all], async ([name, chains]) => [name, await recordsOf(chains, manifest)] as const),
   );
   const laterOf = (name: string): BackupPart[] => laterParts(records.get(name)!.runs, manifest, at);
+  const mixedRun = async (flaw?: unknown): Promise<SavedRun> => {
+    const present = new Map(all);
+    for (const [name, chains] of all) {
+      // A copy of the backups may still have the directory of a deleted stream.
+      const isDeleted = manifest !== undefined && !isNamed(name, manifest) && laterOf(name).length === 0;
+      const isSaved = manifest?.streams.some(({ stream }) => stream === name) === true;
+      if (!isDeleted && (isSaved || !(await isOnlyBegun(chains)))) continue;
+      present.delete(name);
+      note(`Left out ${name}, which the last runs have not saved.`);
+    }
+    const lost = manifest?.streams.filter(({ stream }) => !all.has(stream)) ?? [];
+    const { streams } = await eachLastRun(present, at, note);
+    return { at, flaw, streams: [...streams, ...(await mapConcurrently(lost, (entry) => locate(entry, undefined)))] };
+  };
   if (partial) {
-    note(
-      'Taking the last backup of each stream. Messages that moved between streams of different runs may be missing.',
-    );
-    // A copy of the backups may still have the directory of a deleted stream.
-    const exists = (name: string): boolean => !manifest || isNamed(name, manifest) || laterOf(name).length > 0;
-    return eachLastRun(new Map([...all].filter(([name]) => exists(name))), at, note);
+    note('Taking the last backup of each stream. Messages that moved between different runs may be missing.');
+    return mixedRun();
   }
+  if (damage !== undefined) return mixedRun(damage);
 
   const later = [...all.keys()].flatMap(laterOf).sort((a, b) => Date.parse(a.time) - Date.parse(b.time));
   const lastUnstamped = later.findLastIndex(({ run }) => run === undefined);
   const unfinished = later.slice(lastUnstamped + 1).flatMap(({ run }) => (typeof run === 'object' ? run : []));
   const lost = unfinished.findLast(({ follows = '' }) => follows > (manifest?.id ?? ''));
-  if (lost !== undefined) throw refusal(`the manifest of the run of ${lost.follows!} is missing`);
+  if (lost !== undefined) return mixedRun(`the manifest of the run of ${lost.follows!} is missing`);
   if (unfinished.length > 0) {
     const problem = `run of ${unfinished.at(-1)!.id} is unfinished${at === undefined ? '' : ' at that time'}`;
-    if (!manifest && lastUnstamped < 0) throw refusal(`the ${problem}, and no earlier one has finished`);
+    if (!manifest && lastUnstamped < 0) return mixedRun(`the ${problem}, and no earlier one has finished`);
     note(`The ${problem}, so an earlier run is taken. With --partial, a restore takes what it has saved.`);
   }
   if (!manifest || lastUnstamped >= 0)
@@ -113,6 +121,16 @@ export function lastRunOf(name: string, chains: Chains, at: string | undefined):
   return runAt(chains, at === undefined ? Infinity : Date.parse(at)).then(
     (run) => run && { name, chains, run },
     (problem: unknown) => ({ name, chains, problem }),
+  );
+}
+
+/** True if the stream's first backup has failed, or was killed. */
+async function isOnlyBegun({ directory, retired, leftBehind = [] }: Chains): Promise<boolean> {
+  if (retired.length + leftBehind.length > 0) return false;
+  // An unreadable directory is reported as the problem of its stream.
+  return filesIn(directory).then(
+    (files) => files.length === 0 || isUnfinished(directory),
+    () => false,
   );
 }
 

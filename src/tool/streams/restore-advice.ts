@@ -3,13 +3,13 @@ import { commandText, restoreCommand, streamChainsIn, timeOf, type CommandOption
 import { lastWholeRun } from './backup-damage.ts';
 import { lastWholeRunOf, type SavedRun } from './backup-runs.ts';
 import { bucketPrefixOf } from './bucket-renaming.ts';
-import type { Obstacle, Unit } from './restore-plan.ts';
+import { isFeasible, type Obstacle, type Unit } from './restore-plan.ts';
 import type { Candidate, Planner, Wish } from './restore-planner.ts';
 import { feedsOf } from './stream-links.ts';
 
 export interface RestoreRequest extends Wish {
   /** Only for the restore of an account. */
-  readonly account?: { readonly directory: string; readonly partial: boolean };
+  readonly account?: { readonly directory: string; readonly partial: boolean; readonly stream: readonly string[] };
   /** The options of `stream restore` that change the configuration, as they were given. */
   readonly changes?: CommandOptions;
 }
@@ -30,8 +30,8 @@ export class Adviser {
     if (needs('earlier run')) return this.#afterDamage(members, at);
     if (needs('other name')) return this.#underOtherNames(members);
     if (needs('none')) return this.#forSoundOnes(members, at);
-    const { account, changes, merge, allowRepeats } = this.#request;
-    const consents = { merge: merge || needs('merge'), 'allow-repeats': allowRepeats || needs('allow-repeats') };
+    const { account, changes } = this.#request;
+    const consents = this.#consentsFor(refusals);
     const { chains, run } = members[0]!.saved;
     const command =
       account === undefined || members.length === 1
@@ -44,6 +44,32 @@ export class Adviser {
           });
     const isExact = !needs('allow-repeats') && !needs('partial');
     return [`${purpose ?? (isExact ? 'To keep them after those of the backup' : 'To accept that')}: ${command}`];
+  }
+
+  /** For a run with a flaw. One command serves for all its units, unless some of them need more than options. */
+  async forMixedRun(run: SavedRun): Promise<string[]> {
+    const purpose = 'To take the last backups, from whichever run';
+    const account = { ...this.#request.account!, partial: true };
+    const units: Unit<Candidate>[] = [];
+    for (const unit of await this.#planner.plan(run)) units.push(await this.#planner.rehearse(unit));
+    if (!units.every(isFeasible)) {
+      const adviser = new Adviser({ ...this.#request, account }, this.#planner);
+      const lines = ['Even --partial would not restore all streams.'];
+      for (const unit of units) lines.push(...(await adviser.adviceFor(unit, run.at, purpose)));
+      return lines;
+    }
+    const consents = this.#consentsFor(units.flatMap(({ refusals }) => refusals));
+    const options = { at: run.at, stream: account.stream, partial: true, ...consents };
+    return [`${purpose}: ${commandText('server restore', account.directory, options)}`];
+  }
+
+  #consentsFor(refusals: readonly Obstacle[]): CommandOptions {
+    const { merge, allowRepeats } = this.#request;
+    const needed = refusals.map(({ remedy }) => remedy);
+    return {
+      merge: merge || needed.includes('merge'),
+      'allow-repeats': allowRepeats || needed.includes('allow-repeats'),
+    };
   }
 
   async #planned(run: SavedRun, purpose: string): Promise<string[]> {

@@ -33,7 +33,7 @@ export interface Member {
 }
 
 /** The options by which a user accepts what a restore would otherwise refuse. */
-export const CONSENTS = ['merge', 'allow-repeats', 'partial'] as const;
+const CONSENTS = ['merge', 'allow-repeats', 'partial'] as const;
 
 export interface Obstacle {
   /** An error or a text. */
@@ -69,6 +69,11 @@ export function planRestore<M extends Member>(all: readonly M[], options: PlanOp
     );
     return { members, refusals, steps: refusals.length > 0 ? [] : stepsOf(members) };
   });
+}
+
+/** True if options would overcome all of the unit's refusals. */
+export function isFeasible({ refusals }: Unit<Member>): boolean {
+  return refusals.every(({ remedy }) => CONSENTS.some((consent) => consent === remedy));
 }
 
 /** The broker's streams come first, with its gate as the last of them, so that it pauses as briefly as possible. */

@@ -10,7 +10,7 @@ import { followersOf } from './newcomers.ts';
 import { tryRestoring } from './permissions.ts';
 import { levelWithMirrors } from './queue-mirrors.ts';
 import { isPassing, NameTaken, Restoration } from './restoration.ts';
-import { CONSENTS, planRestore, type Member, type Obstacle, type PlanOptions, type Unit } from './restore-plan.ts';
+import { isFeasible, planRestore, type Member, type Obstacle, type PlanOptions, type Unit } from './restore-plan.ts';
 import { Rehearsal } from './restore-rehearsal.ts';
 import type { StreamDocument } from './stream-config.ts';
 import { originsOf } from './stream-links.ts';
@@ -67,8 +67,7 @@ export class Planner {
     const { dryRun } = this.#wish;
     const isLinked = unit.members.length > 1;
     const isOccupied = unit.members.some(({ occupant }) => ['newcomer', 'written'].includes(occupant.kind));
-    const isHopeless = unit.refusals.some(({ remedy }) => !CONSENTS.some((consent) => consent === remedy));
-    if (isHopeless || !(dryRun || isLinked || isOccupied)) return unit;
+    if (!isFeasible(unit) || !(dryRun || isLinked || isOccupied)) return unit;
     const rehearsal = await (dryRun ? this.rehearsal() : this.freshRehearsal());
     const rehearsed: Candidate[] = [];
     for (const member of unit.members) {

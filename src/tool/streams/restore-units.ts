@@ -23,6 +23,8 @@ export async function restoreUnits(
 ): Promise<void> {
   const planner = new Planner(request, context);
   const rehearsal = request.dryRun ? await planner.rehearsal() : undefined;
+  const adviser = new Adviser(request, new Planner({ ...request, dryRun: false }, context, rehearsal));
+  if (run.flaw !== undefined) throw new AdvisedError(run.flaw, (await adviser.forMixedRun(run)).join('\n'));
   const refused: Unit<Candidate>[] = [];
   for (const planned of await planner.plan(run)) {
     const unit = await planner.rehearse(planned);
@@ -31,7 +33,6 @@ export async function restoreUnits(
     else refused.push(...(await carryOut(unit, outcomes, context)));
   }
   // Advice comes last, because it must fit the account as this restore leaves it.
-  const adviser = new Adviser(request, new Planner({ ...request, dryRun: false }, context, rehearsal));
   for (const unit of refused) {
     const advice = await adviser
       .adviceFor(unit, run.at)
