@@ -6,7 +6,16 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client } from '../clients/client.ts';
-import { addConsumer, addStream, api, type ConsumerInfo, fetch, readStream, streamInfo } from '../clients/jetstream.ts';
+import {
+  addConsumer,
+  addStream,
+  api,
+  type ConsumerInfo,
+  fetch,
+  readStream,
+  streamInfo,
+  storedPayloads,
+} from '../clients/jetstream.ts';
 import { createStream, scenario } from '../scenario.ts';
 import type { Stage } from '../stage.ts';
 import { Crew, killedAtEachRequest, Trial } from './killed-command.ts';
@@ -87,6 +96,28 @@ killedAtEachRequest('a merge, while programs create their streams again', async 
     () => assertTold(trial),
   );
   await assertWhole(trial, crew);
+});
+
+killedAtEachRequest('a restore of an interest stream, its source and a mirror, all created again', async (trial) => {
+  const { world, operator } = trial.stage;
+  const [crew, backups, { admin }] = [new Crew(trial.stage), trial.directory(), operator];
+  const work = { subjects: [], sources: [{ name: 'EVENTS' }], max_msgs: 2, discard: 'new' };
+  const configs = { EVENTS: { retention: 'interest' }, WORK: work, COPY: { subjects: [], mirror: { name: 'WORK' } } };
+  const declare = async (): Promise<void> => {
+    for (const [name, config] of Object.entries(configs)) assert.ok(await addStream(admin, name, config));
+    await world.sleep(3000);
+  };
+  await declare();
+  await crew.fill(admin, 'EVENTS', 5);
+  await world.sleep(3000);
+  await trial.run(`server backup ${backups}`);
+  for (const name of Object.keys(configs)) assert.ok(await api(admin, `STREAM.DELETE.${name}`));
+  await declare();
+  await trial.kill(`server restore ${backups}`);
+  await trial.run(`server restore ${backups} --merge`);
+  await trial.run('stream edit WORK --max-msgs 100');
+  await world.sleep(30_000);
+  assert.equal(new Set(await storedPayloads(admin, 'COPY')).size, 5);
 });
 
 killedAtEachRequest('a merge into the original, of a backup that names no identity', async (trial) => {
