@@ -260,9 +260,9 @@ export class Api {
       this.#answerAsLeader(endpoint, call, assignment),
     );
     if (answer !== undefined) return answer;
-    // Only the client's node may repeat a purge, because it holds back the client's later publishes meanwhile.
-    if (endpoint === STREAM_PURGE) throw new UnavailableError('notLeader', 'this node does not lead the stream');
     if (call.request.forwarded !== true) {
+      // Only the client's node may repeat a purge, because it holds back the client's later publishes meanwhile.
+      if (endpoint === STREAM_PURGE) throw new UnavailableError('notLeader', 'this node does not lead the stream');
       const response = await this.#backend.askStreamLeader(assignment, call.request, LEADER_WAIT_MS);
       if (response !== undefined) return { kind: 'raw', response };
     }
