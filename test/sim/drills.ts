@@ -6,6 +6,7 @@
 import type { Client } from './clients/client.ts';
 import { DefaultConsume } from './clients/default-consume.ts';
 import { api, settledMembers } from './clients/jetstream.ts';
+import type { Trouble } from './excuses.ts';
 import { isolate } from './faults.ts';
 import type { ServerNode } from './server-node.ts';
 import type { Stage } from './stage.ts';
@@ -19,14 +20,14 @@ export const HANDOVER_MS = 500;
 
 interface Drill {
   readonly limitMs: number;
-  /** True if no publish may fail. */
-  readonly isPlanned: boolean;
+  /** No publish may fail, except in a failure. */
+  readonly trouble: Trouble;
   /** Returns the repair. */
   begin(stage: Stage, leader: ServerNode): () => Promise<unknown> | undefined;
 }
 
 function failure(begin: Drill['begin']): Drill {
-  return { limitMs: FAILOVER_MS, isPlanned: false, begin };
+  return { limitMs: FAILOVER_MS, trouble: 'failure', begin };
 }
 
 function restart(node: ServerNode): () => undefined {
@@ -38,7 +39,7 @@ function restart(node: ServerNode): () => undefined {
 export const DRILLS = {
   stepDown: {
     limitMs: HANDOVER_MS,
-    isPlanned: true,
+    trouble: 'handover',
     begin({ operator }) {
       const done = api(operator.admin, `STREAM.LEADER.STEPDOWN.${STREAM}`);
       return () => done;
@@ -46,7 +47,7 @@ export const DRILLS = {
   },
   stop: {
     limitMs: HANDOVER_MS,
-    isPlanned: true,
+    trouble: 'restart',
     begin(stage, leader) {
       leader.beginStop(stage.random.pick(['stop', 'lameDuck']));
       return () => stage.eventually(`${leader.name} has stopped`, () => !leader.isRunning).then(restart(leader));
@@ -105,24 +106,29 @@ export class Drills {
     return drills;
   }
 
-  async run(name: DrillName): Promise<void> {
+  run(name: DrillName): Promise<void> {
+    return this.#stage.world.excuses.during(DRILLS[name].trouble, () => this.#time(name));
+  }
+
+  async #time(name: DrillName): Promise<void> {
     const stage = this.#stage;
     const { world, history } = stage;
     const drill: Drill = DRILLS[name];
+    const isPlanned = drill.trouble !== 'failure';
     await stage.healthy();
     await stage.eventually('every probe works', () => this.#beat(this.#probes, world.nowMs));
     const [leader] = await stage.eventually('TIMED is settled', () => settledMembers(stage.operator.admin, STREAM));
     const probes = this.#probes.filter(({ client }) => name === 'stepDown' || client.node.name !== leader);
     // Publishes are in flight at the moment of the fault.
-    const inFlight = this.#beat(probes, Infinity, drill.isPlanned);
+    const inFlight = this.#beat(probes, Infinity, isPlanned);
     await world.sleep(3 * stage.random.next());
     history.note('DRILL', name, { leader });
     const repair = drill.begin(stage, world.node(leader!));
     const beganMs = world.nowMs;
     await inFlight;
     // A handover takes a moment, in which the old leader still serves.
-    const sinceMs = drill.isPlanned ? world.nowMs : beganMs;
-    while (!(await this.#beat(probes, sinceMs, drill.isPlanned))) {
+    const sinceMs = isPlanned ? world.nowMs : beganMs;
+    while (!(await this.#beat(probes, sinceMs, isPlanned))) {
       if (world.nowMs - beganMs <= drill.limitMs) continue;
       history.violation(`${drill.limitMs} ms after the leader's ${name}, ${this.#lacking(probes, sinceMs)}`);
       return;

@@ -4,8 +4,10 @@
  * once.
  */
 import { api, streamInfo } from './clients/jetstream.ts';
+import type { Trouble } from './excuses.ts';
 import { NO_FRAME_FAULTS } from './machine/frame-faults.ts';
 import type { DamageName } from './operations.ts';
+import type { FaultName } from './plan.ts';
 import type { ServerNode } from './server-node.ts';
 import type { Stage } from './stage.ts';
 import type { World } from './world.ts';
@@ -26,6 +28,19 @@ const STARTING_MS = 1000;
 const SCARCE_MS = 2000;
 const RUNNING_MS = 2;
 
+/** The faults that are less than a failure. `plannedStop` is not, because it may take a majority away. */
+const TROUBLES: Partial<Record<FaultName, Trouble | 'none'>> = {
+  diskPause: 'none',
+  reload: 'none',
+  lookAround: 'none',
+  clockJump: 'none',
+  moveLeaders: 'handover',
+  moveMetaLeader: 'handover',
+  rollingRestart: 'restart',
+  diskStall: 'stall',
+  slowDisk: 'stall',
+};
+
 /** Cuts the nodes off from the other nodes, but not from clients. Returns a function that mends the cuts. */
 export function isolate(world: World, nodes: readonly ServerNode[]): () => void {
   const { network } = world;
@@ -43,7 +58,7 @@ export class Storm {
   readonly damage: DamageName | undefined;
   readonly #taken = new Set<ServerNode>();
   readonly #scale: number;
-  #isReshaping = false;
+  readonly #exclusive = new Set<string>();
   #faults = 0;
 
   /** `scale`: factor for the durations of faults, and for the pauses before them. */
@@ -59,12 +74,13 @@ export class Storm {
   }
 
   /** Runs a fault after a random pause. */
-  async strike(name: string, fault: Fault): Promise<void> {
+  async strike(name: FaultName, fault: Fault): Promise<void> {
     const { world, random, history } = this.stage;
     this.#faults++;
     await world.sleep(random.pick([50, 1000, 3000]) * random.next() * this.#scale);
     history.count(`fault ${name}`);
-    await fault(this);
+    const trouble = TROUBLES[name] ?? 'failure';
+    await (trouble === 'none' ? fault(this) : world.excuses.during(trouble, () => fault(this)));
     this.#faults--;
   }
 
@@ -94,12 +110,12 @@ export class Storm {
     this.#taken.delete(node);
   }
 
-  /** Runs a fault that takes copies of data away, unless another such fault is in progress. Two could lose data. */
-  async alone(fault: () => Promise<void>): Promise<void> {
-    if (this.#isReshaping) return;
-    this.#isReshaping = true;
+  /** Runs a fault unless another of its sort is in progress. Two that take copies of data away could lose it. */
+  async alone(fault: () => Promise<void>, sort: 'takingCopies' | 'pausing' = 'takingCopies'): Promise<void> {
+    if (this.#exclusive.has(sort)) return;
+    this.#exclusive.add(sort);
     await fault();
-    this.#isReshaping = false;
+    this.#exclusive.delete(sort);
   }
 }
 
@@ -117,6 +133,15 @@ export function outage(
     node.start();
   };
   return storm.withNode(run, [node]);
+}
+
+export function stopInOrder(
+  node: ServerNode,
+  { world, random }: Stage,
+  how = random.pick(['stop', 'lameDuck'] as const),
+): Promise<unknown> {
+  node.beginStop(how);
+  return world.within(STOP_MS, `${node.name} has stopped`, () => !node.isRunning);
 }
 
 function kill(node: ServerNode): undefined {
@@ -219,14 +244,7 @@ export const MACHINE_FAULTS = {
       }
     }),
 
-  plannedStop(storm) {
-    const { world, random } = storm.stage;
-    const stop = (node: ServerNode): Promise<unknown> => {
-      node.beginStop(random.pick(['stop', 'lameDuck']));
-      return world.within(STOP_MS, `${node.name} has stopped`, () => !node.isRunning);
-    };
-    return outage(storm, stop, storm.pair()[0]);
-  },
+  plannedStop: (storm) => outage(storm, stopInOrder, storm.pair()[0]),
 
   freeze: (storm) => storm.withNode((node) => freezeFor(storm.stage, node, storm.durationMs())),
 

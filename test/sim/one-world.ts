@@ -58,13 +58,24 @@ function fitsBeside(workloads: readonly WorkloadName[], name: WorkloadName): boo
 }
 
 /** Returns the settings that the plan needs in the nodes' configuration. */
-export function settingsFor({ workloads, scrubsOften, timesDevices, nodes }: Plan): Partial<WorldOptions> {
+export function settingsFor({
+  workloads,
+  scrubsOften,
+  timesDevices,
+  nodes,
+  isImpatient,
+  faults,
+}: Plan): Partial<WorldOptions> {
   return {
     ...(workloads.some((name) => WITH_BROKER.includes(name)) && {
       mqtt: workloads.includes('sleepers') ? SLEEPER_SETTINGS : '',
     }),
     ...(timesDevices && { mqtt: `stream_replicas: ${nodes}` }),
-    jetstream: `${scrubsOften ? 'scrub_interval: 3s' : ''}\n${workloads.includes('edges') ? HUB.jetstream : ''}`,
+    jetstream: [
+      scrubsOften ? 'scrub_interval: 3s' : '',
+      isImpatient && faults.includes('diskStall') ? 'sick_leader_patience: 500ms' : '',
+      workloads.includes('edges') ? HUB.jetstream : '',
+    ].join('\n'),
     ...(workloads.includes('edges') && { settings: HUB.settings }),
     ...(workloads.includes('quotas') && { accounts: THRIFTY_ACCOUNT }),
     ...(workloads.includes('branch') && { settings: HUB.settings, appUsers: BRANCH_USER }),

@@ -46,7 +46,7 @@ export function falsifyDigests(handle: GroupHandle): { mend: () => boolean } {
   };
 }
 
-function healthy({ world, operator }: Stage, nodes = world.nodes): Promise<boolean> {
+export function healthy({ world, operator }: Stage, nodes = world.nodes): Promise<boolean> {
   return world.within(
     STEP_MS,
     () => `the nodes are healthy (${operator.problem})`,

@@ -3,12 +3,16 @@ import type { CheckpointPolicy } from '../../src/raft/index.ts';
 import { MAX_CHOSEN_SEQ, type StreamConfig } from '../../src/stream/index.ts';
 import type { DrillName } from './drills.ts';
 import { MACHINE_FAULTS } from './faults.ts';
+import { GENTLE_FAULTS } from './gentle/gentle-faults.ts';
+import { drawGentle } from './gentle/gentle-plan.ts';
 import { SMALL_CHECKPOINTS, widened } from './one-world.ts';
 import { type DamageName, OPERATIONS } from './operations.ts';
 import { Random } from './random.ts';
 import type { RareEvent } from './rare/rare-events.ts';
 import { type AilmentName, drawAilments } from './sick/sickness.ts';
+import type { StreamShape } from './stage.ts';
 import { archives } from './workloads/archives.ts';
+import { backlogs, SMALL_SLICES } from './workloads/backlogs.ts';
 import { batches } from './workloads/batches.ts';
 import { branch } from './workloads/branch.ts';
 import { briefReaders } from './workloads/brief-readers.ts';
@@ -38,12 +42,15 @@ import { workers } from './workloads/workers.ts';
 import type { ServerLimits, WorldOptions } from './world.ts';
 
 const MIXED_WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, passingStreams, briefReaders, pipelines };
-export const WORKLOADS = {
+/** Any plan may be widened by these workloads and faults. */
+const COMMON_WORKLOADS = {
   ...MIXED_WORKLOADS,
   ...{ newStream, observer, devices, workers, deadLetters, replicaReads, edges },
   ...{ batches, branch, counters, library, quotas, retained, dispatch, sleepers, tinkering, archives, redrives },
 };
-export const FAULTS = { ...MACHINE_FAULTS, ...OPERATIONS };
+const COMMON_FAULTS = { ...MACHINE_FAULTS, ...OPERATIONS };
+export const WORKLOADS = { ...COMMON_WORKLOADS, backlogs };
+export const FAULTS = { ...COMMON_FAULTS, ...GENTLE_FAULTS };
 
 export type WorkloadName = keyof typeof WORKLOADS;
 export type FaultName = keyof typeof FAULTS;
@@ -54,6 +61,12 @@ export interface Plan extends ModelPlan {
   /** Mean delay of the network, and mean duration of a sync, without faults. */
   readonly delayMs: number;
   readonly syncMs: number;
+  /** See `Process.turnMs`. Undefined: computing takes no time. */
+  readonly turnMs?: number;
+  /** See `Stage.shape`. */
+  readonly shape?: StreamShape;
+  /** True: leaders have the shortest patience with the fault `diskStall`. */
+  readonly isImpatient?: boolean;
   /** Undefined: the policy of production. See `Inspector.attach`. */
   readonly checkpoints?: Partial<CheckpointPolicy> | undefined;
   readonly limits?: ServerLimits | undefined;
@@ -279,6 +292,7 @@ const KINDS = {
   jobs: like(anyModels, (_plan, random) => ({ jobs: drawJobSettings(random) })),
   replays,
   sick,
+  gentle: drawGentle,
   // The search for an earlier copy of a dead letter allows for clocks that differ by seconds, not by hours.
   deadLetters: like(models, ({ faults }) => ({
     streams: [],
@@ -305,17 +319,25 @@ function drawFirstSeq(random: Random): number | undefined {
   return random.chance(0.25) ? random.pick(SEQ_BORDERS) - random.below(30) : undefined;
 }
 
+const NEEDED_LIMITS: Partial<Record<WorkloadName, readonly string[]>> = {
+  edges: SMALL_WINDOWS,
+  backlogs: SMALL_SLICES,
+};
+
 /** `changes` replace what the seed has drawn. */
 export function planOf(kind: PlanKind, seed: number, changes: Partial<Plan> = {}): Plan {
   const random = new Random(~seed);
   const drawn = KINDS[kind](random.fork(), seed);
   const narrow = { ...drawn, limits: drawLimits(random.fork()), firstSeq: drawFirstSeq(random.fork()) };
-  const all = { faults: Object.keys(FAULTS) as FaultName[], workloads: Object.keys(WORKLOADS) as WorkloadName[] };
-  // Rare events and further faults would leave no majority healthy.
-  const staysNarrow = changes.isPlain === true || drawn.ailments !== undefined;
+  const all = {
+    faults: Object.keys(COMMON_FAULTS) as FaultName[],
+    workloads: Object.keys(COMMON_WORKLOADS) as WorkloadName[],
+  };
+  // Rare events and further faults would leave no majority healthy, or would earn every excuse.
+  const staysNarrow = changes.isPlain === true || kind === 'sick' || kind === 'gentle';
   const plan = { ...(staysNarrow ? narrow : widened(narrow, random.fork(), all)), ...changes };
-  if (plan.workloads.includes('edges'))
-    plan.smallLimits = [...new Set([...(plan.smallLimits ?? []), ...SMALL_WINDOWS])];
+  const neededLimits = plan.workloads.flatMap((name) => NEEDED_LIMITS[name] ?? []);
+  plan.smallLimits = [...new Set([...(plan.smallLimits ?? []), ...neededLimits])];
   if (plan.mayLoseMemory || plan.streams.every(({ storage }) => storage === 'file')) return plan;
   // A memory stream keeps its messages only if its nodes restart one at a time.
   return { ...plan, faults: plan.faults.map((name) => (ENDING_PROCESSES.includes(name) ? 'loneCrash' : name)) };

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from '../harness/computing-test.ts';
 import { type Asked, changesAskingFor, flagsOf } from './asked.ts';
 import { STRICT_ROUNDS } from './disasters/verdict.ts';
-import type { PlanKind } from './plan.ts';
+import type { Plan, PlanKind } from './plan.ts';
 import { assertNoViolation } from './scenario.ts';
 import { type Kind, simulate } from './simulation.ts';
 
@@ -28,6 +28,7 @@ const PROMISES: Readonly<Record<Kind, readonly [promise: string, ...counts: stri
   jobs: ['job queues keep the order of their keys and the times of their retries', 'modelled deliveries'],
   replays: ['a busy consumer without acks delivers no message twice', 'modelled deliveries'],
   sick: ['a sick minority holds up no client of the healthy nodes', 'timed orders', 'timed new streams'],
+  gentle: ['if nothing has failed, nothing is lost', 'publishes behind a purge', 'planned restarts'],
   deadLetters: [
     'every job is done or has exactly one dead letter',
     'dead letters',
@@ -48,6 +49,15 @@ export function testRuns(kind: Kind, seeds: number): void {
 /** Declares a test whose runs have only this fault, until they have reached `counts`. */
 export function testFault(kind: PlanKind, asked: Asked, counts: readonly string[]): void {
   test(`${PROMISES[kind][0]} (--${kind}${flagsOf(asked)})`, () => runUntilCounted(kind, { seeds: 1, counts, asked }));
+}
+
+/** Declares a test with one gentle run, whose plan has these changes. It must reach `counts`. */
+export function testGentle(title: string, changes: Partial<Plan>, counts: readonly string[]): void {
+  test(title, async () => {
+    const history = await simulate('gentle', 1, { changes });
+    assertNoViolation(history);
+    for (const what of counts) assert.ok(history.counts.has(what), `the run has not counted ${what}`);
+  });
 }
 
 /** Declares a test that two runs have the same log, and the same bytes for each client at the same times. */

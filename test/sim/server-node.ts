@@ -63,6 +63,8 @@ export class ServerNode {
   shortageMiB = 880;
   /** Speed of the monotonic clock. Undefined: nearly right, and a little different for each process. */
   clockRate: number | undefined;
+  /** See `Process.turnMs`. */
+  turnMs = 0;
   /** Set by the inspector. */
   factories: ((process: Process) => Factories) | undefined;
   /** The events that its processes have logged, and the wordings of those that have one. */
@@ -150,6 +152,7 @@ export class ServerNode {
     const forked = random.fork();
     const process = new Process(this.host, time, forked, this.clockRate ?? 1 + MAX_DRIFT * (2 * random.next() - 1));
     process.wallOffsetUs = this.#wallOffsetUs;
+    process.turnMs = this.turnMs;
     const server = new Server({
       options: this.#readOptions().options,
       program: 'millrace',

@@ -2,6 +2,7 @@
  * Runs one random simulation from start to end. The cluster starts, the workloads begin, drills time a change of
  * leader, and storms of faults follow each other, or a minority falls sick. Then everything must work.
  */
+import { BALANCING_PERIOD_MS } from '../../src/jetstream/time-limits.ts';
 import { answerPlanOf, askForAnswers } from './answers/answers.ts';
 import { checkCauses } from './causes/causes.ts';
 import { type DisasterPlan, disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
@@ -80,12 +81,13 @@ export async function simulate(kind: Kind, seed: number, options: RunOptions = {
   world.network.delayMs = plan.delayMs;
   for (const node of world.nodes) {
     node.volume.syncMs = plan.syncMs;
+    node.turnMs = plan.turnMs ?? 0;
     if (plan.clockDrift > 0) node.clockRate = 1 + plan.clockDrift * world.random.pick([-1, 0, 1]);
     if (plan.clocksBehindMs > 0) node.setClock(-plan.clocksBehindMs);
   }
   prepare?.(world, plan);
   const rare = new RareEvents(world, new Random(seed).fork().fork(), plan.rareEvents ?? []);
-  const run = () => world.run(() => play(new Stage(world, plan.firstSeq), plan, rare));
+  const run = () => world.run(() => play(new Stage(world, plan.firstSeq, plan.shape), plan, rare));
   await withRarities(plan, () => withAllFaulty(rare.changes, run));
   return world.history;
 }
@@ -101,8 +103,12 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   if (!plan.isPlain) checkCauses(world, { seed: plan.seed, keepsCommits: true });
   if (plan.olderLevel !== undefined) holdLevelBack(stage, plan.olderLevel, CALM_MS + plan.durationMs / 2);
   for (const node of world.nodes) {
-    node.onLog = (event, { error, msg, term }) => {
-      const isUpset = event === 'peer.down' || (event === 'group.leader' && Number(term) > 1);
+    node.onLog = (event, { error, msg, term, stream }) => {
+      const isElection = event === 'group.leader' && Number(term) > 1;
+      // A stream that is created while the disk of its first leader pauses elects another one.
+      const isLasting = typeof stream !== 'string' || stage.streams.includes(stream);
+      if (isElection && isLasting) world.excuses.judge('change of leader', world.nowMs, `${node.name} logged ${event}`);
+      const isUpset = event === 'peer.down' || isElection;
       history.check(!world.isCalm || !isUpset, () => `${node.name} logged ${event} without any fault`);
       history.check(!String(msg).includes('(Pending Bytes)'), () => `${node.name} has overrun a client`);
       // These faults must heal by Raft's own rules. A rescue would hide that they don't.
@@ -114,12 +120,18 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   rare.attach();
   if (plan.ailments !== undefined) tagNodes(world.nodes);
   for (const node of world.nodes) node.start();
+  // The balancer may move leaders once it has measured their load.
+  world.clients.after(BALANCING_PERIOD_MS, () => {
+    world.excuses.begin('handover');
+  });
   await stage.healthy();
   const drills = plan.drills && (await Drills.setUp(stage));
   const workloads = plan.workloads.map((name) => WORKLOADS[name]);
   if (plan.streams.length > 0) workloads.push(modelledStreams(plan));
   const checks = await Promise.all(workloads.map((start) => start(stage)));
   world.isCalm = plan.isCalm === true;
+  // A run with sick nodes has terms of its own.
+  world.excuses.areNeeded = plan.ailments === undefined;
   for (const name of plan.drills ?? []) await drills?.run(name);
   if (plan.ailments === undefined) await rage(stage, plan, rare);
   else checks.push(await new SickRun(stage, plan, plan.ailments).play());
@@ -129,6 +141,7 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   const endedMs = world.nowMs;
   await Promise.all([drills?.finish(), stage.healthy(), ...checks.map((check) => check())]);
   if (plan.streams.length === 0) history.measure('recovery', world.nowMs - endedMs);
+  world.excuses.areNeeded = false;
   await playEpilogue(stage, plan);
   history.measure('run', world.nowMs);
 }

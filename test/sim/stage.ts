@@ -16,6 +16,11 @@ export const RECOVERY_MS = 20_000;
 /** Starts clients. It resolves with the checks for the end of the run, when the faults and the load have ended. */
 export type Workload = (stage: Stage) => Promise<() => Promise<void>>;
 
+export interface StreamShape {
+  readonly num_replicas: number;
+  readonly storage: 'file' | 'memory';
+}
+
 export class Stage {
   readonly world: World;
   readonly history: History;
@@ -29,10 +34,13 @@ export class Stage {
   readonly lostNodes = new Set<string>();
   /** Where the streams of `addStream` begin, unless they copy from others. */
   readonly firstSeq: number;
+  /** In a gentle run: replaces the settings of each stream of `addStream`. */
+  readonly shape: StreamShape | undefined;
   #deadlineMs: number | undefined;
   #clients = 0;
 
-  constructor(world: World, firstSeq = 1) {
+  constructor(world: World, firstSeq = 1, shape?: StreamShape) {
+    this.shape = shape;
     this.firstSeq = firstSeq;
     this.world = world;
     this.history = world.history;
@@ -77,7 +85,7 @@ export class Stage {
     );
   }
 
-  /** Creates a lasting stream with three replicas. */
+  /** Creates a lasting stream, by default with three replicas. */
   async addStream(name: string, config: object): Promise<void> {
     const { mirror, sources = [] } = config as { mirror?: object; sources?: object[] };
     const beginsLate = this.firstSeq > 1 && mirror === undefined && sources.length === 0;
@@ -85,6 +93,7 @@ export class Stage {
       num_replicas: 3,
       duplicate_window: 3600e9,
       ...config,
+      ...this.shape,
       ...(beginsLate && { first_seq: this.firstSeq }),
     };
     await this.eventually(`${name} is created`, () => addStream(this.operator.admin, name, whole));

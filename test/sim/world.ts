@@ -11,6 +11,7 @@ import { loadLeafNodes, loadMqtt, loadWebSockets } from '../../src/node/assembly
 import type { EncryptionOptions } from '../../src/storage/index.ts';
 import { Random } from './random.ts';
 import { VirtualTime } from './virtual-time.ts';
+import { Excuses } from './excuses.ts';
 import { History } from './history.ts';
 import { Network } from './machine/network.ts';
 import { withPoison } from './machine/poison.ts';
@@ -61,12 +62,13 @@ export interface ServerLimits {
 export class World {
   readonly time = new VirtualTime();
   readonly history = new History(this.time);
+  readonly excuses = new Excuses(this.time, this.history);
   readonly random: Random;
   readonly network: Network;
   readonly nodes: readonly ServerNode[];
   /** The process of all clients and scripts. It never fails. */
   clients: Process;
-  /** True while a run has had no fault and no rare event. Then every request is answered, and all work is on time. */
+  /** True while a run has had no fault and no rare event. Then all work is on time. */
   isCalm = false;
   readonly clusterName: string;
   readonly encryption: EncryptionOptions | undefined;

@@ -13,7 +13,7 @@ import { frameOf, FrameReader, HANDSHAKE } from './websocket-framing.ts';
 const PING_MS = 2000;
 const RECONNECT_MS = 100;
 export const REQUEST_MS = 5000;
-/** In a calm run, a request that waits this long must get its answer, and never that JetStream is unavailable. */
+/** A request that waits this long has failed if it gets no answer. So has one that finds JetStream unavailable. */
 const PATIENT_MS = 1000;
 const UNAVAILABLE = '"err_code":10008';
 
@@ -71,6 +71,11 @@ export class Client {
     this.#connect();
   }
 
+  /** True while its first connection lasts. */
+  get hasStayed(): boolean {
+    return this.isConnected && this.connections === 1;
+  }
+
   newInbox(): string {
     return `_INBOX.${this.name}.${++this.#lastNumber}`;
   }
@@ -115,13 +120,14 @@ export class Client {
   ): Promise<Message | undefined> {
     if (!this.isConnected) await this.connected();
     const reply = `_INBOX.${this.name}.answer.${++this.#lastNumber}`;
+    const sentMs = this.#world.nowMs;
     return new Promise((resolve) => {
       const settle = (answer?: Message): void => {
         timer.cancel();
         this.#requests.delete(reply);
         const isServed = answer === undefined ? timeoutMs < PATIENT_MS : !answer.payload.includes(UNAVAILABLE);
-        if (!isServed && this.#world.isCalm)
-          this.#world.history.violation(`${subject} is not served, without any fault`);
+        if (!isServed)
+          this.#world.excuses.judge('failed call', sentMs, `${subject} is not served by ${this.node.name}`);
         resolve(answer);
       };
       const timer = this.#world.clients.after(timeoutMs, settle);

@@ -11,6 +11,9 @@ export class Process extends SimulatedRuntime {
   /** Called after the process has read from a socket. */
   onInput: ((fromHost: string, bytes: Buffer) => void) | undefined;
   frozenUntilMs = 0;
+  /** The mean time that a turn of the event loop computes before it runs its deferred tasks. */
+  turnMs = 0;
+  #turnEndMs = 0;
   readonly #stalls: { readonly durationMs: number; readonly endMs: number }[] = [];
 
   /** `clockRate`: speed of the monotonic clock. */
@@ -52,7 +55,13 @@ export class Process extends SimulatedRuntime {
   }
 
   override defer(task: () => void): void {
-    super.after(0, task);
+    if (this.turnMs === 0) {
+      super.after(0, task);
+      return;
+    }
+    const { nowMs } = this.#time;
+    if (this.#turnEndMs <= nowMs) this.#turnEndMs = nowMs + 2 * this.turnMs * this.random();
+    this.#time.scheduleInPhase(this.#turnEndMs, 'any', this.whenAwake.bind(this, task));
   }
 
   /** Takes exactly this long. Never resolves if the process ends first. */

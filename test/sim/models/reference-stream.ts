@@ -72,6 +72,8 @@ export class ReferenceStream implements Origin {
   readonly #taken: TakenMessages;
   /** Purges that are started but not finished. */
   readonly openPurges = new Set<string>();
+  /** Called for each message that a purge has removed. */
+  onPurged: ((payload: string) => void) | undefined;
   #clockUs = 0;
   #revision = 1;
 
@@ -355,12 +357,14 @@ export class ReferenceStream implements Origin {
         if (end !== undefined && below! < end) this.openPurges.add(purge);
         else this.openPurges.delete(purge);
         const compiled = filter === undefined ? undefined : subjectFilter([filter]);
+        const before = [...model.messages];
         model.purge({
           ...(compiled && { matches: (subject) => compiled.matches(Buffer.from(subject), 0, subject.length) }),
           from,
           below,
           freesIds,
         });
+        for (const [seq, { payload }] of before) if (!model.messages.has(seq)) this.onPurged?.(payload);
         return;
       }
       case 'inherit':

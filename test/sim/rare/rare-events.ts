@@ -12,6 +12,7 @@ import { Host } from '../../../src/raft/host/host.ts';
 import type { GroupHandle, RaftTransport } from '../../../src/raft/index.ts';
 import type { StreamInstance } from '../../../src/stream/index.ts';
 import type { StoreGate } from '../../../src/stream/publish/store-gate.ts';
+import type { Trouble } from '../excuses.ts';
 import { isolate } from '../faults.ts';
 import { faulty, type Faulty, sound } from '../faulty.ts';
 import type { Process } from '../machine/process.ts';
@@ -64,6 +65,9 @@ const AGAIN_IN_TROUBLE = 0.9;
 
 export type RareEvent = keyof typeof CHANCES;
 export const RARE_EVENTS = Object.keys(CHANCES) as RareEvent[];
+
+/** The events that are less than a failure. */
+const TROUBLES: Partial<Record<RareEvent, Trouble>> = { lateSync: 'stall', slowCall: 'stall', slowDiskAtNews: 'stall' };
 
 const REFUSALS: readonly UnavailableReason[] = ['refused', 'overloaded', 'unreachable'];
 const LOST_ANSWERS: readonly UnavailableReason[] = ['linkLost', 'timeout', 'failed'];
@@ -131,6 +135,7 @@ export class RareEvents {
     if (!this.#random.chance(Math.max(CHANCES[event], isAgain ? AGAIN : 0, leastChance))) return false;
     this.#latest.add(event);
     this.#world.history.count(`rare ${event}`);
+    if (event !== 'noLease') this.#world.excuses.note(TROUBLES[event] ?? 'failure');
     if (event !== 'noLease' && event !== 'slowCall') this.#world.history.note('RARE', event);
     return true;
   }

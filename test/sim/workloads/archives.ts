@@ -60,18 +60,21 @@ export const archives: Workload = async (stage) => {
 
 async function backUp({ world, random, faultsAreOver }: Stage, client: Client): Promise<Archive | undefined> {
   const [deliver_subject, chunks] = [client.newInbox(), [] as string[]];
-  let end: 'whole' | 'broken' | undefined;
-  const connections = client.connections;
+  let end: 'whole' | 'broken' | 'given up' | undefined;
+  await client.connected();
+  const [connections, sinceMs] = [client.connections, world.nowMs];
   const unsubscribe = client.subscribe(deliver_subject, ({ payload, reply, status }) => {
     if (payload === '') end ??= status === 0 || status === 204 ? 'whole' : 'broken';
-    else if (!faultsAreOver && random.chance(GIVING_UP)) end = 'broken';
+    else if (!faultsAreOver && random.chance(GIVING_UP)) end = 'given up';
     else if (end === undefined && chunks.push(payload) > 0 && reply !== '') client.publish(reply);
   });
   const request = { deliver_subject, chunk_size: 1024, window_size: 4096, jsck: random.chance(0.3) };
   const answer = await api<Archive>(client, 'STREAM.SNAPSHOT.VAULT', request);
-  for (let tries = 0; answer !== undefined && end === undefined && tries < 20; tries++) await world.sleep(100);
+  for (let tries = 0; answer !== undefined && end === undefined && tries < 50; tries++) await world.sleep(100);
   unsubscribe();
-  return answer && end === 'whole' && connections === client.connections ? { ...answer, chunks } : undefined;
+  if (answer && end === 'whole' && connections === client.connections) return { ...answer, chunks };
+  if (end !== 'given up') world.excuses.judge('abandoned transfer', sinceMs, `a backup is ${end ?? 'not sent'}`);
+  return undefined;
 }
 
 /** Resolves with true if the server has confirmed the whole restore. */
@@ -82,12 +85,18 @@ async function restore(
   { config, state, chunks }: Archive,
 ): Promise<boolean> {
   const request = { config: { ...config, name, subjects: [name] }, state };
+  const sinceMs = stage.world.nowMs;
+  const failed = (step: string): false => {
+    stage.world.excuses.judge('abandoned transfer', sinceMs, `the restore of ${name} fails at ${step}`);
+    return false;
+  };
   const begun = await api<{ deliver_subject: string }>(client, `STREAM.RESTORE.${name}`, request);
-  if (begun === undefined) return false;
+  if (begun === undefined) return failed('its start');
   for (const chunk of chunks) {
     if (!stage.faultsAreOver && stage.random.chance(GIVING_UP)) return false;
     const answer = await client.request(begun.deliver_subject, chunk, { timeoutMs: ATTEMPT_MS });
-    if (answer?.status !== 0 || answer.payload !== '') return false;
+    if (answer?.status !== 0 || answer.payload !== '') return failed('a chunk');
   }
-  return outcomeOf(await client.request(begun.deliver_subject, '', { timeoutMs: ATTEMPT_MS })).kind === 'done';
+  const outcome = outcomeOf(await client.request(begun.deliver_subject, '', { timeoutMs: ATTEMPT_MS }));
+  return outcome.kind === 'done' || failed('its end');
 }

@@ -1,6 +1,7 @@
 /**
  * A workload that publishes atomic and fast batches, some of them with a gap or a bad message. An atomic batch is
- * stored in one piece or not at all. A fast one keeps its order, and has what its last reply counts.
+ * stored in one piece or not at all. A fast one keeps its order, and has what its last reply counts. One
+ * without a flaw succeeds, unless a fault excuses it.
  */
 import type { Client } from '../clients/client.ts';
 import { ATTEMPT_MS, outcomeOf, readStream } from '../clients/jetstream.ts';
@@ -17,6 +18,7 @@ interface Batch {
   /** The number of a message that is not sent, or must be refused; 0 for none. */
   readonly flawed: number;
   readonly flaw: 'gap' | 'refused';
+  readonly sentMs: number;
   /** The messages up to this number were acknowledged. */
   confirmed: number;
 }
@@ -30,13 +32,15 @@ export const batches: Workload = async (stage) => {
       const size = random.integer(1, 9);
       const flawed = size > 2 && random.chance(0.3) ? random.integer(2, size) : 0;
       const [mode, flaw] = [random.pick(['atomic', 'fail', 'ok'] as const), random.pick(['gap', 'refused'] as const)];
-      const batch = { id: `b${all.length}`, mode, size, flawed, flaw, confirmed: 0 };
+      const batch = { id: `b${all.length}`, mode, size, flawed, flaw, sentMs: world.nowMs, confirmed: 0 };
       all.push(batch);
       return (mode === 'atomic' ? sendAtomic : sendFast)(stage, client, batch);
     }),
   );
   return async () => {
     for (const done of senders) await done();
+    // The last replies to fast batches may still come.
+    await world.sleep(ATTEMPT_MS);
     const content = await stage.eventually('BATCH is read', () => readStream(world, operator.admin, 'BATCH'));
     for (const batch of all)
       judge(
@@ -87,11 +91,11 @@ async function sendFast({ world, random }: Stage, client: Client, batch: Batch):
     if (random.chance(0.2)) await world.sleep(50 * random.next());
   }
   if (endsEmpty) send(size + 1, 'end');
+  world.clients.after(ATTEMPT_MS, unsubscribe);
   await world.sleep(300);
-  unsubscribe();
 }
 
-function judge({ history }: Stage, batch: Batch, stored: readonly { seq: number; payload: string }[]): void {
+function judge({ history, world }: Stage, batch: Batch, stored: readonly { seq: number; payload: string }[]): void {
   const { mode, size, flawed, confirmed } = batch;
   const numbers = stored.map(({ payload }) => Number(payload.split(' ')[1]));
   const check = (holds: boolean, what: string): void => {
@@ -106,5 +110,7 @@ function judge({ history }: Stage, batch: Batch, stored: readonly { seq: number;
   if (mode === 'atomic' && stored.length > 0) {
     check(stored.length === size && stored.at(-1)!.seq - stored[0]!.seq === size - 1, 'is not stored in one piece');
   }
+  if (flawed === 0 && confirmed < size)
+    world.excuses.judge('abandoned batch', batch.sentMs, `the batch ${JSON.stringify(batch)} has failed`);
   if (confirmed > 0) history.count(`batches of the mode ${mode}`);
 }

@@ -33,6 +33,7 @@ export const branch: Workload = async (stage) => {
     far.publish(message.reply);
     history.count('jobs done at the branch');
   });
+  await stage.eventually('the branch has its link', async () => (await publishes.publish(far, 'branch.open')).seq);
   const publishing = stage.repeat('the publishes of the branch', 400, async () => {
     if (random.chance(0.2)) far.publish(FORBIDDEN, 'forbidden');
     await publishes.publish(random.pick([far, far, near]), 'branch.open');

@@ -1,6 +1,6 @@
 /**
  * A workload with durable consumers. With acks, every message arrives, and none again after its ack was confirmed.
- * Without acks, none arrives twice.
+ * Without acks, none arrives twice, and only a failure lets one be skipped.
  */
 import {
   ackConfirmed,
@@ -15,6 +15,8 @@ import type { Stage, Workload } from '../stage.ts';
 import { PublishHistory } from './publish-history.ts';
 
 const ACK_WAIT = { ack_wait: 1500 * NS_PER_MS };
+/** A delivery counts in the consumer's info before it is recorded and sent. */
+const ARRIVAL_MS = 500;
 
 export const consumers: Workload = async (stage) => {
   const { random, history, operator } = stage;
@@ -105,7 +107,8 @@ async function withoutAcks(stage: Stage, publishes: PublishHistory): Promise<Che
   const consumer = 'EVENTS.once';
   await stage.addConsumer(consumer, { ack_policy: 'none', deliver_subject: 'once' });
   const got = new Set<string>();
-  stage.client('taker').subscribe('once', (message) => {
+  const taker = stage.client('taker');
+  taker.subscribe('once', (message) => {
     if (message.status !== 0) return;
     const { id } = publishes.seen(deliveryOf(message));
     stage.history.check(!got.has(id), () => `${consumer} has no acks, and delivered ${id} twice`);
@@ -113,6 +116,10 @@ async function withoutAcks(stage: Stage, publishes: PublishHistory): Promise<Che
   });
   return async () => {
     await stage.eventually(`${consumer} is worked off`, () => isWorkedOff(stage.operator.admin, consumer));
+    await stage.world.sleep(ARRIVAL_MS);
+    const skipped = publishes.acknowledged().findLast(({ id }) => !got.has(id));
+    if (skipped !== undefined && taker.hasStayed)
+      stage.world.excuses.judge('skipped delivery', skipped.sentMs, `${consumer} never got ${skipped.id}`);
   };
 }
 

@@ -1,6 +1,6 @@
 /**
  * A workload without streams: requests to a queue group, and messages to subscribers on every node. A message may be
- * lost in a fault, but it never arrives twice or before an earlier one of its connection. After the faults, every node
+ * lost in a failure, but it never arrives twice or before an earlier one of its connection. After the faults, every node
  * reaches every other.
  */
 import type { Client } from '../clients/client.ts';
@@ -13,6 +13,8 @@ export const coreMessages: Workload = (stage) => {
   for (let instance = 0; instance < 2; instance++) serve(stage, served);
   const peers = world.nodes.map((node) => subscriber(stage, stage.client('peer', { node, stays: true })));
   let sent = 0;
+  /** The number of each client's last message, which its next one names. */
+  const announced = new Map<Client, number>();
   const ask = async (client: Client): Promise<boolean> => {
     const question = `question ${++sent}`;
     const answer = await client.request('service', question, { timeoutMs: ATTEMPT_MS });
@@ -22,7 +24,8 @@ export const coreMessages: Workload = (stage) => {
     return answer?.status === 0;
   };
   const announce = (client: Client): number => {
-    client.publish('news', `${client.name}/${client.connections} ${++sent}`);
+    client.publish('news', `${client.name}/${client.connections} ${++sent} ${announced.get(client) ?? 0}`);
+    announced.set(client, sent);
     return sent;
   };
   const running = stage.repeat('core messages', 200, () => {
@@ -59,12 +62,17 @@ function serve(stage: Stage, served: Set<string>): void {
 }
 
 /** `latest`: the number of the last message from each connection. */
-function subscriber({ history }: Stage, client: Client): { client: Client; latest: ReadonlyMap<string, number> } {
+function subscriber(
+  { history, world }: Stage,
+  client: Client,
+): { client: Client; latest: ReadonlyMap<string, number> } {
   const latest = new Map<string, number>();
   client.subscribe('news', ({ payload }) => {
-    const [sender = '', number] = payload.split(' ');
+    const [sender = '', number, previous] = payload.split(' ');
     const before = latest.get(sender) ?? 0;
     history.check(Number(number) > before, () => `${client.name} got message ${number} of ${sender} after ${before}`);
+    if (client.hasStayed && before > 0 && before !== Number(previous))
+      world.excuses.judge('lost core message', 0, `${client.name} never got message ${previous} of ${sender}`);
     latest.set(sender, Number(number));
   });
   return { client, latest };

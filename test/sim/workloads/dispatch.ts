@@ -68,10 +68,11 @@ export const dispatch: Workload = async (stage) => {
     });
     const undone = publishes.acknowledged().find(({ id }) => !crew.ackedMs.has(id));
     stage.history.check(undone === undefined, () => `${undone?.id} has left its queue without an ack`);
+    const silent = publishes.acknowledged().findLast(({ id }) => !echoed.has(id));
+    if (silent !== undefined && foreman.hasStayed)
+      world.excuses.judge('lost core message', silent.sentMs, `${silent.id} was not republished`);
+    // An answer that comes after its ack wait causes no advisory, so only a calm run must have them all.
     if (!wasCalm) return;
-    // Both are sent at most once, so only a calm run must have them all.
-    const silent = publishes.acknowledged().find(({ id }) => !echoed.has(id));
-    stage.history.check(silent === undefined, () => `${silent?.id} was not republished`);
     for (const event of crew.expectedEvents) stage.history.check(events.has(event), () => `no advisory says ${event}`);
   };
 };

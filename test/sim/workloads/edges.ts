@@ -93,6 +93,7 @@ function startPublishing(stage: Stage, { domain, client, publishes }: Site): Che
 
 async function disturbLine({ world, random, history }: Stage, edge: ServerNode): Promise<void> {
   if (world.isCalm) return;
+  world.excuses.note('failure');
   const { network, nodes } = world;
   const paths = nodes.flatMap(({ host }) => [network.path(host, edge.host), network.path(edge.host, host)]);
   for (const path of paths) path.extraDelayMs += 50;

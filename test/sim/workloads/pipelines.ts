@@ -14,6 +14,7 @@ interface Sent {
   readonly connection: string;
   /** Counts the messages of all connections, in the order of sending. */
   readonly number: number;
+  readonly sentMs: number;
   /** Undefined: no answer came, or none was asked for. */
   answer?: number | 'refused';
 }
@@ -51,12 +52,23 @@ export const pipelines: Workload = async (stage) => {
     );
     for (const message of acknowledged)
       history.check(stored.get(message) === message.answer, () => `${nameOf(message)} is not at ${message.answer}`);
+    const lost = sent.findLast((message) => !stored.has(message));
+    if (lost !== undefined) world.excuses.judge('failed publish', lost.sentMs, `${nameOf(lost)} is not stored`);
     history.count('pipelines in order');
   };
 };
 
-function send({ random }: Stage, client: Client, share: { withId: number; withReply: number }, sent: Sent[]): void {
-  const message: Sent = { connection: `${client.name}/${client.connections}`, number: sent.length };
+function send(
+  { random, world }: Stage,
+  client: Client,
+  share: { withId: number; withReply: number },
+  sent: Sent[],
+): void {
+  const message: Sent = {
+    connection: `${client.name}/${client.connections}`,
+    number: sent.length,
+    sentMs: world.nowMs,
+  };
   sent.push(message);
   const options = random.chance(share.withId) ? { headers: { 'Nats-Msg-Id': message.number } } : {};
   if (!random.chance(share.withReply)) {

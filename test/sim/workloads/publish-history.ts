@@ -89,6 +89,7 @@ export class PublishHistory {
         this.#place(message, outcome.value.seq);
         return message;
       }
+      world.excuses.judge('failed publish', message.sentMs, `${id} got ${JSON.stringify(outcome)}`);
       if (outcome.kind === 'refused' && isFirst) {
         message.state = 'refused';
         history.check(message.seq === undefined, () => `${id} was refused, and is stored`);

@@ -3,6 +3,7 @@
  * newest message. An operator lists the sessions, publishes through the API, and
  * deletes the last session. Other clients break the protocol, and speak Sparkplug.
  */
+import { REQUEST_MS } from '../clients/client.ts';
 import { ATTEMPT_MS } from '../clients/jetstream.ts';
 import { Device } from '../clients/device.ts';
 import { MqttWire } from '../clients/mqtt-wire.ts';
@@ -30,7 +31,9 @@ export const sleepers: Workload = async (stage) => {
   await stage.eventually('the sleepers have subscribed', () => all.every(({ isSubscribed }) => isSubscribed));
   const warden = stage.client('warden');
   const call = async (subject: string, body: string): Promise<Record<string, unknown> | undefined> => {
-    const answer = await warden.request(`$MQTT.${subject}`, body, { timeoutMs: ATTEMPT_MS });
+    // After a change of leader, the broker may wait for `js_api_timeout` before it reads the sessions again.
+    const timeoutMs = subject.startsWith('API.') ? REQUEST_MS : ATTEMPT_MS;
+    const answer = await warden.request(`$MQTT.${subject}`, body, { timeoutMs });
     const parsed = answer?.status === 0 ? (JSON.parse(answer.payload) as Record<string, unknown>) : undefined;
     return parsed?.['error'] === undefined ? parsed : undefined;
   };

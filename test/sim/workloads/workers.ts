@@ -60,7 +60,7 @@ export class Worker {
 
   /** False once its own node has failed: then no server knows what it has received. */
   get hasWitness(): boolean {
-    return this.client.connections === 1 && this.client.isConnected;
+    return this.client.hasStayed;
   }
 
   async #read(stream: string): Promise<void> {
@@ -125,7 +125,7 @@ export class Worker {
 export const workers: Workload = async (stage) => {
   const { world, random, history, operator } = stage;
   const kinds = random.shuffled(Object.keys(WORKER_KINDS) as WorkerKind[]).slice(0, 4);
-  const isReplicated = random.chance(0.7);
+  const isReplicated = stage.shape !== undefined || random.chance(0.7);
   const publishes = new PublishHistory(stage, 'WORK');
   await stage.addStream('WORK', { subjects: ['work.*'], num_replicas: isReplicated ? 3 : 1 });
   // Faults give the streams of this list three replicas.

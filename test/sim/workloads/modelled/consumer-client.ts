@@ -8,6 +8,7 @@ import { RECEIPT_PREFIX } from '../../../../src/base/worker-receipt.ts';
 import type { ConsumerConfig, ConsumerInfo } from '../../../../src/consumer/index.ts';
 import type { Complain } from '../../models/checkers.ts';
 import { ConsumerModel, type Delivery } from '../../models/consumer-model.ts';
+import type { Excuses } from '../../excuses.ts';
 import type { History } from '../../history.ts';
 import { PinModel } from '../../models/pin-model.ts';
 import type { Random } from '../../random.ts';
@@ -36,6 +37,7 @@ const PAUSE_US = 20 * 3_600_000_000;
 interface Surroundings {
   readonly random: Random;
   readonly history: History;
+  readonly excuses: Excuses;
   readonly workers: SimulatedWorkers;
   readonly nowMs: () => number;
   readonly wallUs: () => number;
@@ -285,15 +287,17 @@ export class ConsumerClient {
    */
   checkDelivered(served: ReadonlySet<number>): void {
     const reference = this.#reference;
-    // A leader that fails between the record and the delivery loses messages that are delivered at most once.
-    const missed = (this.#isAtMostOnce ? reference?.ahead : reference?.inReach)?.filter(
+    if (reference === undefined) return;
+    const missed = reference.inReach.filter(
       (seq) =>
-        served.has(seq) &&
-        !this.model.wasDelivered(seq) &&
-        !this.model.isFinished(seq) &&
-        reference?.isUsedUp(seq) !== true,
+        served.has(seq) && !this.model.wasDelivered(seq) && !this.model.isFinished(seq) && !reference.isUsedUp(seq),
     );
-    if (missed !== undefined && missed.length > 0) this.#complain(`never got ${missed.join(', ')}`);
+    if (missed.length === 0) return;
+    const what = `never got ${missed.join(', ')}`;
+    // A leader that fails between the record and the delivery loses messages that are delivered at most once.
+    if (this.#isAtMostOnce && missed.at(-1)! <= reference.delivered.streamSeq)
+      this.#surroundings.excuses.judge('skipped delivery', 0, `consumer ${this.config.name} ${what}`);
+    else this.#complain(what);
   }
 
   // ---- what clients do -----------------------------------------------------------------------------------------

@@ -1,7 +1,7 @@
 /**
  * A workload whose streams are compared with reference models. Its clients call a replica directly, so that a model
- * knows the exact moment of each request and delivery. Mirrors, sources and changes of the configuration take the usual
- * way through the cluster.
+ * knows the exact moment of each request and delivery. Mirrors, sources, purges and changes of the configuration take
+ * the usual way through the cluster.
  */
 import { writeFields } from '../../../../src/base/config/field.ts';
 import { STREAM_FIELDS } from '../../../../src/base/config/stream-fields.ts';
@@ -36,7 +36,7 @@ export function modelledStreams(plan: ModelPlan): Workload {
     }
     const clients = streams.map((stream) => new StreamClients(stage, plan, stream));
     for (const [at, { name, config }] of streams.entries()) {
-      stage.repeat(name, MEAN_PAUSE_MS[originsOf(config).length === 0 ? 'origin' : 'taker'], () => {
+      stage.repeat(name, plan.paceMs ?? MEAN_PAUSE_MS[originsOf(config).length === 0 ? 'origin' : 'taker'], () => {
         clients[at]!.act();
         return Promise.resolve();
       });
@@ -64,9 +64,10 @@ class Ending {
 
   async play({ endsWithNewDisk }: ModelPlan): Promise<void> {
     const { world, random } = this.#stage;
-    const areOnDisk = this.#streams.every(({ config }) => config.storage === 'file');
+    const mayFail = this.#stage.shape === undefined && this.#streams.every(({ config }) => config.storage === 'file');
     for (const node of world.nodes) node.setClock(0);
-    if (areOnDisk && random.chance(BLACKOUT_SHARE)) {
+    if (mayFail && random.chance(BLACKOUT_SHARE)) {
+      world.excuses.note('failure');
       for (const node of world.nodes) node.cutPower();
       for (const node of world.nodes) node.start();
     }
@@ -78,7 +79,7 @@ class Ending {
     await this.#checkContents();
     for (const stream of this.#streams) stream.checkEnd();
     const areEverywhere = this.#streams.every(({ replicas }) => replicas.length === world.nodes.length);
-    if (areOnDisk && areEverywhere && (endsWithNewDisk ?? random.chance(NEW_DISK_SHARE)))
+    if (mayFail && areEverywhere && (endsWithNewDisk ?? random.chance(NEW_DISK_SHARE)))
       await this.#replaceDiskWhileIdle();
   }
 
@@ -101,6 +102,7 @@ class Ending {
     // If the leader remains, there is no election that would wake the group.
     const replicas = this.#streams.flatMap((stream) => stream.replicas);
     const node = world.node(random.pick(replicas.filter(({ handle }) => handle.status.role !== 'leader')).node);
+    world.excuses.note('failure');
     node.cutPower();
     node.replaceDisk();
     node.start();

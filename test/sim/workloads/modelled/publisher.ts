@@ -3,6 +3,7 @@
  * schedules. It repeats failed publishes where that is safe, and shows every answer to the checkers.
  */
 import { encodeMessage, type SubmissionException, type SubmissionOutcome } from '../../../../src/stream/index.ts';
+import type { Client } from '../../clients/client.ts';
 import type { Replica } from '../../inspector.ts';
 import type { PublishOutcome } from '../../models/checkers.ts';
 import { headerBlock, type SentMessage } from '../../models/reference-stream.ts';
@@ -67,6 +68,18 @@ export class Publisher {
     const batch = Array.from({ length: count }, () => (kind === 'any' ? this.#compose() : this.#composeKeyed()));
     this.#announce(batch);
     this.#submit(batch, 1);
+  }
+
+  /** Publishes a small message over a connection, once. Returns its payload. The log shows whether it is stored. */
+  publishThrough(client: Client): string {
+    const hasId = this.#stage.random.chance(0.5);
+    const { id, subject, headers } = this.#composeKeyed();
+    // A stream with sources has messages of other publishers with the same number.
+    const payload = `${id} of ${client.name}`;
+    this.#announce([{ id, subject, payload, headers: hasId ? headers : {} }]);
+    this.open++;
+    void client.request(subject, payload, hasId ? { headers } : {}).then(() => this.open--);
+    return payload;
   }
 
   /** Publishes an atomic batch without repeating it. The answer to the last message counts for all. */

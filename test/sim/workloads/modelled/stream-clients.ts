@@ -7,9 +7,9 @@ import { SOURCE } from '../../../../src/base/config/stream-fields.ts';
 import { MAX_CHOSEN_SEQ, type StreamOperation } from '../../../../src/stream/index.ts';
 import { api, streamInfo } from '../../clients/jetstream.ts';
 import type { Replica } from '../../inspector.ts';
-import { matchesPattern } from '../../models/subject-patterns.ts';
 import type { Stage } from '../../stage.ts';
 import { Publisher } from './publisher.ts';
+import { Purger } from './purger.ts';
 import { type ModelPlan, subjectsOf } from './stream-plan.ts';
 import type { WatchedStream } from './watched-stream.ts';
 
@@ -17,14 +17,14 @@ import type { WatchedStream } from './watched-stream.ts';
 const RUSH_MESSAGES = 60;
 const RUSH_ROUNDS = 30;
 const REPLAY_MESSAGES = 5;
-
-type Purge = Omit<Extract<StreamOperation, { readonly op: 'purge' }>, 'op'>;
+const PURGE_EVERY_MS = 1000;
 
 export class StreamClients {
   readonly #stage: Stage;
   readonly #plan: ModelPlan;
   readonly #stream: WatchedStream;
   readonly #publisher: Publisher;
+  readonly #purger: Purger;
   #isUpdating = false;
 
   constructor(stage: Stage, plan: ModelPlan, stream: WatchedStream) {
@@ -32,6 +32,7 @@ export class StreamClients {
     this.#plan = plan;
     this.#stream = stream;
     this.#publisher = new Publisher(stage, stream, { ...plan, leader: () => this.#anyLeader() });
+    this.#purger = new Purger(stage, stream, this.#publisher);
   }
 
   /** Performs one random action. */
@@ -43,6 +44,7 @@ export class StreamClients {
     if (leader === undefined) return;
     if (this.#plan.jobs?.order !== undefined && random.chance(0.008)) void this.#rush();
     if (this.#plan.hasReplays) this.#replay(leader);
+    if (random.chance((this.#plan.paceMs ?? 0) / PURGE_EVERY_MS)) void this.#purger.purge({ filter: undefined });
     const dice = random.below(100);
     if (dice >= 66 || (dice < 45 && !this.#publisher.mayPublish)) this.#consume(leader);
     else if (dice < 45 && stream.config.allowAtomic && random.chance(0.2)) this.#publisher.publishAtomic(leader);
@@ -67,7 +69,7 @@ export class StreamClients {
     // With small limits a purge takes many commits, and further ones would come faster than they end.
     if (model.schedules.size > 0 && openPurges.size === 0 && leader !== undefined)
       void this.#execute(leader, { op: 'purge', filter: '*.at.*', seq: undefined, keep: undefined });
-    return !this.#isUpdating && this.#stream.isQuiet;
+    return !this.#isUpdating && this.#purger.open === 0 && this.#stream.isQuiet;
   }
 
   /** Lets the clients of all consumers pull and ack all messages. Returns true if nothing was left to do. */
@@ -159,8 +161,8 @@ export class StreamClients {
     if (origins !== undefined) return this.#update(origins);
     const change = random.pick(['purge', 'keep', 'limit', 'delete', 'delete'] as const);
     if (change === 'purge') {
-      const seq = random.chance(0.8) ? Math.min(random.integer(firstSeq - 1, lastSeq + 3), MAX_CHOSEN_SEQ) : undefined;
-      return this.#purge(leader, { filter: random.pick([undefined, '*.a', '*.k.*']), seq, keep: undefined });
+      const seq = random.chance(0.7) ? Math.min(random.integer(firstSeq - 1, lastSeq + 3), MAX_CHOSEN_SEQ) : undefined;
+      return this.#purger.purge({ filter: random.pick([undefined, '*.a', '*.k.*']), seq });
     }
     if (change === 'delete' || config.retention !== 'limits')
       return this.#execute(leader, {
@@ -169,11 +171,7 @@ export class StreamClients {
         erase: random.chance(0.5),
       });
     if (change === 'keep')
-      return this.#purge(leader, {
-        filter: random.pick([undefined, '*.b']),
-        seq: undefined,
-        keep: random.integer(1, 10),
-      });
+      return this.#purger.purge({ filter: random.pick([undefined, '*.b']), keep: random.integer(1, 10) });
     return this.#update({ max_msgs: random.pick([-1, 10, 50]), max_msgs_per_subject: random.pick([-1, 2, 5]) });
   }
 
@@ -199,16 +197,6 @@ export class StreamClients {
     if (info !== undefined && (await api(admin, `STREAM.UPDATE.${name}`, { ...info.config, ...changes })))
       this.#stage.history.count('modelled updates');
     this.#isUpdating = false;
-  }
-
-  /** Checks that an answered purge has removed all messages that were acknowledged before it. */
-  async #purge(leader: Replica, purge: Purge): Promise<void> {
-    const { publishes, reference, complain } = this.#stream;
-    const { filter = '>', seq = 0, keep } = purge;
-    const end = Math.min(publishes.acknowledgedSeq + 1, seq || Infinity);
-    if (!(await this.#execute(leader, { op: 'purge', ...purge })) || keep !== undefined) return;
-    const left = reference.model.matching((subject) => matchesPattern(filter, subject)).filter((each) => each < end);
-    if (left.length > 0) complain(`the purge left ${left.join(', ')}`);
   }
 
   /** Resolves with false if the leader was replaced. Then the log shows whether the operation was executed. */

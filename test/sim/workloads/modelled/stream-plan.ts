@@ -13,6 +13,8 @@ export interface ModelPlan {
   readonly jobs?: JobSettings;
   /** Whether the only consumer of a stream is a durable one without acks, whose client is very busy. */
   readonly hasReplays: boolean;
+  /** The mean pause between two actions on a stream, for a run that is to be cheap. Purges don't get rarer by it. */
+  readonly paceMs?: number;
   /** Whether clients store scheduled messages that are due once a day, and soon. */
   readonly hasDailyJobs: boolean;
   /** Whether the faults may restart most nodes at once, so that memory streams begin again. */

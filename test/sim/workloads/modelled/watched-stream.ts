@@ -255,6 +255,8 @@ export class WatchedStream implements StreamWatcher {
 
   /** Checks that all remaining messages were delivered, the states of the consumers, and the stream's time. */
   checkEnd(): void {
+    // The epilogue purges over a connection of its own.
+    this.reference.onPurged = undefined;
     for (const consumer of this.consumers) {
       consumer.checkDelivered(this.#served);
       for (const replica of this.replicas) if (this.isCurrent(replica)) consumer.inspect(replica);
@@ -277,6 +279,7 @@ export class WatchedStream implements StreamWatcher {
           workers: this.#workers,
           random,
           history,
+          excuses: world.excuses,
           nowMs: () => world.nowMs * fastestClock,
           wallUs: () => world.time.wallUs,
           isCalm: () => world.isCalm,
