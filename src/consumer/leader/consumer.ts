@@ -175,7 +175,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
   }
 
   deposed(known: ReadonlySet<string>): void {
-    if (this.#isLeaving && this.owesMessages) this.#sendRecorded();
+    if (this.owesMessages) this.#sendRecorded(true);
     this.#core.deposed(known);
     this.#close();
   }
@@ -387,10 +387,10 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
   }
 
   /** Sends the messages that waited until their attempts were recorded, or the first of them. */
-  #sendRecorded(): void {
+  #sendRecorded(isLastChance = this.#isLeaving): void {
     const { dispatcher } = this.#core;
     const slice = dispatcher.push === undefined ? RECORDED_PER_PULL_SLICE : RECORDED_PER_PUSH_SLICE;
-    let left = this.config.ackPolicy === 'none' && !this.#isLeaving ? slice : Infinity;
+    let left = this.config.ackPolicy === 'none' && !isLastChance ? slice : Infinity;
     for (; left > 0 && dispatcher.nextRecorded(); left--) dispatcher.sentRecorded(this.#send(dispatcher.delivery));
     if (left === 0) this.#effects.mayDeliver = true;
   }

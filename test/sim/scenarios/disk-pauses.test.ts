@@ -4,10 +4,12 @@ import { META_GROUP } from '../../../src/raft/index.ts';
 import { SECOND_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { addConsumer, api, outcomeOf, settledMembers } from '../clients/jetstream.ts';
+import { withSmallLimits } from '../probed.ts';
 import { contentOf, createStream, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import { allOf, slowDisk, stallDisk, throttleProcessor } from '../sick/ailments.ts';
 import type { Stage } from '../stage.ts';
+import { SMALL_SLICES } from '../workloads/backlogs.ts';
 
 const THREE = { nodes: 3, inspected: { afterEntries: 40, trailingEntries: 8 }, isTestOnly: true };
 const IMPATIENT = { ...THREE, jetstream: 'sick_leader_patience: "500ms"' };
@@ -188,6 +190,37 @@ for (const [title, [replicas, depart]] of Object.entries(DEPARTURES)) {
     },
   );
 }
+
+scenario(
+  'a leader whose only follower restarts still sends what it has recorded for a reader without acks',
+  {
+    ...THREE,
+    ...SECOND_TIER,
+    prepare: ({ nodes }) => {
+      for (const node of nodes) node.turnMs = 8;
+    },
+  },
+  async (stage) => {
+    const messages = 600;
+    const { leader, client } = await setUp(stage, messages, { num_replicas: 2 });
+    client.close();
+    const follower = stage.world.node(stage.inspector.replicasOf('S').find(({ node }) => node !== leader.name)!.node);
+    let received = 0;
+    stage.client('reader', { node: leader }).subscribe('inbox', () => received++);
+    await withSmallLimits(SMALL_SLICES, async () => {
+      await stage.addConsumer('S.READER', { ack_policy: 'none', deliver_subject: 'inbox' });
+      await stage.eventually('the first messages', () => received > 20);
+      follower.beginStop('stop');
+      await stage.eventually('the follower has stopped', () => !follower.isRunning);
+      assert.ok(received < messages);
+      await stage.world.sleep(3000);
+    });
+    follower.start();
+    await stage.healthy();
+    await stage.world.sleep(1000);
+    assert.equal(received, messages);
+  },
+);
 
 // --- The order of calls and publishes ---
 
