@@ -166,3 +166,22 @@ for (const copyAfter of [undefined, 0, 1]) {
       assert.deepEqual(await textsAfterRebuild(directory), ['before the hole', 'after the hole', 'in the hole']);
     }));
 }
+
+test('a write of one damaged batch does not undo an intact batch before the next', () =>
+  inStore(async (directory) => {
+    await write(
+      directory,
+      [],
+      [
+        [small(1), 'first hole'],
+        [small(2), 'deleted'],
+        [small(3), 'replaced'],
+      ],
+      [],
+    );
+    await write(directory, [[small(2)], [small(3), 'between the holes']], []);
+    await write(directory, [[small(4), 'second hole']], [], []);
+    for (const text of ['first hole', 'second hole']) await damage(join(directory, 'log'), text);
+    await damage(join(directory, 'db'), 'between the holes');
+    assert.deepEqual(await textsAfterRebuild(directory), ['first hole', 'between the holes', 'second hole']);
+  }));

@@ -87,8 +87,8 @@ type Coverage = 'whole' | 'hasHoles' | 'lacksSegments';
 /** What `finishedBatches` has missed so far. */
 class Gaps {
   coverage: Coverage = 'whole';
-  /** Number of the last missing batch. */
-  lastLost = 0;
+  /** Number of the first missing batch; 0 if there is none. */
+  firstLost = 0;
 }
 
 /**
@@ -113,7 +113,7 @@ export async function* finishedBatches(
       isFirst = false;
       if (batch.number <= number || batch.number > finished) continue;
       if (batch.number > number + 1) {
-        gaps.lastLost = batch.number - 1;
+        gaps.firstLost ||= number + 1;
         if (gaps.coverage === 'whole') gaps.coverage = 'hasHoles';
       }
       number = batch.number;

@@ -21,8 +21,8 @@ export interface KnownHistory {
   /** The new index, before it gets any of `batches`. */
   readonly copy: ValueIndex;
   readonly batches: AsyncIterable<LoggedBatch>;
-  /** Number of the last damaged batch. */
-  readonly lastLost: number;
+  /** Number of the first damaged batch. */
+  readonly firstLost: number;
 }
 
 /** Deletes from `tables` all that `history` accounts for. */
@@ -53,11 +53,12 @@ export async function addLostWrites(tables: ValueIndex, index: ValueIndex, isInt
   await index.settle(index.replayStart);
 }
 
-async function* knownWrites({ copy, batches, lastLost }: KnownHistory): AsyncIterable<KnownWrite> {
+async function* knownWrites({ copy, batches, firstLost }: KnownHistory): AsyncIterable<KnownWrite> {
   for await (const [key, value, location] of copy.entries(OTHERS_KEYS)) yield [key, location ?? value];
   for await (const batch of batches) {
     for (const change of batch.changes) {
-      if (batch.number > lastLost) yield [change.key];
+      // The tables don't tell which damaged batch wrote a value, so it may be older than this change.
+      if (batch.number > firstLost) yield [change.key];
       else if (change.kind === 'put') yield [change.key, change.value];
       else if (change.kind !== 'delete') yield [change.key, locationOf(change, batch)];
     }

@@ -65,12 +65,12 @@ export async function rebuildIndex(options: RebuildOptions): Promise<RebuildOutc
     });
     const hasCopy = restored === true;
     if (!hasCopy) await files.remove(built);
-    const { coverage, lastLost } = await withNewIndex(hasCopy, options, indexFinishedBatches);
+    const { coverage, firstLost } = await withNewIndex(hasCopy, options, indexFinishedBatches);
     if (onlyIfExact && coverage !== 'whole') return 'kept';
     // The next start may be able to read the copy, and then loses nothing.
     if (coverage !== 'whole' && restored instanceof StorageError) throw restored;
     const usesTables = coverage === 'lacksSegments' && (await salvageTables(salvaged, options));
-    const isFilled = coverage === 'hasHoles' && (await fillHoles(hasCopy, lastLost, options));
+    const isFilled = coverage === 'hasHoles' && (await fillHoles(hasCopy, firstLost, options));
     const keptAs = await putInPlace(usesTables ? salvaged : built, options);
     const source = usesTables || isFilled ? 'tables and log' : hasCopy ? 'copy and log' : 'log';
     logger.warn({ directory, keptAs, source, isExact: coverage === 'whole' }, 'index.rebuilt');
@@ -90,7 +90,7 @@ function errorChain(error: unknown): string {
 }
 
 /** Builds the new index once more, now with the help of the damaged one's tables. Returns false if none is of use. */
-async function fillHoles(hasCopy: boolean, lastLost: number, options: RebuildOptions): Promise<boolean> {
+async function fillHoles(hasCopy: boolean, firstLost: number, options: RebuildOptions): Promise<boolean> {
   const { files, indexes, directory, isIntact } = options;
   const [built, salvaged] = [join(directory, NEW_DIRECTORY), join(directory, SALVAGED_DIRECTORY)];
   const copy = join(directory, INDEX_COPY_DIRECTORY);
@@ -103,7 +103,7 @@ async function fillHoles(hasCopy: boolean, lastLost: number, options: RebuildOpt
   try {
     const tables = await ValueIndex.open(database, holdsRecords);
     await withNewIndex(hasCopy, options, async (log, index) => {
-      await removeKnownWrites(tables, { copy: index, batches: finishedBatches(log, index), lastLost });
+      await removeKnownWrites(tables, { copy: index, batches: finishedBatches(log, index), firstLost });
       await indexFinishedBatches(log, index);
       await addLostWrites(tables, index, isIntact);
     });
