@@ -192,6 +192,16 @@ export function holdsRecords(key: Buffer): boolean {
   return tag === ENTRY ? key.length === ENTRY_KEY_BYTES : tag === PACK && key.length === PACK_KEY_BYTES;
 }
 
+/**
+ * True if the key's value is wrong without the rest of its batch. A journal record vouches for the whole batch, and packs
+ * and persistent pages rely on the deletion of those that they replace.
+ */
+export function needsWholeBatch(key: Buffer): boolean {
+  if (key[0] === NODE_SPACE) return key[1] === JOURNAL;
+  const tag = key[GROUP_PREFIX_BYTES - 1];
+  return tag === PACK || tag === PERSISTENT_POINT || tag === PERSISTENT_PAGE;
+}
+
 /** The entries whose records may be in the key's value; undefined if it holds no records. */
 export function entriesOfKey(key: Buffer): EntrySpan | undefined {
   if (!holdsRecords(key)) return undefined;

@@ -9,7 +9,17 @@ import { SystemRuntime } from '../../src/base/runtime.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { IndexRanges, systemDevices } from '../../src/storage/index.ts';
 import { firstEntries } from '../../src/storage/key-value-disk.ts';
-import { entryKey, GROUPS_RANGE, hardStateKey, holdsRecords } from '../../src/storage/keys.ts';
+import {
+  entryKey,
+  GROUPS_RANGE,
+  hardStateKey,
+  holdsRecords,
+  JOURNAL_RANGE,
+  journalKey,
+  packKey,
+  persistentPageKey,
+  persistentPointKey,
+} from '../../src/storage/keys.ts';
 import { LevelDisk } from '../../src/storage/log/level-disk.ts';
 import { LoggedDisk } from '../../src/storage/log/logged-disk.ts';
 import { rebuildIndex } from '../../src/storage/log/rebuild-index.ts';
@@ -54,8 +64,8 @@ async function write(directory: string, ...batches: Changes[]): Promise<void> {
   await disk.close();
 }
 
-async function textsOf(disk: LoggedDisk): Promise<string[]> {
-  return (await firstEntries(disk, GROUPS_RANGE, Infinity)).map(([, value]) => value.toString().trim());
+async function textsOf(disk: LoggedDisk, range = GROUPS_RANGE): Promise<string[]> {
+  return (await firstEntries(disk, range, Infinity)).map(([, value]) => value.toString().trim());
 }
 
 async function damage(folder: string, text: string): Promise<void> {
@@ -70,7 +80,7 @@ async function damage(folder: string, text: string): Promise<void> {
   assert.ok(found > 0, `${folder} has no "${text}"`);
 }
 
-async function textsAfterRebuild(directory: string): Promise<string[]> {
+async function textsAfterRebuild(directory: string, range = GROUPS_RANGE): Promise<string[]> {
   const outcome = await rebuildIndex({
     ...systemDevices,
     directory,
@@ -83,7 +93,7 @@ async function textsAfterRebuild(directory: string): Promise<string[]> {
   });
   assert.equal(outcome, 'salvaged');
   const disk = await open(directory);
-  return textsOf(disk).finally(() => disk.close());
+  return textsOf(disk, range).finally(() => disk.close());
 }
 
 test('an erasure ends while a scan waits for a read of the log, and the scan later gets every entry', () =>
@@ -184,4 +194,30 @@ test('a write of one damaged batch does not undo an intact batch before the next
     for (const text of ['first hole', 'second hole']) await damage(join(directory, 'log'), text);
     await damage(join(directory, 'db'), 'between the holes');
     assert.deepEqual(await textsAfterRebuild(directory), ['first hole', 'between the holes', 'second hole']);
+  }));
+
+test('a damaged batch that replaced packs or persistent pages is not recovered by halves', () =>
+  inStore(async (directory) => {
+    const [point, page] = [persistentPointKey(GROUP), persistentPageKey(GROUP, Buffer.of(1))];
+    const pack = (bytes: number): Buffer =>
+      packKey(GROUP, { first: 1 as LogIndex, last: 9 as LogIndex, bytes, isCompressed: false });
+    const earlier: Changes = [
+      [point, 'one page'],
+      [page, 'the page'],
+      [pack(900), 'old pack'],
+    ];
+    await write(directory, earlier, [[point, 'no pages'], [page], [pack(900)], [pack(800), 'new pack']], [], []);
+    await damage(join(directory, 'log'), 'no pages');
+    assert.deepEqual(await textsAfterRebuild(directory), ['one page', 'the page', 'old pack']);
+  }));
+
+test('the journal keeps the gap of a damaged batch, in case the start ends right after the rebuild', () =>
+  inStore(async (directory) => {
+    const batches = [1, 2, 3].map((counter): Changes => [
+      [journalKey(counter), `record ${counter}`],
+      [small(counter), 'vote'],
+    ]);
+    await write(directory, ...batches, []);
+    await damage(join(directory, 'log'), 'record 2');
+    assert.deepEqual(await textsAfterRebuild(directory, JOURNAL_RANGE), ['record 1', 'record 3']);
   }));

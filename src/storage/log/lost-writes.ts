@@ -5,8 +5,10 @@
  * and show older values in their place. But the copy of the index and the intact batches account for every other write.
  * So the tables are stripped of those, and what remains was written by a damaged batch.
  *
- * Deletions are not recovered, because a key that the tables lack may just as well have been in a damaged block.
+ * Deletions are not recovered, because a key that the tables lack may just as well have been in a damaged block. So a
+ * batch comes back only in part, and the values that need all of it are left out.
  */
+import { needsWholeBatch } from '../keys.ts';
 import type { LoggedBatch } from './batch-log.ts';
 import { type Location, locationOf } from './batch-record.ts';
 import { REPLAY_SLICE } from './log-replay.ts';
@@ -39,10 +41,10 @@ export async function removeKnownWrites(tables: ValueIndex, history: KnownHistor
 export async function addLostWrites(tables: ValueIndex, index: ValueIndex, isIntact: ValueCheck): Promise<void> {
   for await (const entries of inSlices(tables.entries(OTHERS_KEYS))) {
     // When LevelDB merges a damaged block, the result gets a valid checksum.
-    const intact = entries.filter(([key, value]) => isIntact(key, value));
-    if (intact.length === 0) continue;
+    const usable = entries.filter(([key, value]) => isIntact(key, value) && !needsWholeBatch(key));
+    if (usable.length === 0) continue;
     await index.apply(
-      intact.map(([key, value, location]) => ({
+      usable.map(([key, value, location]) => ({
         number: index.latest,
         segment: location?.segment ?? 0,
         offset: 0,
