@@ -5,7 +5,7 @@
  */
 import { UnavailableError } from '../base/errors.ts';
 import { NamedLocks } from '../base/named-locks.ts';
-import type { Runtime } from '../base/runtime.ts';
+import { type Runtime, waitAtMost } from '../base/runtime.ts';
 import { ACCOUNT_TASK_TIMEOUT_MS } from './time-limits.ts';
 
 export class AccountLocks {
@@ -22,6 +22,15 @@ export class AccountLocks {
    */
   run<T>(account: string, task: () => Promise<T>): Promise<T> {
     return this.#locks.run(account, () => this.#inTime(task()));
+  }
+
+  /** Like `run`, for a caller that must know the outcome. A timeout frees the lock, but the caller keeps waiting. */
+  runToEnd<T>(account: string, task: () => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const hold = (): Promise<void> =>
+        waitAtMost(this.#runtime, ACCOUNT_TASK_TIMEOUT_MS, task().then(resolve, reject));
+      this.#locks.run(account, hold).catch(reject);
+    });
   }
 
   /**

@@ -182,7 +182,8 @@ async function discard(call: Call, assignment: StreamAssignment): Promise<Buffer
 
 /** Runs the last step of a restore. @throws {NoRoomError} instead, if the account has no room for the messages */
 function ifItFits<T>({ backend, account, locks }: Call, loaded: StreamAssignment, step: () => Promise<T>): Promise<T> {
-  return locks.run(account, async () => {
+  // A timeout would delete all that was loaded, while the change that completes the restore is still under way.
+  return locks.runToEnd(account, async () => {
     if (!(await restoredBytesFit(backend, loaded))) throw new NoRoomError(ACCOUNT_RESOURCES_EXCEEDED.description);
     return step();
   });

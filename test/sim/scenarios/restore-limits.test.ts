@@ -1,10 +1,12 @@
 /** Tests that restores which overlap in time keep to the limits of their account. */
 import assert from 'node:assert/strict';
+import { ACCOUNT_TASK_TIMEOUT_MS } from '../../../src/api/time-limits.ts';
 import { ArchiveWriter, S2Encoder } from '../../../src/archive/index.ts';
 import { RESTORE_IDLE_MS } from '../../../src/jetstream/time-limits.ts';
 import type { Client } from '../clients/client.ts';
-import { api, outcomeOf, tryApi } from '../clients/jetstream.ts';
+import { api, outcomeOf, streamInfo, tryApi } from '../clients/jetstream.ts';
 import { createStream, scenario } from '../scenario.ts';
+import { stallDisk } from '../sick/ailments.ts';
 
 const BACKUP_BYTES = 4000;
 const ROOM_FOR_TWO = 2.5 * BACKUP_BYTES;
@@ -27,7 +29,7 @@ async function upload(client: Client, subject: string | undefined): Promise<bool
   writer.message({ seq: 1, timestampUs: 1e15, buffer: Buffer.alloc(BACKUP_BYTES, 'x'), ...offsets });
   writer.end();
   await client.request(subject, new S2Encoder().encodeNow(writer.take(), undefined).toString('latin1'));
-  const outcome = outcomeOf(await client.request(subject, ''));
+  const outcome = outcomeOf(await client.request(subject, '', { timeoutMs: 2 * ACCOUNT_TASK_TIMEOUT_MS }));
   if (outcome.kind !== 'done') assert.match(JSON.stringify(outcome), /failed: resource limits exceeded for account/);
   return outcome.kind === 'done';
 }
@@ -56,3 +58,20 @@ for (const storage of ['file', 'memory']) {
     assert.equal((await api<{ total: number }>(client, 'STREAM.NAMES'))?.total, 2);
   });
 }
+
+scenario(
+  'a restore waits for a disk that stalls in its last step, and its stream stays',
+  { nodes: 1 },
+  async (stage) => {
+    const { world, operator } = stage;
+    // For a stream in memory, only the change of the catalogue needs the disk.
+    const subject = await begin(operator.admin, 'A', { storage: 'memory' });
+    await world.sleep(RESTORE_IDLE_MS / 2);
+    const cure = stallDisk(stage, world.nodes[0]!, 'syncs');
+    const cured = world.sleep(1.5 * ACCOUNT_TASK_TIMEOUT_MS).then(cure);
+    assert.equal(await upload(operator.admin, subject), true);
+    await cured;
+    await world.sleep(RESTORE_IDLE_MS);
+    assert.equal((await streamInfo(operator.admin, 'A'))?.state.messages, 1);
+  },
+);
