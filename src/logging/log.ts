@@ -142,10 +142,14 @@ function describeErrors(fields: Fields): Fields {
   return described;
 }
 
+/** The log is the only record of lost messages, and an operator pastes the command that gives them up. */
+const WHOLE_KEYS = new Set(['sequences', 'lost', 'giveUpWith']);
+
 /** Shortens the texts of a line, which may repeat a client's input. Traces and the reason for an exit stay whole. */
 function withExcerpts(fields: Fields): Fields {
   const shortened = { ...fields };
   for (const [key, value] of Object.entries(fields)) {
+    if (WHOLE_KEYS.has(key)) continue;
     if (typeof value === 'string') shortened[key] = excerpt(value, SENTENCE_BYTES);
     else if (key === 'facts') shortened[key] = withExcerpts(value as Fields);
   }

@@ -249,3 +249,12 @@ for (const format of ['text', 'json'] as const) {
       assert.match(line, /first.*\.\.\..*last/);
     }));
 }
+
+test('the list of lost messages, and the command that gives them up, stay whole', () =>
+  withLog({ format: 'json' }, async ({ logger }, file) => {
+    const sequences = Array.from({ length: 500 }, (_, at) => 1_000_000 + 2 * at).join();
+    const fields = { sequences, lost: sequences, giveUpWith: `millrace stream rmm ORDERS ${sequences}` };
+    logger.error(fields, 'messages.lost');
+    const line = JSON.parse(await written(file)) as Record<string, unknown>;
+    for (const [key, value] of Object.entries(fields)) assert.equal(line[key], value);
+  }));
