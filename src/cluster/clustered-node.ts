@@ -505,7 +505,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     const { jetstream = true, tags = [], availableFileBytes, availableMemoryBytes } = known ?? {};
     const isShortOfMemory = (known?.memoryPressure ?? 'normal') !== 'normal';
     const grade = this.host.fitness.gradeOf(node);
-    return { online, jetstream, tags, grade, isShortOfMemory, availableFileBytes, availableMemoryBytes };
+    const limits = { file: known?.fileLimitBytes, memory: known?.memoryLimitBytes };
+    return { online, jetstream, tags, grade, isShortOfMemory, availableFileBytes, availableMemoryBytes, limits };
   }
 
   async #settle({ account, name, generation }: StreamAssignment): Promise<void> {

@@ -48,6 +48,19 @@ test('an almost full node comes after those that recover or are slow, and before
   assert.deepEqual(chosen, ['n4', 'n3 n4', 'n1 n3 n4']);
 });
 
+test('a small disk is not almost full because another is far larger', () => {
+  const disk = (free: number, size: number) => ({ availableBytes: free * GIB, limitBytes: size * GIB });
+  const small = [
+    candidate('n1', disk(5, 100)),
+    candidate('n2', { ...disk(100, 100), replicated: 1 }),
+    candidate('n3', { ...disk(100, 100), replicated: 1 }),
+  ];
+  for (const burden of [{ replicated: 50 }, { grade: GRADES.diskSlow }]) {
+    const large = candidate('n4', { ...disk(1000, 1000), ...burden });
+    assert.deepEqual(members(place(request({ replicas: 2 }), [...small, large])), ['n2', 'n3']);
+  }
+});
+
 test('several replicas are placed on the nodes with the fewest replicated streams', () => {
   const nodes = ['n1', 'n2', 'n3', 'n4'].map((name, i) => candidate(name, { replicated: 4 - i }));
   assert.deepEqual(members(place(request({ replicas: 3 }), nodes)), ['n2', 'n3', 'n4']);

@@ -86,6 +86,7 @@ export interface NodeFacts {
   readonly tags: readonly string[];
   readonly availableFileBytes?: number | undefined;
   readonly availableMemoryBytes?: number | undefined;
+  readonly limits?: Readonly<Record<'file' | 'memory', number | undefined>>;
 }
 
 export class CatalogueWriter implements MetaListener {
@@ -263,11 +264,12 @@ export class CatalogueWriter implements MetaListener {
   #candidates(storage: 'file' | 'memory'): Candidate[] {
     const { state, members, describe } = this.#options;
     return members().map((node) => {
-      const { availableFileBytes, availableMemoryBytes, ...facts } = describe(node);
+      const { availableFileBytes, availableMemoryBytes, limits, ...facts } = describe(node);
       return {
         node,
         ...facts,
         availableBytes: storage === 'file' ? availableFileBytes : availableMemoryBytes,
+        limitBytes: limits?.[storage],
         held: state.load.held(node) + this.#inFlightLoad.held(node),
         replicated: state.load.replicated(node) + this.#inFlightLoad.replicated(node),
         led: state.load.led(node) + this.#inFlightLoad.led(node),

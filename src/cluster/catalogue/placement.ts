@@ -23,6 +23,8 @@ export interface Candidate {
   readonly led: number;
   /** Bytes that the node may still store in the requested storage; undefined if it has not reported them. */
   readonly availableBytes: number | undefined;
+  /** Bytes that it may store there in all. */
+  readonly limitBytes?: number | undefined;
 }
 
 export interface PlacementRequest {
@@ -56,8 +58,9 @@ const NO_JETSTREAM_TAG = '!jetstream';
  * Free room is compared in steps of this fraction of the largest one. Otherwise one node would get all small streams.
  */
 const ROOM_STEPS = 32;
-/** A node with no more steps than this ranks as a full one: sickness passes, but a replica stays. */
-const ALMOST_FULL_STEPS = ROOM_STEPS / 8;
+const ALMOST_FULL_SHARE = 1 / 8;
+/** Little room, whatever the limit: a node that starts on an almost full disk gets a small one. */
+const ALMOST_FULL_BYTES = 1024 ** 3;
 
 /**
  * Chooses nodes. Offline nodes are only chosen if the others already form a quorum, so that the group can elect its
@@ -108,12 +111,21 @@ function inOrder({ keep, replicas }: PlacementRequest, fitting: readonly Candida
     if (replicas > 1 && a.replicated !== b.replicated) return a.replicated - b.replicated;
     return room(b) - room(a) || a.held - b.held || byName(a, b);
   };
-  const rank = (one: Candidate): number => Math.max(one.grade ?? 0, room(one) <= ALMOST_FULL_STEPS ? GRADES.full : 0);
+  // Sickness passes, but a replica stays.
+  const rank = (one: Candidate): number => Math.max(one.grade ?? 0, isAlmostFull(one, maxAvailable) ? GRADES.full : 0);
   const position = ({ node }: Candidate): number => keep.indexOf(node);
   const kept = fitting.filter((one) => position(one) >= 0).sort((a, b) => position(a) - position(b));
   const others = fitting.filter((one) => position(one) < 0);
-  const online = others.filter((one) => one.online).sort((a, b) => rank(a) - rank(b) || byLoad(a, b));
+  const online = others
+    .filter((one) => one.online)
+    .sort((a, b) => rank(a) - rank(b) || byFitness(a, b) || byLoad(a, b));
   return [...kept, ...online, ...others.filter((one) => !one.online).sort(byLoad)];
+}
+
+/** True if the node has little room for its own size, and another has far more. */
+function isAlmostFull({ availableBytes = Infinity, limitBytes = 0 }: Candidate, maxAvailable: number): boolean {
+  const hasLittle = availableBytes <= Math.max(limitBytes * ALMOST_FULL_SHARE, ALMOST_FULL_BYTES);
+  return hasLittle && availableBytes <= maxAvailable * ALMOST_FULL_SHARE;
 }
 
 /** Chooses the requested number of nodes in this order, with different values of the unique tag. */
