@@ -1,23 +1,25 @@
 /**
  * Keeps a connection's publishes to a stream behind its own unanswered purges, which would otherwise remove them. The
  * stream's lane can't do that: a purge may wait or be repeated, and must not hold up other connections meanwhile.
+ *
+ * Later purges wait for a held publish in turn. So none is held longer than it must be, or they would run one by one.
  */
 import { Fifo } from '../../base/fifo.ts';
-import type { SubjectMatcher } from '../../base/subjects.ts';
+import { SubjectTrie } from '../../base/matching/subject-trie.ts';
+import { byteString } from '../../base/byte-string.ts';
 import type { Publication } from '../../router/index.ts';
 
-/** With more open purges, each publish waits without a comparison. */
-const MAX_COMPARED_FILTERS = 64;
-
-export interface OpenPurge {
-  /** Undefined: it may remove any message. */
-  readonly filter: SubjectMatcher | undefined;
-}
+/** Further tokens of a filter count as `>`, which bounds its memory. */
+const MAX_COMPARED_TOKENS = 16;
 
 export class PurgeOrder<Submission> {
-  /** The unanswered purges with their ordinals, oldest first. */
-  readonly #purges = new Map<OpenPurge, number>();
+  /** The filters of the unanswered purges by their ordinals, oldest first. */
+  readonly #purges = new Map<number, string>();
+  /** The same ordinals by filter, ascending. */
+  readonly #ordinals = new SubjectTrie<number[]>();
   #lastOrdinal = 0;
+  /** The latest purge that could remove one of the publishes so far. */
+  #awaited = 0;
   /** Each waits for the purges up to the ordinal `after`. Their memory stays charged to the publisher. */
   readonly #held = new Fifo<{ readonly submission: Submission; readonly after: number }>();
 
@@ -25,29 +27,44 @@ export class PurgeOrder<Submission> {
     return this.#purges.size === 0;
   }
 
-  begin(purge: OpenPurge): void {
-    this.#purges.set(purge, ++this.#lastOrdinal);
+  get #oldest(): number {
+    const [oldest = Infinity] = this.#purges.keys();
+    return oldest;
   }
 
-  /** True if a purge could remove the message, or if an earlier message waits. */
-  mustHold({ buffer, subjectStart, subjectEnd }: Publication): boolean {
-    if (this.#held.first !== undefined || this.#purges.size > MAX_COMPARED_FILTERS) return true;
-    for (const { filter } of this.#purges.keys()) {
-      if (filter === undefined || filter.matches(buffer, subjectStart, subjectEnd)) return true;
+  /** Returns the ordinal of the new purge. */
+  begin(filter: string): number {
+    const tokens = byteString(filter).split('.', MAX_COMPARED_TOKENS + 1);
+    const compared = tokens.fill('>', MAX_COMPARED_TOKENS).join('.');
+    const ordinals = this.#ordinals.get(compared) ?? [];
+    ordinals.push(++this.#lastOrdinal);
+    this.#ordinals.set(compared, ordinals);
+    this.#purges.set(this.#lastOrdinal, compared);
+    return this.#lastOrdinal;
+  }
+
+  /** Call it for each publish. Returns true if it must be held: a purge could remove it, or an earlier one waits. */
+  notePublish({ buffer, subjectStart, subjectEnd }: Publication): boolean {
+    if (this.#awaited === this.#lastOrdinal) return true;
+    for (const ordinals of this.#ordinals.matching(buffer.toString('latin1', subjectStart, subjectEnd))) {
+      this.#awaited = Math.max(this.#awaited, ordinals.at(-1)!);
     }
-    return false;
+    return this.#awaited >= this.#oldest;
   }
 
   hold(submission: Submission): void {
-    this.#held.push({ submission, after: this.#lastOrdinal });
+    this.#held.push({ submission, after: this.#awaited });
   }
 
   /** Returns the submissions that no longer wait, oldest first. */
-  end(purge: OpenPurge): Submission[] {
-    this.#purges.delete(purge);
-    const [oldest = Infinity] = this.#purges.values();
+  end(ordinal: number): Submission[] {
+    const filter = this.#purges.get(ordinal)!;
+    const ordinals = this.#ordinals.get(filter)!;
+    ordinals.splice(ordinals.indexOf(ordinal), 1);
+    if (ordinals.length === 0) this.#ordinals.delete(filter);
+    this.#purges.delete(ordinal);
     const free: Submission[] = [];
-    while ((this.#held.first?.after ?? Infinity) < oldest) free.push(this.#held.shift()!.submission);
+    while ((this.#held.first?.after ?? Infinity) < this.#oldest) free.push(this.#held.shift()!.submission);
     return free;
   }
 }

@@ -6,7 +6,7 @@
  */
 import { renewedIfEmpty } from '../../base/collections.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { isValidSubject, SubjectMatcher } from '../../base/subjects.ts';
+import { isValidSubject } from '../../base/subjects.ts';
 import { LEADER_WAIT_MS } from '../../base/time-limits.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { StreamConfig } from '../../stream/index.ts';
@@ -155,8 +155,7 @@ export class StreamIngest implements CaptureHandler {
 
   /** A message that has to wait for a purge shares its submission only with others that wait for the same. */
   #separateHeld(publication: Publication, order: PurgeOrder<PendingSubmission> | undefined): void {
-    if (order === this.#openWaitsIn) return;
-    const waitsIn = order?.mustHold(publication) === true ? order : undefined;
+    const waitsIn = order?.notePublish(publication) === true ? order : undefined;
     if (waitsIn === this.#openWaitsIn) return;
     this.#sendOpen();
     this.#openWaitsIn = waitsIn;
@@ -166,16 +165,16 @@ export class StreamIngest implements CaptureHandler {
   beginPurge({ connectionId }: Publisher, filter: string): () => void {
     this.#sendOpen();
     const isComparable = isValidSubject(filter) && !this.#transformsSubjects;
-    const purge = { filter: isComparable ? new SubjectMatcher([filter]) : undefined };
     const purging = (this.#purging ??= new Map<number, PurgeOrder<PendingSubmission>>());
     const order = purging.get(connectionId) ?? new PurgeOrder();
     purging.set(connectionId, order);
-    order.begin(purge);
+    const purge = order.begin(isComparable ? filter : '>');
     return () => {
       this.#sendOpen();
-      for (const pending of order.end(purge)) this.#lane.send(pending, pending.deadlineMs - this.#route.nowMs());
+      const free = order.end(purge);
       if (order.isEmpty) purging.delete(connectionId);
       if (purging.size === 0) this.#purging = undefined;
+      for (const pending of free) this.#lane.send(pending, pending.deadlineMs - this.#route.nowMs());
     };
   }
 
