@@ -1,7 +1,9 @@
 /** Reads the messages and the state of a stream on this node, as far as its replica has applied the log. */
 import type { Seq, TimestampUs } from '../base/brand.ts';
-import type { Runtime } from '../base/runtime.ts';
+import { UnavailableError } from '../base/errors.ts';
+import { pause, type Runtime } from '../base/runtime.ts';
 import { runInSlices, type Sliced } from '../base/slices.ts';
+import { HEARTBEAT_MS } from '../base/time-limits.ts';
 import type { GroupHandle, GroupStatus, LogIndex } from '../raft/index.ts';
 import { EntryGate } from './entry-gate.ts';
 import type { Lineage } from './lineage.ts';
@@ -182,7 +184,12 @@ export abstract class StreamReads implements StreamReader, StreamIndex, CursorSo
   }
 
   async prepareCount(filter: SubjectFilter | undefined, from: Seq): Promise<void> {
-    if (this.awaitsDisk) await this.loader.diskGate.whenOpen();
+    while (this.awaitsDisk) {
+      // The disk may never answer, and the leader can count instead.
+      if (this.status.role !== 'leader')
+        throw new UnavailableError('leadershipLost', 'the disk of this node has paused');
+      await pause(this.runtime, HEARTBEAT_MS);
+    }
     const isQuick = filter === undefined || this.store.counts.quickly(filter, from) !== undefined;
     if (!isQuick) await this.replica.upkeep.prepareCount(filter, from);
     await this.entryGate.whenOpen();

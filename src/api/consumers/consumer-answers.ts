@@ -1,4 +1,6 @@
 /** Builds the ConsumerInfo that a stream's leader returns in its answers. */
+import { UnavailableError } from '../../base/errors.ts';
+import { LEADER_WAIT_MS } from '../../base/time-limits.ts';
 import { jobSettingsOf, type ConsumerInfo } from '../../consumer/index.ts';
 import type { StreamCall } from '../call.ts';
 import { consumerInfoJson } from './consumer-wire.ts';
@@ -16,4 +18,20 @@ export function describeConsumer(call: StreamCall, info: ConsumerInfo, listed = 
     cluster: backend.clustered ? consumerClusterJson({ backend, assignment, view }, info) : undefined,
     nowUs: backend.runtime.wallUs(),
   });
+}
+
+/**
+ * Asks the next leader for the ConsumerInfo, for a call that can't be repeated and was cut short by a handover.
+ * Rethrows `error` if it has another cause, or if no leader describes the consumer.
+ */
+export async function describeAfterHandover(call: StreamCall, name: string, error: unknown): Promise<object> {
+  if (!(error instanceof UnavailableError) || error.reason !== 'leadershipLost') throw error;
+  const { backend, account, assignment } = call;
+  const none = Buffer.alloc(0);
+  const request = { account, subject: `$JS.API.CONSUMER.INFO.${assignment.name}.${name}`, headers: none, body: none };
+  const answer = await backend.askStreamLeader(assignment, request, LEADER_WAIT_MS);
+  const info = answer && (JSON.parse(answer.body.toString()) as Record<string, unknown>);
+  if (info === undefined || 'error' in info) throw error;
+  delete info['type'];
+  return info;
 }

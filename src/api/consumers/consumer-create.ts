@@ -40,7 +40,7 @@ import type {
 import { limitsFor } from '../account-tiers.ts';
 import { decodeBody, failure, flawOf, success } from '../call.ts';
 import type { Answer, Call, Endpoint, StreamCall } from '../call.ts';
-import { describeConsumer } from './consumer-answers.ts';
+import { describeAfterHandover, describeConsumer } from './consumer-answers.ts';
 import { ifMemoryAllows, requestedBytes } from './consumer-memory.ts';
 import { CONSUMER_CREATE_REQUEST, sentTimesOf, toConsumerConfigRequest } from './consumer-wire.ts';
 import type { ConsumerConfigJson } from './consumer-wire.ts';
@@ -126,9 +126,20 @@ function startOf(
 async function create(call: StreamCall): Promise<Answer> {
   const body = decodeBody(call, CONSUMER_CREATE_REQUEST);
   if (!body.ok) return failure(body.error);
+  const identity = identityOf(call, body.value);
+  const sent = toConsumerConfigRequest(body.value.config ?? {}, identity);
+  try {
+    return await createAsSent(call, body.value, sent);
+  } catch (error) {
+    if (!identity.generatedName || isSourcing(sent)) throw error;
+    // Only this call knows the name, so it has succeeded if the consumer exists.
+    return success(await describeAfterHandover(call, identity.name, error));
+  }
+}
+
+async function createAsSent(call: StreamCall, body: CreateRequest, sent: ConsumerConfigRequest): Promise<Answer> {
   const { consumers } = call;
-  const sent = toConsumerConfigRequest(body.value.config ?? {}, identityOf(call, body.value));
-  const sentTimes = sentTimesOf(body.value.config ?? {});
+  const sentTimes = sentTimesOf(body.config ?? {});
   const sourcing = isSourcing(sent);
   const history = sourcing ? await sharedHistory(call) : UNCHECKED;
   if (!history.ok) return history.refusal;
@@ -137,12 +148,12 @@ async function create(call: StreamCall): Promise<Answer> {
   const sharedSeq = withReader === undefined ? history.lastSharedSeq : await withReader;
   // A reader that was ahead of a backup or rescue must not skip the messages that were stored afterwards.
   const asked = sent.optStartSeq > sharedSeq ? { ...sent, optStartSeq: (sharedSeq + 1) as Seq } : sent;
-  const action = body.value.action ?? '';
+  const action = body.action ?? '';
   const existing = consumers.info(asked.name);
   const request =
     existing === undefined ? asked : { ...asked, ...startOf(existing, asked), ...keptOf(existing, sourcing) };
   const surroundings = surroundingsOf(call, request, existing?.config);
-  const plain = normaliseConsumerConfig(request, surroundings, body.value.pedantic ?? false);
+  const plain = normaliseConsumerConfig(request, surroundings, body.pedantic ?? false);
   if (!plain.ok) return failure(plain.error);
   const normalised = withJobSettings(plain.config, {
     stream: call.stream.config,

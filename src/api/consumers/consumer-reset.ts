@@ -8,7 +8,7 @@ import { plainJsonError } from '../../base/json.ts';
 import { asksForIdentity, originHeaders, readCopied } from '../../sourcing/index.ts';
 import { failure, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
-import { describeConsumer } from './consumer-answers.ts';
+import { describeAfterHandover, describeConsumer } from './consumer-answers.ts';
 import { sharedHistory, UNCHECKED, type SharedHistory } from './shared-history.ts';
 
 const REQUEST = { rootType: 'JSApiConsumerResetRequest', fields: { seq: uint64 } } as const;
@@ -32,9 +32,12 @@ async function reset(call: StreamCall): Promise<Answer> {
   if (!history.ok) return history.refusal;
   const result = await call.consumers.reset(name, body.value.seq ?? 0);
   if (!result.ok) return failure(result.error);
-  const info = await call.consumers.countedInfo(name);
+  const info = await Promise.resolve(call.consumers.countedInfo(name)).then(
+    (counted) => counted && describeConsumer(call, counted),
+    (error: unknown) => describeAfterHandover(call, name, error),
+  );
   if (info === undefined) return { kind: 'raw', response: { kind: 'none' } };
-  return success({ ...describeConsumer(call, info), reset_seq: result.value }, history.headers);
+  return success({ ...info, reset_seq: result.value }, history.headers);
 }
 
 /**

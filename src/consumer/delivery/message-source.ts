@@ -82,7 +82,7 @@ export class MessageSource {
     const counting = this.#stream.prepareCount(this.#filter, this.#countPosition()).finally(() => {
       this.#counting = undefined;
     });
-    // A count fails only when this replica ends or replaces its state.
+    // A count fails only when this replica ends, replaces its state, or no longer leads.
     counting.then(this.#onReady, reportIfBug);
     return counting;
   }

@@ -109,6 +109,29 @@ for (const [at, role] of ['leader', 'follower'].entries()) {
   });
 }
 
+scenario(
+  'changes of consumers are answered although their leader hands over',
+  { ...OPTIONS, nodes: 3 },
+  async (stage) => {
+    const [leader, follower] = await coldStream(stage);
+    const clients = [leader!, follower!].map((node) => stage.client(node.name, { node, stays: true }));
+    await stage.world.sleep(2000);
+    const cure = stallDisk(stage, leader!);
+    clients[0]!.publish('S.new', 'x');
+    await stage.world.sleep(KNOWN_MS + 100);
+    const create = { stream_name: 'S', config: { filter_subject: 'S.3' } };
+    const calls = clients.flatMap((client, at) => [
+      api<{ num_pending: number }>(client, `CONSUMER.CREATE.S.NEW${at}`, create),
+      api<{ num_pending: number }>(client, 'CONSUMER.CREATE.S', create),
+      api<{ num_pending: number }>(client, 'CONSUMER.RESET.S.MIDDLE', { seq: 210 }),
+    ]);
+    const pending = (await Promise.all(calls)).map((info) => info?.num_pending);
+    assert.deepEqual(pending, [6, 6, 1, 6, 6, 1]);
+    cure();
+    await stage.healthy();
+  },
+);
+
 scenario('the first get to meet a stall is answered by another replica', { ...OPTIONS, nodes: 3 }, async (stage) => {
   const [, node] = await coldStream(stage);
   const client = stage.client('app', { node: node!, stays: true });
@@ -161,6 +184,10 @@ scenario(
       ),
       addConsumer(client, 'S.NEW', { ack_policy: 'explicit', filter_subject: 'S.3' }),
       api(client, 'CONSUMER.INFO.S.SOME'),
+      api(client, 'CONSUMER.LIST.S'),
+      ...[{ seq: 100 }, { last_by_subj: 'S.1' }, { last_by_subj: '*.1' }, { next_by_subj: 'S.1' }].map((body) =>
+        api(client, 'STREAM.MSG.GET.S', body),
+      ),
       api(client, 'STREAM.PURGE.S', { filter: 'S.9' }),
       api(client, 'STREAM.PURGE.S', { keep: 200 }),
       api(client, 'CONSUMER.RESET.S.MIDDLE', { seq: 210 }),
