@@ -32,7 +32,6 @@ import { mayRepeat, type RoutedRequest } from './routes.ts';
 import { STREAM_INFO } from './streams/stream-info.ts';
 import { assignedConfig } from './streams/stream-info-json.ts';
 import { STREAM_PURGE } from './streams/stream-purge.ts';
-import { STREAM_SNAPSHOT } from './streams/stream-snapshot.ts';
 import { EXPIRY_WAIT_MS } from './time-limits.ts';
 import { treeBytesOf } from './tree-bytes.ts';
 
@@ -290,9 +289,6 @@ export class Api {
   ): Promise<Answer | undefined> {
     const local = this.#backend.replicas.localStream(call.account, call.args[0]!);
     if (local?.stream.status.role !== 'leader' || !local.stream.status.ready) return undefined;
-    if (local.stream.awaitsDisk && searchesIndex(endpoint)) {
-      throw new UnavailableError('notReady', 'the disk of this node has paused');
-    }
     const unmet = unmetCondition(call, this.#backend.catalogue.stream(call.account, call.args[0]!));
     if (unmet !== undefined) return failure(unmet);
     const answer = await endpoint.handle(Object.assign({}, call, local, { assignment }));
@@ -347,11 +343,6 @@ export class Api {
     if (totals === undefined) this.#totals.set(account, (totals = { total: 0, errors: 0, inflight: 0 }));
     return totals;
   }
-}
-
-/** Such a call is turned away while the disk pauses. A change never is, because later publishes would overtake it. */
-function searchesIndex(endpoint: StreamEndpoint): boolean {
-  return endpoint === STREAM_SNAPSHOT || (endpoint.onlyReads === true && endpoint !== STREAM_INFO);
 }
 
 function answersDirectGets(assignment: StreamAssignment): boolean {

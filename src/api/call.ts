@@ -5,6 +5,7 @@
 import { decodeRequest, type Decoded, type Fields } from '../base/api-decoder.ts';
 import type { ApiError } from '../base/api-errors.ts';
 import { invalidJson } from '../base/api-errors.ts';
+import { UnavailableError } from '../base/errors.ts';
 import type { StreamAssignment } from '../cluster/index.ts';
 import type { ConsumerWork } from '../consumer/index.ts';
 import type { AccountLocks } from './account-locks.ts';
@@ -155,4 +156,12 @@ export function pageOf<T extends { readonly config: unknown }>(
   let bytes = 0;
   const end = candidates.findIndex(({ config }) => (bytes += JSON.stringify(config).length) > PAGE_BYTES) + 1;
   return end === 0 ? { page: candidates, limit } : { page: candidates.slice(0, end), limit: end };
+}
+
+/**
+ * Call it before a search in the index, which could stop the event loop while the disk pauses. The client's node then
+ * repeats the call, and later ones can overtake it. @throws {UnavailableError}
+ */
+export function requireDisk({ stream }: StreamCall): void {
+  if (stream.awaitsDisk) throw new UnavailableError('notReady', 'the disk of this node has paused');
 }

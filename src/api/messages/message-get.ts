@@ -4,10 +4,11 @@ import { BAD_REQUEST, MESSAGE_NOT_FOUND, messageUnreadable } from '../../base/ap
 import { withReadableSource } from '../../base/headers/added-headers.ts';
 import { headerValue } from '../../base/headers/header-block.ts';
 import { FEW_MESSAGES_HEADER } from '../../base/mqtt-session-api.ts';
+import { isLiteralSubject } from '../../base/subjects.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
-import { lookUpFew, lookUpMessage } from '../../kv/index.ts';
-import { requestedFilter, type StoredMessage } from '../../stream/index.ts';
-import { decodeBody, failure, flawOf, isEmptyBody, success } from '../call.ts';
+import { lookUpFew, lookUpMessage, type MessageSelector } from '../../kv/index.ts';
+import { requestedFilter, type StoredMessage, type StreamReader } from '../../stream/index.ts';
+import { decodeBody, failure, flawOf, isEmptyBody, requireDisk, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 import { GET_FIELDS, selectorOf } from './get-request.ts';
 import { base64 } from '../wire.ts';
@@ -29,6 +30,7 @@ export const MESSAGE_GET: Endpoint = {
     const subjects = strings(body.value.multi_last);
     if (subjects.length > 0 && headerValue(call.request.headers, FEW_MESSAGES_HEADER) !== undefined) {
       await call.stream.readBarrier();
+      requireDisk(call);
       const messages = await lookUpFew(call.stream, requestedFilter(subjects));
       return success({ messages: messages?.map((message) => messageJson(message, false)) });
     }
@@ -41,6 +43,7 @@ export const MESSAGE_GET: Endpoint = {
     if (nothing || contradiction || batch > 0 || maxBytes > 0) return failure(BAD_REQUEST);
 
     await call.stream.readBarrier();
+    if (needsSearch(call.stream, selector)) requireDisk(call);
     const found = await lookUpMessage(call.stream, selector);
     switch (found.kind) {
       case 'found':
@@ -53,6 +56,12 @@ export const MESSAGE_GET: Endpoint = {
     }
   },
 };
+
+function needsSearch(stream: StreamReader, { lastBySubject, nextBySubject, startTimeUs }: MessageSelector): boolean {
+  if (lastBySubject === '') return nextBySubject !== '' || startTimeUs !== undefined;
+  const subject = Buffer.from(lastBySubject);
+  return !isLiteralSubject(lastBySubject) || !stream.isLastKnown(subject, 0, subject.length);
+}
 
 function messageJson(message: StoredMessage, noHeaders: boolean): object {
   const { buffer, subjectStart, headersStart, payloadStart, end } = message;

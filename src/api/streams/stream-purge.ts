@@ -4,9 +4,8 @@
  */
 import { decodeRequest, subjectText, uint64 } from '../../base/api-decoder.ts';
 import { BAD_REQUEST, purgeFailed, STREAM_SEALED } from '../../base/api-errors.ts';
-import { UnavailableError } from '../../base/errors.ts';
 import { MAX_CHOSEN_SEQ } from '../../stream/index.ts';
-import { decodeOptionalBody, failure, flawOf, success } from '../call.ts';
+import { decodeOptionalBody, failure, flawOf, requireDisk, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 
 const REQUEST = {
@@ -36,7 +35,7 @@ export const STREAM_PURGE: Endpoint = {
     const { filter = '', seq = 0, keep = 0 } = body.value;
     if ((seq > 0 && keep > 0) || seq > MAX_CHOSEN_SEQ) return failure(BAD_REQUEST);
     // Counting needs the index. The client's node repeats the call, and holds back later publishes meanwhile.
-    if (keep > 0 && stream.awaitsDisk) throw new UnavailableError('notReady', 'the disk of this node has paused');
+    if (keep > 0) requireDisk(call);
     const result = await stream.execute({
       op: 'purge',
       filter: filter || undefined,

@@ -8,7 +8,7 @@ import {
 } from '../../base/api-errors.ts';
 import { hasWildcards, isValidSubject } from '../../base/subjects.ts';
 import { continuesCopy, streamSettingsOf, type StreamConfig, type StreamInstance } from '../../stream/index.ts';
-import { decodeBody, failure, isEmptyBody, success } from '../call.ts';
+import { decodeBody, failure, isEmptyBody, requireDisk, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 import { shownMetadata, streamConfigJson, streamStateJson } from './stream-wire.ts';
 
@@ -42,6 +42,7 @@ export const STREAM_SNAPSHOT: Endpoint = {
   sees: 'progress',
   precheck: (call) => (isEmptyBody(call.request.body) ? BAD_REQUEST : undefined),
   async handle(call) {
+    requireDisk(call);
     const body = decodeBody(call, REQUEST);
     if (!body.ok) return failure(body.error);
     const { deliver_subject: deliverSubject = '', chunk_size: chunk = 0, window_size: window = 0 } = body.value;

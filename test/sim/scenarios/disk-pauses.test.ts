@@ -261,6 +261,19 @@ for (const [nodes, pauseMs] of [
     );
   });
 
+  scenario(`a get sees nothing of what its connection does next, ${when}`, options, async (stage) => {
+    const client = await enterPause(stage);
+    const gets = [{ seq: LONG }, { last_by_subj: 'S.old' }].map((body) =>
+      api<{ message: { seq: number } }>(client, 'STREAM.MSG.GET.S', body),
+    );
+    await stage.world.sleep(50);
+    await Promise.all([
+      api(client, 'STREAM.MSG.DELETE.S', { seq: LONG, no_erase: true }),
+      client.request('S.old', 'x'),
+    ]);
+    for (const get of gets) assert.equal((await get)?.message.seq, LONG);
+  });
+
   scenario(`a consumer of new messages gets what its connection publishes next, ${when}`, options, async (stage) => {
     const client = await enterPause(stage);
     const created = addConsumer(client, 'S.NEW', { deliver_policy: 'new', filter_subject: 'S.new' });
