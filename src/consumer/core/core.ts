@@ -293,7 +293,9 @@ export class ConsumerCore {
     if (tokens.seq === 0 || isStaleAck(tokens, pending, this.#environment.stream)) return;
     const isReached = tokens.seq <= deliveredStreamSeq || tokens.seq <= (jobs?.highestDelivered ?? 0);
     if (tokens.isAmbiguous === true && !isOfOpenDelivery(tokens, this.ledger, this.#environment.stream)) {
-      // The ack changes nothing. But its worker may have missed the confirmation of the first one.
+      // The ack changes no message. But it may come from our own worker, which is then still active, and may have
+      // missed the confirmation of its first ack.
+      this.used();
       const isRepeat = isReached && isSettled(tokens, this.ledger) && ackKind(payload, start, end) !== 'next';
       if (isRepeat) this.#effects.answerWhenRecorded = reply;
       return;

@@ -159,6 +159,21 @@ scenario('a hub remembers a namesake whose link has ended', { ...HUB, nodes: 3 }
   }
 });
 
+scenario("acks for removed messages keep an edge's consumer active", { ...HUB, nodes: 1 }, async (stage) => {
+  const { world } = stage;
+  const west = stage.client('west', { node: startEdge(world, 'west'), stays: true });
+  await createStream(stage, 'S', { retention: 'interest' }, west);
+  await addConsumer(west, 'S.C', { inactive_threshold: 3e9 });
+  for (let count = 0; count < 10; count++) await west.request('S', 'job');
+  const jobs = await fetch(world, west, { consumer: 'S.C', batch: 8, expiresMs: 1000 });
+  await api(west, 'STREAM.PURGE.S', { keep: 2 });
+  for (const { reply } of jobs) {
+    west.publish(reply);
+    await world.sleep(1000);
+  }
+  assert.equal((await api<ConsumerInfo>(west, 'CONSUMER.INFO.S.C'))?.num_pending, 2);
+});
+
 scenario("a namesake's ack for a removed message covers no earlier ones", IMPORTING, async (stage) => {
   const [app, guest] = [stage.operator.admin, stage.client('guest', { user: 'guest' })];
   let jobs: Message[] = [];
