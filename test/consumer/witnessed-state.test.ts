@@ -29,6 +29,14 @@ test('a checkpoint keeps the witnesses of each latest delivery, the schedule of 
   assert.deepEqual([replay, resets, sentTimes], [state.replay, state.resets, []]);
 });
 
+test('a checkpoint keeps the consumer sequence of a first attempt that was sent again without witnesses', () => {
+  const state = new ReplicatedConsumer({ id: 1, name: 'C', createdUs: 1 as TimestampUs }, consumerConfig({}), 1);
+  state.deliver(1, 100);
+  const consumerSeq = state.resend(1, 200, '');
+  const { pending } = decodeConsumer(encodeConsumer(state)).state;
+  assert.equal(pending.lastDeliveryAt(pending.find(1)), consumerSeq);
+});
+
 test('before all members are known to have level 6, an attempt that reached nobody still counts', async () => {
   const group = await groupWith({ maxDeliver: 3 }, 1, { replicas: 3, knownLevel: LEVEL_OF.witnesses - 1 });
   group.quorum = false;

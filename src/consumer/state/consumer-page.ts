@@ -14,7 +14,7 @@ const VERSION = 2;
 const VERSION_WITH_JOBS = 3;
 /** Likewise for the facts of apply level 5: custody, and the details of dead messages. */
 const VERSION_WITH_CUSTODY = 4;
-/** Likewise for the witnesses of pending messages, of apply level 6. */
+/** Likewise for the witnesses and latest deliveries of pending messages, of apply level 6. */
 const VERSION_WITH_WITNESSES = 5;
 /**
  * A page ends with texts: the times as clients wrote them, and one with this prefix for the last delivery and ack.
@@ -74,6 +74,9 @@ export function* encodeInSlices(state: ReplicatedConsumer): Sliced<Buffer> {
 function versionFor({ custody, jobs, pending }: ReplicatedConsumer): number {
   for (let at = pending.head; at < pending.tail; at++) {
     if (pending.attemptsAt(at) > 0 && pending.witnessesAt(at) !== NO_WITNESSES) return VERSION_WITH_WITNESSES;
+    // The ack of a first attempt that was sent again is compared with its latest delivery (../acks/ack-match.ts).
+    const isResent = pending.attemptsAt(at) === 1 && pending.lastDeliveryAt(at) !== pending.firstDeliveryAt(at);
+    if (isResent) return VERSION_WITH_WITNESSES;
   }
   if ((custody?.size ?? 0) + (jobs?.dead.details.size ?? 0) > 0) return VERSION_WITH_CUSTODY;
   return jobs === undefined ? VERSION : VERSION_WITH_JOBS;
