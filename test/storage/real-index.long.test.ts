@@ -1,5 +1,6 @@
 /** Tests the batch log together with LevelDB: a read that never returns, and damage in both at once. */
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'node:test';
@@ -80,9 +81,9 @@ async function damage(folder: string, text: string): Promise<void> {
   assert.ok(found > 0, `${folder} has no "${text}"`);
 }
 
-async function textsAfterRebuild(directory: string, range = GROUPS_RANGE): Promise<string[]> {
+async function textsAfterRebuild(directory: string, range = GROUPS_RANGE, devices = systemDevices): Promise<string[]> {
   const outcome = await rebuildIndex({
-    ...systemDevices,
+    ...devices,
     directory,
     databaseId: DATABASE_ID,
     runtime: new SystemRuntime(),
@@ -221,3 +222,41 @@ test('the journal keeps the gap of a damaged batch, in case the start ends right
     await damage(join(directory, 'log'), 'record 2');
     assert.deepEqual(await textsAfterRebuild(directory, JOURNAL_RANGE), ['record 1', 'record 3']);
   }));
+
+const failWith = (code: string): Promise<never> => Promise.reject(Object.assign(new Error(code), { code }));
+const { files, indexes } = systemDevices;
+const OBSTACLES: Record<string, typeof systemDevices> = {
+  STORAGE_READ: {
+    indexes,
+    files: { ...files, readFile: (path) => (path.endsWith('.ldb') ? failWith('EIO') : files.readFile(path)) },
+  },
+  STORAGE_FULL: {
+    files,
+    indexes: {
+      restore: (copy, path) => indexes.restore(copy, path),
+      repair: (path) => indexes.repair(path),
+      open: (path, options) =>
+        path.endsWith('db.new') && existsSync(join(path, '../db.salvaged'))
+          ? failWith('ENOSPC')
+          : indexes.open(path, options),
+    },
+  },
+};
+
+for (const [code, devices] of Object.entries(OBSTACLES)) {
+  test(`a hole within a segment stays open if filling it fails with ${code}`, () =>
+    inStore(async (directory) => {
+      await write(directory, [[small(1), 'before']], [[small(2), 'in the hole']], [[small(3), 'after']], []);
+      await damage(join(directory, 'log'), 'in the hole');
+      assert.deepEqual(await textsAfterRebuild(directory, GROUPS_RANGE, devices), ['before', 'after']);
+    }));
+
+  test(`the last batch before a stop is not given up for ${code}`, () =>
+    inStore(async (directory) => {
+      await write(directory, [[small(1), 'before']], [[small(2), 'in the hole']]);
+      await write(directory, [], []);
+      await damage(join(directory, 'log'), 'in the hole');
+      await assert.rejects(textsAfterRebuild(directory, GROUPS_RANGE, devices), { code });
+      assert.deepEqual(await textsAfterRebuild(directory), ['before', 'in the hole']);
+    }));
+}

@@ -85,10 +85,12 @@ function countFinished(batches: readonly LoggedBatch[], knownDurable: number): n
 type Coverage = 'whole' | 'hasHoles' | 'lacksSegments';
 
 /** What `finishedBatches` has missed so far. */
-class Gaps {
+export class Gaps {
   coverage: Coverage = 'whole';
   /** Number of the first missing batch; 0 if there is none. */
   firstLost = 0;
+  /** True if a batch is missing between two segments. It may be the last before a stop, with every group's checkpoint. */
+  isAtBorder = false;
 }
 
 /**
@@ -107,9 +109,10 @@ export async function* finishedBatches(
     const finished = await lastFinished(log, segment, segments.slice(at + 1));
     let isFirst = true;
     for await (const batch of log.batches(segment, 0, true)) {
-      // One damaged batch at the border of two segments is a hole like any other.
+      // One damaged batch at the border of two segments is only a hole.
       const maxLacking = segments[at - 1] === segment - 1 ? 1 : 0;
       if (batch.number > number + 1 + maxLacking && isFirst) gaps.coverage = 'lacksSegments';
+      if (batch.number > number + 1 && isFirst) gaps.isAtBorder = true;
       isFirst = false;
       if (batch.number <= number || batch.number > finished) continue;
       if (batch.number > number + 1) {

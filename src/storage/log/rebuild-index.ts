@@ -21,7 +21,7 @@ import { GROUPS_RANGE, holdsRecords } from '../keys.ts';
 import type { StoreDevices } from '../store-devices.ts';
 import { GuardedReads } from './guarded-reads.ts';
 import { DirectoryFiles } from './segment-files.ts';
-import { finishedBatches, indexFinishedBatches } from './log-replay.ts';
+import { finishedBatches, type Gaps, indexFinishedBatches } from './log-replay.ts';
 import { SEGMENT_BYTES } from './logged-disk.ts';
 import { addLostWrites, removeKnownWrites } from './lost-writes.ts';
 import { unhiddenName } from './table-checksums.ts';
@@ -65,18 +65,19 @@ export async function rebuildIndex(options: RebuildOptions): Promise<RebuildOutc
     });
     const hasCopy = restored === true;
     if (!hasCopy) await files.remove(built);
-    const { coverage, firstLost } = await withNewIndex(hasCopy, options, indexFinishedBatches);
+    const gaps = await withNewIndex(hasCopy, options, indexFinishedBatches);
+    const { coverage } = gaps;
     if (onlyIfExact && coverage !== 'whole') return 'kept';
     // The next start may be able to read the copy, and then loses nothing.
     if (coverage !== 'whole' && restored instanceof StorageError) throw restored;
     const usesTables = coverage === 'lacksSegments' && (await salvageTables(salvaged, options));
-    const isFilled = coverage === 'hasHoles' && (await fillHoles(hasCopy, firstLost, options));
+    const isFilled = coverage === 'hasHoles' && (await tryToFillHoles(hasCopy, gaps, options));
     const keptAs = await putInPlace(usesTables ? salvaged : built, options);
     const source = usesTables || isFilled ? 'tables and log' : hasCopy ? 'copy and log' : 'log';
     logger.warn({ directory, keptAs, source, isExact: coverage === 'whole' }, 'index.rebuilt');
     return coverage === 'whole' ? 'exact' : 'salvaged';
   } catch (cause) {
-    if (!/ENOSPC|No space left/.test(errorChain(cause))) throw cause;
+    if (!isDiskFull(cause)) throw cause;
     const advice = `free as much as ${join(directory, DATABASE_DIRECTORY)} takes, for example by removing ${DAMAGED_PREFIX}*`;
     throw new StorageError('STORAGE_FULL', `there is no room to rebuild the index: ${advice}`, { cause });
   } finally {
@@ -85,20 +86,34 @@ export async function rebuildIndex(options: RebuildOptions): Promise<RebuildOutc
 }
 
 /** LevelDB tells the reason of a failure only in its text. */
-function errorChain(error: unknown): string {
-  return error instanceof Error ? `${error.message} ${errorChain(error.cause)}` : '';
+function isDiskFull(error: unknown): boolean {
+  return error instanceof Error && (/ENOSPC|No space left/.test(error.message) || isDiskFull(error.cause));
+}
+
+/** Like `fillHoles`, but holes within a segment stay open if a table is unreadable, or two indexes don't fit. */
+async function tryToFillHoles(hasCopy: boolean, gaps: Gaps, options: RebuildOptions): Promise<boolean> {
+  const { files, directory, logger } = options;
+  try {
+    return await fillHoles(hasCopy, gaps.firstLost, options);
+  } catch (error) {
+    const isUnreadable = error instanceof StorageError && error.code === 'STORAGE_READ';
+    if (gaps.isAtBorder || !(isUnreadable || isDiskFull(error))) throw error;
+    logger.warn({ directory, error }, 'index.tablesNotUsed');
+    await files.remove(join(directory, SALVAGED_DIRECTORY));
+    await resetNewIndex(hasCopy, options);
+    await withNewIndex(hasCopy, options, indexFinishedBatches);
+    return false;
+  }
 }
 
 /** Builds the new index once more, now with the help of the damaged one's tables. Returns false if none is of use. */
 async function fillHoles(hasCopy: boolean, firstLost: number, options: RebuildOptions): Promise<boolean> {
   const { files, indexes, directory, isIntact } = options;
-  const [built, salvaged] = [join(directory, NEW_DIRECTORY), join(directory, SALVAGED_DIRECTORY)];
-  const copy = join(directory, INDEX_COPY_DIRECTORY);
+  const [copy, salvaged] = [join(directory, INDEX_COPY_DIRECTORY), join(directory, SALVAGED_DIRECTORY)];
   // Without the copy's tables, a damaged block could uncover a value so old that it would pass for a lost write.
   if (hasCopy && !(await restoreTables(files, copy, salvaged))) return false;
   if (!(await salvageTables(salvaged, options))) return false;
-  await files.remove(built);
-  if (hasCopy && !(await indexes.restore(copy, built))) throw unreadable(copy);
+  await resetNewIndex(hasCopy, options);
   const database = await indexes.open(salvaged, { create: false });
   try {
     const tables = await ValueIndex.open(database, holdsRecords);
@@ -111,6 +126,12 @@ async function fillHoles(hasCopy: boolean, firstLost: number, options: RebuildOp
     await database.close();
   }
   return true;
+}
+
+async function resetNewIndex(hasCopy: boolean, { files, indexes, directory }: RebuildOptions): Promise<void> {
+  const [copy, built] = [join(directory, INDEX_COPY_DIRECTORY), join(directory, NEW_DIRECTORY)];
+  await files.remove(built);
+  if (hasCopy && !(await indexes.restore(copy, built))) throw unreadable(copy);
 }
 
 async function withNewIndex<T>(
