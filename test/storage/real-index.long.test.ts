@@ -212,6 +212,22 @@ test('a damaged batch that replaced packs or persistent pages is not recovered b
     assert.deepEqual(await textsAfterRebuild(directory), ['one page', 'the page', 'old pack']);
   }));
 
+test('a large value of a damaged batch replaces an earlier one only if it is intact', () =>
+  inStore(async (directory) => {
+    const earlier: Changes = [
+      [large(1), 'original'],
+      [large(2), 'replaced'],
+    ];
+    const lost: Changes = [
+      [small(1), 'in the hole'],
+      [large(1), 'wrong checksum'],
+      [large(2), 'intact'],
+    ];
+    await write(directory, earlier, lost, [], []);
+    await damage(join(directory, 'log'), 'in the hole');
+    assert.deepEqual(await textsAfterRebuild(directory), ['in the hole', 'original', 'intact']);
+  }));
+
 test('the journal keeps the gap of a damaged batch, in case the start ends right after the rebuild', () =>
   inStore(async (directory) => {
     const batches = [1, 2, 3].map((counter): Changes => [

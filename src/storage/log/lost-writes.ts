@@ -9,7 +9,7 @@
  * batch comes back only in part, and the values that need all of it are left out.
  */
 import { needsWholeBatch } from '../keys.ts';
-import type { LoggedBatch } from './batch-log.ts';
+import type { BatchLog, LoggedBatch } from './batch-log.ts';
 import { type Location, locationOf } from './batch-record.ts';
 import { REPLAY_SLICE } from './log-replay.ts';
 import type { ValueCheck } from './value-check.ts';
@@ -18,6 +18,7 @@ import { isSameLocation, OTHERS_KEYS, type ValueIndex } from './value-index.ts';
 type Stored = Buffer | Location;
 /** Without `stored`, it stands for any value of the key. */
 type KnownWrite = readonly [key: Buffer, stored?: Stored];
+type TableEntry = readonly [key: Buffer, value: Buffer, location?: Location | undefined];
 
 export interface KnownHistory {
   /** The new index, before it gets any of `batches`. */
@@ -25,6 +26,12 @@ export interface KnownHistory {
   readonly batches: AsyncIterable<LoggedBatch>;
   /** Number of the first damaged batch. */
   readonly firstLost: number;
+}
+
+export interface RebuiltStore {
+  readonly index: ValueIndex;
+  readonly log: BatchLog;
+  readonly isIntact: ValueCheck;
 }
 
 /** Deletes from `tables` all that `history` accounts for. */
@@ -38,10 +45,11 @@ export async function removeKnownWrites(tables: ValueIndex, history: KnownHistor
 }
 
 /** Call it after `removeKnownWrites`, when `index` has the intact batches. */
-export async function addLostWrites(tables: ValueIndex, index: ValueIndex, isIntact: ValueCheck): Promise<void> {
+export async function addLostWrites(tables: ValueIndex, store: RebuiltStore): Promise<void> {
+  const { index } = store;
   for await (const entries of inSlices(tables.entries(OTHERS_KEYS))) {
-    // When LevelDB merges a damaged block, the result gets a valid checksum.
-    const usable = entries.filter(([key, value]) => isIntact(key, value) && !needsWholeBatch(key));
+    const usable: TableEntry[] = [];
+    for (const entry of entries) if (await isUsable(entry, store)) usable.push(entry);
     if (usable.length === 0) continue;
     await index.apply(
       usable.map(([key, value, location]) => ({
@@ -53,6 +61,15 @@ export async function addLostWrites(tables: ValueIndex, index: ValueIndex, isInt
     );
   }
   await index.settle(index.replayStart);
+}
+
+async function isUsable([key, value, location]: TableEntry, { index, log, isIntact }: RebuiltStore): Promise<boolean> {
+  // When LevelDB merges a damaged block, the result gets a valid checksum.
+  if (!isIntact(key, value) || needsWholeBatch(key)) return false;
+  if (location === undefined || (await index.get(key)) === undefined) return true;
+  // The cleaner may have moved the value into the damaged batch, and then the original is still there.
+  const moved = await log.read(location);
+  return moved !== undefined && isIntact(key, moved);
 }
 
 async function* knownWrites({ copy, batches, firstLost }: KnownHistory): AsyncIterable<KnownWrite> {

@@ -120,7 +120,7 @@ async function fillHoles(hasCopy: boolean, firstLost: number, options: RebuildOp
     await withNewIndex(hasCopy, options, async (log, index) => {
       await removeKnownWrites(tables, { copy: index, batches: finishedBatches(log, index), firstLost });
       await indexFinishedBatches(log, index);
-      await addLostWrites(tables, index, isIntact);
+      await addLostWrites(tables, { index, log, isIntact });
     });
   } finally {
     await database.close();
