@@ -1,6 +1,6 @@
 /** Tests that the files of accounts follow their claims, also on a disk that fails or stalls. */
 import assert from 'node:assert/strict';
-import { mkdirSync, rmdirSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -79,4 +79,13 @@ test('reading outdated files again takes back neither new claims nor a deletion'
   for (const obstacle of obstacles) rmdirSync(obstacle);
   assert.equal(await directory.delete(account, { forever: false }), true);
   assert.deepEqual([open().accounts(), open().wasDeleted(account, 'new')], [[], true]);
+});
+
+test('a deletion does not destroy a file that the server has not read yet', async () => {
+  const [path, account] = [temporaryDirectory('claims'), createAccount().getPublicKey()];
+  const directory = new ClaimsDirectory(path, 0, { runtime: new ManualRuntime(), logger: silentLogger });
+  const file = join(path, `${account}.jwt`);
+  writeFileSync(file, 'unread');
+  assert.equal(await directory.delete(account, { forever: false }), true);
+  assert.equal(readFileSync(file, 'utf8'), 'unread');
 });

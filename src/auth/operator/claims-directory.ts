@@ -92,6 +92,8 @@ export class ClaimsDirectory {
   /** Deletes the file if `forever` is set; otherwise renames it. Resolves like `save`. */
   delete(account: string, { forever }: { readonly forever: boolean }): Promise<boolean> {
     const jwt = this.#jwts.get(account);
+    // A file that was added since the last `read` may be the only copy of its claims.
+    if (jwt === undefined && !this.#writer.isUnwritten(account)) return Promise.resolve(true);
     this.#jwts.delete(account);
     if (forever) this.#deleted.delete(account);
     else if (jwt !== undefined) this.#deleted.set(account, jwt);

@@ -36,6 +36,10 @@ export class ClaimsWriter {
     return this.#changes.keys();
   }
 
+  isUnwritten(account: string): boolean {
+    return this.#changes.has(account);
+  }
+
   /** Resolves with true when the change is on disk, or with false if the disk has failed or stalled before that. */
   changed(account: string): Promise<boolean> {
     return new Promise((resolve) => {
