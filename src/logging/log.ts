@@ -144,6 +144,8 @@ function describeErrors(fields: Fields): Fields {
 
 /** The log is the only record of lost messages, and an operator pastes the command that gives them up. */
 const WHOLE_KEYS = new Set(['sequences', 'lost', 'giveUpWith']);
+/** This error lists all problems of the operator's own files. */
+const WHOLE_ERROR = 'config.reloadFailed';
 
 /** Shortens the texts of a line, which may repeat a client's input. Traces and the reason for an exit stay whole. */
 function withExcerpts(fields: Fields): Fields {
@@ -183,7 +185,7 @@ function adapt(output: Output, bindings: Fields = {}): ServerLogger {
       root.warn(withExcerpts(bind(fields)), event);
     },
     error: (fields, event) => {
-      root.error(withExcerpts(bind(fields)), event);
+      root.error(event === WHOLE_ERROR ? bind(fields) : withExcerpts(bind(fields)), event);
     },
     fatal: (fields, event) => {
       root.fatal(bind(fields), event);

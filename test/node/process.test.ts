@@ -66,6 +66,12 @@ test('SIGHUP applies all changes of the file, or none of them, and warns of like
     server.signal('SIGHUP');
     await server.logged('Failed to reload server configuration: config reload not supported for MaxPending');
     assert.doesNotMatch(server.stderr, /max_payload = 3072/);
+
+    const mistakes = Array.from({ length: 100 }, (_, at) => `mistake_${at}`);
+    writeFileSync(file, mistakes.map((key) => `${key}: 1\n`).join(''));
+    server.signal('SIGHUP');
+    await server.logged(mistakes.at(-1)!);
+    assert.deepEqual(server.stderr.match(/mistake_\d+/g), mistakes);
   }));
 
 test('SIGUSR1 opens the log file again', () =>
