@@ -115,3 +115,11 @@ test('a node is ready although a stream is down everywhere, but not while its ow
     unavailable("JetStream stream '$G > BEHIND' is not current: still recovering"),
   );
 });
+
+test('a probe for a long name gets only an excerpt of it back', async () => {
+  for (const scope of ['account=', 'account=$G&stream=', 'account=$G&stream=ORDERS&consumer=']) {
+    const [status, body] = await probe({}, `?details=true&${scope}${'x'.repeat(5000)}`);
+    assert.equal(status, 404);
+    assert.ok(JSON.stringify(body).length < 1000, scope);
+  }
+});

@@ -1,5 +1,5 @@
 /** Answers health probes at `/healthz`, with checks from "are the listeners open" to "is every stream current". */
-import { quotedExcerpt } from '../../base/excerpt.ts';
+import { excerpt, quotedExcerpt } from '../../base/excerpt.ts';
 import { logSentence } from '../../base/logger.ts';
 import { unlessEmpty } from '../format.ts';
 import { withAdvice } from '../group-contact.ts';
@@ -165,18 +165,18 @@ function checkAssets(sources: MonitoringSources, readiness: Readiness, scope: Sc
     .filter((asset) => (account === '' || asset.account === account) && (stream === '' || asset.stream === stream));
   const [only] = assets;
   if (stream !== '' && only === undefined) {
-    const [name, of] = [stream, account].map((text) => JSON.stringify(text));
+    const [name, of] = [stream, account].map(quotedExcerpt);
     return [notFound('STREAM', scope, `JetStream stream ${name} not found on account ${of}`)];
   }
   if (consumer !== '' && only !== undefined && !only.consumers.some(({ name }) => name === consumer)) {
-    const [name, on, of] = [consumer, stream, account].map((text) => JSON.stringify(text));
+    const [name, on, of] = [consumer, stream, account].map(quotedExcerpt);
     return [notFound('CONSUMER', scope, `JetStream consumer ${name} not found for stream ${on} on account ${of}`)];
   }
   return assets.flatMap((asset) => assetErrors(asset, consumer));
 }
 
-function notFound(type: ErrorType, scope: Scope, error: string): HealthError {
-  return { type, code: 404, ...scope, error };
+function notFound(type: ErrorType, { account, stream, consumer }: Scope, error: string): HealthError {
+  return { type, code: 404, account: excerpt(account), stream: excerpt(stream), consumer: excerpt(consumer), error };
 }
 
 function assetErrors(asset: AssetReadiness, consumer: string): HealthError[] {
