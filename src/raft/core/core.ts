@@ -414,7 +414,7 @@ export class RaftCore {
     const leader = new Leader(this.#member, mandate);
     this.#role = leader;
     effects.statusChanged = true;
-    leader.start(this.#firstRecord?.(mandate === 'survived'), effects);
+    leader.start(this.#firstRecord?.(), effects);
   }
 
   #resign(effects: Effects, to?: NodeId): void {

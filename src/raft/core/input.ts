@@ -99,11 +99,8 @@ export interface CoreOptions {
    * processes.
    */
   readonly repairNumber: () => number;
-  /**
-   * Returns the record with which a new leader opens its term. Default, and if it returns none: an empty entry.
-   * `isSurvivor`: it has won without a majority, because the other voters were emptied.
-   */
-  readonly firstRecord?: (isSurvivor: boolean) => Buffer | undefined;
+  /** Returns the record with which a new leader opens its term. Default, and if it returns none: an empty entry. */
+  readonly firstRecord?: () => Buffer | undefined;
   /** True if the log may lack acknowledged entries although no loss was found. Default: never. */
   readonly doubtsLog?: () => boolean;
   /** False if an empty log must not count as emptied in this candidate's election. Default: it always does. */

@@ -137,11 +137,8 @@ export class Group implements HandledGroup, GroupForUpkeep {
       group: this.id,
       state,
       repairNumber: () => 1 + Math.floor(runtime.random() * REPAIR_NUMBERS),
-      firstRecord: (isSurvivor) => {
-        if (isSurvivor && storage.storage === 'file' && !condition.hasCaughtUp) return this.machine.forkRecord?.();
-        return condition.log === 'whole' ? undefined : this.machine.forkRecord?.();
-      },
-      doubtsLog: () => storage.storage === 'file' && condition.log !== 'whole',
+      firstRecord: () => (condition.log === 'whole' ? undefined : this.machine.forkRecord?.()),
+      doubtsLog: () => storage.storage === 'file' && (condition.log !== 'whole' || !condition.hasCaughtUp),
       // A log that is damaged or unread only looks empty.
       admitsEmptiedTo: (candidate) =>
         condition.log !== 'damaged' && this.cutLog === undefined && !this.members.hasLeft(candidate),

@@ -139,7 +139,7 @@ export class GroupMaintainer implements GroupCare {
     await group.prepareToLead();
     if (group.isReplacing) throw new UnavailableError('closed', `group ${group.id}: its state is being replaced`);
     group.giveUpCutEntries();
-    if (this.dispensableVoter === undefined || !group.condition.hasCaughtUp) group.condition.noteOfLog('doubt');
+    if (this.dispensableVoter === undefined) group.condition.noteOfLog('doubt');
     const membership = makeMembership(members);
     this.#host.logger.warn({ group: group.id, ...group.core.lastEntry, voters: membership.voters }, 'group.appointed');
     // Rolled-back disks have forgotten their latest terms, which must not be used again.

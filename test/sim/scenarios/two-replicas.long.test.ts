@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { api, streamInfo } from '../clients/jetstream.ts';
 import { COMMAND, day, type Day, LONG_MS } from '../disasters/day.ts';
+import { isolate } from '../faults.ts';
 import type { ServerNode } from '../server-node.ts';
 
 const MESSAGES = 10;
@@ -94,13 +95,16 @@ for (const [how, lose] of Object.entries(LOSSES)) {
     await assertContinues(day);
   });
 
-  day(`a replica that has restarted since the ${how} one failed continues with a new identity`, {}, async (day) => {
+  day(`a replica that has restarted since the ${how} one failed waits for a rescue`, {}, async (day) => {
     const [lost, survivor] = await createPair(day);
     const identity = await identityOf(day);
     day.cutPower([lost, survivor]);
     survivor.start();
     await lose(day, lost);
-    await assertContinues(day);
+    await assertWaits(day, survivor);
+    if (!lost.isRunning) day.operator.gone.add(lost);
+    await day.rescue(survivor);
+    assert.equal(await day.count('S'), MESSAGES);
     assert.notEqual(await identityOf(day), identity);
   });
 
@@ -121,23 +125,41 @@ for (const [how, lose] of Object.entries(LOSSES)) {
   );
 }
 
+day('a replica that was rolled back unnoticed waits for the other one, whose store is unmounted', {}, async (day) => {
+  const [rolledBack, unmounted] = await createPair(day);
+  const witness = day.nodes.find((node) => node !== rolledBack && node !== unmounted)!;
+  witness.kill();
+  const snapshots = await day.snapshots([rolledBack]);
+  const acknowledged = await day.count('S');
+  day.cutPower([rolledBack, unmounted]);
+  day.mount([rolledBack], snapshots);
+  const disks = day.empty([unmounted]);
+  day.start();
+  await assertWaits(day, rolledBack);
+  unmounted.kill();
+  day.mount([unmounted], disks);
+  unmounted.start();
+  await day.healthy();
+  assert.equal(await day.count('S'), acknowledged);
+});
+
 day(
   'a replaced replica that returns does not lead its former peer, whose disk was emptied',
   { nodes: 5 },
   async (day) => {
     const [replaced, survivor] = await createPair(day);
-    replaced.kill();
+    const reconnectReplaced = isolate(day.stage.world, [replaced]);
     await LOSSES.removed(day, replaced);
     await assertContinues(day);
     const successor = (await day.members('S')).find((node) => node !== survivor)!;
     survivor.kill();
     await day.stage.world.sleep(3000);
-    replaced.start();
+    reconnectReplaced();
     await day.stage.world.sleep(5000);
-    successor.kill();
+    const reconnectSuccessor = isolate(day.stage.world, [successor]);
     await LOSSES.emptied(day, survivor);
     await assertWaits(day, survivor);
-    successor.start();
+    reconnectSuccessor();
     await day.members('S');
     assert.equal(await day.count('S'), MESSAGES + 1);
   },
