@@ -32,6 +32,10 @@ export function obstacleOf(reason: unknown): Obstacle {
   return { reason, remedy: reason instanceof NameTaken ? 'other name' : 'none' };
 }
 
+function isOccupied(members: readonly Member[]): boolean {
+  return members.some(({ occupant }) => occupant.kind === 'newcomer' || occupant.kind === 'written');
+}
+
 export class Planner {
   readonly #wish: Wish;
   readonly #context: Context;
@@ -66,22 +70,21 @@ export class Planner {
   async rehearse(unit: Unit<Candidate>): Promise<Unit<Candidate>> {
     const { dryRun } = this.#wish;
     const isLinked = unit.members.length > 1;
-    const isOccupied = unit.members.some(({ occupant }) => ['newcomer', 'written'].includes(occupant.kind));
-    if (!isFeasible(unit) || !(dryRun || isLinked || isOccupied)) return unit;
+    if (!isFeasible(unit) || !(dryRun || isLinked || isOccupied(unit.members))) return unit;
     const rehearsal = await (dryRun ? this.rehearsal() : this.freshRehearsal());
     const rehearsed: Candidate[] = [];
     for (const member of unit.members) {
       const result = await this.#extend(member, async (restoration) => {
-        // Other units may have taken long, and programs may have used this stream meanwhile.
-        if (isOccupied) await restoration.surveyAgain();
+        // Other units may have taken long, and programs may have created or used this stream meanwhile.
+        const found = rehearsal.hasServer ? await restoration.surveyAgain() : {};
         if (isLinked && rehearsal.hasServer) await tryRestoring(await this.#context.api(), member.name);
-        return { messages: await restoration.rehearse(rehearsal, dryRun) };
+        return { ...found, messages: await restoration.rehearse(rehearsal, dryRun) };
       });
       rehearsed.push(!dryRun && isPassing(result.obstacle?.reason) ? member : result);
     }
     const refresh = (member: Candidate): Promise<Candidate> =>
       this.#extend(member, async (restoration) => this.#withFollowers(await restoration.surveyAgain()));
-    const members = isOccupied ? await mapConcurrently(rehearsed, refresh) : rehearsed;
+    const members = isOccupied([...unit.members, ...rehearsed]) ? await mapConcurrently(rehearsed, refresh) : rehearsed;
     const again = planRestore(members, this.#wish);
     const refusals = [...again.flatMap((each) => each.refusals), ...unit.refusals];
     return { members, refusals, steps: refusals.length > 0 ? [] : again.flatMap(({ steps }) => steps) };
