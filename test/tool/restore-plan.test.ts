@@ -34,14 +34,22 @@ test('all streams of a unit make way before any is restored, origins first, in w
     member('B', { origins: ['A'], occupant }),
     member('C', { origins: ['B'] }),
   ];
-  const unit = 'make way A, make way B, make way C, replace A, replace B, restore C';
+  const unit = 'make way C, make way B, make way A, replace A, replace B, restore C';
   assert.deepEqual(plan([a, b, c]), [unit]);
   assert.deepEqual(plan([c, member('X'), b, a]), [unit, 'restore X']);
 });
 
+test('a queue makes way before its source', () => {
+  const members = [
+    member('A', { occupant: newcomer(info({ retention: 'interest' }, 0)) }),
+    member('B', { origins: ['A'] }),
+  ];
+  assert.deepEqual(plan(members), ['make way A, make way B, replace A, restore B']);
+});
+
 test('streams that source each other form one unit', () => {
   const members = [member('A', { origins: ['B'] }), member('B', { origins: ['A', 'ABSENT'] })];
-  assert.deepEqual(plan(members), ['make way B, make way A, restore B, restore A']);
+  assert.deepEqual(plan(members), ['make way A, make way B, restore B, restore A']);
 });
 
 test('one stream that is refused leaves its whole unit without steps, and no other', () => {

@@ -76,9 +76,16 @@ export function isFeasible({ refusals }: Unit<Member>): boolean {
   return refusals.every(({ remedy }) => CONSENTS.some((consent) => consent === remedy));
 }
 
-/** The broker's streams come first, with its gate as the last of them, so that it pauses as briefly as possible. */
+/**
+ * The broker's streams come first, with its gate as the last of them, so that it pauses as briefly as possible. Recreated
+ * mirrors and sources follow, because they can make way only until they get their first message.
+ */
+function rankOf(member: Member): number {
+  if (isBrokers(member)) return member.name === MQTT_GATE_STREAM ? 1 : 0;
+  return member.occupant.kind === 'newcomer' && feedsOf(member.config).length > 0 ? 2 : 3;
+}
+
 function unitsOf<M extends Member>(all: readonly M[]): M[][] {
-  const rankOf = (member: M): number => (member.name === MQTT_GATE_STREAM ? 1 : isBrokers(member) ? 0 : 2);
   const ranked = all.toSorted((a, b) => rankOf(a) - rankOf(b));
   const linkable = new Map(ranked.filter((each) => !standsAlone(each, all)).map((each) => [each.name, each]));
   const named = (names: readonly string[]): M[] => names.flatMap((name) => linkable.get(name) ?? []);
@@ -121,16 +128,21 @@ function isBrokers({ name }: Member): boolean {
 
 /**
  * All streams make way before any is restored, or a mirror or source would take the messages of its restored origin, and
- * delete its consumer there. Origins come first both times: an interest stream without its source would drop new messages,
- * and a source without its origin would lose its position. The broker pauses while its gate is sealed, and so never sees
- * sessions without their queues.
+ * delete its consumer there. Origins are restored first, since a source without its origin would lose its position. The
+ * broker pauses while its gate is sealed, and so never sees sessions without their queues.
+ *
+ * A running queue makes way before its copies, or it could drop a new message. Any other origin does so after them: it can
+ * still be merged if a message arrives meanwhile, and is untouched if a copy has come into use.
  */
 function stepsOf<M extends Member>(members: readonly M[]): Step<M>[] {
   const early = members.length === 1 ? [] : members;
   const isGate = ({ name }: M): boolean => name === MQTT_GATE_STREAM;
+  const isRunningQueue = ({ occupant, config }: M): boolean =>
+    isQueue('info' in occupant ? occupant.info.config : config);
+  const leaving = [...early.filter(isRunningQueue), ...early.filter((each) => !isRunningQueue(each)).reverse()];
   return [
     ...early.filter(isGate).map((member) => ({ action: 'reserve' as const, member })),
-    ...early.filter((each) => !isGate(each)).map((member) => ({ action: 'make way' as const, member })),
+    ...leaving.filter((each) => !isGate(each)).map((member) => ({ action: 'make way' as const, member })),
     ...members.map((member) => ({ action: actionOf(member), member })),
   ];
 }

@@ -10,3 +10,21 @@ scenario('an origin makes way if it is created while an earlier stream is restor
   await shop.runAround('server restore DIR', /STREAM\.RESTORE\.A /, () => shop.create({ S: {}, U: SOURCE }));
   await shop.assertHolds({ A: '', S: 'old', T: 'old', U: 'old' });
 });
+
+const MOMENTS = {
+  'while another stream is restored': /STREAM\.RESTORE\.A /,
+  // The first update only tries the user's permission.
+  'just before its origin is sealed': /STREAM\.UPDATE\.S .*STREAM\.UPDATE\.S /s,
+};
+
+for (const [kind, T] of Object.entries({ mirror: MIRROR, source: SOURCE })) {
+  for (const [moment, requests] of Object.entries(MOMENTS)) {
+    scenario(`a recreated ${kind} is restored if a message is published ${moment}`, SERVER, async (stage) => {
+      const shop = new Shop(stage);
+      await shop.saveAndLose({ A: {}, S: {}, T });
+      await shop.create({ S: {}, T });
+      await shop.runAround('server restore DIR --timeout 20s', requests, () => shop.publish('new'));
+      await shop.assertHolds({ A: '', S: 'old new', T: 'old new' });
+    });
+  }
+}
