@@ -70,6 +70,12 @@ export class ApiClient {
     return go?.startsWith('go') === false;
   }
 
+  /** The prefix by which an `external` mirror or source reaches the streams that this client does. */
+  get externalPrefix(): string {
+    const { domain } = this.connection.info as { readonly domain?: string };
+    return this.#prefix === '$JS.API' && domain !== undefined ? `$JS.${domain}.API` : this.#prefix;
+  }
+
   /** True for a `nats-server` before version 2.`minor`. */
   isBefore(minor: number): boolean {
     const [, major = '', own = ''] = /^(\d+)\.(\d+)/.exec(this.connection.info!.version) ?? [];

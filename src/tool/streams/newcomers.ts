@@ -92,7 +92,7 @@ function hasOneIdentity({ mirror }: StreamDocument, ancestors: readonly Ancestor
 
 /** True if an interest stream keeps messages for this mirror or source, and would drop them if that made way. */
 async function isOwedMessages(api: ApiClient, config: StreamDocument): Promise<boolean> {
-  for (const name of originsOf(config)) {
+  for (const name of originsOf(config, api.externalPrefix)) {
     const origin = await findStream(api, name);
     if (origin?.config.retention !== 'interest' || origin.state.messages === 0) continue;
     for (const consumer of await consumersOf(api, name)) {
@@ -110,7 +110,7 @@ export async function followersOf(
   origin: StreamInfo,
   streams: readonly StreamInfo[],
 ): Promise<Follower[]> {
-  const linked = streams.filter(({ config }) => originsOf(config).includes(origin.config.name));
+  const linked = streams.filter(({ config }) => originsOf(config, api.externalPrefix).includes(origin.config.name));
   if (linked.length === 0 || origin.state.last_seq === 0) return [];
   // The identity of a fork has further parts, which an ancestor lacks.
   const stemOf = (identity: string): string => identity.split('.')[0]!;

@@ -97,7 +97,7 @@ function unitsOf<M extends Member>(all: readonly M[]): M[][] {
       neighbours.get(other)!.push(member);
     }
   }
-  // An external origin may be in this account after all, by way of its own domain.
+  // An external origin may be in this account after all, by way of imports.
   const ordered = inOrder(ranked, ({ origins, config }) =>
     named([...origins, ...feedsOf(config).map(({ name }) => name)]),
   );

@@ -119,7 +119,10 @@ export class Planner {
 
   async #survey(member: Candidate): Promise<Candidate> {
     if ((await this.#rehearsal?.catch(() => undefined))?.hasServer === false) return member;
-    return this.#extend(member, async (restoration) => this.#withFollowers(await restoration.survey()));
+    return this.#extend(member, async (restoration) => ({
+      ...(await this.#withFollowers(await restoration.survey())),
+      origins: originsOf(member.config, (await this.#context.api()).externalPrefix),
+    }));
   }
 
   async #withFollowers(found: Pick<Member, 'occupant' | 'isBegun'>): Promise<Partial<Member>> {

@@ -16,9 +16,9 @@ export function feedsOf({ mirror, sources = [] }: StreamDocument): NonNullable<S
   return mirror === undefined ? sources : [mirror];
 }
 
-/** The names of the streams in its own account that a stream mirrors or sources. */
-export function originsOf(config: StreamDocument): string[] {
-  return feedsOf(config).flatMap(({ name, external }) => (external?.api ? [] : name));
+/** The names of the streams in its own account that a stream mirrors or sources, directly or through `ownPrefix`. */
+export function originsOf(config: StreamDocument, ownPrefix?: string): string[] {
+  return feedsOf(config).flatMap(({ name, external }) => (external?.api && external.api !== ownPrefix ? [] : name));
 }
 
 /** Returns the configuration without what ties a stream to others, or to its present subjects. */

@@ -28,3 +28,13 @@ for (const [kind, T] of Object.entries({ mirror: MIRROR, source: SOURCE })) {
     });
   }
 }
+
+scenario('a source that names its own domain makes way before its origin is restored', SERVER, async (stage) => {
+  const shop = new Shop(stage);
+  const streams = { S: {}, T: { sources: [{ name: 'S', external: { api: '$JS.hub.API' } }] } };
+  await shop.saveAndLose(streams);
+  await shop.create(streams);
+  const afterOrigin = /SNAPSHOT\.RESTORE\.S\.(?!trial).*STREAM\.INFO\.T /s;
+  await shop.runAround('server restore DIR --timeout 1m', afterOrigin, () => stage.world.sleep(40_000));
+  await shop.assertHolds({ S: 'old', T: 'old' });
+});
