@@ -6,6 +6,7 @@ import type { StreamInfo } from '@nats-io/jetstream';
 import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { AdvisedError, apiCode, NAME_IN_USE, ToolError } from '../failure.ts';
+import { mapConcurrently } from '../map-concurrently.ts';
 import { chainsIn, hasChain, type Chains } from '../streams/backup-chains.ts';
 import { keptMessages } from '../streams/backup-content.ts';
 import { holdsBackup, type Backup } from '../streams/backup-files.ts';
@@ -79,12 +80,17 @@ async function readBackups(directory: string, chosen: readonly string[], context
   const backups = new Map<string, Chains>();
   for (const [name, chains] of all) if (await hasChain(chains)) backups.set(name, chains);
   const note = context.note.bind(context);
-  const last = isSingle ? undefined : await chooseRun(backups, { at: undefined, partial: false, note });
+  const newest = await mapConcurrently(
+    [...backups],
+    async ([name, chains]) => (await lastRunOf(name, chains, undefined))!,
+  );
+  // No manifest names what `stream backup` has added to the backup of an account.
+  const partial = newest.some(({ run }) => run?.isGone === false && run.backup.parts.at(-1)!.run === 'single');
+  const last = isSingle ? undefined : await chooseRun(backups, { at: undefined, partial, note });
   if (last?.flaw !== undefined) throw new AdvisedError(last.flaw, "You can still import each stream's own directory.");
   const streams = [...(last?.streams ?? [])];
-  for (const [name, chains] of backups) {
-    if (streams.some((each) => each.name === name)) continue;
-    const saved = (await lastRunOf(name, chains, undefined))!;
+  for (const saved of newest) {
+    if (streams.some(({ name }) => name === saved.name)) continue;
     // Unlike a restore, an import is the last use of its source, so it overlooks no backup that was only begun.
     if (isSingle || saved.run === undefined) streams.push(saved);
   }
