@@ -170,11 +170,18 @@ async function recordsOf(chains: Chains, since?: Manifest): Promise<Records> {
   return { chains, runs, problem };
 }
 
-/** Returns the parts that were written after the manifest's run. The time of a file may be that of its copy. */
+/** Returns the parts that were written after the manifest's run. */
 function laterParts(runs: readonly Run[], manifest: Manifest | undefined, at: string | undefined): BackupPart[] {
-  const isLater = ({ run, time, isDatedByFile }: BackupPart): boolean =>
-    !manifest || (typeof run === 'object' ? run.id > manifest.id : !isDatedByFile && !isBy(manifest.time, time));
-  return runs.map(({ backup }) => backup.parts.at(-1)!).filter((part) => isLater(part) && isBy(at, part.time));
+  const later = runs.filter((run) => (!manifest || isLater(run, manifest)) && isBy(at, timeOf(run)));
+  return later.map(({ backup }) => backup.parts.at(-1)!);
+}
+
+/** The order in a chain holds even if the clock went back. The time of a file may be that of its copy. */
+function isLater({ backup: { parts } }: Run, manifest: Manifest): boolean {
+  const { run, time, isDatedByFile } = parts.at(-1)!;
+  if (typeof run === 'object') return run.id > manifest.id;
+  if (parts.some((part) => typeof part.run === 'object' && part.run.id === manifest.id)) return true;
+  return !isDatedByFile && !isBy(manifest.time, time);
 }
 
 async function streamsOf(
