@@ -83,8 +83,9 @@ function stepText({ action, member: { name, occupant } }: Step<Candidate>): stri
 }
 
 /**
- * Resolves with a refused unit for each stream that has failed. If a stream fails to make way, none is restored, and if an
- * origin fails, its mirrors and sources are not. The streams that had made way for those are put back.
+ * Resolves with a refused unit for each stream that has failed. If a stream fails to make way, none is restored, and a
+ * mirror or source is not if all its origins in the unit fail. The streams that had made way for those are put back. If
+ * only some fail, a source is restored, since the one that made way would take the messages of the others.
  */
 async function carryOut(
   { members, steps }: Unit<Candidate>,
@@ -99,9 +100,9 @@ async function carryOut(
   for (const { action, member } of steps) {
     const restoration = member.restoration!;
     const isEarly = action === 'reserve' || action === 'make way';
-    const failedOrigin = [...failures.keys()].find(({ name }) => member.origins.includes(name));
+    const origins = members.filter(({ name }) => member.origins.includes(name));
     try {
-      if (failedOrigin !== undefined) throw leftBecauseOf(failedOrigin);
+      if (origins.length > 0 && origins.every((origin) => failures.has(origin))) throw leftBecauseOf(origins[0]!);
       if (action === 'reserve') await restoration.reserve();
       if (isEarly) await restoration.makeWay();
       else await restoration.carryOut().then((info) => outcomes.succeed(member.saved.name, info.state.messages, info));

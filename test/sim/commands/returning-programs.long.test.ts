@@ -38,3 +38,21 @@ scenario('a source that names its own domain makes way before its origin is rest
   await shop.runAround('server restore DIR --timeout 1m', afterOrigin, () => stage.world.sleep(40_000));
   await shop.assertHolds({ S: 'old', T: 'old' });
 });
+
+for (const retention of ['workqueue', 'limits']) {
+  scenario(`a source is restored if the server refuses one of its two ${retention} origins`, SERVER, async (stage) => {
+    const shop = new Shop(stage);
+    const T = { sources: [{ name: 'A' }, { name: 'S' }] };
+    await shop.saveAndLose({ A: { retention }, S: { retention }, T });
+    await shop.create({ T });
+    const takeSubject = (): Promise<void> => shop.create({ X: { subjects: ['S'] } });
+    await shop.runAround('server restore DIR', /SNAPSHOT\.RESTORE\.A\.(?!trial)/, takeSubject, 1);
+    await shop.publish('new', 'A');
+    await shop.lose('X');
+    await shop.run('server restore DIR --stream S');
+    await stage.world.sleep(60_000);
+    await shop.publish('last');
+    const origins = retention === 'limits' ? { A: 'new', S: 'old last' } : { A: '', S: '' };
+    await shop.assertHolds({ ...origins, T: 'old new last' });
+  });
+}

@@ -64,12 +64,12 @@ export class Shop {
   }
 
   /** Runs a command, which waits for `event` before it sends the last of these requests. */
-  async runAround(line: string, requests: RegExp, event: () => Promise<unknown>): Promise<void> {
+  async runAround(line: string, requests: RegExp, event: () => Promise<unknown>, expectedCode = 0): Promise<void> {
     let sent = '';
     const delay = (_count: number, head: string): Promise<unknown> | undefined =>
       !requests.test(sent) && requests.test((sent += head)) ? event() : undefined;
     const { code, text } = await this.attempt(line, { delay });
-    assert.equal(code, 0, `${line}: ${text}`);
+    assert.equal(code, expectedCode, `${line}: ${text}`);
     assert.match(sent, requests);
   }
 
