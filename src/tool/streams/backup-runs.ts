@@ -21,6 +21,8 @@ export interface SavedStream {
   readonly origins?: readonly string[];
   /** True if it failed in the chosen run, so that `run` is an earlier one. */
   readonly isStale?: boolean;
+  /** The ID of that earlier run, if its manifest names the stream as saved. */
+  readonly earlierRun?: string;
 }
 
 export interface SavedRun {
@@ -95,7 +97,7 @@ export async function chooseRun(all: AllChains, { at, partial, note }: RunChoice
     else if (laterOf(name).some(({ run }) => run === 'single'))
       note(`${name} has a later backup of its own, which a restore takes only with --partial.`);
   }
-  return { at: manifest.time, streams: await streamsOf(manifest, records, note) };
+  return { at: manifest.time, streams: await withEarlierRuns(await streamsOf(manifest, records, note), all) };
 }
 
 /** Finds the last run before `at` in which the files of all these streams are intact. */
@@ -202,6 +204,22 @@ async function streamsOf(
     streams.push({ name, chains, run, isStale: true });
   }
   return streams;
+}
+
+async function withEarlierRuns(streams: readonly SavedStream[], all: AllChains): Promise<readonly SavedStream[]> {
+  const idOf = ({ isStale, run }: SavedStream): string | undefined => {
+    const stamp = run?.backup.parts.at(-1)!.run;
+    return isStale === true && typeof stamp === 'object' ? stamp.id : undefined;
+  };
+  const ids = new Set(streams.flatMap((saved) => idOf(saved) ?? []));
+  if (ids.size === 0) return streams;
+  const copies = (await manifestsIn(all)).filter(({ id }) => ids.has(id));
+  // Without its manifest, a run is not known to be whole.
+  const manifests = await mapConcurrently(copies, (each) => readManifest(each).catch(() => undefined));
+  return streams.map((saved) => {
+    const own = manifests.find((each) => each?.id === idOf(saved));
+    return own?.streams.some(({ stream }) => stream === saved.name) ? { ...saved, earlierRun: own.id } : saved;
+  });
 }
 
 /** The chain may have been retired since. A copy can then have it twice, and once partly overwritten. */

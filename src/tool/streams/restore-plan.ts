@@ -23,6 +23,8 @@ export interface Member {
   readonly part: Pick<BackupPart, 'identity' | 'state'> | undefined;
   /** True if its backup is older than the run. */
   readonly isStale: boolean;
+  /** The finished run that a stale backup is from. Two backups of one run fit each other. */
+  readonly earlierRun?: string | undefined;
   readonly occupant: Occupant;
   /** True if an interrupted restore has sealed the occupant, or holds its content. */
   readonly isBegun: boolean;
@@ -200,6 +202,7 @@ function harmOfMerge(
 }
 
 function mayExchange(stale: Member, other: Member): boolean {
+  if (stale.earlierRun !== undefined && stale.earlierRun === other.earlierRun) return false;
   if (stale.origins.includes(other.name) || other.origins.includes(stale.name)) return true;
   return takesDeadLetters(stale.config) || (isQueue(stale.config) && takesDeadLetters(other.config));
 }

@@ -100,6 +100,7 @@ export class Planner {
       part,
       origins: saved.origins ?? originsOf(config),
       isStale: saved.isStale === true,
+      earlierRun: saved.earlierRun,
       occupant: { kind: 'none' },
       isBegun: false,
       followers: [],
