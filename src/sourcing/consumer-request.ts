@@ -4,9 +4,11 @@
  */
 import { apiError, type ApiError } from '../base/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
+import { IF_CREATED_HEADER } from '../base/call-conditions.ts';
 import { parseObject } from '../base/json-fields.ts';
 import { isLiteralSubject } from '../base/subjects.ts';
 import { formatAsSent } from '../base/time/go-time.ts';
+import { formatRfc3339 } from '../base/time/rfc3339.ts';
 import { NS_PER_MS } from '../base/time/units.ts';
 import type { StreamSource } from '../stream/index.ts';
 import { copiedLines, readOriginFacts, type Copied, type OriginFacts } from './history-headers.ts';
@@ -85,8 +87,18 @@ export function describesMemoryStream(payload: Buffer): boolean {
   return json?.config?.storage === 'memory';
 }
 
-export function deleteRequest(source: StreamSource, name: string): ConsumerRequest {
-  return { subject: apiSubject(source, `CONSUMER.DELETE.${source.name}.${name}`), headers: NO_BYTES, body: NO_BYTES };
+/** With `createdUs`, an origin that was created at another time keeps the consumer. */
+export function deleteRequest(source: StreamSource, name: string, createdUs?: number): ConsumerRequest {
+  const headers =
+    createdUs === undefined
+      ? NO_BYTES
+      : Buffer.from(`NATS/1.0\r\n${IF_CREATED_HEADER}: ${formatRfc3339(createdUs)}\r\n\r\n`);
+  return { subject: apiSubject(source, `CONSUMER.DELETE.${source.name}.${name}`), headers, body: NO_BYTES };
+}
+
+/** True if the origin is in the account and domain of its mirror or source. */
+export function isLocal({ external }: StreamSource, { domain }: Downstream): boolean {
+  return !external?.api || external.api === `$JS.${domain}.API`;
 }
 
 function apiSubject({ external }: StreamSource, call: string): string {

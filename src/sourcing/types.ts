@@ -3,6 +3,7 @@
  * its reports of progress.
  */
 import type { ApiError } from '../base/api-errors.ts';
+import type { TimestampUs } from '../base/brand.ts';
 import type { StreamSource } from '../stream/index.ts';
 
 /** A received message. Its parts are in up to three buffers, which are only valid during the call. */
@@ -50,6 +51,8 @@ export interface UpstreamPort {
   subscribe(subject: string, receiver: DeliveryReceiver): () => void;
   /** `subject` is a byte string. Returns true if a leaf link or an import carries it. */
   publish(subject: string, headers: Buffer): boolean;
+  /** When the account's stream was created, according to this node's catalogue. Undefined if that doesn't have it. */
+  createdUsOf(name: string): TimestampUs | undefined;
   /** `changed` is called when the stream was created or another node leads it, so that a new attempt is worthwhile. */
   watchStream(name: string, changed: () => void): () => void;
   /** `changed` is called when receivers of `subject` come or go, for example with a leaf link. */

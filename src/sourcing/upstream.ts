@@ -30,6 +30,7 @@ import { Attempts } from './attempts.ts';
 import {
   createRequest,
   deleteRequest,
+  isLocal,
   describesMemoryStream,
   infoRequest,
   readAnswer,
@@ -196,13 +197,20 @@ export class Upstream implements DeliveryReceiver {
   /** The stream no longer uses this origin: deletes the consumer, unless the user created it. */
   retire(): void {
     this.stop();
-    this.#deleteConsumer();
+    const { source, downstream, port } = this.#options;
+    if (!isLocal(source, downstream)) {
+      this.#deleteConsumer();
+      return;
+    }
+    // This node may be behind. An origin that was restored meanwhile has a consumer of the same name, and must keep it.
+    const createdUs = port.createdUsOf(source.name);
+    if (createdUs !== undefined) this.#deleteConsumer(createdUs);
   }
 
-  #deleteConsumer(): void {
+  #deleteConsumer(originCreatedUs?: number): void {
     const { source, name, port } = this.#options;
     if (source.consumer !== undefined) return;
-    const request = { ...deleteRequest(source, this.#consumer || name), timeoutMs: SHORT_TIMEOUT_MS };
+    const request = { ...deleteRequest(source, this.#consumer || name, originCreatedUs), timeoutMs: SHORT_TIMEOUT_MS };
     port.request(request, () => undefined);
   }
 

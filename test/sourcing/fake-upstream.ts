@@ -65,6 +65,10 @@ export class FakeUpstream implements UpstreamPort {
     return this.carriesAnswers;
   }
 
+  createdUsOf(): undefined {
+    return undefined;
+  }
+
   watchStream(_name: string, changed: () => void): () => void {
     this.#watchers.add(changed);
     return () => this.#watchers.delete(changed);

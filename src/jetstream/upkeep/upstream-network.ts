@@ -47,6 +47,7 @@ export class UpstreamNetwork {
         this.#router.flushSoon();
         return this.#router.leadsElsewhere(account, subject);
       },
+      createdUsOf: (stream) => this.#cluster.catalogue.stream(account, stream)?.createdUs,
       watchReceivers: (subject, changed) => this.#router.openRoute(account, byteString(subject), changed),
       watchStream: (stream, changed) => {
         const watch = { account, stream, changed };
