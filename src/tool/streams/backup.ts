@@ -118,7 +118,10 @@ export function backUp(
     return 'reason' in outcome ? replaceChain(job, outcome, context) : outcome;
   }).catch((error: unknown) => {
     if (!isVolumeFull(error)) throw error;
-    throw new AdvisedError(error, 'Enlarge the volume, or give a shorter --keep. The last whole chain always stays.');
+    throw new AdvisedError(
+      error,
+      'Enlarge the volume, or give a shorter --keep. The last whole chain always stays. So do those of the last finished run, unless you delete them.',
+    );
   });
 }
 
