@@ -136,8 +136,9 @@ async function openStore(options: Options, store: Store): Promise<NodeStorage> {
   await space.beforeOpen();
   const { databaseId, lock } = identity;
   const cipher = storeKey && new ValueCipher(storeKey, encryption!.cipher);
+  const hasPeers = options.clusterName !== '';
   const rebuild = (reason: string, onlyIfExact = false): Promise<RebuildOutcome> =>
-    rebuildIndex({ ...options, databaseId, reason, onlyIfExact, isIntact: valueCheck(cipher) });
+    rebuildIndex({ ...options, databaseId, reason, onlyIfExact, hasPeers, isIntact: valueCheck(cipher) });
   const parts = { space, databaseId, cipher, plainThrough: lock?.plainThrough };
   let { index } = store;
   if (await wasFoundDamaged(files, directory)) index = await rebuild('a read failed before the last stop');

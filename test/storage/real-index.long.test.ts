@@ -23,7 +23,7 @@ import {
 } from '../../src/storage/keys.ts';
 import { LevelDisk } from '../../src/storage/log/level-disk.ts';
 import { LoggedDisk } from '../../src/storage/log/logged-disk.ts';
-import { rebuildIndex } from '../../src/storage/log/rebuild-index.ts';
+import { rebuildIndex, type RebuildOptions } from '../../src/storage/log/rebuild-index.ts';
 import { DirectoryFiles } from '../../src/storage/log/segment-files.ts';
 import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { within } from '../harness/wait-for.ts';
@@ -81,9 +81,13 @@ async function damage(folder: string, text: string): Promise<void> {
   assert.ok(found > 0, `${folder} has no "${text}"`);
 }
 
-async function textsAfterRebuild(directory: string, range = GROUPS_RANGE, devices = systemDevices): Promise<string[]> {
+async function textsAfterRebuild(
+  directory: string,
+  range = GROUPS_RANGE,
+  options: Partial<RebuildOptions> = {},
+): Promise<string[]> {
   const outcome = await rebuildIndex({
-    ...devices,
+    ...systemDevices,
     directory,
     databaseId: DATABASE_ID,
     runtime: new SystemRuntime(),
@@ -91,6 +95,8 @@ async function textsAfterRebuild(directory: string, range = GROUPS_RANGE, device
     isIntact: (_, value) => !value.includes('wrong checksum'),
     reason: 'a test',
     onlyIfExact: false,
+    hasPeers: false,
+    ...options,
   });
   assert.equal(outcome, 'salvaged');
   const disk = await open(directory);
@@ -274,5 +280,26 @@ for (const [code, devices] of Object.entries(OBSTACLES)) {
       await damage(join(directory, 'log'), 'in the hole');
       await assert.rejects(textsAfterRebuild(directory, GROUPS_RANGE, devices), { code });
       assert.deepEqual(await textsAfterRebuild(directory), ['before', 'in the hole']);
+    }));
+}
+
+for (const [lost, expected] of [
+  ['unrelated', ['unrelated', 'before', 'in the hole']],
+  ['in the hole', ['unrelated', 'before']],
+] as const) {
+  test(`a node with peers fills a hole between segments without the unreadable table that has "${lost}"`, () =>
+    inStore(async (directory) => {
+      await write(directory, [[small(1), 'unrelated']]);
+      await write(directory, [[small(2), 'before']], [[small(3), 'in the hole']]);
+      await write(directory, [], []);
+      await damage(join(directory, 'log'), 'in the hole');
+      const failing = async (path: string): Promise<Buffer> => {
+        const content = await files.readFile(path);
+        return content.includes(lost) ? failWith('EIO') : content;
+      };
+      const rebuild = (hasPeers: boolean): Promise<string[]> =>
+        textsAfterRebuild(directory, GROUPS_RANGE, { files: { ...files, readFile: failing }, hasPeers });
+      await assert.rejects(rebuild(false), { code: 'STORAGE_READ' });
+      assert.deepEqual(await rebuild(true), expected);
     }));
 }

@@ -45,6 +45,8 @@ export interface RebuildOptions extends StoreDevices {
   readonly reason: string;
   /** The old index can be opened but lacks data, so it is only replaced by an exact one. */
   readonly onlyIfExact: boolean;
+  /** True for a node of a cluster, which fills holes in its log without the tables that the disk doesn't return. */
+  readonly hasPeers: boolean;
 }
 
 /** `exact`: nothing is missing. `salvaged`: may lack data. `kept`: the old index is still in place. */
@@ -70,7 +72,7 @@ export async function rebuildIndex(options: RebuildOptions): Promise<RebuildOutc
     if (onlyIfExact && coverage !== 'whole') return 'kept';
     // The next start may be able to read the copy, and then loses nothing.
     if (coverage !== 'whole' && restored instanceof StorageError) throw restored;
-    const usesTables = coverage === 'lacksSegments' && (await salvageTables(salvaged, options));
+    const usesTables = coverage === 'lacksSegments' && (await salvageTables(salvaged, 'refuse', options));
     const isFilled = coverage === 'hasHoles' && (await tryToFillHoles(hasCopy, gaps, options));
     const keptAs = await putInPlace(usesTables ? salvaged : built, options);
     const source = usesTables || isFilled ? 'tables and log' : hasCopy ? 'copy and log' : 'log';
@@ -108,11 +110,11 @@ async function tryToFillHoles(hasCopy: boolean, gaps: Gaps, options: RebuildOpti
 
 /** Builds the new index once more, now with the help of the damaged one's tables. Returns false if none is of use. */
 async function fillHoles(hasCopy: boolean, firstLost: number, options: RebuildOptions): Promise<boolean> {
-  const { files, indexes, directory, isIntact } = options;
+  const { files, indexes, directory, isIntact, hasPeers } = options;
   const [copy, salvaged] = [join(directory, INDEX_COPY_DIRECTORY), join(directory, SALVAGED_DIRECTORY)];
   // Without the copy's tables, a damaged block could uncover a value so old that it would pass for a lost write.
   if (hasCopy && !(await restoreTables(files, copy, salvaged))) return false;
-  if (!(await salvageTables(salvaged, options))) return false;
+  if (!(await salvageTables(salvaged, hasPeers ? 'skip' : 'refuse', options))) return false;
   await resetNewIndex(hasCopy, options);
   const database = await indexes.open(salvaged, { create: false });
   try {
@@ -160,7 +162,11 @@ async function withNewIndex<T>(
  * Makes a database of the damaged one's tables, and returns false if none is of use. It begins with hard links, because
  * tables never change once written. Tables that are in `salvaged` already take precedence.
  */
-async function salvageTables(salvaged: string, { files, indexes, directory }: RebuildOptions): Promise<boolean> {
+async function salvageTables(
+  salvaged: string,
+  ifUnreadable: 'skip' | 'refuse',
+  { files, indexes, directory, logger }: RebuildOptions,
+): Promise<boolean> {
   const damaged = await findDamaged(files, directory);
   if (damaged === undefined) return false;
   await files.makeDirectory(salvaged);
@@ -168,7 +174,13 @@ async function salvageTables(salvaged: string, { files, indexes, directory }: Re
   for (const name of await files.list(join(directory, damaged))) {
     const path = join(directory, damaged, name);
     if (skipped.has(unhiddenName(name)) || !(await files.stat(path)).isFile()) continue;
-    await requireReadable(files, path);
+    try {
+      await files.readFile(path);
+    } catch (error) {
+      if (ifUnreadable === 'refuse') throw unreadable(path, error);
+      logger.warn({ directory, path, error }, 'index.tablesNotUsed');
+      continue;
+    }
     await linkOrCopy(files, path, join(salvaged, name));
   }
   try {
@@ -185,13 +197,7 @@ async function salvageTables(salvaged: string, { files, indexes, directory }: Re
   return false;
 }
 
-async function requireReadable(files: FileSystem, path: string): Promise<void> {
-  await files.readFile(path).catch((cause: unknown) => {
-    throw unreadable(path, cause);
-  });
-}
-
-/** Peers are no reason to go on without the file, because their disks may be failing in the same way. */
+/** If whole segments are at stake, a node with peers refuses too, because their disks may be failing in the same way. */
 function unreadable(path: string, cause?: unknown): StorageError {
   const advice = 'mend the disk, or move that file away to give up what it holds';
   return new StorageError('STORAGE_READ', `the index has no whole copy, and ${path} can't be read: ${advice}`, {
