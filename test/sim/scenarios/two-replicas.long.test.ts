@@ -85,6 +85,25 @@ for (const [how, lose] of Object.entries(LOSSES)) {
     }
   }
 
+  for (const [at, role] of ['leader', 'follower'].entries()) {
+    day(`a stream that has been idle since a rolling restart continues when its ${role} is ${how}`, {}, async (day) => {
+      await createPair(day);
+      const identity = await identityOf(day);
+      for (const node of day.nodes) {
+        node.beginStop('stop');
+        await day.stage.eventually(`${node.name} has stopped`, () => Promise.resolve(!node.isRunning));
+        node.start();
+        await day.healthy();
+      }
+      const lost = (await day.members('S'))[at]!;
+      await day.stage.world.sleep(LONG_MS);
+      lost.kill();
+      await lose(day, lost);
+      await assertContinues(day);
+      assert.equal(await identityOf(day), identity);
+    });
+  }
+
   day(`a stream that was scaled down to two replicas continues when one is ${how}`, {}, async (day) => {
     await day.create('S', MESSAGES);
     assert.ok(await api(day.client, 'STREAM.UPDATE.S', { name: 'S', num_replicas: 2 }));
