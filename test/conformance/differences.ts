@@ -343,7 +343,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Reading',
     what: '`write_deadline` disconnects a client only if it reads nothing for that long, and its PINGs may wait while it reads.',
-    why: 'The reference server also disconnects clients that read steadily over a slow line.',
+    why: 'The reference server also disconnects clients that read steadily over a slow link.',
   },
   {
     topic: 'Consumers',
@@ -824,7 +824,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
-    what: 'For a mirror or source in another domain, the window of flow control starts small, and grows only as far as the line carries it.',
+    what: 'For a mirror or source in another domain, the window of flow control starts small, and grows only as far as the link carries it.',
     why: 'The reference server sends up to 32 MiB ahead, behind which all other traffic of a slow leaf link times out.',
   },
   {

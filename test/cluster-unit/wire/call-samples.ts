@@ -50,7 +50,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
     { account: 'A', totalsOnly: true },
     { ...tier, tiers: { R3: tier }, callsElsewhere: { total: 5, errors: 1 }, streamBytes: { 7: 2 ** 35, 8: 0 } },
   ],
-  leaderLoad: [{}, { messagesPerSecond: 0.5 }],
+  leaderLoad: [{ isReturn: true }, { messagesPerSecond: 0.5 }],
   retainedWrites: [{ account: 'A' }, undefined],
   missedOutcome: [{ leader: 'n1', sender: 'n2', id: 2 ** 31 + 5 }, { frame: Buffer.from('outcome') }],
   deletedConsumers: [

@@ -93,10 +93,10 @@ class Jobs {
     publisher.publish('job', 'x');
     await stage.world.sleep(2 * stage.random.next());
     stage.history.note('DRILL', name, { victim: victim.name });
-    const { limitMs, isPlanned } = DRILLS[name];
+    const { limitMs, trouble } = DRILLS[name];
     const repair = DRILLS[name].begin(stage, victim);
     // The former leader serves for a moment, and a stopping node keeps its links a little longer.
-    if (isPlanned) await stage.world.sleep(name === 'stop' ? 1_000 : 100);
+    if (trouble !== 'failure') await stage.world.sleep(name === 'stop' ? 1_000 : 100);
     await this.flow(limitMs + extraMs, publisher);
     publisher.close();
     await repair();
