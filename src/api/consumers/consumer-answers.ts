@@ -20,12 +20,17 @@ export function describeConsumer(call: StreamCall, info: ConsumerInfo, listed = 
   });
 }
 
+/** True if leadership moved before the call could be answered. It may have taken effect. */
+export function isHandover(error: unknown): error is UnavailableError {
+  return error instanceof UnavailableError && error.reason === 'leadershipLost';
+}
+
 /**
  * Asks the next leader for the ConsumerInfo, for a call that can't be repeated and was cut short by a handover.
  * Rethrows `error` if it has another cause, or if no leader describes the consumer.
  */
 export async function describeAfterHandover(call: StreamCall, name: string, error: unknown): Promise<object> {
-  if (!(error instanceof UnavailableError) || error.reason !== 'leadershipLost') throw error;
+  if (!isHandover(error)) throw error;
   const { backend, account, assignment } = call;
   const none = Buffer.alloc(0);
   const request = { account, subject: `$JS.API.CONSUMER.INFO.${assignment.name}.${name}`, headers: none, body: none };

@@ -19,6 +19,7 @@ import {
 } from '../../base/api-errors.ts';
 import type { ApiError } from '../../base/api-errors.ts';
 import type { Seq } from '../../base/brand.ts';
+import { UnavailableError } from '../../base/errors.ts';
 import { NOTHING_HELD } from '../../base/setting-keys.ts';
 import {
   checkConsumerUpdate,
@@ -40,7 +41,7 @@ import type {
 import { limitsFor } from '../account-tiers.ts';
 import { decodeBody, failure, flawOf, success } from '../call.ts';
 import type { Answer, Call, Endpoint, StreamCall } from '../call.ts';
-import { describeAfterHandover, describeConsumer } from './consumer-answers.ts';
+import { describeAfterHandover, describeConsumer, isHandover } from './consumer-answers.ts';
 import { ifMemoryAllows, requestedBytes } from './consumer-memory.ts';
 import { CONSUMER_CREATE_REQUEST, sentTimesOf, toConsumerConfigRequest } from './consumer-wire.ts';
 import type { ConsumerConfigJson } from './consumer-wire.ts';
@@ -131,7 +132,9 @@ async function create(call: StreamCall): Promise<Answer> {
   try {
     return await createAsSent(call, body.value, sent);
   } catch (error) {
-    if (!identity.generatedName || isSourcing(sent)) throw error;
+    if (!isHandover(error) || isSourcing(sent)) throw error;
+    // With a name, the next leader can repeat the call. The client's node doesn't see one that is only in the body.
+    if (!identity.generatedName) throw new UnavailableError('notLeader', error.message);
     // Only this call knows the name, so it has succeeded if the consumer exists.
     return success(await describeAfterHandover(call, identity.name, error));
   }

@@ -123,10 +123,14 @@ scenario(
     const calls = clients.flatMap((client, at) => [
       api<{ num_pending: number }>(client, `CONSUMER.CREATE.S.NEW${at}`, create),
       api<{ num_pending: number }>(client, 'CONSUMER.CREATE.S', create),
+      api<{ num_pending: number }>(client, 'CONSUMER.CREATE.S', {
+        ...create,
+        config: { ...create.config, name: `IN_BODY${at}` },
+      }),
       api<{ num_pending: number }>(client, 'CONSUMER.RESET.S.MIDDLE', { seq: 210 }),
     ]);
     const pending = (await Promise.all(calls)).map((info) => info?.num_pending);
-    assert.deepEqual(pending, [6, 6, 1, 6, 6, 1]);
+    assert.deepEqual(pending, [6, 6, 6, 1, 6, 6, 6, 1]);
     cure();
     await stage.healthy();
   },
