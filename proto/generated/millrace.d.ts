@@ -592,6 +592,7 @@ export namespace millrace {
         ailment: number;
         isRecovering: boolean;
         cutFrom: string[];
+        isDiskPaused: boolean;
         static encode(message: millrace.Vitals.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Vitals & millrace.Vitals.$Shape;
     }
@@ -610,6 +611,7 @@ export namespace millrace {
             ailment?: (number|null);
             isRecovering?: (boolean|null);
             cutFrom?: (string[]|null);
+            isDiskPaused?: (boolean|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.Vitals.$Properties;

@@ -2860,6 +2860,7 @@ export const millrace = $root.millrace = (() => {
         Vitals.prototype.ailment = 0;
         Vitals.prototype.isRecovering = false;
         Vitals.prototype.cutFrom = $util.emptyArray;
+        Vitals.prototype.isDiskPaused = false;
         Vitals.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
@@ -2897,6 +2898,8 @@ export const millrace = $root.millrace = (() => {
             if (message.cutFrom != null && message.cutFrom.length)
                 for (let i = 0; i < message.cutFrom.length; ++i)
                     writer.uint32(/* id 13, wireType 2 =*/106).string(message.cutFrom[i]);
+            if (message.isDiskPaused != null && $Object.hasOwnProperty.call(message, "isDiskPaused") && message.isDiskPaused !== false)
+                writer.uint32(/* id 14, wireType 0 =*/112).bool(message.isDiskPaused);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -3040,6 +3043,15 @@ export const millrace = $root.millrace = (() => {
                         if (!(message.cutFrom && message.cutFrom.length))
                             message.cutFrom = [];
                         message.cutFrom.push(reader.stringVerify());
+                        continue;
+                    }
+                case 14: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.isDiskPaused = value;
+                        else
+                            delete message.isDiskPaused;
                         continue;
                     }
                 }

@@ -25,6 +25,7 @@ const WELL_PEER: Vitals = {
   clockMs: 0,
   lacksVote: false,
   wantsDiskProbe: false,
+  isDiskPaused: false,
   lateBeats: [],
   unheard: [],
   reached: [],

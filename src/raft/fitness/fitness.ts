@@ -130,6 +130,7 @@ export class Fitness implements NodeFitness {
       tickDelayMs: machine.tickDelayMs,
       // If a probe asked for probes, nodes with slow disks would keep each other writing.
       wantsDiskProbe: !this.#isProbing && machine.diskWaitMs >= DISK_PROBE_AFTER_MS && lacksBetterPeers,
+      isDiskPaused: this.#isDiskPausedAlone,
       lateBeats,
       unheard,
       reached: isAnyMissed ? nodes.filter((node) => this.#reachesFlawlessly(node)) : [],
@@ -280,7 +281,9 @@ export class Fitness implements NodeFitness {
     if (!this.#isInContact(node)) return GRADES.silent;
     const verdict = this.#verdictOf(node);
     const announced = GRADES[verdict?.isRecovering === true ? 'recovering' : (verdict?.ailment ?? 'fit')];
-    const grade = this.#unsteady.includes(node) ? Math.max(announced, GRADES.unsteady) : announced;
+    const vitals = node === this.#options.node ? this.vitals : this.#peers.get(node)?.vitals;
+    const isUnsteady = this.#unsteady.includes(node) || vitals?.isDiskPaused === true;
+    const grade = isUnsteady ? Math.max(announced, GRADES.unsteady) : announced;
     return storage === undefined || this.hasRoom(node, storage) ? grade : Math.max(grade, GRADES.full);
   }
 

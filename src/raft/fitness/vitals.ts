@@ -31,6 +31,8 @@ export interface Vitals extends MachineVitals {
   readonly lacksVote: boolean;
   /** A write of the sender is overdue. Idle peers write something too, to show whether their disks are any better. */
   readonly wantsDiskProbe: boolean;
+  /** The sender's disk has paused, unlike those of its peers. That is no ailment yet, but it could not take over now. */
+  readonly isDiskPaused: boolean;
   readonly lateBeats: readonly LateBeats[];
   /** The peers that the sender doesn't hear. */
   readonly unheard: readonly NodeId[];

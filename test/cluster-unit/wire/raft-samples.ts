@@ -152,6 +152,7 @@ export const NOTICES: readonly NodeFrame[] = [
       diskKibPerSecond: 5000,
       tickDelayMs: 60,
       wantsDiskProbe: true,
+      isDiskPaused: true,
       lateBeats: [{ node: 'n3' as NodeId, count: 2, earlier: 7 }],
       unheard: ['n4' as NodeId],
       reached: ['n5' as NodeId],

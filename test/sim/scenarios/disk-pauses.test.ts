@@ -77,6 +77,23 @@ scenario('pauses of under two seconds move no leader, and fail no batch', THREE,
   assert.ok(batches.stored > 10);
 });
 
+for (const at of [0, 1]) {
+  scenario(`a leader that steps down passes over follower ${at + 1} while its disk pauses`, THREE, async (stage) => {
+    await createStream(stage, 'BUSY', { subjects: ['busy'], num_replicas: 3 });
+    const { others, client } = await setUp(stage, 1);
+    // Both followers have all of S, so only the disk tells them apart.
+    await stage.world.sleep(2000);
+    stallDisk(stage, others[at]!, 'syncs');
+    client.publish('busy', 'x');
+    await stage.world.sleep(1000);
+    await api(client, 'STREAM.LEADER.STEPDOWN.S');
+    const successor = others[1 - at]!.name;
+    await stage.world.within(300, `${successor} leads`, () =>
+      stage.inspector.replicasOf('S').some(({ handle }) => handle.status.leader === successor),
+    );
+  });
+}
+
 scenario('a restore outlasts a pause of the disk of the meta leader', THREE, async (stage) => {
   const { client } = await setUp(stage, 3);
   const chunks: string[] = [];
