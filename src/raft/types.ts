@@ -562,7 +562,7 @@ export interface NodeFitness {
   isLate(node: NodeId): boolean;
   /** True if either node reports that it has no link to the other. Neither is sick for that alone. */
   isLinkCut(a: NodeId, b: NodeId): boolean;
-  /** See `Unfitness.cause`. Undefined unless the node would give a leadership away again. */
+  /** See `Unfitness.cause`. Undefined unless the node can't take a leadership now, or would give it away again. */
   whyUnfit(node: NodeId): string | undefined;
 }
 

@@ -255,7 +255,8 @@ export class Fitness implements NodeFitness {
   whyUnfit(node: NodeId): string | undefined {
     const verdict = this.#verdictOf(node);
     const ailment = presentAilment(verdict);
-    return ailment && describeAilment(ailment, verdict!.cutFrom);
+    if (ailment !== undefined) return describeAilment(ailment, verdict!.cutFrom);
+    return this.#isDiskPaused(node) ? 'its disk has paused' : undefined;
   }
 
   isSick(node: NodeId): boolean {
@@ -281,8 +282,7 @@ export class Fitness implements NodeFitness {
     if (!this.#isInContact(node)) return GRADES.silent;
     const verdict = this.#verdictOf(node);
     const announced = GRADES[verdict?.isRecovering === true ? 'recovering' : (verdict?.ailment ?? 'fit')];
-    const vitals = node === this.#options.node ? this.vitals : this.#peers.get(node)?.vitals;
-    const isUnsteady = this.#unsteady.includes(node) || vitals?.isDiskPaused === true;
+    const isUnsteady = this.#unsteady.includes(node) || this.#isDiskPaused(node);
     const grade = isUnsteady ? Math.max(announced, GRADES.unsteady) : announced;
     return storage === undefined || this.hasRoom(node, storage) ? grade : Math.max(grade, GRADES.full);
   }
@@ -296,6 +296,10 @@ export class Fitness implements NodeFitness {
   #isInContact(node: NodeId): boolean {
     const { node: self, isAlive } = this.#options;
     return isAlive(node) && this.#peers.get(node)?.vitals.unheard.includes(self) !== true;
+  }
+
+  #isDiskPaused(node: NodeId): boolean {
+    return node === this.#options.node ? this.#isDiskPausedAlone : this.#peers.get(node)?.vitals.isDiskPaused === true;
   }
 
   #verdictOf(node: NodeId): Verdict | undefined {

@@ -86,6 +86,8 @@ for (const at of [0, 1]) {
     stallDisk(stage, others[at]!, 'syncs');
     client.publish('busy', 'x');
     await stage.world.sleep(1000);
+    const wish = JSON.stringify({ placement: { preferred: others[at]!.name } });
+    assert.match((await client.request('$JS.API.STREAM.LEADER.STEPDOWN.S', wish))!.payload, /its disk has paused/);
     await api(client, 'STREAM.LEADER.STEPDOWN.S');
     const successor = others[1 - at]!.name;
     await stage.world.within(300, `${successor} leads`, () =>
