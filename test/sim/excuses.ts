@@ -25,6 +25,7 @@ export type Trouble = keyof typeof AFTERMATH_MS;
 const EARNED_BY = {
   'skipped delivery': ['failure', 'lost quorum'],
   'lost core message': ['failure'],
+  'missing republish': ['failure', 'lost quorum'],
   'failed publish': ['failure', 'stall', 'restart'],
   'failed call': ['failure', 'stall', 'restart', 'handover'],
   'abandoned batch': ['failure', 'stall', 'restart', 'handover'],

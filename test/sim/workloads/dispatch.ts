@@ -70,7 +70,7 @@ export const dispatch: Workload = async (stage) => {
     stage.history.check(undone === undefined, () => `${undone?.id} has left its queue without an ack`);
     const silent = publishes.acknowledged().findLast(({ id }) => !echoed.has(id));
     if (silent !== undefined && foreman.hasStayed)
-      world.excuses.judge('lost core message', silent.sentMs, `${silent.id} was not republished`);
+      world.excuses.judge('missing republish', silent.sentMs, `${silent.id} was not republished`);
     // An answer that comes after its ack wait causes no advisory, so only a calm run must have them all.
     if (!wasCalm) return;
     for (const event of crew.expectedEvents) stage.history.check(events.has(event), () => `no advisory says ${event}`);
