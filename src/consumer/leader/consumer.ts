@@ -57,6 +57,10 @@ export interface ConsumerServices {
   hasLeaderLease(): boolean;
   /** False while this node hands over leadership: only messages whose delivery is noted already are sent. */
   isServing(): boolean;
+  /** True once the node is about to stop. */
+  isStopping(): boolean;
+  /** True if the term may end before another slice, so that owed messages must leave all at once. */
+  isLastChance(): boolean;
   /** No client used the consumer during its `inactive_threshold`: it should be deleted. */
   unused(consumer: Consumer): void;
   /** A subscriber returned that may have missed deliveries: the consumer must continue after the last recorded one. */
@@ -79,8 +83,6 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
   /** Number of witnesses whose answers the next delivery waits for. */
   #holds = 0;
   #isSending = false;
-  /** True once the node is about to stop. */
-  #isStopping = false;
   #closed = false;
 
   readonly #onInterestChange = (): void => {
@@ -145,7 +147,7 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
   /** True if it must begin no delivery. A node that stops may not live to send what it records without acks. */
   get #isLeaving(): boolean {
     if (!this.#services.isServing()) return true;
-    return this.#isStopping && this.config.ackPolicy === 'none' && this.#core.dispatcher.recordsFirst;
+    return this.#services.isStopping() && this.config.ackPolicy === 'none' && this.#core.dispatcher.recordsFirst;
   }
 
   // ---- begin and end --------------------------------------------------------------------------------------------
@@ -185,15 +187,18 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     this.#close();
   }
 
-  /** Sends the owed messages that are recorded. That needs neither the disk nor a lease: see `afterRecord`. */
-  sendOwed(): void {
-    if (!this.owesMessages) return;
-    this.#sendRecorded();
+  /**
+   * Sends a slice of the owed messages that are recorded, and returns true if it was full. That needs neither the disk
+   * nor a lease: see `afterRecord`.
+   */
+  sendOwed(): boolean {
+    if (this.#closed || !this.owesMessages) return false;
+    const isFull = this.#sendRecorded();
     this.#carryOut();
+    return isFull;
   }
 
   serverStopping(): void {
-    this.#isStopping = true;
     this.sendOwed();
     this.#core.serverStopping();
     this.#carryOut();
@@ -386,13 +391,14 @@ export class Consumer implements Delivering, Checked, Due, Recorded {
     return true;
   }
 
-  /** Sends the messages that waited until their attempts were recorded, or the first of them. */
-  #sendRecorded(isLastChance = this.#isLeaving): void {
+  /** Sends the messages that waited until their attempts were recorded. Returns true if they filled a slice. */
+  #sendRecorded(isLastChance = this.#services.isLastChance()): boolean {
     const { dispatcher } = this.#core;
     const slice = dispatcher.push === undefined ? RECORDED_PER_PULL_SLICE : RECORDED_PER_PUSH_SLICE;
     let left = this.config.ackPolicy === 'none' && !isLastChance ? slice : Infinity;
     for (; left > 0 && dispatcher.nextRecorded(); left--) dispatcher.sentRecorded(this.#send(dispatcher.delivery));
     if (left === 0) this.#effects.mayDeliver = true;
+    return left === 0;
   }
 
   // ---- effects --------------------------------------------------------------------------------------------------

@@ -74,6 +74,9 @@ export class LeaderTerm {
   readonly #view = emptyStoredMessage();
   /** True while this node still leads but is about to hand over. */
   #leaving = false;
+  #isStopping = false;
+  /** See `ConsumerServices.isLastChance`. */
+  #isLastChance = false;
   /** The highest apply level that all replicas were seen to know. */
   #knownLevel = 0;
   /** Proposed deletions of unused consumers that are not applied yet. */
@@ -126,6 +129,8 @@ export class LeaderTerm {
       newSender: deadLetters && ((owner) => new DeadLetterSender(owner, host, deadLetters)),
       hasLeaderLease: () => host.hasLeaderLease(),
       isServing: () => this.serving,
+      isStopping: () => this.#isStopping,
+      isLastChance: () => this.#isLastChance,
       unused: (consumer) => {
         this.#deleteUnused(consumer);
       },
@@ -498,18 +503,31 @@ export class LeaderTerm {
    * `hurriedMs` shortens the wait, except for messages that would be lost.
    */
   async beforeHandover(hurriedMs = HANDOVER_TIMEOUT_MS): Promise<void> {
-    const { runtime } = this.#services;
-    const endMs = runtime.monotonicMs() + HANDOVER_TIMEOUT_MS;
+    const endMs = this.#services.runtime.monotonicMs() + HANDOVER_TIMEOUT_MS;
     this.#leaving = true;
+    await Promise.all([waitAtMost(this.#services.runtime, hurriedMs, this.#finishDeliveries()), this.#sendOwed()]);
+    // A record may have been proposed meanwhile.
+    await this.#sendOwed(endMs);
+    this.#isLastChance = true;
+  }
+
+  /**
+   * Sends the owed messages, and waits until `endMs` for those whose record is being replicated. Past that, Raft's
+   * transfer still waits for the commit, and fails without it. They leave in slices: a leader that held its event loop
+   * would be taken for dead, and the readers' nodes would then drop its messages.
+   */
+  async #sendOwed(endMs = -Infinity): Promise<void> {
+    const { runtime } = this.#services;
     const owing = [...this.#consumers.values()].filter((each) => each.owesMessages);
-    const finished = waitAtMost(runtime, hurriedMs, this.#finishDeliveries());
-    for (const consumer of owing) {
-      consumer.sendOwed();
-      await nextSlice(runtime);
-    }
-    await finished;
-    // Past this limit, Raft's transfer still waits for the commit, and fails without it.
-    while (this.recorder.isReplicating && owing.some((each) => each.owesMessages) && runtime.monotonicMs() < endMs) {
+    while (owing.some((each) => each.owesMessages)) {
+      let hasMore = false;
+      for (const consumer of owing) {
+        if (!consumer.sendOwed()) continue;
+        hasMore = true;
+        await nextSlice(runtime);
+      }
+      if (hasMore) continue;
+      if (!this.recorder.isReplicating || runtime.monotonicMs() >= endMs) return;
       await pause(runtime, UNSENT_CHECK_MS);
     }
   }
@@ -525,12 +543,16 @@ export class LeaderTerm {
 
   /** The node is about to stop. */
   serverStopping(): void {
+    this.#isStopping = true;
+    // With followers, a handover comes next.
+    this.#isLastChance ||= this.#services.host.status.voters.length <= 1;
     for (const consumer of this.replicated()) consumer.serverStopping();
   }
 
   /** The handover did not happen. */
   staysLeader(): void {
     this.#leaving = false;
+    this.#isLastChance = this.#isStopping;
     for (const consumer of this.#consumers.values()) consumer.wake();
   }
 }

@@ -13,6 +13,13 @@ import { SMALL_SLICES } from '../workloads/backlogs.ts';
 
 const THREE = { nodes: 3, inspected: { afterEntries: 40, trailingEntries: 8 }, isTestOnly: true };
 const IMPATIENT = { ...THREE, jetstream: 'sick_leader_patience: "500ms"' };
+const SLOW_TURNS = {
+  ...THREE,
+  ...SECOND_TIER,
+  prepare: ({ nodes }: Stage['world']): void => {
+    for (const node of nodes) node.turnMs = 8;
+  },
+};
 
 interface Places {
   readonly leader: ServerNode;
@@ -212,13 +219,7 @@ for (const [title, [replicas, depart]] of Object.entries(DEPARTURES)) {
 
 scenario(
   'a leader whose only follower restarts still sends what it has recorded for a reader without acks',
-  {
-    ...THREE,
-    ...SECOND_TIER,
-    prepare: ({ nodes }) => {
-      for (const node of nodes) node.turnMs = 8;
-    },
-  },
+  SLOW_TURNS,
   async (stage) => {
     const messages = 600;
     const { leader, client } = await setUp(stage, messages, { num_replicas: 2 });
@@ -240,6 +241,37 @@ scenario(
     assert.equal(received, messages);
   },
 );
+
+/** Creates a push consumer without acks, and returns a list that collects the times at which its messages arrive. */
+async function readWithoutAcks(stage: Stage, client: Client): Promise<number[]> {
+  const arrivalsMs: number[] = [];
+  client.subscribe('inbox', () => arrivalsMs.push(stage.world.nowMs));
+  await addConsumer(client, 'S.READER', { ack_policy: 'none', deliver_subject: 'inbox' });
+  return arrivalsMs;
+}
+
+scenario('a leader that steps down sends a recorded backlog over many turns', SLOW_TURNS, async (stage) => {
+  const places = await setUp(stage, 600);
+  await withSmallLimits(SMALL_SLICES, async () => {
+    const arrivalsMs = await readWithoutAcks(stage, places.client);
+    await stage.eventually('the first messages', () => arrivalsMs.length > 0);
+    stepDown(places);
+    await stage.eventually('all messages, and a new leader', () => arrivalsMs.length === 600 && termOf(stage) === 2);
+    assert.ok(arrivalsMs.filter((ms) => ms === arrivalsMs[300]).length < 100);
+  });
+});
+
+scenario('a reader without acks that begins while its only node stops misses nothing', SLOW_TURNS, async (stage) => {
+  const { leader, client } = await setUp(stage, 600, { num_replicas: 1 });
+  await stage.client('lingering', { node: leader, stays: true }).connected();
+  await withSmallLimits(SMALL_SLICES, async () => {
+    leader.beginStop('stop');
+    const arrivalsMs = await readWithoutAcks(stage, client);
+    await stage.eventually('the node has stopped', () => !leader.isRunning);
+    leader.start();
+    await stage.eventually('all messages', () => arrivalsMs.length === 600);
+  });
+});
 
 // --- The order of calls and publishes ---
 
