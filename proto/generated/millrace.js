@@ -4862,7 +4862,7 @@ export const millrace = $root.millrace = (() => {
             if (message.usage != null && $Object.hasOwnProperty.call(message, "usage"))
                 $root.millrace.UsageQuestion.encode(message.usage, writer.uint32(/* id 19, wireType 2 =*/154).fork(), _depth + 1).ldelim();
             if (message.leaderLoad != null && $Object.hasOwnProperty.call(message, "leaderLoad"))
-                $root.millrace.Empty.encode(message.leaderLoad, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
+                $root.millrace.LeaderLoadQuestion.encode(message.leaderLoad, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
             if (message.witness != null && $Object.hasOwnProperty.call(message, "witness"))
                 $root.millrace.WitnessQuestion.encode(message.witness, writer.uint32(/* id 21, wireType 2 =*/170).fork(), _depth + 1).ldelim();
             if (message.retainedWrites != null && $Object.hasOwnProperty.call(message, "retainedWrites"))
@@ -5015,7 +5015,7 @@ export const millrace = $root.millrace = (() => {
                 case 20: {
                         if (wireType !== 2)
                             break;
-                        message.leaderLoad = $root.millrace.Empty.decode(reader, reader.size(), $undefined, _depth + 1, message.leaderLoad);
+                        message.leaderLoad = $root.millrace.LeaderLoadQuestion.decode(reader, reader.size(), $undefined, _depth + 1, message.leaderLoad);
                         message.call = "leaderLoad";
                         continue;
                     }
@@ -6821,6 +6821,87 @@ export const millrace = $root.millrace = (() => {
             return ApiCalls;
         })();
         return Usage;
+    })();
+    millrace.LeaderLoadQuestion = (function() {
+        const LeaderLoadQuestion = function (properties) {
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        LeaderLoadQuestion.prototype.isReturn = null;
+        // OneOf field names bound to virtual getters and setters
+        let $oneOfFields;
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(LeaderLoadQuestion.prototype, "_isReturn", {
+            get: $util.oneOfGetter($oneOfFields = ["isReturn"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+        LeaderLoadQuestion.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.isReturn != null && $Object.hasOwnProperty.call(message, "isReturn"))
+                writer.uint32(/* id 1, wireType 0 =*/8).bool(message.isReturn);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        LeaderLoadQuestion.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.LeaderLoadQuestion();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 0)
+                            break;
+                        message.isReturn = reader.bool();
+                        message._isReturn = "isReturn";
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        return LeaderLoadQuestion;
     })();
     millrace.LeaderLoad = (function() {
         const LeaderLoad = function (properties) {
