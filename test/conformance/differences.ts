@@ -829,7 +829,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
-    what: 'Sources continue where they were when their stream, or its origin, is restored from a backup. Backups of the reference server have [exceptions](rare-cases.md#sources-in-backups-of-nats-server).',
+    what: 'Sources continue where they were when their stream, or its origin, is restored from a backup. Backups of the reference server have [exceptions](backup-reference.md#backups-of-nats-server).',
     why: 'The reference server takes all messages again, so finished jobs return to a work queue.',
   },
   {

@@ -10,7 +10,7 @@ import type { Process } from '../machine/process.ts';
 import { privateOf } from '../probed.ts';
 import type { World } from '../world.ts';
 
-/** docs/rare-cases.md excuses a leader that stalls during so many confirmations in a row. */
+/** docs/internals/narrow-windows.md excuses a leader that stalls during so many confirmations in a row. */
 const EXCUSED_CONFIRMATIONS = 8;
 
 export function watchStalledLeader(

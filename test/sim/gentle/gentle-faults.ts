@@ -8,7 +8,7 @@ import type { Stage } from '../stage.ts';
 
 /** Two pauses without this time between them would be one long pause to a call that needs several syncs. */
 const BETWEEN_PAUSES_MS = 500;
-/** By docs/rare-cases.md, a leader that stops waits only this long for the disks of a majority. Then it has failed. */
+/** A stop counts as a failure if a majority's disks stall for longer (docs/internals/narrow-windows.md). */
 const STOPPING_MS = 4000;
 
 function leaderOf(stage: Stage, stream: string): Promise<string> {

@@ -62,7 +62,8 @@ export class DeviceErrands {
     const payload = `echo ${++this.#names}`;
     let isAcknowledged = false;
     if (!device.hasRoom) visit.fail('an MQTT publish', 'finds too many earlier ones open');
-    // New subscriptions wait for a retained write that was lost with its leader, sick or dead (docs/rare-cases.md).
+    // New subscriptions wait for a retained write that was lost with its leader, sick or dead
+    // (docs/internals/narrow-windows.md).
     const more = { retain: random.chance(0.3) && visit.terms.isBinding };
     device.publish(`echo/${device.name}`, payload, random.pick([1, 2]), () => (isAcknowledged = true), more);
     await visit.until('an MQTT publish', () => isAcknowledged);
