@@ -4810,6 +4810,7 @@ export const millrace = $root.millrace = (() => {
         Request.prototype.witness = null;
         Request.prototype.retainedWrites = null;
         Request.prototype.missedOutcome = null;
+        Request.prototype.endHold = null;
         Request.prototype.join = null;
         Request.prototype.observe = null;
         Request.prototype.comeBack = null;
@@ -4829,7 +4830,7 @@ export const millrace = $root.millrace = (() => {
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Request.prototype, "call", {
-            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "serverId", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "retainedWrites", "missedOutcome", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
+            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "serverId", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "retainedWrites", "missedOutcome", "endHold", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Request.encode = function (message, writer, _depth) {
@@ -4869,6 +4870,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.AccountName.encode(message.retainedWrites, writer.uint32(/* id 26, wireType 2 =*/210).fork(), _depth + 1).ldelim();
             if (message.missedOutcome != null && $Object.hasOwnProperty.call(message, "missedOutcome"))
                 $root.millrace.OutcomeQuestion.encode(message.missedOutcome, writer.uint32(/* id 27, wireType 2 =*/218).fork(), _depth + 1).ldelim();
+            if (message.endHold != null && $Object.hasOwnProperty.call(message, "endHold"))
+                $root.millrace.HoldId.encode(message.endHold, writer.uint32(/* id 28, wireType 2 =*/226).fork(), _depth + 1).ldelim();
             if (message.join != null && $Object.hasOwnProperty.call(message, "join"))
                 $root.millrace.Empty.encode(message.join, writer.uint32(/* id 30, wireType 2 =*/242).fork(), _depth + 1).ldelim();
             if (message.observe != null && $Object.hasOwnProperty.call(message, "observe"))
@@ -5038,6 +5041,13 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.missedOutcome = $root.millrace.OutcomeQuestion.decode(reader, reader.size(), $undefined, _depth + 1, message.missedOutcome);
                         message.call = "missedOutcome";
+                        continue;
+                    }
+                case 28: {
+                        if (wireType !== 2)
+                            break;
+                        message.endHold = $root.millrace.HoldId.decode(reader, reader.size(), $undefined, _depth + 1, message.endHold);
+                        message.call = "endHold";
                         continue;
                     }
                 case 30: {
@@ -7246,6 +7256,7 @@ export const millrace = $root.millrace = (() => {
         ApiQuestion.prototype.forwarded = false;
         ApiQuestion.prototype.notBefore = null;
         ApiQuestion.prototype.leader = null;
+        ApiQuestion.prototype.hold = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         // Virtual OneOf for proto3 optional field
@@ -7256,6 +7267,11 @@ export const millrace = $root.millrace = (() => {
         // Virtual OneOf for proto3 optional field
         $Object.defineProperty(ApiQuestion.prototype, "_leader", {
             get: $util.oneOfGetter($oneOfFields = ["leader"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(ApiQuestion.prototype, "_hold", {
+            get: $util.oneOfGetter($oneOfFields = ["hold"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         ApiQuestion.encode = function (message, writer, _depth) {
@@ -7279,6 +7295,8 @@ export const millrace = $root.millrace = (() => {
                 writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.notBefore);
             if (message.leader != null && $Object.hasOwnProperty.call(message, "leader"))
                 $root.millrace.ApiQuestion.Leader.encode(message.leader, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+            if (message.hold != null && $Object.hasOwnProperty.call(message, "hold"))
+                $root.millrace.ApiQuestion.Hold.encode(message.hold, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -7368,6 +7386,13 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.leader = $root.millrace.ApiQuestion.Leader.decode(reader, reader.size(), $undefined, _depth + 1, message.leader);
                         message._leader = "leader";
+                        continue;
+                    }
+                case 8: {
+                        if (wireType !== 2)
+                            break;
+                        message.hold = $root.millrace.ApiQuestion.Hold.decode(reader, reader.size(), $undefined, _depth + 1, message.hold);
+                        message._hold = "hold";
                         continue;
                     }
                 }
@@ -7486,7 +7511,171 @@ export const millrace = $root.millrace = (() => {
             };
             return Leader;
         })();
+        ApiQuestion.Hold = (function() {
+            const Hold = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            Hold.prototype.node = "";
+            Hold.prototype.id = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            Hold.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.node);
+                if (message.id != null && $Object.hasOwnProperty.call(message, "id") && (typeof message.id === "object" ? message.id.low || message.id.high : message.id !== 0))
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.id);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            Hold.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.millrace.ApiQuestion.Hold();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.node = value;
+                            else
+                                delete message.node;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.id = value;
+                            else
+                                delete message.id;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+            return Hold;
+        })();
         return ApiQuestion;
+    })();
+    millrace.HoldId = (function() {
+        const HoldId = function (properties) {
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        HoldId.prototype.id = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        HoldId.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.id != null && $Object.hasOwnProperty.call(message, "id") && (typeof message.id === "object" ? message.id.low || message.id.high : message.id !== 0))
+                writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.id);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        HoldId.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.HoldId();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.id = value;
+                        else
+                            delete message.id;
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        return HoldId;
     })();
     millrace.ApiAnswer = (function() {
         const ApiAnswer = function (properties) {

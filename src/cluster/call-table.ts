@@ -31,6 +31,8 @@ export interface CallTable {
   };
   /** The reply shows that the node's MQTT broker has finished the writes of retained messages that it had begun. */
   retainedWrites(question: { account: string }): void;
+  /** The purge that was asked with this hold has fixed its range, so it can't remove later publishes any more. */
+  endHold(question: { id: number }): void;
 
   // --- To the leader of the meta group ---
 
@@ -108,6 +110,7 @@ interface ApiQuestion {
   body: Buffer;
   forwarded?: boolean;
   notBefore?: LogIndex;
+  hold?: { node: NodeId; id: number };
   /** The node waits until it leads the group and has applied this revision of the stream's configuration. */
   leader?: InGroup<{ revision: number; timeoutMs: number }>;
 }

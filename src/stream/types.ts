@@ -251,6 +251,8 @@ export type StreamOperation =
       readonly filter: string | undefined;
       readonly seq: number | undefined;
       readonly keep: number | undefined;
+      /** Called when the first of several steps was applied. The others remove no message from `end` on. */
+      readonly onUnderWay?: (end: number) => void;
     }
   | { readonly op: 'deleteMessage'; readonly seq: number; readonly erase: boolean }
   /** Removes single messages without erasing them: `first, last` of each run of sequences. */

@@ -4,9 +4,12 @@
  */
 import { decodeRequest, subjectText, uint64 } from '../../base/api-decoder.ts';
 import { BAD_REQUEST, purgeFailed, STREAM_SEALED } from '../../base/api-errors.ts';
+import { reportIfBug } from '../../base/caught-bugs.ts';
+import { UnavailableError } from '../../base/errors.ts';
+import { ABANDONED_MS, NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import { MAX_CHOSEN_SEQ } from '../../stream/index.ts';
 import { decodeOptionalBody, failure, flawOf, requireDisk, success } from '../call.ts';
-import type { Endpoint } from '../call.ts';
+import type { Answer, Endpoint, StreamCall } from '../call.ts';
 
 const REQUEST = {
   rootType: 'JSApiStreamPurgeRequest',
@@ -36,12 +39,34 @@ export const STREAM_PURGE: Endpoint = {
     if ((seq > 0 && keep > 0) || seq > MAX_CHOSEN_SEQ) return failure(BAD_REQUEST);
     // Counting needs the index. The client's node repeats the call, and holds back later publishes meanwhile.
     if (keep > 0) requireDisk(call);
-    const result = await stream.execute({
-      op: 'purge',
-      filter: filter || undefined,
-      seq: seq || undefined,
-      keep: keep || undefined,
-    });
-    return result.kind === 'done' ? success({ success: true, purged: result.purged }) : failure(result.error);
+    let end: number | undefined;
+    try {
+      const result = await stream.execute({
+        op: 'purge',
+        filter: filter || undefined,
+        seq: seq || undefined,
+        keep: keep || undefined,
+        onUnderWay: (fixedEnd) => {
+          end = fixedEnd;
+          endHold(call);
+        },
+      });
+      return result.kind === 'done' ? success({ success: true, purged: result.purged }) : failure(result.error);
+    } catch (error) {
+      if (end === undefined || !(error instanceof UnavailableError)) throw error;
+      return finishElsewhere(call, { filter, seq: end });
+    }
   },
 };
+
+/** If this notice is lost, the client's node holds the publishes until the purge is answered. */
+function endHold({ backend, request: { hold } }: StreamCall): void {
+  if (hold !== undefined) backend.cluster.calls.call(hold.node, 'endHold', hold, NODE_ANSWER_MS).catch(reportIfBug);
+}
+
+/** The client's node must not repeat a purge that is under way: it would choose a new range, with later publishes. */
+async function finishElsewhere(call: StreamCall, range: { filter: string; seq: number }): Promise<Answer> {
+  const request = { ...call.request, body: Buffer.from(JSON.stringify(range)) };
+  const response = await call.backend.askStreamLeader(call.assignment, request, ABANDONED_MS);
+  return { kind: 'raw', response: response ?? { kind: 'none' } };
+}

@@ -1,6 +1,6 @@
 /**
- * Keeps a connection's publishes to a stream behind its own unanswered purges, which would otherwise remove them. The
- * stream's lane can't do that: a purge may wait or be repeated, and must not hold up other connections meanwhile.
+ * Keeps a connection's publishes to a stream behind its own purges, which could remove them until they have fixed their
+ * range. The stream's lane can't do that: a purge may wait or be repeated, and must not hold up other connections.
  *
  * Later purges wait for a held publish in turn. So none is held longer than it must be, or they would run one by one.
  */

@@ -6,6 +6,7 @@ import { reportIfBug } from '../../base/caught-bugs.ts';
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { startsWith } from '../../base/bytes/starts-with.ts';
+import type { Runtime } from '../../base/runtime.ts';
 import { ABANDONED_MS, LEADER_WAIT_MS } from '../../base/time-limits.ts';
 import type { Answer, ClusterNode } from '../../cluster/index.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -34,6 +35,8 @@ const ERROR_FIELD = Buffer.from('"error":');
 /** Memory of an open request: its objects, and its bytes as buffer, text and parsed value. */
 const REQUEST_BYTES = 4 * 1024;
 const REQUEST_COPIES = 4;
+/** Each process begins at a random id in this range, so that a notice for an earlier process ends none of its holds. */
+const FIRST_HOLD_IDS = 2 ** 48;
 
 /** Makes the call to a node. Rejects with `UnavailableError` if that fails. */
 type Attempt = () => Promise<Answer<'api'>>;
@@ -52,6 +55,9 @@ export class ApiGateway implements ServiceHandler {
   readonly #budget: MemoryBudget;
   readonly #quota: SenderQuota;
   readonly #answerQueue: AnswerQueue;
+  /** The functions that end the holds of unanswered purges, by id. */
+  readonly #holds = new Map<number, () => void>();
+  #lastHoldId: number;
   #underWay = 0;
 
   constructor(options: {
@@ -60,6 +66,7 @@ export class ApiGateway implements ServiceHandler {
     readonly cluster: ClusterNode;
     readonly router: Router;
     readonly route: LeaderRoute;
+    readonly runtime: Runtime;
     readonly logger: Logger;
     readonly advisories: Advisories;
     readonly consumers: ConsumerGateway;
@@ -88,6 +95,10 @@ export class ApiGateway implements ServiceHandler {
       budget: options.memoryBudget,
       callApi: (request, publisher) => this.#start(request, publisher),
     });
+    this.#lastHoldId = Math.floor(options.runtime.random() * FIRST_HOLD_IDS);
+    options.cluster.calls.serve('endHold', ({ id }) => {
+      this.#endHold(id);
+    });
   }
 
   handle(publication: Publication, publisher: Publisher): boolean {
@@ -114,19 +125,17 @@ export class ApiGateway implements ServiceHandler {
     // A subject that matches no call gets no answer, not even "no responders", as the API is subscribed to all of them.
     if (call === undefined) return true;
     const notBefore = this.#api.notBefore(call);
-    const request = notBefore === undefined ? call : { ...call, notBefore };
+    const hold = subject.startsWith(PURGE_PREFIX) ? this.#holdPublishes(call, publisher) : undefined;
+    const request = { ...call, ...(notBefore !== undefined && { notBefore }), ...(hold && { hold }) };
     const reply = buffer.toString('latin1', publication.replyStart, publication.replyEnd);
     const bytes =
       REQUEST_BYTES + REQUEST_COPIES * (subject.length + reply.length + request.headers.length + request.body.length);
     this.#quota.charge(publisher, bytes);
-    const endPurge = subject.startsWith(PURGE_PREFIX)
-      ? this.#captures.ingestOf(request.account, request.args[0]!)?.beginPurge(publisher, purgeFilterOf(request.body))
-      : undefined;
     this.#answer(request, publisher)
       .catch((error: unknown) => this.#api.failed(request, error))
       .then((response) => {
         this.#quota.release(publisher, bytes);
-        endPurge?.();
+        if (hold !== undefined) this.#endHold(hold.id);
         if (response.kind === 'json' && response.progress !== undefined) {
           this.#seen.note(response.progress.group, response.progress.appliedIndex);
         }
@@ -138,6 +147,21 @@ export class ApiGateway implements ServiceHandler {
         this.#logger.warn({ subject, error: String(error) }, 'api request failed');
       });
     return true;
+  }
+
+  /** Holds back the publishes that follow a purge, until it is answered or its leader says that it is under way. */
+  #holdPublishes({ account, args, body }: RoutedRequest, publisher: Publisher): RoutedRequest['hold'] {
+    const end = this.#captures.ingestOf(account, args[0]!)?.beginPurge(publisher, purgeFilterOf(body));
+    if (end === undefined) return undefined;
+    const id = ++this.#lastHoldId;
+    this.#holds.set(id, end);
+    return { node: this.#cluster.node, id };
+  }
+
+  #endHold(id: number): void {
+    const end = this.#holds.get(id);
+    this.#holds.delete(id);
+    end?.();
   }
 
   async #answer(request: RoutedRequest, publisher: Publisher): Promise<ApiResponse> {

@@ -30,7 +30,7 @@ export class PurgeKeeper {
     // Messages that the same client publishes next must come after the purge, so this code doesn't wait for a promise
     // unless it must.
     const range = found instanceof Promise ? await found : found;
-    return range === undefined ? { kind: 'error', error: BAD_REQUEST } : this.#carryOut(range);
+    return range === undefined ? { kind: 'error', error: BAD_REQUEST } : this.#carryOut(range, purge.onUnderWay);
   }
 
   /** Continues purges that are not in progress. Call it when the leader is ready, and when entries were applied. */
@@ -43,11 +43,11 @@ export class PurgeKeeper {
     }
   }
 
-  async #carryOut(range: PurgeRange): Promise<OperationResult> {
+  async #carryOut(range: PurgeRange, onUnderWay?: Purge['onUnderWay']): Promise<OperationResult> {
     const key = keyOf(range);
     this.#underWay.add(key);
     try {
-      return await carryOut(range, this.#context);
+      return await carryOut(range, this.#context, onUnderWay);
     } finally {
       this.#underWay.delete(key);
     }

@@ -136,7 +136,11 @@ function filterOf({ filter }: Purge): string | undefined {
 }
 
 /** Proposes the steps of a purge one after another. */
-export async function carryOut({ filter, next, end }: PurgeRange, context: PurgeContext): Promise<OperationResult> {
+export async function carryOut(
+  { filter, next, end }: PurgeRange,
+  context: PurgeContext,
+  onUnderWay?: Purge['onUnderWay'],
+): Promise<OperationResult> {
   if (end === undefined) return context.propose({ op: 'purge', filter, from: 0, below: undefined });
   let purged = 0;
   for (let start = next; ;) {
@@ -149,6 +153,7 @@ export async function carryOut({ filter, next, end }: PurgeRange, context: Purge
     if (result.kind === 'error') return result;
     purged += result.purged;
     if (below >= end) return { kind: 'done', purged };
+    if (start === next) onUnderWay?.(end);
     start = below;
   }
 }

@@ -52,6 +52,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
   ],
   leaderLoad: [{ isReturn: true }, { messagesPerSecond: 0.5 }],
   retainedWrites: [{ account: 'A' }, undefined],
+  endHold: [{ id: 2 ** 48 + 5 }, undefined],
   missedOutcome: [{ leader: 'n1', sender: 'n2', id: 2 ** 31 + 5 }, { frame: Buffer.from('outcome') }],
   deletedConsumers: [
     { group, consumerIds: [1, 2, 3] },
@@ -74,6 +75,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
       headers: bytes('NATS/1.0'),
       body: bytes('{}'),
       forwarded: true,
+      hold: { node: 'n2', id: 2 ** 48 + 5 },
       notBefore: 41,
       leader: { group, revision: 2, timeoutMs: 1000 },
     },

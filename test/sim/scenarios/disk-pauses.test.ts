@@ -334,6 +334,34 @@ for (const [nodes, pauseMs] of [
   });
 }
 
+const SMALL_STEPS = ['MESSAGES_PER_STEP', 'MIN_MESSAGES_PER_STEP'].map((name) => `stream/removal/purge.ts ${name}`);
+
+for (const [place, purge] of [
+  ['leader', { filter: 'S.*' }],
+  ['follower', { keep: 1 }],
+] as const) {
+  const title = `a long purge at a ${place} holds up no later publish, and spares them all through a handover`;
+  scenario(title, { ...THREE, ...SECOND_TIER }, (stage) =>
+    withSmallLimits(SMALL_STEPS, async () => {
+      const { leader, others } = await setUp(stage, 2000);
+      const client = stage.client('purger', { node: place === 'leader' ? leader : others[0]!, stays: true });
+      await client.connected();
+      let isAnswered = false;
+      const purged = api(client, 'STREAM.PURGE.S', purge).finally(() => (isAnswered = true));
+      assert.equal(outcomeOf(await client.request('S.new', 'first')).kind, 'done');
+      assert.ok(await api(stage.operator.admin, 'STREAM.LEADER.STEPDOWN.S'));
+      assert.equal(outcomeOf(await client.request('S.new', 'second')).kind, 'done');
+      assert.equal(isAnswered, false);
+      assert.ok(await purged);
+      const left = [...('keep' in purge ? ['old'] : []), 'first', 'second'];
+      assert.deepEqual(
+        (await contentOf(stage, 'S', left.length)).map(([, payload]) => payload),
+        left,
+      );
+    }),
+  );
+}
+
 for (const subject of ['S.old', 'OTHER']) {
   const title = `a deletion stays ahead of the next publish through a handover, behind a write to ${subject}`;
   scenario(title, { ...THREE, ...SECOND_TIER }, async (stage) => {
