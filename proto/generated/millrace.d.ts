@@ -860,6 +860,7 @@ export namespace millrace {
         records: Uint8Array[];
         covered: millrace.IndexRange.$Properties[];
         lacking: millrace.IndexRange.$Properties[];
+        isEmptied?: (boolean|null);
         identity?: (number|null);
         static encode(message: millrace.RecordsFound.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.RecordsFound & millrace.RecordsFound.$Shape;
@@ -871,6 +872,7 @@ export namespace millrace {
             records?: (Uint8Array[]|null);
             covered?: (millrace.IndexRange.$Properties[]|null);
             lacking?: (millrace.IndexRange.$Properties[]|null);
+            isEmptied?: (boolean|null);
             identity?: (number|null);
             $unknowns?: Uint8Array[];
         }

@@ -4287,9 +4287,15 @@ export const millrace = $root.millrace = (() => {
         RecordsFound.prototype.records = $util.emptyArray;
         RecordsFound.prototype.covered = $util.emptyArray;
         RecordsFound.prototype.lacking = $util.emptyArray;
+        RecordsFound.prototype.isEmptied = null;
         RecordsFound.prototype.identity = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(RecordsFound.prototype, "_isEmptied", {
+            get: $util.oneOfGetter($oneOfFields = ["isEmptied"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
         // Virtual OneOf for proto3 optional field
         $Object.defineProperty(RecordsFound.prototype, "_identity", {
             get: $util.oneOfGetter($oneOfFields = ["identity"]),
@@ -4315,6 +4321,8 @@ export const millrace = $root.millrace = (() => {
             if (message.lacking != null && message.lacking.length)
                 for (let i = 0; i < message.lacking.length; ++i)
                     $root.millrace.IndexRange.encode(message.lacking[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+            if (message.isEmptied != null && $Object.hasOwnProperty.call(message, "isEmptied"))
+                writer.uint32(/* id 6, wireType 0 =*/48).bool(message.isEmptied);
             if (message.identity != null && $Object.hasOwnProperty.call(message, "identity"))
                 writer.uint32(/* id 10, wireType 0 =*/80).uint32(message.identity);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -4389,6 +4397,13 @@ export const millrace = $root.millrace = (() => {
                         if (!(message.lacking && message.lacking.length))
                             message.lacking = [];
                         message.lacking.push($root.millrace.IndexRange.decode(reader, reader.size(), $undefined, _depth + 1));
+                        continue;
+                    }
+                case 6: {
+                        if (wireType !== 0)
+                            break;
+                        message.isEmptied = reader.bool();
+                        message._isEmptied = "isEmptied";
                         continue;
                     }
                 case 10: {

@@ -68,6 +68,7 @@ export interface RecordsFound extends InGroup {
   readonly records: readonly Buffer[];
   readonly covered: readonly IndexRange[];
   readonly lacking: readonly IndexRange[];
+  readonly isEmptied?: boolean | undefined;
 }
 
 /** The sender lost its replica of a memory group in a restart, and has not heard from a leader since. */

@@ -138,7 +138,9 @@ export class Group implements HandledGroup, GroupForUpkeep {
       state,
       repairNumber: () => 1 + Math.floor(runtime.random() * REPAIR_NUMBERS),
       firstRecord: () => (condition.log === 'whole' ? undefined : this.machine.forkRecord?.()),
-      doubtsLog: () => storage.storage === 'file' && (condition.log !== 'whole' || !condition.hasCaughtUp),
+      doubtsLog: () =>
+        storage.storage === 'file' &&
+        (condition.log !== 'whole' || !condition.hasCaughtUp || condition.isDamagedSurvivor),
       // A log that is damaged or unread only looks empty.
       admitsEmptiedTo: (candidate) =>
         condition.log !== 'damaged' && this.cutLog === undefined && !this.members.hasLeft(candidate),

@@ -61,6 +61,8 @@ export class ReplicaCondition {
   #state: StateCondition = 'loading';
   #log: LogCondition = 'whole';
   #hasCaughtUp = false;
+  /** True while this replica can't read a record that only the former disks of emptied voters may have. */
+  isDamagedSurvivor = false;
   readonly #waiting: (() => void)[] = [];
 
   get state(): StateCondition {

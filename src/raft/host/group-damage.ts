@@ -6,6 +6,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { fallBackTo } from '../../base/caught-bugs.ts';
+import { overlapsEveryMajority } from '../../base/majority.ts';
 import { afterReads, type Timer } from '../../base/runtime.ts';
 import { chainChecksum, chains, isCompacted, openRecord } from '../../storage/format/index.ts';
 import { IndexRanges } from '../../storage/index.ts';
@@ -43,6 +44,8 @@ export class GroupDamage {
   #unmendable = new IndexRanges();
   #justRefused = new IndexRanges();
   #lost = new IndexRanges();
+  /** The entries that would be lost, were it certain that the emptied voters will not get their disks back. */
+  #unproven = new IndexRanges();
   #reachable: readonly NodeId[];
   readonly #readers = new Map<LogIndex, Set<(outcome: RecordOutcome) => void>>();
   #request: Request | undefined;
@@ -163,8 +166,14 @@ export class GroupDamage {
     this.#unasked = this.#unasked.without(entries);
     this.#unmendable = this.#unmendable.without(entries);
     this.#lost = this.#lost.without(entries);
+    this.#dropUnproven(entries);
     this.#report.forget(entries);
     for (const index of this.#readers.keys()) if (entries.has(index)) this.#tell(index, 'unavailable');
+  }
+
+  #dropUnproven(entries: IndexRanges): void {
+    this.#unproven = this.#unproven.without(entries);
+    this.#group.condition.isDamagedSurvivor = !this.#unproven.isEmpty;
   }
 
   // --- Requests ---
@@ -246,7 +255,12 @@ export class GroupDamage {
     const refused = this.#stillWanted(covered);
     const lackedBy = (node: NodeId): IndexRanges => answers.get(node)?.lacking ?? new IndexRanges();
     const replicas = [this.#host.node, ...this.#group.members.relatives];
-    const lost = replicas.reduce((common, node) => common.and(lackedBy(node)), refused);
+    const lackedByAll = replicas.reduce((common, node) => common.and(lackedBy(node)), refused);
+    const lost = this.#mayBeUnmounted(request) ? lackedByAll.and(this.#lost) : lackedByAll;
+    this.#unproven.addAll(lackedByAll);
+    this.#dropUnproven(lost);
+    // The group waits for the right disks, or for a rescue.
+    if (lost.size < lackedByAll.size) this.#group.step({ kind: 'resign' });
     this.#report.lost(lost.without(this.#lost));
     this.#lost.addAll(lost);
     this.#unmendable.addAll(refused);
@@ -254,6 +268,16 @@ export class GroupDamage {
     for (const index of refused.lowest(Infinity)) this.#tell(index, lost.has(index) ? 'lost' : 'unavailable');
     // An answer that covers nothing must not be asked for again and again.
     this.#end(request, covered.isEmpty ? entries : covered);
+  }
+
+  /**
+   * True if half of the voters were emptied, and no rescue has appointed this replica. Their answers then prove no loss,
+   * because a wrong mount looks the same.
+   */
+  #mayBeUnmounted({ answers }: Request): boolean {
+    const { core } = this.#group;
+    const isEmptied = (voter: NodeId): boolean => answers.get(voter)?.isEmptied === true;
+    return !core.awaitsMajority && overlapsEveryMajority(core.membership.voters, isEmptied);
   }
 
   #end(request: Request, asked: IndexRanges): void {

@@ -39,8 +39,11 @@ export class GroupMaintainer implements GroupCare {
       unread !== undefined || (core.repairing && storage.staged === undefined && storage.top > core.lastIndex);
     const { membership, hardState } = core;
     const { index, term } = storage.persistent.point;
+    const isDamaged = core.repairing
+      ? condition.log === 'damaged' || unread !== undefined
+      : condition.isDamagedSurvivor;
     return {
-      condition: !core.repairing ? 'whole' : condition.log === 'damaged' || unread !== undefined ? 'damaged' : 'behind',
+      condition: isDamaged ? 'damaged' : core.repairing ? 'behind' : 'whole',
       end: this.entryAt(core.lastIndex)!,
       pagesEnd: { index, term },
       term: Math.max(hardState.term, hardState.voteFloor) as Term,

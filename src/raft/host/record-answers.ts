@@ -16,6 +16,8 @@ export interface Answer {
   readonly records: readonly Buffer[];
   /** The covered entries of which the replica has no intact copy. A failed read is no proof of that. */
   readonly lacking: IndexRanges;
+  /** See `RaftCore.isEmptied`. Only a peer says so. */
+  readonly isEmptied?: boolean;
 }
 
 /** The first of `entries` that fit into one request. */

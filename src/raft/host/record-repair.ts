@@ -77,7 +77,7 @@ export class RecordRepair {
     const { records, covered, lacking } = await answerOf(group, wanted);
     if (request !== 0) {
       const answer = { request, records, covered: covered.ranges(), lacking: lacking.ranges() };
-      this.#host.sendFrame(from, { kind: 'records', group: id, ...answer }, 'bulk');
+      this.#host.sendFrame(from, { kind: 'records', group: id, ...answer, isEmptied: group.core.isEmptied }, 'bulk');
     } else if (records.length > 0) {
       this.#host.sendFrame(from, { kind: 'record', group: id, index, record: records[0]! }, 'bulk');
     }
@@ -94,6 +94,7 @@ export class RecordRepair {
       records: frame.records.map((record) => Buffer.from(record)),
       covered: IndexRanges.from(frame.covered),
       lacking: IndexRanges.from(frame.lacking),
+      isEmptied: frame.isEmptied === true,
     });
   }
 }

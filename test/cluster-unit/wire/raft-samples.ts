@@ -182,7 +182,15 @@ export const NOTICES: readonly NodeFrame[] = [
 
 export const NOTICES_WITH_RECORDS: readonly NodeFrame[] = [
   { kind: 'record', group, index: far, record },
-  { kind: 'records', group, request: 2 ** 40, records: [record], covered: [[1, far]], lacking: [[2, 3]] },
+  {
+    kind: 'records',
+    group,
+    request: 2 ** 40,
+    records: [record],
+    covered: [[1, far]],
+    lacking: [[2, 3]],
+    isEmptied: true,
+  },
   { kind: 'chunk', group, transfer: 2 ** 33, number: 0, last: false, items: [] },
   {
     kind: 'chunk',

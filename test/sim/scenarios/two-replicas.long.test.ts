@@ -1,11 +1,15 @@
 /** Tests streams with two replicas, of which one is emptied or removed. */
 import assert from 'node:assert/strict';
-import { api, streamInfo } from '../clients/jetstream.ts';
+import { api, storedPayloads, streamInfo } from '../clients/jetstream.ts';
 import { COMMAND, day, type Day, LONG_MS } from '../disasters/day.ts';
 import { isolate } from '../faults.ts';
+import { flipText } from '../machine/damage.ts';
+import type { Volume } from '../machine/volume.ts';
+import { restart } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 
 const MESSAGES = 10;
+const CHECKPOINTS = { afterEntries: 10, trailingEntries: 2 };
 
 /** Creates `S`, and resolves with its leader and its follower. */
 async function createPair(day: Day, storage = 'file'): Promise<[ServerNode, ServerNode]> {
@@ -143,6 +147,51 @@ for (const [how, lose] of Object.entries(LOSSES)) {
     },
   );
 }
+
+/** Rots one message on the survivor, and starts the other replica on an empty store. Resolves with that node's disk. */
+async function rotAndEmpty(
+  day: Day,
+  downMs: number,
+): Promise<{ survivor: ServerNode; other: ServerNode; disks: Volume[] }> {
+  await createPair(day);
+  await day.client.request('S', 'the rotten one');
+  await day.fill('S', 3 * CHECKPOINTS.afterEntries);
+  const [survivor, other] = (await day.members('S')) as [ServerNode, ServerNode];
+  await restart(day.stage, [survivor]);
+  await day.fill('S', 1);
+  await day.stage.world.sleep(LONG_MS);
+  flipText(survivor.volume, 'the rotten one');
+  other.kill();
+  await day.stage.world.sleep(downMs);
+  const disks = day.empty([other]);
+  other.start();
+  await assertWaits(day, survivor);
+  assert.ok(!day.hasLogged('messages.lost'));
+  return { survivor, other, disks };
+}
+
+for (const downMs of [0, 3000]) {
+  day(
+    `a survivor that can not read a message waits for the store of a node that was down for ${downMs} ms`,
+    { inspected: CHECKPOINTS },
+    async (day) => {
+      const { other, disks } = await rotAndEmpty(day, downMs);
+      other.kill();
+      day.mount([other], disks);
+      other.start();
+      await day.healthy();
+      assert.ok((await storedPayloads(day.client, 'S')).includes('the rotten one'));
+      assert.ok(!day.hasLogged('messages.lost'));
+    },
+  );
+}
+
+day('a survivor that can not read a message continues after a rescue', { inspected: CHECKPOINTS }, async (day) => {
+  const { survivor } = await rotAndEmpty(day, 3000);
+  await day.rescue(survivor);
+  await day.fill('S', 1);
+  assert.ok(day.hasLogged('messages.lost'));
+});
 
 day('a replica that was rolled back unnoticed waits for the other one, whose store is unmounted', {}, async (day) => {
   const [rolledBack, unmounted] = await createPair(day);
