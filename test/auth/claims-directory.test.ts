@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { encodeAccount } from '@nats-io/jwt';
 import { createAccount } from '@nats-io/nkeys';
 import { ClaimsDirectory } from '../../src/auth/operator/claims-directory.ts';
 import { ClaimsWriter } from '../../src/auth/operator/claims-writer.ts';
@@ -79,6 +80,26 @@ test('reading outdated files again takes back neither new claims nor a deletion'
   for (const obstacle of obstacles) rmdirSync(obstacle);
   assert.equal(await directory.delete(account, { forever: false }), true);
   assert.deepEqual([open().accounts(), open().wasDeleted(account, 'new')], [[], true]);
+});
+
+test('reading the files again takes one that is newer than the claims that could not be written', async (t) => {
+  const [path, key] = [temporaryDirectory('claims'), createAccount()];
+  const claimsAt = (now: number): Promise<string> => {
+    t.mock.timers.reset();
+    t.mock.timers.enable({ apis: ['Date'], now });
+    return encodeAccount('A', key, {});
+  };
+  const [older, pushed, newer] = [await claimsAt(1e12), await claimsAt(1e12 + 1000), await claimsAt(1e12 + 2000)];
+  const directory = new ClaimsDirectory(path, 0, { runtime: new ManualRuntime(), logger: silentLogger });
+  const account = key.getPublicKey();
+  mkdirSync(join(path, `${account}.jwt.new`));
+  assert.equal(await directory.save(account, pushed), false);
+  const inForce = [older, newer].map((jwt) => {
+    writeFileSync(join(path, `${account}.jwt`), jwt);
+    directory.read();
+    return directory.get(account);
+  });
+  assert.deepEqual(inForce, [pushed, newer]);
 });
 
 test('a deletion does not destroy a file that the server has not read yet', async () => {

@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { decodeClaims } from '../../base/nats-jwt.ts';
 import { isNkey } from '../../base/nkey.ts';
 import { ClaimsWriter, type ClaimsWriterOptions } from './claims-writer.ts';
 
@@ -34,7 +35,10 @@ export class ClaimsDirectory {
     this.read();
   }
 
-  /** Reads all files again. Changes that they don't have yet stay in force. @throws errors of the file system */
+  /**
+   * Reads all files again. A change that they don't have yet stays in force, unless its file has newer claims.
+   * @throws errors of the file system
+   */
   read(): void {
     const read = { [SUFFIX]: new Map<string, string>(), [SUFFIX + DELETED]: new Map<string, string>() };
     for (const file of readdirSync(this.#directory).sort()) {
@@ -44,6 +48,8 @@ export class ClaimsDirectory {
       into.set(account, readFileSync(join(this.#directory, file), 'utf8').trim());
     }
     for (const account of this.#writer.unwritten()) {
+      const [stored, changed] = [read[SUFFIX].get(account), this.#jwts.get(account) ?? this.#deleted.get(account)];
+      if (stored !== undefined && changed !== undefined && isNewer(stored, changed)) continue;
       copyEntry(account, { from: this.#jwts, to: read[SUFFIX] });
       copyEntry(account, { from: this.#deleted, to: read[SUFFIX + DELETED]! });
     }
@@ -114,6 +120,13 @@ export class ClaimsDirectory {
     const stored = await readFile(path + DELETED, 'utf8').catch(ignoreMissing);
     if (stored?.trim() !== deleted) await replaceFile(path + DELETED, deleted);
   }
+}
+
+/** True if the claims `jwt` must replace the `known` ones. */
+export function isNewer(jwt: string, known: string | undefined): boolean {
+  if (known === undefined) return true;
+  const [own, other] = [decodeClaims(jwt), decodeClaims(known)];
+  return own.ok && (!other.ok || own.claims.issuedAt > other.claims.issuedAt);
 }
 
 async function replaceFile(path: string, jwt: string): Promise<void> {

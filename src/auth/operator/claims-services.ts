@@ -12,9 +12,9 @@ import type { DirectoryResolverOptions, OperatorOptions } from '../../config/ind
 import type { ReceivedMessage, Router } from '../../router/index.ts';
 import { flawOf, readAccount } from '../claims/index.ts';
 import { FIRST_SYNC_MS, SYNC_TIMEOUT_MS } from '../time-limits.ts';
-import type { ClaimsDirectory } from './claims-directory.ts';
+import { type ClaimsDirectory, isNewer } from './claims-directory.ts';
 import type { ClaimsInquiry } from './claims-inquiry.ts';
-import { type ClaimsStore, isNewer, NOT_WRITTEN, STORE_FULL, subjectOf } from './claims-store.ts';
+import { type ClaimsStore, NOT_WRITTEN, STORE_FULL, subjectOf } from './claims-store.ts';
 import type { TrustedAccounts } from './trusted-accounts.ts';
 
 const PACK_SUBJECT = '$SYS.REQ.CLAIMS.PACK';

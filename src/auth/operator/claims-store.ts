@@ -5,7 +5,7 @@ import { decodeClaims } from '../../base/nats-jwt.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { GrowingLimit } from '../../base/time/growing-limit.ts';
 import { DOWNLOAD_TIMEOUT_MS } from '../time-limits.ts';
-import { ClaimsDirectory } from './claims-directory.ts';
+import { ClaimsDirectory, isNewer } from './claims-directory.ts';
 import type { ClaimsInquiry } from './claims-inquiry.ts';
 
 export const STORE_FULL = 'jwt store is full';
@@ -93,13 +93,6 @@ function makeRoom(directory: ClaimsDirectory, limit: number): void {
   const accounts = directory.accounts();
   const surplus = limit > 0 ? accounts.slice(0, Math.max(0, accounts.length - limit)) : [];
   for (const account of surplus) void directory.delete(account, { forever: true });
-}
-
-/** True if the claims `jwt` must replace the `known` ones. */
-export function isNewer(jwt: string, known: string | undefined): boolean {
-  if (known === undefined) return true;
-  const [own, other] = [decodeClaims(jwt), decodeClaims(known)];
-  return own.ok && (!other.ok || own.claims.issuedAt > other.claims.issuedAt);
 }
 
 export function subjectOf(jwt: string): string | undefined {

@@ -5,8 +5,9 @@
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { RouteHandle, Router } from '../../router/index.ts';
 import { HUB_ANSWERS_MS, RESOLVERS_SETTLE_MS } from '../time-limits.ts';
+import { isNewer } from './claims-directory.ts';
 import { type ClaimsInquiry, lookupSubject } from './claims-inquiry.ts';
-import { type ClaimsStore, isNewer, subjectOf } from './claims-store.ts';
+import { type ClaimsStore, subjectOf } from './claims-store.ts';
 import type { TrustedAccounts } from './trusted-accounts.ts';
 
 const NO_BODY = Buffer.alloc(0);
