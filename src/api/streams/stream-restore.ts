@@ -155,7 +155,7 @@ async function complete(call: Call, assignment: StreamAssignment, config: Stream
         expectedRevision: assignment.revision,
       }),
     );
-    if (result.kind !== 'applied') return undefined;
+    if (result?.kind !== 'applied') return undefined;
     backend.advisories.streamAction(account, config.name, 'create');
     return await finalAnswer(call, result.assignment);
   } catch (error) {
@@ -166,12 +166,10 @@ async function complete(call: Call, assignment: StreamAssignment, config: Stream
 
 /** Ends a trial. The answer waits for the deletion, so that the name and the room are free again. */
 async function discard(call: Call, assignment: StreamAssignment): Promise<Buffer | undefined> {
-  const { account, name, group } = assignment;
-  const { catalogue, meta } = call.backend.cluster;
+  const { account, name } = assignment;
   try {
     return await ifItFits(call, assignment, async () => {
-      if (catalogue.stream(account, name)?.group !== group) return undefined;
-      await meta.writer.change({ kind: 'deleteStream', account, name });
+      await call.backend.cluster.meta.writer.change({ kind: 'deleteStream', account, name });
       return encodeSuccess(FINAL_RESPONSE_TYPE, {});
     });
   } catch (error) {
@@ -180,12 +178,19 @@ async function discard(call: Call, assignment: StreamAssignment): Promise<Buffer
   }
 }
 
-/** Runs the last step of a restore. @throws {NoRoomError} instead, if the account has no room for the messages */
-function ifItFits<T>({ backend, account, locks }: Call, loaded: StreamAssignment, step: () => Promise<T>): Promise<T> {
+/**
+ * Runs the last step of a restore, unless its stream was deleted meanwhile. @throws {NoRoomError} instead, if the account
+ * has no room for the messages
+ */
+function ifItFits<T>(
+  { backend, account, locks }: Call,
+  loaded: StreamAssignment,
+  step: () => Promise<T>,
+): Promise<T | undefined> {
   // A timeout would delete all that was loaded, while the change that completes the restore is still under way.
   return locks.runToEnd(account, async () => {
     if (!(await restoredBytesFit(backend, loaded))) throw new NoRoomError(ACCOUNT_RESOURCES_EXCEEDED.description);
-    return step();
+    return backend.cluster.catalogue.stream(account, loaded.name)?.group === loaded.group ? step() : undefined;
   });
 }
 
