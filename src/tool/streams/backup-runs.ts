@@ -192,7 +192,8 @@ async function streamsOf(
   note: RunChoice['note'],
 ): Promise<SavedStream[]> {
   const streams: SavedStream[] = [];
-  for (const entry of manifest.streams) streams.push(await locate(entry, records.get(entry.stream)));
+  // Dead letters were saved after their queue, and must be back before it can send more.
+  for (const entry of manifest.streams.toReversed()) streams.push(await locate(entry, records.get(entry.stream)));
   for (const { stream: name, error } of manifest.failed) {
     const chains = records.get(name)?.chains;
     const { run } = (chains && (await lastRunOf(name, chains, manifest.time))) ?? {};

@@ -23,6 +23,8 @@ const CLOSED_DESCRIPTION = `${CLOSED_KEY}=`;
 interface Former {
   readonly subjects: readonly string[];
   readonly sources?: readonly StreamSource[];
+  /** True if the stream had no duplicate window. Without its sources, it gets the default. */
+  readonly hadNoWindow?: boolean;
   readonly pauses?: Pauses;
   /** Only where the description has these settings. */
   readonly description?: string;
@@ -37,12 +39,13 @@ export function openConfig(config: StreamDocument): StreamDocument {
   const [former, plain] = [formerOf(config), unmarked(config)];
   if (former === undefined) return plain;
   const { [CLOSED_KEY]: _, ...metadata } = plain.metadata ?? {};
-  const { subjects, sources = [], description } = former;
+  const { subjects, sources = [], hadNoWindow = false, description } = former;
   return {
     ...plain,
     ...(description === undefined ? { metadata } : { description }),
     subjects: [...subjects],
     ...(sources.length > 0 && { sources: [...sources] }),
+    ...(hadNoWindow && { duplicate_window: 0 }),
   };
 }
 
@@ -167,8 +170,9 @@ export async function refusePublishes(api: ApiClient, stream: string): Promise<v
   if (unfinished?.work === 'restore') throw new ToolError(unfinishedText(config));
   if (!isClosed(config) && (!sealed || unfinished !== undefined)) {
     // Mirrors have no subjects.
-    const subjects = (config as StreamDocument).subjects ?? [];
-    const former: Former = { subjects, ...(sources !== undefined && { sources }), pauses: formerPauses(config) };
+    const { subjects = [], duplicate_window: window = 0 } = config as StreamDocument;
+    const fed = sources !== undefined && { sources, hadNoWindow: window === 0 };
+    const former: Former = { subjects, ...fed, pauses: formerPauses(config) };
     await api.request(`STREAM.UPDATE.${stream}`, {
       ...withFormer(api, unmarked(config), former),
       ...(takesMessages && { subjects: [`${CLOSED_SUBJECTS}${stream}`], sources: [] }),

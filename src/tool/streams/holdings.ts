@@ -89,18 +89,22 @@ export function oldestFirst(holdings: readonly Holding[]): Holding[] {
 export async function seal(api: ApiClient, newcomer: StreamInfo, restore: UnfinishedRestore): Promise<void> {
   const { config, created, state } = await stillThere(api, newcomer);
   if (unfinishedOf(config)?.work === 'restore' || config.mirror !== undefined) return;
-  const { subjects = [], sources = [] } = config as StreamDocument;
+  const { republish, ...others }: StreamDocument = config;
+  const { subjects = [], sources = [], duplicate_window: window = 0 } = others;
+  // Without sources, a stream gets the default duplicate window.
   const unsealed = {
     ...Object.fromEntries(CHANGED_BY_SEALING.map((option) => [option, config[option]])),
-    ...(sources.length > 0 && { subjects, sources }),
+    ...(sources.length > 0 && { subjects, sources, duplicate_window: window, ...(republish && { republish }) }),
   };
-  // Without subjects or sources, a stream would get its name as a subject, which another one may have.
-  const unfed = { sources: [], subjects: subjects.length > 0 ? subjects : [SUBJECTS + shortHash(config.name)] };
+  // Without subjects too, it would get its name as a subject, which another one may have. Any subject could form a cycle
+  // with its republish.
+  const unfed = {
+    ...others,
+    sources: [],
+    subjects: subjects.length > 0 ? subjects : [SUBJECTS + shortHash(config.name)],
+  };
   const pauses = state.messages > 0 ? usersPauses(config, await consumersOf(api, config.name)) : formerPauses(config);
-  const sealed = marked(
-    { ...config, ...(sources.length > 0 && unfed), sealed: true },
-    { ...restore, pauses, unsealed },
-  );
+  const sealed = marked({ ...(sources.length > 0 ? unfed : config), sealed: true }, { ...restore, pauses, unsealed });
   await api.onlyIf({ created }).request(`STREAM.UPDATE.${config.name}`, sealed);
 }
 

@@ -1,4 +1,6 @@
 /** Programs create their streams and publish while a restore is under way, after it has made its plan. */
+import assert from 'node:assert/strict';
+import { addConsumer, fetch, streamInfo } from '../clients/jetstream.ts';
 import { scenario } from '../scenario.ts';
 import { MIRROR, Shop, SOURCE } from './shop.ts';
 
@@ -56,3 +58,53 @@ for (const retention of ['workqueue', 'limits']) {
     await shop.assertHolds({ ...origins, T: 'old new last' });
   });
 }
+
+scenario('a source that republishes all subjects makes way, and is put back as it was', SERVER, async (stage) => {
+  const shop = new Shop(stage);
+  const configOfT = async () => (await streamInfo(stage.operator.admin, 'T'))!.config;
+  const T = { ...SOURCE, subjects: [], republish: { src: '>', dest: '>' } };
+  await shop.create({ S: {}, T });
+  await shop.run('server backup DIR');
+  await shop.lose('T', 'S');
+  await shop.create({ T });
+  const before = await configOfT();
+  const takeSubject = (): Promise<void> => shop.create({ X: { subjects: ['S'] } });
+  await shop.runAround('server restore DIR', /STREAM\.UPDATE\.T .*STREAM\.UPDATE\.T /s, takeSubject, 1);
+  assert.deepEqual(await configOfT(), before);
+  await shop.lose('X');
+  await shop.run('server restore DIR');
+});
+
+scenario('a source that was closed and reopened has no duplicate window, as before', SERVER, async (stage) => {
+  const shop = new Shop(stage);
+  await shop.create({ S: {}, T: SOURCE });
+  const before = await streamInfo(stage.operator.admin, 'T');
+  await shop.run('stream close T');
+  await shop.run('stream reopen T');
+  assert.deepEqual((await streamInfo(stage.operator.admin, 'T'))!.config, before!.config);
+});
+
+scenario('dead letters are restored before the queue that has more of them waiting', SERVER, async (stage) => {
+  const shop = new Shop(stage);
+  const { admin } = stage.operator;
+  const DEAD = {
+    subjects: ['dead.>'],
+    max_msgs: 1,
+    discard: 'new',
+    metadata: { 'millrace.accept_dead_letters': 'true' },
+  };
+  const streams = { S: { retention: 'workqueue' }, DEAD };
+  await shop.create(streams);
+  await addConsumer(admin, 'S.w', { ack_policy: 'explicit', metadata: { 'millrace.dead_letter': 'dead' } });
+  for (const payload of ['stored', 'waiting']) {
+    await shop.publish(payload);
+    const [job] = await fetch(stage.world, admin, { consumer: 'S.w', batch: 1, expiresMs: 1000 });
+    admin.publish(job!.reply, '+TERM');
+  }
+  await shop.assertHolds({ DEAD: 'stored', S: 'waiting' });
+  await shop.run('server backup DIR');
+  await shop.lose('S', 'DEAD');
+  await shop.create(streams);
+  await shop.run('server restore DIR');
+  await shop.assertHolds({ DEAD: 'stored', S: 'waiting' });
+});
