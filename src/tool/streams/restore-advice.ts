@@ -28,7 +28,7 @@ export class Adviser {
     const { members, refusals } = unit;
     const needs = (remedy: Obstacle['remedy']): boolean => refusals.some((each) => each.remedy === remedy);
     if (needs('earlier run')) return this.#afterDamage(members, at);
-    if (needs('other name')) return this.#underOtherNames(members);
+    if (needs('other name')) return this.#besideTakenNames(unit, at);
     if (needs('none')) return this.#forSoundOnes(members, at);
     const { account, changes } = this.#request;
     const consents = this.#consentsFor(refusals);
@@ -100,6 +100,18 @@ export class Adviser {
     }
     const rest = await this.#forSoundOnes(members, at);
     return members[0]!.obstacle === undefined ? [...rest, ...lines] : [...lines, ...rest];
+  }
+
+  /** A stream whose restore was interrupted stays out of service until that is finished, so it needs no other name. */
+  async #besideTakenNames({ members, refusals }: Unit<Candidate>, at: string | undefined): Promise<string[]> {
+    const isTaken = (member: Candidate): boolean =>
+      refusals.some((each) => each.member.saved === member.saved && each.remedy === 'other name');
+    const begun = members.filter((member) => member.isBegun && !isTaken(member));
+    const purpose = `To finish the interrupted restore of ${begun.map(({ name }) => name).join(', ')} all the same`;
+    return [
+      ...(await this.#planned({ at, streams: begun.map(({ saved }) => saved) }, purpose)),
+      ...(await this.#underOtherNames(members.filter((member) => !begun.includes(member)))),
+    ];
   }
 
   /** Such a copy is detached, or it would take the jobs of a running queue. */

@@ -48,6 +48,17 @@ for (const restore of ['server restore DIR', 'stream restore DIR/S']) {
   });
 }
 
+advice('a mirror has come into use since the merge of its origin was interrupted', async (shop) => {
+  await shop.saveAndLose({ S: {}, COPY: MIRROR });
+  await shop.open({ S: {} }, 'new');
+  await shop.kill('server restore DIR --merge', /STREAM\.RESTORE\.MERGING_S_.*STREAM\.UPDATE\.S /s);
+  await shop.create({ COPY: MIRROR });
+  await shop.assertHolds({ S: 'new', COPY: 'new' });
+  await shop.follow('server restore DIR --merge');
+  await shop.publish('next');
+  await shop.assertHolds({ S: 'old new next', COPY: 'new', COPY_OLD: 'old' });
+});
+
 for (const [kind, COPY] of Object.entries({ mirror: MIRROR, source: SOURCE })) {
   advice(`an origin has newer messages, and its ${kind} is missing`, async (shop) => {
     await shop.saveAndLose({ S: {}, COPY });
