@@ -82,7 +82,7 @@ test('reading outdated files again takes back neither new claims nor a deletion'
   assert.deepEqual([open().accounts(), open().wasDeleted(account, 'new')], [[], true]);
 });
 
-test('reading the files again takes one that is newer than the claims that could not be written', async (t) => {
+test('reading the files again takes one that was replaced by newer claims than the unwritten ones', async (t) => {
   const [path, key] = [temporaryDirectory('claims'), createAccount()];
   const claimsAt = (now: number): Promise<string> => {
     t.mock.timers.reset();
@@ -100,6 +100,11 @@ test('reading the files again takes one that is newer than the claims that could
     return directory.get(account);
   });
   assert.deepEqual(inForce, [pushed, newer]);
+
+  // An operator who pushes earlier claims again leaves the newer file as it is.
+  assert.equal(await directory.save(account, older), false);
+  directory.read();
+  assert.equal(directory.get(account), older);
 });
 
 test('a deletion does not destroy a file that the server has not read yet', async () => {

@@ -24,6 +24,8 @@ export class ClaimsDirectory {
   #jwts = new Map<string, string>();
   /** Claims of deleted accounts, kept because other servers may still send them. */
   #deleted = new Map<string, string>();
+  /** The claims that each account's file had when it was last read or written. */
+  #stored = new Map<string, string>();
   readonly #writer: ClaimsWriter;
 
   /** @throws errors of the file system */
@@ -36,8 +38,8 @@ export class ClaimsDirectory {
   }
 
   /**
-   * Reads all files again. A change that they don't have yet stays in force, unless its file has newer claims.
-   * @throws errors of the file system
+   * Reads all files again. A change that they don't have yet stays in force, unless its file was replaced by one
+   * with newer claims. @throws errors of the file system
    */
   read(): void {
     const read = { [SUFFIX]: new Map<string, string>(), [SUFFIX + DELETED]: new Map<string, string>() };
@@ -47,9 +49,12 @@ export class ClaimsDirectory {
       if (into === undefined || !isNkey('account', account)) continue;
       into.set(account, readFileSync(join(this.#directory, file), 'utf8').trim());
     }
+    const before = this.#stored;
+    this.#stored = new Map(read[SUFFIX]);
     for (const account of this.#writer.unwritten()) {
-      const [stored, changed] = [read[SUFFIX].get(account), this.#jwts.get(account) ?? this.#deleted.get(account)];
-      if (stored !== undefined && changed !== undefined && isNewer(stored, changed)) continue;
+      const [stored, changed] = [this.#stored.get(account), this.#jwts.get(account) ?? this.#deleted.get(account)];
+      const isReplaced = stored !== undefined && stored !== before.get(account);
+      if (isReplaced && changed !== undefined && isNewer(stored, changed)) continue;
       copyEntry(account, { from: this.#jwts, to: read[SUFFIX] });
       copyEntry(account, { from: this.#deleted, to: read[SUFFIX + DELETED]! });
     }
@@ -113,12 +118,11 @@ export class ClaimsDirectory {
   async #write(account: string): Promise<void> {
     const path = join(this.#directory, account + SUFFIX);
     const [jwt, deleted] = [this.#jwts.get(account), this.#deleted.get(account)];
-    if (jwt !== undefined) return replaceFile(path, jwt);
-    if (deleted === undefined) return rm(path, { force: true });
-    // Renaming works on a full disk too. But the file may be missing or outdated, if an earlier write has failed.
-    await rename(path, path + DELETED).catch(ignoreMissing);
-    const stored = await readFile(path + DELETED, 'utf8').catch(ignoreMissing);
-    if (stored?.trim() !== deleted) await replaceFile(path + DELETED, deleted);
+    if (jwt !== undefined) await replaceFile(path, jwt);
+    else if (deleted === undefined) await rm(path, { force: true });
+    else await markDeleted(path, deleted);
+    if (jwt === undefined) this.#stored.delete(account);
+    else this.#stored.set(account, jwt);
   }
 }
 
@@ -132,6 +136,13 @@ export function isNewer(jwt: string, known: string | undefined): boolean {
 async function replaceFile(path: string, jwt: string): Promise<void> {
   await writeFile(`${path}.new`, jwt, { mode: FILE_MODE, flush: true });
   await rename(`${path}.new`, path);
+}
+
+async function markDeleted(path: string, jwt: string): Promise<void> {
+  // Renaming works on a full disk too. But the file may be missing or outdated, if an earlier write has failed.
+  await rename(path, path + DELETED).catch(ignoreMissing);
+  const stored = await readFile(path + DELETED, 'utf8').catch(ignoreMissing);
+  if (stored?.trim() !== jwt) await replaceFile(path + DELETED, jwt);
 }
 
 function ignoreMissing(error: unknown): undefined {
