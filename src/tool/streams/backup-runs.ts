@@ -192,7 +192,7 @@ async function streamsOf(
   note: RunChoice['note'],
 ): Promise<SavedStream[]> {
   const streams: SavedStream[] = [];
-  // Dead letters were saved after their queue, and must be back before it can send more.
+  // A stream is saved after those that send messages to it, so it is restored before them.
   for (const entry of manifest.streams.toReversed()) streams.push(await locate(entry, records.get(entry.stream)));
   for (const { stream: name, error } of manifest.failed) {
     const chains = records.get(name)?.chains;

@@ -79,12 +79,14 @@ export function isFeasible({ refusals }: Unit<Member>): boolean {
 }
 
 /**
- * The broker's streams come first, with its gate as the last of them, so that it pauses as briefly as possible. Recreated
- * mirrors and sources follow, because they can make way only until they get their first message.
+ * The broker's streams come first, with its gate as the last of them, so that it pauses as briefly as possible. A
+ * recreated dead-letter stream is next, or it would take the letters that wait in a restored queue, and might drop them.
+ * Recreated mirrors and sources follow, because they can make way only until they get their first message.
  */
 function rankOf(member: Member): number {
   if (isBrokers(member)) return member.name === MQTT_GATE_STREAM ? 1 : 0;
-  return member.occupant.kind === 'newcomer' && feedsOf(member.config).length > 0 ? 2 : 3;
+  if (takesDeadLetters(member.config) && member.occupant.kind !== 'none') return 2;
+  return member.occupant.kind === 'newcomer' && feedsOf(member.config).length > 0 ? 3 : 4;
 }
 
 function unitsOf<M extends Member>(all: readonly M[]): M[][] {

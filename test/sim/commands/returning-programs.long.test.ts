@@ -84,27 +84,34 @@ scenario('a source that was closed and reopened has no duplicate window, as befo
   assert.deepEqual((await streamInfo(stage.operator.admin, 'T'))!.config, before!.config);
 });
 
-scenario('dead letters are restored before the queue that has more of them waiting', SERVER, async (stage) => {
-  const shop = new Shop(stage);
-  const { admin } = stage.operator;
-  const DEAD = {
-    subjects: ['dead.>'],
-    max_msgs: 1,
-    discard: 'new',
-    metadata: { 'millrace.accept_dead_letters': 'true' },
-  };
-  const streams = { S: { retention: 'workqueue' }, DEAD };
-  await shop.create(streams);
-  await addConsumer(admin, 'S.w', { ack_policy: 'explicit', metadata: { 'millrace.dead_letter': 'dead' } });
-  for (const payload of ['stored', 'waiting']) {
-    await shop.publish(payload);
-    const [job] = await fetch(stage.world, admin, { consumer: 'S.w', batch: 1, expiresMs: 1000 });
-    admin.publish(job!.reply, '+TERM');
-  }
-  await shop.assertHolds({ DEAD: 'stored', S: 'waiting' });
-  await shop.run('server backup DIR');
-  await shop.lose('S', 'DEAD');
-  await shop.create(streams);
-  await shop.run('server restore DIR');
-  await shop.assertHolds({ DEAD: 'stored', S: 'waiting' });
-});
+const QUEUES = {
+  'work queue': { S: { retention: 'workqueue' } },
+  'origin of a source': { S: { retention: 'interest' }, T: SOURCE },
+};
+
+for (const [kind, queue] of Object.entries(QUEUES)) {
+  scenario(`dead letters are restored before the ${kind} that has more of them waiting`, SERVER, async (stage) => {
+    const shop = new Shop(stage);
+    const { admin } = stage.operator;
+    const DEAD = {
+      subjects: ['dead.>'],
+      max_msgs: 1,
+      discard: 'new',
+      metadata: { 'millrace.accept_dead_letters': 'true' },
+    };
+    const streams = { ...queue, DEAD };
+    await shop.create(streams);
+    await addConsumer(admin, 'S.w', { ack_policy: 'explicit', metadata: { 'millrace.dead_letter': 'dead' } });
+    for (const payload of ['stored', 'waiting']) {
+      await shop.publish(payload);
+      const [job] = await fetch(stage.world, admin, { consumer: 'S.w', batch: 1, expiresMs: 1000 });
+      admin.publish(job!.reply, '+TERM');
+    }
+    await shop.assertHolds({ DEAD: 'stored', S: 'waiting', ...('T' in queue && { T: 'stored waiting' }) });
+    await shop.run('server backup DIR');
+    await shop.lose(...Object.keys(streams));
+    await shop.create(streams);
+    await shop.run('server restore DIR');
+    await shop.assertHolds({ DEAD: 'stored', S: 'waiting', ...('T' in queue && { T: 'stored waiting' }) });
+  });
+}
