@@ -57,7 +57,12 @@ test('dead letters come before a queue, even if a source links it with other dea
     member('JOBS'),
   ];
   const restored = plan(members).flatMap((unit) => unit.match(/(?<=restore )\w+/g));
-  assert.deepEqual(restored, ['FAILED', 'COPY', 'OTHER', 'JOBS', 'AUDIT']);
+  assert.deepEqual(restored, ['OTHER', 'FAILED', 'JOBS', 'AUDIT', 'COPY']);
+  assert.deepEqual(plan(members.filter(({ origins }) => origins.length === 0)), [
+    'restore OTHER',
+    'restore FAILED',
+    'restore JOBS',
+  ]);
 });
 
 test('streams that source each other form one unit', () => {

@@ -83,39 +83,47 @@ export function isFeasible({ refusals }: Unit<Member>): boolean {
  * letters are next, or a stream that a program has created would take those that wait in a restored queue, and might drop
  * them. Recreated mirrors and sources follow, because they can make way only until they get their first message.
  */
-function rankOf(member: Member, unit: ReadonlySet<Member>): number {
+function rankOf(member: Member): number {
   if (isBrokers(member)) return member.name === MQTT_GATE_STREAM ? 1 : 0;
-  // A unit has the place of its first member, so these dead letters may bring a queue along.
-  const isLettersOrCopy = ({ config, origins }: Member): boolean => takesDeadLetters(config) || origins.length > 0;
-  if (takesDeadLetters(member.config)) return [...unit].every(isLettersOrCopy) ? 2 : 3;
-  return member.occupant.kind === 'newcomer' && feedsOf(member.config).length > 0 ? 4 : 5;
+  if (takesDeadLetters(member.config)) return 2;
+  return member.occupant.kind === 'newcomer' && feedsOf(member.config).length > 0 ? 3 : 4;
 }
 
 function unitsOf<M extends Member>(all: readonly M[]): M[][] {
-  const linkable = new Map(all.filter((each) => !standsAlone(each, all)).map((each) => [each.name, each]));
+  const ranked = all.toSorted((a, b) => rankOf(a) - rankOf(b));
+  const linkable = new Map(ranked.filter((each) => !standsAlone(each, all)).map((each) => [each.name, each]));
   const named = (names: readonly string[]): M[] => names.flatMap((name) => linkable.get(name) ?? []);
-  const brokers = [...linkable.values()].filter(isBrokers);
+  const groups = [[...linkable.values()].filter(isBrokers), linkedDeadLetters([...linkable.values()])];
   const neighbours = new Map(all.map((member): [M, M[]] => [member, []]));
   for (const member of linkable.values()) {
-    for (const other of [...named(member.origins), ...(isBrokers(member) ? brokers : [])]) {
+    for (const other of [...named(member.origins), ...groups.filter((group) => group.includes(member)).flat()]) {
       neighbours.get(member)!.push(other);
       neighbours.get(other)!.push(member);
     }
   }
-  const unitOf = new Map<M, Set<M>>();
-  for (const member of all) {
-    if (unitOf.has(member)) continue;
-    const unit = inOrder([member], (each) => neighbours.get(each)!);
-    for (const other of unit) unitOf.set(other, unit);
-  }
-  const ranked = all.toSorted((a, b) => rankOf(a, unitOf.get(a)!) - rankOf(b, unitOf.get(b)!));
   // An external origin may be in this account after all, by way of imports.
   const ordered = inOrder(ranked, ({ origins, config }) =>
     named([...origins, ...feedsOf(config).map(({ name }) => name)]),
   );
-  const units = new Map<Set<M>, M[]>(Array.from(ordered, (member) => [unitOf.get(member)!, []]));
-  for (const member of ordered) units.get(unitOf.get(member)!)!.push(member);
-  return [...units.values()];
+  const units = new Map<M, M[]>();
+  for (const member of ordered) {
+    const unit = units.get(member) ?? [];
+    if (unit.length === 0)
+      for (const other of inOrder([member], (each) => neighbours.get(each)!)) units.set(other, unit);
+    unit.push(member);
+  }
+  return [...new Set(units.values())];
+}
+
+/**
+ * Returns all dead-letter streams if one of them is linked to another stream, and else none. Its unit could bring back a
+ * queue before the dead letters of the next, so they must all make way first.
+ */
+function linkedDeadLetters<M extends Member>(members: readonly M[]): M[] {
+  const letters = members.filter(({ config }) => takesDeadLetters(config));
+  const isLinked = ({ name, origins }: M): boolean =>
+    members.some((other) => origins.includes(other.name) || other.origins.includes(name));
+  return letters.some(isLinked) ? letters : [];
 }
 
 /**
