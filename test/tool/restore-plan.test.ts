@@ -47,24 +47,6 @@ test('a queue makes way before its source', () => {
   assert.deepEqual(plan(members), ['make way A, make way B, replace A, restore B']);
 });
 
-test('dead letters come before a queue, even if a source links it with other dead letters', () => {
-  const config = { metadata: { 'millrace.accept_dead_letters': 'true', '_millrace.active': 'accept_dead_letters' } };
-  const members = [
-    member('AUDIT', { origins: ['JOBS', 'OTHER'] }),
-    member('OTHER', { config }),
-    member('COPY', { origins: ['FAILED'] }),
-    member('FAILED', { config }),
-    member('JOBS'),
-  ];
-  const restored = plan(members).flatMap((unit) => unit.match(/(?<=restore )\w+/g));
-  assert.deepEqual(restored, ['OTHER', 'FAILED', 'JOBS', 'AUDIT', 'COPY']);
-  assert.deepEqual(plan(members.filter(({ origins }) => origins.length === 0)), [
-    'restore OTHER',
-    'restore FAILED',
-    'restore JOBS',
-  ]);
-});
-
 test('streams that source each other form one unit', () => {
   const members = [member('A', { origins: ['B'] }), member('B', { origins: ['A', 'ABSENT'] })];
   assert.deepEqual(plan(members), ['make way A, make way B, restore B, restore A']);

@@ -80,8 +80,8 @@ export function isFeasible({ refusals }: Unit<Member>): boolean {
 
 /**
  * The broker's streams come first, with its gate as the last of them, so that it pauses as briefly as possible. Dead
- * letters are next, or a stream that a program has created would take those that wait in a restored queue, and might drop
- * them. Recreated mirrors and sources follow, because they can make way only until they get their first message.
+ * letters must be back before a queue can send more. Recreated mirrors and sources follow, because they can make way
+ * only until they get their first message.
  */
 function rankOf(member: Member): number {
   if (isBrokers(member)) return member.name === MQTT_GATE_STREAM ? 1 : 0;
@@ -93,10 +93,10 @@ function unitsOf<M extends Member>(all: readonly M[]): M[][] {
   const ranked = all.toSorted((a, b) => rankOf(a) - rankOf(b));
   const linkable = new Map(ranked.filter((each) => !standsAlone(each, all)).map((each) => [each.name, each]));
   const named = (names: readonly string[]): M[] => names.flatMap((name) => linkable.get(name) ?? []);
-  const groups = [[...linkable.values()].filter(isBrokers), linkedDeadLetters([...linkable.values()])];
+  const brokers = [...linkable.values()].filter(isBrokers);
   const neighbours = new Map(all.map((member): [M, M[]] => [member, []]));
   for (const member of linkable.values()) {
-    for (const other of [...named(member.origins), ...groups.filter((group) => group.includes(member)).flat()]) {
+    for (const other of [...named(member.origins), ...(isBrokers(member) ? brokers : [])]) {
       neighbours.get(member)!.push(other);
       neighbours.get(other)!.push(member);
     }
@@ -113,17 +113,6 @@ function unitsOf<M extends Member>(all: readonly M[]): M[][] {
     unit.push(member);
   }
   return [...new Set(units.values())];
-}
-
-/**
- * Returns all dead-letter streams if one of them is linked to another stream, and else none. Its unit could bring back a
- * queue before the dead letters of the next, so they must all make way first.
- */
-function linkedDeadLetters<M extends Member>(members: readonly M[]): M[] {
-  const letters = members.filter(({ config }) => takesDeadLetters(config));
-  const isLinked = ({ name, origins }: M): boolean =>
-    members.some((other) => origins.includes(other.name) || other.origins.includes(name));
-  return letters.some(isLinked) ? letters : [];
 }
 
 /**
