@@ -6,6 +6,7 @@ import type { SavedRun } from './backup-runs.ts';
 import { Adviser, type RestoreRequest } from './restore-advice.ts';
 import type { Step, Unit } from './restore-plan.ts';
 import { obstacleOf, Planner, type Candidate } from './restore-planner.ts';
+import { takesDeadLetters } from './stream-links.ts';
 
 /** Receives the outcome for each stream, by the name of its directory. */
 export interface Outcomes {
@@ -13,6 +14,13 @@ export interface Outcomes {
   succeed(stream: string, messages: number, info?: StreamInfo): Promise<void> | void;
   fail(stream: string, error: unknown): void;
   end?(): Promise<void>;
+}
+
+interface Surroundings {
+  readonly outcomes: Outcomes;
+  readonly context: Context;
+  /** Carries out the next units that have dead-letter streams. */
+  readonly takeDeadLetters: () => Promise<void>;
 }
 
 export async function restoreUnits(
@@ -26,12 +34,18 @@ export async function restoreUnits(
   const adviser = new Adviser(request, new Planner({ ...request, dryRun: false }, context, rehearsal));
   if (run.flaw !== undefined) throw new AdvisedError(run.flaw, (await adviser.forMixedRun(run)).join('\n'));
   const refused: Unit<Candidate>[] = [];
-  for (const planned of await planner.plan(run)) {
-    const unit = await planner.rehearse(planned);
+  const waiting = await planner.plan(run);
+  const takeNext = async (): Promise<void> => {
+    const unit = await planner.rehearse(waiting.shift()!);
     if (unit.refusals.length > 0) refused.push(unit);
     else if (request.dryRun) await print(unit, outcomes, context);
-    else refused.push(...(await carryOut(unit, outcomes, context)));
-  }
+    else refused.push(...(await carryOut(unit, { outcomes, context, takeDeadLetters })));
+  };
+  // The plan puts their units first. But such a unit may have a queue too, whose letters belong to a later one.
+  const takeDeadLetters = async (): Promise<void> => {
+    while (waiting[0]?.members.some(({ config }) => takesDeadLetters(config)) === true) await takeNext();
+  };
+  while (waiting.length > 0) await takeNext();
   // Advice comes last, because it must fit the account as this restore leaves it.
   for (const unit of refused) {
     const advice = await adviser
@@ -89,9 +103,9 @@ function stepText({ action, member: { name, occupant } }: Step<Candidate>): stri
  */
 async function carryOut(
   { members, steps }: Unit<Candidate>,
-  outcomes: Outcomes,
-  context: Context,
+  { outcomes, context, takeDeadLetters }: Surroundings,
 ): Promise<Unit<Candidate>[]> {
+  const hasDeadLetters = members.some(({ config }) => takesDeadLetters(config));
   const failures = new Map<Candidate, unknown>();
   const giveUp = async (member: Candidate, error: unknown): Promise<void> => {
     failures.set(member, await member.restoration!.giveUp(error));
@@ -101,6 +115,7 @@ async function carryOut(
     const restoration = member.restoration!;
     const isEarly = action === 'reserve' || action === 'make way';
     const origins = members.filter(({ name }) => member.origins.includes(name));
+    if (hasDeadLetters && !isEarly && !takesDeadLetters(member.config)) await takeDeadLetters();
     try {
       if (origins.length > 0 && origins.every((origin) => failures.has(origin))) throw leftBecauseOf(origins[0]!);
       if (action === 'reserve') await restoration.reserve();

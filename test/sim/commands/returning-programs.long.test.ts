@@ -84,9 +84,15 @@ scenario('a source that was closed and reopened has no duplicate window, as befo
   assert.deepEqual((await streamInfo(stage.operator.admin, 'T'))!.config, before!.config);
 });
 
+const ACCEPTS = { 'millrace.accept_dead_letters': 'true' };
 const QUEUES = {
   'work queue': { S: { retention: 'workqueue' } },
   'origin of a source': { S: { retention: 'interest' }, T: SOURCE },
+  'queue in the unit of other dead letters': {
+    S: { retention: 'interest' },
+    Z: { metadata: ACCEPTS },
+    T: { sources: [{ name: 'S' }, { name: 'Z' }] },
+  },
 };
 
 for (const [kind, queue] of Object.entries(QUEUES)) {
@@ -97,9 +103,15 @@ for (const [kind, queue] of Object.entries(QUEUES)) {
       subjects: ['dead.>'],
       max_msgs: 1,
       discard: 'new',
-      metadata: { 'millrace.accept_dead_letters': 'true' },
+      metadata: ACCEPTS,
     };
     const streams = { ...queue, DEAD };
+    const held = {
+      DEAD: 'stored',
+      S: 'waiting',
+      ...('T' in queue && { T: 'stored waiting' }),
+      ...('Z' in queue && { Z: '' }),
+    };
     await shop.create(streams);
     await addConsumer(admin, 'S.w', { ack_policy: 'explicit', metadata: { 'millrace.dead_letter': 'dead' } });
     for (const payload of ['stored', 'waiting']) {
@@ -107,11 +119,11 @@ for (const [kind, queue] of Object.entries(QUEUES)) {
       const [job] = await fetch(stage.world, admin, { consumer: 'S.w', batch: 1, expiresMs: 1000 });
       admin.publish(job!.reply, '+TERM');
     }
-    await shop.assertHolds({ DEAD: 'stored', S: 'waiting', ...('T' in queue && { T: 'stored waiting' }) });
+    await shop.assertHolds(held);
     await shop.run('server backup DIR');
     await shop.lose(...Object.keys(streams));
     await shop.create(streams);
     await shop.run('server restore DIR');
-    await shop.assertHolds({ DEAD: 'stored', S: 'waiting', ...('T' in queue && { T: 'stored waiting' }) });
+    await shop.assertHolds(held);
   });
 }
