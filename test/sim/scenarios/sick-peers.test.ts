@@ -131,10 +131,11 @@ scenario('a leader that loses packets resigns if its handover reaches no success
   await stage.addStream('S', {});
   const [leader, ...followers] = (await membersOf(stage, 'S')) as [ServerNode, ...ServerNode[]];
   const { handle } = inspector.replicaOn('S', leader);
-  // Each step holds up a beat, but for less than an election timeout.
+  // Each step holds up a beat, but for less than an election timeout. Even the short delay outlasts a step, so that the
+  // handover can't succeed before the links are cut.
   for (let step = 0; !leader.logged.has('node.unfit'); step++) {
     assert.ok(step < 2000);
-    for (const { host } of followers) world.network.path(leader.host, host).extraDelayMs = step % 200 < 100 ? 150 : 0;
+    for (const { host } of followers) world.network.path(leader.host, host).extraDelayMs = step % 200 < 100 ? 155 : 5;
     await world.sleep(2);
   }
   assert.equal(handle.status.role, 'leader');
