@@ -74,7 +74,10 @@ async function sendFast({ world, random }: Stage, client: Client, batch: Batch):
   await client.connected();
   const inbox = `${client.newInbox()}.${id}.${random.pick([1, 3, 100])}.${mode}`;
   let isWhole = true;
-  const unsubscribe = client.subscribe(`${inbox}.>`, ({ status, payload }) => {
+  const endsEmpty = size === 1 || random.chance(0.5);
+  const unsubscribe = client.subscribe(`${inbox}.>`, ({ subject, status, payload }) => {
+    // A ping after the commit finds no batch, and its refusal may arrive before the commit's answer.
+    if (!endsEmpty && subject === `${inbox}.${size}.${FAST.ping}.$FI`) return;
     const reply = (status === 0 ? JSON.parse(payload) : {}) as { type?: string; count?: number; error?: object };
     // A batch that allows gaps counts the messages that it has lost too.
     if (mode === 'ok' && (reply.type === 'gap' || reply.error !== undefined || status !== 0)) isWhole = false;
@@ -84,7 +87,6 @@ async function sendFast({ world, random }: Stage, client: Client, batch: Batch):
     const headers = number === flawed && op !== 'ping' && { headers: REFUSED };
     client.publish(`batch.${number}`, payload, { reply: `${inbox}.${number}.${FAST[op]}.$FI`, ...headers });
   };
-  const endsEmpty = size === 1 || random.chance(0.5);
   for (const number of numbersOf(batch)) {
     send(number, number === 1 ? 'start' : number === size && !endsEmpty ? 'commit' : 'append', `${id} ${number}`);
     if (random.chance(0.1)) send(number, 'ping');
