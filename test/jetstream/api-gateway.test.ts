@@ -51,6 +51,7 @@ class Bench {
       },
       isResponsive: () => true,
       calls: {
+        serve: () => undefined,
         call: (to: NodeId) => {
           this.asked.push(to);
           const said = next(this.says.there);
@@ -60,6 +61,7 @@ class Bench {
     };
     const parts = {
       route: new LeaderRoute(cluster as unknown as ClusterNode, this.runtime),
+      runtime: this.runtime,
       logger: silentLogger,
       api: {
         groupFor: () => GROUP,
