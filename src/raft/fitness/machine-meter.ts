@@ -116,8 +116,10 @@ export class MachineMeter implements MachineReadings {
   #extendSlowSpell(nowMs: number): void {
     const { fromMs, untilMs, longestWaitMs } = this.#slowSpell;
     const beganMs = nowMs - this.diskWaitMs;
+    // The disk was quick until the wait became a long one: the request may have begun before the pause did.
+    const quickMs = beganMs + SLOW_DISK_WAIT_MS - untilMs;
     this.#slowSpell =
-      beganMs - untilMs < DISK_PAUSE_MS
+      quickMs < DISK_PAUSE_MS
         ? { fromMs, untilMs: nowMs, longestWaitMs: Math.max(longestWaitMs, this.diskWaitMs) }
         : { fromMs: beganMs, untilMs: nowMs, longestWaitMs: this.diskWaitMs };
   }

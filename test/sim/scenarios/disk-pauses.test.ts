@@ -84,6 +84,22 @@ scenario('pauses of under two seconds move no leader, and fail no batch', THREE,
   assert.ok(batches.stored > 10);
 });
 
+scenario(
+  'pauses that are half a second apart move no leader, although a sync reaches into each',
+  THREE,
+  async (stage) => {
+    const { leader, client } = await setUp(stage, 1);
+    slowDisk(stage, leader, 20);
+    stage.repeat('publishing', 1, () => client.request('S.new', 'x').then(() => undefined));
+    // The odd length brings the ends of the pauses to different moments between two beats.
+    for (let left = 12; left > 0; left--) {
+      await pause(stage, [leader], 1509);
+      await stage.world.sleep(500);
+    }
+    assert.deepEqual([termOf(stage), leader.logged.has('node.unfit')], [1, false]);
+  },
+);
+
 for (const at of [0, 1]) {
   scenario(`a leader that steps down passes over follower ${at + 1} while its disk pauses`, THREE, async (stage) => {
     await createStream(stage, 'BUSY', { subjects: ['busy'], num_replicas: 3 });
