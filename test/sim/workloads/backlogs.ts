@@ -12,6 +12,8 @@ const STREAM = 'BACKLOG';
 const MESSAGES = 400;
 /** A reader that has got nothing for this long asks whether more will come. */
 const SILENCE_MS = 500;
+/** A consumer's info counts deliveries that still wait for a quorum, so the reader must outwait a stalled disk. */
+const LAST_WAIT_MS = 6000;
 
 export const backlogs: Workload = async (stage) => {
   const { admin } = stage.operator;
@@ -50,7 +52,7 @@ async function read(stage: Stage): Promise<void> {
     const before = got.size;
     await world.sleep(SILENCE_MS);
     if (got.size > before || !(await isWorkedOff(client, consumer))) continue;
-    await world.sleep(SILENCE_MS);
+    await world.sleep(LAST_WAIT_MS);
     if (got.size === before) break;
   }
   if (got.size === MESSAGES) history.count('backlogs read');
