@@ -1603,6 +1603,7 @@ export namespace millrace {
         headers?: (Uint8Array|null);
         progress?: (millrace.ApiAnswer.Progress.$Properties|null);
         runs: Uint8Array[];
+        confirms?: (millrace.ApiAnswer.Revision.$Properties|null);
         static encode(message: millrace.ApiAnswer.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ApiAnswer & millrace.ApiAnswer.$Shape;
     }
@@ -1613,6 +1614,7 @@ export namespace millrace {
             headers?: (Uint8Array|null);
             progress?: (millrace.ApiAnswer.Progress.$Properties|null);
             runs?: (Uint8Array[]|null);
+            confirms?: (millrace.ApiAnswer.Revision.$Properties|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.ApiAnswer.$Properties;
@@ -1639,6 +1641,24 @@ export namespace millrace {
                 $unknowns?: Uint8Array[];
             }
             type $Shape = millrace.ApiAnswer.Progress.$Properties;
+        }
+        interface IRevision extends millrace.ApiAnswer.Revision.$Properties {
+        }
+        class Revision {
+            constructor(properties?: millrace.ApiAnswer.Revision.$Properties);
+            $unknowns?: Uint8Array[];
+            group: number;
+            revision: number;
+            static encode(message: millrace.ApiAnswer.Revision.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ApiAnswer.Revision & millrace.ApiAnswer.Revision.$Shape;
+        }
+        namespace Revision {
+            interface $Properties {
+                group?: (number|null);
+                revision?: (number|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = millrace.ApiAnswer.Revision.$Properties;
         }
     }
     interface IDirectGets extends millrace.DirectGets.$Properties {

@@ -7705,6 +7705,7 @@ export const millrace = $root.millrace = (() => {
         ApiAnswer.prototype.headers = null;
         ApiAnswer.prototype.progress = null;
         ApiAnswer.prototype.runs = $util.emptyArray;
+        ApiAnswer.prototype.confirms = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         // Virtual OneOf for proto3 optional field
@@ -7715,6 +7716,11 @@ export const millrace = $root.millrace = (() => {
         // Virtual OneOf for proto3 optional field
         $Object.defineProperty(ApiAnswer.prototype, "_progress", {
             get: $util.oneOfGetter($oneOfFields = ["progress"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(ApiAnswer.prototype, "_confirms", {
+            get: $util.oneOfGetter($oneOfFields = ["confirms"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         ApiAnswer.encode = function (message, writer, _depth) {
@@ -7735,6 +7741,8 @@ export const millrace = $root.millrace = (() => {
             if (message.runs != null && message.runs.length)
                 for (let i = 0; i < message.runs.length; ++i)
                     writer.uint32(/* id 5, wireType 2 =*/42).bytes(message.runs[i]);
+            if (message.confirms != null && $Object.hasOwnProperty.call(message, "confirms"))
+                $root.millrace.ApiAnswer.Revision.encode(message.confirms, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -7805,6 +7813,13 @@ export const millrace = $root.millrace = (() => {
                         if (!(message.runs && message.runs.length))
                             message.runs = [];
                         message.runs.push(reader.bytes());
+                        continue;
+                    }
+                case 6: {
+                        if (wireType !== 2)
+                            break;
+                        message.confirms = $root.millrace.ApiAnswer.Revision.decode(reader, reader.size(), $undefined, _depth + 1, message.confirms);
+                        message._confirms = "confirms";
                         continue;
                     }
                 }
@@ -7918,6 +7933,94 @@ export const millrace = $root.millrace = (() => {
                 return message;
             };
             return Progress;
+        })();
+        ApiAnswer.Revision = (function() {
+            const Revision = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            Revision.prototype.group = 0;
+            Revision.prototype.revision = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            Revision.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== 0)
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.group);
+                if (message.revision != null && $Object.hasOwnProperty.call(message, "revision") && (typeof message.revision === "object" ? message.revision.low || message.revision.high : message.revision !== 0))
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.revision);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            Revision.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.millrace.ApiAnswer.Revision();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.group = value;
+                            else
+                                delete message.group;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.revision = value;
+                            else
+                                delete message.revision;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+            return Revision;
         })();
         return ApiAnswer;
     })();

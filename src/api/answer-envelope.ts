@@ -18,6 +18,7 @@ export function envelope(responseType: string, answer: Answer, failureFields?: o
         body: encodeSuccess(responseType, answer.body, answer.long),
         headers: answer.headers,
         progress,
+        confirms: answer.confirms,
       };
     case 'error':
       return {

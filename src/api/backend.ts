@@ -39,6 +39,9 @@ export interface StreamProgress {
   readonly appliedIndex: LogIndex;
 }
 
+/** A state of a stream's entry in the catalogue. */
+export type StreamRevision = Pick<StreamAssignment, 'group' | 'revision'>;
+
 export type ApiResponse =
   | {
       readonly kind: 'json';
@@ -47,6 +50,8 @@ export type ApiResponse =
       readonly headers?: Buffer | undefined;
       /** How far the stream's log was applied when its leader answered. */
       readonly progress?: StreamProgress | undefined;
+      /** The change of a stream that the answer confirms. */
+      readonly confirms?: StreamRevision | undefined;
     }
   /**
    * Stored messages and status lines as runs (base/reply-run.ts). Each is sent as a separate message to the reply

@@ -9,7 +9,7 @@ import { UnavailableError } from '../base/errors.ts';
 import type { StreamAssignment } from '../cluster/index.ts';
 import type { ConsumerWork } from '../consumer/index.ts';
 import type { AccountLocks } from './account-locks.ts';
-import type { ApiBackend, ApiRequest, ApiResponse, ApiStream, StreamProgress } from './backend.ts';
+import type { ApiBackend, ApiRequest, ApiResponse, ApiStream, StreamProgress, StreamRevision } from './backend.ts';
 import type { LongJson } from './long-json.ts';
 
 export type Answer =
@@ -20,6 +20,7 @@ export type Answer =
       readonly long?: readonly LongJson[];
       readonly headers?: Buffer | undefined;
       readonly progress?: StreamProgress;
+      readonly confirms?: StreamRevision;
     }
   | { readonly kind: 'error'; readonly error: ApiError; readonly headers?: Buffer; readonly progress?: StreamProgress }
   /** A complete answer, for example one from another node's API. */

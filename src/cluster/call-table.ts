@@ -121,6 +121,7 @@ type ApiAnswer =
       body: Buffer;
       headers?: Buffer | undefined;
       progress?: InGroup<{ appliedIndex: LogIndex }> | undefined;
+      confirms?: InGroup<{ revision: number }> | undefined;
     }
   | { kind: 'messages'; runs: readonly Buffer[] }
   | { kind: 'none' }

@@ -1,5 +1,5 @@
 /**
- * API calls that arrive while there is no leader. Only the gateway is real; the test decides what the other parts
+ * API calls that wait for a leader, or for this node's catalogue. Only the gateway is real; the test decides what the other parts
  * answer.
  */
 import assert from 'node:assert/strict';
@@ -40,6 +40,8 @@ class Bench {
   readonly says: { here: ApiResponse[]; there: (ApiResponse | Error)[] } = { here: [LEADERLESS], there: [LEADERLESS] };
   readonly #gateway: ApiGateway;
   #leaderChanged: (group: GroupId) => void = () => undefined;
+  #catalogueChanged: () => void = () => undefined;
+  #stream: { readonly revision: number } | 'unknown' | 'deleted' = 'unknown';
 
   constructor() {
     const next = <T>(list: T[]): T => (list.length > 1 ? list.shift()! : list[0]!);
@@ -48,6 +50,11 @@ class Bench {
       leaders: {
         leaderOf: () => this.target,
         onChange: (listener: (group: GroupId) => void) => (this.#leaderChanged = listener),
+      },
+      catalogue: {
+        streamOfGroup: () => (typeof this.#stream === 'object' ? this.#stream : undefined),
+        isGone: () => this.#stream === 'deleted',
+        onChange: (listener: () => void) => (this.#catalogueChanged = listener),
       },
       isResponsive: () => true,
       calls: {
@@ -104,6 +111,12 @@ class Bench {
   async leads(leader: NodeId): Promise<void> {
     this.target = leader;
     this.#leaderChanged(GROUP);
+    await nextTurn();
+  }
+
+  async learns(stream: { readonly revision: number } | 'deleted'): Promise<void> {
+    this.#stream = stream;
+    this.#catalogueChanged();
     await nextTurn();
   }
 
@@ -178,3 +191,21 @@ test('a call that may have been carried out is repeated only if it changes nothi
   await bench.pass(500);
   assert.deepEqual([bench.asked.length, bench.published.at(-1)], [4, 'unavailable'], 'the node would fail again');
 });
+
+for (const [until, happen] of [
+  ['this node has the change', (bench: Bench) => bench.learns({ revision: 2 })],
+  ['the stream is deleted', (bench: Bench) => bench.learns('deleted')],
+  ['a second has passed', (bench: Bench) => bench.pass(600)],
+] as const) {
+  test(`the answer to a change of a stream waits until ${until}`, async () => {
+    const bench = new Bench();
+    bench.target = OTHER;
+    bench.says.there = [{ kind: 'json', body: Buffer.from('done'), confirms: { group: GROUP, revision: 2 } }];
+    bench.call();
+    await bench.pass(500);
+    await bench.learns({ revision: 1 });
+    assert.deepEqual(bench.published, []);
+    await happen(bench);
+    assert.deepEqual(bench.published, ['done']);
+  });
+}

@@ -6,7 +6,7 @@ import { JETSTREAM_UNAVAILABLE, STREAM_NAME_HAS_SEPARATORS, STREAM_NAME_MISMATCH
 import type { ApiError } from '../../base/api-errors.ts';
 import type { StreamAssignment, CatalogueChange } from '../../cluster/index.ts';
 import type { StreamConfig, StreamConfigRequest } from '../../stream/index.ts';
-import { decodeBody, failure, success } from '../call.ts';
+import { decodeBody, failure } from '../call.ts';
 import type { Answer, Call } from '../call.ts';
 import { NEW_STREAM_TIMEOUT_MS } from '../time-limits.ts';
 import { askForStreamInfo } from './stream-info-json.ts';
@@ -55,5 +55,6 @@ export async function answerWithInfo(call: Call, assignment: StreamAssignment, e
   if (info === undefined) return failure(JETSTREAM_UNAVAILABLE);
   if (!call.backend.clustered) delete info['cluster'];
   delete info['domain'];
-  return success({ ...info, ...extra });
+  const { group, revision } = assignment;
+  return { kind: 'success', body: { ...info, ...extra }, confirms: { group, revision } };
 }

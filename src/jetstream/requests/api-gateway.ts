@@ -22,6 +22,7 @@ import type { LeaderRoute } from '../leader-route.ts';
 import { DirectGetGateway } from './direct-get-gateway.ts';
 import type { NodeBackend } from './node-backend.ts';
 import type { RemoteGets } from './remote-gets.ts';
+import { RevisionWaits } from './revision-waits.ts';
 import type { StreamCaptures } from '../publish/stream-captures.ts';
 import type { SeenIndexes } from '../../kv/index.ts';
 
@@ -55,6 +56,7 @@ export class ApiGateway implements ServiceHandler {
   readonly #budget: MemoryBudget;
   readonly #quota: SenderQuota;
   readonly #answerQueue: AnswerQueue;
+  readonly #revisions: RevisionWaits;
   /** The functions that end the holds of unanswered purges, by id. */
   readonly #holds = new Map<number, () => void>();
   #lastHoldId: number;
@@ -88,6 +90,7 @@ export class ApiGateway implements ServiceHandler {
     this.#budget = options.memoryBudget;
     this.#quota = new SenderQuota(options.memoryBudget.shares.requests);
     this.#answerQueue = options.answerQueue;
+    this.#revisions = new RevisionWaits(options.cluster.catalogue, options.runtime);
     this.#directGets = new DirectGetGateway({
       backend: options.backend,
       router: options.router,
@@ -186,7 +189,10 @@ export class ApiGateway implements ServiceHandler {
         maxWaitMs: Math.max(LEADER_WAIT_MS - (this.#route.nowMs() - arrivedMs), EARLIER_PUBLISHES_MS),
       },
     );
-    return response ?? (await this.#answerWithoutLeader(request, publisher));
+    if (response === undefined) return this.#answerWithoutLeader(request, publisher);
+    // The client may publish to the stream's subjects as soon as it has the answer.
+    if (response.kind === 'json' && response.confirms !== undefined) await this.#revisions.until(response.confirms);
+    return response;
   }
 
   /**

@@ -79,7 +79,13 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
       notBefore: 41,
       leader: { group, revision: 2, timeoutMs: 1000 },
     },
-    { kind: 'json', body: bytes('{}'), headers: bytes('NATS/1.0'), progress: { group, appliedIndex: index } },
+    {
+      kind: 'json',
+      body: bytes('{}'),
+      headers: bytes('NATS/1.0'),
+      progress: { group, appliedIndex: index },
+      confirms: { group, revision: 2 },
+    },
   ],
   directGets: [
     {

@@ -1,5 +1,7 @@
 /** Tests the first moments of a stream whose nodes learn of it at different times. */
+import assert from 'node:assert/strict';
 import { META_GROUP } from '../../../src/raft/index.ts';
+import { api, outcomeOf } from '../clients/jetstream.ts';
 import { createStream, scenario } from '../scenario.ts';
 
 /** Enough for every pair of nodes to share several. */
@@ -29,6 +31,26 @@ scenario(
         await creation;
       }
       path.extraDelayMs = 0;
+    }
+  },
+);
+
+scenario(
+  'a client can publish to new subjects at once, although its node hears of the commit after the answer',
+  { nodes: 3, inspected: {} },
+  async (stage) => {
+    const { process } = stage.inspector.processes.find(({ host }) => host.group(META_GROUP)!.status.role === 'leader')!;
+    const node = stage.world.nodes.find(({ host }) => host !== process.host)!;
+    const client = stage.client('creator', { node, stays: true });
+    await client.connected();
+    // The commit index waits behind the packet with the entry, whereas the answer takes another link.
+    process.turnMs = CATALOGUE_DELAY_MS;
+    for (let number = 0; number < 3 * STREAMS; number++) {
+      for (const call of ['CREATE', 'UPDATE']) {
+        const [name, subject] = [`S${number}`, `${call}.${number}`];
+        await api(client, `STREAM.${call}.${name}`, { name, subjects: [subject] });
+        assert.equal(outcomeOf(await client.request(subject, 'x')).kind, 'done', subject);
+      }
     }
   },
 );
