@@ -31,8 +31,11 @@ export const MIN_WINDOW_TO_REPEAT_MS = 4 * LEADER_WAIT_MS;
 
 /** How long a call waits for earlier publishes, which stay open while a stream has no quorum or no disk space. */
 export const EARLIER_PUBLISHES_MS = FAILOVER_MS;
-/** How long the answer to a change of a stream waits until the catalogue on the client's node has that change. */
-export const OWN_CATALOGUE_MS = FAILOVER_MS;
+/**
+ * How long the answer to a change of a stream waits until the catalogue on the client's node has that change. A node
+ * that keeps up hears of it with the next heartbeat. To wait for one that doesn't could outlast the client's timeout.
+ */
+export const OWN_CATALOGUE_MS = 3 * HEARTBEAT_MS;
 /** How long a node waits for a stream to become ready before it reports that it can't answer. */
 export const STREAM_READY_MS = FAILOVER_MS;
 /** After this time gets are tried again, perhaps at another replica. */

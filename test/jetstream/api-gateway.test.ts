@@ -195,14 +195,14 @@ test('a call that may have been carried out is repeated only if it changes nothi
 for (const [until, happen] of [
   ['this node has the change', (bench: Bench) => bench.learns({ revision: 2 })],
   ['the stream is deleted', (bench: Bench) => bench.learns('deleted')],
-  ['a second has passed', (bench: Bench) => bench.pass(600)],
+  ['its time is up', (bench: Bench) => bench.pass(200)],
 ] as const) {
   test(`the answer to a change of a stream waits until ${until}`, async () => {
     const bench = new Bench();
     bench.target = OTHER;
     bench.says.there = [{ kind: 'json', body: Buffer.from('done'), confirms: { group: GROUP, revision: 2 } }];
     bench.call();
-    await bench.pass(500);
+    await bench.pass(150);
     await bench.learns({ revision: 1 });
     assert.deepEqual(bench.published, []);
     await happen(bench);
