@@ -57,6 +57,7 @@ function numbersOf({ size, flawed, flaw }: Batch): number[] {
 
 async function sendAtomic({ world, random }: Stage, client: Client, batch: Batch): Promise<void> {
   const { id, size, flawed } = batch;
+  await client.connected();
   for (const number of numbersOf(batch)) {
     const headers = { 'Nats-Batch-Id': id, 'Nats-Batch-Sequence': number, ...(number === flawed && REFUSED) };
     const [subject, payload] = [`batch.${number}`, `${id} ${number}`];
