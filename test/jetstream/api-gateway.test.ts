@@ -1,6 +1,6 @@
 /**
- * API calls that wait for a leader, or for this node's catalogue. Only the gateway is real; the test decides what the other parts
- * answer.
+ * API calls that wait for a leader, or for this node's catalogue. Only the gateway is real; the test decides what
+ * the other parts answer.
  */
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
