@@ -92,6 +92,17 @@ test('a drifting clock makes no beat late, one hold-up makes one late, and a gro
   assert.deepEqual([count((beat) => 25 * beat), count(heldUp), count((beat) => 30 * beat)], [0, 1, 17]);
 });
 
+test('late beats are forgotten within three minutes', () => {
+  const meter = new LinkMeter();
+  for (let beat = 0; beat < 30; beat++) meter.beat(100 * beat);
+  const rememberedAfter = (seconds: number): number => {
+    for (let beat = 0; beat < 10 * seconds; beat++) meter.beat(0);
+    return meter.lateBeats + meter.earlierLateBeats;
+  };
+  assert.ok(rememberedAfter(10) > 0);
+  assert.equal(rememberedAfter(170), 0);
+});
+
 test('each relapse doubles the time until a node is fit, and a long time without one resets it', () => {
   const leave = new SickLeave(silentLogger);
   let nowMs = 0;

@@ -23,6 +23,8 @@ const BOUNDED = [
   'LeaderBalancer.#chosenTerms LeaderBalancer.#led DisplacedLeaders.',
   // arrays that are cut only when they are mostly unused
   'AckPending.#witnesses RedeliveryQueue.#seqs GroupQueue.',
+  // by pair of nodes, until the late beats between them have faded
+  'Fitness.vitals.lateBeats Fitness.#heard.lateBeats Fitness.#peers.vitals.lateBeats',
   // by node, by account or by consumer, and built when first needed
   'Load. StoreTotals. LocalUsage. WitnessedStream.consumers',
 ].flatMap((line) => line.split(' '));
