@@ -78,6 +78,8 @@ interface InspectedStream {
 }
 
 export class Inspector {
+  /** How often leaders have offered a checkpoint to a follower. */
+  checkpointOffers = 0;
   readonly #world: World;
   readonly #promises: PromiseChecker;
   readonly #watcherMakers = new Map<string, (config: StreamConfig, log: LogChecker) => StreamWatcher>();
@@ -180,10 +182,15 @@ export class Inspector {
         if (!process.isAlive) return;
         const messages = 'kind' in frame ? [] : decodeRaft(encodeRaft(frame), { from, to });
         if (typeof messages === 'string') this.#world.history.violation(`${from} sent a bad frame: ${messages}`);
-        else for (const { group, message } of messages as readonly GroupMessage[]) this.#promises.said(group, message);
+        else for (const message of messages as readonly GroupMessage[]) this.#sent(message);
         transport.send(to, frame, link);
       },
     };
+  }
+
+  #sent({ group, message }: GroupMessage): void {
+    this.#promises.said(group, message);
+    if (message.kind === 'installSnapshot') this.checkpointOffers++;
   }
 }
 

@@ -29,7 +29,10 @@ export interface ScenarioOptions extends Omit<WorldOptions, 'seed'> {
   readonly patienceMs?: number;
   /** A reason not to run, as in node:test. A slow scenario takes it from `SECOND_TIER`. */
   readonly skip?: string | false;
-  /** True: random runs don't play it (replayed-scenarios.ts), because it costs too much or renames the cluster. */
+  /**
+   * True: random runs don't play it (replayed-scenarios.ts), because it costs too much, renames the cluster, or counts
+   * on its timing.
+   */
   readonly isTestOnly?: boolean;
 }
 

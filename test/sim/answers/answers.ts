@@ -6,6 +6,7 @@
  */
 import { join } from 'node:path';
 import { HEARTBEAT_MS } from '../../../src/base/time-limits.ts';
+import { INDEX_GATHERING_MS } from '../../../src/storage/time-limits.ts';
 import type { RawClient, Reply } from '../../rig/raw-client.ts';
 import { checkCauses } from '../causes/causes.ts';
 import { checkAtRest } from '../epilogue/at-rest.ts';
@@ -119,7 +120,7 @@ async function playScenarios(stage: Stage, questioner: typeof Questioner, { node
   }
 }
 
-function expectPromptAnswers(client: RawClient, { world }: Stage, complain: Complain): void {
+function expectPromptAnswers(client: RawClient, { world, inspector }: Stage, complain: Complain): void {
   const [publish, request] = [client.publish.bind(client), client.request.bind(client)];
   let unanswered = 0;
   client.publish = (...message) => {
@@ -127,19 +128,20 @@ function expectPromptAnswers(client: RawClient, { world }: Stage, complain: Comp
     publish(...message);
   };
   client.request = async (subject, ...rest) => {
-    const [askedMs, queuedMs] = [world.nowMs, unanswered * COMMIT_MS];
+    const [askedMs, queuedMs, offers] = [world.nowMs, unanswered * COMMIT_MS, inspector.checkpointOffers];
     const replies = await request(subject, ...rest);
     const tookMs = world.nowMs - askedMs;
     unanswered = 0;
-    if (replies.length > 0 && tookMs > queuedMs + limitMsOf(subject, replies[0]!))
+    if (replies.length > 0 && tookMs > queuedMs + limitMsOf(subject, replies[0]!, inspector.checkpointOffers > offers))
       complain(`${subject} has taken ${tookMs.toFixed(0)} ms`);
     return replies;
   };
 }
 
-function limitMsOf(subject: string, { headers }: Reply): number {
+function limitMsOf(subject: string, { headers }: Reply, wasCheckpointOffered: boolean): number {
   if (subject.includes('.MSG.NEXT.')) return Infinity;
-  // A follower catches up before it refuses, and without `allow_direct` only a heartbeat tells it the last commit.
-  if (subject.includes('.DIRECT.GET.') && headers.startsWith('NATS/1.0 503')) return PROMPT_MS + HEARTBEAT_MS;
-  return PROMPT_MS;
+  if (!subject.includes('.DIRECT.GET.') || !headers.startsWith('NATS/1.0 503')) return PROMPT_MS;
+  // A follower catches up before it refuses, and without `allow_direct` only a heartbeat tells it the last commit. With
+  // the short logs of these runs it may then need a checkpoint, which is read after the next update of the index.
+  return PROMPT_MS + HEARTBEAT_MS + (wasCheckpointOffered ? INDEX_GATHERING_MS : 0);
 }

@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict';
 import type { NodeId, Seq } from '../../../src/base/brand.ts';
 import { UnavailableError } from '../../../src/base/errors.ts';
+import { HEARTBEAT_MS } from '../../../src/base/time-limits.ts';
 import { type GroupStatus, META_GROUP } from '../../../src/raft/index.ts';
 import { MemoryLoss } from '../../../src/raft/group/repair/memory-loss.ts';
 import { DiskWait } from '../../../src/storage/disk-wait.ts';
 import { GroupStorage } from '../../../src/storage/index.ts';
+import { INDEX_GATHERING_MS } from '../../../src/storage/time-limits.ts';
 import { encodeMessage, type SubmissionOutcome } from '../../../src/stream/index.ts';
 import { Stream } from '../../../src/stream/stream.ts';
 import { checkCauses } from '../causes/causes.ts';
@@ -100,6 +102,27 @@ scenario('a follower reports the position of a checkpoint only when it has its s
   await lead(stage, cast.follower);
   await contentOf(stage, 'S', 40);
 });
+
+scenario(
+  'a spare follower that needs a checkpoint refuses a direct get after a heartbeat and an update of the index',
+  { ...SHORT_LOGS, isTestOnly: true },
+  async (stage) => {
+    const { world, inspector } = stage;
+    const { follower } = await castOf(stage, { allow_direct: false });
+    follower.volume.syncMs = 5;
+    const client = stage.client('reader', { node: follower });
+    await client.connected();
+    let longestMs = 0;
+    for (let messages = 1; messages <= 30; messages++) {
+      for (let left = messages; left > 0; left--) await client.request('S', 'x');
+      const askedMs = world.nowMs;
+      assert.equal((await client.request('$JS.API.DIRECT.GET.S', '{"seq":1}'))?.status, 503);
+      longestMs = Math.max(longestMs, world.nowMs - askedMs);
+    }
+    assert.ok(inspector.checkpointOffers > 0);
+    assert.ok(longestMs > HEARTBEAT_MS && longestMs < HEARTBEAT_MS + INDEX_GATHERING_MS, `it took ${longestMs} ms`);
+  },
+);
 
 scenario(
   'a follower refuses a checkpoint whose stored entries a late append has deleted',
