@@ -28,33 +28,44 @@ export interface Contestant {
   readonly jsm: JetStreamManager;
 }
 
+interface LineUp extends Pick<ServerOptions, 'relay'> {
+  /** Adds the reference server with `sync_interval: always`, unless ALWAYS is 0. */
+  readonly withAlways?: boolean;
+}
+
+/** The kinds of server that take part, by the label of their column. */
+function kindsOf(nodes: 1 | 3, { withAlways = false, ...options }: LineUp): Map<string, ServerOptions> {
+  const { PEER: binary, ALWAYS } = process.env;
+  const own = { nodes, ...options };
+  const kinds = new Map<string, ServerOptions>([['millrace', own]]);
+  if (binary === undefined) return kinds;
+  kinds.set('peer', { ...own, binary });
+  if (withAlways && ALWAYS !== '0') kinds.set('peer always', { ...own, binary, jetstream: 'sync_interval: always' });
+  return kinds;
+}
+
 /** Runs `measure` on fresh nodes of each kind of server, one kind after the other, and prints what it returns. */
 export async function contest(
   title: string,
   measure: (at: Contestant) => Promise<readonly Result[]>,
   nodes: 1 | 3 = 3,
-  options: Pick<ServerOptions, 'relay'> = {},
+  lineUp: LineUp = {},
 ): Promise<void> {
-  const columns: { readonly label: string; readonly results: readonly Result[] }[] = [
-    { label: 'millrace', results: await runOne({ nodes, ...options }, measure) },
-  ];
-  const peer = process.env['PEER'];
-  if (peer !== undefined)
-    columns.push({ label: 'peer', results: await runOne({ nodes, ...options, binary: peer }, measure) });
-  console.log(row([title, ...columns.map(({ label }) => label)]));
-  for (const [at, [quantity]] of columns[0]!.results.entries()) {
-    console.log(row([quantity, ...columns.map(({ results }) => results[at]![1])]));
+  const kinds = kindsOf(nodes, lineUp);
+  const columns: (readonly Result[])[] = [];
+  for (const options of kinds.values()) columns.push(await runOne(options, measure));
+  console.log(row([title, ...kinds.keys()]));
+  for (const [at, [quantity]] of columns[0]!.entries()) {
+    console.log(row([quantity, ...columns.map((results) => results[at]![1])]));
   }
 }
 
 /** One measurement of a quantity, whose name includes the unit. */
 export type Figure = readonly [quantity: string, value: number];
 
-interface Rules {
+interface Rules extends Pick<LineUp, 'withAlways'> {
   readonly nodes: 1 | 3;
   readonly runs?: number;
-  /** Adds the reference server with `sync_interval: always`, unless ALWAYS is 0. */
-  readonly withAlways?: boolean;
   /** The limit for each node. */
   readonly memoryBytes?: number;
 }
@@ -65,12 +76,7 @@ export async function repeatedContest(
   { nodes, runs = RUNS, withAlways = false, memoryBytes }: Rules,
   measure: (at: Contestant) => Promise<readonly Figure[]>,
 ): Promise<void> {
-  const { PEER: binary, ALWAYS } = process.env;
-  const kinds = new Map<string, ServerOptions>([['millrace', { nodes }]]);
-  if (binary !== undefined) {
-    kinds.set('peer', { nodes, binary });
-    if (withAlways && ALWAYS !== '0') kinds.set('peer always', { nodes, binary, jetstream: 'sync_interval: always' });
-  }
+  const kinds = kindsOf(nodes, { withAlways });
   const columns = [...kinds.values()].map((options) => ({ options, figures: [] as Figure[] }));
   const run = (options: ServerOptions): Promise<readonly Figure[]> =>
     memoryBytes === undefined

@@ -278,7 +278,8 @@ function ownNode(title: string, outage: Outage, setup: Setup, usualTries = 3): P
 }
 
 const PARTS: Record<string, () => Promise<void>> = {
-  killed: () => contest(`leader killed, ${TRIES} times`, (at) => failures(at, by(OUTAGES.kill))),
+  killed: () =>
+    contest(`leader killed, ${TRIES} times`, (at) => failures(at, by(OUTAGES.kill)), 3, { withAlways: true }),
   frozen: () => contest(`leader frozen, ${TRIES} times`, (at) => failures(at, by(OUTAGES.freeze))),
   'black-holed': () =>
     throughRelays(`leader black-holed, ${TRIES} times`, 0, (at, network) => failures(at, by(OUTAGES.cut, network))),
