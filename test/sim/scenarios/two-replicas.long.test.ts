@@ -40,8 +40,11 @@ const LOSSES = {
     node.start();
     return day.stage.world.sleep(1000);
   },
-  removed: ({ stage }: Day, { name: peer }: ServerNode): Promise<unknown> =>
-    stage.eventually(`${peer} is removed`, () => api(stage.operator.system, 'SERVER.REMOVE', { peer })),
+  removed: ({ stage, nodes }: Day, lost: ServerNode): Promise<unknown> => {
+    // A client would stay with a node that is only cut off from its peers.
+    const operator = stage.client('remover', { user: 'operator', node: nodes.find((node) => node !== lost)! });
+    return stage.eventually(`${lost.name} is removed`, () => api(operator, 'SERVER.REMOVE', { peer: lost.name }));
+  },
 };
 
 for (const downMs of [0, 6000]) {
