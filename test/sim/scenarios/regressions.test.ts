@@ -11,7 +11,7 @@ import { INDEX_GATHERING_MS } from '../../../src/storage/time-limits.ts';
 import { encodeMessage, type SubmissionOutcome } from '../../../src/stream/index.ts';
 import { Stream } from '../../../src/stream/stream.ts';
 import { checkCauses } from '../causes/causes.ts';
-import { addStream, api, settledMembers } from '../clients/jetstream.ts';
+import { addStream, api, fetch, settledMembers } from '../clients/jetstream.ts';
 import { faulty, sound, withAllFaulty, withFaulty } from '../faulty.ts';
 import { groupOf, type Replica } from '../inspector.ts';
 import { NO_FRAME_FAULTS } from '../machine/frame-faults.ts';
@@ -423,3 +423,26 @@ scenario('a replica appends nothing to a log that it is discarding', INSPECTED, 
   follower.volume.syncMs = 1;
   await stage.eventually('the replicas agree again', () => stage.operator.replicasAgree());
 });
+
+scenario(
+  'a job comes again if a node wakes up and ends its request before it reads the delivery of a former leader',
+  { nodes: 3, isTestOnly: true },
+  async (stage) => {
+    const { world, operator } = stage;
+    const { leader, follower, third, publish } = await castOf(stage);
+    await stage.addConsumer('S.C', { ack_wait: 3e9 });
+    const worker = stage.client('worker', { node: follower, stays: true });
+    const pull = () => fetch(world, worker, { consumer: 'S.C', batch: 1, expiresMs: 1000 });
+    const first = pull();
+    await world.sleep(50);
+    const mend = world.network.cut(leader.host, follower.host);
+    await publish(1);
+    await api(operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: third.name } });
+    await world.sleep(100);
+    follower.freeze(1200);
+    mend();
+    assert.deepEqual(await first, []);
+    const again = await stage.eventually('the job comes again', async () => (await pull())[0]);
+    assert.deepEqual([again.seq, again.consumerSeq, again.attempt], [1, 2, 1]);
+  },
+);
