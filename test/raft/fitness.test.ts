@@ -92,7 +92,7 @@ test('a drifting clock makes no beat late, one hold-up makes one late, and a gro
   assert.deepEqual([count((beat) => 25 * beat), count(heldUp), count((beat) => 30 * beat)], [0, 1, 17]);
 });
 
-test('late beats are forgotten within three minutes', () => {
+test('a burst of late beats is forgotten within three minutes', () => {
   const meter = new LinkMeter();
   for (let beat = 0; beat < 30; beat++) meter.beat(100 * beat);
   const rememberedAfter = (seconds: number): number => {

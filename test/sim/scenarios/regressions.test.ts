@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { NodeId, Seq } from '../../../src/base/brand.ts';
 import { UnavailableError } from '../../../src/base/errors.ts';
 import { HEARTBEAT_MS } from '../../../src/base/time-limits.ts';
+import { LAST_MESSAGES_MS } from '../../../src/jetstream/time-limits.ts';
 import { type GroupStatus, META_GROUP } from '../../../src/raft/index.ts';
 import { MemoryLoss } from '../../../src/raft/group/repair/memory-loss.ts';
 import { DiskWait } from '../../../src/storage/disk-wait.ts';
@@ -113,14 +114,14 @@ scenario(
     const client = stage.client('reader', { node: follower });
     await client.connected();
     let longestMs = 0;
-    for (let messages = 1; messages <= 30; messages++) {
+    for (let messages = 1; messages <= 60; messages++) {
       for (let left = messages; left > 0; left--) await client.request('S', 'x');
-      const askedMs = world.nowMs;
+      const [askedMs, offers] = [world.nowMs, inspector.checkpointOffers];
       assert.equal((await client.request('$JS.API.DIRECT.GET.S', '{"seq":1}'))?.status, 503);
-      longestMs = Math.max(longestMs, world.nowMs - askedMs);
+      if (inspector.checkpointOffers > offers) longestMs = Math.max(longestMs, world.nowMs - askedMs);
     }
-    assert.ok(inspector.checkpointOffers > 0);
-    assert.ok(longestMs > HEARTBEAT_MS && longestMs < HEARTBEAT_MS + INDEX_GATHERING_MS, `it took ${longestMs} ms`);
+    assert.ok(longestMs > 1.8 * HEARTBEAT_MS, 'no answer has waited for the index');
+    assert.ok(longestMs < HEARTBEAT_MS + INDEX_GATHERING_MS, `it took ${longestMs} ms`);
   },
 );
 
@@ -426,23 +427,35 @@ scenario('a replica appends nothing to a log that it is discarding', INSPECTED, 
 
 scenario(
   'a job comes again if a node wakes up and ends its request before it reads the delivery of a former leader',
-  { nodes: 3, isTestOnly: true },
+  { ...INSPECTED, isTestOnly: true },
   async (stage) => {
     const { world, operator } = stage;
     const { leader, follower, third, publish } = await castOf(stage);
     await stage.addConsumer('S.C', { ack_wait: 3e9 });
     const worker = stage.client('worker', { node: follower, stays: true });
-    const pull = () => fetch(world, worker, { consumer: 'S.C', batch: 1, expiresMs: 1000 });
-    const first = pull();
+    await worker.connected();
+    const statuses: number[] = [];
+    worker.subscribe('inbox', ({ status }) => statuses.push(status));
+    worker.publish('$JS.API.CONSUMER.MSG.NEXT.S.C', '{"batch":1,"expires":1000000000}', { reply: 'inbox' });
     await world.sleep(50);
     const mend = world.network.cut(leader.host, follower.host);
     await publish(1);
-    await api(operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: third.name } });
-    await world.sleep(100);
-    follower.freeze(1200);
+    await world.sleep(10);
+    void api(operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: third.name } });
+    await world.within(1000, 'the new leader is known', () => statusAt(stage, follower)?.leader === third.name, 0.01);
+    // Once the new leader has asked what arrived, the node would drop the former one's delivery.
+    const mendToo = world.network.cut(third.host, follower.host);
+    await world.sleep(20);
+    follower.freeze(2500);
+    await world.sleep(LAST_MESSAGES_MS);
     mend();
-    assert.deepEqual(await first, []);
-    const again = await stage.eventually('the job comes again', async () => (await pull())[0]);
-    assert.deepEqual([again.seq, again.consumerSeq, again.attempt], [1, 2, 1]);
+    await stage.eventually(
+      () => `more than ${statuses.join()} arrives`,
+      () => statuses.length === 2,
+    );
+    assert.deepEqual(statuses, [408, 0]);
+    mendToo();
+    const pull = () => fetch(world, worker, { consumer: 'S.C', batch: 1, expiresMs: 1000 });
+    assert.equal((await stage.eventually('the job comes again', async () => (await pull())[0])).seq, 1);
   },
 );
