@@ -78,14 +78,15 @@ interface InspectedStream {
 }
 
 export class Inspector {
-  /** How often leaders have offered a checkpoint to a follower. */
-  checkpointOffers = 0;
   readonly #world: World;
   readonly #promises: PromiseChecker;
   readonly #watcherMakers = new Map<string, (config: StreamConfig, log: LogChecker) => StreamWatcher>();
   readonly #groups = new Map<GroupId, InspectedStream>();
   /** The latest stream of each name. */
   readonly #streams = new Map<string, InspectedStream>();
+  /** The latest group of each name, whether it is inspected or not. */
+  readonly #groupIds = new Map<string, GroupId>();
+  readonly #checkpointOffers = new Map<GroupId, number>();
   /** The latest process of each node, and the disk on which it started. */
   readonly #latest = new Map<ServerNode, Inside & { readonly volume: Volume }>();
 
@@ -124,6 +125,12 @@ export class Inspector {
     );
   }
 
+  /** How often the stream's leaders have offered a checkpoint to a follower. */
+  checkpointOffersOf(stream: string): number {
+    const group = this.#groupIds.get(stream);
+    return group === undefined ? 0 : (this.#checkpointOffers.get(group) ?? 0);
+  }
+
   #factories(node: ServerNode, process: Process, checkpoints: Partial<CheckpointPolicy> | undefined): Factories {
     const inside = (): Inside => this.#latest.get(node)!;
     // Small blocks, of another size on each node, and a cache that holds few of them.
@@ -141,6 +148,7 @@ export class Inspector {
         return host;
       },
       createStream: (options) => {
+        this.#groupIds.set(options.config.name, options.group.id);
         const stream = this.#inspected(options.group.id, options.config);
         if (stream === undefined) return createStream(options);
         let consumers: ConsumerSet | undefined;
@@ -190,7 +198,8 @@ export class Inspector {
 
   #sent({ group, message }: GroupMessage): void {
     this.#promises.said(group, message);
-    if (message.kind === 'installSnapshot') this.checkpointOffers++;
+    if (message.kind === 'installSnapshot')
+      this.#checkpointOffers.set(group, (this.#checkpointOffers.get(group) ?? 0) + 1);
   }
 }
 

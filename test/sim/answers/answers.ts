@@ -36,9 +36,11 @@ const PROGRAMS = 4;
  */
 const UNSETTLING_LIMITS = /push-target|BALANCING|INTERESTS_PER_TURN/;
 /** No answer waits for a heartbeat or for the retry of a call, which would hide a forgotten step. */
-const PROMPT_MS = 80;
+export const PROMPT_MS = 80;
 /** A call waits for the publishes before it, and under small limits each of them is committed alone. */
 const COMMIT_MS = 2;
+/** Captures the name of the stream. */
+const DIRECT_GET = /\.DIRECT\.GET\.([^.]*)/;
 const UNDISTURBED = `jetstream { store_dir: "${STORE_DIRECTORY}" }, authorization { user: app, password: secret }`;
 
 const program = new NodeProgram<typeof Questioner>(join(import.meta.dirname, 'questioner.ts'));
@@ -128,11 +130,13 @@ function expectPromptAnswers(client: RawClient, { world, inspector }: Stage, com
     publish(...message);
   };
   client.request = async (subject, ...rest) => {
-    const [askedMs, queuedMs, offers] = [world.nowMs, unanswered * COMMIT_MS, inspector.checkpointOffers];
+    const stream = DIRECT_GET.exec(subject)?.[1] ?? '';
+    const [askedMs, queuedMs, offers] = [world.nowMs, unanswered * COMMIT_MS, inspector.checkpointOffersOf(stream)];
     const replies = await request(subject, ...rest);
     const tookMs = world.nowMs - askedMs;
     unanswered = 0;
-    if (replies.length > 0 && tookMs > queuedMs + limitMsOf(subject, replies[0]!, inspector.checkpointOffers > offers))
+    const wasCheckpointOffered = inspector.checkpointOffersOf(stream) > offers;
+    if (replies.length > 0 && tookMs > queuedMs + limitMsOf(subject, replies[0]!, wasCheckpointOffered))
       complain(`${subject} has taken ${tookMs.toFixed(0)} ms`);
     return replies;
   };
@@ -140,7 +144,7 @@ function expectPromptAnswers(client: RawClient, { world, inspector }: Stage, com
 
 function limitMsOf(subject: string, { headers }: Reply, wasCheckpointOffered: boolean): number {
   if (subject.includes('.MSG.NEXT.')) return Infinity;
-  if (!subject.includes('.DIRECT.GET.') || !headers.startsWith('NATS/1.0 503')) return PROMPT_MS;
+  if (!DIRECT_GET.test(subject) || !headers.startsWith('NATS/1.0 503')) return PROMPT_MS;
   // A follower catches up before it refuses, and without `allow_direct` only a heartbeat tells it the last commit. With
   // the short logs of these runs it may then need a checkpoint, which is read after the next update of the index.
   return PROMPT_MS + HEARTBEAT_MS + (wasCheckpointOffered ? INDEX_GATHERING_MS : 0);

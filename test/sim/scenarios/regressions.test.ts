@@ -11,8 +11,9 @@ import { GroupStorage } from '../../../src/storage/index.ts';
 import { INDEX_GATHERING_MS } from '../../../src/storage/time-limits.ts';
 import { encodeMessage, type SubmissionOutcome } from '../../../src/stream/index.ts';
 import { Stream } from '../../../src/stream/stream.ts';
+import { PROMPT_MS } from '../answers/answers.ts';
 import { checkCauses } from '../causes/causes.ts';
-import { addStream, api, fetch, settledMembers } from '../clients/jetstream.ts';
+import { addStream, api, fetch, NS_PER_MS, settledMembers } from '../clients/jetstream.ts';
 import { faulty, sound, withAllFaulty, withFaulty } from '../faulty.ts';
 import { groupOf, type Replica } from '../inspector.ts';
 import { NO_FRAME_FAULTS } from '../machine/frame-faults.ts';
@@ -116,11 +117,11 @@ scenario(
     let longestMs = 0;
     for (let messages = 1; messages <= 60; messages++) {
       for (let left = messages; left > 0; left--) await client.request('S', 'x');
-      const [askedMs, offers] = [world.nowMs, inspector.checkpointOffers];
+      const [askedMs, offers] = [world.nowMs, inspector.checkpointOffersOf('S')];
       assert.equal((await client.request('$JS.API.DIRECT.GET.S', '{"seq":1}'))?.status, 503);
-      if (inspector.checkpointOffers > offers) longestMs = Math.max(longestMs, world.nowMs - askedMs);
+      if (inspector.checkpointOffersOf('S') > offers) longestMs = Math.max(longestMs, world.nowMs - askedMs);
     }
-    assert.ok(longestMs > 1.8 * HEARTBEAT_MS, 'no answer has waited for the index');
+    assert.ok(longestMs > PROMPT_MS + HEARTBEAT_MS, 'no answer has waited for the index');
     assert.ok(longestMs < HEARTBEAT_MS + INDEX_GATHERING_MS, `it took ${longestMs} ms`);
   },
 );
@@ -431,12 +432,13 @@ scenario(
   async (stage) => {
     const { world, operator } = stage;
     const { leader, follower, third, publish } = await castOf(stage);
-    await stage.addConsumer('S.C', { ack_wait: 3e9 });
+    await stage.addConsumer('S.C', { ack_wait: 3000 * NS_PER_MS });
     const worker = stage.client('worker', { node: follower, stays: true });
     await worker.connected();
     const statuses: number[] = [];
     worker.subscribe('inbox', ({ status }) => statuses.push(status));
-    worker.publish('$JS.API.CONSUMER.MSG.NEXT.S.C', '{"batch":1,"expires":1000000000}', { reply: 'inbox' });
+    const request = JSON.stringify({ batch: 1, expires: 1000 * NS_PER_MS });
+    worker.publish('$JS.API.CONSUMER.MSG.NEXT.S.C', request, { reply: 'inbox' });
     await world.sleep(50);
     const mend = world.network.cut(leader.host, follower.host);
     await publish(1);
