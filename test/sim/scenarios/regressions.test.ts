@@ -119,10 +119,11 @@ scenario(
       for (let left = messages; left > 0; left--) await client.request('S', 'x');
       const [askedMs, offers] = [world.nowMs, inspector.checkpointOffersOf('S')];
       assert.equal((await client.request('$JS.API.DIRECT.GET.S', '{"seq":1}'))?.status, 503);
-      if (inspector.checkpointOffersOf('S') > offers) longestMs = Math.max(longestMs, world.nowMs - askedMs);
+      const tookMs = world.nowMs - askedMs;
+      assert.ok(tookMs < HEARTBEAT_MS + INDEX_GATHERING_MS, `it took ${tookMs} ms`);
+      if (inspector.checkpointOffersOf('S') > offers) longestMs = Math.max(longestMs, tookMs);
     }
     assert.ok(longestMs > PROMPT_MS + HEARTBEAT_MS, 'no answer has waited for the index');
-    assert.ok(longestMs < HEARTBEAT_MS + INDEX_GATHERING_MS, `it took ${longestMs} ms`);
   },
 );
 
@@ -427,7 +428,7 @@ scenario('a replica appends nothing to a log that it is discarding', INSPECTED, 
 });
 
 scenario(
-  'a job comes again if a node wakes up and ends its request before it reads the delivery of a former leader',
+  "a node that wakes up may end a request before it passes on a former leader's delivery, which uses up an attempt",
   { ...INSPECTED, isTestOnly: true },
   async (stage) => {
     const { world, operator } = stage;
@@ -458,6 +459,7 @@ scenario(
     assert.deepEqual(statuses, [408, 0]);
     mendToo();
     const pull = () => fetch(world, worker, { consumer: 'S.C', batch: 1, expiresMs: 1000 });
-    assert.equal((await stage.eventually('the job comes again', async () => (await pull())[0])).seq, 1);
+    const again = await stage.eventually('the job comes again', async () => (await pull())[0]);
+    assert.deepEqual([again.seq, again.consumerSeq, again.attempt], [1, 2, 2]);
   },
 );
