@@ -428,7 +428,7 @@ scenario('a replica appends nothing to a log that it is discarding', INSPECTED, 
 });
 
 scenario(
-  "a node that wakes up may end a request before it passes on a former leader's delivery, which uses up an attempt",
+  "a node that wakes up may end a request before it passes on a former leader's delivery, which counts as delivered",
   { ...INSPECTED, isTestOnly: true },
   async (stage) => {
     const { world, operator } = stage;
