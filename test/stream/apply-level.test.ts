@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
+import { APPLY_LEVEL, headerRules, IDS_OUTLAST_PAUSE } from '../../src/stream/apply-level.ts';
 import { SequencedBatchWriter } from '../../src/stream/index.ts';
 import { parseProvenance } from '../../src/stream/provenance.ts';
 import { plainSource } from '../harness/stream-config.ts';
@@ -150,4 +151,13 @@ test('a message from a source may name a sequence of 16 digits from level 7 on',
   assert.equal(seqAt(6, '1000000000000000'), undefined);
   assert.equal(seqAt(7, '1000000000000000'), 1e15);
   assert.equal(seqAt(7, '9007199254740992'), undefined);
+});
+
+test('entries name the newest level once all members know it, and the level before it until then', () => {
+  const rulesFor = (known: number, idsOutlastPauses: boolean) =>
+    headerRules(baseConfig, { rulesAreKnown: (level) => level <= known, idsOutlastPauses });
+  for (const known of [APPLY_LEVEL - 1, APPLY_LEVEL]) {
+    assert.equal(rulesFor(known, false), known);
+    assert.equal(rulesFor(known, true), known | IDS_OUTLAST_PAUSE);
+  }
 });
