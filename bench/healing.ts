@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect } from '@nats-io/transport-node';
-import { STORE_FOLDER } from '../src/base/store-files.ts';
+import { STORE_FOLDER } from '../src/base/files/store-files.ts';
 import type { ServerProcess } from '../test/harness/server-process.ts';
 import { dataBytes } from '../test/harness/store-size.ts';
 import { waitFor } from '../test/harness/wait-for.ts';

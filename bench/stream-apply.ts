@@ -2,7 +2,7 @@
  * How many messages a second a replica applies: entries of 500 messages of 128 bytes without headers, on one subject, on
  * many, and with one message kept per subject.
  */
-import { runAtOnce } from '../src/base/slices.ts';
+import { runAtOnce } from '../src/base/concurrency/slices.ts';
 import type { TimestampUs } from '../src/base/brand.ts';
 import type { Entry, LogIndex, Term } from '../src/raft/index.ts';
 import { RECORD_HEADER_BYTES } from '../src/storage/format/index.ts';

@@ -8,7 +8,7 @@
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { errorText } from '../src/base/error-text.ts';
+import { errorText } from '../src/base/text/error-text.ts';
 import { LocalCluster } from '../src/launcher/local-cluster.ts';
 import { clusterOptions } from '../src/launcher/options.ts';
 import { isFree } from '../src/launcher/ports.ts';

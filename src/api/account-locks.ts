@@ -4,7 +4,7 @@
  * stream. Changes that can't conflict run concurrently, so that many of them share one write of the catalogue's log.
  */
 import { UnavailableError } from '../base/errors.ts';
-import { NamedLocks } from '../base/named-locks.ts';
+import { NamedLocks } from '../base/concurrency/named-locks.ts';
 import { type Runtime, waitAtMost } from '../base/runtime.ts';
 import { ACCOUNT_TASK_TIMEOUT_MS } from './time-limits.ts';
 

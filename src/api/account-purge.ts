@@ -1,7 +1,7 @@
 /**
  * Handles ACCOUNT.PURGE, by which the operator removes all streams of an account, whether the account exists or not.
  */
-import { streamFailed } from '../base/api-errors.ts';
+import { streamFailed } from '../base/api/api-errors.ts';
 import { failure, success } from './call.ts';
 import type { Endpoint } from './call.ts';
 

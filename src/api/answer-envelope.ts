@@ -1,5 +1,5 @@
 /** Wraps the answer to an API call in its JSON envelope: the type of the response, and the error if there is one. */
-import type { ApiError } from '../base/api-errors.ts';
+import type { ApiError } from '../base/api/api-errors.ts';
 import type { ApiResponse } from './backend.ts';
 import type { Answer } from './call.ts';
 import { jsonText } from './json-text.ts';

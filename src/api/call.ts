@@ -2,9 +2,9 @@
  * Types and functions for defining an API call: what an endpoint declares, what its handler receives, and what it may
  * return.
  */
-import { decodeRequest, type Decoded, type Fields } from '../base/api-decoder.ts';
-import type { ApiError } from '../base/api-errors.ts';
-import { invalidJson } from '../base/api-errors.ts';
+import { decodeRequest, type Decoded, type Fields } from '../base/api/api-decoder.ts';
+import type { ApiError } from '../base/api/api-errors.ts';
+import { invalidJson } from '../base/api/api-errors.ts';
 import { UnavailableError } from '../base/errors.ts';
 import type { StreamAssignment } from '../cluster/index.ts';
 import type { ConsumerWork } from '../consumer/index.ts';

@@ -1,6 +1,6 @@
-/** Checks the conditions of a call about a stream (base/call-conditions.ts). */
-import { RESTORE_NAME_IN_USE, STREAM_NOT_FOUND, type ApiError } from '../base/api-errors.ts';
-import { IF_CREATED_HEADER, IF_MIRROR_HEADER } from '../base/call-conditions.ts';
+/** Checks the conditions of a call about a stream (base/api/call-conditions.ts). */
+import { RESTORE_NAME_IN_USE, STREAM_NOT_FOUND, type ApiError } from '../base/api/api-errors.ts';
+import { IF_CREATED_HEADER, IF_MIRROR_HEADER } from '../base/api/call-conditions.ts';
 import { headerValue } from '../base/headers/header-block.ts';
 import { parseRfc3339 } from '../base/time/rfc3339.ts';
 import type { StreamAssignment } from '../cluster/index.ts';

@@ -2,7 +2,7 @@
  * Writes the fields of an API answer that are too long to be built as objects and converted to JSON in one piece. Their
  * text is written in slices, and put into the answer in place of a short marker.
  */
-import type { Sliced } from '../base/slices.ts';
+import type { Sliced } from '../base/concurrency/slices.ts';
 
 const SLICE_ITEMS = 4096;
 const SLICE_CHARACTERS = 128 * 1024;

@@ -4,8 +4,8 @@
  * Differs from the reference server: META.RESCUE is refused. It reduces the meta group's quorum without the group's
  * consent. If both halves of a divided cluster were rescued, both would continue, each with its own catalogue.
  */
-import { int, text } from '../base/api-decoder.ts';
-import { BAD_REQUEST, CLUSTER_REQUIRED, NOT_A_CLUSTER_MEMBER, rescueRefused } from '../base/api-errors.ts';
+import { int, text } from '../base/api/api-decoder.ts';
+import { BAD_REQUEST, CLUSTER_REQUIRED, NOT_A_CLUSTER_MEMBER, rescueRefused } from '../base/api/api-errors.ts';
 import type { NodeId } from '../base/brand.ts';
 import { reportIfBug } from '../base/caught-bugs.ts';
 import type { ApiBackend } from './backend.ts';

@@ -1,9 +1,9 @@
 /**
  * Handles the three LEADER.STEPDOWN calls, which move leadership to another member, to the preferred one if possible.
  */
-import { list, struct, text, strings } from '../base/api-decoder.ts';
-import { CLUSTER_REQUIRED, CONSUMER_NOT_FOUND, noSuitablePeers } from '../base/api-errors.ts';
-import type { ApiError } from '../base/api-errors.ts';
+import { list, struct, text, strings } from '../base/api/api-decoder.ts';
+import { CLUSTER_REQUIRED, CONSUMER_NOT_FOUND, noSuitablePeers } from '../base/api/api-errors.ts';
+import type { ApiError } from '../base/api/api-errors.ts';
 import type { NodeId } from '../base/brand.ts';
 import { reportIfBug } from '../base/caught-bugs.ts';
 import { hasTag } from '../cluster/index.ts';

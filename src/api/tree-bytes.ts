@@ -1,6 +1,6 @@
 /** Estimates how much memory the subjects in a JSON request would take once they are indexed, without parsing it. */
-import { MAX_TOKENS } from '../base/api-decoder.ts';
-import { TREE_BYTES } from '../base/subjects.ts';
+import { MAX_TOKENS } from '../base/api/api-decoder.ts';
+import { TREE_BYTES } from '../base/matching/subjects.ts';
 
 const DOT = 0x2e;
 const COMMA = 0x2c;

@@ -1,6 +1,6 @@
 /** Formats two kinds of values for the API's JSON: binary data as base64, and a node's name as its short peer id. */
-import { Cache } from '../base/cache.ts';
-import { shortHash } from '../base/short-hash.ts';
+import { Cache } from '../base/collections/cache.ts';
+import { shortHash } from '../base/text/short-hash.ts';
 
 const MAX_PEER_IDS = 256;
 /** Every answer about a stream or consumer names its replicas, so their hashes are cached. */

@@ -3,7 +3,7 @@
  * simply repeated later, so a TypeError in it would never be seen. Like uncaught errors, these reports belong to the
  * process rather than to a component, and so the code that catches needs no logger.
  */
-import { bugIn } from './error-text.ts';
+import { bugIn } from './text/error-text.ts';
 
 let report: ((bug: Error) => void) | undefined;
 

@@ -1,7 +1,7 @@
 /**
  * Parses the addresses of nodes: route URLs in the configuration, and the `host:port` that nodes send to each other.
  */
-import { type Address, formatAddress } from '../base/address.ts';
+import { type Address, formatAddress } from '../base/text/address.ts';
 import { isAllInterfaces } from '../base/platform/listen-host.ts';
 
 const DEFAULT_ROUTE_PORT = 6222;

@@ -3,7 +3,7 @@
  * of nodes behind them, although one node may have several addresses.
  */
 import { isIPv6 } from 'node:net';
-import { formatAddress, type Address } from '../base/address.ts';
+import { formatAddress, type Address } from '../base/text/address.ts';
 import type { NodeId } from '../base/brand.ts';
 
 /** Resolves a name to all of its IP addresses, because it may stand for many nodes. */

@@ -1,8 +1,8 @@
 /** The state that a node of a cluster must remember across restarts, and the file that stores it. */
 import type { NodeId } from '../base/brand.ts';
-import { replaceDurably } from '../base/durable-files.ts';
+import { replaceDurably } from '../base/files/durable-files.ts';
 import { StorageError, unlessReadFails } from '../base/errors.ts';
-import type { FileSystem } from '../base/file-system.ts';
+import type { FileSystem } from '../base/files/file-system.ts';
 import { systemFiles } from '../base/platform/system-files.ts';
 import type { Ballot, MetaGroup } from './meta/formation-protocol.ts';
 

@@ -6,7 +6,7 @@
  * frames are collected for the next one. With one packet per frame, a busy node would queue frames faster than it could
  * send them.
  */
-import { dropFirst } from '../base/collections.ts';
+import { dropFirst } from '../base/collections/collections.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { encodePacket } from './wire/packet.ts';
 

@@ -1,5 +1,5 @@
 /** Parses `auth_callout`, the settings of the external service that authenticates clients. */
-import { isNkey } from '../base/nkey.ts';
+import { isNkey } from '../base/logins/nkey.ts';
 import type { CalloutOptions, PermissionOptions } from './options.ts';
 import { text, texts, type Reader } from './readers.ts';
 import { readSection, section, set } from './section.ts';

@@ -1,7 +1,7 @@
 /** Warns of the certificates that clients or other nodes will refuse, as far as that can be known from the files. */
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { certificateFlaw, coversPod, NODE_PURPOSES } from '../base/certificate-flaws.ts';
+import { certificateFlaw, coversPod, NODE_PURPOSES } from '../base/logins/certificate-flaws.ts';
 import { systemTimeUs } from '../base/runtime.ts';
 import { US_PER_MS } from '../base/time/units.ts';
 import type { OptionsDraft } from './draft.ts';

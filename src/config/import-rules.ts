@@ -3,7 +3,7 @@
  * reversible, and imports must not form a cycle. Errors have the reference server's texts.
  */
 import { compileSubjectTransform } from '../base/matching/subject-transform.ts';
-import { hasWildcards, isValidSubject } from '../base/subjects.ts';
+import { hasWildcards, isValidSubject } from '../base/matching/subjects.ts';
 import { type ImportInAccount, withoutCycles } from './import-cycles.ts';
 import { Offers } from './offers.ts';
 import type { ExportOptions, ImportOptions } from './options.ts';

@@ -2,8 +2,8 @@
  * Parses the `leafnodes` block: which servers may connect to this one as leaf nodes, and to which servers this one
  * connects.
  */
-import { isNkey, readUserSeed } from '../base/nkey.ts';
-import { isValidSubject } from '../base/subjects.ts';
+import { isNkey, readUserSeed } from '../base/logins/nkey.ts';
+import { isValidSubject } from '../base/matching/subjects.ts';
 import { GLOBAL_ACCOUNT, type SecurityOptions, type UserOptions } from './options.ts';
 import type { Position, Problems } from './problems.ts';
 import {

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { LaunchSettings } from '../base/launch-protocol.ts';
-import { decodeText, EncodingError } from '../base/text-encoding.ts';
+import { decodeText, EncodingError } from '../base/text/text-encoding.ts';
 import { assemble } from './assemble.ts';
 import { emptyDraft, type FlagOverrides, type OptionsDraft } from './draft.ts';
 import { isolated } from './isolation.ts';

@@ -2,7 +2,7 @@
  * Parses an account's `msg_trace`: the destination of traces that a message's `traceparent` asks for, and the
  * percentage of messages that are traced.
  */
-import { isLiteralSubject } from '../base/subjects.ts';
+import { isLiteralSubject } from '../base/matching/subjects.ts';
 import type { AccountTraceOptions } from './options.ts';
 import { text, type Reader } from './readers.ts';
 import { readSection, section, set, type Draft } from './section.ts';

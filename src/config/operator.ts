@@ -3,13 +3,13 @@
  * `operator` or `trusted_keys`, the other options have no effect.
  */
 import { readFileSync } from 'node:fs';
-import { CLAIM_FIELDS, fieldProblem } from '../base/claim-fields.ts';
-import { COMPATIBLE_VERSION, isOlderVersion } from '../base/compatible-version.ts';
-import { decodeClaims, type Claims, timeProblem } from '../base/nats-jwt.ts';
-import { flagIn, textIn, textsIn } from '../base/json-fields.ts';
-import { isNkey } from '../base/nkey.ts';
+import { CLAIM_FIELDS, fieldProblem } from '../base/logins/claim-fields.ts';
+import { COMPATIBLE_VERSION, isOlderVersion } from '../base/api/compatible-version.ts';
+import { decodeClaims, type Claims, timeProblem } from '../base/logins/nats-jwt.ts';
+import { flagIn, textIn, textsIn } from '../base/text/json-fields.ts';
+import { isNkey } from '../base/logins/nkey.ts';
 import { systemTimeUs } from '../base/runtime.ts';
-import { decodeText } from '../base/text-encoding.ts';
+import { decodeText } from '../base/text/text-encoding.ts';
 import type { OperatorOptions, ResolverOptions } from './options.ts';
 import type { Position, Problems } from './problems.ts';
 import { text, texts, type Reader, type Reading } from './readers.ts';

@@ -3,7 +3,7 @@
  * comments, variables and includes. It does not know the options.
  */
 import { dirname, resolve } from 'node:path';
-import { EncodingError } from '../base/text-encoding.ts';
+import { EncodingError } from '../base/text/text-encoding.ts';
 import { readLiteral } from './literals.ts';
 import { Problems, type Position } from './problems.ts';
 import { isBlank, isLineEnd, Scanner, SyntaxProblem } from './scanner.ts';

@@ -2,7 +2,7 @@
  * Parses a user's `permissions` block: to which subjects it may publish and subscribe, and whether it may answer
  * requests.
  */
-import { isValidSubject } from '../base/subjects.ts';
+import { isValidSubject } from '../base/matching/subjects.ts';
 import type { PermissionOptions, ResponseOptions, SubjectRules } from './options.ts';
 import { duration, integer, type Reader, type Reading } from './readers.ts';
 import { readSection, section, set, type Draft } from './section.ts';

@@ -1,5 +1,5 @@
 /** Collects the problems of a configuration, so that all are reported at once with their positions in the file. */
-import { withoutSeeds } from '../base/withheld.ts';
+import { withoutSeeds } from '../base/text/withheld.ts';
 
 /** A place in a configuration file. Line and column start at 1. */
 export interface Position {

@@ -4,7 +4,7 @@
  */
 import { parseDurationMs, parseLongDurationMs } from '../base/time/go-duration.ts';
 import { MAX_TIMER_MS } from '../base/time/units.ts';
-import { withoutLogins } from '../base/withheld.ts';
+import { withoutLogins } from '../base/text/withheld.ts';
 import type { Position, Problems } from './problems.ts';
 import { kindName, type ConfigValue } from './values.ts';
 

@@ -1,6 +1,6 @@
 /** Decides whether a reload may change the options that differ. A reload applies all changes or none. */
 import { goDurationText } from '../base/time/go-duration.ts';
-import { withoutLogins } from '../base/withheld.ts';
+import { withoutLogins } from '../base/text/withheld.ts';
 import type { ListenerName } from './listeners.ts';
 import { MQTT } from './mqtt.ts';
 import { GLOBAL_ACCOUNT, type SecurityOptions } from './options.ts';

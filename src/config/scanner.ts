@@ -1,5 +1,5 @@
 /** Scans the text of a configuration file character by character: positions, blanks, comments and quoted strings. */
-import { foreignByte } from '../base/text-encoding.ts';
+import { foreignByte } from '../base/text/text-encoding.ts';
 import type { Position } from './problems.ts';
 
 /** A syntax error. It ends the parsing of this file. */

@@ -2,7 +2,7 @@
  * Parses the options for logins and accounts: `authorization`, `accounts`, `system_account`, `no_auth_user`.
  * Unsupported options are errors, because the administrator would rely on their protection.
  */
-import { isNkey } from '../base/nkey.ts';
+import { isNkey } from '../base/logins/nkey.ts';
 import { callout } from './callout.ts';
 import { mappings } from './mappings.ts';
 import { assembleOperator, type OperatorDraft } from './operator.ts';

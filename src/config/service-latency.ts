@@ -1,5 +1,5 @@
 /** Parses `latency` of an exported service: which requests are measured, and the subject of the results. */
-import { isLiteralSubject, isSubjectSubset } from '../base/subjects.ts';
+import { isLiteralSubject, isSubjectSubset } from '../base/matching/subjects.ts';
 import type { ServiceLatency, ServiceResponse } from './options.ts';
 import { text, type Reader } from './readers.ts';
 import { type Draft, readMap, section, set } from './section.ts';

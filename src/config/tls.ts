@@ -7,7 +7,7 @@ import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { parseDurationMs } from '../base/time/go-duration.ts';
-import { decodeText } from '../base/text-encoding.ts';
+import { decodeText } from '../base/text/text-encoding.ts';
 import type { Position, Problems } from './problems.ts';
 import { flag, integer, text, texts, timeout, type Reader, type Reading } from './readers.ts';
 import { readSection, section, set, unlessFalse, unsupported } from './section.ts';

@@ -1,5 +1,5 @@
 /** Parses `users`: their names, secrets and permissions, and the types of connections that they may use. */
-import { isNkey } from '../base/nkey.ts';
+import { isNkey } from '../base/logins/nkey.ts';
 import { CONNECTION_TYPES, type ConnectionType, type UserOptions } from './options.ts';
 import type { Problems } from './problems.ts';
 import { permissions } from './permissions.ts';

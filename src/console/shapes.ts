@@ -2,7 +2,7 @@
  * Types of the JSON that the server sends to the console's page. Both are compiled against this file, so it imports
  * only types. Rows may come from a server of an earlier version, which lacks the fields that are marked so.
  */
-import type { MqttSessionInfo, MqttSessionPage } from '../base/mqtt-session-api.ts';
+import type { MqttSessionInfo, MqttSessionPage } from '../base/api/mqtt-session-api.ts';
 
 /** The rows of each view. */
 export interface ViewRows {

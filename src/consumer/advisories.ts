@@ -1,12 +1,12 @@
 /** Publishes the advisories about consumers (`$JS.EVENT.ADVISORY.CONSUMER.>`). */
-import { byteString } from '../base/byte-string.ts';
+import { byteString } from '../base/text/byte-string.ts';
 import type { TimestampUs } from '../base/brand.ts';
 import { formatAsSent } from '../base/time/go-time.ts';
 import { formatRfc3339 } from '../base/time/rfc3339.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { NS_PER_MS } from '../base/time/units.ts';
 import type { DeadMessage, Outlet } from './types.ts';
-import { randomToken } from '../base/random-token.ts';
+import { randomToken } from '../base/text/random-token.ts';
 
 const ID_LENGTH = 22;
 const PREFIX = '$JS.EVENT.ADVISORY.CONSUMER';

@@ -1,6 +1,6 @@
 /** Builds the answer to a consumer info request from the replicated state, and from facts that only the leader has. */
 import type { ConsumerSeq, Seq } from '../base/brand.ts';
-import { fromByteString } from '../base/byte-string.ts';
+import { fromByteString } from '../base/text/byte-string.ts';
 import type { KeyQueuesSummary } from './order/key-queues.ts';
 import type { ReplicatedConsumer } from './state/replicated-state.ts';
 import type { ConsumerInfo, JobSettings, JobsInfo } from './types.ts';

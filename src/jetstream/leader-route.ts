@@ -22,8 +22,8 @@
  *                                                              that JetStream is unavailable
  */
 import type { NodeId } from '../base/brand.ts';
-import { renewedIfEmpty } from '../base/collections.ts';
-import { Fifo } from '../base/fifo.ts';
+import { renewedIfEmpty } from '../base/collections/collections.ts';
+import { Fifo } from '../base/collections/fifo.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { LEADER_WAIT_MS, SICK_NODE_ANSWER_MS } from '../base/time-limits.ts';
 import type { ClusterNode } from '../cluster/index.ts';

@@ -2,7 +2,7 @@
  * Divides a share of the memory budget among the connections whose messages wait for answers. When the share runs low,
  * the connections that hold most are paused, so a flood doesn't delay a client that sends one message at a time.
  */
-import type { MemoryShare } from '../base/memory-budget.ts';
+import type { MemoryShare } from '../base/memory/memory-budget.ts';
 import type { Publisher } from '../router/index.ts';
 
 interface Holding {

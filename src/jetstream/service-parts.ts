@@ -1,7 +1,7 @@
 /** The options of this node's JetStream service, and the parts that stream-holder.ts and request-side.ts share. */
-import type { MemoryBudget } from '../base/memory-budget.ts';
+import type { MemoryBudget } from '../base/memory/memory-budget.ts';
 import type { Logger } from '../base/logger.ts';
-import type { NodeMemory } from '../base/memory-pressure.ts';
+import type { NodeMemory } from '../base/memory/memory-pressure.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { BatchLimits } from '../stream/index.ts';

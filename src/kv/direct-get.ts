@@ -2,12 +2,12 @@
  * Answers direct gets, which read from the local replica of a stream: single messages, batches, and the last messages
  * of many subjects.
  */
-import type { MemoryBudget } from '../base/memory-budget.ts';
+import type { MemoryBudget } from '../base/memory/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
-import { replyRun } from '../base/reply-run.ts';
-import { nextSlice } from '../base/slices.ts';
+import { replyRun } from '../base/api/reply-run.ts';
+import { nextSlice } from '../base/concurrency/slices.ts';
 import {
   emptyStoredMessage,
   requestedFilter,

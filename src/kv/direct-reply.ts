@@ -1,7 +1,7 @@
 /** Builds the replies to direct gets: stored messages with the stream's own headers added, and statuses. */
 import { copyBytes, writeDecimal } from '../base/bytes/byte-writing.ts';
 import { AddedHeaders } from '../base/headers/added-headers.ts';
-import { replyRun, REPLY_PREFIX_BYTES, writeReplyPrefix } from '../base/reply-run.ts';
+import { replyRun, REPLY_PREFIX_BYTES, writeReplyPrefix } from '../base/api/reply-run.ts';
 import { MAX_RFC3339_BYTES, writeRfc3339 } from '../base/time/rfc3339.ts';
 import type { StoredMessage } from '../stream/index.ts';
 

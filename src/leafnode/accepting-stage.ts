@@ -2,8 +2,8 @@
  * Handles the handshake of a leaf link that another server opens: finds out who that server is, and whether it may
  * connect.
  */
-import { isOlderVersion } from '../base/compatible-version.ts';
-import { parseObject } from '../base/json-fields.ts';
+import { isOlderVersion } from '../base/api/compatible-version.ts';
+import { parseObject } from '../base/text/json-fields.ts';
 import {
   type AuthenticationAttempt,
   type Authenticator,

@@ -4,7 +4,7 @@
  */
 import { Duplex } from 'node:stream';
 import { S2Decoder, S2Encoder } from '../archive/index.ts';
-import { translateSocket } from '../base/translating-stream.ts';
+import { translateSocket } from '../base/bytes/translating-stream.ts';
 import type { LeafCompression } from '../config/index.ts';
 import { FAST_LINK_MS } from './time-limits.ts';
 

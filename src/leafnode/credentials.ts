@@ -1,7 +1,7 @@
 /** Builds the credentials with which this server logs in at the other end of a leaf link. */
 import { readFileSync } from 'node:fs';
-import { readUserSeed, type UserKey } from '../base/nkey.ts';
-import { decodeText } from '../base/text-encoding.ts';
+import { readUserSeed, type UserKey } from '../base/logins/nkey.ts';
+import { decodeText } from '../base/text/text-encoding.ts';
 import type { LeafRemoteOptions, LeafUrl } from '../config/index.ts';
 
 const BLOCK = /-+BEGIN [^-]+-+\s*([\w.=-]+?)\s*-+END [^-]+-+/g;

@@ -11,7 +11,7 @@
 import type { NodeId } from '../base/brand.ts';
 import { settleAll } from '../base/caught-bugs.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { shortHash } from '../base/short-hash.ts';
+import { shortHash } from '../base/text/short-hash.ts';
 import { SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { AccountSubjects, Interest, InterestWatcher, SubjectRouter } from '../router/index.ts';

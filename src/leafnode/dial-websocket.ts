@@ -4,7 +4,7 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
-import { formatAddress } from '../base/address.ts';
+import { formatAddress } from '../base/text/address.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { LeafProxy, LeafUrl } from '../config/index.ts';
 

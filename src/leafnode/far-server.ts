@@ -1,5 +1,5 @@
 /** Parses what the other server of a leaf connection says about itself in INFO and CONNECT. */
-import { flagIn, numberIn, objectIn, textIn, textsIn, type JsonObject } from '../base/json-fields.ts';
+import { flagIn, numberIn, objectIn, textIn, textsIn, type JsonObject } from '../base/text/json-fields.ts';
 import type { GateRules } from './subject-gate.ts';
 
 /** Servers with an earlier version of the protocol would deliver a message that only asks for its trace. */

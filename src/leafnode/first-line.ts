@@ -1,6 +1,6 @@
 /** Reads the INFO line with which a connection begins, and leaves the rest for the next reader. */
 import type { Duplex } from 'node:stream';
-import { type JsonObject, parseObject } from '../base/json-fields.ts';
+import { type JsonObject, parseObject } from '../base/text/json-fields.ts';
 import type { Runtime } from '../base/runtime.ts';
 
 /** Longer than the INFO of any server. */

@@ -8,7 +8,7 @@
  * `409 Server Shutdown`, which a hub sends if it can't carry a request over.
  */
 import { startsWith } from '../base/bytes/starts-with.ts';
-import { Cache } from '../base/cache.ts';
+import { Cache } from '../base/collections/cache.ts';
 import type { Runtime } from '../base/runtime.ts';
 import {
   isHeartbeat,

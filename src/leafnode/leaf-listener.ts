@@ -2,7 +2,7 @@
 import type { Duplex } from 'node:stream';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
-import type { PendingSlot } from '../base/pending-connections.ts';
+import type { PendingSlot } from '../base/logins/pending-connections.ts';
 import {
   type Acceptor,
   ClientListener,

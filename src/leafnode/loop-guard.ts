@@ -3,7 +3,7 @@
  * Interest spreads over all connections, so in a loop it comes back to this server.
  */
 import type { Runtime } from '../base/runtime.ts';
-import { randomToken } from '../base/random-token.ts';
+import { randomToken } from '../base/text/random-token.ts';
 import type { SubjectRouter } from '../router/index.ts';
 
 /** Prefix of the subjects that servers subscribe to in order to detect loops. */

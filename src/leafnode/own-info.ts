@@ -1,6 +1,6 @@
 /** Builds the INFO and CONNECT in which this server describes itself on leaf connections. */
-import { API_LEVEL } from '../base/api-level.ts';
-import type { JsonObject } from '../base/json-fields.ts';
+import { API_LEVEL } from '../base/api/api-level.ts';
+import type { JsonObject } from '../base/text/json-fields.ts';
 import { TRACING_PROTOCOL } from './far-server.ts';
 import type { GateRules } from './subject-gate.ts';
 

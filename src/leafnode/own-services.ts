@@ -5,7 +5,7 @@
  */
 import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';
 import { replySubjects } from '../consumer/index.ts';
-import { byteString } from '../base/byte-string.ts';
+import { byteString } from '../base/text/byte-string.ts';
 import type { Interest, LeafPeer } from '../router/index.ts';
 import type { Delegates } from './delegates.ts';
 

@@ -1,5 +1,5 @@
 /** Handles the handshake of a leaf connection that this server opened, after the other side's first INFO. */
-import { type JsonObject, parseObject } from '../base/json-fields.ts';
+import { type JsonObject, parseObject } from '../base/text/json-fields.ts';
 import type { GrowingLimit } from '../base/time/growing-limit.ts';
 import type { LeafRemoteOptions } from '../config/index.ts';
 import { readInfo, type LeafInfo } from './far-server.ts';

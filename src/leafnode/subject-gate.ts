@@ -1,7 +1,7 @@
 /** Applies the allow and deny rules of a leaf link to the messages and subscriptions that cross it in one direction. */
-import { byteString } from '../base/byte-string.ts';
+import { byteString } from '../base/text/byte-string.ts';
 import { type SubjectTrie, trieOf } from '../base/matching/subject-trie.ts';
-import { SubjectMatcher } from '../base/subjects.ts';
+import { SubjectMatcher } from '../base/matching/subjects.ts';
 
 /** Subjects as text, with wildcards. */
 export interface GateRules {

@@ -6,7 +6,7 @@ import { close, fstat, fstatSync, open, writeFile, writeFileSync } from 'node:fs
 import { readdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { Semaphore } from '../base/semaphore.ts';
+import { Semaphore } from '../base/concurrency/semaphore.ts';
 import { blockUntil, LineQueue } from './line-queue.ts';
 import type { LogLine, LogSink, SinkFallback } from './log-line.ts';
 

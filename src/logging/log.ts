@@ -1,7 +1,7 @@
 /** Creates the server's log, based on pino, and reopens or reconfigures it after a signal or a reload. */
 import { pino, type Logger as PinoLogger } from 'pino';
-import { errorWithClass } from '../base/error-text.ts';
-import { excerpt, SENTENCE_BYTES } from '../base/excerpt.ts';
+import { errorWithClass } from '../base/text/error-text.ts';
+import { excerpt, SENTENCE_BYTES } from '../base/text/excerpt.ts';
 import type { Logger } from '../base/logger.ts';
 import { systemTimeUs } from '../base/runtime.ts';
 import type { LogOptions } from '../config/index.ts';

@@ -1,5 +1,5 @@
 /** Removes the secrets from the server's command line, so that monitoring can show it. */
-import { WITHHELD, withoutLogins } from '../base/withheld.ts';
+import { WITHHELD, withoutLogins } from '../base/text/withheld.ts';
 
 const SECRET_FLAG = /^(--?(?:pass|auth))(=|$)/;
 const FLAG_WITH_URLS = /^(--?(?:cluster|cluster_listen|routes))(=|$)/;

@@ -1,5 +1,5 @@
 /** Collects the facts about a connection that monitoring shows. */
-import type { SignedUser } from '../base/signed-user.ts';
+import type { SignedUser } from '../base/logins/signed-user.ts';
 import type {
   ClientType,
   ConnectionReport,

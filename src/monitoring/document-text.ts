@@ -2,7 +2,7 @@
  * Converts monitoring documents to JSON text without blocking the event loop. A list that may be long is a `LazyList`,
  * whose items are described and converted a few at a time.
  */
-import { SliceClock } from '../base/slices.ts';
+import { SliceClock } from '../base/concurrency/slices.ts';
 import type { MonitoringSources } from './sources.ts';
 
 /** Longest document that a node under memory pressure writes, in characters. */

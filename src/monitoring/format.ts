@@ -1,5 +1,5 @@
 /** Formats times and durations for monitoring documents. */
-export { formatRtt, formatUptime } from '../base/quantity-text.ts';
+export { formatRtt, formatUptime } from '../base/text/quantity-text.ts';
 
 /** The reference server's text for "no time". */
 export const ZERO_TIME = '0001-01-01T00:00:00Z';

@@ -1,6 +1,6 @@
 /** Describes a stream or consumer of this node in the format of the JetStream API. */
 import { formatRfc3339 } from '../base/time/rfc3339.ts';
-import { WITHHELD } from '../base/withheld.ts';
+import { WITHHELD } from '../base/text/withheld.ts';
 import { jobSettingsOf, type ConsumerInfo } from '../consumer/index.ts';
 import { consumerClusterJson, consumerInfoJson, dynamicMetadata, streamInfoJson } from '../api/index.ts';
 import type { LocalStream } from '../jetstream/index.ts';

@@ -1,5 +1,5 @@
 /** Collects the figures of loads.ts from the front end, the cluster and JetStream of this node. */
-import { describeCopy } from '../base/copy-progress.ts';
+import { describeCopy } from '../base/api/copy-progress.ts';
 import { consumerGroupName } from '../api/index.ts';
 import { US_PER_MS } from '../base/time/units.ts';
 import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';

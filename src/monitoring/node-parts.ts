@@ -1,5 +1,5 @@
 /** The parts of a running node from which monitoring collects its facts. */
-import type { NodeMemory } from '../base/memory-pressure.ts';
+import type { NodeMemory } from '../base/memory/memory-pressure.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { ClusterNode } from '../cluster/index.ts';

@@ -1,5 +1,5 @@
 /** Parses the parameters of a monitoring request. Errors have the reference server's texts. */
-import { quotedExcerpt } from '../base/excerpt.ts';
+import { quotedExcerpt } from '../base/text/excerpt.ts';
 
 /** Answered with status 400 and the message as text. */
 export class BadParameter extends Error {

@@ -1,8 +1,8 @@
 /**
  * Reads the fields of a JSON request to a system service or the console. A field that is missing or null counts as empty.
- * Unlike base/json-fields.ts, each function throws a `BadRequest` that names a field of the wrong type.
+ * Unlike base/text/json-fields.ts, each function throws a `BadRequest` that names a field of the wrong type.
  */
-import { isObject, type JsonObject } from '../base/json-fields.ts';
+import { isObject, type JsonObject } from '../base/text/json-fields.ts';
 
 /** The request is invalid. Answered with code 400. */
 export class BadRequest extends Error {

@@ -1,5 +1,5 @@
 /** Converts between the MQTT broker's messages and the router's, which have all their parts in one buffer. */
-import { fromByteString } from '../base/byte-string.ts';
+import { fromByteString } from '../base/text/byte-string.ts';
 import { decodeHeaders, type TopicMessage } from './core/index.ts';
 import { Message } from '../protocol/index.ts';
 

@@ -4,7 +4,7 @@
  * Servers that are joined by leaf links each have users of their own. A *site* is one such server or cluster. Only the
  * site of a login can say what has become of its user, so the others go by the permissions that were stored with it.
  */
-import type { PastLogin, SiteLogin } from '../base/past-login.ts';
+import type { PastLogin, SiteLogin } from '../base/logins/past-login.ts';
 import { type Identity, UserPermissions } from '../server/index.ts';
 import type { BrokerContext } from './context.ts';
 

@@ -2,16 +2,16 @@
  * Serves the requests that NATS clients can make of the MQTT broker: publishing as a device does, and listing,
  * inspecting and removing sessions. The node that the client is connected to answers.
  */
-import { fromByteString } from '../base/byte-string.ts';
-import { type JsonObject, numberIn, textIn } from '../base/json-fields.ts';
+import { fromByteString } from '../base/text/byte-string.ts';
+import { type JsonObject, numberIn, textIn } from '../base/text/json-fields.ts';
 import {
   MQTT_SESSION_API,
   type MqttSessionInfo,
   type MqttSessionPage,
   type MqttSessionSummary,
-} from '../base/mqtt-session-api.ts';
-import { shortHash } from '../base/short-hash.ts';
-import { isLiteralSubject } from '../base/subjects.ts';
+} from '../base/api/mqtt-session-api.ts';
+import { shortHash } from '../base/text/short-hash.ts';
+import { isLiteralSubject } from '../base/matching/subjects.ts';
 import { decodeHeaders, endsAtMs, isText, OWN_PREFIX, topicOfSubject, VERSION_NAMES } from './core/index.ts';
 import type { Publication } from '../protocol/index.ts';
 import type { Publisher } from '../router/index.ts';

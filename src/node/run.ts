@@ -1,5 +1,5 @@
 /** Starts a server in this process, and connects it to the process's signals. */
-import { errorText } from '../base/error-text.ts';
+import { errorText } from '../base/text/error-text.ts';
 import { logSentence } from '../base/logger.ts';
 import { memoryLimitWarning } from '../base/platform/memory-limit.ts';
 import { SystemRuntime } from '../base/runtime.ts';

@@ -1,4 +1,4 @@
-/** Byte constants of the NATS protocol, and a comparison of bytes. See base/byte-string.ts for subjects as strings. */
+/** Byte constants of the NATS protocol, and a comparison of bytes. See base/text/byte-string.ts for subjects as strings. */
 
 export const TAB = 0x09;
 export const LF = 0x0a;

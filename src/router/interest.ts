@@ -2,7 +2,7 @@
  * Holds the subscriptions to one subject filter in an account, and works out how many subscribers to announce for it to
  * other servers (its *interest*).
  */
-import { NO_ITEMS } from '../base/collections.ts';
+import { NO_ITEMS } from '../base/collections/collections.ts';
 import { type Reach, REACH_FROM } from './reach.ts';
 import type { Handler, LinkPeer, NodePeer, Peer, Receiver, Subscription } from './subscription.ts';
 

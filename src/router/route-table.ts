@@ -2,7 +2,7 @@
  * Keeps an account's routes, the handles that the server has on single subjects (route.ts), and notifies each when the
  * subscribers of its subject change.
  */
-import { SmallSet } from '../base/small-set.ts';
+import { SmallSet } from '../base/collections/small-set.ts';
 import type { Interest } from './interest.ts';
 import { SubjectTrie } from '../base/matching/subject-trie.ts';
 import type { Flushable, TurnEnd } from './turn-end.ts';

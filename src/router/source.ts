@@ -2,7 +2,7 @@
  * The router's state for one sender, such as a connection or a link. It caches the mapping and the receivers of the
  * sender's last subject, since the next message often has the same.
  */
-import type { DeliveryStamp } from '../base/delivery-stamp.ts';
+import type { DeliveryStamp } from '../base/delivery/delivery-stamp.ts';
 import type { Message } from '../protocol/index.ts';
 import type { AccountSubjects } from './account-subjects.ts';
 import type { MatchedGroup, MatchResult } from './match/match-result.ts';

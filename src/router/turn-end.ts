@@ -2,7 +2,7 @@
  * Runs tasks at the end of a turn of the event loop. Code that collects output during a turn registers once, and is
  * flushed once.
  */
-import { takeAll } from '../base/collections.ts';
+import { takeAll } from '../base/collections/collections.ts';
 import type { Runtime } from '../base/runtime.ts';
 
 export interface Flushable {

@@ -5,9 +5,9 @@
  * A worker is connected while there is interest in its name, in an account that no client can use. So every node learns
  * when a worker's connection ends, or when the link to its node breaks.
  */
-import { randomToken } from '../base/random-token.ts';
+import { randomToken } from '../base/text/random-token.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { combinedWorker, NO_WORKER, RECEIPT_PREFIX, UNHEARD, UNKNOWN_WORKER } from '../base/worker-receipt.ts';
+import { combinedWorker, NO_WORKER, RECEIPT_PREFIX, UNHEARD, UNKNOWN_WORKER } from '../base/delivery/worker-receipt.ts';
 import { Message } from '../protocol/index.ts';
 import { AccountSubjects, type Announce } from './account-subjects.ts';
 import { passToServices } from './own-receivers.ts';

@@ -6,7 +6,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { listenOn } from '../base/platform/listen-host.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { PendingConnections } from '../base/pending-connections.ts';
+import { PendingConnections } from '../base/logins/pending-connections.ts';
 import { type ListenerName, LISTENERS } from '../config/index.ts';
 import type { Incoming } from './connection.ts';
 import { DescriptorGuard } from './descriptor-guard.ts';

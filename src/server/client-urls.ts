@@ -1,6 +1,6 @@
 /** Works out the addresses at which clients can reach this server, which are announced to clients and other nodes. */
 import { networkInterfaces } from 'node:os';
-import { formatAddress } from '../base/address.ts';
+import { formatAddress } from '../base/text/address.ts';
 import { isAllInterfaces } from '../base/platform/listen-host.ts';
 import { ADDRESSES_CACHED_MS } from './time-limits.ts';
 

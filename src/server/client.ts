@@ -1,5 +1,5 @@
 /** The interface that the front end needs from a client's connection, whichever protocol the client speaks. */
-import type { PendingSlot } from '../base/pending-connections.ts';
+import type { PendingSlot } from '../base/logins/pending-connections.ts';
 import type { CloseReason } from '../protocol/index.ts';
 import type { ConnectionReport, SubscriptionReport, TrafficCounters } from './connection-report.ts';
 import type { RightsHolder } from './rights/rights-holder.ts';

@@ -1,5 +1,5 @@
 /** Remembers the most recently closed connections, for `/connz?state=closed`. */
-import { Cache } from '../base/cache.ts';
+import { Cache } from '../base/collections/cache.ts';
 import type { ConnectionReport, SubscriptionReport } from './connection-report.ts';
 
 /** Memory for the subscriptions of all remembered connections. Those of the oldest ones are forgotten first. */

@@ -1,6 +1,6 @@
 /** The report on one connection for monitoring. It has the same form for open and closed connections. */
 import type { TimestampUs } from '../base/brand.ts';
-import type { SignedUser } from '../base/signed-user.ts';
+import type { SignedUser } from '../base/logins/signed-user.ts';
 import type { ConnectionType } from '../config/index.ts';
 import type { ConnectionSecurity } from './tls/index.ts';
 import type { CloseReason } from '../protocol/index.ts';

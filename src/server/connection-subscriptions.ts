@@ -1,8 +1,8 @@
 /** Keeps a connection's subscriptions by the ids that the client chose, and registers them with the router. */
-import type { MemoryBudget } from '../base/memory-budget.ts';
+import type { MemoryBudget } from '../base/memory/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { runInSlices, type Sliced } from '../base/slices.ts';
-import { hasWildcards } from '../base/subjects.ts';
+import { runInSlices, type Sliced } from '../base/concurrency/slices.ts';
+import { hasWildcards } from '../base/matching/subjects.ts';
 import { type AccountSubjects, type Subscriber, Subscription } from '../router/index.ts';
 
 /** Memory of a subscription with a short subject. */

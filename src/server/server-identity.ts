@@ -3,7 +3,7 @@
  * tools.
  */
 import { generateKeyPairSync, sign } from 'node:crypto';
-import { encodeNkey, RAW_KEY_BYTES, rawKey } from '../base/nkey.ts';
+import { encodeNkey, RAW_KEY_BYTES, rawKey } from '../base/logins/nkey.ts';
 
 export interface ServerIdentity {
   /** Public signing key: 56 characters, beginning with N. */

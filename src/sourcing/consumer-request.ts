@@ -2,11 +2,11 @@
  * Builds the API requests by which a mirror or source creates its consumer on the origin, in the reference server's
  * form, and parses their answers.
  */
-import { apiError, type ApiError } from '../base/api-errors.ts';
+import { apiError, type ApiError } from '../base/api/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
-import { IF_CREATED_HEADER } from '../base/call-conditions.ts';
-import { parseObject } from '../base/json-fields.ts';
-import { isLiteralSubject } from '../base/subjects.ts';
+import { IF_CREATED_HEADER } from '../base/api/call-conditions.ts';
+import { parseObject } from '../base/text/json-fields.ts';
+import { isLiteralSubject } from '../base/matching/subjects.ts';
 import { formatAsSent } from '../base/time/go-time.ts';
 import { formatRfc3339 } from '../base/time/rfc3339.ts';
 import { NS_PER_MS } from '../base/time/units.ts';

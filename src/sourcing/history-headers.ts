@@ -3,7 +3,7 @@
  * The reference server knows only the identity.
  */
 import { headerValue } from '../base/headers/header-block.ts';
-import { parseWholeNumber } from '../base/whole-number.ts';
+import { parseWholeNumber } from '../base/text/whole-number.ts';
 import type { CopyEnd, StreamConfig } from '../stream/index.ts';
 
 const IDENTITY = 'Nats-Stream-Identity';

@@ -2,7 +2,7 @@
  * The public types of sourcing/: the interface through which a mirror or source reaches the stream that it copies, and
  * its reports of progress.
  */
-import type { ApiError } from '../base/api-errors.ts';
+import type { ApiError } from '../base/api/api-errors.ts';
 import type { TimestampUs } from '../base/brand.ts';
 import type { StreamSource } from '../stream/index.ts';
 

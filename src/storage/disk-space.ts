@@ -3,10 +3,10 @@
  * reserve file is deleted when there is no space for a write or for opening LevelDB.
  */
 import { join } from 'node:path';
-import type { FileSystem, VolumeSpace } from '../base/file-system.ts';
+import type { FileSystem, VolumeSpace } from '../base/files/file-system.ts';
 import type { Logger } from '../base/logger.ts';
 import { pause, type Runtime, type Timer } from '../base/runtime.ts';
-import { MAX_RESERVE_BYTES, RESERVE_FILE } from '../base/store-files.ts';
+import { MAX_RESERVE_BYTES, RESERVE_FILE } from '../base/files/store-files.ts';
 import { SPACE_FRESH_MS, SPACE_POLL_MS, SPACE_RETRY_MS } from './time-limits.ts';
 
 const MIB = 1024 * 1024;

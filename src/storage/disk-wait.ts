@@ -3,7 +3,7 @@
  * whole node: calls that wait on the event loop, and reads that would take the last threads of Node's pool. A write
  * costs two looks at the clock, and no timer.
  */
-import { Fifo } from '../base/fifo.ts';
+import { Fifo } from '../base/collections/fifo.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { DISK_PAUSE_MS } from '../base/time-limits.ts';
 import { DISK_PROBE_MS } from './time-limits.ts';

@@ -1,6 +1,6 @@
 /** Recognises a data directory of nats-server, which this server may be given when it is started as a replacement. */
 import { join } from 'node:path';
-import type { FileSystem } from '../base/file-system.ts';
+import type { FileSystem } from '../base/files/file-system.ts';
 
 /** nats-server's directories in each account: for streams, and for the data that a cluster replicates. */
 const STREAMS = 'streams';

@@ -5,11 +5,11 @@
  */
 import { dirname, join } from 'node:path';
 import { crc32c } from '../base/bytes/checksum.ts';
-import { exists, replaceDurably, writeDurably } from '../base/durable-files.ts';
+import { exists, replaceDurably, writeDurably } from '../base/files/durable-files.ts';
 import { StorageError } from '../base/errors.ts';
-import type { FileSystem } from '../base/file-system.ts';
+import type { FileSystem } from '../base/files/file-system.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { UNFINISHED_FILE } from '../base/store-files.ts';
+import { UNFINISHED_FILE } from '../base/files/store-files.ts';
 import { describeForeignData } from './foreign-data.ts';
 import { formatLock, parseLock, type StoreLock } from './encryption/store-lock.ts';
 

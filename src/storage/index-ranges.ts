@@ -1,5 +1,5 @@
 /** A set of log indexes, kept as sorted, disjoint, inclusive ranges. The last range may end at Infinity. */
-import { lowerBound } from '../base/lower-bound.ts';
+import { lowerBound } from '../base/collections/lower-bound.ts';
 import type { LogIndex } from './format/entry.ts';
 
 export class IndexRanges {

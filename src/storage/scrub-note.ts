@@ -1,8 +1,8 @@
 /** Remembers across restarts how far the search for damage has come. Losing the file only costs a repeated search. */
 import { join } from 'node:path';
 import { reportIfBug } from '../base/caught-bugs.ts';
-import { writeDurably } from '../base/durable-files.ts';
-import type { FileSystem } from '../base/file-system.ts';
+import { writeDurably } from '../base/files/durable-files.ts';
+import type { FileSystem } from '../base/files/file-system.ts';
 import type { GroupId, LogIndex } from './format/entry.ts';
 import { openJson, sealJson } from './sealed-value.ts';
 

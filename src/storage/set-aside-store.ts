@@ -7,7 +7,7 @@
  * and their log files stay until they have been read, or the archive is deleted.
  */
 import { StorageError } from '../base/errors.ts';
-import { Semaphore } from '../base/semaphore.ts';
+import { Semaphore } from '../base/concurrency/semaphore.ts';
 import { spaceMarks } from './disk-space.ts';
 import type { Entry, GroupId, LogIndex, Term } from './format/entry.ts';
 import { allocateRecord, openRecord, RECORD_HEADER_BYTES, sealRecord } from './format/record.ts';

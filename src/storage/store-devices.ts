@@ -2,7 +2,7 @@
  * The interfaces that a node's storage needs from its machine: files for the batch log, and a database for the index.
  */
 import type { StorageError } from '../base/errors.ts';
-import type { FileSystem } from '../base/file-system.ts';
+import type { FileSystem } from '../base/files/file-system.ts';
 import type { DiskWait } from './disk-wait.ts';
 import type { IndexDatabase } from './log/value-index.ts';
 

@@ -1,7 +1,7 @@
 /** Keeps readers away from a stream between the slices of an entry, so that they see all of its changes or none. */
 import { UnavailableError } from '../base/errors.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { nextSlice, type Sliced } from '../base/slices.ts';
+import { nextSlice, type Sliced } from '../base/concurrency/slices.ts';
 import { OPEN_GATE } from '../storage/index.ts';
 
 export class EntryGate {

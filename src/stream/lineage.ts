@@ -9,7 +9,7 @@
  * under which no message was stored need not be remembered at all, however often an idle server crashes.
  */
 import type { TimestampUs } from '../base/brand.ts';
-import { shortHash } from '../base/short-hash.ts';
+import { shortHash } from '../base/text/short-hash.ts';
 import { formatRfc3339 } from '../base/time/rfc3339.ts';
 import { MAX_POSITIONS, type SourcePositions } from './source-positions.ts';
 

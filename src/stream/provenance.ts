@@ -2,7 +2,7 @@
  * Parses the header `Nats-Stream-Source`, in which every message from a source names its origin: `<origin> <sequence>
  * <filters> <destinations> <subject> [<identity of the stream upstream>]`.
  */
-import { parseWholeNumber } from '../base/whole-number.ts';
+import { parseWholeNumber } from '../base/text/whole-number.ts';
 import { APPLY_LEVEL, LEVEL_OF } from './apply-level.ts';
 import type { Provenance } from './source-positions.ts';
 

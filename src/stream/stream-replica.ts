@@ -5,7 +5,7 @@
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { invariant, InvariantError } from '../base/errors.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { nextSlice, spend, type Sliced } from '../base/slices.ts';
+import { nextSlice, spend, type Sliced } from '../base/concurrency/slices.ts';
 import type { Entry, GroupHandle, LogIndex } from '../raft/index.ts';
 import { BatchApplier, type PlaceOf } from './entries/batch-applier.ts';
 import { StreamPages } from './stream-pages.ts';

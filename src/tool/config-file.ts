@@ -1,7 +1,7 @@
 /** Reads, writes and compares configurations as JSON documents. */
 import { readFile, writeFile } from 'node:fs/promises';
-import { isObject } from '../base/json-fields.ts';
-import { decodeText, EncodingError, FOREIGN_BYTES } from '../base/text-encoding.ts';
+import { isObject } from '../base/text/json-fields.ts';
+import { decodeText, EncodingError, FOREIGN_BYTES } from '../base/text/text-encoding.ts';
 import type { Context } from './context.ts';
 import { ToolError } from './failure.ts';
 import { formatDuration, fromNanos } from './units.ts';

@@ -1,5 +1,5 @@
 /** Runs a task for many items, such as streams, with limited concurrency. */
-import { Semaphore } from '../base/semaphore.ts';
+import { Semaphore } from '../base/concurrency/semaphore.ts';
 
 const AT_ONCE = 8;
 

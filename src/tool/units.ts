@@ -1,9 +1,9 @@
 /** Parses and formats quantities: bytes, durations, counts and times. */
-import { LONG_UNITS_MS } from '../base/quantity-text.ts';
+import { LONG_UNITS_MS } from '../base/text/quantity-text.ts';
 import { DAY_MS } from '../base/time/units.ts';
 import { UsageError } from './failure.ts';
 
-export { formatAge, formatBytes, formatDuration } from '../base/quantity-text.ts';
+export { formatAge, formatBytes, formatDuration } from '../base/text/quantity-text.ts';
 export { msToNanos as toNanos, nanosToMs as fromNanos } from '../base/time/go-duration.ts';
 
 const BYTE_UNITS: Readonly<Record<string, number>> = {

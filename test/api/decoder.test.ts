@@ -16,8 +16,8 @@ import {
   textMap,
   time,
   uint64,
-} from '../../src/base/api-decoder.ts';
-import { parseJson } from '../../src/base/json.ts';
+} from '../../src/base/api/api-decoder.ts';
+import { parseJson } from '../../src/base/text/json.ts';
 import { CONSUMER_CREATE_REQUEST } from '../../src/api/consumers/consumer-wire.ts';
 import { STREAM_CONFIG_REQUEST } from '../../src/api/streams/stream-wire.ts';
 

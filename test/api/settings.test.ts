@@ -1,7 +1,7 @@
 /** The `millrace.` keys in the metadata of consumers and streams: their values, refusals, and dormant keys. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { heldInBackup, NOTHING_HELD, withActive, type HeldSettings } from '../../src/base/setting-keys.ts';
+import { heldInBackup, NOTHING_HELD, withActive, type HeldSettings } from '../../src/base/api/setting-keys.ts';
 import { jobSettingsOf, withJobSettings, type ConsumerConfig } from '../../src/consumer/index.ts';
 import { streamSettingsOf, withStreamSettings, type StreamConfig } from '../../src/stream/index.ts';
 import { consumerConfig } from '../consumer/configs.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
 import { sampleCount } from '../harness/seeds.ts';
-import { decodeRequest } from '../../src/base/api-decoder.ts';
+import { decodeRequest } from '../../src/base/api/api-decoder.ts';
 import {
   checkStreamCreate,
   checkStreamUpdate,

@@ -9,7 +9,7 @@ import {
   isValidSubject,
   SubjectMatcher,
   subjectsCollide,
-} from '../../src/base/subjects.ts';
+} from '../../src/base/matching/subjects.ts';
 
 /** All literal subjects of up to four tokens. The patterns use two of the three tokens. */
 const WORLD = literals(['a', 'b', 'zz'], 4);

@@ -22,7 +22,7 @@ import {
   type NatsConnection,
   usernamePasswordAuthenticator,
 } from '@nats-io/transport-node';
-import { encodeClaims } from '../../src/base/nats-jwt.ts';
+import { encodeClaims } from '../../src/base/logins/nats-jwt.ts';
 import { createTestUser, TestOperator, type TestUser } from '../harness/operator.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';

@@ -1,7 +1,7 @@
 /** Tests the map that forgets its oldest entries. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Cache } from '../../src/base/cache.ts';
+import { Cache } from '../../src/base/collections/cache.ts';
 
 test('the oldest entry is evicted first, and only setting an entry renews it', () => {
   const cache = new Cache<string, number>(3);

@@ -1,8 +1,8 @@
 /** Tests that errors repeat only a bounded part of their input. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { restoreFailed } from '../../src/base/api-errors.ts';
-import { excerpt } from '../../src/base/excerpt.ts';
+import { restoreFailed } from '../../src/base/api/api-errors.ts';
+import { excerpt } from '../../src/base/text/excerpt.ts';
 import { parseGoTime } from '../../src/base/time/go-time.ts';
 
 const FILLS = ['x', 'é', '€', '😀', '"', '\u0000', '\ud800'];

@@ -2,7 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createUser, fromSeed } from '@nats-io/nkeys';
-import { decodeNkey, decodeSignature, encodeNkey, isNkey, isSignedBy, readUserSeed } from '../../src/base/nkey.ts';
+import {
+  decodeNkey,
+  decodeSignature,
+  encodeNkey,
+  isNkey,
+  isSignedBy,
+  readUserSeed,
+} from '../../src/base/logins/nkey.ts';
 
 const SEED = 'SUAAAAICAMCAKBQHBAEQUCYMBUHA6EARCIJRIFIWC4MBSGQ3DQOR4H776Y';
 const USER = 'UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKUY3RLKK';

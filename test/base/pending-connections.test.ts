@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
 import { LimitedLog } from '../../src/base/limited-log.ts';
 import { type Logger, silentLogger } from '../../src/base/logger.ts';
-import { PendingConnections } from '../../src/base/pending-connections.ts';
+import { PendingConnections } from '../../src/base/logins/pending-connections.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 class FakeSocket extends EventEmitter {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Semaphore } from '../../src/base/semaphore.ts';
+import { Semaphore } from '../../src/base/concurrency/semaphore.ts';
 
 test('tasks start in order, and their number follows a limit that changes', async () => {
   const semaphore = new Semaphore(3);

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import { Fifo } from '../../src/base/fifo.ts';
-import { SmallMap } from '../../src/base/small-map.ts';
-import { SmallSet } from '../../src/base/small-set.ts';
+import { Fifo } from '../../src/base/collections/fifo.ts';
+import { SmallMap } from '../../src/base/collections/small-map.ts';
+import { SmallSet } from '../../src/base/collections/small-set.ts';
 import { OpenRequests } from '../../src/mqtt/store/open-requests.ts';
 
 const STEPS = fc.array(fc.record({ adds: fc.boolean(), value: fc.nat(3) }), { size: 'medium' });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from '../harness/properties.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { SubjectOverlap } from '../../src/base/matching/subject-overlap.ts';
-import { subjectsCollide } from '../../src/base/subjects.ts';
+import { subjectsCollide } from '../../src/base/matching/subjects.ts';
 
 const token = fc.constantFrom('a', 'b', '*', 'c');
 const subject = fc

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from '../harness/properties.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { trieOf, trieOfLists } from '../../src/base/matching/subject-trie.ts';
-import { isSubjectSubset, SubjectMatcher, subjectsCollide } from '../../src/base/subjects.ts';
+import { isSubjectSubset, SubjectMatcher, subjectsCollide } from '../../src/base/matching/subjects.ts';
 
 const token = fc.constantFrom('a', 'b', 'é', 'a*');
 const wild = fc.oneof(token, fc.constant('*'));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatAddress } from '../../src/base/address.ts';
+import { formatAddress } from '../../src/base/text/address.ts';
 import { completeAddress, parseAddress, parseRoute } from '../../src/cluster/addresses.ts';
 
 test('a route may have a scheme, user, port and path, or leave them out', () => {

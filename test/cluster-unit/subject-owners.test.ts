@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from '../harness/properties.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { SubjectOwners } from '../../src/cluster/catalogue/subject-owners.ts';
-import { subjectsCollide } from '../../src/base/subjects.ts';
+import { subjectsCollide } from '../../src/base/matching/subjects.ts';
 
 const token = fc.constantFrom('a', 'b', '*', 'c');
 const subject = fc

@@ -1,5 +1,5 @@
 /** Loads a configuration from a text for tests, without a disk and with a given environment. */
-import { decodeText } from '../../src/base/text-encoding.ts';
+import { decodeText } from '../../src/base/text/text-encoding.ts';
 import { ConfigError, emptyOverrides, loadOptions, type LoadedOptions } from '../../src/config/index.ts';
 
 export interface World {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeNkey } from '../../src/base/nkey.ts';
+import { encodeNkey } from '../../src/base/logins/nkey.ts';
 import { hasOperator, isOpenToAll } from '../../src/config/index.ts';
 import { load, problemsOf } from './fixture.ts';
 

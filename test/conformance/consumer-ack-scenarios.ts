@@ -1,6 +1,6 @@
 /** Conformance scenarios for acks: their forms, ack floors, repeated deliveries, and advisories. */
 import assert from 'node:assert/strict';
-import { shortHash } from '../../src/base/short-hash.ts';
+import { shortHash } from '../../src/base/text/short-hash.ts';
 import { comesTo, Ear, EXPLICIT, Inbox, ofC, shown } from './consumer-steps.ts';
 import { ABSENT, answers, ANYTHING, consumer, messages, scenario, SOME_TIME, stream } from './scenario.ts';
 import { becomes } from './timed-steps.ts';

@@ -3,7 +3,7 @@
  * that wait for their acks, so that a stray call, write or ack changes it.
  */
 import assert from 'node:assert/strict';
-import { parseObject } from '../../src/base/json-fields.ts';
+import { parseObject } from '../../src/base/text/json-fields.ts';
 import type { RawClient } from '../rig/raw-client.ts';
 
 const MESSAGES = 3;

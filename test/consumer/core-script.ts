@@ -26,8 +26,8 @@
  */
 import assert from 'node:assert/strict';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
-import { NOTHING_HELD } from '../../src/base/setting-keys.ts';
-import { RECEIPT_PREFIX } from '../../src/base/worker-receipt.ts';
+import { NOTHING_HELD } from '../../src/base/api/setting-keys.ts';
+import { RECEIPT_PREFIX } from '../../src/base/delivery/worker-receipt.ts';
 import type { Advisory } from '../../src/consumer/advisories.ts';
 import { ConsumerCore } from '../../src/consumer/core/core.ts';
 import type { Delivery } from '../../src/consumer/core/dispatcher.ts';

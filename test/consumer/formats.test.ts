@@ -10,7 +10,7 @@ import { CompactReader, CompactWriter } from '../../src/consumer/state/compact-b
 import { FilterIndex } from '../../src/base/matching/filter-index.ts';
 import { parseDurationNs } from '../../src/base/time/go-duration.ts';
 import { ProgressLog, replaySteps } from '../../src/consumer/state/progress-log.ts';
-import { SubjectMatcher, subjectsCollide } from '../../src/base/subjects.ts';
+import { SubjectMatcher, subjectsCollide } from '../../src/base/matching/subjects.ts';
 
 const seq = fc.oneof(fc.nat(), fc.nat({ max: 999_999_999_999_999 }));
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConsumerConfig, DeadLetterBatch, DeadLetterResult, JobSettings } from '../../src/consumer/index.ts';
-import { withWorker } from '../../src/base/worker-header.ts';
+import { withWorker } from '../../src/base/delivery/worker-header.ts';
 import { LEVEL_OF } from '../../src/stream/index.ts';
 import { encodeHeaders } from '../stream/stream-fixture.ts';
 import { consumerConfig } from './configs.ts';

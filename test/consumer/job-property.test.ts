@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq } from '../../src/base/brand.ts';
-import { withWorker } from '../../src/base/worker-header.ts';
-import { CLAIM_PREFIX, RECEIPT_PREFIX, UNKNOWN_WORKER } from '../../src/base/worker-receipt.ts';
+import { withWorker } from '../../src/base/delivery/worker-header.ts';
+import { CLAIM_PREFIX, RECEIPT_PREFIX, UNKNOWN_WORKER } from '../../src/base/delivery/worker-receipt.ts';
 import type { ConsumerConfig, DeadLetterBatch, DeadLetterResult } from '../../src/consumer/index.ts';
 import { WorkerWatch } from '../../src/consumer/acks/worker-watch.ts';
 import { SkippedMessages } from '../../src/consumer/leader/skipped-messages.ts';

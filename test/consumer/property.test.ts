@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq } from '../../src/base/brand.ts';
-import { SubjectMatcher } from '../../src/base/subjects.ts';
+import { SubjectMatcher } from '../../src/base/matching/subjects.ts';
 import type { ConsumerInfo } from '../../src/consumer/index.ts';
 import { seedsUpTo } from '../harness/seeds.ts';
 import { ConsumerModel } from '../sim/models/consumer-model.ts';

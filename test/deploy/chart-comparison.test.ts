@@ -10,7 +10,7 @@ import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
 import { CHART, ROOT, VALUES } from '../../scripts/manifest-inputs.ts';
-import { isObject } from '../../src/base/json-fields.ts';
+import { isObject } from '../../src/base/text/json-fields.ts';
 import { type PodTemplate, Rendered, type Resource } from './rendered.ts';
 
 const OWN_CHART = join(ROOT, CHART);

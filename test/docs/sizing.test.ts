@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { countedBytes } from '../../src/base/message-size.ts';
+import { countedBytes } from '../../src/base/api/message-size.ts';
 
 const PAGE = readFileSync(join(import.meta.dirname, '..', '..', 'docs', 'production.md'), 'utf8').replaceAll('\n', ' ');
 const GIB = 2 ** 30;

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { generate, type Packet } from 'mqtt-packet';
-import { isValidSubject } from '../../src/base/subjects.ts';
+import { isValidSubject } from '../../src/base/matching/subjects.ts';
 import {
   decodeHeaders,
   encodeHeaders,

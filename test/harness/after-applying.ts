@@ -1,5 +1,5 @@
 /** For wrappers of `StateMachine.apply`, which may return work that continues in later turns. */
-import type { Sliced } from '../../src/base/slices.ts';
+import type { Sliced } from '../../src/base/concurrency/slices.ts';
 
 /** Calls `ended` when `rest` is done, or at once if there is none. Returns what the wrapper must return. */
 export function afterApplying(

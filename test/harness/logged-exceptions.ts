@@ -5,7 +5,7 @@
  */
 import { onCaughtBug } from '../../src/base/caught-bugs.ts';
 import { silentLogger } from '../../src/base/logger.ts';
-import { errorWithClass } from '../../src/base/error-text.ts';
+import { errorWithClass } from '../../src/base/text/error-text.ts';
 
 /** `fetch` reports an unreachable host as a TypeError. */
 const BUG = /\b(?:Type|Range|Reference|Syntax|Invariant)Error(?: \[\w+\])?: (?!fetch failed)|Uncaught failure/;

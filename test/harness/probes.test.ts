@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { privateOf } from '../sim/probed.ts';
 import { SMALL_LIMITS } from '../sim/rare/small-limits.ts';
-import { Fifo } from '../../src/base/fifo.ts';
+import { Fifo } from '../../src/base/collections/fifo.ts';
 import { declarationOf } from './probes.ts';
 
 const SOURCES = join(import.meta.dirname, '..', '..', 'src');

@@ -1,7 +1,7 @@
 /** Measures the size of a node's store from outside the server. */
 import { readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { RESERVE_FILE } from '../../src/base/store-files.ts';
+import { RESERVE_FILE } from '../../src/base/files/store-files.ts';
 import type { ServerProcess } from './server-process.ts';
 
 /** The room that the files below a folder take, without those that are named `except`. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import { mayHavePassed, type Testimony } from '../../src/base/delivery-stamp.ts';
+import { mayHavePassed, type Testimony } from '../../src/base/delivery/delivery-stamp.ts';
 import { DeliveryWitness } from '../../src/jetstream/consume/delivery-witness.ts';
 
 const GROUP = 7;

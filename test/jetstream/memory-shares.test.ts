@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { decodeRequest, int, list, subjectText } from '../../src/base/api-decoder.ts';
-import { MemoryBudget } from '../../src/base/memory-budget.ts';
+import { decodeRequest, int, list, subjectText } from '../../src/base/api/api-decoder.ts';
+import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
 import { pageOf } from '../../src/api/call.ts';
 import { AnswerQueue } from '../../src/jetstream/requests/answer-queue.ts';
 import { SenderQuota } from '../../src/jetstream/sender-quota.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import { MemoryBudget } from '../../src/base/memory-budget.ts';
+import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
 import type { Answer, Question } from '../../src/cluster/index.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { RemoteGets, type RemoteGetsOptions } from '../../src/jetstream/requests/remote-gets.ts';

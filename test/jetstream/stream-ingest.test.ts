@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'node:test';
-import { MemoryBudget } from '../../src/base/memory-budget.ts';
+import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
 import { SenderQuota } from '../../src/jetstream/sender-quota.ts';
 import type { NodeId, Seq } from '../../src/base/brand.ts';
 import type { ClusterNode } from '../../src/cluster/index.ts';

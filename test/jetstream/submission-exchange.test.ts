@@ -1,7 +1,7 @@
 /** Publishes on their way between two nodes. Only the exchanges are real; the test decides what the stream answers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryBudget } from '../../src/base/memory-budget.ts';
+import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
 import type { NodeId, Seq } from '../../src/base/brand.ts';
 import type { ClusterNode, TrafficKind } from '../../src/cluster/index.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';

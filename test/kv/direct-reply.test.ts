@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
-import { holdsReplies, REPLY_PREFIX_BYTES } from '../../src/base/reply-run.ts';
+import { holdsReplies, REPLY_PREFIX_BYTES } from '../../src/base/api/reply-run.ts';
 import { formatRfc3339, MAX_RFC3339_BYTES, writeRfc3339 } from '../../src/base/time/rfc3339.ts';
 import { ReplyWriter } from '../../src/kv/direct-reply.ts';
 import { emptyStoredMessage, MESSAGE_PREFIX_BYTES, readMessage, type StoredMessage } from '../../src/stream/index.ts';

@@ -1,7 +1,7 @@
 /** Test servers with leaf links over pipes, without ports or clocks. */
 import { type Duplex, duplexPair } from 'node:stream';
 import type { NodeId } from '../../src/base/brand.ts';
-import { parseObject } from '../../src/base/json-fields.ts';
+import { parseObject } from '../../src/base/text/json-fields.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { ClusterNode, NodeInfo } from '../../src/cluster/index.ts';
 import { AccountRegistry } from '../../src/auth/accounts/index.ts';

@@ -1,6 +1,6 @@
 /** A minimal server for tests of leaf links, which sends and receives operations as text. */
 import type { Duplex } from 'node:stream';
-import { parseObject } from '../../src/base/json-fields.ts';
+import { parseObject } from '../../src/base/text/json-fields.ts';
 import { until } from '../server/harness.ts';
 import { reach, startLinked, type LinkedServer } from './harness.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MemoryPressure } from '../../src/base/memory-pressure.ts';
+import type { MemoryPressure } from '../../src/base/memory/memory-pressure.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { documentText, LazyList } from '../../src/monitoring/document-text.ts';
 import type { MonitoringSources } from '../../src/monitoring/index.ts';

@@ -1,6 +1,6 @@
 /** Tests a connection's bytes and their limits: refusals, bad packets, pipelining, and clients that read slowly. */
 import assert from 'node:assert/strict';
-import { shortHash } from '../../src/base/short-hash.ts';
+import { shortHash } from '../../src/base/text/short-hash.ts';
 import { THIRD_TIER } from '../harness/seeds.ts';
 import { scenario } from '../sim/scenario.ts';
 import { connect, knock, login, Probe, type ProbeSettings, QUIET_MS } from './probe.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { MemoryBudget } from '../../src/base/memory-budget.ts';
+import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { PacedReads } from '../../src/mqtt/store/paced-reads.ts';
 import { SECOND_TIER } from '../harness/seeds.ts';

@@ -1,6 +1,6 @@
 /** Tests what permissions mean for the publishes that the broker makes later, and for other users' sessions. */
 import assert from 'node:assert/strict';
-import { shortHash } from '../../src/base/short-hash.ts';
+import { shortHash } from '../../src/base/text/short-hash.ts';
 import { addConsumer, addStream, api, streamInfo } from '../sim/clients/jetstream.ts';
 import { scenario } from '../sim/scenario.ts';
 import type { Stage } from '../sim/stage.ts';

@@ -1,7 +1,7 @@
 /** Tests sessions through reconnects and failures: what is in flight, QoS 2, wills, takeovers, expiry and limits. */
 import assert from 'node:assert/strict';
 import type { IPublishPacket } from 'mqtt-packet';
-import { shortHash } from '../../src/base/short-hash.ts';
+import { shortHash } from '../../src/base/text/short-hash.ts';
 import { THIRD_TIER } from '../harness/seeds.ts';
 import { addConsumer, api, streamInfo } from '../sim/clients/jetstream.ts';
 import { createStream, restart, restartLeader, scenario } from '../sim/scenario.ts';

@@ -1,7 +1,7 @@
 /** Tests the decision about memory pressure, with a meter whose live bytes and garbage the test sets. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryBudget } from '../../src/base/memory-budget.ts';
+import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { MemoryGuard } from '../../src/node/memory/memory-guard.ts';
 import { FakeRuntime } from '../stream/stream-fixture.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '../../src/base/logger.ts';
-import { encodeNkey } from '../../src/base/nkey.ts';
+import { encodeNkey } from '../../src/base/logins/nkey.ts';
 import { ERR } from '../../src/protocol/index.ts';
 import type { AuthenticationOutcome, Authenticator } from '../../src/server/rights/connection-auth.ts';
 import { Doors } from '../../src/auth/login/index.ts';

@@ -7,7 +7,7 @@ import { SystemRuntime } from '../../src/base/runtime.ts';
 import type { AuthenticationOutcome, Authenticator } from '../../src/server/rights/connection-auth.ts';
 import { Doors } from '../../src/auth/login/index.ts';
 import type { PasswordCheck } from '../../src/auth/login/bcrypt-threads.ts';
-import { FairQueue } from '../../src/base/fair-queue.ts';
+import { FairQueue } from '../../src/base/collections/fair-queue.ts';
 import { DEFAULT_OPTIONS } from '../../src/protocol/index.ts';
 import { load } from '../config/fixture.ts';
 import { waitFor } from '../harness/wait-for.ts';

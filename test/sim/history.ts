@@ -1,6 +1,6 @@
 /** Records one simulated run: what happened, which guarantees were broken, and a digest that proves a replay exact. */
 import { crc32c } from '../../src/base/bytes/checksum.ts';
-import { errorWithClass } from '../../src/base/error-text.ts';
+import { errorWithClass } from '../../src/base/text/error-text.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
 /** The first violations name the cause. Later ones mostly follow from them. */

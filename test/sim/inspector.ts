@@ -16,7 +16,7 @@ import {
   type RaftTransport,
   type StateMachine,
 } from '../../src/raft/index.ts';
-import type { Sliced } from '../../src/base/slices.ts';
+import type { Sliced } from '../../src/base/concurrency/slices.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { decodeRaft, encodeRaft } from '../../src/cluster/wire/raft-frames.ts';
 import type { Factories } from '../../src/node/assembly/machine.ts';

@@ -2,7 +2,7 @@
  * One simulated machine that runs the product's `Server`, and what can happen to its process: start, stop, kill, freeze
  * and power cut.
  */
-import { errorWithClass } from '../../src/base/error-text.ts';
+import { errorWithClass } from '../../src/base/text/error-text.ts';
 import { StorageError } from '../../src/base/errors.ts';
 import { emptyOverrides, type LoadedOptions, loadOptions } from '../../src/config/index.ts';
 import { createConsumers } from '../../src/consumer/index.ts';

@@ -5,7 +5,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { loadCompress } from '../../src/archive/index.ts';
 import { onCaughtBug } from '../../src/base/caught-bugs.ts';
-import { errorWithClass } from '../../src/base/error-text.ts';
+import { errorWithClass } from '../../src/base/text/error-text.ts';
 import { loadClusteredCode } from '../../src/cluster/index.ts';
 import { loadLeafNodes, loadMqtt, loadWebSockets } from '../../src/node/assembly/optional-code.ts';
 import type { EncryptionOptions } from '../../src/storage/index.ts';

@@ -6,7 +6,7 @@ import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs
 import { join } from 'node:path';
 import test from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import type { FileSystem } from '../../src/base/file-system.ts';
+import type { FileSystem } from '../../src/base/files/file-system.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { type EncryptionOptions, openNodeStorage, systemDevices } from '../../src/storage/index.ts';

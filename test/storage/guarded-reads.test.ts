@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { pause } from '../../src/base/runtime.ts';
-import { Semaphore } from '../../src/base/semaphore.ts';
+import { Semaphore } from '../../src/base/concurrency/semaphore.ts';
 import { GuardedReads } from '../../src/storage/log/guarded-reads.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 

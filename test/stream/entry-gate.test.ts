@@ -1,7 +1,7 @@
 /** Tests that readers of a stream see all of an entry that takes several turns, or nothing of it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Sliced } from '../../src/base/slices.ts';
+import type { Sliced } from '../../src/base/concurrency/slices.ts';
 import { EntryGate } from '../../src/stream/entry-gate.ts';
 import { subjectFilter } from '../../src/stream/index.ts';
 import { consumerConfig } from '../consumer/configs.ts';

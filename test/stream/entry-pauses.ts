@@ -1,6 +1,6 @@
 /** Lets a test act in the middle of a stream's next entry, however small that is. */
 import assert from 'node:assert/strict';
-import { spend, type Sliced } from '../../src/base/slices.ts';
+import { spend, type Sliced } from '../../src/base/concurrency/slices.ts';
 import type { StreamReader } from '../../src/stream/index.ts';
 import { Stream } from '../../src/stream/stream.ts';
 

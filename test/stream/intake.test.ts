@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { apiError } from '../../src/base/api-errors.ts';
+import { apiError } from '../../src/base/api/api-errors.ts';
 import type { Seq } from '../../src/base/brand.ts';
 import type { StreamConfig, Submission, SubmissionException, SubmissionOutcome } from '../../src/stream/index.ts';
 import { BatchBudget } from '../../src/stream/index.ts';

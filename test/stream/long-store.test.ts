@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import type { TimestampUs } from '../../src/base/brand.ts';
-import { runAtOnce, spend, type Sliced } from '../../src/base/slices.ts';
-import { SubjectMatcher } from '../../src/base/subjects.ts';
+import { runAtOnce, spend, type Sliced } from '../../src/base/concurrency/slices.ts';
+import { SubjectMatcher } from '../../src/base/matching/subjects.ts';
 import { isLocalPage, type LogIndex, type PageSink } from '../../src/raft/index.ts';
 import { BlockCache } from '../../src/stream/store/block-cache.ts';
 import type { CountUser } from '../../src/stream/store/counts/count-user.ts';

@@ -1,8 +1,8 @@
 /** Work on more subjects than one slice covers, while the stream changes between the slices. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runAtOnce, type Sliced } from '../../src/base/slices.ts';
-import { SubjectMatcher } from '../../src/base/subjects.ts';
+import { runAtOnce, type Sliced } from '../../src/base/concurrency/slices.ts';
+import { SubjectMatcher } from '../../src/base/matching/subjects.ts';
 import { SubjectIndex } from '../../src/stream/store/subject-index.ts';
 import { subjectCounts } from '../../src/stream/store/subject-listing.ts';
 import type { SubjectFilter } from '../../src/stream/index.ts';

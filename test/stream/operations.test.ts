@@ -1,7 +1,7 @@
 /** Tests purges, deletions, configuration changes and expiry, and which events the consumer machine receives. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { INSUFFICIENT_RESOURCES } from '../../src/base/api-errors.ts';
+import { INSUFFICIENT_RESOURCES } from '../../src/base/api/api-errors.ts';
 import { setImmediate as immediate } from 'node:timers/promises';
 import { UnavailableError } from '../../src/base/errors.ts';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runAtOnce } from '../../src/base/slices.ts';
+import { runAtOnce } from '../../src/base/concurrency/slices.ts';
 import { sortDistinct } from '../../src/stream/store/sorted-distinct.ts';
 import { Random } from '../sim/random.ts';
 

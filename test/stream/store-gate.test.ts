@@ -1,7 +1,7 @@
 /** Tests a stream on a node with limited disk space: which messages its leader stores, and which it refuses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { INSUFFICIENT_RESOURCES } from '../../src/base/api-errors.ts';
+import { INSUFFICIENT_RESOURCES } from '../../src/base/api/api-errors.ts';
 import type { StreamConfig } from '../../src/stream/index.ts';
 import { openFixture, readAll, type Fixture, type Publish } from './stream-fixture.ts';
 

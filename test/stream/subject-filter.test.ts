@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasWildcards } from '../../src/base/subjects.ts';
+import { hasWildcards } from '../../src/base/matching/subjects.ts';
 import { subjectFilter } from '../../src/stream/index.ts';
 
 const matches = (patterns: string[], subject: string): boolean => {

@@ -1,7 +1,7 @@
 /** Compares the subject index with a plain map while subjects are added, removed and added again. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SubjectMatcher } from '../../src/base/subjects.ts';
+import { SubjectMatcher } from '../../src/base/matching/subjects.ts';
 import { SubjectIndex } from '../../src/stream/store/subject-index.ts';
 import { Random } from '../sim/random.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connectAsync, type MqttClient } from 'mqtt';
-import type { MqttSessionInfo, MqttSessionSummary } from '../../src/base/mqtt-session-api.ts';
+import type { MqttSessionInfo, MqttSessionSummary } from '../../src/base/api/mqtt-session-api.ts';
 import { withServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { CommandLine, shellWords } from './command-line.ts';

@@ -14,7 +14,7 @@ import {
   type ReplicaJson,
   type ReplicaView,
 } from '../streams/stream-info-json.ts';
-import { shortHash } from '../../base/short-hash.ts';
+import { shortHash } from '../../base/text/short-hash.ts';
 
 export interface ConsumerHost {
   readonly backend: ApiBackend;

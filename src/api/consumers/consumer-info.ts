@@ -1,5 +1,5 @@
 /** Handles CONSUMER.INFO, which returns a consumer's configuration and progress as the stream's leader knows them. */
-import { CONSUMER_NOT_FOUND, EMPTY_REQUEST_EXPECTED } from '../../base/api-errors.ts';
+import { CONSUMER_NOT_FOUND, EMPTY_REQUEST_EXPECTED } from '../../base/api/api-errors.ts';
 import { failure, isEmptyBody, success } from '../call.ts';
 import type { Call, Endpoint } from '../call.ts';
 import { describeConsumer } from './consumer-answers.ts';

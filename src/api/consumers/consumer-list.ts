@@ -1,5 +1,5 @@
 /** Handles CONSUMER.LIST, which returns the infos of a stream's consumers, sorted by name, in pages. */
-import { nextSlice, SliceMeter } from '../../base/slices.ts';
+import { nextSlice, SliceMeter } from '../../base/concurrency/slices.ts';
 import { nanosToMs } from '../../base/time/go-duration.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import type { ConsumerInfo } from '../../consumer/index.ts';

@@ -1,5 +1,5 @@
 /** Estimates the memory of a requested consumer, and checks that the replicas of its stream can afford it. */
-import { filterMemoryBytes } from '../../base/subjects.ts';
+import { filterMemoryBytes } from '../../base/matching/subjects.ts';
 import type { ConsumerConfig } from '../../consumer/index.ts';
 import { subjectFilter } from '../../stream/index.ts';
 import type { Call, StreamCall } from '../call.ts';

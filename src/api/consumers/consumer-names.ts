@@ -1,5 +1,5 @@
 /** Handles CONSUMER.NAMES, which returns the names of a stream's consumers, sorted, in pages. */
-import { int } from '../../base/api-decoder.ts';
+import { int } from '../../base/api/api-decoder.ts';
 import { clampOffset, decodeOptionalBody, failure, flawOf, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 

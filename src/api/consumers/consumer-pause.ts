@@ -2,8 +2,8 @@
  * Handles CONSUMER.PAUSE, after which the consumer delivers nothing until `pause_until`. No time, or one in the past,
  * resumes delivery.
  */
-import { sentTime } from '../../base/api-decoder.ts';
-import { CONSUMER_NOT_FOUND } from '../../base/api-errors.ts';
+import { sentTime } from '../../base/api/api-decoder.ts';
+import { CONSUMER_NOT_FOUND } from '../../base/api/api-errors.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { decodeOptionalBody, failure, flawOf, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';

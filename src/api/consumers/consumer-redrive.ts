@@ -3,7 +3,7 @@
  * stream. One call works for about half a second, and its answer says where the next one resumes. It is handled on the
  * caller's node, because only that node knows the caller's permissions.
  */
-import { choice, flag, list, struct, text, time, uint64, type Decoded } from '../../base/api-decoder.ts';
+import { choice, flag, list, struct, text, time, uint64, type Decoded } from '../../base/api/api-decoder.ts';
 import {
   CONSUMER_NOT_FOUND,
   INSUFFICIENT_RESOURCES,
@@ -12,8 +12,8 @@ import {
   redriveRefused,
   STREAM_NOT_FOUND,
   type ApiError,
-} from '../../base/api-errors.ts';
-import { isLiteralSubject, isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/subjects.ts';
+} from '../../base/api/api-errors.ts';
+import { isLiteralSubject, isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/matching/subjects.ts';
 import { redrive, type RedriveOrder, type RedriveReport } from '../../consumer/index.ts';
 import type { StreamConfig } from '../../stream/index.ts';
 import { decodeOptionalBody, failure, success, type Answer, type Call, type Endpoint } from '../call.ts';

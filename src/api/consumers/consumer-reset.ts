@@ -2,9 +2,9 @@
  * Handles CONSUMER.RESET, after which the consumer delivers again from `seq` on, or, without one, from the message
  * after its ack floor. A mirror or source that reads through a user's consumer begins each session with this call.
  */
-import { decodeRequest, uint64 } from '../../base/api-decoder.ts';
-import { invalidJson } from '../../base/api-errors.ts';
-import { plainJsonError } from '../../base/json.ts';
+import { decodeRequest, uint64 } from '../../base/api/api-decoder.ts';
+import { invalidJson } from '../../base/api/api-errors.ts';
+import { plainJsonError } from '../../base/text/json.ts';
 import { asksForIdentity, originHeaders, readCopied } from '../../sourcing/index.ts';
 import { failure, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';

@@ -1,7 +1,7 @@
 /** Handles CONSUMER.UNPIN, which releases the pinned client of a priority group, so that another client is pinned. */
-import { decodeRequest, text } from '../../base/api-decoder.ts';
-import { CONSUMER_NOT_FOUND, INVALID_PRIORITY_GROUP, invalidJson } from '../../base/api-errors.ts';
-import { plainJsonError } from '../../base/json.ts';
+import { decodeRequest, text } from '../../base/api/api-decoder.ts';
+import { CONSUMER_NOT_FOUND, INVALID_PRIORITY_GROUP, invalidJson } from '../../base/api/api-errors.ts';
+import { plainJsonError } from '../../base/text/json.ts';
 import { isPriorityGroup } from '../../consumer/index.ts';
 import { failure, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';

@@ -1,5 +1,5 @@
 /** Converts consumers to and from the API's JSON. Configurations are read and written, infos are only written. */
-import { choice, flag, struct, text, type Decoded } from '../../base/api-decoder.ts';
+import { choice, flag, struct, text, type Decoded } from '../../base/api/api-decoder.ts';
 import type { TimestampUs } from '../../base/brand.ts';
 import { CONSUMER_FIELDS } from '../../base/config/consumer-fields.ts';
 import { fieldsOf, finerTimes, readFields, writeFields } from '../../base/config/field.ts';

@@ -1,6 +1,6 @@
 /** Handles both forms of DIRECT.GET: translates requests for the reads in kv/, and their results to raw messages. */
-import { decodeRequest, strings } from '../../base/api-decoder.ts';
-import { isSupportedLevel } from '../../base/api-level.ts';
+import { decodeRequest, strings } from '../../base/api/api-decoder.ts';
+import { isSupportedLevel } from '../../base/api/api-level.ts';
 import { headerValue } from '../../base/headers/header-block.ts';
 import { directGet, statusReply } from '../../kv/index.ts';
 import type { DirectGetRequest } from '../../kv/index.ts';

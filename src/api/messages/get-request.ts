@@ -1,5 +1,5 @@
 /** Decodes the request fields that STREAM.MSG.GET and DIRECT.GET have in common, which select the message. */
-import { flag, int, list, subjectText, time, uint64, type Decoded } from '../../base/api-decoder.ts';
+import { flag, int, list, subjectText, time, uint64, type Decoded } from '../../base/api/api-decoder.ts';
 import type { MessageSelector } from '../../kv/index.ts';
 
 export const GET_FIELDS = {

@@ -2,9 +2,9 @@
  * Handles STREAM.MSG.DELETE, which removes one message by its sequence. Unless `no_erase` is set, its block is
  * rewritten without it.
  */
-import { flag, uint64 } from '../../base/api-decoder.ts';
-import { BAD_REQUEST, messageDeleteFailed, sequenceNotFound, STREAM_SEALED } from '../../base/api-errors.ts';
-import type { ApiError } from '../../base/api-errors.ts';
+import { flag, uint64 } from '../../base/api/api-decoder.ts';
+import { BAD_REQUEST, messageDeleteFailed, sequenceNotFound, STREAM_SEALED } from '../../base/api/api-errors.ts';
+import type { ApiError } from '../../base/api/api-errors.ts';
 import type { Seq } from '../../base/brand.ts';
 import type { StreamConfig, StreamIndex } from '../../stream/index.ts';
 import { decodeBody, failure, flawOf, isEmptyBody, success } from '../call.ts';

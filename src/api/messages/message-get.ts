@@ -1,10 +1,10 @@
 /** Handles STREAM.MSG.GET. It reads on the leader, and so sees every message that was acknowledged before. */
-import { strings } from '../../base/api-decoder.ts';
-import { BAD_REQUEST, MESSAGE_NOT_FOUND, messageUnreadable } from '../../base/api-errors.ts';
+import { strings } from '../../base/api/api-decoder.ts';
+import { BAD_REQUEST, MESSAGE_NOT_FOUND, messageUnreadable } from '../../base/api/api-errors.ts';
 import { withReadableSource } from '../../base/headers/added-headers.ts';
 import { headerValue } from '../../base/headers/header-block.ts';
-import { FEW_MESSAGES_HEADER } from '../../base/mqtt-session-api.ts';
-import { isLiteralSubject } from '../../base/subjects.ts';
+import { FEW_MESSAGES_HEADER } from '../../base/api/mqtt-session-api.ts';
+import { isLiteralSubject } from '../../base/matching/subjects.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { lookUpFew, lookUpMessage, type MessageSelector } from '../../kv/index.ts';
 import { requestedFilter, type StoredMessage, type StreamReader } from '../../stream/index.ts';

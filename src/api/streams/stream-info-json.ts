@@ -1,7 +1,7 @@
 /**
  * Builds the JSON that describes a stream, as its leader sees it, or as another member sees it if there is no leader.
  */
-import type { CopyProgress } from '../../base/copy-progress.ts';
+import type { CopyProgress } from '../../base/api/copy-progress.ts';
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
 import { writeFields } from '../../base/config/field.ts';
 import { PLACEMENT, SOURCE } from '../../base/config/stream-fields.ts';

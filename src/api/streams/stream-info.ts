@@ -1,9 +1,9 @@
 /** Handles STREAM.INFO. On request it also counts messages by subject, in pages, and lists deleted sequences. */
-import { flag, int, subjectText } from '../../base/api-decoder.ts';
+import { flag, int, subjectText } from '../../base/api/api-decoder.ts';
 import { gapsBetween } from '../../base/bytes/sequence-runs.ts';
 import { requestedFilter, type StreamState, type SubjectFilter } from '../../stream/index.ts';
-import { INSUFFICIENT_RESOURCES, JETSTREAM_UNAVAILABLE } from '../../base/api-errors.ts';
-import { runInSlices } from '../../base/slices.ts';
+import { INSUFFICIENT_RESOURCES, JETSTREAM_UNAVAILABLE } from '../../base/api/api-errors.ts';
+import { runInSlices } from '../../base/concurrency/slices.ts';
 import { decodeOptionalBody, failure, flawOf, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
 import { measureLongJson, writeLongJson } from '../long-json.ts';

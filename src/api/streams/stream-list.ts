@@ -3,8 +3,8 @@
  * answer in time are named in `missing`. They are listed too, with an empty state: clients find the next page by
  * counting.
  */
-import { int, subjectText } from '../../base/api-decoder.ts';
-import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../base/asset.ts';
+import { int, subjectText } from '../../base/api/api-decoder.ts';
+import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../base/api/asset.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { isMajority } from '../../base/majority.ts';
 import { waitAtMost } from '../../base/runtime.ts';

@@ -10,8 +10,8 @@ import {
   RECONFIGURATION_IN_PROGRESS,
   MOVE_IN_PROGRESS,
   STREAM_NOT_FOUND,
-} from '../../base/api-errors.ts';
-import type { ApiError } from '../../base/api-errors.ts';
+} from '../../base/api/api-errors.ts';
+import type { ApiError } from '../../base/api/api-errors.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { PlacementWish, StreamAssignment } from '../../cluster/index.ts';
 import type { StreamConfig } from '../../stream/index.ts';

@@ -2,7 +2,7 @@
  * Handles ACCOUNT.STREAM.MOVE, which moves a stream to other nodes, and the calls that cancel a change of members:
  * STREAM.CANCEL_MOVE and ACCOUNT.STREAM.CANCEL_MOVE.
  */
-import { list, text, strings } from '../../base/api-decoder.ts';
+import { list, text, strings } from '../../base/api/api-decoder.ts';
 import {
   ACCOUNT_NOT_FOUND,
   CLUSTER_REQUIRED,
@@ -11,7 +11,7 @@ import {
   NOT_A_CLUSTER_MEMBER,
   PEER_NOT_A_MEMBER,
   STREAM_NOT_FOUND,
-} from '../../base/api-errors.ts';
+} from '../../base/api/api-errors.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import { decodeOptionalBody, failure } from '../call.ts';

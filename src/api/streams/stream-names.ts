@@ -1,8 +1,8 @@
 /**
  * Handles STREAM.NAMES, and selects streams by subject for it and for STREAM.LIST. Lists are sorted and come in pages.
  */
-import { int, subjectText } from '../../base/api-decoder.ts';
-import { subjectsCollide } from '../../base/subjects.ts';
+import { int, subjectText } from '../../base/api/api-decoder.ts';
+import { subjectsCollide } from '../../base/matching/subjects.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import { clampOffset, decodeOptionalBody, failure, success } from '../call.ts';
 import type { Call, Endpoint } from '../call.ts';

@@ -6,7 +6,7 @@
  * and replaces the old member as soon as it has caught up, even if the old one does not answer. A stream whose only
  * replica can't be reached stays where it is; the reference server would continue it elsewhere without its messages.
  */
-import { text } from '../../base/api-decoder.ts';
+import { text } from '../../base/api/api-decoder.ts';
 import {
   BAD_REQUEST,
   CLUSTER_REQUIRED,
@@ -14,8 +14,8 @@ import {
   PEER_NOT_A_MEMBER,
   PEER_REMAP_FAILED,
   STREAM_NOT_FOUND,
-} from '../../base/api-errors.ts';
-import type { ApiError } from '../../base/api-errors.ts';
+} from '../../base/api/api-errors.ts';
+import type { ApiError } from '../../base/api/api-errors.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import { decodeBody, failure, isEmptyBody, success } from '../call.ts';

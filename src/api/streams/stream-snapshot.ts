@@ -1,12 +1,12 @@
 /** Handles the request of STREAM.SNAPSHOT, which starts a backup of a stream. The backup itself is sent separately. */
-import { flag, int, struct, subjectText, text, time, uint64, type Decoded } from '../../base/api-decoder.ts';
+import { flag, int, struct, subjectText, text, time, uint64, type Decoded } from '../../base/api/api-decoder.ts';
 import {
   BAD_REQUEST,
   INSUFFICIENT_RESOURCES,
   SNAPSHOT_SUBJECT_INVALID,
   streamIdentityMismatch,
-} from '../../base/api-errors.ts';
-import { hasWildcards, isValidSubject } from '../../base/subjects.ts';
+} from '../../base/api/api-errors.ts';
+import { hasWildcards, isValidSubject } from '../../base/matching/subjects.ts';
 import { continuesCopy, streamSettingsOf, type StreamConfig, type StreamInstance } from '../../stream/index.ts';
 import { decodeBody, failure, isEmptyBody, requireDisk, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';

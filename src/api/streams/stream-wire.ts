@@ -1,13 +1,13 @@
 /** Converts stream configurations to and from the API's JSON, and the state of a stream to JSON. */
-import { flag, type Decoded } from '../../base/api-decoder.ts';
-import { API_LEVEL } from '../../base/api-level.ts';
-import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../base/asset.ts';
+import { flag, type Decoded } from '../../base/api/api-decoder.ts';
+import { API_LEVEL } from '../../base/api/api-level.ts';
+import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../base/api/asset.ts';
 import { fieldsOf, readFields, writeFields } from '../../base/config/field.ts';
 import { STREAM_FIELDS, STREAM_REQUEST_FIELDS } from '../../base/config/stream-fields.ts';
 import type { StreamConfig, StreamConfigRequest, StreamState } from '../../stream/index.ts';
 import type { LongJson } from '../long-json.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
-import { withActive, type HeldSettings } from '../../base/setting-keys.ts';
+import { withActive, type HeldSettings } from '../../base/api/setting-keys.ts';
 
 const STREAM_CONFIG_FIELDS = { ...fieldsOf(STREAM_REQUEST_FIELDS), pedantic: flag };
 

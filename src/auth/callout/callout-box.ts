@@ -2,7 +2,7 @@
  * Encrypts and decrypts the messages between this server and the auth callout service. The first request loads the
  * library for it.
  */
-import { encodeCurveSeed } from '../../base/nkey.ts';
+import { encodeCurveSeed } from '../../base/logins/nkey.ts';
 import type { ServerIdentity } from '../../server/index.ts';
 
 export class CalloutBox {

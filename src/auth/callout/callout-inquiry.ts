@@ -3,11 +3,11 @@
  * server. The answer has claims for the client, signed by the account that may decide.
  */
 import { generateKeyPairSync } from 'node:crypto';
-import { CLAIM_FIELDS, fieldProblem } from '../../base/claim-fields.ts';
-import { textIn } from '../../base/json-fields.ts';
-import { type Claims, decodeClaims, encodeClaims, timeProblem } from '../../base/nats-jwt.ts';
-import { encodeNkey, rawKey } from '../../base/nkey.ts';
-import { randomToken } from '../../base/random-token.ts';
+import { CLAIM_FIELDS, fieldProblem } from '../../base/logins/claim-fields.ts';
+import { textIn } from '../../base/text/json-fields.ts';
+import { type Claims, decodeClaims, encodeClaims, timeProblem } from '../../base/logins/nats-jwt.ts';
+import { encodeNkey, rawKey } from '../../base/logins/nkey.ts';
+import { randomToken } from '../../base/text/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { AuthenticationAttempt, ServerIdentity } from '../../server/index.ts';
 import { CALLOUT_SUBJECT } from '../../config/index.ts';

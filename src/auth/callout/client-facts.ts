@@ -1,7 +1,7 @@
 /** Describes a client for an auth callout request: its connection, its CONNECT, and its certificates. */
 import { X509Certificate } from 'node:crypto';
-import { textsIn } from '../../base/json-fields.ts';
-import type { Claims } from '../../base/nats-jwt.ts';
+import { textsIn } from '../../base/text/json-fields.ts';
+import type { Claims } from '../../base/logins/nats-jwt.ts';
 import { type AuthenticationAttempt, clientTypeOf, type ConnectionSecurity } from '../../server/index.ts';
 
 export interface CalloutAttempt extends AuthenticationAttempt {

@@ -1,5 +1,5 @@
 /** Translates the signed claims of an account to the options of this server. */
-import { CLAIM_FIELDS, fieldProblem } from '../../base/claim-fields.ts';
+import { CLAIM_FIELDS, fieldProblem } from '../../base/logins/claim-fields.ts';
 import {
   flagIn,
   type JsonObject,
@@ -9,10 +9,10 @@ import {
   objectsIn,
   textIn,
   textsIn,
-} from '../../base/json-fields.ts';
-import { type Claims, decodeClaims } from '../../base/nats-jwt.ts';
-import { isNkey } from '../../base/nkey.ts';
-import { hasWildcards, isLiteralSubject } from '../../base/subjects.ts';
+} from '../../base/text/json-fields.ts';
+import { type Claims, decodeClaims } from '../../base/logins/nats-jwt.ts';
+import { isNkey } from '../../base/logins/nkey.ts';
+import { hasWildcards, isLiteralSubject } from '../../base/matching/subjects.ts';
 import {
   type AccountJetStreamOptions,
   type AccountOptions,

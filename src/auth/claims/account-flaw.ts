@@ -2,8 +2,8 @@
  * Finds a part of an account's claims that can't take effect, whatever the other accounts say. Such claims don't
  * replace working ones. They are still used if there are no others, because earlier versions have stored them.
  */
-import { objectIn, textIn } from '../../base/json-fields.ts';
-import { isLiteralSubject } from '../../base/subjects.ts';
+import { objectIn, textIn } from '../../base/text/json-fields.ts';
+import { isLiteralSubject } from '../../base/matching/subjects.ts';
 import { mappingProblem } from '../../config/index.ts';
 import { type AccountClaims, mappingsOf } from './account-claims.ts';
 import { ownSharingProblem } from './account-sharing.ts';

@@ -3,9 +3,9 @@
  * and the same rules apply. An import that is not valid, or whose account is not known yet, has no effect; the rest of
  * the account is not affected.
  */
-import { flagIn, type JsonObject, numberIn, objectIn, objectsIn, textIn } from '../../base/json-fields.ts';
-import { timeProblem } from '../../base/nats-jwt.ts';
-import { isSubjectSubset } from '../../base/subjects.ts';
+import { flagIn, type JsonObject, numberIn, objectIn, objectsIn, textIn } from '../../base/text/json-fields.ts';
+import { timeProblem } from '../../base/logins/nats-jwt.ts';
+import { isSubjectSubset } from '../../base/matching/subjects.ts';
 import { NS_PER_MS } from '../../base/time/units.ts';
 import {
   type AccountOptions,

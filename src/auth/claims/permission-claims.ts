@@ -1,5 +1,5 @@
 /** Reads the permissions in signed claims: `pub`, `sub` and `resp`. */
-import { isObject, type JsonObject, numberIn, objectIn, textsIn } from '../../base/json-fields.ts';
+import { isObject, type JsonObject, numberIn, objectIn, textsIn } from '../../base/text/json-fields.ts';
 import { NS_PER_MS } from '../../base/time/units.ts';
 import { type PermissionOptions, responseOptions, type SubjectRules, withResponses } from '../../config/index.ts';
 

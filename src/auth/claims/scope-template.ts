@@ -3,7 +3,7 @@
  * for values from the claims of the user or of its account. If a tag has several values, each one makes a subject of
  * its own.
  */
-import { isValidSubject } from '../../base/subjects.ts';
+import { isValidSubject } from '../../base/matching/subjects.ts';
 import type { PermissionOptions } from '../../config/index.ts';
 
 export interface Named {

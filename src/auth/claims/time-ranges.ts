@@ -3,7 +3,7 @@
  *
  * Differs from the reference server, which refuses the user after midnight even if a range spans midnight.
  */
-import { type JsonObject, objectsIn, textIn } from '../../base/json-fields.ts';
+import { type JsonObject, objectsIn, textIn } from '../../base/text/json-fields.ts';
 
 const DAY_SECONDS = 86_400;
 

@@ -1,8 +1,8 @@
 /** Decides whether the claims of a user and of its account let it be connected now, and with which rights. */
 import { BlockList, isIP } from 'node:net';
-import { CLAIM_FIELDS, fieldProblem, SCOPE, USER_SETTINGS } from '../../base/claim-fields.ts';
-import { flagIn, type JsonObject, numberIn, objectIn, textIn, textsIn } from '../../base/json-fields.ts';
-import { type Claims, timeProblem } from '../../base/nats-jwt.ts';
+import { CLAIM_FIELDS, fieldProblem, SCOPE, USER_SETTINGS } from '../../base/logins/claim-fields.ts';
+import { flagIn, type JsonObject, numberIn, objectIn, textIn, textsIn } from '../../base/text/json-fields.ts';
+import { type Claims, timeProblem } from '../../base/logins/nats-jwt.ts';
 import { ERR } from '../../protocol/index.ts';
 import { type Identity, type IdentityExpiry, UserPermissions } from '../../server/index.ts';
 import {

@@ -5,7 +5,7 @@
 import { createRequire } from 'node:module';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
-import { FairQueue } from '../../base/fair-queue.ts';
+import { FairQueue } from '../../base/collections/fair-queue.ts';
 import type { Logger } from '../../base/logger.ts';
 import { IDLE_THREAD_MS } from '../time-limits.ts';
 

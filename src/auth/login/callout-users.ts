@@ -1,6 +1,6 @@
 /** Decides a login when the configuration has `auth_callout`. */
-import { textIn } from '../../base/json-fields.ts';
-import type { Claims } from '../../base/nats-jwt.ts';
+import { textIn } from '../../base/text/json-fields.ts';
+import type { Claims } from '../../base/logins/nats-jwt.ts';
 import { type AccountClaims, admit } from '../claims/index.ts';
 import type { AccountOptions, CalloutOptions } from '../../config/index.ts';
 import { type Decision, refused, type Refused } from './decision.ts';

@@ -1,5 +1,5 @@
 /** The possible results of deciding a login: an identity, a reason for refusal, or a proof that is still needed. */
-import type { Claims } from '../../base/nats-jwt.ts';
+import type { Claims } from '../../base/logins/nats-jwt.ts';
 import type { UserLogin } from '../claims/index.ts';
 import type { Identity } from '../../server/index.ts';
 import type { CalloutSettings } from './proofs.ts';

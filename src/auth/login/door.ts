@@ -3,8 +3,8 @@
  * still needed, and calls it again. Each round uses the rules in force, so a reload also applies to logins that are
  * under way.
  */
-import type { Claims } from '../../base/nats-jwt.ts';
-import type { PastLogin } from '../../base/past-login.ts';
+import type { Claims } from '../../base/logins/nats-jwt.ts';
+import type { PastLogin } from '../../base/logins/past-login.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { AccountClaims } from '../claims/index.ts';
 import {

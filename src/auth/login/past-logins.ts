@@ -3,7 +3,7 @@
  * It is a pure function of the listener's login rules. Claims are judged as of their login, so that a revocation or a
  * changed scope counts, but their mere expiry does not.
  */
-import type { Grant, PastLogin } from '../../base/past-login.ts';
+import type { Grant, PastLogin } from '../../base/logins/past-login.ts';
 import type { AccountClaims } from '../claims/index.ts';
 import type { Identity } from '../../server/index.ts';
 import { CONNECTION_TYPES, type ConnectionType } from '../../config/index.ts';

@@ -2,8 +2,8 @@
  * The facts about a client that the decision about its login may rely on. The names that a client gives only select the
  * user that it must prove to be; everything else here has been verified.
  */
-import { type Claims, decodeClaims } from '../../base/nats-jwt.ts';
-import { decodeSignature, isSignedBy } from '../../base/nkey.ts';
+import { type Claims, decodeClaims } from '../../base/logins/nats-jwt.ts';
+import { decodeSignature, isSignedBy } from '../../base/logins/nkey.ts';
 import type { AccountClaims } from '../claims/index.ts';
 import type { AuthenticationAttempt } from '../../server/index.ts';
 import type { OperatorOptions } from '../../config/index.ts';

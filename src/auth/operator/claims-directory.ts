@@ -7,8 +7,8 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { decodeClaims } from '../../base/nats-jwt.ts';
-import { isNkey } from '../../base/nkey.ts';
+import { decodeClaims } from '../../base/logins/nats-jwt.ts';
+import { isNkey } from '../../base/logins/nkey.ts';
 import { ClaimsWriter, type ClaimsWriterOptions } from './claims-writer.ts';
 
 const SUFFIX = '.jwt';

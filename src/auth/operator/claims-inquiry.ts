@@ -1,5 +1,5 @@
 /** Requests an account's claims through the system account: from other nodes, the hub, or an account service. */
-import { randomToken } from '../../base/random-token.ts';
+import { randomToken } from '../../base/text/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { SubjectRouter } from '../../router/index.ts';
 

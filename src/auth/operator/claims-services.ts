@@ -2,11 +2,11 @@
  * Serves the system account's requests about the claims of accounts (`nsc push` and `nsc pull`), and catches up with
  * other servers after an absence.
  */
-import { excerpt, SENTENCE_BYTES } from '../../base/excerpt.ts';
-import { textsIn } from '../../base/json-fields.ts';
+import { excerpt, SENTENCE_BYTES } from '../../base/text/excerpt.ts';
+import { textsIn } from '../../base/text/json-fields.ts';
 import type { Logger } from '../../base/logger.ts';
-import { decodeClaims } from '../../base/nats-jwt.ts';
-import { isNkey } from '../../base/nkey.ts';
+import { decodeClaims } from '../../base/logins/nats-jwt.ts';
+import { isNkey } from '../../base/logins/nkey.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { DirectoryResolverOptions, OperatorOptions } from '../../config/index.ts';
 import type { ReceivedMessage, Router } from '../../router/index.ts';

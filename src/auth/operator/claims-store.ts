@@ -1,7 +1,7 @@
 /** Finds and stores the claims of accounts in the way that `resolver` configures. */
 import type { Logger } from '../../base/logger.ts';
 import type { DirectoryResolverOptions, OperatorOptions } from '../../config/index.ts';
-import { decodeClaims } from '../../base/nats-jwt.ts';
+import { decodeClaims } from '../../base/logins/nats-jwt.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { GrowingLimit } from '../../base/time/growing-limit.ts';
 import { DOWNLOAD_TIMEOUT_MS } from '../time-limits.ts';

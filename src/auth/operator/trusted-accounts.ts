@@ -3,9 +3,9 @@
  * registry of accounts, and informs the code that checks connected clients.
  */
 import type { Logger } from '../../base/logger.ts';
-import { objectsIn, textIn } from '../../base/json-fields.ts';
-import { timeProblem } from '../../base/nats-jwt.ts';
-import { isNkey } from '../../base/nkey.ts';
+import { objectsIn, textIn } from '../../base/text/json-fields.ts';
+import { timeProblem } from '../../base/logins/nats-jwt.ts';
+import { isNkey } from '../../base/logins/nkey.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
 import { type DefaultDomains, type OperatorOptions, withDefaultDomain } from '../../config/index.ts';

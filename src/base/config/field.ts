@@ -3,9 +3,9 @@
  * and type in the API's JSON, its value if the client leaves it out, and its form in answers. The configuration's type,
  * the schema of requests and both conversions follow from the table.
  */
-import * as shapes from '../api-decoder.ts';
-import type { Decoded, Shape, SentTime } from '../api-decoder.ts';
-import { withoutActive } from '../setting-keys.ts';
+import * as shapes from '../api/api-decoder.ts';
+import type { Decoded, Shape, SentTime } from '../api/api-decoder.ts';
+import { withoutActive } from '../api/setting-keys.ts';
 import { msToNanos, nanosToMs } from '../time/go-duration.ts';
 import { formatAsSent } from '../time/go-time.ts';
 import { formatRfc3339 } from '../time/rfc3339.ts';

@@ -1,8 +1,8 @@
 /** Finds the values, such as consumers, whose filters match a subject, with a trie of the filters and a cache of recent answers. */
-import { byteString } from '../byte-string.ts';
-import { Cache } from '../cache.ts';
+import { byteString } from '../text/byte-string.ts';
+import { Cache } from '../collections/cache.ts';
 import { SubjectTrie } from './subject-trie.ts';
-import { SmallSet } from '../small-set.ts';
+import { SmallSet } from '../collections/small-set.ts';
 
 /** Subjects whose values are cached until a filter changes. */
 const MAX_CACHED_SUBJECTS = 4096;

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { statfsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
-import type { VolumeSpace } from '../file-system.ts';
+import type { VolumeSpace } from '../files/file-system.ts';
 import { FREE_SPACE_TIMEOUT_MS } from '../time-limits.ts';
 
 /** Result of Node's `statfs`. `blocks` and `bavail` count fragments, but Node does not report the fragment size. */

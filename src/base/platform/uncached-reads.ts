@@ -4,7 +4,7 @@
  */
 import { constants } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
-import { Semaphore } from '../semaphore.ts';
+import { Semaphore } from '../concurrency/semaphore.ts';
 import { openWithRetries } from './open-files.ts';
 
 /** The offset and the length of a direct read, and the address of its buffer, must be multiples of this. */

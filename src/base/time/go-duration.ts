@@ -2,7 +2,7 @@
  * Parses and formats durations in Go's notation, such as `1.5s`, `2m30s` or `500ms`, which clients and configuration
  * files use.
  */
-import { inWholeUnits } from '../quantity-text.ts';
+import { inWholeUnits } from '../text/quantity-text.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS, NS_PER_MS } from './units.ts';
 
 const UNIT_NS: Readonly<Record<string, number>> = {

@@ -2,7 +2,7 @@
  * Parses the times in requests: RFC 3339 with the small deviations that the reference server accepts, and with its
  * error texts.
  */
-import { excerpt } from '../excerpt.ts';
+import { excerpt } from '../text/excerpt.ts';
 import type { TimestampUs } from '../brand.ts';
 import { formatRfc3339 } from './rfc3339.ts';
 

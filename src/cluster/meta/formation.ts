@@ -18,7 +18,7 @@
  * (meta-entry.ts).
  */
 import type { NodeId } from '../../base/brand.ts';
-import { errorText } from '../../base/error-text.ts';
+import { errorText } from '../../base/text/error-text.ts';
 import type { Logger } from '../../base/logger.ts';
 import { majorityOf } from '../../base/majority.ts';
 import { type Runtime, type Timer, waitAtMost } from '../../base/runtime.ts';

@@ -17,7 +17,7 @@ import { reportIfBug } from '../../base/caught-bugs.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
-import { Semaphore } from '../../base/semaphore.ts';
+import { Semaphore } from '../../base/concurrency/semaphore.ts';
 import type { GroupHandle } from '../../raft/index.ts';
 import { META_CHANGE_RETRY_MS, META_CHANGE_TIMEOUT_MS } from '../time-limits.ts';
 import type { MetaGroup } from './formation-protocol.ts';

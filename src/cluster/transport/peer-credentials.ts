@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext, type PeerCertificate, type SecureContext } from 'node:tls';
 import * as grpc from '@grpc/grpc-js';
-import { certificateFlaw, coversPod, NODE_PURPOSES, usageFlaw } from '../../base/certificate-flaws.ts';
+import { certificateFlaw, coversPod, NODE_PURPOSES, usageFlaw } from '../../base/logins/certificate-flaws.ts';
 import type { PeerTlsOptions } from '../options.ts';
 
 /** Server name for a connection without a known name, because TLS allows no IP address in its place. */

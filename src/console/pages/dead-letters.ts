@@ -1,5 +1,5 @@
 /** The section of a consumer's page that lists its dead letters and sends them back. */
-import { DEAD_DETAIL, DEAD_REASON, DEAD_SUBJECT } from '../../base/dead-letter-headers.ts';
+import { DEAD_DETAIL, DEAD_REASON, DEAD_SUBJECT } from '../../base/delivery/dead-letter-headers.ts';
 import type { Answers, ShownMessage } from '../shapes.ts';
 import { streamAddress, type ConsumerName } from '../parts/addresses.ts';
 import { button, chip, element, link, notify, section, update } from '../parts/elements.ts';

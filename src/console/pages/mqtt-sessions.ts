@@ -1,7 +1,7 @@
 /**
  * The console's pages for the MQTT sessions in the logged-in user's account: their list, and the page of one session.
  */
-import type { MqttSessionInfo, MqttSessionSummary } from '../../base/mqtt-session-api.ts';
+import type { MqttSessionInfo, MqttSessionSummary } from '../../base/api/mqtt-session-api.ts';
 import { address } from '../parts/addresses.ts';
 import {
   button,

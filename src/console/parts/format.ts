@@ -1,5 +1,5 @@
 /** Formats numbers, sizes and times, and calculates rates between two samples. */
-import { formatRoughly, formatShortBytes, formatShortCount } from '../../base/quantity-text.ts';
+import { formatRoughly, formatShortBytes, formatShortCount } from '../../base/text/quantity-text.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '../../base/time/units.ts';
 
 const MISSING = '–';

@@ -1,5 +1,5 @@
 /** The inputs of the configuration editor: which field of a configuration each one edits, and its value as text. */
-import { formatExactly, type Units } from '../../base/quantity-text.ts';
+import { formatExactly, type Units } from '../../base/text/quantity-text.ts';
 import type { Config } from '../shapes.ts';
 
 export interface Setting {

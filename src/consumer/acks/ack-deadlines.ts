@@ -2,7 +2,7 @@
  * Finds the messages whose ack wait has ended, and queues them for redelivery. `Ledger.ackDueMs` says when to look for
  * them.
  */
-import { lowerBound } from '../../base/lower-bound.ts';
+import { lowerBound } from '../../base/collections/lower-bound.ts';
 import { LARGE_PENDING_CHECK_MS, SLACK_MS } from '../time-limits.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { OpenDelivery } from '../types.ts';

@@ -1,9 +1,9 @@
 /** Parses the payload of an ack: `+ACK`, `-NAK`, `+WPI`, `+NXT`, `+TERM`, and the kinds that only nodes send. */
 import { startsWith } from '../../base/bytes/starts-with.ts';
-import { DENIAL_PREFIX } from '../../base/delivery-denial.ts';
+import { DENIAL_PREFIX } from '../../base/delivery/delivery-denial.ts';
 import { parseDurationNs } from '../../base/time/go-duration.ts';
-import { isInt64, parsePlainJson } from '../../base/json.ts';
-import { CLAIM_PREFIX, RECEIPT_PREFIX, UNHEARD } from '../../base/worker-receipt.ts';
+import { isInt64, parsePlainJson } from '../../base/text/json.ts';
+import { CLAIM_PREFIX, RECEIPT_PREFIX, UNHEARD } from '../../base/delivery/worker-receipt.ts';
 
 /** `ignored`: the client gets its answer, but the message stays pending. */
 export type AckKind =

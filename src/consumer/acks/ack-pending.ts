@@ -3,7 +3,7 @@
  * stream order, so the set consists of parallel arrays sorted by stream sequence: entries are appended at the end,
  * marked dead in the middle, and trimmed at the head.
  */
-import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
+import { NO_WITNESSES } from '../../base/delivery/delivery-stamp.ts';
 import { InvariantError } from '../../base/errors.ts';
 
 const INITIAL_CAPACITY = 16;
@@ -21,7 +21,7 @@ export class AckPending {
   #seqs = EMPTY;
   /** Consumer sequence of each message's first delivery, from which the ack floor is computed. */
   #firstDeliveries = EMPTY;
-  /** Consumer sequence and witnesses of each message's latest delivery (base/delivery-stamp.ts). */
+  /** Consumer sequence and witnesses of each message's latest delivery (base/delivery/delivery-stamp.ts). */
   #lastDeliveries = EMPTY;
   #witnesses = EMPTY_LISTS;
   /** Replicated time in milliseconds at which the ack wait began: the last delivery or `+WPI`. */

@@ -2,7 +2,7 @@
  * Tracks how workers answer a consumer's deliveries: which workers let messages time out, and whether those messages
  * had to wait in the client's buffer.
  */
-import { Cache } from '../../base/cache.ts';
+import { Cache } from '../../base/collections/cache.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 
 /** Workers come and go, so each of the two records below keeps only the latest ones. */

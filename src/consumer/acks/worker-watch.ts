@@ -3,7 +3,7 @@
  * been gone for that long. The log says which worker has a message, so the next leader watches the same workers. A
  * message without a known worker waits for its ack wait.
  */
-import { combinedWorker, NO_WORKER, UNKNOWN_WORKER } from '../../base/worker-receipt.ts';
+import { combinedWorker, NO_WORKER, UNKNOWN_WORKER } from '../../base/delivery/worker-receipt.ts';
 import type { ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import { SLACK_MS } from '../time-limits.ts';

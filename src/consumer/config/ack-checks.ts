@@ -9,8 +9,8 @@ import {
   FLOW_CONTROL_ACK_WITH_MAX_DELIVER,
   MAX_DELIVER_BELOW_BACKOFF,
   invalidStreamConfig,
-} from '../../base/api-errors.ts';
-import type { ApiError } from '../../base/api-errors.ts';
+} from '../../base/api/api-errors.ts';
+import type { ApiError } from '../../base/api/api-errors.ts';
 import { FLOW_CONTROL_ACK_HEARTBEAT_MS } from '../time-limits.ts';
 import { isPush } from './request.ts';
 import type { ConsumerConfigRequest } from './request.ts';

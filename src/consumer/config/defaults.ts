@@ -2,7 +2,7 @@
  * Fills in defaults for the settings that a client left out of a consumer's configuration. Limits of the stream, the
  * account and the server take precedence over them.
  */
-import { storedMetadata } from '../../base/asset.ts';
+import { storedMetadata } from '../../base/api/asset.ts';
 import type { StreamConfig } from '../../stream/index.ts';
 import {
   DEFAULT_ACK_WAIT_MS,

@@ -1,7 +1,7 @@
 /**
  * Checks the settings for how a consumer delivers: push or pull with their limits, direct consumers, and ack sampling.
  */
-import { quotedExcerpt } from '../../base/excerpt.ts';
+import { quotedExcerpt } from '../../base/text/excerpt.ts';
 import {
   ACK_POLICY_REQUIRED_FOR_PENDING,
   DELIVER_SUBJECT_FORMS_CYCLE,
@@ -20,10 +20,10 @@ import {
   inactiveThresholdTooHigh,
   invalidSampling,
   requestBatchTooHigh,
-} from '../../base/api-errors.ts';
-import type { ApiError } from '../../base/api-errors.ts';
+} from '../../base/api/api-errors.ts';
+import type { ApiError } from '../../base/api/api-errors.ts';
 import { goDurationText } from '../../base/time/go-duration.ts';
-import { hasWildcards, isSubjectSubset, isValidSubject } from '../../base/subjects.ts';
+import { hasWildcards, isSubjectSubset, isValidSubject } from '../../base/matching/subjects.ts';
 import { MIN_IDLE_HEARTBEAT_MS, MIN_REQUEST_EXPIRES_MS } from '../time-limits.ts';
 import { isPush } from './request.ts';
 import type { ConsumerConfigRequest, ConsumerContext } from './request.ts';

@@ -12,15 +12,15 @@ import {
   consumerDescriptionTooLong,
   consumerMetadataTooLarge,
   invalidStreamConfig,
-} from '../../base/api-errors.ts';
-import type { ApiError } from '../../base/api-errors.ts';
+} from '../../base/api/api-errors.ts';
+import type { ApiError } from '../../base/api/api-errors.ts';
 import {
   MAX_DESCRIPTION_BYTES,
   MAX_METADATA_BYTES,
   isAssetName,
   metadataBytes,
   storedMetadata,
-} from '../../base/asset.ts';
+} from '../../base/api/asset.ts';
 import type { TimestampUs } from '../../base/brand.ts';
 import type { StreamConfig } from '../../stream/index.ts';
 import { checkAcks } from './ack-checks.ts';

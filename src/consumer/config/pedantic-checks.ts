@@ -1,5 +1,5 @@
 /** Checks a consumer's configuration in pedantic mode, which refuses values that defaults would otherwise replace. */
-import { pedanticRefusal } from '../../base/api-errors.ts';
+import { pedanticRefusal } from '../../base/api/api-errors.ts';
 import { ownAckWaitOf } from './defaults.ts';
 import { isPush } from './request.ts';
 import type { ConsumerConfigRequest, ConsumerContext } from './request.ts';

@@ -6,8 +6,8 @@ import {
   PINNED_TTL_WITHOUT_POLICY,
   PRIORITY_GROUPS_REQUIRED,
   PRIORITY_GROUPS_WITH_PUSH,
-} from '../../base/api-errors.ts';
-import type { ApiError } from '../../base/api-errors.ts';
+} from '../../base/api/api-errors.ts';
+import type { ApiError } from '../../base/api/api-errors.ts';
 import { isPush } from './request.ts';
 import type { ConsumerConfigRequest } from './request.ts';
 

@@ -9,9 +9,9 @@ import {
   WORKQUEUE_REQUIRES_EXPLICIT_ACK,
   WORKQUEUE_UNFILTERED_NOT_UNIQUE,
   consumerNameTooLong,
-} from '../../base/api-errors.ts';
-import type { ApiError } from '../../base/api-errors.ts';
-import { MAX_NAME_BYTES } from '../../base/asset.ts';
+} from '../../base/api/api-errors.ts';
+import type { ApiError } from '../../base/api/api-errors.ts';
+import { MAX_NAME_BYTES } from '../../base/api/asset.ts';
 import type { ConsumerConfig, OtherConsumers } from '../types.ts';
 import type { ConsumerContext } from './request.ts';
 

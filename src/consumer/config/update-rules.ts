@@ -1,6 +1,6 @@
 /** Compares two configurations of a consumer, and refuses updates to settings that can't be changed. */
-import { consumerCreateFailed, type ApiError } from '../../base/api-errors.ts';
-import { sameConfig } from '../../base/asset.ts';
+import { consumerCreateFailed, type ApiError } from '../../base/api/api-errors.ts';
+import { sameConfig } from '../../base/api/asset.ts';
 import type { ConsumerConfig } from '../types.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** Lists for an operator the acks, workers and keys that a consumer is waiting for. It changes nothing. */
 import type { Seq } from '../../base/brand.ts';
-import { fromByteString } from '../../base/byte-string.ts';
+import { fromByteString } from '../../base/text/byte-string.ts';
 import type { KeyOrder } from '../order/key-order.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';
 import type { Ledger } from '../state/ledger.ts';

@@ -7,7 +7,7 @@
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { ignoreLostLeadership } from '../../base/errors.ts';
 import { waitAtMost } from '../../base/runtime.ts';
-import { nextSlice } from '../../base/slices.ts';
+import { nextSlice } from '../../base/concurrency/slices.ts';
 import type { StreamInstance, SubmissionException, SubmissionOutcome } from '../../stream/index.ts';
 import { LETTER_CLOCK_SKEW_US, LETTER_LOAD_TIMEOUT_MS } from '../time-limits.ts';
 import type { DeadLetter, DeadLetterBatch, DeadLetterResult } from '../types.ts';

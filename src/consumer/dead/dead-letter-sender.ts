@@ -8,8 +8,8 @@
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Timer } from '../../base/runtime.ts';
-import { shortHash } from '../../base/short-hash.ts';
-import { nextSlice } from '../../base/slices.ts';
+import { shortHash } from '../../base/text/short-hash.ts';
+import { nextSlice } from '../../base/concurrency/slices.ts';
 import { emptyStoredMessage, type ConsumerHost } from '../../stream/index.ts';
 import { FIRST_LETTER_PAUSE_MS, LONGEST_LETTER_PAUSE_MS } from '../time-limits.ts';
 import type {

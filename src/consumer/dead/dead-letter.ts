@@ -11,8 +11,8 @@ import {
   DEAD_TIME,
   isDeadLetterHeader,
   ORIGINAL_PREFIX,
-} from '../../base/dead-letter-headers.ts';
-import { byteString } from '../../base/byte-string.ts';
+} from '../../base/delivery/dead-letter-headers.ts';
+import { byteString } from '../../base/text/byte-string.ts';
 import { withReadableSource } from '../../base/headers/added-headers.ts';
 import { type Header, headersIn } from '../../base/headers/header-block.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';

@@ -8,7 +8,7 @@ import {
   type StreamInstance,
   type SubmissionOutcome,
 } from '../../stream/index.ts';
-import { NamedLocks } from '../../base/named-locks.ts';
+import { NamedLocks } from '../../base/concurrency/named-locks.ts';
 import type { ConsumerSet } from '../types.ts';
 import { refusalIn } from './submission-results.ts';
 

@@ -1,5 +1,5 @@
 /** Reads a stored dead letter: where it came from, and the job that a redrive makes of it. */
-import { byteString, fromByteString } from '../../base/byte-string.ts';
+import { byteString, fromByteString } from '../../base/text/byte-string.ts';
 import {
   DEAD_CONSUMER,
   DEAD_PREFIX,
@@ -10,9 +10,9 @@ import {
   isDeadLetterHeader,
   ORIGINAL_PREFIX,
   REDRIVE_ID_PREFIX,
-} from '../../base/dead-letter-headers.ts';
+} from '../../base/delivery/dead-letter-headers.ts';
 import { type Header, headersIn, headerValue } from '../../base/headers/header-block.ts';
-import { isSubjectSubset } from '../../base/subjects.ts';
+import { isSubjectSubset } from '../../base/matching/subjects.ts';
 import type { ReturningJob, Selection } from './redrive-types.ts';
 
 const MSG_ID = 'Nats-Msg-Id';

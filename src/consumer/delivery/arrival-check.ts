@@ -2,7 +2,7 @@
  * Works out which of a consumer's unacknowledged deliveries never reached a client, as after a change of leader. It
  * compares them with the last delivery that each client's node (its *witness*) reports to have passed on.
  */
-import { mayHavePassed, NO_WITNESSES, type Testimony, WITNESS_SEPARATOR } from '../../base/delivery-stamp.ts';
+import { mayHavePassed, NO_WITNESSES, type Testimony, WITNESS_SEPARATOR } from '../../base/delivery/delivery-stamp.ts';
 import { NOT_RECEIVED } from '../acks/ack-pending.ts';
 import type { Ledger } from '../state/ledger.ts';
 

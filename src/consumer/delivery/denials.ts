@@ -6,10 +6,10 @@
  * A consumer knows no permissions, only who was denied which message. It forgets that after `DENIAL_MEMORY_MS`, because
  * a reload may have changed them.
  */
-import { byteString } from '../../base/byte-string.ts';
-import { Cache } from '../../base/cache.ts';
-import type { Denial } from '../../base/delivery-denial.ts';
-import { WITNESS_SEPARATOR } from '../../base/delivery-stamp.ts';
+import { byteString } from '../../base/text/byte-string.ts';
+import { Cache } from '../../base/collections/cache.ts';
+import type { Denial } from '../../base/delivery/delivery-denial.ts';
+import { WITNESS_SEPARATOR } from '../../base/delivery/delivery-stamp.ts';
 import { NOT_RECEIVED } from '../acks/ack-pending.ts';
 import type { AckTokens } from '../acks/ack-subject.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';

@@ -4,8 +4,8 @@
  * by chunk.
  */
 import type { Seq } from '../../base/brand.ts';
-import { lowerBound } from '../../base/lower-bound.ts';
-import { runInSlices, SliceMeter, spend, type Sliced } from '../../base/slices.ts';
+import { lowerBound } from '../../base/collections/lower-bound.ts';
+import { runInSlices, SliceMeter, spend, type Sliced } from '../../base/concurrency/slices.ts';
 import type { SeqList, ConsumerHost } from '../../stream/index.ts';
 
 const CHUNK_BITS = 12;

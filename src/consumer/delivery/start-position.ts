@@ -2,7 +2,7 @@
  * Computes the start position of a new consumer. It is computed when the creation is applied, so every replica finds
  * the same one.
  */
-import type { Sliced } from '../../base/slices.ts';
+import type { Sliced } from '../../base/concurrency/slices.ts';
 import { SeqList, type StreamIndex, type SubjectFilter } from '../../stream/index.ts';
 import type { ConsumerConfig } from '../types.ts';
 

@@ -3,7 +3,7 @@
  * position in the heap: it is called at the old time and returns the new one. No entry has more than one position, and
  * a disarmed one has none.
  */
-import { type Heap, restoreOrder } from '../../base/heap.ts';
+import { type Heap, restoreOrder } from '../../base/collections/heap.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { MAX_TIMER_MS } from '../../base/time/units.ts';
 

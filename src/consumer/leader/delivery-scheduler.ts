@@ -7,7 +7,7 @@
  */
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { SliceMeter } from '../../base/slices.ts';
+import { SliceMeter } from '../../base/concurrency/slices.ts';
 import type { ConsumerHost } from '../../stream/index.ts';
 import { CONFIRMATION_RETRY_MS, STALE_CONFIRMATION_MS } from '../time-limits.ts';
 

@@ -3,7 +3,7 @@
  * their progress is not replicated: after a change of leader, the mirror or source creates a new one.
  */
 import type { TimestampUs } from '../../base/brand.ts';
-import { runAtOnce } from '../../base/slices.ts';
+import { runAtOnce } from '../../base/concurrency/slices.ts';
 import { subjectFilter, type StreamIndex } from '../../stream/index.ts';
 import { startPosition } from '../delivery/start-position.ts';
 import { RegistrationIndex, type Registration } from '../registration.ts';

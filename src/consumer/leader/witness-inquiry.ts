@@ -1,10 +1,10 @@
 /**
  * Finds deliveries that reached no client. They are checked when a leader is elected, and when its link to a node has
- * broken. The log names the witnesses of each, the nodes that were to pass it on (base/delivery-stamp.ts), and the
+ * broken. The log names the witnesses of each, the nodes that were to pass it on (base/delivery/delivery-stamp.ts), and the
  * leader asks them. If none of them has seen a delivery, it is made again as the same attempt. If one of them is gone,
  * the ack wait decides.
  */
-import type { Testimony } from '../../base/delivery-stamp.ts';
+import type { Testimony } from '../../base/delivery/delivery-stamp.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ArrivalCheck } from '../delivery/arrival-check.ts';

@@ -3,7 +3,7 @@
  * without one share a key and keep their order.
  */
 import { HeaderCursor } from '../../base/headers/header-cursor.ts';
-import { shortHash } from '../../base/short-hash.ts';
+import { shortHash } from '../../base/text/short-hash.ts';
 import type { MessageView } from '../../stream/index.ts';
 import type { OrderKey } from '../types.ts';
 

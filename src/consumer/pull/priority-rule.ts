@@ -8,7 +8,7 @@ import type { CoreEnvironment } from '../core/environment.ts';
 import type { MessageSource } from '../delivery/message-source.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { PullRequestGroup } from './pull-request.ts';
-import { randomToken } from '../../base/random-token.ts';
+import { randomToken } from '../../base/text/random-token.ts';
 import { badRequest, PIN_ID_MISMATCH } from './status-messages.ts';
 import type { ConsumerConfig, PriorityGroupState } from '../types.ts';
 import type { WaitingPull } from './waiting-pull.ts';

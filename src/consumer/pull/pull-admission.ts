@@ -1,8 +1,8 @@
 /** Accepts a pull request, or returns the status that refuses it. Checks run in the reference server's order. */
-import { isSupportedLevel } from '../../base/api-level.ts';
+import { isSupportedLevel } from '../../base/api/api-level.ts';
 import { withoutHeaders } from '../../base/headers/header-block.ts';
 import { HeaderCursor } from '../../base/headers/header-cursor.ts';
-import { WORKER_HEADER } from '../../base/worker-header.ts';
+import { WORKER_HEADER } from '../../base/delivery/worker-header.ts';
 import type { ConsumerConfig } from '../types.ts';
 import { groupRefusal } from './priority-rule.ts';
 import { parsePullRequest, type PullRequestBody } from './pull-request.ts';

@@ -6,8 +6,8 @@
  * Workers that prefetch never run empty by themselves. So while a last attempt waits, the worker with the fewest
  * messages gets no new ones, and the others carry on.
  */
-import { shortHash } from '../../base/short-hash.ts';
-import { workerIn } from '../../base/worker-header.ts';
+import { shortHash } from '../../base/text/short-hash.ts';
+import { workerIn } from '../../base/delivery/worker-header.ts';
 import type { WorkerAnswers } from '../acks/worker-answers.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { WaitingPull } from './waiting-pull.ts';

@@ -1,6 +1,6 @@
 /** Applies the deliveries and acks in a committed log entry to the replicated state of their consumer. */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
-import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
+import { NO_WITNESSES } from '../../base/delivery/delivery-stamp.ts';
 import type { ConsumerHost } from '../../stream/index.ts';
 import type { ProgressSteps } from './progress-log.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';

@@ -4,7 +4,7 @@
  * still being written. Consumers that track very many messages are encoded first and in slices, while the stream applies
  * no entry.
  */
-import type { Sliced } from '../../base/slices.ts';
+import type { Sliced } from '../../base/concurrency/slices.ts';
 import type { PageSink } from '../../raft/index.ts';
 import type { SeqList } from '../../stream/index.ts';
 import { NO_LIST } from '../delivery/start-position.ts';

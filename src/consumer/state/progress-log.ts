@@ -9,7 +9,7 @@
  * previous step.
  */
 import { CompactWriter, type CompactReader } from './compact-bytes.ts';
-import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
+import { NO_WITNESSES } from '../../base/delivery/delivery-stamp.ts';
 import { invariant } from '../../base/errors.ts';
 import type { DeadReason, ReplaySchedule } from '../types.ts';
 import { DEAD_REASONS } from './dead-messages.ts';

@@ -2,7 +2,7 @@
  * Splits a `+NXT` into the ack and the pull request that it stands for. They are treated differently when the leader
  * changes: the ack is sent again, while the request continues with the messages that it still lacks.
  */
-import { byteString } from '../../base/byte-string.ts';
+import { byteString } from '../../base/text/byte-string.ts';
 import { ackKind, nextRequest } from '../../consumer/index.ts';
 import { NO_BYTES } from '../../protocol/index.ts';
 import { type ConsumerAddress, NEXT_PREFIX } from './consumer-address.ts';

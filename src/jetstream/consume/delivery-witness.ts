@@ -1,6 +1,6 @@
 /**
  * Records which deliveries this node has passed on to its clients, so that it can later tell a leader which ones never
- * arrived: the node is their witness (base/delivery-stamp.ts). For each consumer it keeps the highest consumer sequence
+ * arrived: the node is their witness (base/delivery/delivery-stamp.ts). For each consumer it keeps the highest consumer sequence
  * that it has passed on to its clients. A leader sends in that order, so a later delivery has not arrived.
  * A leader may be replaced before it has got the answer, and its own deliveries have then raised that mark. For the next
  * leader, the witness also keeps the latest gap that a change of leader has left.
@@ -10,7 +10,7 @@
  * one, an earlier term means that the stream has begun again, as one with a single replica does on a new disk.
  */
 import type { NodeId } from '../../base/brand.ts';
-import type { DeliveryStamp, Testimony } from '../../base/delivery-stamp.ts';
+import type { DeliveryStamp, Testimony } from '../../base/delivery/delivery-stamp.ts';
 import type { StampWatcher } from '../../router/index.ts';
 
 /** At this number of consumers the node forgets them all. It is a witness for each again from its next message on. */

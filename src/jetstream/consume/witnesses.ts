@@ -4,7 +4,7 @@
  * is that of a process: a restarted node is another witness.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { NO_WITNESSES, WITNESS_SEPARATOR } from '../../base/delivery-stamp.ts';
+import { NO_WITNESSES, WITNESS_SEPARATOR } from '../../base/delivery/delivery-stamp.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';

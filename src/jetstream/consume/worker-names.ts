@@ -1,9 +1,9 @@
 /**
- * Adds a header that names the client's connection to each pull request, on the client's node (base/worker-header.ts).
+ * Adds a header that names the client's connection to each pull request, on the client's node (base/delivery/worker-header.ts).
  */
-import { randomToken } from '../../base/random-token.ts';
+import { randomToken } from '../../base/text/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { withWorker } from '../../base/worker-header.ts';
+import { withWorker } from '../../base/delivery/worker-header.ts';
 import { ImportedPublisher, type Publication, type Publisher } from '../../router/index.ts';
 import { copyParts } from './consumer-frames.ts';
 

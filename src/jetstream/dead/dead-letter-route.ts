@@ -3,7 +3,7 @@
  * consumer's creator may lack the permission to publish them, so only a stream of the same account that accepts dead
  * letters gets them. Subscribers, mappings, imports and leaf links don't.
  */
-import { SubjectMatcher } from '../../base/subjects.ts';
+import { SubjectMatcher } from '../../base/matching/subjects.ts';
 import { ABANDONED_MS } from '../../base/time-limits.ts';
 import type { WatchedCatalogue, ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import {

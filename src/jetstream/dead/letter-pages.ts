@@ -1,7 +1,7 @@
 /** Reads and removes dead letters for a redrive, on the leader of the stream that holds them. */
 import type { Seq } from '../../base/brand.ts';
 import { waitAtMost } from '../../base/runtime.ts';
-import { nextSlice } from '../../base/slices.ts';
+import { nextSlice } from '../../base/concurrency/slices.ts';
 import {
   type LetterPage,
   type Range,

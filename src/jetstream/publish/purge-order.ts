@@ -4,9 +4,9 @@
  *
  * Later purges wait for a held publish in turn. So none is held longer than it must be, or they would run one by one.
  */
-import { Fifo } from '../../base/fifo.ts';
+import { Fifo } from '../../base/collections/fifo.ts';
 import { SubjectTrie } from '../../base/matching/subject-trie.ts';
-import { byteString } from '../../base/byte-string.ts';
+import { byteString } from '../../base/text/byte-string.ts';
 import type { Publication } from '../../router/index.ts';
 
 /** Further tokens of a filter count as `>`, which bounds its memory. */

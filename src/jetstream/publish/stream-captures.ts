@@ -2,9 +2,9 @@
  * Subscribes to the subjects of streams, to capture the messages that are published to them. Every node captures the
  * subjects of all streams in the catalogue, with one ingest per stream.
  */
-import { filterMemoryBytes } from '../../base/subjects.ts';
-import type { Charges, MemoryBudget } from '../../base/memory-budget.ts';
-import { byteString } from '../../base/byte-string.ts';
+import { filterMemoryBytes } from '../../base/matching/subjects.ts';
+import type { Charges, MemoryBudget } from '../../base/memory/memory-budget.ts';
+import { byteString } from '../../base/text/byte-string.ts';
 import type { Logger } from '../../base/logger.ts';
 import { waitAtMost, type Runtime } from '../../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';

@@ -3,8 +3,8 @@
  * each first reserves the size that its answer may have. If the share has no room, requests wait, and are served
  * round-robin. A receiver that has not read its earlier answers is passed over.
  */
-import { FairQueue } from '../../base/fair-queue.ts';
-import type { MemoryBudget, MemoryShare } from '../../base/memory-budget.ts';
+import { FairQueue } from '../../base/collections/fair-queue.ts';
+import type { MemoryBudget, MemoryShare } from '../../base/memory/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { ABANDONED_MS, SHORT_POLL_MS } from '../../base/time-limits.ts';
 import { maxBatchBytes } from '../../kv/index.ts';

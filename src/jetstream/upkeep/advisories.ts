@@ -1,9 +1,9 @@
 /** Publishes the advisories about streams and API calls to `$JS.EVENT.ADVISORY`. Consumers publish their own. */
-import { Cache } from '../../base/cache.ts';
-import { signedUserJson } from '../../base/signed-user.ts';
-import { byteString } from '../../base/byte-string.ts';
+import { Cache } from '../../base/collections/cache.ts';
+import { signedUserJson } from '../../base/logins/signed-user.ts';
+import { byteString } from '../../base/text/byte-string.ts';
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
-import { randomToken } from '../../base/random-token.ts';
+import { randomToken } from '../../base/text/random-token.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { RescueReport, StreamAssignment } from '../../cluster/index.ts';

@@ -1,6 +1,6 @@
 /** Keeps the last known memory pressure of every node, in a form that is cheap to look up for each publish. */
 import type { NodeId } from '../../base/brand.ts';
-import { higherPressure, type MemoryPressure, type NodeMemory } from '../../base/memory-pressure.ts';
+import { higherPressure, type MemoryPressure, type NodeMemory } from '../../base/memory/memory-pressure.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { GroupId } from '../../raft/index.ts';

@@ -4,7 +4,7 @@
  * It warns earlier if the limits promise more than the disk can keep.
  */
 import { type Logger, logSentence } from '../../base/logger.ts';
-import type { MemoryPressure } from '../../base/memory-pressure.ts';
+import type { MemoryPressure } from '../../base/memory/memory-pressure.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { META_GROUP } from '../../raft/index.ts';

@@ -4,9 +4,9 @@
  * moves to a member that has: publishes wait for that, and are refused only if there is no such member. Memory is
  * different: every replica needs it, so the member with the highest pressure decides.
  */
-import { INSUFFICIENT_RESOURCES } from '../../base/api-errors.ts';
-import type { MemoryPressure } from '../../base/memory-pressure.ts';
-import { MQTT_SESSIONS_STREAM } from '../../base/mqtt-session-api.ts';
+import { INSUFFICIENT_RESOURCES } from '../../base/api/api-errors.ts';
+import type { MemoryPressure } from '../../base/memory/memory-pressure.ts';
+import { MQTT_SESSIONS_STREAM } from '../../base/api/mqtt-session-api.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { Shortage, StoreGate } from '../../stream/index.ts';

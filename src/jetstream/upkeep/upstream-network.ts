@@ -2,9 +2,9 @@
  * Connects mirrors and sourcing streams to their origins through this node's router, as a client of their account
  * would.
  */
-import { byteString } from '../../base/byte-string.ts';
+import { byteString } from '../../base/text/byte-string.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { randomToken } from '../../base/random-token.ts';
+import { randomToken } from '../../base/text/random-token.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { UpstreamPort } from '../../sourcing/index.ts';

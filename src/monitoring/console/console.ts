@@ -1,6 +1,6 @@
 /** Serves the web console on the monitoring port: the page, its data, and the actions of logged-in users. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { parseObject } from '../../base/json-fields.ts';
+import { parseObject } from '../../base/text/json-fields.ts';
 import { LimitedLog } from '../../base/limited-log.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { ConsoleOptions } from '../../config/index.ts';

@@ -1,5 +1,5 @@
 /** Builds the console's views of the whole cluster, by asking each server for its part and combining the parts. */
-import { Cache } from '../../base/cache.ts';
+import { Cache } from '../../base/collections/cache.ts';
 import { reportIfBug } from '../../base/caught-bugs.ts';
 import { VIEW_FRESH_MS } from '../time-limits.ts';
 import { RANKS } from './conditions.ts';

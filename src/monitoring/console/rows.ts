@@ -1,7 +1,7 @@
 /** Builds the rows in which the console describes a server, a stream, a consumer or a connection. */
-import { formatAddress } from '../../base/address.ts';
+import { formatAddress } from '../../base/text/address.ts';
 import { memoryUsage } from '../../base/platform/memory-usage.ts';
-import { SliceClock } from '../../base/slices.ts';
+import { SliceClock } from '../../base/concurrency/slices.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
 import { healthOfNode } from '../documents/healthz.ts';
 import type { ConsumerLoad, ReplicaLoad, StreamLoad } from '../loads.ts';

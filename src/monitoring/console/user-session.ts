@@ -2,10 +2,10 @@
  * Acts for a user of the console. It logs in like a client, with the credentials that the page sends, and sends
  * messages and API requests in the user's account, within the user's permissions.
  */
-import { byteString } from '../../base/byte-string.ts';
-import { parseObject } from '../../base/json-fields.ts';
+import { byteString } from '../../base/text/byte-string.ts';
+import { parseObject } from '../../base/text/json-fields.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { randomToken } from '../../base/random-token.ts';
+import { randomToken } from '../../base/text/random-token.ts';
 import type { Authenticator, Identity, Refusal } from '../../server/index.ts';
 import { DEFAULT_OPTIONS, type Credentials } from '../../protocol/index.ts';
 import { mayPublish, type Router } from '../../router/index.ts';

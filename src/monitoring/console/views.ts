@@ -2,8 +2,8 @@
  * Answers the web console's queries with this server's own figures, which gathering.ts combines with those of the other
  * servers. Only the leader of a stream or consumer reports on it.
  */
-import { SliceClock } from '../../base/slices.ts';
-import { isSubjectSubset } from '../../base/subjects.ts';
+import { SliceClock } from '../../base/concurrency/slices.ts';
+import { isSubjectSubset } from '../../base/matching/subjects.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
 import type { History } from '../history/index.ts';
 import type { StreamLoad } from '../loads.ts';

@@ -1,6 +1,6 @@
 /** Builds the part of `/accountz` that shows an account's settings: exports, imports, mappings and signed claims. */
-import { numberIn, objectIn, textsIn } from '../../base/json-fields.ts';
-import { decodeClaims, decodedPayload, timeProblem } from '../../base/nats-jwt.ts';
+import { numberIn, objectIn, textsIn } from '../../base/text/json-fields.ts';
+import { decodeClaims, decodedPayload, timeProblem } from '../../base/logins/nats-jwt.ts';
 import type { AccountOptions, ExportOptions, ImportOptions, SubjectMappingOptions } from '../../config/index.ts';
 import { formatTime, unlessEmpty } from '../format.ts';
 

@@ -1,6 +1,6 @@
 /** Builds the monitoring document `/connz`: clients and leaf links, sorted and paginated. */
-import { signedUserJson } from '../../base/signed-user.ts';
-import { subjectsCollide } from '../../base/subjects.ts';
+import { signedUserJson } from '../../base/logins/signed-user.ts';
+import { subjectsCollide } from '../../base/matching/subjects.ts';
 import { accountTitle } from './account-titles.ts';
 import { LazyList } from '../document-text.ts';
 import { formatRtt, formatTime, formatUptime, unlessEmpty } from '../format.ts';

@@ -1,5 +1,5 @@
 /** Answers health probes at `/healthz`, with checks from "are the listeners open" to "is every stream current". */
-import { excerpt, quotedExcerpt } from '../../base/excerpt.ts';
+import { excerpt, quotedExcerpt } from '../../base/text/excerpt.ts';
 import { logSentence } from '../../base/logger.ts';
 import { unlessEmpty } from '../format.ts';
 import { withAdvice } from '../group-contact.ts';

@@ -2,7 +2,7 @@
  * Builds the JetStream objects that several monitoring documents contain: configuration, usage, limits, and the meta
  * group.
  */
-import { API_LEVEL } from '../../base/api-level.ts';
+import { API_LEVEL } from '../../base/api/api-level.ts';
 import { majorityOf } from '../../base/majority.ts';
 import type { ServerOptions } from '../../config/index.ts';
 import { sumByStorage } from '../../jetstream/index.ts';

@@ -1,7 +1,7 @@
 /**
  * Builds the monitoring document `/subsz`: statistics of the subject router, and on request a list of subscriptions.
  */
-import { SliceClock } from '../../base/slices.ts';
+import { SliceClock } from '../../base/concurrency/slices.ts';
 import { subjectMatches } from '../../protocol/index.ts';
 import { LazyList } from '../document-text.ts';
 import { formatTime } from '../format.ts';

@@ -1,7 +1,7 @@
 /** Builds the monitoring document `/varz`: the server's identity, configuration and traffic. */
 import { availableParallelism } from 'node:os';
-import { formatAddress } from '../../base/address.ts';
-import { decodedPayload } from '../../base/nats-jwt.ts';
+import { formatAddress } from '../../base/text/address.ts';
+import { decodedPayload } from '../../base/logins/nats-jwt.ts';
 import { memoryUsage } from '../../base/platform/memory-usage.ts';
 import {
   type LeafRemoteOptions,

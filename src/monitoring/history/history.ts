@@ -5,7 +5,7 @@
  */
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
-import { SliceClock } from '../../base/slices.ts';
+import { SliceClock } from '../../base/concurrency/slices.ts';
 import type { ConsumerProgress } from '../../consumer/index.ts';
 import type { LoadSources, ReplicaLoad } from '../loads.ts';
 import type { TrafficTotals } from '../sources.ts';

@@ -2,7 +2,7 @@
  * Prometheus metrics for consumers. Only the leader of their stream reports them, and a job queue only has the series
  * of the features that it uses.
  */
-import { WITHHELD } from '../../base/withheld.ts';
+import { WITHHELD } from '../../base/text/withheld.ts';
 import { type Family, perRow, perServer, type Scrape } from './family.ts';
 import type { Survey } from './survey.ts';
 

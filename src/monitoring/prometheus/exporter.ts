@@ -1,7 +1,7 @@
 /** Answers a Prometheus scrape: collects all values once, and hands them to prom-client, which writes the text. */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
-import { SliceClock } from '../../base/slices.ts';
+import { SliceClock } from '../../base/concurrency/slices.ts';
 import { SAMPLED } from './families.ts';
 import type { Family, Scrape } from './family.ts';
 import { LATENCIES } from './runtime-families.ts';

@@ -1,5 +1,5 @@
 /** Prometheus metrics for the server itself: its version, its memory, its clients, and refused requests. */
-import { MEMORY_PRESSURES } from '../../base/memory-pressure.ts';
+import { MEMORY_PRESSURES } from '../../base/memory/memory-pressure.ts';
 import { AILMENTS } from '../../raft/index.ts';
 import { healthOfNode } from '../documents/healthz.ts';
 import { type Family, perRow, perServer, type Scrape } from './family.ts';

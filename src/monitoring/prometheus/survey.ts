@@ -3,8 +3,8 @@
  * number that get their own series: first those with problems, then the busiest. It yields to other work in between.
  */
 import type { Runtime } from '../../base/runtime.ts';
-import { SliceClock } from '../../base/slices.ts';
-import { WITHHELD } from '../../base/withheld.ts';
+import { SliceClock } from '../../base/concurrency/slices.ts';
+import { WITHHELD } from '../../base/text/withheld.ts';
 import { STUCK_AFTER_S } from '../time-limits.ts';
 import type { ConsumerLoad, LoadSources, OriginLoad, ReplicaLoad, ReplicaRole, StreamLoad } from '../loads.ts';
 import { fullness } from '../loads.ts';

@@ -2,11 +2,11 @@
  * Publishes the system account's events about clients and servers: connects and disconnects, failed logins, the number
  * of clients per account, and regular statistics of each server. An event without subscribers is not created.
  */
-import { byteString } from '../../base/byte-string.ts';
+import { byteString } from '../../base/text/byte-string.ts';
 import type { TimestampUs } from '../../base/brand.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
-import { randomToken } from '../../base/random-token.ts';
-import { signedUserJson } from '../../base/signed-user.ts';
+import { randomToken } from '../../base/text/random-token.ts';
+import { signedUserJson } from '../../base/logins/signed-user.ts';
 import type { CalloutRefusal } from '../../auth/index.ts';
 import type { ConnectionReport, ConnectionWatcher, FrontEnd } from '../../server/index.ts';
 import { GLOBAL_ACCOUNT } from '../../config/index.ts';

@@ -3,7 +3,7 @@
  * and the few that clients of other accounts may send about their own account. The answers contain monitoring
  * documents.
  */
-import { excerpt, SENTENCE_BYTES } from '../../base/excerpt.ts';
+import { excerpt, SENTENCE_BYTES } from '../../base/text/excerpt.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { AccountRegistry } from '../../auth/index.ts';

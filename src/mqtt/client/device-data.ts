@@ -2,7 +2,7 @@
  * Charges the memory budget for the data that the broker keeps for one MQTT connection: the fields of CONNECT, topic
  * aliases, and the session's record while the session is being resumed.
  */
-import type { MemoryBudget } from '../../base/memory-budget.ts';
+import type { MemoryBudget } from '../../base/memory/memory-budget.ts';
 import type { Connect } from '../core/index.ts';
 
 /** A device may keep this much even if the node is short of memory. */

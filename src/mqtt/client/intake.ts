@@ -4,7 +4,7 @@
  * The publishes of QoS 1 and 2 from one read form a batch, and the next batch waits until that is acknowledged. So
  * acknowledgements keep their order, and a message that a failing leader loses is never overtaken by a later one.
  */
-import { fromByteString } from '../../base/byte-string.ts';
+import { fromByteString } from '../../base/text/byte-string.ts';
 import { copyBytes } from '../../base/bytes/byte-writing.ts';
 import { pause } from '../../base/runtime.ts';
 import {

@@ -2,7 +2,7 @@
  * An MQTT session while its client is connected. It resumes the session, changes its subscriptions, and updates the
  * stored record and the consumer to match. A subscription is acknowledged only when both have it.
  */
-import { filterMemoryBytes } from '../../base/subjects.ts';
+import { filterMemoryBytes } from '../../base/matching/subjects.ts';
 import {
   candidatesAmong,
   encodeSuback,

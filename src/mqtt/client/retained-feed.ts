@@ -4,7 +4,7 @@
  * budget.
  */
 import { pause } from '../../base/runtime.ts';
-import { subjectsCollide } from '../../base/subjects.ts';
+import { subjectsCollide } from '../../base/matching/subjects.ts';
 import { SHORT_POLL_MS } from '../../base/time-limits.ts';
 import { candidatesAmong, type Filter, type Outgoing, outgoing, widestSubjects } from '../core/index.ts';
 import { type BrokerContext, wallMs } from '../context.ts';

@@ -3,7 +3,7 @@
  * connection ended. That last step outlasts the connection, and is repeated until the streams answer.
  */
 import { pause } from '../../base/runtime.ts';
-import { shortHash } from '../../base/short-hash.ts';
+import { shortHash } from '../../base/text/short-hash.ts';
 import {
   type Acceptance,
   type Connect,

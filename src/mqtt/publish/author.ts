@@ -2,7 +2,7 @@
  * The publisher of an MQTT message, with the permissions against which the message is checked. Its client may have
  * disconnected, as with a will.
  */
-import type { PastLogin } from '../../base/past-login.ts';
+import type { PastLogin } from '../../base/logins/past-login.ts';
 import { encodeHeaders, OWN_PREFIX, type TopicMessage } from '../core/index.ts';
 import type { Ground, Permitted, Publisher, PublishGate, PublishRights } from '../../router/index.ts';
 import type { BrokerContext } from '../context.ts';

@@ -5,9 +5,9 @@
  * The broker then publishes the answer on that topic, for which the requester or the responder needs the permission. If
  * the requester lacks it, the reply subject names the topic, so that the responder's server checks it.
  */
-import { fromByteString } from '../../base/byte-string.ts';
-import type { PastLogin } from '../../base/past-login.ts';
-import { randomToken } from '../../base/random-token.ts';
+import { fromByteString } from '../../base/text/byte-string.ts';
+import type { PastLogin } from '../../base/logins/past-login.ts';
+import { randomToken } from '../../base/text/random-token.ts';
 import { isServerReply } from '../../protocol/index.ts';
 import { decodeHeaders, type Properties, subjectOfTopic, type TopicMessage } from '../core/index.ts';
 import { type Permitted, type ReceivedMessage, RELAY_MARK } from '../../router/index.ts';

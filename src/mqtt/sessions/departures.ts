@@ -2,7 +2,7 @@
  * Charges the memory budget for closed MQTT connections until the end of their session is stored. They no longer count
  * as connections, and devices can come and go much faster than a slow disk ends their sessions.
  */
-import type { MemoryBudget } from '../../base/memory-budget.ts';
+import type { MemoryBudget } from '../../base/memory/memory-budget.ts';
 
 /** The closed connection, its record, and its requests that are still queued. */
 const DEPARTURE_BYTES = 16 * 1024;

@@ -2,7 +2,7 @@
  * This node's summary of all MQTT session records in an account. It lags behind the stream, so it only says where to
  * look: code that acts on an entry reads the record first, and writes it on condition that it hasn't changed.
  */
-import type { PastLogin } from '../../base/past-login.ts';
+import type { PastLogin } from '../../base/logins/past-login.ts';
 import { type Absence, decodeRecord, loginOf, type SessionRecord, shareKey, storedShares } from '../core/index.ts';
 import type { BrokerContext } from '../context.ts';
 import { SESSIONS, type Streams } from '../store/streams.ts';

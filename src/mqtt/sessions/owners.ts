@@ -4,7 +4,7 @@
  */
 import { NO_BYTES } from '../../protocol/index.ts';
 import { waitAtMost } from '../../base/runtime.ts';
-import { shortHash } from '../../base/short-hash.ts';
+import { shortHash } from '../../base/text/short-hash.ts';
 import type { BrokerContext } from '../context.ts';
 import { asStoreError } from '../store/store-error.ts';
 import type { StreamLink } from '../store/stream-link.ts';

@@ -2,8 +2,8 @@
  * Checks the permissions of an MQTT user: to subscribe to a topic filter, to receive a message, and to take over the
  * session of another user.
  */
-import { byteString } from '../../base/byte-string.ts';
-import { subjectsCollide } from '../../base/subjects.ts';
+import { byteString } from '../../base/text/byte-string.ts';
+import { subjectsCollide } from '../../base/matching/subjects.ts';
 import { type Filter, isHiddenFrom, isStored, OWN_PREFIX, type SessionRecord } from '../core/index.ts';
 import type { Identity } from '../../server/index.ts';
 import { mayPublish } from '../../router/index.ts';

@@ -4,7 +4,7 @@
  * them still needs.
  */
 import { headerValue } from '../../base/headers/header-block.ts';
-import { shortHash } from '../../base/short-hash.ts';
+import { shortHash } from '../../base/text/short-hash.ts';
 import { NEW_OUTBOX, type SavedFlight, type SessionRecord } from '../core/index.ts';
 import type { Consumers } from '../store/consumers.ts';
 import { MESSAGES, RELEASE_PREFIX, RELEASES, type Streams } from '../store/streams.ts';

@@ -8,7 +8,7 @@
  */
 import { headerValue } from '../../base/headers/header-block.ts';
 import { HeaderCursor } from '../../base/headers/header-cursor.ts';
-import { isLiteralSubject } from '../../base/subjects.ts';
+import { isLiteralSubject } from '../../base/matching/subjects.ts';
 import { NO_BYTES } from '../../protocol/index.ts';
 import { decodeHeaders, encodeHeaders, type TopicMessage } from '../core/index.ts';
 import type { Publisher } from '../../router/index.ts';

@@ -3,9 +3,9 @@
  * memory budget. A few bytes from each of many devices can ask for a megabyte each. The size of a result is not known
  * in advance, so it is estimated from the latest ones.
  */
-import type { MemoryShare } from '../../base/memory-budget.ts';
+import type { MemoryShare } from '../../base/memory/memory-budget.ts';
 import { pause } from '../../base/runtime.ts';
-import { Semaphore } from '../../base/semaphore.ts';
+import { Semaphore } from '../../base/concurrency/semaphore.ts';
 import type { BrokerContext } from '../context.ts';
 import { READ_POLL_MS } from '../time-limits.ts';
 

@@ -1,5 +1,5 @@
 /** The error for a failed request from the MQTT broker to its streams. */
-import { UNREADABLE } from '../../base/api-errors.ts';
+import { UNREADABLE } from '../../base/api/api-errors.ts';
 
 /** The codes of the JetStream API that the broker tells apart. */
 export const API_CODE = {

@@ -2,9 +2,9 @@
  * Sends the MQTT broker's requests to JetStream in one account. They are ordinary messages with a reply subject, so the
  * streams may be on any node, or in another domain behind a leaf link. Each request gets exactly one outcome.
  */
-import { randomToken } from '../../base/random-token.ts';
+import { randomToken } from '../../base/text/random-token.ts';
 import type { Timer } from '../../base/runtime.ts';
-import { Semaphore } from '../../base/semaphore.ts';
+import { Semaphore } from '../../base/concurrency/semaphore.ts';
 import { Message, NO_BYTES } from '../../protocol/index.ts';
 import {
   type AccountSubjects,

@@ -1,13 +1,13 @@
 /** Names and creates the MQTT broker's five streams in one account, and reads single messages from them. */
-import { messageUnreadable } from '../../base/api-errors.ts';
-import { fromByteString } from '../../base/byte-string.ts';
+import { messageUnreadable } from '../../base/api/api-errors.ts';
+import { fromByteString } from '../../base/text/byte-string.ts';
 import {
   FEW_MESSAGES_HEADER,
   MQTT_GATE_STREAM,
   MQTT_MESSAGES_STREAM,
   MQTT_SESSIONS_STREAM,
-} from '../../base/mqtt-session-api.ts';
-import { randomToken } from '../../base/random-token.ts';
+} from '../../base/api/mqtt-session-api.ts';
+import { randomToken } from '../../base/text/random-token.ts';
 import { pause } from '../../base/runtime.ts';
 import { NS_PER_MS } from '../../base/time/units.ts';
 import { parseDelivery } from '../core/index.ts';

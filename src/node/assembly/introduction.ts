@@ -1,7 +1,7 @@
 /**
  * Describes this server and its cluster for clients: the fields of INFO, and the addresses to connect to.
  */
-import { API_LEVEL } from '../../base/api-level.ts';
+import { API_LEVEL } from '../../base/api/api-level.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { COMPATIBLE_VERSION } from '../cli/index.ts';
 import type { ServerIdentity } from '../../server/index.ts';

@@ -1,7 +1,7 @@
 /** Sets up JetStream on a node, from the server's options and its accounts. */
-import type { NodeMemory } from '../../base/memory-pressure.ts';
+import type { NodeMemory } from '../../base/memory/memory-pressure.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { subjectsCollide } from '../../base/subjects.ts';
+import { subjectsCollide } from '../../base/matching/subjects.ts';
 import { type AccountRegistry, SharedSubjects } from '../../auth/index.ts';
 import { COMPATIBLE_VERSION } from '../cli/index.ts';
 import type { RefusalCounts, Routing } from '../../server/index.ts';

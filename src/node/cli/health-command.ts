@@ -7,7 +7,7 @@ import { get as getHttp, type RequestOptions } from 'node:http';
 import { get as getHttps } from 'node:https';
 import { connect } from 'node:net';
 import { basename, resolve } from 'node:path';
-import { errorText } from '../../base/error-text.ts';
+import { errorText } from '../../base/text/error-text.ts';
 import { isAllInterfaces } from '../../base/platform/listen-host.ts';
 import { loadOptions, type ServerOptions } from '../../config/index.ts';
 import { HEALTH_ANSWER_MS } from '../time-limits.ts';

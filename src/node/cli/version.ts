@@ -4,7 +4,7 @@
  */
 import { basename } from 'node:path';
 import packageFile from '../../../package.json' with { type: 'json' };
-import { COMPATIBLE_VERSION } from '../../base/compatible-version.ts';
+import { COMPATIBLE_VERSION } from '../../base/api/compatible-version.ts';
 
 export { COMPATIBLE_VERSION };
 

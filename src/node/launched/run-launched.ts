@@ -5,7 +5,7 @@
 import { createInterface } from 'node:readline';
 import { ignoreLostLeadership } from '../../base/errors.ts';
 import type { Answer, CallName, Launch, Notice, Question, Reply, Request } from '../../base/launch-protocol.ts';
-import { MQTT_SESSIONS_STREAM } from '../../base/mqtt-session-api.ts';
+import { MQTT_SESSIONS_STREAM } from '../../base/api/mqtt-session-api.ts';
 import { SkippingRuntime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { ConfigError, emptyOverrides, type LoadedOptions, loadOptions, otherMachines } from '../../config/index.ts';

@@ -7,7 +7,7 @@ import { settleAll } from '../../base/caught-bugs.ts';
 import type { TimeQuestion, TimeReport } from '../../base/launch-protocol.ts';
 import { majorityOf } from '../../base/majority.ts';
 import { elapsedMs, pause, type SkippingRuntime, type Timer } from '../../base/runtime.ts';
-import { nextSlice } from '../../base/slices.ts';
+import { nextSlice } from '../../base/concurrency/slices.ts';
 import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import type { ConsumerTerm } from '../../consumer/index.ts';

@@ -8,14 +8,14 @@
  * rises only after a collection that the guard has asked for. Neither the kernel nor V8's limit waits for one, so a
  * process that is far into either reserve stops for a collection, and what is left then counts at once.
  */
-import type { MemoryBudget } from '../../base/memory-budget.ts';
+import type { MemoryBudget } from '../../base/memory/memory-budget.ts';
 import type { Logger } from '../../base/logger.ts';
 import {
   higherPressure,
   type MemoryAmounts,
   type MemoryPressure,
   type NodeMemory,
-} from '../../base/memory-pressure.ts';
+} from '../../base/memory/memory-pressure.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { COLLECTION_PAUSE, MEMORY_POLLS } from '../time-limits.ts';
 import type { MemoryMeter, MemoryReading } from './process-memory.ts';

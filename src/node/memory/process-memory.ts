@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { measureMemory, runInNewContext } from 'node:vm';
-import type { MemoryAmounts } from '../../base/memory-pressure.ts';
+import type { MemoryAmounts } from '../../base/memory/memory-pressure.ts';
 import { memoryLimitBytes } from '../../base/platform/memory-limit.ts';
 import { memoryUsage } from '../../base/platform/memory-usage.ts';
 

@@ -10,7 +10,7 @@
  *   checkpoint.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { dropFirst } from '../../base/collections.ts';
+import { dropFirst } from '../../base/collections/collections.ts';
 import { invariant } from '../../base/errors.ts';
 import type { LogIndex } from '../types.ts';
 import type { CoreLimits } from './input.ts';

@@ -2,9 +2,9 @@
  * Applies committed entries to a state machine, in order and in slices, and takes a digest of the state after each
  * slice. Slices end at fixed positions, so that replicas have digests of the same indexes to compare.
  */
-import { clearArray } from '../../base/collections.ts';
+import { clearArray } from '../../base/collections/collections.ts';
 import { InvariantError } from '../../base/errors.ts';
-import type { Sliced } from '../../base/slices.ts';
+import type { Sliced } from '../../base/concurrency/slices.ts';
 import { LogSizes } from './log-sizes.ts';
 import { DigestRing } from './repair/digest-ring.ts';
 import type { Entry, LogIndex, StateMachine } from '../types.ts';

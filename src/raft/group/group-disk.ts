@@ -1,5 +1,5 @@
 /** Collects a group's changes for the next disk batch, and returns the actions that follow once they are durable. */
-import { clearArray, takeAll } from '../../base/collections.ts';
+import { clearArray, takeAll } from '../../base/collections/collections.ts';
 import { invariant } from '../../base/errors.ts';
 import type { Checkpointer } from './checkpoints/checkpointer.ts';
 import type { Effects } from '../core/effects.ts';

@@ -3,7 +3,7 @@
  * finds where to truncate the log so that it keeps a given size.
  */
 import { invariant } from '../../base/errors.ts';
-import { lowerBound } from '../../base/lower-bound.ts';
+import { lowerBound } from '../../base/collections/lower-bound.ts';
 import type { LogIndex } from '../types.ts';
 
 const BYTES_PER_MARK = 8 * 1024;

@@ -5,7 +5,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type { Semaphore } from '../../base/semaphore.ts';
+import type { Semaphore } from '../../base/concurrency/semaphore.ts';
 import type { PeerFlows } from './catch-up/peer-flows.ts';
 import type { CheckpointPolicy } from './checkpoints/checkpointer.ts';
 import type { Fitness } from '../fitness/fitness.ts';

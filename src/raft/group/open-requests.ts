@@ -2,7 +2,7 @@
  * Tracks the requests to a Raft group that still wait for their result: reads, leadership transfers and membership
  * changes.
  */
-import { clearArray } from '../../base/collections.ts';
+import { clearArray } from '../../base/collections/collections.ts';
 import { UnavailableError, type UnavailableReason } from '../../base/errors.ts';
 import type { Applier } from './applier.ts';
 import type { Effects } from '../core/effects.ts';

@@ -3,7 +3,7 @@
  * The scrubber would find them too, but only at its pace. This damage is known, so nothing here waits.
  */
 import { isClosedStorage, UnavailableError } from '../../base/errors.ts';
-import { SliceClock } from '../../base/slices.ts';
+import { SliceClock } from '../../base/concurrency/slices.ts';
 import { IndexRanges, type NodeStorage } from '../../storage/index.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { StorageError, UnavailableError } from '../../base/errors.ts';
-import { nextSlice } from '../../base/slices.ts';
+import { nextSlice } from '../../base/concurrency/slices.ts';
 import { VOTE_LEAP } from '../core/member-state.ts';
 import { voterSets } from '../core/membership.ts';
 import type { Group } from '../group/group.ts';

@@ -3,7 +3,7 @@
  * each peer.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { clearArray } from '../../base/collections.ts';
+import { clearArray } from '../../base/collections/collections.ts';
 import type { GroupMessage, PeerMessage } from '../messages.ts';
 import type { GroupId, RaftTransport } from '../types.ts';
 

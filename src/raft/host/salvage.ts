@@ -3,9 +3,9 @@
  * and saved as a checkpoint after the last stored entry. Only its root takes effect, so a crash before changes nothing.
  */
 import { isCorruption, StorageError } from '../../base/errors.ts';
-import { runAtOnce } from '../../base/slices.ts';
+import { runAtOnce } from '../../base/concurrency/slices.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { SliceClock } from '../../base/slices.ts';
+import { SliceClock } from '../../base/concurrency/slices.ts';
 import { chainChecksum, chains, isCompacted, makeMembership } from '../../storage/format/index.ts';
 import {
   type CheckpointRoot,

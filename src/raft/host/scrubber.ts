@@ -7,7 +7,7 @@
  */
 import { isClosedStorage, StorageError, UnavailableError } from '../../base/errors.ts';
 import { pause } from '../../base/runtime.ts';
-import { nextSlice } from '../../base/slices.ts';
+import { nextSlice } from '../../base/concurrency/slices.ts';
 import { US_PER_MS } from '../../base/time/units.ts';
 import type { NodeStorage, ScrubProgress, SetAsideStore } from '../../storage/index.ts';
 import type { Group } from '../group/group.ts';

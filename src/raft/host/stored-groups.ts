@@ -6,7 +6,7 @@ import { fallBackTo, reportIfBug } from '../../base/caught-bugs.ts';
 import { StorageError, UnavailableError } from '../../base/errors.ts';
 import { silentLogger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { nextSlice, runInSlices } from '../../base/slices.ts';
+import { nextSlice, runInSlices } from '../../base/concurrency/slices.ts';
 import { makeMembership, openRecord } from '../../storage/format/index.ts';
 import {
   type GroupInfo,

@@ -1,5 +1,5 @@
 /** Finds the other accounts that get a message through imports, and the message's subject in each. */
-import { byteString, fromByteString } from '../../base/byte-string.ts';
+import { byteString, fromByteString } from '../../base/text/byte-string.ts';
 import { Message } from '../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
 import type { MatchResult } from '../match/match-result.ts';

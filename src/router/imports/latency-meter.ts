@@ -2,9 +2,9 @@
  * Measures the latency of requests to one imported service, on the node of the requesting client, and publishes the
  * results in the exporting account. remote-responders.ts adds what only the responder's node knows.
  */
-import { byteString } from '../../base/byte-string.ts';
-import { type JsonObject, numberIn } from '../../base/json-fields.ts';
-import { randomToken } from '../../base/random-token.ts';
+import { byteString } from '../../base/text/byte-string.ts';
+import { type JsonObject, numberIn } from '../../base/text/json-fields.ts';
+import { randomToken } from '../../base/text/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { NS_PER_MS } from '../../base/time/units.ts';

@@ -4,8 +4,8 @@
  * The note is addressed to one queue group by name, so no client receives it. There is one instance for each exporting
  * account.
  */
-import { Cache } from '../../base/cache.ts';
-import { isObject, parseObject } from '../../base/json-fields.ts';
+import { Cache } from '../../base/collections/cache.ts';
+import { isObject, parseObject } from '../../base/text/json-fields.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { Message } from '../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';

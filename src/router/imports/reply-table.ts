@@ -3,7 +3,7 @@
  * a temporary subject in the service's account stands for the client's reply subject. If there are too many, the oldest
  * is dropped.
  */
-import { fastBatchSuffix } from '../../base/fast-batch-reply.ts';
+import { fastBatchSuffix } from '../../base/api/fast-batch-reply.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { MIN_REPLY_SWEEP_MS } from '../time-limits.ts';
 import type { Measurement, RequestFailure } from './latency-meter.ts';

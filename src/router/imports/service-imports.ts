@@ -7,7 +7,7 @@
  * changes its account on the node where it arrives. The temporary reply subject names this node's table, so answers
  * find their way from any server.
  */
-import { byteString } from '../../base/byte-string.ts';
+import { byteString } from '../../base/text/byte-string.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { SubjectTransform } from '../../base/matching/subject-transform.ts';
 import { isServerReply, isServiceSubject, Message, NO_BYTES } from '../../protocol/index.ts';

@@ -4,10 +4,10 @@
  * groups of both accounts merge, and other servers learn of the interest as usual. Followers are not followed again, so
  * an account can't pass on what it has imported.
  */
-import { byteString } from '../../base/byte-string.ts';
+import { byteString } from '../../base/text/byte-string.ts';
 import { invariant } from '../../base/errors.ts';
 import { compileSubjectTransform, type SubjectTransform } from '../../base/matching/subject-transform.ts';
-import { subjectsCollide } from '../../base/subjects.ts';
+import { subjectsCollide } from '../../base/matching/subjects.ts';
 import type { Interest } from '../interest.ts';
 import { type Receiver, type StreamImport, Subscription } from '../subscription.ts';
 

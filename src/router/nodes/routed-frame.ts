@@ -18,12 +18,12 @@
  * TRACED says that the message's sender has requested a trace of the message's path; nodes that don't know the flag
  * deliver the message like any other. Trace-only messages, which must not be delivered, travel in frames with a
  * separate version, which such nodes ignore. RECEIPT asks the node to tell the message's consumer which connection got
- * it (workers.ts). A stamp is four varints (base/delivery-stamp.ts), and is sent only to nodes that know it.
+ * it (workers.ts). A stamp is four varints (base/delivery/delivery-stamp.ts), and is sent only to nodes that know it.
  *
  * Frames of two further versions hold a subject filter instead of records (slow-readers.ts).
  */
 import { copyBytes, enlarged, writeVarint } from '../../base/bytes/byte-writing.ts';
-import { type DeliveryStamp, emptyStamp } from '../../base/delivery-stamp.ts';
+import { type DeliveryStamp, emptyStamp } from '../../base/delivery/delivery-stamp.ts';
 import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
 
 const VERSION = 1;

@@ -5,7 +5,7 @@
  * link is not held up.
  */
 import type { Runtime } from '../../base/runtime.ts';
-import { isSubjectSubset } from '../../base/subjects.ts';
+import { isSubjectSubset } from '../../base/matching/subjects.ts';
 import { SHORT_POLL_MS } from '../../base/time-limits.ts';
 import type { Message } from '../../protocol/index.ts';
 import { isWiretap, type MatchResult } from '../match/match-result.ts';

@@ -2,7 +2,7 @@
  * Receives answers on behalf of a client that lost its connection because this node is stopping. It listens only on the
  * client's own subscriptions, and only for answers that the client waits for.
  */
-import { isSubjectSubset } from '../../base/subjects.ts';
+import { isSubjectSubset } from '../../base/matching/subjects.ts';
 import type { Message } from '../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
 import { Subscription, type Subscriber } from '../subscription.ts';

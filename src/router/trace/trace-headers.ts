@@ -1,5 +1,5 @@
 /** Finds out from a message's headers whether it must be traced: by `Nats-Trace-Dest`, or by W3C's `traceparent`. */
-import { fromByteString } from '../../base/byte-string.ts';
+import { fromByteString } from '../../base/text/byte-string.ts';
 import { headersIn, headerValue } from '../../base/headers/header-block.ts';
 import { HeaderCursor } from '../../base/headers/header-cursor.ts';
 import { classifySubject } from '../../protocol/index.ts';

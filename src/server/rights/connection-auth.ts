@@ -1,6 +1,6 @@
 /** The interface through which a listener learns who a client is. auth/login/ implements it. */
-import type { Grant, PastLogin } from '../../base/past-login.ts';
-import type { SignedUser } from '../../base/signed-user.ts';
+import type { Grant, PastLogin } from '../../base/logins/past-login.ts';
+import type { SignedUser } from '../../base/logins/signed-user.ts';
 import {
   GLOBAL_ACCOUNT,
   type ConnectionType,

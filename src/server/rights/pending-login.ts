@@ -1,5 +1,5 @@
 /** Makes a connection wait for the decision about its login, which may need bcrypt, a resolver or a callout service. */
-import type { PendingSlot } from '../../base/pending-connections.ts';
+import type { PendingSlot } from '../../base/logins/pending-connections.ts';
 import type { AuthenticationAttempt, AuthenticationOutcome, Authenticator } from './connection-auth.ts';
 
 export interface Applicant {

@@ -5,7 +5,7 @@
  * A subscription is allowed if every subject that it can match is allowed: `SUB a.>` needs more than `allow: a.*`. A
  * denied subject inside an allowed wildcard does not forbid the subscription; its messages are left out at delivery.
  */
-import { byteString } from '../../base/byte-string.ts';
+import { byteString } from '../../base/text/byte-string.ts';
 import { type SubjectTrie, trieOf, trieOfLists } from '../../base/matching/subject-trie.ts';
 import type { PermissionOptions, SubjectRules } from '../../config/index.ts';
 import { subjectMatches } from '../../protocol/index.ts';

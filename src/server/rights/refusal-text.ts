@@ -1,5 +1,5 @@
 /** Formats the log message for a refused login. */
-import { excerpt } from '../../base/excerpt.ts';
+import { excerpt } from '../../base/text/excerpt.ts';
 import { printable, quoted } from '../../logging/index.ts';
 import type { Refusal } from './connection-auth.ts';
 

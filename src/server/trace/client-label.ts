@@ -1,5 +1,5 @@
 /** Formats a client's name for log lines: `127.0.0.1:50000 - cid:7 - "v1.2:go:app" - "ACME/user:alice"`. */
-import { formatAddress } from '../../base/address.ts';
+import { formatAddress } from '../../base/text/address.ts';
 import type { Identity } from '../rights/connection-auth.ts';
 import type { ConnectionType } from '../../config/index.ts';
 import type { ConnectOptions } from '../../protocol/index.ts';

@@ -5,7 +5,7 @@
  */
 import type { Duplex } from 'node:stream';
 import { acceptedBytes, askUnacknowledgedBytes, isFull } from '../../base/platform/send-queue.ts';
-import { socketBelow } from '../../base/translating-stream.ts';
+import { socketBelow } from '../../base/bytes/translating-stream.ts';
 import { FULL_SOCKET_MS } from '../time-limits.ts';
 
 /** Asking the kernel is expensive, and a dead peer's PONG is awaited for minutes. */

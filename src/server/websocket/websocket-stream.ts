@@ -4,7 +4,7 @@
  */
 import { Duplex } from 'node:stream';
 import type { Runtime } from '../../base/runtime.ts';
-import { translateSocket } from '../../base/translating-stream.ts';
+import { translateSocket } from '../../base/bytes/translating-stream.ts';
 import type { Identity } from '../rights/connection-auth.ts';
 import type { CloseReason } from '../../protocol/index.ts';
 import { LINGER_MS } from '../time-limits.ts';

@@ -1,7 +1,7 @@
 /** Defines how each value is converted when an unencrypted store becomes encrypted, and logs the progress. */
 import { join } from 'node:path';
-import { exists } from '../../base/durable-files.ts';
-import type { FileSystem } from '../../base/file-system.ts';
+import { exists } from '../../base/files/durable-files.ts';
+import type { FileSystem } from '../../base/files/file-system.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { DATABASE_DIRECTORY } from '../identity.ts';

@@ -12,7 +12,7 @@
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes, type CipherGCMTypes } from 'node:crypto';
 import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
-import { Cache } from '../../base/cache.ts';
+import { Cache } from '../../base/collections/cache.ts';
 
 export type CipherName = 'chacha' | 'aes';
 

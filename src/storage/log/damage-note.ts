@@ -1,7 +1,7 @@
 /** A marker file that tells the next start to rebuild the index, because the running node found it damaged. */
 import { join } from 'node:path';
-import { exists } from '../../base/durable-files.ts';
-import type { FileSystem } from '../../base/file-system.ts';
+import { exists } from '../../base/files/durable-files.ts';
+import type { FileSystem } from '../../base/files/file-system.ts';
 
 const FILE = 'index-damaged';
 

@@ -5,7 +5,7 @@
  */
 import { dirname } from 'node:path';
 import { StorageError } from '../../base/errors.ts';
-import type { FileSystem } from '../../base/file-system.ts';
+import type { FileSystem } from '../../base/files/file-system.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { FileCheck } from '../key-value-disk.ts';
 import type { ValueCheck } from './value-check.ts';

@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { reportIfBug } from '../../base/caught-bugs.ts';
-import type { FileSystem, OpenFile } from '../../base/file-system.ts';
+import type { FileSystem, OpenFile } from '../../base/files/file-system.ts';
 import { openFileShares } from '../../base/platform/open-files.ts';
 import { isWholeTable } from './table-checksums.ts';
 

@@ -10,9 +10,9 @@
  */
 import { join } from 'node:path';
 import { crc32c } from '../../base/bytes/checksum.ts';
-import { exists, linkOrCopy } from '../../base/durable-files.ts';
+import { exists, linkOrCopy } from '../../base/files/durable-files.ts';
 import { StorageError } from '../../base/errors.ts';
-import type { FileSystem } from '../../base/file-system.ts';
+import type { FileSystem } from '../../base/files/file-system.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { BatchLog } from './batch-log.ts';

@@ -3,7 +3,7 @@
  * again to the end of the log, and the segment is deleted. That only happens after the index has stored the new
  * positions in its tables, so that no restart can need the old segment.
  */
-import { inBatches } from '../../base/collections.ts';
+import { inBatches } from '../../base/collections/collections.ts';
 import { unlessReadFails } from '../../base/errors.ts';
 import type { BatchLog, LogPosition } from './batch-log.ts';
 import type { Change, Location } from './batch-record.ts';

@@ -4,7 +4,7 @@
  */
 import { dirname, join } from 'node:path';
 import { reportIfBug } from '../../base/caught-bugs.ts';
-import type { FileSystem, OpenFile } from '../../base/file-system.ts';
+import type { FileSystem, OpenFile } from '../../base/files/file-system.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import { SystemRuntime } from '../../base/runtime.ts';
 import type { DiskSpace } from '../disk-space.ts';

@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { ByteReader } from '../../base/bytes/byte-cursors.ts';
 import { copyBytes } from '../../base/bytes/byte-writing.ts';
 import { crc32c, maskedCrc32c } from '../../base/bytes/checksum.ts';
-import { isMissing, writeDurably } from '../../base/durable-files.ts';
-import type { FileSystem } from '../../base/file-system.ts';
+import { isMissing, writeDurably } from '../../base/files/durable-files.ts';
+import type { FileSystem } from '../../base/files/file-system.ts';
 import type { ValueCheck } from './value-check.ts';
 
 const TABLE = '.ldb';

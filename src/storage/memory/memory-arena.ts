@@ -3,8 +3,8 @@
  * system's allocator as long as any later one lives. So values are copied into slabs that are resizable array buffers:
  * V8 maps these itself, and returns their pages as soon as they shrink. No view of a slab leaves this file.
  */
-import { Cache } from '../../base/cache.ts';
-import { type Charges, MemoryBudget } from '../../base/memory-budget.ts';
+import { Cache } from '../../base/collections/cache.ts';
+import { type Charges, MemoryBudget } from '../../base/memory/memory-budget.ts';
 import { cacheBytes } from '../../base/platform/memory-limit.ts';
 
 const SLAB_BYTES = 2 * 1024 * 1024;

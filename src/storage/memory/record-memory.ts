@@ -1,5 +1,5 @@
 /** Creates the record cache, the pack cache and the memory arena that all groups of a node share. */
-import { Cache } from '../../base/cache.ts';
+import { Cache } from '../../base/collections/cache.ts';
 import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import { MemoryArena } from './memory-arena.ts';
 import type { PackCache } from '../packs/pack-store.ts';

@@ -1,5 +1,5 @@
 /** A sorted set of strings, split into short lists so that adding or deleting one takes the same time at any size. */
-import { lowerBound } from '../../base/lower-bound.ts';
+import { lowerBound } from '../../base/collections/lower-bound.ts';
 
 const MAX_LIST_LENGTH = 512;
 

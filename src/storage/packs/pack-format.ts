@@ -9,7 +9,7 @@
  */
 import { promisify } from 'node:util';
 import { writeVarint } from '../../base/bytes/byte-writing.ts';
-import { lowerBound } from '../../base/lower-bound.ts';
+import { lowerBound } from '../../base/collections/lower-bound.ts';
 import { ByteReader } from '../../base/bytes/byte-cursors.ts';
 import {
   allocateRecord,

@@ -3,9 +3,9 @@
  * ranges of indexes never overlap, and their keys say all that is kept in memory. So the list is read from the keys,
  * when it is first needed.
  */
-import type { Cache } from '../../base/cache.ts';
+import type { Cache } from '../../base/collections/cache.ts';
 import { invariant } from '../../base/errors.ts';
-import { lowerBound } from '../../base/lower-bound.ts';
+import { lowerBound } from '../../base/collections/lower-bound.ts';
 import type { GroupId, LogIndex } from '../format/entry.ts';
 import type { DiskBatch, KeyValueDisk } from '../key-value-disk.ts';
 import { packKey, packOfKey, packsRange, type Pack } from '../keys.ts';

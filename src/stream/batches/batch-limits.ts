@@ -1,5 +1,5 @@
 /** Limits the number and size of uncommitted publish batches, across all streams of a node. */
-import { MemoryBudget, type MemoryShare } from '../../base/memory-budget.ts';
+import { MemoryBudget, type MemoryShare } from '../../base/memory/memory-budget.ts';
 
 export interface BatchLimits {
   /** Maximum number of messages of an atomic batch. */

@@ -1,5 +1,5 @@
 /** Tracks one fast batch of publishes on the leader, and builds the acknowledgements for its client. */
-import { FAST_BATCH_UNKNOWN } from '../../base/api-errors.ts';
+import { FAST_BATCH_UNKNOWN } from '../../base/api/api-errors.ts';
 import type { Seq } from '../../base/brand.ts';
 import type { PublishReplies } from '../publish/publish-replies.ts';
 import type { SubmissionException, SubmissionOutcome } from '../types.ts';

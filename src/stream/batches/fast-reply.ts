@@ -1,6 +1,6 @@
 /** Parses the reply subject of a publish in a fast batch, which carries all batch information about the message. */
-import { FAST_REPLY_SUFFIX, TOKENS_BEFORE_SUFFIX } from '../../base/fast-batch-reply.ts';
-import { parseWholeNumber } from '../../base/whole-number.ts';
+import { FAST_REPLY_SUFFIX, TOKENS_BEFORE_SUFFIX } from '../../base/api/fast-batch-reply.ts';
+import { parseWholeNumber } from '../../base/text/whole-number.ts';
 
 const DEFAULT_FLOW = 10;
 const MAX_FLOW = 65_535;

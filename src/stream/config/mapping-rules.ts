@@ -4,9 +4,9 @@ import {
   streamTransformInvalid,
   streamTransformSourceInvalid,
   type ApiError,
-} from '../../base/api-errors.ts';
+} from '../../base/api/api-errors.ts';
 import { compileSubjectTransform } from '../../base/matching/subject-transform.ts';
-import { isValidSubject, subjectsCollide } from '../../base/subjects.ts';
+import { isValidSubject, subjectsCollide } from '../../base/matching/subjects.ts';
 import type { StreamConfig, SubjectMapping } from '../types.ts';
 
 /** Random source for checks: a mapping that is only checked needs no random numbers. */

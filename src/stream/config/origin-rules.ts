@@ -2,7 +2,7 @@
  * Validates a stream's mirror and sources, by themselves and against the other streams that the account can see. Plain
  * functions of plain data; checks run in the reference server's order.
  */
-import { quotedExcerpt } from '../../base/excerpt.ts';
+import { quotedExcerpt } from '../../base/text/excerpt.ts';
 import {
   externalApiOverlaps,
   externalDeliveryInvalid,
@@ -33,9 +33,9 @@ import {
   sourceTransformSourceInvalid,
   streamCreateFailed,
   type ApiError,
-} from '../../base/api-errors.ts';
-import { isAssetName } from '../../base/asset.ts';
-import { isLiteralSubject, isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/subjects.ts';
+} from '../../base/api/api-errors.ts';
+import { isAssetName } from '../../base/api/asset.ts';
+import { isLiteralSubject, isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/matching/subjects.ts';
 import { mappingError } from './mapping-rules.ts';
 import type { StreamConfig, StreamSource } from '../types.ts';
 

@@ -3,7 +3,7 @@
  * will be when the entry is applied, and gets the value that follows from the applied state and the earlier publishes.
  * Clients get no answers yet: if a value must be read from disk first, all publishes are processed again.
  */
-import { COUNTER_BROKEN, MESSAGE_TOO_LARGE, streamFailed, type ApiError } from '../../base/api-errors.ts';
+import { COUNTER_BROKEN, MESSAGE_TOO_LARGE, streamFailed, type ApiError } from '../../base/api/api-errors.ts';
 import { BatchStage } from '../batches/batch-stage.ts';
 import { addIncrement, takeTotal } from './counter-step.ts';
 import type { Count, Counter } from './counter-value.ts';

@@ -2,7 +2,7 @@
  * Adds and subtracts the totals of counters, and reads and writes them in messages. A total is a number while that is
  * exact, and a BigInt beyond that.
  */
-import { parseObject } from '../../base/json-fields.ts';
+import { parseObject } from '../../base/text/json-fields.ts';
 
 export type Count = number | bigint;
 

@@ -3,7 +3,7 @@
  * Recently used values are cached.
  */
 import type { Seq } from '../../base/brand.ts';
-import { Cache } from '../../base/cache.ts';
+import { Cache } from '../../base/collections/cache.ts';
 import { emptyStoredMessage } from '../records/block-cursor.ts';
 import { COUNTER_SOURCES_HEADER, NO_COUNTER, readCounter, type Counter } from './counter-value.ts';
 import { MessageDraft } from '../messages/message-draft.ts';

@@ -2,7 +2,7 @@
  * A heap of numbers, ordered by their deadlines. A number that is no longer needed stays until its deadline, or until
  * the sweep finds it: each `push` checks two others. So the heap holds at most about twice the numbers that are needed.
  */
-import { type Heap, restoreOrder } from '../../base/heap.ts';
+import { type Heap, restoreOrder } from '../../base/collections/heap.ts';
 import { Float64Column } from '../store/columns.ts';
 
 const SWEPT_PER_ADDED = 2;

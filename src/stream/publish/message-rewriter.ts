@@ -1,5 +1,5 @@
 /** The interface of a rewriter, which changes a single publish on the stream's leader before it is proposed. */
-import type { ApiError } from '../../base/api-errors.ts';
+import type { ApiError } from '../../base/api/api-errors.ts';
 import type { MessageDraft } from '../messages/message-draft.ts';
 
 /**

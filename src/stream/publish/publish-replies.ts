@@ -1,5 +1,5 @@
 /** Builds the JSON replies to publishes, except for the plain acknowledgement. */
-import type { ApiError } from '../../base/api-errors.ts';
+import type { ApiError } from '../../base/api/api-errors.ts';
 
 export class PublishReplies {
   readonly #stream: string;

@@ -2,7 +2,7 @@
  * Gathers the results of a submission whose messages are handled separately: some are proposed in separate entries,
  * some are answered at once, and others wait. The submitter is notified once, when all results are known.
  */
-import { JETSTREAM_UNAVAILABLE } from '../../base/api-errors.ts';
+import { JETSTREAM_UNAVAILABLE } from '../../base/api/api-errors.ts';
 import type { Seq } from '../../base/brand.ts';
 import type { PublishReplies } from './publish-replies.ts';
 import type { Submission, SubmissionException, SubmissionOutcome } from '../types.ts';

@@ -3,7 +3,7 @@
  * messages out of them. A stub, which is a prefix without content, replaces each of those, so that every live message
  * keeps its position.
  */
-import { spend } from '../../base/slices.ts';
+import { spend } from '../../base/concurrency/slices.ts';
 import type { Entry, LogIndex, NeededEntries, NeededEntry } from '../../raft/index.ts';
 import { BATCH_HEADER_BYTES, batchCount, ENTRY_HEADER_BYTES } from '../entries/entry-format.ts';
 import { MESSAGE_PREFIX_BYTES } from '../messages/message-format.ts';

@@ -2,9 +2,9 @@
  * Limits the memory that all streams of a node use for reading: records loaded from disk, of which the oldest are
  * evicted first, records loaded ahead of readers, and the columns of blocks.
  */
-import { Cache } from '../../base/cache.ts';
+import { Cache } from '../../base/collections/cache.ts';
 import { cacheBytes, memoryLimitBytes } from '../../base/platform/memory-limit.ts';
-import { Semaphore } from '../../base/semaphore.ts';
+import { Semaphore } from '../../base/concurrency/semaphore.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { BlockCache } from '../store/block-cache.ts';
 import { IDLE_READER_MS } from '../time-limits.ts';

@@ -2,7 +2,7 @@
  * Tells a stream's Raft group which stored records are still needed, and which must be erased. Needs are read from the
  * last durable checkpoint, never from the current state, which a restart could take back.
  */
-import { lowerBound } from '../../base/lower-bound.ts';
+import { lowerBound } from '../../base/collections/lower-bound.ts';
 import { IndexRanges } from '../../storage/index.ts';
 import {
   type EntryContent,

@@ -4,7 +4,7 @@
  * proposes further steps. The position is replicated, so all replicas do the same steps.
  */
 import type { Seq } from '../../base/brand.ts';
-import { SliceMeter, spend, type Sliced } from '../../base/slices.ts';
+import { SliceMeter, spend, type Sliced } from '../../base/concurrency/slices.ts';
 import type { ReplicatedState, Sweep } from '../replicated-state.ts';
 import type { StreamConfig, ConsumerMachine } from '../types.ts';
 

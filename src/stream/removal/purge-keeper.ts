@@ -1,5 +1,5 @@
 /** Runs purges on the stream's leader: new ones that clients request, and those that an earlier leader started. */
-import { BAD_REQUEST } from '../../base/api-errors.ts';
+import { BAD_REQUEST } from '../../base/api/api-errors.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { OpenPurges } from './open-purges.ts';
 import { carryOut, rangeOfPurge, removesAll, type Purge, type PurgeContext, type PurgeRange } from './purge.ts';

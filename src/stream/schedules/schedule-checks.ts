@@ -10,8 +10,8 @@ import {
   MESSAGE_TTL_DISABLED,
   SCHEDULES_DISABLED,
   type ApiError,
-} from '../../base/api-errors.ts';
-import { isLiteralSubject, subjectsCollide } from '../../base/subjects.ts';
+} from '../../base/api/api-errors.ts';
+import { isLiteralSubject, subjectsCollide } from '../../base/matching/subjects.ts';
 import { messageTtl } from '../expiry/message-ttl.ts';
 import {
   ROLLUP,

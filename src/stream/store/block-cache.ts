@@ -2,8 +2,8 @@
  * Limits the memory that the loaded columns of blocks take, across all streams of a node. The blocks that were loaded
  * first are unloaded first: loading one again takes some 30 µs, which is not worth tracking each use.
  */
-import { Cache } from '../../base/cache.ts';
-import { Semaphore } from '../../base/semaphore.ts';
+import { Cache } from '../../base/collections/cache.ts';
+import { Semaphore } from '../../base/concurrency/semaphore.ts';
 
 export interface CachedBlock {
   /** Drops the columns. The block loads them again when they are needed. */

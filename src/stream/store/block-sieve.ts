@@ -1,5 +1,5 @@
 /** Tells which blocks may have a message of some subjects, without reading them: by their summaries, or by the spans. */
-import { spend } from '../../base/slices.ts';
+import { spend } from '../../base/concurrency/slices.ts';
 import type { Block } from './block.ts';
 import type { Span } from './spans/span.ts';
 import type { StoreView } from './store-view.ts';

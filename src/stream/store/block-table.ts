@@ -8,8 +8,8 @@
  * per block with removals, which is all that a removal changes.
  */
 import { invariant } from '../../base/errors.ts';
-import { SliceMeter, spend, type Sliced } from '../../base/slices.ts';
-import { lowerBound } from '../../base/lower-bound.ts';
+import { SliceMeter, spend, type Sliced } from '../../base/concurrency/slices.ts';
+import { lowerBound } from '../../base/collections/lower-bound.ts';
 import { IndexRanges } from '../../storage/index.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { Block, Slot, type BlockHome } from './block.ts';

@@ -5,7 +5,7 @@
  * synchronously.
  */
 import { invariant } from '../../base/errors.ts';
-import { spend } from '../../base/slices.ts';
+import { spend } from '../../base/concurrency/slices.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { NEVER_EXPIRES, NO_TTL } from '../expiry/message-ttl.ts';
 import type { BlockCache, CachedBlock } from './block-cache.ts';

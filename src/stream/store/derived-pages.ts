@@ -3,7 +3,7 @@
  * subjects, and its counts by filter. A start then decodes only the blocks after the last span. Without these pages it
  * derives everything again, as after an upgrade or with a checkpoint from another replica.
  */
-import { SliceMeter, type Sliced } from '../../base/slices.ts';
+import { SliceMeter, type Sliced } from '../../base/concurrency/slices.ts';
 import type { PageSink } from '../../raft/index.ts';
 import type { FilterCounts, SavedCount } from './counts/filter-counts.ts';
 import type { StoreView } from './store-view.ts';

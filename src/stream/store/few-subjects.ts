@@ -2,7 +2,7 @@
  * The subjects of a filter that matches only few. A scan then knows from their first and last sequences, and from a
  * sieve, which messages it can skip.
  */
-import { SliceMeter, spend } from '../../base/slices.ts';
+import { SliceMeter, spend } from '../../base/concurrency/slices.ts';
 import { BlockSieve } from './block-sieve.ts';
 import type { Ids } from './id-set.ts';
 import type { StoreView } from './store-view.ts';

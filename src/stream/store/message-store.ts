@@ -4,7 +4,7 @@
  */
 import type { TimestampUs } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
-import { runAtOnce, SliceMeter, spend, type Sliced } from '../../base/slices.ts';
+import { runAtOnce, SliceMeter, spend, type Sliced } from '../../base/concurrency/slices.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { NO_TTL } from '../expiry/message-ttl.ts';
 import { Slot, type Block, type BlockHome } from './block.ts';

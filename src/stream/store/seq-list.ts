@@ -3,7 +3,7 @@
  * event loop. Its content is fixed when it is created.
  */
 import type { Runtime } from '../../base/runtime.ts';
-import { runInSlices, type Sliced } from '../../base/slices.ts';
+import { runInSlices, type Sliced } from '../../base/concurrency/slices.ts';
 
 export class SeqList {
   /** The lowest sequence; 0 if the list is empty. It is known from the start. */

@@ -1,5 +1,5 @@
 /** Sorts a long list of numbers, or one part of it, in place and in short steps that don't block the event loop. */
-import type { Sliced } from '../../base/slices.ts';
+import type { Sliced } from '../../base/concurrency/slices.ts';
 
 /** A range of at most this many values is sorted in one slice. */
 const SORTED_PER_SLICE = 2048;

@@ -1,5 +1,5 @@
 /** Sorts many distinct sequences quickly: each is marked in a bitmap, which is then read in order. */
-import type { Sliced } from '../../base/slices.ts';
+import type { Sliced } from '../../base/concurrency/slices.ts';
 import { ASCENDING, sortPart } from './sliced-sort.ts';
 
 /** Up to this many values are sorted by comparison. */

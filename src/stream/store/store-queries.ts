@@ -3,7 +3,7 @@
  * and blocks, never from records. counts/ has the number of such messages.
  */
 import type { Runtime } from '../../base/runtime.ts';
-import { SliceMeter, spend, type Sliced } from '../../base/slices.ts';
+import { SliceMeter, spend, type Sliced } from '../../base/concurrency/slices.ts';
 import { MatchScan } from './match-scan.ts';
 import type { MessageStore } from './message-store.ts';
 import { SeqList } from './seq-list.ts';

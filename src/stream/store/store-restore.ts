@@ -3,7 +3,7 @@
  * (derived-pages.ts), each block is counted when its page arrives. Its columns are unloaded at once, so a restore needs no
  * more memory than the running stream.
  */
-import type { Sliced } from '../../base/slices.ts';
+import type { Sliced } from '../../base/concurrency/slices.ts';
 import { isLocalPage, type LogIndex } from '../../raft/index.ts';
 import { Slot, type Block } from './block.ts';
 import { FormerBlocks } from './former-blocks.ts';

@@ -1,7 +1,7 @@
 /** Runs the background work of a message store in slices, on every replica: it builds spans and links, and moves marks. */
 import { StorageError, UnavailableError } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
-import { nextSlice, SliceMeter, type Sliced } from '../../base/slices.ts';
+import { nextSlice, SliceMeter, type Sliced } from '../../base/concurrency/slices.ts';
 import { type DiskGate, OPEN_GATE } from '../../storage/index.ts';
 import { COUNT_KEPT_MS, SLOW_COUNT_KEPT_MS, SLOW_COUNT_MS } from '../time-limits.ts';
 import type { SubjectFilter } from '../types.ts';

@@ -7,7 +7,7 @@
  */
 import { ByteReader } from '../../base/bytes/byte-cursors.ts';
 import { unpooledCopy, writeVarint } from '../../base/bytes/byte-writing.ts';
-import { runAtOnce, spend, type Sliced } from '../../base/slices.ts';
+import { runAtOnce, spend, type Sliced } from '../../base/concurrency/slices.ts';
 import type { PageSink } from '../../raft/index.ts';
 import { IdSet } from './id-set.ts';
 import { FIGURE_PAGES } from './page-prefixes.ts';

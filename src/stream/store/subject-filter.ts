@@ -1,5 +1,5 @@
 /** Builds a filter from a list of filter subjects: a message must match one of them. */
-import { hasWildcards, SubjectMatcher } from '../../base/subjects.ts';
+import { hasWildcards, SubjectMatcher } from '../../base/matching/subjects.ts';
 import type { SubjectFilter } from '../types.ts';
 
 const STAR = 0x2a;

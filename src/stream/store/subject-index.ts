@@ -12,7 +12,7 @@
  */
 import { copyBytes } from '../../base/bytes/byte-writing.ts';
 import { invariant } from '../../base/errors.ts';
-import { SliceMeter, spend, type Sliced } from '../../base/slices.ts';
+import { SliceMeter, spend, type Sliced } from '../../base/concurrency/slices.ts';
 import { IdSet, type Ids } from './id-set.ts';
 import { InternedStrings } from './interned-strings.ts';
 import { SUBJECT_PAGES } from './page-prefixes.ts';

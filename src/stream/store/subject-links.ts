@@ -2,7 +2,7 @@
  * Links each message of a store to the next one with its subject, for messages that were stored without links. A start
  * doesn't read a long stream's blocks, so this is made up for in the background once a removal has missed a link.
  */
-import { SliceMeter, spend, type Sliced } from '../../base/slices.ts';
+import { SliceMeter, spend, type Sliced } from '../../base/concurrency/slices.ts';
 import type { StoreView } from './store-view.ts';
 
 /** Goes backwards, so that each link is set in the block at hand. The store may change between the slices. */

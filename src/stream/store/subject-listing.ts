@@ -3,7 +3,7 @@
  * copied, as they are in the first slice, and only the page is sorted. A subject that is removed meanwhile loses its name,
  * and is left out.
  */
-import type { Sliced } from '../../base/slices.ts';
+import type { Sliced } from '../../base/concurrency/slices.ts';
 import type { SubjectCounts, SubjectFilter } from '../types.ts';
 import { sortPart, type Order } from './sliced-sort.ts';
 import type { SubjectIndex } from './subject-index.ts';

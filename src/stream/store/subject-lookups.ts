@@ -2,7 +2,7 @@
  * The two kinds of lookup from which a search answers filters (subject-search.ts). Each is built by one pass over the
  * subjects, in slices, and is then kept up to date as subjects come and go.
  */
-import { spend } from '../../base/slices.ts';
+import { spend } from '../../base/concurrency/slices.ts';
 import type { SubjectFilter } from '../types.ts';
 import { IdSet } from './id-set.ts';
 import type { InternedStrings } from './interned-strings.ts';

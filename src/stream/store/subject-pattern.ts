@@ -3,7 +3,7 @@
  * `order.7.>` have one shape, and `*.42.>` has another. A subject can only match if its tokens in the literal places
  * are those of the filter, so the hash of these tokens is a key under which the filter finds it.
  */
-import { isSubjectSubset } from '../../base/subjects.ts';
+import { isSubjectSubset } from '../../base/matching/subjects.ts';
 
 const DOT = 0x2e;
 const LITERAL = 'x';

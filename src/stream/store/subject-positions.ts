@@ -1,6 +1,6 @@
 /** Finds the first, last and next message of a subject. Results are kept in the subject index. */
 import { invariant, InvariantError } from '../../base/errors.ts';
-import { spend } from '../../base/slices.ts';
+import { spend } from '../../base/concurrency/slices.ts';
 import type { Block } from './block.ts';
 import { BlockSieve } from './block-sieve.ts';
 import type { BlockTable } from './block-table.ts';

@@ -9,9 +9,9 @@
  * None of this is stored, and a stream that nobody reads by wildcard has none of it. Replicas may have different
  * lookups, which change the cost of a search and never its result.
  */
-import { Cache } from '../../base/cache.ts';
-import { runAtOnce, spend, type Sliced } from '../../base/slices.ts';
-import { hasWildcards, SubjectMatcher } from '../../base/subjects.ts';
+import { Cache } from '../../base/collections/cache.ts';
+import { runAtOnce, spend, type Sliced } from '../../base/concurrency/slices.ts';
+import { hasWildcards, SubjectMatcher } from '../../base/matching/subjects.ts';
 import type { SubjectFilter } from '../types.ts';
 import { IdSet, type Ids } from './id-set.ts';
 import type { InternedStrings } from './interned-strings.ts';

@@ -1,6 +1,6 @@
 /** Advises the user when a stream has more replicas than there are servers, or uses subjects of another stream. */
 import type { StreamInfo } from '@nats-io/jetstream';
-import { subjectsCollide } from '../../base/subjects.ts';
+import { subjectsCollide } from '../../base/matching/subjects.ts';
 import type { Context } from '../context.ts';
 import type { Advice, Failure } from './adviser.ts';
 

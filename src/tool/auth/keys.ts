@@ -3,7 +3,7 @@
  * file.
  */
 import { readFile } from 'node:fs/promises';
-import { decodeText } from '../../base/text-encoding.ts';
+import { decodeText } from '../../base/text/text-encoding.ts';
 import { command } from '../command.ts';
 import type { Context } from '../context.ts';
 import { describe, ToolError, UsageError } from '../failure.ts';

@@ -4,7 +4,7 @@
  */
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { replaceDurably } from '../../base/durable-files.ts';
+import { replaceDurably } from '../../base/files/durable-files.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import { ToolError } from '../failure.ts';
 

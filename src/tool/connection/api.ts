@@ -3,7 +3,7 @@
  * fields of the answers. Here an answer stays as the server sent it, so that --json can print it.
  */
 import type { MsgHdrs, NatsConnection } from '@nats-io/transport-node';
-import { IF_CREATED_HEADER, IF_MIRROR_HEADER } from '../../base/call-conditions.ts';
+import { IF_CREATED_HEADER, IF_MIRROR_HEADER } from '../../base/api/call-conditions.ts';
 import { ApiRefusal, describe, isNoResponders, ToolError } from '../failure.ts';
 
 interface Answer {
@@ -36,7 +36,7 @@ export interface ApiOptions {
   readonly condition?: Condition;
 }
 
-/** The state of a stream that the sender expects the server to find (base/call-conditions.ts). */
+/** The state of a stream that the sender expects the server to find (base/api/call-conditions.ts). */
 export type Condition = { readonly created: string } | { readonly isMirror: true };
 
 export class ApiClient {

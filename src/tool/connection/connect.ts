@@ -9,7 +9,7 @@ import {
   type NatsConnection,
   type NodeConnectionOptions,
 } from '@nats-io/transport-node';
-import { decodeText } from '../../base/text-encoding.ts';
+import { decodeText } from '../../base/text/text-encoding.ts';
 import { describe, ToolError } from '../failure.ts';
 import type { ConnectionSettings } from './settings.ts';
 

@@ -5,7 +5,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { decodeText } from '../../base/text-encoding.ts';
+import { decodeText } from '../../base/text/text-encoding.ts';
 import { ToolError } from '../failure.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

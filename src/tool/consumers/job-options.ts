@@ -3,7 +3,7 @@
  * shown.
  */
 import type { ConsumerInfo } from '@nats-io/jetstream';
-import { DEFAULT_ORDER_WINDOW } from '../../base/setting-keys.ts';
+import { DEFAULT_ORDER_WINDOW } from '../../base/api/setting-keys.ts';
 import type { Fact } from '../output/index.ts';
 import { list, text, type Input } from '../parameters/index.ts';
 import { OFF, settingInForce, type SettingChanges } from '../streams/settings.ts';

@@ -3,7 +3,7 @@ import type { ConsumerInfo, StreamInfo } from '@nats-io/jetstream';
 import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { settingInForce } from '../streams/settings.ts';
-import { activeIn } from '../../base/setting-keys.ts';
+import { activeIn } from '../../base/api/setting-keys.ts';
 
 export async function warnAboutJobs(context: Context, { config }: ConsumerInfo): Promise<void> {
   const { metadata, max_deliver: maxDeliver = -1 } = config;

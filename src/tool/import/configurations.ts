@@ -1,6 +1,6 @@
 /** Builds the configuration that an imported stream has during the copy, and the one that it has afterwards. */
-import { activeIn, isSettingKey, SETTING_PREFIX } from '../../base/setting-keys.ts';
-import { shortHash } from '../../base/short-hash.ts';
+import { activeIn, isSettingKey, SETTING_PREFIX } from '../../base/api/setting-keys.ts';
+import { shortHash } from '../../base/text/short-hash.ts';
 import { openConfig } from '../streams/closed-stream.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
 import { IMPORT_PREFIX } from '../streams/unfinished.ts';

@@ -4,7 +4,7 @@ import {
   type MqttSessionInfo,
   type MqttSessionPage,
   type MqttSessionSummary,
-} from '../../base/mqtt-session-api.ts';
+} from '../../base/api/mqtt-session-api.ts';
 import { command, group } from '../command.ts';
 import type { Context } from '../context.ts';
 import { isNoResponders, ToolError, UsageError } from '../failure.ts';

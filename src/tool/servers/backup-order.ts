@@ -7,7 +7,7 @@
  * saved again, if the counts of both streams allow that a message has moved in between.
  */
 import type { StreamInfo, StreamState } from '@nats-io/jetstream';
-import { subjectsCollide } from '../../base/subjects.ts';
+import { subjectsCollide } from '../../base/matching/subjects.ts';
 import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { mapConcurrently } from '../map-concurrently.ts';

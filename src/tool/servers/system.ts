@@ -1,7 +1,7 @@
 /**
  * The commands `server ls`, which lists the servers, and `server request`, which asks each for a monitoring document.
  */
-import { isObject } from '../../base/json-fields.ts';
+import { isObject } from '../../base/text/json-fields.ts';
 import { command } from '../command.ts';
 import type { Context } from '../context.ts';
 import { isNoResponders, ToolError, UsageError } from '../failure.ts';

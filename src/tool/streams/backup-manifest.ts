@@ -5,7 +5,7 @@
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isObject } from '../../base/json-fields.ts';
+import { isObject } from '../../base/text/json-fields.ts';
 import { readJsonFile } from '../config-file.ts';
 import { ToolError } from '../failure.ts';
 import { mapConcurrently } from '../map-concurrently.ts';

@@ -5,7 +5,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { ConsumerConfig, StreamInfo } from '@nats-io/jetstream';
-import { activeIn } from '../../base/setting-keys.ts';
+import { activeIn } from '../../base/api/setting-keys.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { AdvisedError, apiCode, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
 import { doneThrough, encodeArchive, encodeFileStore, isUnreadable } from './archives.ts';

@@ -5,7 +5,7 @@
  */
 import type { ConsumerConfig, StreamInfo } from '@nats-io/jetstream';
 import type { ArchivedMessage } from '../../archive/index.ts';
-import { shortHash } from '../../base/short-hash.ts';
+import { shortHash } from '../../base/text/short-hash.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { apiCode, ApiRefusal, isForbidden, NAME_IN_USE, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
 import { NEWCOMER_DRAIN_MS } from '../time-limits.ts';

@@ -1,5 +1,5 @@
 /** Formats the output of `stream info`. */
-import { describeCopy } from '../../base/copy-progress.ts';
+import { describeCopy } from '../../base/api/copy-progress.ts';
 import type { ClusterInfo, StreamConfig, StreamInfo, StreamSource, StreamSourceInfo } from '@nats-io/jetstream';
 import type { Fact, Output } from '../output/index.ts';
 import { formatAge, formatBytes, formatCount, formatDuration, formatLimit, formatTime, fromNanos } from '../units.ts';

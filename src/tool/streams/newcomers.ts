@@ -3,8 +3,8 @@
  * created again, before its backup was restored. Only such a stream makes way, and only on the proof of its identity.
  */
 import type { StreamInfo, StreamState } from '@nats-io/jetstream';
-import { MQTT_STREAM_PREFIX } from '../../base/mqtt-session-api.ts';
-import { shortHash } from '../../base/short-hash.ts';
+import { MQTT_STREAM_PREFIX } from '../../base/api/mqtt-session-api.ts';
+import { shortHash } from '../../base/text/short-hash.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { archivedMessages, type ArchiveHead } from './archives.ts';
 import type { Backup } from './backup-files.ts';

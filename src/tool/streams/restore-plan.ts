@@ -3,8 +3,8 @@
  * its mirrors and sources are one *unit*, and so are the streams of the MQTT broker. A unit with a refusal has no steps.
  */
 import type { StreamInfo } from '@nats-io/jetstream';
-import { MQTT_GATE_STREAM, MQTT_STREAM_PREFIX } from '../../base/mqtt-session-api.ts';
-import { subjectsCollide } from '../../base/subjects.ts';
+import { MQTT_GATE_STREAM, MQTT_STREAM_PREFIX } from '../../base/api/mqtt-session-api.ts';
+import { subjectsCollide } from '../../base/matching/subjects.ts';
 import { AdvisedError, ApiRefusal, NAME_IN_USE } from '../failure.ts';
 import type { BackupPart } from './backup-files.ts';
 import { isClosed } from './closed-stream.ts';

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
-import { CLAIM_FIELDS, type Fields, SCOPE, type Shape } from '../../../src/base/claim-fields.ts';
+import { CLAIM_FIELDS, type Fields, SCOPE, type Shape } from '../../../src/base/logins/claim-fields.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { readAccount } from '../../../src/auth/claims/index.ts';
 import type { AuthenticationOutcome } from '../../../src/server/rights/connection-auth.ts';
@@ -19,7 +19,7 @@ after(() => {
   keyring.authority.remove();
 });
 
-/** Members beside `nats`, which base/nats-jwt.ts reads. */
+/** Members beside `nats`, which base/logins/nats-jwt.ts reads. */
 const ENVELOPE = ['aud', 'jti', 'iat', 'iss', 'name', 'sub', 'nats', 'exp', 'nbf'];
 const LIMITS = { subs: -1, payload: -1, conn: -1, leaf: -1 };
 

@@ -5,7 +5,7 @@ import { encodeOperator } from '@nats-io/jwt';
 import { createUser } from '@nats-io/nkeys';
 import { connect, jwtAuthenticator } from '@nats-io/transport-node';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { decodeClaims } from '../../../src/base/nats-jwt.ts';
+import { decodeClaims } from '../../../src/base/logins/nats-jwt.ts';
 import { DEFAULT_OPTIONS } from '../../../src/protocol/index.ts';
 import { readAccount } from '../../../src/auth/claims/index.ts';
 import { mqttAttempt } from '../../../src/mqtt/mqtt-login.ts';

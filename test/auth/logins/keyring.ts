@@ -1,8 +1,8 @@
 /** Creates the keys and certificates for the names that the login tester uses, and signs claims with them. */
 import { generateKeyPairSync, sign } from 'node:crypto';
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { encodeClaims } from '../../../src/base/nats-jwt.ts';
-import { encodeNkey, type NkeyKind, rawKey } from '../../../src/base/nkey.ts';
+import { encodeClaims } from '../../../src/base/logins/nats-jwt.ts';
+import { encodeNkey, type NkeyKind, rawKey } from '../../../src/base/logins/nkey.ts';
 import { Authority, type CertificateFiles } from '../../harness/certificates.ts';
 import { type Answer, type Flaw, GUEST, isKey, type Jwt } from './world.ts';
 

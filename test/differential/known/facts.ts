@@ -2,7 +2,7 @@
  * Questions that the rules for known differences ask of the evidence: what a mismatch is about, and what happened to
  * the stream before.
  */
-import { isSubjectSubset } from '../../../src/base/subjects.ts';
+import { isSubjectSubset } from '../../../src/base/matching/subjects.ts';
 import type { Mismatch } from '../comparison.ts';
 import { errorCodeOf, type Json, type Step, type StepOf } from '../program.ts';
 import type { ConsumerView } from '../state.ts';

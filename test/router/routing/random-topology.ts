@@ -2,7 +2,7 @@
  * Generates a random topology for the routing tester from a seed. Few subjects are used, so that filters, imports and
  * mappings meet often.
  */
-import { subjectsCollide } from '../../../src/base/subjects.ts';
+import { subjectsCollide } from '../../../src/base/matching/subjects.ts';
 import { Random } from '../../sim/random.ts';
 import {
   apiOf,

@@ -3,7 +3,7 @@
  * and no part of the server may search the half-changed index.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Sliced } from '../../../src/base/slices.ts';
+import type { Sliced } from '../../../src/base/concurrency/slices.ts';
 import type { StreamReplica } from '../../../src/stream/stream-replica.ts';
 import type { Stream } from '../../../src/stream/stream.ts';
 import type { History } from '../history.ts';

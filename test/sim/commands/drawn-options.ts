@@ -1,6 +1,6 @@
 /** Draws the configurations of streams and consumers from the tables of their options. */
 import assert from 'node:assert/strict';
-import { flag } from '../../../src/base/api-decoder.ts';
+import { flag } from '../../../src/base/api/api-decoder.ts';
 import { CONSUMER_FIELDS } from '../../../src/base/config/consumer-fields.ts';
 import type { ConfigField } from '../../../src/base/config/field.ts';
 import { STREAM_FIELDS } from '../../../src/base/config/stream-fields.ts';

@@ -8,7 +8,7 @@ import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { CONSUMER_FIELDS } from '../../../src/base/config/consumer-fields.ts';
 import { STREAM_FIELDS } from '../../../src/base/config/stream-fields.ts';
-import { subjectsCollide } from '../../../src/base/subjects.ts';
+import { subjectsCollide } from '../../../src/base/matching/subjects.ts';
 import { CONSUMER_RULES, mergedConfig, STREAM_RULES } from '../../../src/tool/streams/merge/options.ts';
 import { test } from '../../harness/computing-test.ts';
 import { byTier, seedsUpTo } from '../../harness/seeds.ts';

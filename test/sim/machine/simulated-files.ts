@@ -2,7 +2,7 @@
  * The simulated file system, as one process sees it. Each call takes virtual time, and none ends after the process has.
  */
 import { basename, dirname } from 'node:path/posix';
-import type { FileSystem, OpenFile, OpenMode, VolumeSpace } from '../../../src/base/file-system.ts';
+import type { FileSystem, OpenFile, OpenMode, VolumeSpace } from '../../../src/base/files/file-system.ts';
 import { watchForPoison } from './poison.ts';
 import type { Process } from './process.ts';
 import { Directory, File, type Volume } from './volume.ts';

@@ -1,6 +1,6 @@
 /** Stands in for LevelDB in one simulated process. */
 import { dirname } from 'node:path/posix';
-import { exists } from '../../../src/base/durable-files.ts';
+import { exists } from '../../../src/base/files/durable-files.ts';
 import { invariant, StorageError } from '../../../src/base/errors.ts';
 import type { DiskBatch, FileCheck, IndexDatabases, KeyRange } from '../../../src/storage/index.ts';
 import type { DiskWait } from '../../../src/storage/disk-wait.ts';

@@ -1,5 +1,5 @@
 /** Assembles the `Machine` on which one simulated server process runs. */
-import { encodeNkey, RAW_KEY_BYTES } from '../../../src/base/nkey.ts';
+import { encodeNkey, RAW_KEY_BYTES } from '../../../src/base/logins/nkey.ts';
 import { NodeLinks } from '../../../src/cluster/transport/node-links.ts';
 import type { Factories, Machine } from '../../../src/node/assembly/machine.ts';
 import type { ServerIdentity } from '../../../src/server/server-identity.ts';

@@ -1,7 +1,7 @@
 /** Runs one suite on each adapter to the operating system and on its simulated twin, so that they can't drift apart. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { exists, replaceDurably } from '../../../src/base/durable-files.ts';
+import { exists, replaceDurably } from '../../../src/base/files/durable-files.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { type Runtime, SystemRuntime } from '../../../src/base/runtime.ts';
 import { type Endpoint, type Outlet, Refusal } from '../../../src/cluster/transport/endpoint.ts';

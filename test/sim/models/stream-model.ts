@@ -2,7 +2,7 @@
  * A simple model of a stream: a map of messages, and the rules of the reference server one by one. Tests compare real
  * streams with it.
  */
-import { isSubjectSubset } from '../../../src/base/subjects.ts';
+import { isSubjectSubset } from '../../../src/base/matching/subjects.ts';
 import type { StreamConfig } from '../../../src/stream/index.ts';
 
 export interface ModelMessage {

@@ -49,7 +49,7 @@ export const CAUSE_BUGS = {
     ],
     symptom: /shows part of an entry/,
     kind: 'models',
-    plan: { ...WITHOUT_FAULTS, smallLimits: ['base/slices.ts SLICE_EFFORT'] },
+    plan: { ...WITHOUT_FAULTS, smallLimits: ['base/concurrency/slices.ts SLICE_EFFORT'] },
   },
   forgottenField: {
     what: 'a consumer has a new field that its checkpoint lacks',

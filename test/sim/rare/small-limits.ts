@@ -9,7 +9,7 @@ const KIB = 1024;
 export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, number>> | undefined>> = {
   'api/long-json.ts': { SLICE_ITEMS: 2 },
   'base/matching/filter-index.ts': { MAX_CACHED_SUBJECTS: 2 },
-  'base/slices.ts': { SLICE_EFFORT: 8 },
+  'base/concurrency/slices.ts': { SLICE_EFFORT: 8 },
   'cluster/catalogue/catalogue-writer.ts': { RECORDS_PER_ENTRY: 1 },
   'cluster/frame-backlog.ts': { INTERESTS_PER_TURN: 1 },
   'cluster/held-groups.ts': { STEPS_AT_ONCE: 1 },

@@ -4,7 +4,7 @@ import { mock } from 'node:test';
 import { Api, peerId } from '../../../src/api/index.ts';
 import type { NodeId } from '../../../src/base/brand.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { MemoryBudget } from '../../../src/base/memory-budget.ts';
+import { MemoryBudget } from '../../../src/base/memory/memory-budget.ts';
 import type { LogIndex } from '../../../src/raft/index.ts';
 import { type ApiCluster, apiScenario, callTo, errCode, jsonOf } from '../../api/api-cluster.ts';
 import { THIRD_TIER } from '../../harness/seeds.ts';

@@ -31,7 +31,7 @@ const VALUES = {
   'consumer/interest-sweep.ts STEP_SEQS': 64,
   'stream/entries/sequenced-batch.ts MAX_BATCH_MESSAGES': 32,
   'stream/store/spans/span-index.ts MAX_UNSTORED': 1000,
-  'base/slices.ts SLICE_EFFORT': 128,
+  'base/concurrency/slices.ts SLICE_EFFORT': 128,
   'stream/removal/purge.ts MESSAGES_PER_STEP': 64,
   'stream/removal/purge.ts MIN_MESSAGES_PER_STEP': 32,
   'stream/store/block-cache.ts BLOCK_SLOTS': 32,

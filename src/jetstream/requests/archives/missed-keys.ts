@@ -3,7 +3,7 @@
  * its turn moves beyond that. Keys are known by the ids of their subjects, which stay the same while a key exists.
  */
 import type { Seq } from '../../../base/brand.ts';
-import { nextSlice } from '../../../base/slices.ts';
+import { nextSlice } from '../../../base/concurrency/slices.ts';
 import { IdSet, type StoredMessage, type StreamIndex, type StreamReader } from '../../../stream/index.ts';
 
 /** More than publishers add in a turn, so that a search reaches the stream's end. */

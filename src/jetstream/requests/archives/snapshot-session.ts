@@ -7,11 +7,11 @@
  *
  * A standard archive has no increment to make up for it, so it goes on by itself until it has every key of a bucket.
  */
-import type { MemoryBudget } from '../../../base/memory-budget.ts';
-import { byteString } from '../../../base/byte-string.ts';
+import type { MemoryBudget } from '../../../base/memory/memory-budget.ts';
+import { byteString } from '../../../base/text/byte-string.ts';
 import type { Seq } from '../../../base/brand.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
-import { nextSlice } from '../../../base/slices.ts';
+import { nextSlice } from '../../../base/concurrency/slices.ts';
 import { ArchiveWriter, CONTENT_HEADER, S2Encoder, type CutDocument } from '../../../archive/index.ts';
 import { continuesCopy, lineageOfBackup, type StreamCursor, type StreamIndex } from '../../../stream/index.ts';
 import {

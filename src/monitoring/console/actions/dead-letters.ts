@@ -1,6 +1,6 @@
 /** The console's actions on a consumer's dead letters: finding their streams, listing them, and sending them back. */
 import { parseRfc3339 } from '../../../base/time/rfc3339.ts';
-import { activeIn, SETTING_PREFIX } from '../../../base/setting-keys.ts';
+import { activeIn, SETTING_PREFIX } from '../../../base/api/setting-keys.ts';
 import { StoredDeadLetter, type StreamMessage } from '../../../consumer/index.ts';
 import type { Answers, ConsumerInfoJson } from '../../../console/shapes.ts';
 import { sequence } from '../../request-fields.ts';

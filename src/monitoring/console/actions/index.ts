@@ -2,7 +2,7 @@
  * The table of the actions that a logged-in user of the console can take, such as reading messages or purging a stream.
  * Most become requests to the JetStream API, with the user's permissions.
  */
-import { isValidSubject } from '../../../base/subjects.ts';
+import { isValidSubject } from '../../../base/matching/subjects.ts';
 import { object, sequence, text } from '../../request-fields.ts';
 import type { Gathering } from '../gathering.ts';
 import type { Answers } from '../../../console/shapes.ts';

@@ -1,6 +1,6 @@
 /** Reads names and subjects from the input of a console action. Each function throws a `BadRequest` for a bad one. */
-import type { JsonObject } from '../../../base/json-fields.ts';
-import { isValidSubject } from '../../../base/subjects.ts';
+import type { JsonObject } from '../../../base/text/json-fields.ts';
+import { isValidSubject } from '../../../base/matching/subjects.ts';
 import { BadRequest, text } from '../../request-fields.ts';
 
 export type ActionInput = JsonObject;

@@ -2,7 +2,7 @@
  * The console's actions that list, show and delete MQTT sessions. They are the requests that `millrace mqtt sessions`
  * sends.
  */
-import { MQTT_SESSION_API } from '../../../base/mqtt-session-api.ts';
+import { MQTT_SESSION_API } from '../../../base/api/mqtt-session-api.ts';
 import { sequence, text } from '../../request-fields.ts';
 import type { UserSession } from '../user-session.ts';
 import type { ActionInput } from './input.ts';

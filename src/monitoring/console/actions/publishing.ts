@@ -1,6 +1,6 @@
 /** The console's actions that publish a message to a stream, or set the value of a key. */
-import { byteString } from '../../../base/byte-string.ts';
-import { isLiteralSubject, isSubjectSubset } from '../../../base/subjects.ts';
+import { byteString } from '../../../base/text/byte-string.ts';
+import { isLiteralSubject, isSubjectSubset } from '../../../base/matching/subjects.ts';
 import { isKey, streamOfBucket, subjectOfKey } from '../../../kv/index.ts';
 import { text } from '../../request-fields.ts';
 import { ConsoleError } from '../console-error.ts';

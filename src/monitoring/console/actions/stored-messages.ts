@@ -2,7 +2,7 @@
  * Reads a stream's messages for a user of the console, forwards or backwards. It uses only `STREAM.MSG.GET`, so it
  * needs no consumer, takes nothing from a work queue, and one permission covers it.
  */
-import { MESSAGE_NOT_FOUND } from '../../../base/api-errors.ts';
+import { MESSAGE_NOT_FOUND } from '../../../base/api/api-errors.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { MessagePage, ShownMessage } from '../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';

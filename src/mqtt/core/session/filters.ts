@@ -3,8 +3,8 @@
  * the flags with which the client gets it.
  */
 import { trieOfLists } from '../../../base/matching/subject-trie.ts';
-import { shortHash } from '../../../base/short-hash.ts';
-import { subjectsCollide } from '../../../base/subjects.ts';
+import { shortHash } from '../../../base/text/short-hash.ts';
+import { subjectsCollide } from '../../../base/matching/subjects.ts';
 import type { Properties, Qos } from '../codec/packets.ts';
 import type { Envelope } from '../message/headers.ts';
 import { isCertificate, withDeathTime } from '../message/sparkplug.ts';

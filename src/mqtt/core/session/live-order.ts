@@ -7,7 +7,7 @@
  * A slot may never be filled, because a stream has refused its message. So the caller asks the consumer whenever
  * messages wait for a while, and reports with `caughtUp`. Like the outbox, this class has no clock or store.
  */
-import { Fifo } from '../../../base/fifo.ts';
+import { Fifo } from '../../../base/collections/fifo.ts';
 import { LATE_COPY_MS } from '../../time-limits.ts';
 import type { Outgoing } from './filters.ts';
 import { queuedBytesOf, withOwnPayload } from './outbox.ts';

@@ -10,7 +10,7 @@
  * id, and would take a repeated PUBLISH for a new message. And an id is used again only when PUBCOMP is on disk: a
  * repeated PUBREL would release the wrong message.
  */
-import { Fifo } from '../../../base/fifo.ts';
+import { Fifo } from '../../../base/collections/fifo.ts';
 import { isFailure, PUBACK, type PUBCOMP, PUBREC } from '../codec/packets.ts';
 import type { Delivery } from './feed-position.ts';
 import type { Outgoing } from './filters.ts';

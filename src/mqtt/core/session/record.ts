@@ -3,8 +3,8 @@
  * fields of the reference server's record, and everything else under `millrace`. A record without that field was
  * written by the reference server.
  */
-import type { PastLogin, SiteLogin } from '../../../base/past-login.ts';
-import { isLiteralSubject } from '../../../base/subjects.ts';
+import type { PastLogin, SiteLogin } from '../../../base/logins/past-login.ts';
+import { isLiteralSubject } from '../../../base/matching/subjects.ts';
 import type { Qos, Version } from '../codec/packets.ts';
 import { decodeHeaders, encodeHeaders } from '../message/headers.ts';
 import { filterOfSubject, parseFilter } from '../message/topics.ts';

@@ -4,7 +4,7 @@
  * proposals that compete with a follower's catching up.
  */
 import type { NodeId } from '../../../base/brand.ts';
-import { NO_ITEMS } from '../../../base/collections.ts';
+import { NO_ITEMS } from '../../../base/collections/collections.ts';
 import type { LoadRequest } from '../../core/effects.ts';
 import type { Progress } from '../../core/progress.ts';
 import type { GroupStorage } from '../../../storage/index.ts';

@@ -1,5 +1,5 @@
 /** Measures how far the transfer of a checkpoint is, at either end, and estimates how long the rest will take. */
-import type { CopyProgress } from '../../../base/copy-progress.ts';
+import type { CopyProgress } from '../../../base/api/copy-progress.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 
 export class CopyMeter {

@@ -5,7 +5,7 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { fallBackTo } from '../../../base/caught-bugs.ts';
-import type { CopyProgress } from '../../../base/copy-progress.ts';
+import type { CopyProgress } from '../../../base/api/copy-progress.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import { openRecord, type SnapshotPoint } from '../../../storage/format/index.ts';
 import type { GroupView } from '../group-view.ts';

@@ -4,7 +4,7 @@
  * the acknowledgements. The offer and each chunk need a permit of the window that all groups share for that node.
  */
 import type { NodeId } from '../../../base/brand.ts';
-import type { CopyProgress } from '../../../base/copy-progress.ts';
+import type { CopyProgress } from '../../../base/api/copy-progress.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { InstallSnapshotReply } from '../../messages.ts';
 import type { NodeView } from '../node-view.ts';

@@ -3,7 +3,7 @@
  * the pages. Entries come first, because the follower keeps them if the transfer is interrupted.
  */
 import type { Runtime } from '../../../base/runtime.ts';
-import { SliceClock } from '../../../base/slices.ts';
+import { SliceClock } from '../../../base/concurrency/slices.ts';
 import type { GroupStorage, IndexRanges, PageVersion, ScanOptions } from '../../../storage/index.ts';
 import type { SnapshotItem } from '../../frames.ts';
 import type { CopiedRecord } from './copied-records.ts';

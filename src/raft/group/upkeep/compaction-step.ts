@@ -2,7 +2,7 @@
  * Prepares one step of compacting a group's stored records. For a window of entries, it reads what the state machine
  * needs and what is stored, and builds the replacement that compaction-plan.ts asks for. It writes nothing.
  */
-import { SliceMeter } from '../../../base/slices.ts';
+import { SliceMeter } from '../../../base/concurrency/slices.ts';
 import { nothingNeeded, type KeptRecords, type NeededEntries, type NeededEntry } from '../../kept-records.ts';
 import {
   type Cell,

@@ -5,7 +5,7 @@
  * anything, so it comes last and goes slowly.
  */
 import { pause } from '../../../base/runtime.ts';
-import { nextSlice } from '../../../base/slices.ts';
+import { nextSlice } from '../../../base/concurrency/slices.ts';
 import { IndexRanges, type KeyRange, packsRange, type Replacement } from '../../../storage/index.ts';
 import type { NodeView } from '../node-view.ts';
 import type { KeptGroup } from './kept-group.ts';

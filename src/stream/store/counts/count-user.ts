@@ -1,5 +1,5 @@
 /** Holds one mark in the count of a filter. The count itself is opened only when the first mark is needed. */
-import type { Sliced } from '../../../base/slices.ts';
+import type { Sliced } from '../../../base/concurrency/slices.ts';
 import type { KeptCount, SubjectFilter } from '../../types.ts';
 import type { StoreView } from '../store-view.ts';
 import { reach } from './counting.ts';

@@ -2,7 +2,7 @@
  * Counts the live messages that match a filter, from a sequence to the end of the stream: at once where that is quick, and
  * otherwise by moving a mark (marked-count.ts) there in slices.
  */
-import { SliceMeter, spend, type Sliced } from '../../../base/slices.ts';
+import { SliceMeter, spend, type Sliced } from '../../../base/concurrency/slices.ts';
 import type { SubjectFilter } from '../../types.ts';
 import type { Block } from '../block.ts';
 import type { BlockSieve } from '../block-sieve.ts';

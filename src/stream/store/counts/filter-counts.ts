@@ -4,8 +4,8 @@
  * reading the stream. The counts are local: replicas may have different marks, and get the same results.
  */
 import { FilterIndex } from '../../../base/matching/filter-index.ts';
-import { runAtOnce, spend, type Sliced } from '../../../base/slices.ts';
-import { hasWildcards, SubjectMatcher } from '../../../base/subjects.ts';
+import { runAtOnce, spend, type Sliced } from '../../../base/concurrency/slices.ts';
+import { hasWildcards, SubjectMatcher } from '../../../base/matching/subjects.ts';
 import type { SubjectFilter } from '../../types.ts';
 import type { StoreView } from '../store-view.ts';
 import { CountUser, type CountOwner } from './count-user.ts';

@@ -3,7 +3,7 @@
  * updates it, so the number of matches after a mark is always exact. For any other sequence, only the messages between it
  * and the nearest mark must be looked at.
  */
-import { lowerBound } from '../../../base/lower-bound.ts';
+import { lowerBound } from '../../../base/collections/lower-bound.ts';
 import type { SubjectFilter } from '../../types.ts';
 
 /** A sequence, and the number of matches at or after it. */

@@ -1,6 +1,6 @@
 /** Builds the pages of a span (span.ts) from the blocks of a stream, in slices. */
 import { unpooledCopy, writeVarint } from '../../../base/bytes/byte-writing.ts';
-import { SliceMeter, spend, type Sliced } from '../../../base/slices.ts';
+import { SliceMeter, spend, type Sliced } from '../../../base/concurrency/slices.ts';
 import type { Block } from '../block.ts';
 import { setBit } from '../block-subjects.ts';
 import type { BlockTable } from '../block-table.ts';

@@ -2,8 +2,8 @@
  * Keeps the spans of a stream, which cover all its blocks but the newest ones. A covered block needs no summary in memory,
  * and a start need not decode it. Spans are local pages of the checkpoint, and never change the result of a search.
  */
-import { lowerBound } from '../../../base/lower-bound.ts';
-import { spend, type Sliced } from '../../../base/slices.ts';
+import { lowerBound } from '../../../base/collections/lower-bound.ts';
+import { spend, type Sliced } from '../../../base/concurrency/slices.ts';
 import type { Block, BlockHome } from '../block.ts';
 import type { BlockTable } from '../block-table.ts';
 import { SPAN_PAGES } from '../page-prefixes.ts';

@@ -9,7 +9,7 @@
  *     varint (id - previous id) * 2 + 1 | 32 bytes    a bit for each cell
  */
 import { ByteReader } from '../../../base/bytes/byte-cursors.ts';
-import { lowerBound } from '../../../base/lower-bound.ts';
+import { lowerBound } from '../../../base/collections/lower-bound.ts';
 import { hasBit, setBit } from '../block-subjects.ts';
 
 export const MAX_CELLS = 256;

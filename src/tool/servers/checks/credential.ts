@@ -1,6 +1,6 @@
 /** The command `server check credential`, which checks when the credentials in a file expire. */
 import { readFile } from 'node:fs/promises';
-import { decodeText } from '../../../base/text-encoding.ts';
+import { decodeText } from '../../../base/text/text-encoding.ts';
 import { ToolError } from '../../failure.ts';
 import { argument, duration, optional, text, toggle } from '../../parameters/index.ts';
 import { formatAge, formatTime } from '../../units.ts';

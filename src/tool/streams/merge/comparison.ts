@@ -1,7 +1,7 @@
 /** Compares a merged stream with its inputs, before these are removed. The stream is in service, and changes meanwhile. */
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { ArchivedMessage } from '../../../archive/index.ts';
-import { MQTT_STREAM_PREFIX } from '../../../base/mqtt-session-api.ts';
+import { MQTT_STREAM_PREFIX } from '../../../base/api/mqtt-session-api.ts';
 import { parseRfc3339 } from '../../../base/time/rfc3339.ts';
 import type { ApiClient } from '../../connection/index.ts';
 import type { Messages } from '../archives.ts';

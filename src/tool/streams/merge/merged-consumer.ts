@@ -5,8 +5,8 @@
  */
 import type { ConsumerConfig } from '@nats-io/jetstream';
 import type { ArchivedMessage } from '../../../archive/index.ts';
-import { DEFAULT_ORDER_WINDOW } from '../../../base/setting-keys.ts';
-import { SubjectMatcher } from '../../../base/subjects.ts';
+import { DEFAULT_ORDER_WINDOW } from '../../../base/api/setting-keys.ts';
+import { SubjectMatcher } from '../../../base/matching/subjects.ts';
 import type { ArchivedProgress, BackupConsumer } from '../archives.ts';
 import { InexactMerge, mergedConsumerConfig } from './options.ts';
 

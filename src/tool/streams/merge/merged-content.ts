@@ -3,7 +3,7 @@
  * drop none of them that the running stream would keep. This file reads both, and refuses where that can't be had. It
  * changes nothing.
  */
-import { MQTT_SESSIONS_STREAM, MQTT_STREAM_PREFIX } from '../../../base/mqtt-session-api.ts';
+import { MQTT_SESSIONS_STREAM, MQTT_STREAM_PREFIX } from '../../../base/api/mqtt-session-api.ts';
 import type { ArchiveContent, BackupConsumer, Messages } from '../archives.ts';
 import { formerPauses, withoutPause } from '../closed-stream.ts';
 import type { StreamDocument } from '../stream-config.ts';

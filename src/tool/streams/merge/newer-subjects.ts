@@ -1,7 +1,7 @@
 /** Finds out which of a backup's messages the newer ones would have replaced, had they been published after them. */
 import type { ArchivedMessage } from '../../../archive/index.ts';
 import { headerValue } from '../../../base/headers/header-block.ts';
-import { countedBytes } from '../../../base/message-size.ts';
+import { countedBytes } from '../../../base/api/message-size.ts';
 import type { StreamDocument } from '../stream-config.ts';
 import { limitOf } from './options.ts';
 

@@ -2,7 +2,7 @@
  * Lists the options of streams and consumers for which a merge is exact, and says what the result gets for each. An
  * option that is in use and not listed here refuses the merge, and so does every option that is added later.
  */
-import { activeIn } from '../../../base/setting-keys.ts';
+import { activeIn } from '../../../base/api/setting-keys.ts';
 import { ToolError } from '../../failure.ts';
 import { isClosed, openConfig } from '../closed-stream.ts';
 import type { StreamDocument } from '../stream-config.ts';

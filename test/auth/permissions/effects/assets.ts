@@ -1,5 +1,5 @@
 /** The things that a request to one of the server's services can destroy, and how the tester sees that it has. */
-import { shortHash } from '../../../../src/base/short-hash.ts';
+import { shortHash } from '../../../../src/base/text/short-hash.ts';
 import { connect, LASTING, login } from '../../../mqtt/probe.ts';
 import type { Client } from '../../../sim/clients/client.ts';
 import { addConsumer, addStream, fetch, isWorkedOff, streamInfo } from '../../../sim/clients/jetstream.ts';

@@ -1,7 +1,7 @@
 /** An auth callout service that gives each password its own permissions, and no user a name. */
 import { generateKeyPairSync, sign } from 'node:crypto';
-import { decodedPayload, encodeClaims } from '../../../../src/base/nats-jwt.ts';
-import { encodeNkey, rawKey } from '../../../../src/base/nkey.ts';
+import { decodedPayload, encodeClaims } from '../../../../src/base/logins/nats-jwt.ts';
+import { encodeNkey, rawKey } from '../../../../src/base/logins/nkey.ts';
 import type { Client } from '../../../sim/clients/client.ts';
 import type { Users } from '../model.ts';
 

@@ -4,7 +4,7 @@
  */
 import { MessageSource } from '../../../../src/consumer/delivery/message-source.ts';
 import type { Seq, TimestampUs } from '../../../../src/base/brand.ts';
-import { RECEIPT_PREFIX } from '../../../../src/base/worker-receipt.ts';
+import { RECEIPT_PREFIX } from '../../../../src/base/delivery/worker-receipt.ts';
 import type { ConsumerConfig, ConsumerInfo } from '../../../../src/consumer/index.ts';
 import type { Complain } from '../../models/checkers.ts';
 import { ConsumerModel, type Delivery } from '../../models/consumer-model.ts';

@@ -7,7 +7,7 @@
  *
  * A field of the wrong type is refused as well. Readers would take it as missing, and so lift its restriction.
  */
-import { isObject, type JsonObject } from './json-fields.ts';
+import { isObject, type JsonObject } from '../text/json-fields.ts';
 
 type Plain = 'text' | 'number' | 'flag' | 'texts' | 'textOrTexts' | 'any';
 export type Fields = Readonly<Record<string, Field>>;

@@ -1,5 +1,5 @@
 /** Describes an error in one line, including its cause, which often contains the real reason. */
-import { InvariantError } from './errors.ts';
+import { InvariantError } from '../errors.ts';
 
 /** Classes of errors that point to a bug. Their messages make little sense without the class. */
 const BUG_CLASSES = [TypeError, RangeError, ReferenceError, SyntaxError, InvariantError];

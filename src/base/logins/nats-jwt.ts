@@ -4,7 +4,7 @@
  *
  * The official library supports this as well, but needs ten milliseconds to verify a signature; see nkey.ts.
  */
-import { numberIn, parseObject, textIn, type JsonObject } from './json-fields.ts';
+import { numberIn, parseObject, textIn, type JsonObject } from '../text/json-fields.ts';
 import { decodeSignature, isSignedBy, type NkeyKind } from './nkey.ts';
 
 const MAX_BYTES = 1024 * 1024;

@@ -1,6 +1,6 @@
 /** Checks whether a subject is valid, and whether two subjects, possibly with wildcards, can match the same subject. */
-import { byteString } from './byte-string.ts';
-import { type SubjectTrie, trieOf } from './matching/subject-trie.ts';
+import { byteString } from '../text/byte-string.ts';
+import { type SubjectTrie, trieOf } from './subject-trie.ts';
 
 const DOT = 0x2e;
 const STAR = 0x2a;

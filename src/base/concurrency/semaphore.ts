@@ -1,5 +1,5 @@
 /** Runs a limited number of tasks at once, in the order of their arrival. */
-import { Fifo } from './fifo.ts';
+import { Fifo } from '../collections/fifo.ts';
 
 export class Semaphore {
   readonly #waiting = new Fifo<{ readonly weight: number; readonly start: () => void }>();

@@ -2,7 +2,7 @@
  * Writes sizes, counts and durations for people. Scripts and exporters parse several of these notations, so each must stay
  * as it is. Go's own is in time/go-duration.ts, beside its parser.
  */
-import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from './time/units.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '../time/units.ts';
 
 /** The size of each unit by its name, largest first. */
 export type Units = Readonly<Record<string, number>>;

@@ -6,8 +6,8 @@
  * which yields there. Work whose items vary in cost asks a `SliceClock` when to pause, or a `SliceMeter` if it may not
  * read a clock.
  */
-import type { Runtime } from './runtime.ts';
-import { SLICE_MS } from './time-limits.ts';
+import type { Runtime } from '../runtime.ts';
+import { SLICE_MS } from '../time-limits.ts';
 
 export type Sliced<T> = Generator<undefined, T, undefined>;
 

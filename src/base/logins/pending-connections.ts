@@ -2,10 +2,10 @@
  * Limits the connections of one port that have not logged in yet. When there are too many, an old one is closed in
  * favour of the new one, so that silent connections can't keep out a client or a probe that speaks at once.
  */
-import { LimitedLog } from './limited-log.ts';
-import type { Logger } from './logger.ts';
-import { openFileShares } from './platform/open-files.ts';
-import type { Runtime, Timer } from './runtime.ts';
+import { LimitedLog } from '../limited-log.ts';
+import type { Logger } from '../logger.ts';
+import { openFileShares } from '../platform/open-files.ts';
+import type { Runtime, Timer } from '../runtime.ts';
 
 /** With fewer slots, the clients of one host would evict each other in an ordinary start. */
 const MIN_SLOTS = 8;

@@ -2,7 +2,7 @@
  * Encodes several replies to one subject in one buffer, so that they are passed on together: `u32 headersBytes | u32
  * bodyBytes | headers | payload` for each reply, big-endian. `bodyBytes` includes headers and payload.
  */
-import { readUint32, writeUint32 } from './bytes/big-endian.ts';
+import { readUint32, writeUint32 } from '../bytes/big-endian.ts';
 
 export const REPLY_PREFIX_BYTES = 8;
 

@@ -1,5 +1,5 @@
 /** Makes random names of letters and digits, for reply subjects, advisory ids and flow-control requests. */
-import type { Runtime } from './runtime.ts';
+import type { Runtime } from '../runtime.ts';
 
 export const ALPHABET = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 

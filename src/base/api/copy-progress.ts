@@ -1,6 +1,6 @@
 /** How far a replica's copy of a stream is, and its wording for health checks, the console and the command line. */
-import { formatMebibytes, formatRoughly } from './quantity-text.ts';
-import { MINUTE_MS, SECOND_MS } from './time/units.ts';
+import { formatMebibytes, formatRoughly } from '../text/quantity-text.ts';
+import { MINUTE_MS, SECOND_MS } from '../time/units.ts';
 
 export interface CopyProgress {
   /** Bytes that this attempt has copied. */

@@ -3,11 +3,11 @@
  * not match is refused with the same text as in the reference server. Names match without regard to case, the last of
  * several equal ones counts, `null` leaves a field unset, and the first error in the text is reported.
  */
-import { excerpt, quotedExcerpt } from './excerpt.ts';
-import { parseGoTime } from './time/go-time.ts';
-import { parseJson } from './json.ts';
-import type { JsonValue } from './json.ts';
-import type { TimestampUs } from './brand.ts';
+import { excerpt, quotedExcerpt } from '../text/excerpt.ts';
+import { parseGoTime } from '../time/go-time.ts';
+import { parseJson } from '../text/json.ts';
+import type { JsonValue } from '../text/json.ts';
+import type { TimestampUs } from '../brand.ts';
 
 /** Larger requests are refused without being parsed: configurations are small, whatever `max_payload` allows. */
 const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
