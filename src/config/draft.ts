@@ -3,17 +3,17 @@
  * options.
  */
 import type { CipherName } from '../storage/index.ts';
-import type { GatewayDraft } from './gateway.ts';
-import type { LeafNodesDraft } from './leafnodes.ts';
-import type { MqttDraft } from './mqtt.ts';
-import type { OperatorDraft } from './operator.ts';
-import type { Position } from './problems.ts';
-import { emptySecurity, type SecurityDraft } from './security.ts';
-import type { Draft } from './section.ts';
+import type { GatewayDraft } from './listeners/gateway.ts';
+import type { LeafNodesDraft } from './listeners/leafnodes.ts';
+import type { MqttDraft } from './listeners/mqtt.ts';
+import type { OperatorDraft } from './accounts/operator.ts';
+import type { Position } from './tables/problems.ts';
+import { emptySecurity, type SecurityDraft } from './accounts/security.ts';
+import type { Draft } from './tables/section.ts';
 import type { BATCH_LIMITS, CLUSTER, JETSTREAM, JETSTREAM_LIMITS, LIMITS, LOG, SERVER } from './server-options.ts';
-import type { DraftOf } from './table.ts';
-import type { TlsDraft } from './tls.ts';
-import type { WebSocketDraft } from './websocket.ts';
+import type { DraftOf } from './tables/table.ts';
+import type { TlsDraft } from './tls/tls.ts';
+import type { WebSocketDraft } from './listeners/websocket.ts';
 
 export const CONSOLE_LEVELS = ['off', 'view', 'messages', 'actions'] as const;
 export type ConsoleLevel = (typeof CONSOLE_LEVELS)[number];

@@ -2,12 +2,12 @@
  * Public interface of config/, which reads the configuration file and the flags, checks them, and returns the server's
  * options. load.ts is the entry point, and server-options.ts lists the options.
  */
-export { CALLOUT_SUBJECT, withoutCalloutRequests } from './callout.ts';
+export { CALLOUT_SUBJECT, withoutCalloutRequests } from './accounts/callout.ts';
 export { emptyOverrides, type FlagOverrides } from './draft.ts';
 export { otherMachines } from './launch.ts';
 export { loadOptions, type LoadedOptions } from './load.ts';
-export { mappingProblem, mappingsIn } from './mappings.ts';
-export { CONNECTION_TYPES, GLOBAL_ACCOUNT } from './options.ts';
+export { mappingProblem, mappingsIn } from './accounts/mappings.ts';
+export { CONNECTION_TYPES, GLOBAL_ACCOUNT } from './accounts/options.ts';
 export type {
   AccountJetStreamOptions,
   AccountOptions,
@@ -23,9 +23,9 @@ export type {
   SubjectMappingOptions,
   SubjectRules,
   UserOptions,
-} from './options.ts';
-export { MQTT, type MqttOptions, mqttStartProblem } from './mqtt.ts';
-export type { WebSocketOptions } from './websocket.ts';
+} from './accounts/options.ts';
+export { MQTT, type MqttOptions, mqttStartProblem } from './listeners/mqtt.ts';
+export type { WebSocketOptions } from './listeners/websocket.ts';
 export type {
   LeafCompression,
   LeafListenerOptions,
@@ -33,22 +33,22 @@ export type {
   LeafProxy,
   LeafRemoteOptions,
   LeafUrl,
-} from './leafnodes.ts';
+} from './listeners/leafnodes.ts';
 export { LOG_FORMATS } from './server-options.ts';
 export type { ConsoleOptions, ClusterOptions, JetStreamOptions, LogOptions, ServerOptions } from './server-options.ts';
-export { responseOptions, withResponses } from './permissions.ts';
-export { ConfigError, Problems } from './problems.ts';
-export { parseAddress, invalidRoute, parseRoute } from './readers.ts';
+export { responseOptions, withResponses } from './accounts/permissions.ts';
+export { ConfigError, Problems } from './tables/problems.ts';
+export { parseAddress, invalidRoute, parseRoute } from './tables/readers.ts';
 export { planReload, withRunningPorts } from './reload.ts';
-export { assembleSharing } from './import-rules.ts';
-export type { ExportDraft, ImportDraft } from './sharing.ts';
+export { assembleSharing } from './sharing/import-rules.ts';
+export type { ExportDraft, ImportDraft } from './sharing/sharing.ts';
 export { storageBudget, type StorageBudget } from './storage-budget.ts';
-export { CIPHER_SUITES, CURVE_NAMES } from './tls-names.ts';
-export type { DialingTlsOptions, TlsKeyPair, TlsOptions } from './tls-options.ts';
-export type { RouteAddress } from './readers.ts';
+export { CIPHER_SUITES, CURVE_NAMES } from './tls/tls-names.ts';
+export type { DialingTlsOptions, TlsKeyPair, TlsOptions } from './tls/tls-options.ts';
+export type { RouteAddress } from './tables/readers.ts';
 export { CLUSTER_AUTH_TIMEOUT_MS } from './time-limits.ts';
 export { parseSyslogAddress, type SyslogAddress, syslogAddressProblem } from './syslog-address.ts';
-export { type DefaultDomains, withDefaultDomain } from './default-domains.ts';
-export { Offers } from './offers.ts';
-export { configuredListeners, type ListenerName, LISTENERS, type ListenerSettings } from './listeners.ts';
-export { hasOperator, isOpenToAll } from './rescue-rights.ts';
+export { type DefaultDomains, withDefaultDomain } from './accounts/default-domains.ts';
+export { Offers } from './sharing/offers.ts';
+export { configuredListeners, type ListenerName, LISTENERS, type ListenerSettings } from './listeners/listeners.ts';
+export { hasOperator, isOpenToAll } from './accounts/rescue-rights.ts';

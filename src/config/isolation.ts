@@ -6,14 +6,14 @@
  * Only options that are listed as kept survive. A new one is therefore cut until it is listed, and
  * test/config/isolation.test.ts asks for that decision. One name stands for all names of its row in the section.
  */
-import { leafNodes } from './leafnodes.ts';
-import { mqtt } from './mqtt.ts';
+import { leafNodes } from './listeners/leafnodes.ts';
+import { mqtt } from './listeners/mqtt.ts';
 import { cluster, jetStream, topLevel } from './schema.ts';
-import type { Section } from './section.ts';
+import type { Section } from './tables/section.ts';
 import { LIMITS } from './server-options.ts';
-import { firstName } from './table.ts';
-import type { ConfigEntry, ConfigMap } from './values.ts';
-import { webSocket } from './websocket.ts';
+import { firstName } from './tables/table.ts';
+import type { ConfigEntry, ConfigMap } from './syntax/values.ts';
+import { webSocket } from './listeners/websocket.ts';
 
 export interface IsolationRule {
   readonly section: Section<never>;

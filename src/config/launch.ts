@@ -6,8 +6,8 @@ import { cpSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type LaunchSettings, LOCAL_CLUSTER, LOOPBACK, type OptionalListener } from '../base/launch-protocol.ts';
 import type { OptionsDraft } from './draft.ts';
-import type { Position } from './problems.ts';
-import { parseRoute } from './readers.ts';
+import type { Position } from './tables/problems.ts';
+import { parseRoute } from './tables/readers.ts';
 import type { ServerOptions } from './server-options.ts';
 
 const THIS_MACHINE = /^(localhost|127(\.\d+){3}|\[?::1\]?)$/i;

@@ -10,10 +10,10 @@ import { assemble } from './assemble.ts';
 import { emptyDraft, type FlagOverrides, type OptionsDraft } from './draft.ts';
 import { isolated } from './isolation.ts';
 import { fitToLaunch } from './launch.ts';
-import { parseConfig } from './parser.ts';
-import { ConfigError, Problems } from './problems.ts';
+import { parseConfig } from './syntax/parser.ts';
+import { ConfigError, Problems } from './tables/problems.ts';
 import { topLevel } from './schema.ts';
-import { readSection } from './section.ts';
+import { readSection } from './tables/section.ts';
 import type { ServerOptions } from './server-options.ts';
 
 /** Environment variable with the storage directory, used if neither the file nor a flag sets one. */

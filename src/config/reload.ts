@@ -1,12 +1,12 @@
 /** Decides whether a reload may change the options that differ. A reload applies all changes or none. */
 import { goDurationText } from '../base/time/go-duration.ts';
 import { withoutLogins } from '../base/text/withheld.ts';
-import type { ListenerName } from './listeners.ts';
-import { MQTT } from './mqtt.ts';
-import { GLOBAL_ACCOUNT, type SecurityOptions } from './options.ts';
+import type { ListenerName } from './listeners/listeners.ts';
+import { MQTT } from './listeners/mqtt.ts';
+import { GLOBAL_ACCOUNT, type SecurityOptions } from './accounts/options.ts';
 import { type ServerOptions, CLUSTER, JETSTREAM, LIMITS, LOG, SERVER } from './server-options.ts';
-import { firstName, type OptionTable, type ValuesOf } from './table.ts';
-import { describeDialingTls, describeTls } from './tls.ts';
+import { firstName, type OptionTable, type ValuesOf } from './tables/table.ts';
+import { describeDialingTls, describeTls } from './tls/tls.ts';
 
 /** One accepted change for the log: `Reloaded: max_payload = 5242880`. `value` undefined: the value is secret. */
 export interface OptionChange {

@@ -10,12 +10,12 @@ import {
   type JetStreamDraft,
   type OptionsDraft,
 } from './draft.ts';
-import { gateway } from './gateway.ts';
-import { leafNodes } from './leafnodes.ts';
-import { mappings } from './mappings.ts';
-import { mqtt } from './mqtt.ts';
-import { operatorRows } from './operator.ts';
-import { address, flag, nameText, oneOf, port, text, type Reading } from './readers.ts';
+import { gateway } from './listeners/gateway.ts';
+import { leafNodes } from './listeners/leafnodes.ts';
+import { mappings } from './accounts/mappings.ts';
+import { mqtt } from './listeners/mqtt.ts';
+import { operatorRows } from './accounts/operator.ts';
+import { address, flag, nameText, oneOf, port, text, type Reading } from './tables/readers.ts';
 import {
   inert,
   nested,
@@ -27,12 +27,12 @@ import {
   listen,
   within,
   unlessFalse,
-} from './section.ts';
-import { accountsOption, authorizationOption } from './security.ts';
+} from './tables/section.ts';
+import { accountsOption, authorizationOption } from './accounts/security.ts';
 import { BATCH_LIMITS, CLUSTER, JETSTREAM, JETSTREAM_LIMITS, LIMITS, LOG, SERVER } from './server-options.ts';
-import { firstName, rowsOf } from './table.ts';
-import { kindName } from './values.ts';
-import { webSocket } from './websocket.ts';
+import { firstName, rowsOf } from './tables/table.ts';
+import { kindName } from './syntax/values.ts';
+import { webSocket } from './listeners/websocket.ts';
 
 const jetStreamBatchLimits = section<JetStreamDraft>(rowsOf(BATCH_LIMITS));
 

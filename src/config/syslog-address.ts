@@ -1,5 +1,5 @@
 /** Parses the address in `remote_syslog`. */
-import { text, type Reader } from './readers.ts';
+import { text, type Reader } from './tables/readers.ts';
 
 export type SyslogAddress =
   | { readonly kind: 'udp' | 'tcp'; readonly host: string; readonly port: number }

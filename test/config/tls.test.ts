@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { parseCommandLine } from '../../src/node/cli/index.ts';
 import { planReload } from '../../src/config/index.ts';
-import { Problems } from '../../src/config/problems.ts';
-import { parseConfig } from '../../src/config/parser.ts';
-import type { TlsOptions } from '../../src/config/tls-options.ts';
-import { mutualTls, tls } from '../../src/config/tls.ts';
+import { Problems } from '../../src/config/tables/problems.ts';
+import { parseConfig } from '../../src/config/syntax/parser.ts';
+import type { TlsOptions } from '../../src/config/tls/tls-options.ts';
+import { mutualTls, tls } from '../../src/config/tls/tls.ts';
 import { Authority, needsOpenssl } from '../harness/certificates.ts';
 
 const skip = needsOpenssl;
