@@ -7,7 +7,7 @@ import { reportIfBug } from '../base/caught-bugs.ts';
 import { META_GROUP } from '../raft/index.ts';
 import { peersJson, replaceMember } from '../api/index.ts';
 import { AwaitedStreams } from './awaited-streams.ts';
-import { Witnesses } from './consume/witnesses.ts';
+import { Couriers } from './consume/couriers.ts';
 import { RequestSide } from './request-side.ts';
 import type { JetStreamServiceOptions } from './service-parts.ts';
 import { StreamHolder } from './stream-holder.ts';
@@ -40,8 +40,8 @@ export class JetStreamService {
     });
     const advisories = new Advisories({ ...options, node, clusterName: cluster.clustered ? clusterName : '' });
     this.streams = new LocalStreams(cluster, runtime);
-    const witnesses = cluster.clustered ? new Witnesses({ ...options, streams: this.streams }) : undefined;
-    const parts = { ...options, streams: this.streams, route, advisories, witnesses };
+    const couriers = cluster.clustered ? new Couriers({ ...options, streams: this.streams }) : undefined;
+    const parts = { ...options, streams: this.streams, route, advisories, couriers };
     this.holder = new StreamHolder(parts);
     const { groups, setAside } = this.holder.opener;
     awaited.onAwaited((group) => {

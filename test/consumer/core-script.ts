@@ -429,7 +429,7 @@ function stepTexts(steps: string[]): ProgressSteps {
     deliver: range('deliver'),
     redeliver: range('redeliver'),
     resend: (seq) => steps.push(`resend ${seq}`),
-    witnesses: (list) => steps.push(`witnesses ${list}`),
+    couriers: (list) => steps.push(`couriers ${list}`),
     redirect: (seq) => steps.push(`redirect ${seq}`),
     scheduleReplay: ({ throughSeq }) => steps.push(`schedule a replay through ${throughSeq}`),
     takeBack: (_, seq) => steps.push(`take back what follows ${seq}`),

@@ -143,7 +143,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     deliver: note('deliver'),
     redeliver: note('redeliver'),
     resend: note('resend'),
-    witnesses: note('witnesses'),
+    couriers: note('couriers'),
     redirect: note('redirect'),
     scheduleReplay: note('scheduleReplay'),
     takeBack: note('takeBack'),

@@ -118,7 +118,7 @@ export function widened(
       config.storage === 'file' && random.chance(0.2) ? { ...config, compression: 's2' } : config,
     ),
     cipher: random.chance(0.1) ? random.pick(['aes', 'chacha'] as const) : undefined,
-    olderLevel: !needsLevels && random.chance(0.2) ? random.integer(LEVEL_OF.witnesses, APPLY_LEVEL) : undefined,
+    olderLevel: !needsLevels && random.chance(0.2) ? random.integer(LEVEL_OF.couriers, APPLY_LEVEL) : undefined,
     ending: random.pick(['deletion', 'purge'] as const),
     // It restarts all nodes at once, and would have to wait half a minute for the pull requests of drills.
     takesCensus: !usesMemory && random.chance(0.4) && (plan.drills ?? []).length === 0,

@@ -1,6 +1,6 @@
 /**
  * The numbers that identify one delivery of a consumer (its *stamp*), and travel with the message to the client's node.
- * That node is the *witness* of the delivery: it can tell a later leader that the message never arrived.
+ * That node is the *courier* of the delivery: it can tell a later leader that the message never arrived.
  */
 
 export interface DeliveryStamp {
@@ -16,8 +16,8 @@ export function emptyStamp(): DeliveryStamp {
   return { group: 0, term: 0, consumerId: 0, consumerSeq: 0 };
 }
 
-/** A witness's answer about one consumer. All its numbers are consumer sequences. */
-export interface Testimony {
+/** A courier's answer about one consumer. All its numbers are consumer sequences. */
+export interface CourierReport {
   /** The highest delivery that it has passed on: 0 if none, Infinity if it doesn't know. */
   readonly mark: number;
   /** It has passed on none between these two, which are the last before a change of leader and the first after it. */
@@ -25,17 +25,17 @@ export interface Testimony {
   readonly gapBefore: number;
 }
 
-export function mayHavePassed({ mark, gapAfter, gapBefore }: Testimony, consumerSeq: number): boolean {
+export function mayHavePassed({ mark, gapAfter, gapBefore }: CourierReport, consumerSeq: number): boolean {
   return consumerSeq <= mark && (consumerSeq <= gapAfter || consumerSeq >= gapBefore);
 }
 
-/** Separates the names of witnesses, if a message can reach clients through several nodes. */
-export const WITNESS_SEPARATOR = ' ';
-/** The list of witnesses of a delivery that no node can vouch for. */
-export const NO_WITNESSES = '';
+/** Separates the names of couriers, if a message can reach clients through several nodes. */
+export const COURIER_SEPARATOR = ' ';
+/** The list of couriers of a delivery that no node can vouch for. */
+export const NO_COURIERS = '';
 
-export function isOneWitness(list: string): boolean {
-  return list !== NO_WITNESSES && !list.includes(WITNESS_SEPARATOR);
+export function isOneCourier(list: string): boolean {
+  return list !== NO_COURIERS && !list.includes(COURIER_SEPARATOR);
 }
 
 /** A consumer's request to learn about the arrival of a message. */

@@ -3,7 +3,7 @@
  * stream order, so the set consists of parallel arrays sorted by stream sequence: entries are appended at the end,
  * marked dead in the middle, and trimmed at the head.
  */
-import { NO_WITNESSES } from '../../base/delivery/delivery-stamp.ts';
+import { NO_COURIERS } from '../../base/delivery/delivery-stamp.ts';
 import { InvariantError } from '../../base/errors.ts';
 
 const INITIAL_CAPACITY = 16;
@@ -13,7 +13,7 @@ const MAX_KEPT_CAPACITY = 32_768;
 const EMPTY = new Float64Array(0);
 const EMPTY_COUNTS = new Uint32Array(0);
 const EMPTY_LISTS: string[] = [];
-/** Stands in place of the witnesses of a delivery that reached no client. The log has it only after a denial. */
+/** Stands in place of the couriers of a delivery that reached no client. The log has it only after a denial. */
 export const NOT_RECEIVED = '-';
 
 export class AckPending {
@@ -21,9 +21,9 @@ export class AckPending {
   #seqs = EMPTY;
   /** Consumer sequence of each message's first delivery, from which the ack floor is computed. */
   #firstDeliveries = EMPTY;
-  /** Consumer sequence and witnesses of each message's latest delivery (base/delivery/delivery-stamp.ts). */
+  /** Consumer sequence and couriers of each message's latest delivery (base/delivery/delivery-stamp.ts). */
   #lastDeliveries = EMPTY;
-  #witnesses = EMPTY_LISTS;
+  #couriers = EMPTY_LISTS;
   /** Replicated time in milliseconds at which the ack wait began: the last delivery or `+WPI`. */
   #deliveredMs = EMPTY;
   /** Time at which the message was stored; 0 if this node doesn't know it. */
@@ -90,17 +90,17 @@ export class AckPending {
     return this.#messageUs[position]!;
   }
 
-  /** Only known for a delivery with witnesses. */
+  /** Only known for a delivery with couriers. */
   lastDeliveryAt(position: number): number {
     return this.#lastDeliveries[position]!;
   }
 
-  witnessesAt(position: number): string {
-    return this.#witnesses[position]!;
+  couriersAt(position: number): string {
+    return this.#couriers[position]!;
   }
 
-  witnessAt(position: number, witnesses: string, lastDelivery = this.#lastDeliveries[position]!): void {
-    this.#witnesses[position] = witnesses;
+  setCouriersAt(position: number, couriers: string, lastDelivery = this.#lastDeliveries[position]!): void {
+    this.#couriers[position] = couriers;
     this.#lastDeliveries[position] = lastDelivery;
   }
 
@@ -116,7 +116,7 @@ export class AckPending {
     this.#attempts[at] = attempts;
     if (++this.#size > this.#peak) this.#peak = this.#size;
     if (attempts > 1) this.#redelivered++;
-    this.witnessAt(at, NO_WITNESSES, firstDelivery);
+    this.setCouriersAt(at, NO_COURIERS, firstDelivery);
     return at;
   }
 
@@ -148,7 +148,7 @@ export class AckPending {
     this.#seqs.copyWithin(to, start, end);
     this.#firstDeliveries.copyWithin(to, start, end);
     this.#lastDeliveries.copyWithin(to, start, end);
-    this.#witnesses.copyWithin(to, start, end);
+    this.#couriers.copyWithin(to, start, end);
     this.#deliveredMs.copyWithin(to, start, end);
     this.#messageUs.copyWithin(to, start, end);
     this.#attempts.copyWithin(to, start, end);
@@ -211,7 +211,7 @@ export class AckPending {
     this.#peak = 0;
     if (!isOversized) return;
     this.#seqs = this.#firstDeliveries = this.#lastDeliveries = this.#deliveredMs = this.#messageUs = EMPTY;
-    this.#witnesses = EMPTY_LISTS;
+    this.#couriers = EMPTY_LISTS;
     this.#attempts = EMPTY_COUNTS;
   }
 
@@ -235,7 +235,7 @@ export class AckPending {
     copy.#seqs = this.#seqs.slice(head, tail);
     copy.#firstDeliveries = this.#firstDeliveries.slice(head, tail);
     copy.#lastDeliveries = this.#lastDeliveries.slice(head, tail);
-    copy.#witnesses = this.#witnesses.slice(head, tail);
+    copy.#couriers = this.#couriers.slice(head, tail);
     copy.#deliveredMs = this.#deliveredMs.slice(head, tail);
     copy.#messageUs = this.#messageUs.slice(head, tail);
     copy.#attempts = this.#attempts.slice(head, tail);
@@ -253,7 +253,7 @@ export class AckPending {
     const seqs = grow ? new Float64Array(next) : this.#seqs;
     const firstDeliveries = grow ? new Float64Array(next) : this.#firstDeliveries;
     const lastDeliveries = grow ? new Float64Array(next) : this.#lastDeliveries;
-    const witnesses = grow ? new Array<string>(next).fill(NO_WITNESSES) : this.#witnesses;
+    const couriers = grow ? new Array<string>(next).fill(NO_COURIERS) : this.#couriers;
     const deliveredMs = grow ? new Float64Array(next) : this.#deliveredMs;
     const messageUs = grow ? new Float64Array(next) : this.#messageUs;
     const attempts = grow ? new Uint32Array(next) : this.#attempts;
@@ -263,7 +263,7 @@ export class AckPending {
       seqs[to] = this.#seqs[at]!;
       firstDeliveries[to] = this.#firstDeliveries[at]!;
       lastDeliveries[to] = this.#lastDeliveries[at]!;
-      witnesses[to] = this.#witnesses[at]!;
+      couriers[to] = this.#couriers[at]!;
       deliveredMs[to] = this.#deliveredMs[at]!;
       messageUs[to] = this.#messageUs[at]!;
       attempts[to] = this.#attempts[at]!;
@@ -272,7 +272,7 @@ export class AckPending {
     this.#seqs = seqs;
     this.#firstDeliveries = firstDeliveries;
     this.#lastDeliveries = lastDeliveries;
-    this.#witnesses = witnesses;
+    this.#couriers = couriers;
     this.#deliveredMs = deliveredMs;
     this.#messageUs = messageUs;
     this.#attempts = attempts;

@@ -9,7 +9,7 @@
  * previous step.
  */
 import { CompactWriter, type CompactReader } from './compact-bytes.ts';
-import { NO_WITNESSES } from '../../base/delivery/delivery-stamp.ts';
+import { NO_COURIERS } from '../../base/delivery/delivery-stamp.ts';
 import { invariant } from '../../base/errors.ts';
 import type { DeadReason, ReplaySchedule } from '../types.ts';
 import { DEAD_REASONS } from './dead-messages.ts';
@@ -45,7 +45,7 @@ const STEP = {
   giveBack: 21,
   explain: 22,
   // A leader takes these steps only when all nodes know apply level 6.
-  witnesses: 23,
+  couriers: 23,
   resend: 24,
   redirect: 25,
   scheduleReplay: 26,
@@ -76,8 +76,8 @@ export interface ProgressSteps {
   handOut(seq: number, worker: string): void;
   giveBack(seq: number, retryMs: number): void;
   explain(seq: number, detail: string): void;
-  /** Names the witnesses for the following steps of the entry. Before that, there are none. */
-  witnesses(list: string): void;
+  /** Names the couriers for the following steps of the entry. Before that, there are none. */
+  couriers(list: string): void;
   resend(seq: number, atMs: number): void;
   redirect(seq: number): void;
   takeBack(consumerSeq: number, seq: number): void;
@@ -96,7 +96,7 @@ export class ProgressLog {
   #openSeq = 0;
   #openCount = 0;
   #openMs = 0;
-  #witnesses = NO_WITNESSES;
+  #couriers = NO_COURIERS;
 
   get empty(): boolean {
     return this.#openKind === 0 && this.#writer.length === 0;
@@ -225,10 +225,10 @@ export class ProgressLog {
   }
 
   /** Call it before each `deliver`, `redeliver`, `resend` and `redirect`. */
-  witnesses(list: string): void {
-    if (list === this.#witnesses) return;
-    this.#witnesses = list;
-    this.#step(STEP.witnesses);
+  couriers(list: string): void {
+    if (list === this.#couriers) return;
+    this.#couriers = list;
+    this.#step(STEP.couriers);
     this.#writer.text(list);
   }
 
@@ -264,7 +264,7 @@ export class ProgressLog {
   /** Drops all steps. */
   clear(): void {
     this.#openKind = 0;
-    this.#witnesses = NO_WITNESSES;
+    this.#couriers = NO_COURIERS;
     this.#writer.clear();
     this.#lastSeq = 0;
     this.#lastMs = 0;
@@ -389,8 +389,8 @@ export function replaySteps(reader: CompactReader, steps: ProgressSteps): void {
       case STEP.explain:
         steps.explain((lastSeq += reader.signed()), reader.text());
         break;
-      case STEP.witnesses:
-        steps.witnesses(reader.text());
+      case STEP.couriers:
+        steps.couriers(reader.text());
         break;
       case STEP.resend:
         steps.resend((lastSeq += reader.signed()), (lastMs += reader.signed()));

@@ -84,16 +84,16 @@ rule(ConsumerRegistry, {
 rule(InterestSweep, { without: '#stream #consumers' });
 rule(ReplicatedConsumer, { without: 'formerFilters' });
 rule(AckPending, {
-  without: `#seqs #firstDeliveries #lastDeliveries #witnesses #deliveredMs #messageUs #attempts #head #tail #peak #hint`,
+  without: `#seqs #firstDeliveries #lastDeliveries #couriers #deliveredMs #messageUs #attempts #head #tail #peak #hint`,
   content(pending) {
     const positions = Array.from({ length: pending.tail - pending.head }, (_, at) => pending.head + at);
     const columns = ['seq', 'attempts', 'firstDelivery'] as const;
-    // The number of the last delivery only serves to question its witnesses.
-    const asked = (at: number) => (pending.witnessesAt(at) === '' ? '' : pending.lastDeliveryAt(at));
+    // The number of the last delivery only serves to question its couriers.
+    const asked = (at: number) => (pending.couriersAt(at) === '' ? '' : pending.lastDeliveryAt(at));
     const row = (at: number) => ({
       row: columns.map((column) => pending[`${column}At`](at)).join(),
       lastDelivery: asked(at),
-      witnesses: pending.witnessesAt(at),
+      couriers: pending.couriersAt(at),
       deliveredMs: pending.deliveredMsAt(at),
       messageUs: pending.messageUsAt(at),
     });

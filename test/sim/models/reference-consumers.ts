@@ -147,7 +147,7 @@ export class ReferenceConsumers {
       resend: (seq) => {
         consumer.resend(seq);
       },
-      witnesses: ignored,
+      couriers: ignored,
       redirect: ignored,
       scheduleReplay: ignored,
       touch: ignored,

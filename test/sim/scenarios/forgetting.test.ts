@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { ClusteredNode } from '../../../src/cluster/clustered-node.ts';
 import type { NodeInfo } from '../../../src/cluster/index.ts';
 import { FORGET_REMOVED_MS } from '../../../src/cluster/time-limits.ts';
-import { DeliveryWitness } from '../../../src/jetstream/consume/delivery-witness.ts';
+import { Courier } from '../../../src/jetstream/consume/courier.ts';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import { addConsumer, addStream, api, fetch } from '../clients/jetstream.ts';
 import { objectsOf } from '../epilogue/server-objects.ts';
@@ -81,10 +81,10 @@ scenario(
       assert.equal((await fetch(world, client, { consumer, batch: 1, expiresMs: 1000 })).length, 1);
       if (id > 1) assert.ok(await api(client, `CONSUMER.DELETE.${consumer}`));
     }
-    const witness = partOf(node, DeliveryWitness)!;
+    const courier = partOf(node, Courier)!;
     const { group } = partOf(node, ClusteredNode)!.catalogue.stream('APP', 'S')!;
-    const marks = witness.testify(group, 0, ids).map(({ mark }) => mark);
+    const marks = courier.report(group, 0, ids).map(({ mark }) => mark);
     assert.equal(marks[0], 1);
-    assert.ok(marks.filter((mark) => mark > 0).length <= 16, `the witness has the marks ${marks.join()}`);
+    assert.ok(marks.filter((mark) => mark > 0).length <= 16, `the courier has the marks ${marks.join()}`);
   },
 );

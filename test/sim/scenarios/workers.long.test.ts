@@ -157,7 +157,7 @@ async function oneSubscriber(stage: Stage): Promise<Places & { readonly client: 
 const attemptsOf = (got: readonly Delivery[]): number[][] => got.map(({ seq, attempt }) => [seq, attempt]);
 
 scenario(
-  'a delivery that arrives after its witness has reported it missing is dropped',
+  'a delivery that arrives after its courier has reported it missing is dropped',
   { nodes: 3 },
   async (stage) => {
     const { world } = stage;
@@ -191,7 +191,7 @@ scenario('a delivery that a broken link has lost is made again by the same leade
   assert.deepEqual([attemptsOf(got), await leaderOf(stage)], [[[1, 1]], leader]);
 });
 
-scenario('a slow witness is heard, although later deliveries have passed it since', { nodes: 4 }, async (stage) => {
+scenario('a slow courier is heard, although later deliveries have passed it since', { nodes: 4 }, async (stage) => {
   const { world, operator } = stage;
   await stage.addStream('S', { subjects: ['job'] });
   await stage.addConsumer('S.C', { deliver_subject: 'to', max_deliver: 2 });
@@ -218,7 +218,7 @@ scenario('a slow witness is heard, although later deliveries have passed it sinc
   ]);
 });
 
-scenario('a node that has restarted is no witness: the job waits for its ack wait', { nodes: 3 }, async (stage) => {
+scenario('a node that has restarted is no courier: the job waits for its ack wait', { nodes: 3 }, async (stage) => {
   const { world } = stage;
   const { leader, home, client, got } = await oneSubscriber(stage);
   await store(stage, client);

@@ -59,7 +59,7 @@ export class Worker {
   }
 
   /** False once its own node has failed: then no server knows what it has received. */
-  get hasWitness(): boolean {
+  get hasCourier(): boolean {
     return this.client.hasStayed;
   }
 
@@ -150,8 +150,8 @@ export const workers: Workload = async (stage) => {
     for (const worker of crew) {
       const lacking = (): number | undefined => publishes.acknowledged().find(({ seq }) => !worker.got.has(seq!))?.seq;
       const what = (): string => `${worker.client.name} on ${worker.client.node.name} gets job ${lacking()}`;
-      await stage.eventually(what, () => !worker.hasWitness || lacking() === undefined);
-      if (worker.hasWitness) history.count('workers that never waited');
+      await stage.eventually(what, () => !worker.hasCourier || lacking() === undefined);
+      if (worker.hasCourier) history.count('workers that never waited');
     }
   };
 };

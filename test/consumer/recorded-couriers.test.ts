@@ -10,9 +10,9 @@ import { ManualRuntime } from '../harness/manual-runtime.ts';
 import { consumerConfig } from './configs.ts';
 import { attempts, groupWith } from './scenario.ts';
 
-test('a checkpoint keeps the witnesses of each latest delivery, the schedule of a replay and the resets', () => {
+test('a checkpoint keeps the couriers of each latest delivery, the schedule of a replay and the resets', () => {
   const state = new ReplicatedConsumer({ id: 1, name: 'C', createdUs: 1 as TimestampUs }, consumerConfig({}), 1);
-  for (const [at, witnesses] of ['a', '', 'a b', 'a'].entries()) state.deliver(at + 1, 100, 0, witnesses);
+  for (const [at, couriers] of ['a', '', 'a b', 'a'].entries()) state.deliver(at + 1, 100, 0, couriers);
   state.finish(2);
   state.resend(1, 200, 'b');
   state.replay = { throughSeq: 9, start: { atMs: 100, messageUs: 1_700_000_000_000_001 } };
@@ -20,7 +20,7 @@ test('a checkpoint keeps the witnesses of each latest delivery, the schedule of 
   const { pending, replay, resets, sentTimes } = decodeConsumer(encodeConsumer(state)).state;
   const facts = [1, 3, 4]
     .map((seq) => pending.find(seq))
-    .map((at) => [pending.witnessesAt(at), pending.lastDeliveryAt(at), pending.attemptsAt(at)]);
+    .map((at) => [pending.couriersAt(at), pending.lastDeliveryAt(at), pending.attemptsAt(at)]);
   assert.deepEqual(facts, [
     ['b', 5, 1],
     ['a b', 3, 1],
@@ -29,7 +29,7 @@ test('a checkpoint keeps the witnesses of each latest delivery, the schedule of 
   assert.deepEqual([replay, resets, sentTimes], [state.replay, state.resets, []]);
 });
 
-test('a checkpoint keeps the consumer sequence of a first attempt that was sent again without witnesses', () => {
+test('a checkpoint keeps the consumer sequence of a first attempt that was sent again without couriers', () => {
   const state = new ReplicatedConsumer({ id: 1, name: 'C', createdUs: 1 as TimestampUs }, consumerConfig({}), 1);
   state.deliver(1, 100);
   const consumerSeq = state.resend(1, 200, '');
@@ -38,7 +38,7 @@ test('a checkpoint keeps the consumer sequence of a first attempt that was sent 
 });
 
 test('before all members are known to have level 6, an attempt that reached nobody still counts', async () => {
-  const group = await groupWith({ maxDeliver: 3 }, 1, { replicas: 3, knownLevel: LEVEL_OF.witnesses - 1 });
+  const group = await groupWith({ maxDeliver: 3 }, 1, { replicas: 3, knownLevel: LEVEL_OF.couriers - 1 });
   group.quorum = false;
   group.pull({}, 'left');
   await group.run(10);
