@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DAY_MS, HOUR_MS } from '../../src/base/time/units.ts';
-import { SHARE_BYTES, shareOf } from '../../src/tool/streams/backup-rereading.ts';
+import { SHARE_BYTES, shareOf } from '../../src/tool/backup/chain-rereading.ts';
 
 /** Returns the parts of a chain of a hundred runs. */
 function chainOf(bytes: number, intervalMs: number): { reread: number[] }[] {

@@ -9,7 +9,7 @@ import { jetstream, jetstreamManager, type ConsumerInfo, type StreamConfig } fro
 import { Kvm } from '@nats-io/kv';
 import { connect, headers, type NatsConnection } from '@nats-io/transport-node';
 import { Objm } from '@nats-io/obj';
-import { withoutOrigin } from '../../src/tool/streams/archives.ts';
+import { withoutOrigin } from '../../src/tool/backup/archive-content.ts';
 import { openConfig } from '../../src/tool/streams/closed-stream.ts';
 import { microseconds } from '../../src/tool/import/single-messages.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';

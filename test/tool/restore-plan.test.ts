@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StreamInfo } from '@nats-io/jetstream';
-import { planRestore, type Member, type PlanOptions } from '../../src/tool/streams/restore-plan.ts';
+import { planRestore, type Member, type PlanOptions } from '../../src/tool/restore/plan.ts';
 
 function info(config: object, messages: number, lastSeq = messages): StreamInfo {
   return { config, state: { messages, first_seq: lastSeq - messages + 1, last_seq: lastSeq } } as StreamInfo;

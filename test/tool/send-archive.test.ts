@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { connect, type Msg, type Subscription } from '@nats-io/transport-node';
 import type { ApiClient } from '../../src/tool/connection/index.ts';
-import { InterruptedRestore, sendArchive } from '../../src/tool/streams/send-archive.ts';
+import { InterruptedRestore, sendArchive } from '../../src/tool/restore/send-archive.ts';
 import { withServers } from '../harness/server-process.ts';
 
 const UNAVAILABLE = JSON.stringify({ error: { code: 503, err_code: 10008, description: 'unavailable' } });

@@ -1,7 +1,7 @@
 /** Advises the user when the name of a stream or consumer is unknown or already taken. */
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { Context } from '../context.ts';
-import { HOLDING_PREFIX, unfinishedOf, unfinishedText } from '../streams/unfinished.ts';
+import { HOLDING_PREFIX, unfinishedOf, unfinishedText } from '../streams/unfinished-work.ts';
 import { didYouMean } from '../suggestion.ts';
 import type { Advice, Failure } from './adviser.ts';
 

@@ -2,7 +2,7 @@
 import type { ConsumerInfo } from '@nats-io/jetstream';
 import { command, group } from '../command.ts';
 import { argument, numberArgument, optional } from '../parameters/index.ts';
-import { PREFERENCE, STEP_DOWN_ALIASES, stepDownBody } from '../streams/preference.ts';
+import { PREFERENCE, STEP_DOWN_ALIASES, stepDownBody } from '../streams/leader-preference.ts';
 import { formatTime, parseFutureTime } from '../units.ts';
 import { NAME, STREAM } from './configure.ts';
 import { consumerText } from './info-text.ts';

@@ -4,7 +4,7 @@ import { command } from '../command.ts';
 import { EXPRESSION, EXPRESSION_HELP, Question } from '../expressions/index.ts';
 import { count, duration, flag, integer, nameArgument, optional, text, type Input } from '../parameters/index.ts';
 import { isPinned, lastActive } from './activity.ts';
-import { REPORT_COLUMNS } from './look.ts';
+import { REPORT_COLUMNS } from './list-and-info.ts';
 import type { Context } from '../context.ts';
 import { servingStreams } from '../streams/configure.ts';
 

@@ -4,7 +4,7 @@ import { ADD, COPY, EDIT, RM } from './configure.ts';
 import { CLUSTER, PAUSE, RESET, RESUME, UNPIN } from './control.ts';
 import { FIND } from './find.ts';
 import { GRAPH } from './graph.ts';
-import { INFO, LS, REPORT, STATE } from './look.ts';
+import { INFO, LS, REPORT, STATE } from './list-and-info.ts';
 import { NEXT, SUB } from './receive.ts';
 import { REDRIVE } from './redrive.ts';
 

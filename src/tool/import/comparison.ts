@@ -2,9 +2,9 @@
 import type { ArchivedMessage } from '../../archive/index.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { ToolError } from '../failure.ts';
-import { archivedMessages, withoutOrigin, type Messages } from '../streams/archives.ts';
+import { archivedMessages, withoutOrigin, type Messages } from '../backup/archive-content.ts';
 import { streamInfo } from '../streams/configure.ts';
-import { openSnapshot } from '../streams/snapshot.ts';
+import { openSnapshot } from '../backup/snapshot.ts';
 import type { Sides } from './moves.ts';
 import { singleMessage } from './single-messages.ts';
 

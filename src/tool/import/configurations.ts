@@ -3,7 +3,7 @@ import { activeIn, isSettingKey, SETTING_PREFIX } from '../../base/api/setting-k
 import { shortHash } from '../../base/text/short-hash.ts';
 import { openConfig } from '../streams/closed-stream.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
-import { IMPORT_PREFIX } from '../streams/unfinished.ts';
+import { IMPORT_PREFIX } from '../streams/unfinished-work.ts';
 
 /** Identifies the source stream by its creation time, because a stream can be deleted and created again. */
 export function copyOrigin(created: string): string {

@@ -14,10 +14,10 @@ import {
   withoutOrigin,
   type BackupConsumer,
   type Messages,
-} from '../streams/archives.ts';
+} from '../backup/archive-content.ts';
 import { streamInfo } from '../streams/configure.ts';
-import { sendArchive } from '../streams/send-archive.ts';
-import { openSnapshot } from '../streams/snapshot.ts';
+import { sendArchive } from '../restore/send-archive.ts';
+import { openSnapshot } from '../backup/snapshot.ts';
 import { COPY_POLL_MS, LINK_TIMEOUT_MS } from '../time-limits.ts';
 import { mirrorConfig, takesFromOthers } from './configurations.ts';
 import { keptAlive } from './keep-alive.ts';

@@ -3,8 +3,8 @@ import type { AccountLimits, JetStreamAccountStats } from '@nats-io/jetstream';
 import { command, group } from '../command.ts';
 import type { Fact } from '../output/index.ts';
 import { formatBytes, formatCount } from '../units.ts';
-import { BACKUP } from './account-backup.ts';
-import { RESTORE } from './account-restore.ts';
+import { ACCOUNT_BACKUP } from '../backup/index.ts';
+import { ACCOUNT_RESTORE } from '../restore/index.ts';
 import { CONNECTIONS } from './connections.ts';
 
 const INFO = command({
@@ -75,6 +75,6 @@ const REPORT = group({
 
 export const ACCOUNT = group({
   summary: 'Show usage and limits of the account',
-  commands: { info: INFO, connections: CONNECTIONS, report: REPORT, backup: BACKUP, restore: RESTORE },
+  commands: { info: INFO, connections: CONNECTIONS, report: REPORT, backup: ACCOUNT_BACKUP, restore: ACCOUNT_RESTORE },
   examples: ['account info', 'account backup ./backup'],
 });

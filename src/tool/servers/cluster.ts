@@ -1,7 +1,7 @@
 /** The `server cluster` commands, which move the leader of the cluster and remove servers from it. */
 import { command, group } from '../command.ts';
 import type { Context } from '../context.ts';
-import { CLUSTER_ALIASES, PREFERENCE, stepDownBody } from '../streams/preference.ts';
+import { CLUSTER_ALIASES, PREFERENCE, stepDownBody } from '../streams/leader-preference.ts';
 import { askLeader } from './all-servers.ts';
 import { PEER_REMOVE } from './operations/remove.ts';
 

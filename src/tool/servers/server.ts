@@ -5,8 +5,8 @@ import { count, duration, withDefault } from '../parameters/index.ts';
 import { formatDuration } from '../units.ts';
 import { CHECKS } from './checks/index.ts';
 import { CLUSTER } from './cluster.ts';
-import { VERIFIED_BACKUP } from './account-backup.ts';
-import { RESTORE } from './account-restore.ts';
+import { VERIFIED_BACKUP } from '../backup/index.ts';
+import { ACCOUNT_RESTORE } from '../restore/index.ts';
 import { INFO } from './info.ts';
 import { MAPPINGS } from './mappings.ts';
 import { DRAIN, STEP_DOWN } from './operations/leave.ts';
@@ -64,7 +64,7 @@ export const SERVER = group({
     'step-down': STEP_DOWN,
     'peer-remove': { ...PEER_REMOVE, examples: ['server peer-remove n3 --force --user admin --password secret'] },
     backup: VERIFIED_BACKUP,
-    restore: { ...RESTORE, examples: ['server restore ./backup', 'server restore ./backup --dry-run'] },
+    restore: { ...ACCOUNT_RESTORE, examples: ['server restore ./backup', 'server restore ./backup --dry-run'] },
     verify: VERIFY,
     rescue: RESCUE,
     'set-aside': SET_ASIDE,

@@ -6,7 +6,7 @@ import { command } from '../command.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { describe } from '../failure.ts';
 import { flag } from '../parameters/index.ts';
-import { stepDownBody } from './preference.ts';
+import { stepDownBody } from './leader-preference.ts';
 
 interface Move {
   readonly stream: string;

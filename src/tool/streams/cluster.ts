@@ -3,7 +3,7 @@ import { command, group } from '../command.ts';
 import { argument } from '../parameters/index.ts';
 import { BALANCE } from './balance.ts';
 import { FORCE, NAME, SCALE } from './configure.ts';
-import { CLUSTER_ALIASES, PREFERENCE, stepDownBody } from './preference.ts';
+import { CLUSTER_ALIASES, PREFERENCE, stepDownBody } from './leader-preference.ts';
 
 const STEP_DOWN = command({
   summary: 'Move the leader of a stream to another server',

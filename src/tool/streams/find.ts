@@ -5,7 +5,7 @@ import type { Context } from '../context.ts';
 import { EXPRESSION, EXPRESSION_HELP, Question } from '../expressions/index.ts';
 import { UsageError } from '../failure.ts';
 import { count, duration, flag, integer, text, type Input } from '../parameters/index.ts';
-import { LIST_COLUMNS } from './look.ts';
+import { LIST_COLUMNS } from './list-and-info.ts';
 
 const CRITERIA = {
   name: text('Only streams whose name matches this regular expression', { placeholder: 'PATTERN' }),

@@ -1,14 +1,14 @@
 /** The `stream` group of commands. */
 import { group } from '../command.ts';
-import { BACKUP } from './backup.ts';
+import { BACKUP } from '../backup/index.ts';
 import { CLOSE, REOPEN } from './close.ts';
 import { CLUSTER } from './cluster.ts';
 import { ADD, COPY, EDIT, SEAL } from './configure.ts';
 import { FIND } from './find.ts';
 import { GRAPH } from './graph.ts';
-import { INFO, LS, REPORT, SUBJECTS } from './look.ts';
+import { INFO, LS, REPORT, SUBJECTS } from './list-and-info.ts';
 import { PURGE, RM } from './remove.ts';
-import { RESTORE } from './restore.ts';
+import { RESTORE } from '../restore/index.ts';
 import { GAPS, STATE } from './state.ts';
 import { DELETE_MESSAGE, GET } from './stored-message.ts';
 import { VIEW } from './view.ts';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { CONSUMER_FIELDS } from '../../../src/base/config/consumer-fields.ts';
 import { STREAM_FIELDS } from '../../../src/base/config/stream-fields.ts';
 import { subjectsCollide } from '../../../src/base/matching/subjects.ts';
-import { CONSUMER_RULES, mergedConfig, STREAM_RULES } from '../../../src/tool/streams/merge/options.ts';
+import { CONSUMER_RULES, mergedConfig, STREAM_RULES } from '../../../src/tool/restore/merge/options.ts';
 import { test } from '../../harness/computing-test.ts';
 import { byTier, seedsUpTo } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';

@@ -10,7 +10,7 @@ import { duration, flag, nameArgument, optional } from '../../parameters/index.t
 import { LEAVE_POLL_MS } from '../../time-limits.ts';
 import { formatCount } from '../../units.ts';
 import { documentOf, serverNamed, serverStatistics } from '../all-servers.ts';
-import { PREFERENCE } from '../../streams/preference.ts';
+import { PREFERENCE } from '../../streams/leader-preference.ts';
 import { stepDown } from '../cluster.ts';
 
 const SYSTEM_ACCOUNT = 'Needs a user of the system account.';

@@ -1,0 +1,141 @@
+/** Finds the commands that help after a unit was refused. Each is planned like a restore before it is advised. */
+import { commandText, restoreCommand, streamChainsIn, timeOf, type CommandOptions } from '../backup/chains.ts';
+import { lastWholeRun } from '../backup/chain-damage.ts';
+import { lastWholeRunOf, type SavedRun } from '../backup/run-choice.ts';
+import { bucketPrefixOf } from './bucket-renaming.ts';
+import { isFeasible, type Obstacle, type Unit } from './plan.ts';
+import type { Candidate, Planner, Wish } from './planner.ts';
+import { feedsOf } from '../streams/stream-links.ts';
+
+export interface RestoreRequest extends Wish {
+  /** Only for the restore of an account. */
+  readonly account?: { readonly directory: string; readonly partial: boolean; readonly stream: readonly string[] };
+  /** The options of `stream restore` that change the configuration, as they were given. */
+  readonly changes?: CommandOptions;
+}
+
+export class Adviser {
+  readonly #request: RestoreRequest;
+  readonly #planner: Planner;
+
+  constructor(request: RestoreRequest, planner: Planner) {
+    this.#request = request;
+    this.#planner = planner;
+  }
+
+  /** Returns lines of which each ends with a command. `purpose` begins the line, unless the unit needs other names. */
+  async adviceFor(unit: Unit<Candidate>, at: string | undefined, purpose?: string): Promise<string[]> {
+    const { members, refusals } = unit;
+    const needs = (remedy: Obstacle['remedy']): boolean => refusals.some((each) => each.remedy === remedy);
+    if (needs('earlier run')) return this.#afterDamage(members, at);
+    if (needs('other name')) return this.#besideTakenNames(unit, at);
+    if (needs('none')) return this.#forSoundOnes(members, at);
+    const { account, changes } = this.#request;
+    const consents = this.#consentsFor(refusals);
+    const { chains, run } = members[0]!.saved;
+    const command =
+      account === undefined || members.length === 1
+        ? restoreCommand(chains!.directory, { at: timeOf(run!), ...changes, ...consents })
+        : commandText('server restore', account.directory, {
+            at,
+            stream: members.map(({ saved }) => saved.name),
+            partial: account.partial || needs('partial'),
+            ...consents,
+          });
+    const isExact = !needs('allow-repeats') && !needs('partial');
+    return [`${purpose ?? (isExact ? 'To keep them after those of the backup' : 'To accept that')}: ${command}`];
+  }
+
+  /** For a run with a flaw. One command serves for all its units, unless some of them need more than options. */
+  async forMixedRun(run: SavedRun): Promise<string[]> {
+    const purpose = 'To take the last backups, from whichever run';
+    const account = { ...this.#request.account!, partial: true };
+    const units: Unit<Candidate>[] = [];
+    for (const unit of await this.#planner.plan(run)) units.push(await this.#planner.rehearse(unit));
+    if (!units.every(isFeasible)) {
+      const adviser = new Adviser({ ...this.#request, account }, this.#planner);
+      const lines = ['Even --partial would not restore all streams.'];
+      for (const unit of units) lines.push(...(await adviser.adviceFor(unit, run.at, purpose)));
+      return lines;
+    }
+    const consents = this.#consentsFor(units.flatMap(({ refusals }) => refusals));
+    const options = { at: run.at, stream: account.stream, partial: true, ...consents };
+    return [`${purpose}: ${commandText('server restore', account.directory, options)}`];
+  }
+
+  #consentsFor(refusals: readonly Obstacle[]): CommandOptions {
+    const { merge, allowRepeats } = this.#request;
+    const needed = refusals.map(({ remedy }) => remedy);
+    return {
+      merge: merge || needed.includes('merge'),
+      'allow-repeats': allowRepeats || needed.includes('allow-repeats'),
+    };
+  }
+
+  async #planned(run: SavedRun, purpose: string): Promise<string[]> {
+    const lines: string[] = [];
+    for (const unit of await this.#planner.plan(run))
+      lines.push(...(await this.adviceFor(await this.#planner.rehearse(unit), run.at, purpose)));
+    return lines;
+  }
+
+  #forSoundOnes(members: readonly Candidate[], at: string | undefined): Promise<string[]> {
+    const streams = members.filter(({ obstacle }) => obstacle === undefined).map(({ saved }) => saved);
+    return this.#planned({ at, streams }, 'To restore the rest all the same');
+  }
+
+  async #afterDamage(members: readonly Candidate[], at: string | undefined): Promise<string[]> {
+    if (members.length > 1) {
+      const all = await streamChainsIn(this.#request.account!.directory);
+      const whole = await lastWholeRunOf(all, { at, streams: members.map(({ saved }) => saved) });
+      if (whole !== undefined) return this.#planned(whole, 'The last run that has them all whole');
+    }
+    const lines: string[] = [];
+    for (const { saved } of members.filter(({ obstacle }) => obstacle?.remedy === 'earlier run')) {
+      const { name, chains } = saved;
+      const run = chains && (await lastWholeRun(chains, at === undefined ? Infinity : Date.parse(at)));
+      if (run === undefined) lines.push(`No earlier backup of ${name} is whole.`);
+      else
+        lines.push(...(await this.#planned({ at, streams: [{ name, chains, run }] }, 'The last backup that is whole')));
+    }
+    const rest = await this.#forSoundOnes(members, at);
+    return members[0]!.obstacle === undefined ? [...rest, ...lines] : [...lines, ...rest];
+  }
+
+  /** A stream whose restore was interrupted stays out of service until that is finished, so it needs no other name. */
+  async #besideTakenNames({ members, refusals }: Unit<Candidate>, at: string | undefined): Promise<string[]> {
+    const isTaken = (member: Candidate): boolean =>
+      refusals.some((each) => each.member.saved === member.saved && each.remedy === 'other name');
+    const begun = members.filter((member) => member.isBegun && !isTaken(member));
+    const purpose = `To finish the interrupted restore of ${begun.map(({ name }) => name).join(', ')} all the same`;
+    return [
+      ...(await this.#planned({ at, streams: begun.map(({ saved }) => saved) }, purpose)),
+      ...(await this.#underOtherNames(members.filter((member) => !begun.includes(member)))),
+    ];
+  }
+
+  /** Such a copy is detached, or it would take the jobs of a running queue. */
+  async #underOtherNames(members: readonly Candidate[]): Promise<string[]> {
+    const rehearsal = await this.#planner.freshRehearsal();
+    const taken = new Set(rehearsal.streams.map(({ config }) => config.name));
+    return members.map(({ name: own, config, saved: { chains, run } }) => {
+      let name = `${own}_OLD`;
+      for (let number = 2; taken.has(name); number++) name = `${own}_OLD${number}`;
+      const problem = rehearsal.add(
+        { ...config, name, subjects: [name], metadata: {} },
+        run!.backup.parts.at(-1)!.state.bytes,
+      );
+      if (problem !== undefined) return `Nor can ${own} be restored under another name: ${problem}.`;
+      const isAttached = feedsOf(config).length > 0 || (config.republish ?? config.subject_transform) !== undefined;
+      const subjects = bucketPrefixOf(name) === undefined ? name : undefined;
+      const options = {
+        at: timeOf(run!),
+        ...this.#request.changes,
+        name,
+        subjects,
+        ...(isAttached && { detach: true }),
+      };
+      return `To have both: ${restoreCommand(chains!.directory, options)}`;
+    });
+  }
+}

@@ -1,0 +1,210 @@
+/**
+ * Plans a restore, without any I/O: from the saved streams and what the server has, to steps or refusals. An origin and
+ * its mirrors and sources are one *unit*, and so are the streams of the MQTT broker. A unit with a refusal has no steps.
+ */
+import type { StreamInfo } from '@nats-io/jetstream';
+import { MQTT_GATE_STREAM, MQTT_STREAM_PREFIX } from '../../base/api/mqtt-session-api.ts';
+import { subjectsCollide } from '../../base/matching/subjects.ts';
+import { AdvisedError, ApiRefusal, NAME_IN_USE } from '../failure.ts';
+import type { BackupPart } from '../backup/chain-files.ts';
+import { isClosed } from '../streams/closed-stream.ts';
+import { MAKING_WAY, type Follower, type Occupant } from './recreated-streams.ts';
+import { settingInForce } from '../streams/settings.ts';
+import type { StreamDocument } from '../streams/stream-config.ts';
+import { feedsOf, inOrder, isQueue, takesDeadLetters } from '../streams/stream-links.ts';
+
+/** A saved stream, and what is known about it on the server. */
+export interface Member {
+  /** The name and configuration that it is to get. */
+  readonly name: string;
+  readonly config: StreamDocument;
+  readonly origins: readonly string[];
+  /** The last part of its backup. Undefined: that can't be read. */
+  readonly part: Pick<BackupPart, 'identity' | 'state'> | undefined;
+  /** True if its backup is older than the run. */
+  readonly isStale: boolean;
+  /** The finished run that a stale backup is from. Two backups of one run fit each other. */
+  readonly earlierRun?: string | undefined;
+  readonly occupant: Occupant;
+  /** True if an interrupted restore has sealed the occupant, or holds its content. */
+  readonly isBegun: boolean;
+  /** The mirrors and sources that have copied messages of the occupant. */
+  readonly followers: readonly Follower[];
+  /** Found by reading the files, or by a rehearsal. */
+  readonly obstacle: Obstacle | undefined;
+}
+
+/** The options by which a user accepts what a restore would otherwise refuse. */
+const CONSENTS = ['merge', 'allow-repeats', 'partial'] as const;
+
+export interface Obstacle {
+  /** An error or a text. */
+  readonly reason: unknown;
+  readonly remedy: (typeof CONSENTS)[number] | 'other name' | 'earlier run' | 'none';
+}
+
+export interface Step<M> {
+  /** `reserve`: like `make way`, but it first creates the stream if there is none. `keep`: it was restored before. */
+  readonly action: 'reserve' | 'make way' | 'restore' | 'replace' | 'merge' | 'keep' | 'verify';
+  readonly member: M;
+}
+
+export interface Unit<M> {
+  /** Origins first. */
+  readonly members: readonly M[];
+  readonly steps: readonly Step<M>[];
+  readonly refusals: readonly (Obstacle & { readonly member: M })[];
+}
+
+export interface PlanOptions {
+  readonly merge: boolean;
+  readonly allowRepeats: boolean;
+  readonly dryRun: boolean;
+}
+
+const ACTIONS = { none: 'restore', written: 'merge', restored: 'keep', original: 'verify', other: 'verify' } as const;
+
+export function planRestore<M extends Member>(all: readonly M[], options: PlanOptions): Unit<M>[] {
+  return unitsOf(all).map((members) => {
+    const refusals = members.flatMap((member) =>
+      obstaclesOf(member, all, options).map((each) => ({ ...each, member })),
+    );
+    return { members, refusals, steps: refusals.length > 0 ? [] : stepsOf(members) };
+  });
+}
+
+/** True if options would overcome all of the unit's refusals. */
+export function isFeasible({ refusals }: Unit<Member>): boolean {
+  return refusals.every(({ remedy }) => CONSENTS.some((consent) => consent === remedy));
+}
+
+/**
+ * The broker's streams come first, with its gate as the last of them, so that it pauses as briefly as possible. Dead
+ * letters must be back before a queue can send more. Recreated mirrors and sources follow, because they can make way
+ * only until they get their first message.
+ */
+function rankOf(member: Member): number {
+  if (isBrokers(member)) return member.name === MQTT_GATE_STREAM ? 1 : 0;
+  if (takesDeadLetters(member.config)) return 2;
+  return member.occupant.kind === 'newcomer' && feedsOf(member.config).length > 0 ? 3 : 4;
+}
+
+function unitsOf<M extends Member>(all: readonly M[]): M[][] {
+  const ranked = all.toSorted((a, b) => rankOf(a) - rankOf(b));
+  const linkable = new Map(ranked.filter((each) => !standsAlone(each, all)).map((each) => [each.name, each]));
+  const named = (names: readonly string[]): M[] => names.flatMap((name) => linkable.get(name) ?? []);
+  const brokers = [...linkable.values()].filter(isBrokers);
+  const neighbours = new Map(all.map((member): [M, M[]] => [member, []]));
+  for (const member of linkable.values()) {
+    for (const other of [...named(member.origins), ...(isBrokers(member) ? brokers : [])]) {
+      neighbours.get(member)!.push(other);
+      neighbours.get(other)!.push(member);
+    }
+  }
+  // An external origin may be in this account after all, by way of imports.
+  const ordered = inOrder(ranked, ({ origins, config }) =>
+    named([...origins, ...feedsOf(config).map(({ name }) => name)]),
+  );
+  const units = new Map<M, M[]>();
+  for (const member of ordered) {
+    const unit = units.get(member) ?? [];
+    if (unit.length === 0)
+      for (const other of inOrder([member], (each) => neighbours.get(each)!)) units.set(other, unit);
+    unit.push(member);
+  }
+  return [...new Set(units.values())];
+}
+
+/**
+ * A stream that has the backup's history already doesn't hold up the rest of its unit. Nor does a deleted stream, whose
+ * backup a version before 0.3 has left beside that of its successor.
+ */
+function standsAlone(member: Member, all: readonly Member[]): boolean {
+  const { occupant, part, config } = member;
+  if (occupant.kind === 'original' || occupant.kind === 'restored') return true;
+  const overlaps = (subject: string): boolean => (config.subjects ?? []).some((own) => subjectsCollide(own, subject));
+  return part?.identity === undefined && all.some((other) => other !== member && other.config.subjects?.some(overlaps));
+}
+
+function isBrokers({ name }: Member): boolean {
+  return name.startsWith(MQTT_STREAM_PREFIX);
+}
+
+/**
+ * All streams make way before any is restored, or a mirror or source would take the messages of its restored origin, and
+ * delete its consumer there. Origins are restored first, since a source without its origin would lose its position. The
+ * broker pauses while its gate is sealed, and so never sees sessions without their queues.
+ *
+ * A running queue makes way before its copies, or it could drop a new message. Any other origin does so after them: it can
+ * still be merged if a message arrives meanwhile, and is untouched if a copy has come into use.
+ */
+function stepsOf<M extends Member>(members: readonly M[]): Step<M>[] {
+  const early = members.length === 1 ? [] : members;
+  const isGate = ({ name }: M): boolean => name === MQTT_GATE_STREAM;
+  const isRunningQueue = ({ occupant, config }: M): boolean =>
+    isQueue('info' in occupant ? occupant.info.config : config);
+  const leaving = [...early.filter(isRunningQueue), ...early.filter((each) => !isRunningQueue(each)).reverse()];
+  return [
+    ...early.filter(isGate).map((member) => ({ action: 'reserve' as const, member })),
+    ...leaving.filter((each) => !isGate(each)).map((member) => ({ action: 'make way' as const, member })),
+    ...members.map((member) => ({ action: actionOf(member), member })),
+  ];
+}
+
+function actionOf({ occupant }: Member): Step<Member>['action'] {
+  if (occupant.kind !== 'newcomer') return ACTIONS[occupant.kind];
+  return occupant.info.state.last_seq > 0 ? 'merge' : 'replace';
+}
+
+function obstaclesOf(member: Member, all: readonly Member[], options: PlanOptions): Obstacle[] {
+  const { name, occupant, obstacle, isStale } = member;
+  if (obstacle !== undefined) return [obstacle];
+  if (isTaken(member, options)) {
+    const refusal = new ApiRefusal(`stream name already in use: ${name} is taken by another stream`, NAME_IN_USE);
+    return [{ reason: new AdvisedError(refusal, MAKING_WAY), remedy: 'other name' }];
+  }
+  const found: Obstacle[] = [];
+  if ((occupant.kind === 'newcomer' || occupant.kind === 'written') && !member.isBegun)
+    found.push(...member.followers.flatMap((follower) => harmOfMerge(member, occupant.info, follower, options) ?? []));
+  if (occupant.kind === 'written')
+    found.push({ reason: `the name ${name} is taken by another stream, which has stored messages`, remedy: 'merge' });
+  if (isStale && all.some((other) => other !== member && mayExchange(member, other)))
+    found.push({
+      reason: 'its backup is from an earlier run, and may lack messages that have moved',
+      remedy: 'partial',
+    });
+  return found;
+}
+
+/** A dry run may check the backup of a running server, or a move back to the server that still has the closed stream. */
+function isTaken({ occupant: { kind }, config, isBegun }: Member, { merge, dryRun }: PlanOptions): boolean {
+  if (kind === 'original') return !dryRun;
+  const isInTheWay = kind === 'other' || (kind === 'restored' && !merge && !isBegun);
+  return isInTheWay && !(dryRun && isClosed(config));
+}
+
+/** A merge gives the newer messages other sequences, so a follower finds a history that it doesn't know. */
+function harmOfMerge(
+  { name, part }: Member,
+  running: StreamInfo,
+  { info: { config, state }, seq }: Follower,
+  { allowRepeats }: PlanOptions,
+): Obstacle | undefined {
+  if (config.mirror !== undefined) {
+    const isCache = settingInForce(config.metadata, 'follow_new_origin') === 'true';
+    if (isCache || state.messages === 0 || running.config.storage === 'memory') return undefined;
+    const reason = `a merge into ${name} would stop its mirror ${config.name}; if you can do without the mirror's messages, delete it first`;
+    return { reason, remedy: 'other name' };
+  }
+  const repeatsNewer = running.state.messages > 0 && running.state.first_seq <= seq;
+  // A queue's backup has the position of the source's consumer.
+  const repeatsSaved = !isQueue(running.config) && part!.state.messages > 0;
+  if (allowRepeats || !(repeatsNewer || repeatsSaved)) return undefined;
+  return { reason: `after a merge, ${config.name} would store messages of ${name} again`, remedy: 'allow-repeats' };
+}
+
+function mayExchange(stale: Member, other: Member): boolean {
+  if (stale.earlierRun !== undefined && stale.earlierRun === other.earlierRun) return false;
+  if (stale.origins.includes(other.name) || other.origins.includes(stale.name)) return true;
+  return takesDeadLetters(stale.config) || (isQueue(stale.config) && takesDeadLetters(other.config));
+}

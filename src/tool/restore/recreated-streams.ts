@@ -1,0 +1,166 @@
+/**
+ * Tells whether the stream that a restore finds under its name is a *newcomer*: one that programs or the MQTT broker have
+ * created again, before its backup was restored. Only such a stream makes way, and only on the proof of its identity.
+ */
+import type { StreamInfo, StreamState } from '@nats-io/jetstream';
+import { MQTT_STREAM_PREFIX } from '../../base/api/mqtt-session-api.ts';
+import { shortHash } from '../../base/text/short-hash.ts';
+import type { ApiClient } from '../connection/index.ts';
+import { archivedMessages, type ArchiveHead } from '../backup/archive-content.ts';
+import type { Backup } from '../backup/chain-files.ts';
+import { consumersOf } from '../streams/closed-stream.ts';
+import { findStream } from '../streams/configure.ts';
+import { openSnapshot } from '../backup/snapshot.ts';
+import type { StreamDocument } from '../streams/stream-config.ts';
+import { feedsOf, originsOf } from '../streams/stream-links.ts';
+import { HOLDING_PREFIX, unfinishedOf } from '../streams/unfinished-work.ts';
+
+/** An identity, and the last sequence that a stream has from it (stream/lineage.ts). */
+export type Ancestor = readonly [identity: string, lastSeq: number];
+
+export interface Lineage {
+  readonly earlier?: readonly Ancestor[];
+  readonly ancestors?: readonly Ancestor[];
+  readonly sources?: readonly (readonly [source: string, seq: number, identity: string])[];
+}
+
+/** A mirror or source, and the last sequence that it has copied from a stream. */
+export interface Follower {
+  readonly info: StreamInfo;
+  readonly seq: number;
+}
+
+export const MAKING_WAY =
+  'Only a stream that was created anew after the backup, and has nothing from other streams, makes way.';
+
+/** The kind of stream that a restore finds under its name. */
+export type Occupant =
+  | { readonly kind: 'none' }
+  /** `holdings`: the names of those whose content it has, because a restore that failed has put it back. */
+  | { readonly kind: 'newcomer'; readonly info: StreamInfo; readonly holdings: readonly string[] }
+  /** A newcomer with messages, which needs `--merge`. */
+  | { readonly kind: 'written'; readonly info: StreamInfo }
+  /** It has the backup's messages already. */
+  | { readonly kind: 'restored'; readonly info: StreamInfo; readonly ancestors: readonly Ancestor[] }
+  /** The stream that the backup was made of. */
+  | { readonly kind: 'original' }
+  | { readonly kind: 'other' };
+
+/** `merges`: the user allows a newcomer with messages. The broker's streams may always have some. */
+export async function occupantOf(
+  api: ApiClient,
+  wanted: StreamDocument,
+  { backup, merges }: { readonly backup: Backup; readonly merges: boolean },
+): Promise<Occupant> {
+  const info = await findStream(api, wanted.name!);
+  if (info === undefined) return { kind: 'none' };
+  if (info.created === backup.created) return { kind: 'original' };
+  if (!api.isOurs) return { kind: 'other' };
+  const all = await ancestorsOf(api, info);
+  if (wasRestored(info, all, backup)) return { kind: 'restored', info, ancestors: all };
+  const holdings = all.map(([identity]) => identity).filter((identity) => identity.startsWith(HOLDING_PREFIX));
+  const ancestors = all.filter(([identity]) => !holdings.includes(identity));
+  if (!isNewcomer(info, ancestors, backup)) return { kind: 'other' };
+  const { config, state } = info as { readonly config: StreamDocument; readonly state: StreamState };
+  // A mirror also skips sequences, and those hold nothing to keep.
+  const isUsed = (config.mirror === undefined ? state.last_seq : state.messages) > 0;
+  const isBegun = unfinishedOf(config)?.work === 'restore';
+  // Copies of other streams would be taken a second time, and a mirror has no sequences of its own.
+  const copies = [config, wanted].some((each) => feedsOf(each).length > 0);
+  if ((isUsed && copies && !isBegun) || (await isOwedMessages(api, config))) return { kind: 'other' };
+  if (merges || isBegun || wanted.name!.startsWith(MQTT_STREAM_PREFIX)) return { kind: 'newcomer', info, holdings };
+  const subjectsOf = ({ subjects = [] }: StreamDocument): string => subjects.toSorted().join(' ');
+  // It has been in use long enough to be rescued, or is meant for something else.
+  if (!hasOneIdentity(config, ancestors) || subjectsOf(config) !== subjectsOf(wanted)) return { kind: 'other' };
+  return isUsed ? { kind: 'written', info } : { kind: 'newcomer', info, holdings };
+}
+
+/**
+ * A stream's first identity derives from its creation time, so one that was restored or imported begins with another.
+ * And the original is older than the backup's last message, even if the backup doesn't say when it was created.
+ */
+function isNewcomer({ created, config, state }: StreamInfo, ancestors: readonly Ancestor[], backup: Backup): boolean {
+  if (hasOneIdentity(config, ancestors) && state.last_seq === 0) return true;
+  const beganEmpty = hasOneIdentity(config, ancestors) || ancestors[0]![0] === shortHash(created);
+  return beganEmpty && isAfter(backup, created) && (state.messages === 0 || isAfter(backup, state.first_ts));
+}
+
+/** A mirror names its origin as well. */
+function hasOneIdentity({ mirror }: StreamDocument, ancestors: readonly Ancestor[]): boolean {
+  return ancestors.length <= (mirror === undefined ? 1 : 2);
+}
+
+/** True if an interest stream keeps messages for this mirror or source, and would drop them if that made way. */
+async function isOwedMessages(api: ApiClient, config: StreamDocument): Promise<boolean> {
+  for (const name of originsOf(config, api.externalPrefix)) {
+    const origin = await findStream(api, name);
+    if (origin?.config.retention !== 'interest' || origin.state.messages === 0) continue;
+    for (const consumer of await consumersOf(api, name)) {
+      const { metadata = {} } = consumer.config;
+      const owner = metadata['_nats.mirror.stream'] ?? metadata['_nats.src.stream'];
+      if (owner === config.name && consumer.num_pending + consumer.num_ack_pending > 0) return true;
+    }
+  }
+  return false;
+}
+
+/** Finds the mirrors and sources among `streams` whose position is in the history of `origin`. */
+export async function followersOf(
+  api: ApiClient,
+  origin: StreamInfo,
+  streams: readonly StreamInfo[],
+): Promise<Follower[]> {
+  const linked = streams.filter(({ config }) => originsOf(config, api.externalPrefix).includes(origin.config.name));
+  if (linked.length === 0 || origin.state.last_seq === 0) return [];
+  // The identity of a fork has further parts, which an ancestor lacks.
+  const stemOf = (identity: string): string => identity.split('.')[0]!;
+  const history = (await ancestorsOf(api, origin)).map(([identity]) => stemOf(identity));
+  const followers: Follower[] = [];
+  for (const { config } of linked) {
+    const info = await findStream(api, config.name);
+    if (info === undefined) continue;
+    const { ancestors = [], sources = [] } = await lineageOf(api, info);
+    const positions = [...ancestors, ...sources.map(([, seq, identity]): Ancestor => [identity, seq])];
+    const seq = Math.max(
+      ...positions.filter(([identity]) => history.includes(stemOf(identity))).map(([, last]) => last),
+    );
+    if (seq > 0) followers.push({ info, seq });
+  }
+  return followers;
+}
+
+/** True if `time` is later than the backup's last message, or than the backup if it never had one. */
+export function isAfter({ parts }: Backup, time: string): boolean {
+  const { state, time: saved } = parts.at(-1)!;
+  const lastMs = Date.parse(state.last_ts);
+  return Date.parse(time) > (lastMs > 0 ? lastMs : Date.parse(saved));
+}
+
+/** That of the backup's stream. One is made up for the backups of other servers, and of what was set aside. */
+export function identityOf({ parts }: Backup): string {
+  const { identity, config, state } = parts.at(-1)!;
+  return identity ?? shortHash([config.name, state.messages, state.last_seq, state.last_ts].join());
+}
+
+/** A restored stream has the backup as an ancestor. If another tool has restored it, its first message may still tell. */
+export function wasRestored({ state, created }: StreamInfo, ancestors: readonly Ancestor[], backup: Backup): boolean {
+  const { first_ts: first, last_seq: lastSeq } = backup.parts.at(-1)!.state;
+  if (ancestors.some(([identity, sharedSeq]) => identity === identityOf(backup) && sharedSeq >= lastSeq)) return true;
+  const hasFirst = state.messages > 0 && Date.parse(state.first_ts) === Date.parse(first);
+  const isAnonymous = backup.parts.at(-1)!.identity === undefined;
+  return isAnonymous && hasFirst && state.last_seq >= lastSeq && Date.parse(first) < Date.parse(created);
+}
+
+/** The identities that the stream had before a restore or rescue, oldest first, and then its present one. */
+export async function ancestorsOf(api: ApiClient, info: StreamInfo): Promise<readonly Ancestor[]> {
+  const { earlier = [], ancestors = [] } = await lineageOf(api, info);
+  return [...earlier, ...ancestors];
+}
+
+async function lineageOf(api: ApiClient, { config, state }: StreamInfo): Promise<Lineage> {
+  const head: ArchiveHead = { consumers: [] };
+  const { chunks } = await openSnapshot(api, config.name, { consumers: false, startSeq: state.last_seq + 1 });
+  const messages = archivedMessages(chunks, `the snapshot of ${config.name}`, head);
+  while ((await messages.next()).done !== true);
+  return head.lineage ?? {};
+}
