@@ -75,7 +75,8 @@ function readPage(): { readonly tables: readonly OptionTable[]; readonly rows: r
  * has the options of the tables that it passes to `rowsOf`.
  */
 function readSources(): readonly OptionTable[] {
-  const files = readdirSync(SOURCES).map((file) => ({ file, text: readFileSync(join(SOURCES, file), 'utf8') }));
+  const paths = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.ts'));
+  const files = paths.map((file) => ({ file, text: readFileSync(join(SOURCES, file), 'utf8') }));
   const all = files.map(({ text }) => text).join('');
   const namesInTable = (table: string): string[] => {
     const rows = new RegExp(`const ${table} = \\{\n([^]*?)\n\\};`).exec(all)![1]!;
