@@ -23,7 +23,11 @@ const BUSY_DISK_KIB_PER_SECOND = 4096;
 const BUSY_PROCESSOR_SHARE = 0.5;
 /** A process that is late, and still uses less than this part of a core, is being denied the processor. */
 const STARVED_PROCESSOR_SHARE = 0.12;
-/** Fewer late ticks are a pause, such as that of a virtual machine that is moved. */
+/**
+ * Fewer late ticks are a pause, such as that of a virtual machine that is moved. So a node counts as starved only after
+ * four or five pauses, and meanwhile its late heartbeats lengthen its followers' election timeout. If it wakes and
+ * sends entries to one follower only, that one refuses the other's candidacy, which costs up to two more timeouts.
+ */
 const STARVED_TICK_SHARE = 0.5;
 /** A process under a quota that it uses up in each period is late for half of the time at least. */
 const STARVED_TIME_SHARE = 0.35;

@@ -12,7 +12,8 @@ const BEATS = 30;
 const KEPT_PER_BEAT = 0.9;
 /**
  * A delay counts only while it grows by this part of the limit, so that one hold-up counts once. It is more than a clock
- * gains in one beat if it runs a quarter faster than the peer's, which is the most that a lease allows.
+ * gains in one beat if it runs a quarter faster than the peer's, which is the most that a lease allows. A queue in the
+ * network that grows by less than 30 ms for each beat therefore makes a leader look distant rather than sick.
  */
 const LEAST_GROWTH = 1 / 2;
 /** Half a minute with the default timing. */

@@ -10,7 +10,11 @@ import type { Process } from '../machine/process.ts';
 import { privateOf } from '../probed.ts';
 import type { World } from '../world.ts';
 
-/** docs/internals/narrow-windows.md excuses a leader that stalls during so many confirmations in a row. */
+/**
+ * A leader that stalls during so many confirmations in a row delivers anyway. Like a stall right after a confirmation,
+ * that can repeat a message whose ack the next leader has confirmed, unless the worker's node has already had a
+ * delivery from that leader (docs/internals/narrow-windows.md).
+ */
 const EXCUSED_CONFIRMATIONS = 8;
 
 export function watchStalledLeader(

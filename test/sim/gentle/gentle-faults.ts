@@ -8,7 +8,7 @@ import type { Stage } from '../stage.ts';
 
 /** Two pauses without this time between them would be one long pause to a call that needs several syncs. */
 const BETWEEN_PAUSES_MS = 500;
-/** A stop counts as a failure if a majority's disks stall for longer (docs/internals/narrow-windows.md). */
+/** A stop counts as a failure if a majority's disks stall for longer (docs/rare-cases.md). */
 const STOPPING_MS = 4000;
 
 function leaderOf(stage: Stage, stream: string): Promise<string> {

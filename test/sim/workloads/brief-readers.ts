@@ -2,6 +2,10 @@
  * A workload in which everything is about to expire: consumers are created again just as they become inactive, and pull
  * requests last a moment. A creation is never answered with "not found", and a node that wakes up passes on the message
  * that has waited for it before it ends the request.
+ *
+ * Known limit: after a change of leader, a node waits up to a second for the former leader's last messages, or 0.2 s if
+ * that leader is starved of CPU time or its links are slow or cut. If the node stands still beyond that time, it may
+ * end an expired request just before it reads the message, and the run reports "woke up, and ended a request".
  */
 import { DELETION_RETRY_MS, INACTIVITY_JITTER_MIN_MS } from '../../../src/consumer/time-limits.ts';
 import type { Client } from '../clients/client.ts';
