@@ -76,6 +76,11 @@ export const MAX_RATE_SLACK_MS = 50;
  * leader.
  */
 export const CONFIRM_AFTER_MS = 5000;
+/**
+ * A mirror or source that acks by flow control is asked for its ack this long after a delivery at the latest. A restore
+ * of the origin, or a crash that loses its last writes, repeats the deliveries without an ack.
+ */
+export const ACK_BY_FLOW_MS = 1000;
 /** Distance alone delays the answer to a flow-control request by less than this. Any further time was spent in queues. */
 export const LONGEST_ROUND_TRIP_MS = 1000;
 /** A large set of pending messages is searched for expired ones only this often. */

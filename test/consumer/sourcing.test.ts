@@ -53,6 +53,24 @@ test('an answer to an earlier flow control request acknowledges nothing', async 
   assert.deepEqual(await group.run(20), []);
 });
 
+test('a steady trickle of messages is acknowledged by flow control within a second, and an idle client is not asked', async () => {
+  const group = await groupWith({ ...BY_FLOW, maxAckPending: 1000 });
+  group.outlet.listen('d');
+  const isRequest = ({ reply }: { readonly reply: string }): boolean => reply.startsWith('$JS.FC.');
+  let requests = 0;
+  for (let seq = 1; seq <= 50; seq++) {
+    await group.storeMany(1);
+    for (const { reply } of (await group.run(200)).filter(isRequest)) {
+      answer(group, reply, seq, seq);
+      requests++;
+    }
+    assert.ok(group.info().numAckPending <= 5, `${group.info().numAckPending} of ${seq} messages have no ack`);
+  }
+  assert.ok(requests <= 10, `${requests} requests in ten seconds`);
+  for (const { reply } of (await group.run(1000)).filter(isRequest)) answer(group, reply, 50, 50);
+  assert.deepEqual((await group.run(5000)).filter(isRequest), []);
+});
+
 test('a direct consumer writes nothing to the log, and ends when its leader does', async () => {
   const group = await ConsumerGroup.open({ replicas: 3 });
   await group.storeMany(3);
