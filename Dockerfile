@@ -1,4 +1,4 @@
-# The current LTS release of Node.js.
+# The release of Node.js that the manual advises.
 ARG NODE=24
 
 FROM node:${NODE}-trixie-slim AS build
@@ -19,7 +19,7 @@ COPY --from=build /app/dist ./dist
 COPY bin ./bin
 COPY deploy/image ./image
 COPY package.json LICENSE NOTICE ./
-# The names of the reference server lead here as well, and its pid file has a place. Volumes take over the owner of /data.
+# The names of nats-server lead here as well, and its pid file has a place. Volumes take over the owner of /data.
 RUN ln -s /app/bin/millrace /usr/local/bin/millrace \
   && ln -s /app/bin/millrace /usr/local/bin/nats-server \
   && ln -s /app/bin/millrace /nats-server \

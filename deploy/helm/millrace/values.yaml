@@ -1,4 +1,4 @@
-# Values have the names of the reference server's chart (1.x and later), so its files work here; docs/kubernetes.md says
+# Values have the names of the nats-server chart (1.x and later), so its files work here; docs/kubernetes.md says
 # where the defaults differ. Wherever `merge` and `patch` stand, they change what is made: `merge` by adding to it, `patch`
 # by a list of operations as in JSON Patch.
 
@@ -6,7 +6,7 @@ global:
   image: { registry: '', pullPolicy: '', pullSecretNames: [] }
   labels: {}
 
-# `nats` gives everything the names and labels that it has in the reference server's chart. Only for a new installation.
+# `nats` gives everything the names and labels that it has in the nats-server chart. Only for a new installation.
 nameOverride: ''
 fullnameOverride: ''
 namespaceOverride: ''
