@@ -28,7 +28,7 @@ function tables(): string {
   return [table('What an application can notice', noticeable), ...byTopic].join('');
 }
 
-test('docs/compatibility.md lists all differences from the reference server', () => {
+test('docs/compatibility.md lists all differences from nats-server', () => {
   const page = readManualPage(PAGE);
   const expected = page.slice(0, page.indexOf(BEGIN)) + tables();
   if (process.env['UPDATE'] === '1') writeFileSync(PAGE, expected);

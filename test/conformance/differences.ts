@@ -60,18 +60,18 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Streams',
     what: 'A restored stream never shows messages that have expired since its backup.',
-    why: 'The reference server may still count them right after the restore.',
+    why: '`nats-server` may still count them right after the restore.',
     scenario: HIDES_EXPIRED,
   },
   {
     topic: 'Streams',
     what: 'While a stream is restored, its name and subjects are taken: creating or restoring it again gives 10058 or 10130.',
-    why: 'The reference server accepts both requests, and one of them fails at the end.',
+    why: '`nats-server` accepts both requests, and one of them fails at the end.',
   },
   {
     topic: 'Streams',
     what: 'STREAM.INFO of a new stream lists no deleted sequences.',
-    why: 'The reference server lists sequence 0, which never existed.',
+    why: '`nats-server` lists sequence 0, which never existed.',
     scenario: scenario(
       'an untouched stream has no deleted sequences',
       ['C'],
@@ -121,17 +121,17 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Reading',
     what: 'The end of a batch of direct gets without headers says how many messages are left.',
-    why: 'The reference server does not count down there, which misleads clients that read in pages.',
+    why: '`nats-server` does not count down there, which misleads clients that read in pages.',
   },
   {
     topic: 'Reading',
     what: '`up_to_seq` beyond the last sequence means the last one.',
-    why: 'The reference server finds nothing, although all requested messages exist.',
+    why: '`nats-server` finds nothing, although all requested messages exist.',
   },
   {
     topic: 'Reading',
     isNoticeable: true,
-    what: "A batch of direct gets has a [smaller limit](limits.md#limits-of-requests) than the reference server's 64 MiB.",
+    what: "A batch of direct gets has a [smaller limit](limits.md#limits-of-requests) than `nats-server`'s 64 MiB.",
     why: 'Answers to many clients add up in memory. The end of the batch says how much is left.',
   },
   {
@@ -241,7 +241,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Publishing',
     what: 'A cron field that consists of commas is refused.',
-    why: 'The reference server searches for its next time without end.',
+    why: '`nats-server` searches for its next time without end.',
     scenario: scenario(
       'a cron field of commas alone is refused',
       ['SCH'],
@@ -261,13 +261,13 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Publishing',
     what: '`persist_mode: async` acknowledges a message when it is written, before it is synced.',
-    why: 'A crash of the process then loses nothing. The reference server answers before the write.',
+    why: 'A crash of the process then loses nothing. `nats-server` answers before the write.',
   },
   {
     topic: 'Streams',
     isNoticeable: true,
     what: 'A stream that changes to `interest` retention at once removes messages that match no consumer.',
-    why: 'The reference server keeps them for ever, although no consumer can get them.',
+    why: '`nats-server` keeps them for ever, although no consumer can get them.',
     scenario: scenario(
       'a stream that changes to interest retention loses messages that match no consumer',
       ['R'],
@@ -283,7 +283,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: 'When a consumer that moves messages of a work queue to another stream is deleted, messages that were acknowledged are removed.',
-    why: 'The reference server keeps them for ever, and no consumer gets them.',
+    why: '`nats-server` keeps them for ever, and no consumer gets them.',
     scenario: scenario(
       'a work queue lets go of what was acked when the consumer that takes it elsewhere is deleted',
       ['C'],
@@ -302,18 +302,18 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: 'A pull request without a positive `batch` asks for one message, and its status messages say so.',
-    why: 'The reference server reports 0 or -1 messages left.',
+    why: '`nats-server` reports 0 or -1 messages left.',
   },
   {
     topic: 'Consumers',
     what: 'Deleting a message that waits for its ack does not acknowledge the messages before it.',
-    why: 'With `ack_policy: all` the reference server takes the deletion as an ack of all earlier messages.',
+    why: 'With `ack_policy: all` `nats-server` takes the deletion as an ack of all earlier messages.',
   },
   {
     topic: 'Consumers',
     isNoticeable: true,
     what: 'The advisory MAX_DELIVERIES comes when the ack wait of the last attempt ends, also if no client pulls.',
-    why: 'With more than one attempt, the reference server waits for the next pull request.',
+    why: 'With more than one attempt, `nats-server` waits for the next pull request.',
     scenario: scenario(
       'a message is out of attempts when the last of them was not acked in time, even if no client pulls',
       ['C'],
@@ -333,22 +333,22 @@ export const DIFFERENCES: readonly Difference[] = [
     topic: 'Consumers',
     isNoticeable: true,
     what: 'A late nak of an earlier attempt does not end the last one.',
-    why: 'The reference server gives the message up while a worker still has it.',
+    why: '`nats-server` gives the message up while a worker still has it.',
   },
   {
     topic: 'Configuration',
     what: 'Connected clients get a new INFO when a reload or a JWT changes its fields, such as their `max_payload`.',
-    why: 'Clients of the reference server keep the old limit: they refuse messages below a raised one, and are disconnected by a lowered one.',
+    why: 'Clients of `nats-server` keep the old limit: they refuse messages below a raised one, and are disconnected by a lowered one.',
   },
   {
     topic: 'Reading',
     what: '`write_deadline` disconnects a client only if it reads nothing for that long, and its PINGs may wait while it reads.',
-    why: 'The reference server also disconnects clients that read steadily over a slow link.',
+    why: '`nats-server` also disconnects clients that read steadily over a slow link.',
   },
   {
     topic: 'Consumers',
     what: 'A consumer with `last_per_subject` continues after a subject that was purged.',
-    why: 'The reference server answers a request with `no_wait` with 404, although there are more messages.',
+    why: '`nats-server` answers a request with `no_wait` with 404, although there are more messages.',
     scenario: scenario(
       'the last of a subject that is gone does not keep those of others back',
       ['C'],
@@ -367,12 +367,12 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: 'An ack with a malformed delivery count or consumer sequence is ignored.',
-    why: 'The reference server reads the largest possible number, after which `ack_policy: all` can acknowledge nothing.',
+    why: '`nats-server` reads the largest possible number, after which `ack_policy: all` can acknowledge nothing.',
   },
   {
     topic: 'Consumers',
     what: 'An ack for a message of a deleted stream has no effect on a new stream of the same name, and gets no answer.',
-    why: 'The reference server compares only sequences, so a work queue can lose a message that no client has processed.',
+    why: '`nats-server` compares only sequences, so a work queue can lose a message that no client has processed.',
     scenario: scenario(
       'acks from before a stream was created again leave its new messages alone',
       ['C'],
@@ -419,7 +419,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Streams',
     what: 'If a mirror or source is full, its lag counts all messages that wait in its origin.',
-    why: 'The reference server counts from the last message that it was sent, which may be none.',
+    why: '`nats-server` counts from the last message that it was sent, which may be none.',
   },
   {
     topic: 'Streams',
@@ -442,7 +442,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Streams',
     what: 'An API call sees the publishes, acks and pull requests that its connection sent before it. Direct gets wait for none of them.',
-    why: 'The reference server handles them in separate queues, where a call usually comes last but not always.',
+    why: '`nats-server` handles them in separate queues, where a call usually comes last but not always.',
     scenario: SEES_EARLIER_MESSAGES,
   },
   {
@@ -464,12 +464,12 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: 'A replay at the original pace follows one schedule from its first message, and catches up after a delay.',
-    why: 'The reference server counts each pause from the last delivery, so delays add up.',
+    why: '`nats-server` counts each pause from the last delivery, so delays add up.',
   },
   {
     topic: 'Consumers',
     what: 'The delay of a nak keeps its end when `ack_wait` is changed.',
-    why: 'The reference server stores it as a shifted delivery time, so the message comes early or late.',
+    why: '`nats-server` stores it as a shifted delivery time, so the message comes early or late.',
   },
   {
     topic: 'Consumers',
@@ -479,12 +479,12 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: '`last_active` survives a restart and a change of leader.',
-    why: 'The reference server forgets it, and checks of a healthy consumer fail.',
+    why: '`nats-server` forgets it, and checks of a healthy consumer fail.',
   },
   {
     topic: 'Cluster',
     what: 'When an `interest` or `workqueue` stream is scaled up, `num_replicas` of its consumers rises with it.',
-    why: 'The reference server keeps the lower number, and then refuses every update of the consumer.',
+    why: '`nats-server` keeps the lower number, and then refuses every update of the consumer.',
     scenario: onCluster(
       'consumers with their own number of replicas follow a stream that is scaled, and can still be updated',
       ['C'],
@@ -508,7 +508,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: 'Creating the same ephemeral consumer twice succeeds, with or without the default `inactive_threshold` in the request.',
-    why: 'A single reference server and a cluster disagree about which of the two is the same consumer.',
+    why: 'A single `nats-server` and a cluster disagree about which of the two is the same consumer.',
     scenario: scenario(
       'an ephemeral consumer may be asked for twice in either way',
       ['C'],
@@ -527,7 +527,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: 'Names of consumers have at most 255 bytes; longer ones are refused with 10102.',
-    why: 'The reference server checks the length only for durable consumers.',
+    why: '`nats-server` checks the length only for durable consumers.',
     scenario: scenario(
       'a long name is refused in all forms',
       ['C'],
@@ -556,28 +556,28 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: 'In a cluster, CONSUMER.LIST of an unknown stream gives 10059, and CONSUMER.UNPIN reads its body before it looks up the consumer.',
-    why: 'A single reference server does the same; clients need not know whether they talk to a cluster.',
+    why: 'A single `nats-server` does the same; clients need not know whether they talk to a cluster.',
   },
   {
     topic: 'Streams',
     what: 'A `republish` whose destination contains blanks or line ends is refused.',
-    why: 'The reference server accepts it, and then drops every message that it would republish.',
+    why: '`nats-server` accepts it, and then drops every message that it would republish.',
   },
   {
     topic: 'Publishing',
     what: 'A stream stores messages of more than 32 MiB, if `max_payload` allows them.',
-    why: "The reference server's file format has no room for them.",
+    why: "`nats-server`'s file format has no room for them.",
   },
   {
     topic: 'Publishing',
     isNoticeable: true,
     what: 'A publisher that outruns its stream is slowed down, and never gets `429 Too Many Requests`.',
-    why: 'The reference server drops the messages above `max_buffered_msgs`, also those of a publisher that reads no answers.',
+    why: '`nats-server` drops the messages above `max_buffered_msgs`, also those of a publisher that reads no answers.',
   },
   {
     topic: 'Streams',
     what: 'A server whose store is encrypted with another key refuses to start.',
-    why: 'All streams share one store. The reference server starts without the streams that it can not read.',
+    why: 'All streams share one store. `nats-server` starts without the streams that it can not read.',
   },
   {
     topic: 'Streams',
@@ -587,7 +587,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: "A stream that is at its own limit replaces old messages also when its account's storage is full.",
-    why: 'It needs no more room. The reference server counts the new message before it removes the old one.',
+    why: 'It needs no more room. `nats-server` counts the new message before it removes the old one.',
   },
   {
     topic: 'Consumers',
@@ -597,12 +597,12 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: "The PubAck for a message from a stream import goes only to the publisher's account, and only if an import carries its subject there. A mirror or source answers only its origin's flow control.",
-    why: 'The reference server publishes in the importing account, on any subject that the exporter names.',
+    why: '`nats-server` publishes in the importing account, on any subject that the exporter names.',
   },
   {
     topic: 'Accounts and logins',
     what: 'An import of a subject without wildcards is refused if its `to` has some.',
-    why: 'The reference server then delivers messages whose subject contains a wildcard.',
+    why: '`nats-server` then delivers messages whose subject contains a wildcard.',
   },
   {
     topic: 'Streams',
@@ -612,12 +612,12 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Cluster',
     what: 'A restored consumer keeps the deliveries that waited for an ack.',
-    why: 'A cluster of reference servers goes back to the ack floor, and delivers acknowledged messages again.',
+    why: 'A `nats-server` cluster goes back to the ack floor, and delivers acknowledged messages again.',
   },
   {
     topic: 'Cluster',
     what: 'SERVER.REMOVE finds a server by its name also if it has been down since the others restarted.',
-    why: 'The reference server has forgotten the name by then, and needs `peer_id`.',
+    why: '`nats-server` has forgotten the name by then, and needs `peer_id`.',
   },
   {
     topic: 'Streams',
@@ -633,17 +633,17 @@ export const DIFFERENCES: readonly Difference[] = [
     topic: 'Cluster',
     isNoticeable: true,
     what: 'API calls, acks and pull requests that arrive during an election wait for the new leader.',
-    why: 'The reference server drops or refuses them, so clients notice the failover.',
+    why: '`nats-server` drops or refuses them, so clients notice the failover.',
   },
   {
     topic: 'Accounts and logins',
     what: 'If any listener maps certificates, a user without a password logs in only by its certificate, or as `no_auth_user`. A password that is sent for it is then ignored.',
-    why: 'The reference server admits such a user by its name alone at the other listeners. Monitoring shows the names.',
+    why: '`nats-server` admits such a user by its name alone at the other listeners. Monitoring shows the names.',
   },
   {
     topic: 'Accounts and logins',
     what: 'Only the proof decides who a client is: on a port with `verify_and_map` the certificate, and never a `user` or `nkey` that the client merely adds.',
-    why: "The reference server shows such a name in place of the user's own, and decides by it whether to ask the auth callout service.",
+    why: "`nats-server` shows such a name in place of the user's own, and decides by it whether to ask the auth callout service.",
   },
   {
     topic: 'Accounts and logins',
@@ -653,78 +653,78 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: "The networks, connection types, and positive `subs` and `payload` of a callout's user apply, and so do `resolver_pinned_accounts` and the expiry of the operator's JWT.",
-    why: 'The reference server ignores these restrictions.',
+    why: '`nats-server` ignores these restrictions.',
   },
   {
     topic: 'Accounts and logins',
     what: 'The auth callout service is never asked about a user in `auth_users` or outside `allowed_accounts`.',
-    why: 'The reference server asks it about their leaf links, and after some failed logins.',
+    why: '`nats-server` asks it about their leaf links, and after some failed logins.',
   },
   {
     topic: 'Accounts and logins',
     what: 'A leaf link over WebSocket follows `verify_and_map` of the WebSocket listener.',
-    why: 'That listener does the TLS handshake. The reference server follows the leaf listener.',
+    why: 'That listener does the TLS handshake. `nats-server` follows the leaf listener.',
   },
   {
     topic: 'Accounts and logins',
     isNoticeable: true,
     what: 'A subscription is allowed if every subject that it matches is allowed. It gets no messages on denied subjects.',
-    why: 'The reference server compares wildcards as tokens: `one.>` passes for `one.*`, and a deny of `a.*` forbids `a.>`.',
+    why: '`nats-server` compares wildcards as tokens: `one.>` passes for `one.*`, and a deny of `a.*` forbids `a.>`.',
   },
   {
     topic: 'Accounts and logins',
     what: "A client gets `Permissions Violation for Delivery` if a deny rule keeps a consumer's message from it.",
-    why: 'The reference server leaves the message out without a word.',
+    why: '`nats-server` leaves the message out without a word.',
   },
   {
     topic: 'Accounts and logins',
     what: '`permissions` next to a single user or a token in `authorization` apply to its clients.',
-    why: 'The reference server reads them and allows everything.',
+    why: '`nats-server` reads them and allows everything.',
   },
   {
     topic: 'Accounts and logins',
     what: 'UNSUB with a maximum also counts messages that are imported from another account.',
-    why: 'The reference server continues to deliver them.',
+    why: '`nats-server` continues to deliver them.',
   },
   {
     topic: 'Accounts and logins',
     what: 'Imports are refused as a cycle only if a message could loop through them.',
-    why: "The reference server's answer depends on the random order in which it visits accounts.",
+    why: "`nats-server`'s answer depends on the random order in which it visits accounts.",
   },
   {
     topic: 'Accounts and logins',
     what: 'Claims of an account that no trusted operator has signed are refused when they are pushed.',
-    why: 'The reference server accepts them, and clients fail later.',
+    why: '`nats-server` accepts them, and clients fail later.',
   },
   {
     topic: 'Accounts and logins',
     what: 'A user whose permitted times extend over midnight may also be connected after midnight.',
-    why: 'The reference server looks for the end of the range on the next day.',
+    why: '`nats-server` looks for the end of the range on the next day.',
   },
   {
     topic: 'Accounts and logins',
     what: 'An import with an activation for another account or subject has no effect; the other claims of the account apply.',
-    why: 'The reference server refuses all claims of the account.',
+    why: '`nats-server` refuses all claims of the account.',
   },
   {
     topic: 'Accounts and logins',
     what: "JetStream limits in an account's JWT apply also if they exceed the server's. The server's own limits still hold.",
-    why: 'The reference server accepts the JWT but keeps the old limits, so the account has other limits than its claims show.',
+    why: '`nats-server` accepts the JWT but keeps the old limits, so the account has other limits than its claims show.',
   },
   {
     topic: 'Accounts and logins',
     what: 'A deleted account works again as soon as its JWT is pushed again.',
-    why: 'The reference server confirms the push, but refuses its users until the claims change.',
+    why: '`nats-server` confirms the push, but refuses its users until the claims change.',
   },
   {
     topic: 'Configuration',
     what: 'A leaf node uses the JetStream of a hub without naming a domain only if both set `default_js_domain` to `""` for the account.',
-    why: "With the reference server the leaf node decides alone, so a hub without a domain can't keep its streams to itself.",
+    why: "With `nats-server` the leaf node decides alone, so a hub without a domain can't keep its streams to itself.",
   },
   {
     topic: 'Consumers',
     what: 'An ack for a stream of its own side never crosses a leaf link, so subscribers beyond the link do not see it.',
-    why: 'The reference server also counts it at a consumer with the same names there, which then loses that message.',
+    why: '`nats-server` also counts it at a consumer with the same names there, which then loses that message.',
   },
   {
     topic: 'Consumers',
@@ -739,230 +739,230 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'WebSocket',
     what: 'An offer of compression with a smaller window for the server is declined.',
-    why: 'The reference server accepts it but uses the full window, which such a client can not read.',
+    why: '`nats-server` accepts it but uses the full window, which such a client can not read.',
   },
   {
     topic: 'WebSocket',
     what: 'Clients that agreed not to mask frames may still mask them.',
-    why: 'Each frame says whether it is masked; the reference server reads the mask as data.',
+    why: 'Each frame says whether it is masked; `nats-server` reads the mask as data.',
   },
   {
     topic: 'Accounts and logins',
     what: 'An export or import whose subject can never match is a configuration error.',
-    why: 'The reference server accepts most of them without effect.',
+    why: '`nats-server` accepts most of them without effect.',
   },
   {
     topic: 'Accounts and logins',
     what: '`max_connections` of an account in the configuration, and the limit of its leaf links, count for each server. The limit of clients in a JWT counts for the cluster.',
-    why: 'The reference server counts the whole cluster for all three. A configuration belongs to one server.',
+    why: '`nats-server` counts the whole cluster for all three. A configuration belongs to one server.',
   },
   {
     topic: 'Accounts and logins',
     what: 'The JWT of a user that is a bearer token is left out of `Nats-Request-Info` and of events.',
-    why: 'The reference server hands it to services of other accounts, which could log in with it.',
+    why: '`nats-server` hands it to services of other accounts, which could log in with it.',
   },
   {
     topic: 'Accounts and logins',
     what: 'With `allowed_accounts`, an auth callout service can place clients only in these accounts and the global one.',
-    why: 'The reference server lets it choose any account.',
+    why: '`nats-server` lets it choose any account.',
   },
   {
     topic: 'Cluster',
     what: 'After most disks were emptied, the cluster waits for `millrace server rescue`.',
-    why: 'The reference server continues from the remaining disk by itself. But an empty store may be a wrong mount, and that disk may be weeks old.',
+    why: '`nats-server` continues from the remaining disk by itself. But an empty store may be a wrong mount, and that disk may be weeks old.',
   },
   {
     topic: 'Consumers',
     what: 'Without `default_max_consumers`, a stream may have any number of consumers.',
-    why: 'The reference server allows 1000 since version 2.15.',
+    why: '`nats-server` allows 1000 since version 2.15.',
   },
   {
     topic: 'Accounts and logins',
     what: "If an account has no tier for the replicas of a consumer, the limits of its stream's tier apply.",
-    why: 'The reference server refuses it, so an account with only the tier R3 can have no ephemeral consumers.',
+    why: '`nats-server` refuses it, so an account with only the tier R3 can have no ephemeral consumers.',
   },
   {
     topic: 'Streams',
     what: 'A stream that has never had a message has `first_seq` 0, also after a purge or a restore.',
-    why: 'The reference server reports 1 from then on, although nothing has changed.',
+    why: '`nats-server` reports 1 from then on, although nothing has changed.',
   },
   {
     topic: 'Publishing',
     isNoticeable: true,
     what: 'A purge forgets the `Nats-Msg-Id` of the messages that it removes.',
-    why: 'A client that purges a stream can fill it again. The reference server answers that the messages are duplicates, and stores nothing.',
+    why: 'A client that purges a stream can fill it again. `nats-server` answers that the messages are duplicates, and stores nothing.',
   },
   {
     topic: 'Publishing',
     what: 'A `Nats-Msg-Id` outlasts a restart, also if its message is gone, and a restore.',
-    why: 'The reference server forgets these ids, and stores a repeated message again.',
+    why: '`nats-server` forgets these ids, and stores a repeated message again.',
   },
   {
     topic: 'Publishing',
     what: '`Nats-Expected-Last-Msg-Id` is compared with the last id also after a restore, or a restart without that message.',
-    why: 'The reference server forgets the id, and refuses a publisher that is right.',
+    why: '`nats-server` forgets the id, and refuses a publisher that is right.',
   },
   {
     topic: 'Publishing',
     what: 'A rollup removes its messages before the limits of the stream are applied.',
-    why: 'The reference server first removes the oldest messages of a full stream, although the rollup makes room.',
+    why: '`nats-server` first removes the oldest messages of a full stream, although the rollup makes room.',
   },
   {
     topic: 'Publishing',
     what: 'A subject transform also applies to a published subject with a wildcard.',
-    why: 'The reference server stores such a subject unchanged, so that a rollup on it misses the transformed messages.',
+    why: '`nats-server` stores such a subject unchanged, so that a rollup on it misses the transformed messages.',
   },
   {
     topic: 'Reading',
     what: 'A filter with `>` before its end matches nothing, in gets as in purges.',
-    why: 'The reference server sometimes takes that `>` for a wildcard, and a purge then moves consumers past messages that it did not remove.',
+    why: '`nats-server` sometimes takes that `>` for a wildcard, and a purge then moves consumers past messages that it did not remove.',
   },
   {
     topic: 'Reading',
     what: 'A get of the last message on `>` returns the last one that still exists.',
-    why: 'The reference server may find nothing if the message with the last sequence is gone.',
+    why: '`nats-server` may find nothing if the message with the last sequence is gone.',
   },
   {
     topic: 'Streams',
     what: 'For a mirror or source in another domain, the window of flow control starts small, and grows only as far as the link carries it.',
-    why: 'The reference server sends up to 32 MiB ahead, behind which all other traffic of a slow leaf link times out.',
+    why: '`nats-server` sends up to 32 MiB ahead, behind which all other traffic of a slow leaf link times out.',
   },
   {
     topic: 'Streams',
-    what: 'Sources continue where they were when their stream, or its origin, is restored from a backup. Backups of the reference server have [exceptions](backup-reference.md#backups-of-nats-server).',
-    why: 'The reference server takes all messages again, so finished jobs return to a work queue.',
+    what: 'Sources continue where they were when their stream, or its origin, is restored from a backup. Backups of `nats-server` have [exceptions](backup-reference.md#backups-of-nats-server).',
+    why: '`nats-server` takes all messages again, so finished jobs return to a work queue.',
   },
   {
     topic: 'Streams',
     isNoticeable: true,
     what: 'A mirror whose origin is created again, or loses messages, stops and keeps what it has.',
-    why: 'The reference server later mixes both histories.',
+    why: '`nats-server` later mixes both histories.',
   },
   {
     topic: 'Streams',
     what: 'A backup is restored whole, also with messages that its limits no longer allow.',
-    why: 'The reference server refuses a backup with a message above the present `max_msg_size`.',
+    why: '`nats-server` refuses a backup with a message above the present `max_msg_size`.',
   },
   {
     topic: 'Streams',
     what: 'After a purge that leaves no message, `first_seq` is the next sequence.',
-    why: 'After a purge up to a sequence that holds no message, the reference server may report a removed message as the first one.',
+    why: 'After a purge up to a sequence that holds no message, `nats-server` may report a removed message as the first one.',
   },
   {
     topic: 'Streams',
     what: 'An update that lowers several limits applies `max_msgs_per_subject` first.',
-    why: 'The reference server applies `max_msgs` and `max_bytes` first, and so removes messages for which there is room.',
+    why: '`nats-server` applies `max_msgs` and `max_bytes` first, and so removes messages for which there is room.',
   },
   {
     topic: 'Streams',
     what: 'A backup has all deliveries and acks that came before it.',
-    why: 'The reference server may leave out the latest ones.',
+    why: '`nats-server` may leave out the latest ones.',
   },
   {
     topic: 'Streams',
     what: 'An `interest` stream keeps a message below the start of a consumer until that consumer is deleted, or the stream is updated.',
-    why: 'No consumer gets such a message. The reference server removes it at other moments, such as a restart.',
+    why: 'No consumer gets such a message. `nats-server` removes it at other moments, such as a restart.',
   },
   {
     topic: 'Consumers',
-    what: 'The stream sequences in `delivered` and `ack_floor` may differ from those of the reference server, but only by sequences that hold no message for the consumer.',
-    why: 'The reference server moves them over removed and skipped messages at other moments. The same messages are delivered.',
+    what: 'The stream sequences in `delivered` and `ack_floor` may differ from those of `nats-server`, but only by sequences that hold no message for the consumer.',
+    why: '`nats-server` moves them over removed and skipped messages at other moments. The same messages are delivered.',
   },
   {
     topic: 'Consumers',
     what: 'The answer to an update of a consumer shows its new configuration.',
-    why: 'After a restart or a restore, the reference server answers the first update with the old one.',
+    why: 'After a restart or a restore, `nats-server` answers the first update with the old one.',
   },
   {
     topic: 'Consumers',
     what: '`num_pending` is the exact number of messages that the consumer has yet to deliver.',
-    why: 'The reference server may count messages that were purged, or that lie below the start.',
+    why: '`nats-server` may count messages that were purged, or that lie below the start.',
   },
   {
     topic: 'Consumers',
     what: '`num_pending` of a consumer with `last_per_subject` counts every message that was stored after its start.',
-    why: 'When the reference server recounts, it counts one message for each subject, although it delivers all of them.',
+    why: 'When `nats-server` recounts, it counts one message for each subject, although it delivers all of them.',
   },
   {
     topic: 'Consumers',
     what: 'A consumer with `deliver_policy: last` starts at the last message that still exists.',
-    why: 'Without a filter, the reference server starts at the last sequence, and delivers nothing if that message is gone.',
+    why: 'Without a filter, `nats-server` starts at the last sequence, and delivers nothing if that message is gone.',
   },
   {
     topic: 'Consumers',
     what: 'A message that was delivered before the filter of its consumer changed waits for its ack, until it is acknowledged or removed.',
-    why: 'The reference server may drop it from the consumer or from an `interest` stream, or wait for its ack after it was removed.',
+    why: '`nats-server` may drop it from the consumer or from an `interest` stream, or wait for its ack after it was removed.',
   },
   {
     topic: 'Consumers',
     what: 'A purge with a filter, or a rollup, ends the wait for the acks of exactly the messages that it removes.',
-    why: 'The reference server may move the ack floor past other messages, or keep waiting for removed ones.',
+    why: '`nats-server` may move the ack floor past other messages, or keep waiting for removed ones.',
   },
   {
     topic: 'Consumers',
     what: 'A purge does not count messages that are out of attempts as acknowledged.',
-    why: 'The reference server raises the ack floor past them, even if the purge removes nothing.',
+    why: '`nats-server` raises the ack floor past them, even if the purge removes nothing.',
   },
   {
     topic: 'Consumers',
     what: 'With `ack_policy: all`, a late ack of a message that is out of attempts counts as any other ack.',
-    why: 'The reference server may release the earlier messages, but keep this one in the stream and count it as redelivered.',
+    why: '`nats-server` may release the earlier messages, but keep this one in the stream and count it as redelivered.',
   },
   {
     topic: 'Consumers',
     what: 'A purge leaves the ack floor of a consumer that waits for no ack at its last ack.',
-    why: 'The reference server raises `ack_floor.consumer_seq` to the last delivery, also if that was a repeated one.',
+    why: '`nats-server` raises `ack_floor.consumer_seq` to the last delivery, also if that was a repeated one.',
   },
   {
     topic: 'Consumers',
     what: 'A consumer that starts beyond the end of its stream keeps that start after a restart or a restore.',
-    why: 'The reference server moves it back to the end, and then delivers messages below its start.',
+    why: '`nats-server` moves it back to the end, and then delivers messages below its start.',
   },
   {
     topic: 'Consumers',
     isNoticeable: true,
     what: 'A new filter applies to every message after the last delivery.',
-    why: 'The reference server leaves out the messages that it passed under the old filter, at a pull request or a purge.',
+    why: '`nats-server` leaves out the messages that it passed under the old filter, at a pull request or a purge.',
   },
   {
     topic: 'Consumers',
     what: 'When a message that waits for its ack is removed, the ack floor rises as it does at an ack.',
-    why: "The reference server stops at that message's first delivery, below repeated deliveries and acknowledged messages, until the next ack.",
+    why: "`nats-server` stops at that message's first delivery, below repeated deliveries and acknowledged messages, until the next ack.",
   },
   {
     topic: 'Consumers',
     what: 'A consumer of a work queue that gets a new filter starts again at the first message that its old filter skipped.',
-    why: 'No other consumer may take these messages. With the reference server they stay in the queue for ever.',
+    why: 'No other consumer may take these messages. With `nats-server` they stay in the queue for ever.',
   },
   {
     topic: 'Consumers',
     what: 'Consumers without acks release messages also if their stream was changed to `interest` retention.',
-    why: 'The reference server keeps the messages that such a consumer has delivered.',
+    why: '`nats-server` keeps the messages that such a consumer has delivered.',
   },
   {
     topic: 'Accounts and logins',
     what: 'A token is also accepted as the user name of a login.',
-    why: 'Old clients send their token as the user name. The reference server refuses them.',
+    why: 'Old clients send their token as the user name. `nats-server` refuses them.',
   },
   {
     topic: 'Cluster',
     what: 'A server that is stopping keeps each client for 250 ms or more, and answers its open requests meanwhile.',
-    why: 'The reference server closes connections at once, and these requests get no answer.',
+    why: '`nats-server` closes connections at once, and these requests get no answer.',
   },
   {
     topic: 'Accounts and logins',
     what: "An account's import of its own subject under the same name has no effect.",
-    why: 'The subject is in the account already. The reference server delivers each message twice.',
+    why: 'The subject is in the account already. `nats-server` delivers each message twice.',
   },
   {
     topic: 'Accounts and logins',
     what: 'A certificate names a user by its whole subject, `DC` parts included.',
-    why: 'The reference server also accepts the subject without them, so certificates of different domains can log in as one user.',
+    why: '`nats-server` also accepts the subject without them, so certificates of different domains can log in as one user.',
   },
   {
     topic: 'Accounts and logins',
     what: 'The server starts although the URL of its resolver does not answer, and logs a warning.',
-    why: 'The account server may start later. The reference server refuses to start.',
+    why: 'The account server may start later. `nats-server` refuses to start.',
   },
   {
     topic: 'Cluster',
@@ -972,17 +972,17 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Configuration',
     what: '`max_connections: -1` means no limit.',
-    why: 'It always has in Millrace. Version 2.15 of the reference server admits no client with it.',
+    why: 'It always has in Millrace. `nats-server` 2.15 admits no client with it.',
   },
   {
     topic: 'Configuration',
-    what: 'Some mistakes that stop the reference server only cause a warning, and fail `-t`: an account that is listed twice, a token beside the users of accounts, an unknown name in `allowed_accounts`, a `default_sentinel` that is no bearer token, and leaf users under an operator.',
+    what: 'Some mistakes that stop `nats-server` only cause a warning, and fail `-t`: an account that is listed twice, a token beside the users of accounts, an unknown name in `allowed_accounts`, a `default_sentinel` that is no bearer token, and leaf users under an operator.',
     why: 'Earlier versions of Millrace started with these files.',
   },
   {
     topic: 'Configuration',
     what: 'A single user in `authorization` may stand beside accounts with users, and the value of an environment variable may name a variable of the file.',
-    why: 'Both have a clear meaning. The reference server refuses them.',
+    why: 'Both have a clear meaning. `nats-server` refuses them.',
   },
   {
     topic: 'Configuration',
@@ -997,7 +997,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Monitoring and traces',
     what: "A message with `traceparent` is delivered and traced even if its publisher may not publish to the account's trace subject.",
-    why: 'The operator chose that subject. The reference server drops the message, so switching traces on breaks applications.',
+    why: 'The operator chose that subject. `nats-server` drops the message, so switching traces on breaks applications.',
   },
   {
     topic: 'Monitoring and traces',
@@ -1007,7 +1007,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Monitoring and traces',
     what: '`/connz` shows the JWT of a closed connection only with `auth=1`, and lists a client only after its TLS handshake, or when that has failed.',
-    why: 'The reference server hides the JWTs of open connections only.',
+    why: '`nats-server` hides the JWTs of open connections only.',
   },
   {
     topic: 'Monitoring and traces',
@@ -1027,7 +1027,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Monitoring and traces',
     what: '`$SYS.REQ.SERVER.PING.IDZ` follows the filters in its request.',
-    why: 'All other requests to `PING` do. The reference server ignores them here.',
+    why: 'All other requests to `PING` do. `nats-server` ignores them here.',
   },
   {
     topic: 'Configuration',
