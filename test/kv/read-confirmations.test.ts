@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import type { GroupId, LogIndex } from '../../src/raft/index.ts';
+import type { GroupId } from '../../src/raft/index.ts';
 import { LeaderRoute } from '../../src/jetstream/leader-route.ts';
 import { connectReadIndex } from '../../src/jetstream/requests/read-index.ts';
 import { LEADER_WAIT_MS } from '../../src/base/time-limits.ts';
 import { MAX_WAITING_BYTES, ReadConfirmations } from '../../src/kv/read-confirmations.ts';
-import { AppliedWaiters } from '../../src/stream/applied-waiters.ts';
+import { ConditionWaits } from '../../src/base/concurrency/condition-waits.ts';
 import type { StreamInstance } from '../../src/stream/index.ts';
 import { Random } from '../sim/random.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
@@ -22,9 +22,10 @@ class Follower {
   leader: NodeId | undefined = 'n2' as NodeId;
   hasReplica = true;
   readonly #runtime = new SimulatedRuntime(this.time, new Random(1));
-  readonly #waiters = new AppliedWaiters(this.#runtime);
+  readonly #waits = new ConditionWaits(this.#runtime);
+  #appliedIndex = 0;
   readonly #replica: Partial<StreamInstance> = {
-    whenApplied: (index, timeoutMs) => this.#waiters.wait(index, timeoutMs),
+    whenApplied: (index, timeoutMs) => this.#waits.until(() => index <= this.#appliedIndex, timeoutMs),
   };
   readonly #findReplica = (): StreamInstance | undefined =>
     this.hasReplica ? (this.#replica as StreamInstance) : undefined;
@@ -60,7 +61,8 @@ class Follower {
 
   apply(index: number): Promise<void> {
     return this.#turn(() => {
-      this.#waiters.applied(index as LogIndex);
+      this.#appliedIndex = index;
+      this.#waits.review();
     });
   }
 
