@@ -1,4 +1,5 @@
 /** Timeouts and intervals of a node's JetStream service. */
+import { NEW_STREAM_TIMEOUT_MS } from '../api/index.ts';
 import {
   ABANDONED_MS,
   assertAscending,
@@ -101,6 +102,7 @@ assertAscending({
   CLIENT_TIMEOUT_MS,
   MIN_WINDOW_TO_REPEAT_MS,
 });
+assertAscending({ createStreamMs: NEW_STREAM_TIMEOUT_MS + OWN_CATALOGUE_MS, CLIENT_TIMEOUT_MS });
 assertAscending({ REMOTE_GET_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS });
 assertAscending({ HANDOVER_TIMEOUT_MS, LEADER_WAIT_MS, HANDOVER_RETRY_MS });
 assertAscending({ CLEANING_WAIT_MS, LEADER_WAIT_MS });
