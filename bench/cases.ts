@@ -1,35 +1,10 @@
-/**
- * The cases of the benchmark `throughput`. Each names the stream that it needs, and how the load generator is called.
- */
-import { type StreamConfig } from 'nats';
+/** The cases of the benchmark `throughput`: publishes and gets, and those of consumer-cases.ts. */
+import { type BenchCase, OTHER_NODE } from './bench-case.ts';
 import { BUCKET, CONSUMER_CASES } from './consumer-cases.ts';
-
-/** A consumer's configuration, as clients send it. */
-export type ConsumerRequest = Readonly<Record<string, unknown>> & { readonly name: string };
-
-export interface BenchCase {
-  readonly name: string;
-  readonly nodes: 1 | 3;
-  /** Messages at SCALE=1. */
-  readonly count: number;
-  /** Undefined: core messages only. */
-  readonly stream?: Partial<StreamConfig>;
-  readonly consumers?: readonly ConsumerRequest[];
-  readonly at?: 'leader' | 'follower' | 'webSocket';
-  /** The quantity in the table; rates by default. */
-  readonly shows?: 'latency';
-  /**
-   * Arguments of the load generator without the port; the last command's figures count. `OTHER_NODE` becomes the port of
-   * another node.
-   */
-  commands(count: string): string[][];
-}
 
 function publish(size: number, window: number): BenchCase['commands'] {
   return (count) => [['js', 'bench', count, String(size), String(window)]];
 }
-
-export const OTHER_NODE = 'other-node';
 
 /** Clients write what they have published as one frame, when their buffer is full or at the end of a turn. */
 const FRAME_BYTES = '32768';

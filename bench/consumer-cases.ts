@@ -3,7 +3,7 @@
  * creating consumers.
  */
 import { RetentionPolicy } from 'nats';
-import type { BenchCase, ConsumerRequest } from './cases.ts';
+import type { BenchCase, ConsumerRequest } from './bench-case.ts';
 
 /** The settings that clients use for a key-value bucket. */
 export const BUCKET = { max_msgs_per_subject: 1, allow_direct: true };

@@ -10,7 +10,8 @@ import { connect, RetentionPolicy, StorageType, type JetStreamManager, type Nats
 import { freePorts } from '../test/harness/free-ports.ts';
 import { startServers, type ServerProcess, type Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
-import { CASES, OTHER_NODE, type BenchCase } from './cases.ts';
+import { type BenchCase, OTHER_NODE } from './bench-case.ts';
+import { CASES } from './cases.ts';
 import { leaderOf, median, residentMiB } from './contest.ts';
 import { runLoad, type Measurement } from './load-generator.ts';
 
