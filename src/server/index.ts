@@ -1,4 +1,19 @@
-/** Public interface of server/, the NATS front end: listeners, connections, and the rights of their clients. */
+/**
+ * Public interface of server/, the NATS front end: listeners, connections, and the rights of their clients.
+ *
+ * It turns a client's bytes into calls of the router, and the router's deliveries into bytes, and knows nothing of
+ * streams. To follow a publish from the socket to the router, read the files in this order:
+ *
+ *     client-listener.ts             accepts a socket, and bounds those that have not logged in.
+ *     front-end.ts                   gives it a connection, after tls-entrance.ts if the port has TLS.
+ *     transport/transport.ts         reads, pauses and writes the socket, within the memory budget.
+ *     connection.ts                  feeds what was read to the parser (protocol/client-parser.ts), and writes answers.
+ *     connection-session.ts          carries out each operation. A publish goes on to router/message-path.ts.
+ *     connection-subscriptions.ts    registers subscriptions with the router, which delivers through connection.ts.
+ *
+ * The rest can be read when needed: rights/ has logins and permissions, tls/ and websocket/ wrap the socket, trace/ logs
+ * the protocol, and planned-close.ts ends the connections of a server that stops.
+ */
 export type { OtherServers } from './account-clients.ts';
 export { AccountTraffic, noTotals } from './account-traffic.ts';
 export { ClientListener } from './client-listener.ts';
