@@ -48,7 +48,7 @@ services:
     volumes: ['n3:/data', './deploy/compose:/etc/millrace:ro']
 
   prometheus:
-    image: prom/prometheus:v3.5.0
+    image: prom/prometheus:v3.13.3
     command:
       - --config.file=/etc/prometheus/prometheus.yml
       - --storage.tsdb.path=/prometheus
@@ -59,7 +59,7 @@ services:
     volumes: ['prometheus:/prometheus', './deploy/monitoring:/etc/prometheus:ro', './docs:/srv/millrace/docs:ro']
 
   grafana:
-    image: grafana/grafana:12.1.0
+    image: grafana/grafana:13.2.3
     restart: unless-stopped
     environment:
       # Whoever reaches the port may look; changing something takes the user admin.
