@@ -16,7 +16,7 @@ import { refuseUnsupportedSystem } from '../scripts/supported-system.ts';
 import { parseArgs } from 'node:util';
 import { withSourceLocations } from '../src/base/platform/source-stack.ts';
 import { planRun, selectFiles } from './harness/run-plan.ts';
-import { RunningTests } from './harness/running-tests.ts';
+import { durationLine, RunningTests } from './harness/running-tests.ts';
 import { TIER_VARIABLE } from './harness/seeds.ts';
 import { SkippedTests } from './harness/skipped-tests.ts';
 import { bundleTests, programOf } from './harness/test-bundle.ts';
@@ -59,7 +59,11 @@ process.env['TEST_RUNNER_PID'] = String(process.pid);
 
 let failed = false;
 const stream = run({ files: programs, concurrency: FILES_AT_ONCE, timeout: FILE_TIMEOUTS_MS[tier] });
-const running = new RunningTests(stream);
+const running = new RunningTests(stream, ({ file, durationMs, passed, ordinal }) => {
+  console.log(
+    `[${ordinal}/${programs.length}] ${passed ? 'passed' : 'FAILED'} ${durationLine(bundled, file, durationMs)}`,
+  );
+});
 const skipped = new SkippedTests(stream);
 stream.on('test:fail', () => {
   failed = true;

@@ -1,5 +1,6 @@
 /**
- * Tracks which tests have started and ended, to report the slowest files, and what a file was doing when it timed out.
+ * Tracks which tests have started and ended, to report each file as it ends, the slowest files, and what a file was doing
+ * when it timed out.
  */
 import { relative } from 'node:path';
 import type { TestsStream } from 'node:test';
@@ -12,19 +13,36 @@ interface TestEvent {
   readonly nesting: number;
 }
 
+export interface EndedFile {
+  readonly file: string;
+  readonly durationMs: number;
+  readonly passed: boolean;
+  /** 1 for the first file that has ended. */
+  readonly ordinal: number;
+}
+
+/** Formats a file's duration and its name below `root`. A folder stands for files that share a process. */
+export function durationLine(root: string, file: string, durationMs: number): string {
+  return `${(durationMs / 1000).toFixed(1).padStart(7)} s  ${relative(root, file).replace(/(\.test)?\.mjs$/, '')}`;
+}
+
 export class RunningTests {
   /** For each file, the suites and tests that have started, outer ones first. */
   readonly #begun = new Map<string, TestEvent[]>();
   readonly #timedOut = new Set<string>();
   readonly #durationsMs = new Map<string, number>();
 
-  constructor(events: Pick<TestsStream, 'on'>) {
+  /** `onFileEnd` is called at once, whereas the runner reports tests only when all files before theirs have ended. */
+  constructor(events: Pick<TestsStream, 'on'>, onFileEnd?: (ended: EndedFile) => void) {
     events.on('test:dequeue', (event) => {
       this.#began(event);
     });
     events.on('test:complete', (event) => {
       this.#ended(event);
-      if (event.file === event.name) this.#durationsMs.set(event.file, event.details.duration_ms);
+      if (event.file !== event.name) return;
+      const { duration_ms: durationMs, passed } = event.details;
+      this.#durationsMs.set(event.file, durationMs);
+      onFileEnd?.({ file: event.file, durationMs, passed, ordinal: this.#durationsMs.size });
     });
     events.on('test:fail', ({ file, name, details }) => {
       const { failureType } = details.error as Error & { readonly failureType?: string };
@@ -41,12 +59,10 @@ export class RunningTests {
     });
   }
 
-  /** Returns a line for each of the `count` files that took longest. A folder stands for files that share a process. */
+  /** Returns a line for each of the `count` files that took longest. */
   slowest(root: string, count: number): string[] {
     const longest = [...this.#durationsMs].sort(([, a], [, b]) => b - a).slice(0, count);
-    return longest.map(
-      ([file, ms]) => `${(ms / 1000).toFixed(1).padStart(7)} s  ${relative(root, file).replace(/(\.test)?\.mjs$/, '')}`,
-    );
+    return longest.map(([file, ms]) => durationLine(root, file, ms));
   }
 
   /** Notes that a test has started. The file itself counts as a test around all others. */
