@@ -15,6 +15,8 @@ import { MAX_REFRESH_PAUSE_MS, REFRESH_MS } from './time-limits.ts';
 
 /** The pause after a refresh is at least so many times as long as the refresh, so that a large cluster is spared. */
 const PAUSE_FACTOR = 4;
+/** A footnote explains this name on each page that shows it. */
+const DEFAULT_ACCOUNT = '$G';
 
 interface Section {
   readonly title: string;
@@ -101,6 +103,7 @@ async function refresh(): Promise<void> {
   if (current !== refreshing) return;
   refreshing = undefined;
   byId('problem').textContent = problem;
+  byId('default-account').hidden = !current.element.textContent.includes(DEFAULT_ACCOUNT);
   timer = setTimeout(() => void refresh(), pauseAfter(performance.now() - startMs));
 }
 

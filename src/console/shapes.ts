@@ -33,6 +33,8 @@ export interface View<Row> {
   /** Servers that did not answer. */
   readonly silent: readonly string[];
   readonly clusterName?: string;
+  /** Whether the server that shows the console runs an MQTT broker. */
+  readonly hasMqtt: boolean;
   /** The features that the configuration allows for users who log in. */
   readonly may: { readonly messages: boolean; readonly actions: boolean };
 }

@@ -360,3 +360,23 @@ test('a user finds an absent MQTT session, sees what waits for it, and removes i
     await page.getByText('None found').waitFor();
   }),
 );
+
+test('the console explains the default account, and says if a server has no MQTT broker', { skip: needsChromium }, () =>
+  withPage(async ({ page }) => {
+    const plain = await startServers({ nodes: 1, config: CONFIG });
+    try {
+      const connection = await connect({ servers: plain.urls, user: 'ops', pass: 'secret' });
+      await (await connection.jetstreamManager(PATIENT)).streams.add({ name: 'ORDERS' });
+      await connection.close();
+      await page.goto(`http://127.0.0.1:${plain.first.monitorPort}/console#/streams`);
+      const footnote = page.getByText('$G is the default account');
+      await footnote.waitFor();
+      await follow(page, 'MQTT');
+      await page.getByText('This server runs no MQTT broker').waitFor();
+      await footnote.waitFor({ state: 'hidden' });
+      assert.doesNotMatch(await page.getByRole('main').innerText(), /Loading|log in|does not answer/);
+    } finally {
+      await plain.stop('SIGKILL');
+    }
+  }),
+);

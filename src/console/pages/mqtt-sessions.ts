@@ -24,6 +24,7 @@ import { Table } from '../parts/table.ts';
 
 const ROWS = 50;
 const TITLE = 'MQTT sessions';
+const NO_BROKER = 'This server runs no MQTT broker. To start one, add an "mqtt" block to its configuration.';
 
 export function mqttSessionsPage(): Page {
   let [offset, total] = [0, 0];
@@ -62,11 +63,10 @@ export function mqttSessionsPage(): Page {
     ],
   });
   const search = element('div', { class: 'tools' }, labelled('Client id begins with', prefix));
-  const gate = new LoginGate({ subject: 'sessions' }, search, table.element, pager);
+  const gate = brokerGate(new LoginGate({ subject: 'sessions' }, search, table.element, pager));
   return {
     element: element('div', {}, heading(TITLE, []), gate.element),
     async refresh() {
-      await learnWhatIsAllowed();
       await gate.refresh(async () => {
         const page = await request('mqttSessions', {
           account: loginAccount(),
@@ -97,7 +97,7 @@ export function mqttSessionPage(name: Readonly<Record<'account' | 'client', stri
     ],
   });
   const content = element('div', { hidden: true }, facts, section('Subscriptions', table.element));
-  const gate = new LoginGate({ account: name.account, subject: 'the session' }, content);
+  const gate = brokerGate(new LoginGate({ account: name.account, subject: 'the session' }, content));
   const show = (session: MqttSessionInfo | undefined): void => {
     const removal = session !== undefined && may().actions && button('Remove …', () => remove(name), 'danger');
     const breadcrumbs = [link('#/mqtt', TITLE), ` in ${name.account}`];
@@ -115,7 +115,6 @@ export function mqttSessionPage(name: Readonly<Record<'account' | 'client', stri
     title: name.client,
     element: element('div', {}, head, gate.element),
     async refresh() {
-      await learnWhatIsAllowed();
       await gate.refresh(() =>
         request('mqttSession', name).then(show, (error: unknown) => {
           show(undefined);
@@ -126,9 +125,19 @@ export function mqttSessionPage(name: Readonly<Record<'account' | 'client', stri
   };
 }
 
-/** Every view tells what the configuration allows, and this one is short. */
-async function learnWhatIsAllowed(): Promise<void> {
-  await view('servers');
+/** Shows a hint in place of the gate if this server has no MQTT broker. */
+function brokerGate(gate: LoginGate): Pick<LoginGate, 'element' | 'refresh'> {
+  const hint = element('p', { class: 'hint', hidden: true }, NO_BROKER);
+  return {
+    element: element('div', {}, hint, gate.element),
+    async refresh(load) {
+      // Every view tells what the configuration has and allows, and this one is short.
+      const { hasMqtt } = await view('servers');
+      hint.hidden = hasMqtt;
+      gate.element.hidden = !hasMqtt;
+      if (hasMqtt) await gate.refresh(load);
+    },
+  };
 }
 
 function remove(name: Readonly<Record<'account' | 'client', string>>): Promise<void> {

@@ -62,8 +62,10 @@ export class Console {
     // Keys are parts of messages, so only an action shows them.
     if (view === undefined || view.view === 'blockedKeys') return undefined;
     const { messages, actions } = this.#parts.options();
-    const { clusterName } = this.#parts.sources.jetStream()?.meta ?? { clusterName: undefined };
-    return json(200, { ...(await this.#gathering.view(view)), clusterName, may: { messages, actions } });
+    const { sources } = this.#parts;
+    const { clusterName } = sources.jetStream()?.meta ?? { clusterName: undefined };
+    const hasMqtt = sources.options().mqtt !== undefined;
+    return json(200, { ...(await this.#gathering.view(view)), clusterName, hasMqtt, may: { messages, actions } });
   }
 
   answerPeer(body: Buffer): Promise<Buffer> {
