@@ -91,7 +91,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Cluster',
     what: 'META.RESCUE is refused with 10224.',
-    why: 'If both halves of a partitioned cluster were rescued, both would continue with different streams. `millrace server rescue` gives the cluster a new identity first.',
+    why: 'Both halves of a partitioned cluster could be rescued. `millrace server rescue` gives it a new identity first.',
   },
   {
     topic: 'Cluster',
@@ -100,8 +100,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
-    what: 'Sequences above 2^52 can not be set: a `first_seq` or a purge beyond that is refused.',
-    why: 'Sequences are kept as exact floating-point numbers.',
+    what: 'A `first_seq` or a purge above 2^52 is refused. Settings between 2^53 and 2^63 are rounded, and sequences from 2^53 on mean the highest one.',
+    why: 'They are stored as floating-point numbers. The largest 64-bit values come back exactly.',
     scenario: scenario(
       'a first sequence beyond 2^52 is refused',
       ['CFG'],
@@ -131,8 +131,8 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Reading',
     isNoticeable: true,
-    what: "A batch of direct gets has a [smaller limit](limits.md#limits-of-requests) than `nats-server`'s 64 MiB.",
-    why: 'Answers to many clients add up in memory. The end of the batch says how much is left.',
+    what: 'A batch of direct gets has a [smaller limit](limits.md#limits-of-requests) than 64 MiB.',
+    why: 'Answers to many clients add up in memory.',
   },
   {
     topic: 'Streams',
@@ -338,7 +338,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Configuration',
     what: 'Connected clients get a new INFO when a reload or a JWT changes its fields, such as their `max_payload`.',
-    why: 'Clients of `nats-server` keep the old limit: they refuse messages below a raised one, and are disconnected by a lowered one.',
+    why: 'Clients of `nats-server` keep the old limit.',
   },
   {
     topic: 'Reading',
@@ -398,18 +398,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Publishing',
-    what: 'A change of leader ends fast batches: their next message is answered with 10208.',
-    why: 'The progress of a batch is not replicated. The client publishes the rest as a new batch.',
-  },
-  {
-    topic: 'Publishing',
-    what: 'A fast batch on a stream with `no_ack` gets no answers, not even at its end.',
-    why: '`no_ack` switches off all answers to publishes.',
-  },
-  {
-    topic: 'Publishing',
-    what: 'A message of a fast batch that also names an atomic batch is refused.',
-    why: 'A message can belong to only one batch.',
+    what: 'A fast batch ends with 10208 at a change of leader, gets no answers at all with `no_ack`, and refuses a message that also names an atomic batch.',
+    why: 'Its progress is not replicated, so the client publishes the rest as a new batch.',
   },
   {
     topic: 'Reading',
@@ -442,19 +432,14 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Streams',
     what: 'An API call sees the publishes, acks and pull requests that its connection sent before it. Direct gets wait for none of them.',
-    why: '`nats-server` handles them in separate queues, where a call usually comes last but not always.',
+    why: '`nats-server` has separate queues, where a call only usually comes last.',
     scenario: SEES_EARLIER_MESSAGES,
   },
   {
     topic: 'Consumers',
     isNoticeable: true,
-    what: "Open pull requests go on at the next leader, or end with `408` and their unfilled counts. They get neither `409 Leadership Change` nor another server's `409 Server Shutdown`.",
-    why: 'With their defaults, client libraries pull again only half a minute after these statuses.',
-  },
-  {
-    topic: 'Consumers',
-    what: 'While a stream has no leader, a pull request stays open with its heartbeats, and ends with `408` when it expires. It gets no `503`. Acks wait for the next leader.',
-    why: 'After a `503`, some client libraries pause for half a minute, and others end their loop.',
+    what: "Open pull requests continue at the next leader, with heartbeats meanwhile, or end with `408` and their unfilled counts. They get no `503`, `409 Leadership Change` or another server's `409 Server Shutdown`.",
+    why: 'After these statuses, client libraries pause for half a minute, or end their loop.',
   },
   {
     topic: 'Consumers',
@@ -572,12 +557,12 @@ export const DIFFERENCES: readonly Difference[] = [
     topic: 'Publishing',
     isNoticeable: true,
     what: 'A publisher that outruns its stream is slowed down, and never gets `429 Too Many Requests`.',
-    why: '`nats-server` drops the messages above `max_buffered_msgs`, also those of a publisher that reads no answers.',
+    why: '`nats-server` drops the messages above `max_buffered_msgs`.',
   },
   {
     topic: 'Streams',
     what: 'A server whose store is encrypted with another key refuses to start.',
-    why: 'All streams share one store. `nats-server` starts without the streams that it can not read.',
+    why: 'All streams share one store.',
   },
   {
     topic: 'Streams',
@@ -587,7 +572,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: "A stream that is at its own limit replaces old messages also when its account's storage is full.",
-    why: 'It needs no more room. `nats-server` counts the new message before it removes the old one.',
+    why: '`nats-server` counts the new message before it removes the old one.',
   },
   {
     topic: 'Consumers',
@@ -596,8 +581,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: "The PubAck for a message from a stream import goes only to the publisher's account, and only if an import carries its subject there. A mirror or source answers only its origin's flow control.",
-    why: '`nats-server` publishes in the importing account, on any subject that the exporter names.',
+    what: "The PubAck for an imported message goes only to the publisher's account, through an import. A mirror or source answers only its origin's flow control.",
+    why: '`nats-server` publishes on any subject of the importing account that the exporter names.',
   },
   {
     topic: 'Accounts and logins',
@@ -621,11 +606,6 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
-    what: 'Settings between 2^53 and 2^63 are rounded, and sequences from 2^53 on mean the highest one.',
-    why: 'Settings are stored as floating-point numbers. The largest 64-bit values come back exactly.',
-  },
-  {
-    topic: 'Streams',
     what: 'If a request has text after its JSON, the error names that text, also if a member has the wrong type.',
     why: 'The whole text is parsed before its members are checked.',
   },
@@ -642,8 +622,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: 'Only the proof decides who a client is: on a port with `verify_and_map` the certificate, and never a `user` or `nkey` that the client merely adds.',
-    why: "`nats-server` shows such a name in place of the user's own, and decides by it whether to ask the auth callout service.",
+    what: 'Only the proof identifies a client: with `verify_and_map` the certificate, and never a `user` or `nkey` that it merely adds.',
+    why: '`nats-server` shows such a name, and decides by it whether to ask the auth callout service.',
   },
   {
     topic: 'Accounts and logins',
@@ -657,13 +637,13 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: 'The auth callout service is never asked about a user in `auth_users` or outside `allowed_accounts`.',
-    why: '`nats-server` asks it about their leaf links, and after some failed logins.',
+    what: 'The auth callout service is never asked about a user in `auth_users` or outside `allowed_accounts`, and places clients only in the allowed accounts and the global one.',
+    why: '`nats-server` asks it about their leaf links and some failed logins, and lets it choose any account.',
   },
   {
     topic: 'Accounts and logins',
     what: 'A leaf link over WebSocket follows `verify_and_map` of the WebSocket listener.',
-    why: 'That listener does the TLS handshake. `nats-server` follows the leaf listener.',
+    why: 'It does the TLS handshake. `nats-server` follows the leaf listener.',
   },
   {
     topic: 'Accounts and logins',
@@ -708,8 +688,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: "JetStream limits in an account's JWT apply also if they exceed the server's. The server's own limits still hold.",
-    why: '`nats-server` accepts the JWT but keeps the old limits, so the account has other limits than its claims show.',
+    what: "JetStream limits in an account's JWT apply also if they exceed the server's, which still hold.",
+    why: '`nats-server` accepts the JWT but keeps the old limits.',
   },
   {
     topic: 'Accounts and logins',
@@ -719,11 +699,11 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Configuration',
     what: 'A leaf node uses the JetStream of a hub without naming a domain only if both set `default_js_domain` to `""` for the account.',
-    why: "With `nats-server` the leaf node decides alone, so a hub without a domain can't keep its streams to itself.",
+    why: "With `nats-server`, a hub without a domain can't keep its streams to itself.",
   },
   {
     topic: 'Consumers',
-    what: 'An ack for a stream of its own side never crosses a leaf link, so subscribers beyond the link do not see it.',
+    what: 'An ack for a stream of its own side never crosses a leaf link.',
     why: '`nats-server` also counts it at a consumer with the same names there, which then loses that message.',
   },
   {
@@ -753,8 +733,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: '`max_connections` of an account in the configuration, and the limit of its leaf links, count for each server. The limit of clients in a JWT counts for the cluster.',
-    why: '`nats-server` counts the whole cluster for all three. A configuration belongs to one server.',
+    what: "An account's `max_connections` in the configuration, and its limit of leaf links, count for each server.",
+    why: 'A configuration belongs to one server. `nats-server` counts the whole cluster, as both do for clients in a JWT.',
   },
   {
     topic: 'Accounts and logins',
@@ -762,14 +742,9 @@ export const DIFFERENCES: readonly Difference[] = [
     why: '`nats-server` hands it to services of other accounts, which could log in with it.',
   },
   {
-    topic: 'Accounts and logins',
-    what: 'With `allowed_accounts`, an auth callout service can place clients only in these accounts and the global one.',
-    why: '`nats-server` lets it choose any account.',
-  },
-  {
     topic: 'Cluster',
     what: 'After most disks were emptied, the cluster waits for `millrace server rescue`.',
-    why: '`nats-server` continues from the remaining disk by itself. But an empty store may be a wrong mount, and that disk may be weeks old.',
+    why: 'An empty store may be a wrong mount, and the remaining disk, from which `nats-server` continues, may be weeks old.',
   },
   {
     topic: 'Consumers',
@@ -790,17 +765,17 @@ export const DIFFERENCES: readonly Difference[] = [
     topic: 'Publishing',
     isNoticeable: true,
     what: 'A purge forgets the `Nats-Msg-Id` of the messages that it removes.',
-    why: 'A client that purges a stream can fill it again. `nats-server` answers that the messages are duplicates, and stores nothing.',
+    why: '`nats-server` takes them for duplicates when a client fills the stream again.',
   },
   {
     topic: 'Publishing',
     what: 'A `Nats-Msg-Id` outlasts a restart, also if its message is gone, and a restore.',
-    why: '`nats-server` forgets these ids, and stores a repeated message again.',
+    why: '`nats-server` forgets these ids.',
   },
   {
     topic: 'Publishing',
     what: '`Nats-Expected-Last-Msg-Id` is compared with the last id also after a restore, or a restart without that message.',
-    why: '`nats-server` forgets the id, and refuses a publisher that is right.',
+    why: '`nats-server` forgets the id.',
   },
   {
     topic: 'Publishing',
@@ -824,12 +799,12 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
-    what: 'For a mirror or source in another domain, the window of flow control starts small, and grows only as far as the link carries it.',
-    why: '`nats-server` sends up to 32 MiB ahead, behind which all other traffic of a slow leaf link times out.',
+    what: 'Flow control for a mirror or source in another domain [adapts to the link](leafnodes.md#copying-over-a-slow-link).',
+    why: '`nats-server` sends up to 32 MiB ahead, which makes other traffic time out.',
   },
   {
     topic: 'Streams',
-    what: 'Sources continue where they were when their stream, or its origin, is restored from a backup. Backups of `nats-server` have [exceptions](backup-reference.md#backups-of-nats-server).',
+    what: 'Sources continue where they were after a restore of their stream or its origin, with [exceptions](backup-reference.md#backups-of-nats-server).',
     why: '`nats-server` takes all messages again, so finished jobs return to a work queue.',
   },
   {
@@ -846,12 +821,12 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Streams',
     what: 'After a purge that leaves no message, `first_seq` is the next sequence.',
-    why: 'After a purge up to a sequence that holds no message, `nats-server` may report a removed message as the first one.',
+    why: '`nats-server` may report a removed message as the first one.',
   },
   {
     topic: 'Streams',
     what: 'An update that lowers several limits applies `max_msgs_per_subject` first.',
-    why: '`nats-server` applies `max_msgs` and `max_bytes` first, and so removes messages for which there is room.',
+    why: '`nats-server` applies it last, and so removes messages for which there is room.',
   },
   {
     topic: 'Streams',
@@ -861,12 +836,12 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Streams',
     what: 'An `interest` stream keeps a message below the start of a consumer until that consumer is deleted, or the stream is updated.',
-    why: 'No consumer gets such a message. `nats-server` removes it at other moments, such as a restart.',
+    why: '`nats-server` removes it at other moments, such as a restart.',
   },
   {
     topic: 'Consumers',
-    what: 'The stream sequences in `delivered` and `ack_floor` may differ from those of `nats-server`, but only by sequences that hold no message for the consumer.',
-    why: '`nats-server` moves them over removed and skipped messages at other moments. The same messages are delivered.',
+    what: 'The stream sequences in `delivered` and `ack_floor` may differ, by sequences that hold no message for the consumer.',
+    why: '`nats-server` moves them over such gaps at other moments.',
   },
   {
     topic: 'Consumers',
@@ -881,7 +856,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: '`num_pending` of a consumer with `last_per_subject` counts every message that was stored after its start.',
-    why: 'When `nats-server` recounts, it counts one message for each subject, although it delivers all of them.',
+    why: '`nats-server` may count one for each subject, although it delivers all.',
   },
   {
     topic: 'Consumers',
@@ -890,7 +865,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
-    what: 'A message that was delivered before the filter of its consumer changed waits for its ack, until it is acknowledged or removed.',
+    what: 'A message that was delivered before the filter of its consumer changed still waits for its ack.',
     why: '`nats-server` may drop it from the consumer or from an `interest` stream, or wait for its ack after it was removed.',
   },
   {
@@ -927,12 +902,12 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: 'When a message that waits for its ack is removed, the ack floor rises as it does at an ack.',
-    why: "`nats-server` stops at that message's first delivery, below repeated deliveries and acknowledged messages, until the next ack.",
+    why: "`nats-server` stops at that message's first delivery until the next ack.",
   },
   {
     topic: 'Consumers',
     what: 'A consumer of a work queue that gets a new filter starts again at the first message that its old filter skipped.',
-    why: 'No other consumer may take these messages. With `nats-server` they stay in the queue for ever.',
+    why: 'With `nats-server`, these messages stay in the queue for ever.',
   },
   {
     topic: 'Consumers',
@@ -947,12 +922,12 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Cluster',
     what: 'A server that is stopping keeps each client for 250 ms or more, and answers its open requests meanwhile.',
-    why: '`nats-server` closes connections at once, and these requests get no answer.',
+    why: 'With `nats-server`, these requests get no answer.',
   },
   {
     topic: 'Accounts and logins',
     what: "An account's import of its own subject under the same name has no effect.",
-    why: 'The subject is in the account already. `nats-server` delivers each message twice.',
+    why: '`nats-server` delivers each message twice.',
   },
   {
     topic: 'Accounts and logins',
@@ -962,7 +937,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: 'The server starts although the URL of its resolver does not answer, and logs a warning.',
-    why: 'The account server may start later. `nats-server` refuses to start.',
+    why: 'The account server may start later.',
   },
   {
     topic: 'Cluster',
@@ -972,12 +947,12 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Configuration',
     what: '`max_connections: -1` means no limit.',
-    why: 'It always has in Millrace. `nats-server` 2.15 admits no client with it.',
+    why: '`nats-server` 2.15 admits no client with it.',
   },
   {
     topic: 'Configuration',
     what: 'Some mistakes that stop `nats-server` only cause a warning, and fail `-t`: an account that is listed twice, a token beside the users of accounts, an unknown name in `allowed_accounts`, a `default_sentinel` that is no bearer token, and leaf users under an operator.',
-    why: 'Earlier versions of Millrace started with these files.',
+    why: 'A file that once worked keeps working.',
   },
   {
     topic: 'Configuration',
@@ -997,7 +972,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Monitoring and traces',
     what: "A message with `traceparent` is delivered and traced even if its publisher may not publish to the account's trace subject.",
-    why: 'The operator chose that subject. `nats-server` drops the message, so switching traces on breaks applications.',
+    why: 'The operator chose that subject. `nats-server` drops the message.',
   },
   {
     topic: 'Monitoring and traces',
