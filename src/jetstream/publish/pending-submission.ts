@@ -28,6 +28,8 @@ export interface SubmissionPort {
 
 export class PendingSubmission extends LeaderTask {
   readonly submission: OpenSubmission;
+  /** See `Settlements`. */
+  readonly number: number;
   readonly #ingest: PendingSubmissions;
   /** Where the first attempt went, as long as that node has not answered. */
   #firstLeader: NodeId | undefined;
@@ -36,9 +38,10 @@ export class PendingSubmission extends LeaderTask {
   #lateOutcome: Applied | undefined;
   #endWait: (() => void) | undefined;
 
-  constructor(submission: OpenSubmission, ingest: PendingSubmissions) {
+  constructor(submission: OpenSubmission, number: number, ingest: PendingSubmissions) {
     super();
     this.submission = submission;
+    this.number = number;
     this.#ingest = ingest;
   }
 
