@@ -24,7 +24,7 @@ test('a link is dialled again if one of its streams gets no answer, while the pe
     hooks: {
       dial: (_address, _to, _link, _session, on) => {
         streams.push(on);
-        return { cancel: () => cancelled++ };
+        return { cancel: () => cancelled++, pause: () => undefined };
       },
       probe: () => Promise.resolve(),
       up: ignore,
@@ -57,7 +57,7 @@ test('a frame that arrives before the link is up on this side waits for that, so
     hooks: {
       dial: (_address, _to, _link, _session, on) => {
         streams.push(on);
-        return { cancel: ignore };
+        return { cancel: ignore, pause: ignore };
       },
       probe: () => Promise.resolve(),
       up: () => events.push('up'),

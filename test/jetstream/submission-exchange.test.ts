@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
 import type { NodeId, Seq } from '../../src/base/brand.ts';
-import type { ClusterNode, TrafficKind } from '../../src/cluster/index.ts';
+import type { ClusterNode, TrafficKind, TrafficListener } from '../../src/cluster/index.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import type { OpenSubmission } from '../../src/jetstream/publish/open-submission.ts';
 import { SubmissionExchange } from '../../src/jetstream/publish/submission-exchange.ts';
@@ -19,7 +19,7 @@ const REFUSED: SubmissionOutcome = { kind: 'refused', reason: 'overloaded' };
 /** Frames arrive when the test says so. */
 class Link {
   readonly budget = new MemoryBudget(2 ** 28);
-  readonly #listeners = new Map<string, (from: NodeId, frame: Buffer) => void>();
+  readonly #listeners = new Map<string, TrafficListener>();
   #frames: (() => void)[] = [];
 
   exchange(node: NodeId, stream?: Pick<StreamInstance, 'submit' | 'appliedIndex'>): SubmissionExchange {
@@ -32,7 +32,7 @@ class Link {
       },
       send: (to, kind, frame) => {
         this.#frames.push(() => {
-          this.#listeners.get(`${to} ${kind}`)!(node, frame);
+          this.#listeners.get(`${to} ${kind}`)!(node, frame, false);
         });
         return true;
       },

@@ -22,6 +22,8 @@ export interface Outlet {
  */
 export interface Intake {
   cancel(): void;
+  /** Stops or resumes reading, which the writer notices once the buffers are full. One more packet may arrive. */
+  pause(isPaused: boolean): void;
 }
 
 /** Result of an accepted handshake: this node's description, and callbacks for the stream. */

@@ -177,6 +177,8 @@ export class RoutedFrameReader {
   groupEnds: number[] = [];
   readonly #stamp = emptyStamp();
   #frame: Buffer = NO_BYTES;
+  /** Where the first message begins. */
+  #start = 0;
   #at = 0;
   #broken = true;
 
@@ -195,8 +197,15 @@ export class RoutedFrameReader {
     }
     this.account = frame.toString('utf8', this.#at, end);
     this.slowFilter = isNotice ? frame.toString('latin1', end) : undefined;
-    this.#at = isNotice ? frame.length : end;
+    this.#start = this.#at = isNotice ? frame.length : end;
     return true;
+  }
+
+  /** Returns a frame with the messages that were not read yet, or undefined if there are none. */
+  rest(): Buffer | undefined {
+    const frame = this.#frame;
+    if (this.#broken || this.#at >= frame.length) return undefined;
+    return this.#at === this.#start ? frame : Buffer.concat([frame.subarray(0, this.#start), frame.subarray(this.#at)]);
   }
 
   /** Reads the next message, whose parts point into the frame. Returns false at the end, or if the frame is damaged. */

@@ -113,7 +113,11 @@ export class SimulatedEndpoint implements Endpoint {
       },
       ended,
     };
-    return { cancel: socket.close.bind(socket) };
+    const pause = (isPaused: boolean): void => {
+      if (isPaused) socket.pause();
+      else socket.resume();
+    };
+    return { cancel: socket.close.bind(socket), pause };
   }
 
   #serve(socket: Socket, request: Buffer, handler: EndpointHandler): void {

@@ -174,6 +174,13 @@ onBoth('an endpoint answers, refuses, and carries packets in order until one sid
     await heard('one', 'two', 'ended: enough');
     const intake = attach('right');
     await heard('welcomed by n1');
+    intake.pause(true);
+    for (const text of ['three', 'four', 'five']) outlet!.write(Buffer.from(text), () => undefined);
+    // A call takes longer than the packets that were written before it.
+    await caller.greet(`${host}:${port}`, hello(''));
+    assert.ok(events.length <= 1, `a paused stream has delivered ${events.join()}`);
+    intake.pause(false);
+    await heard('three', 'four', 'five');
     intake.cancel();
     await heard('left');
   } finally {
