@@ -152,7 +152,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Publishing',
     what: 'Replicated streams check a publish in the same order as streams with one replica.',
-    why: 'The result must not depend on the number of replicas. For example, a full subject may always replace its messages.',
+    why: 'The result must not depend on the number of replicas.',
   },
   {
     topic: 'Reading',
@@ -207,13 +207,13 @@ export const DIFFERENCES: readonly Difference[] = [
     topic: 'Publishing',
     isNoticeable: true,
     what: 'A repeated `Nats-Msg-Id` is acknowledged as a duplicate before expected sequences are compared, with any number of replicas.',
-    why: 'A publisher that lost the answer and repeats the message learns that it is stored.',
+    why: 'A publisher that lost the answer learns that its message is stored.',
     scenario: REPEATED_WITH_EXPECTATIONS,
   },
   {
     topic: 'Publishing',
     what: 'The errors 10158 and 10164 for publishes in progress never occur.',
-    why: 'All checks run when the message is stored, and all earlier messages are stored by then.',
+    why: 'All checks run when the message is stored, after all earlier ones.',
   },
   {
     topic: 'Publishing',
@@ -307,7 +307,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: 'Deleting a message that waits for its ack does not acknowledge the messages before it.',
-    why: 'With `ack_policy: all` `nats-server` takes the deletion as an ack of all earlier messages.',
+    why: 'With `ack_policy: all`, it does on `nats-server`.',
   },
   {
     topic: 'Consumers',
@@ -333,7 +333,7 @@ export const DIFFERENCES: readonly Difference[] = [
     topic: 'Consumers',
     isNoticeable: true,
     what: 'A late nak of an earlier attempt does not end the last one.',
-    why: '`nats-server` gives the message up while a worker still has it.',
+    why: '`nats-server` gives the message up while a worker has it.',
   },
   {
     topic: 'Configuration',
@@ -669,7 +669,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: 'Imports are refused as a cycle only if a message could loop through them.',
-    why: "`nats-server`'s answer depends on the random order in which it visits accounts.",
+    why: 'On `nats-server`, that depends on the random order of accounts.',
   },
   {
     topic: 'Accounts and logins',
@@ -684,7 +684,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: 'An import with an activation for another account or subject has no effect; the other claims of the account apply.',
-    why: '`nats-server` refuses all claims of the account.',
+    why: '`nats-server` refuses them all.',
   },
   {
     topic: 'Accounts and logins',
@@ -694,7 +694,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: 'A deleted account works again as soon as its JWT is pushed again.',
-    why: '`nats-server` confirms the push, but refuses its users until the claims change.',
+    why: '`nats-server` refuses its users until the claims change.',
   },
   {
     topic: 'Configuration',
@@ -759,7 +759,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Streams',
     what: 'A stream that has never had a message has `first_seq` 0, also after a purge or a restore.',
-    why: '`nats-server` reports 1 from then on, although nothing has changed.',
+    why: '`nats-server` reports 1 from then on.',
   },
   {
     topic: 'Publishing',
@@ -790,7 +790,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Reading',
     what: 'A filter with `>` before its end matches nothing, in gets as in purges.',
-    why: '`nats-server` sometimes takes that `>` for a wildcard, and a purge then moves consumers past messages that it did not remove.',
+    why: '`nats-server` sometimes takes it for a wildcard, and a purge then makes consumers skip messages.',
   },
   {
     topic: 'Reading',
@@ -816,7 +816,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Streams',
     what: 'A backup is restored whole, also with messages that its limits no longer allow.',
-    why: '`nats-server` refuses a backup with a message above the present `max_msg_size`.',
+    why: '`nats-server` refuses one with a message above `max_msg_size`.',
   },
   {
     topic: 'Streams',
@@ -917,7 +917,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: 'A token is also accepted as the user name of a login.',
-    why: 'Old clients send their token as the user name. `nats-server` refuses them.',
+    why: 'Old clients send it that way.',
   },
   {
     topic: 'Cluster',
@@ -932,7 +932,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: 'A certificate names a user by its whole subject, `DC` parts included.',
-    why: '`nats-server` also accepts the subject without them, so certificates of different domains can log in as one user.',
+    why: '`nats-server` also accepts it without them, so different domains can log in as one user.',
   },
   {
     topic: 'Accounts and logins',
