@@ -92,8 +92,8 @@ export interface KeyValueDisk {
   /** Like `get`, for a search for damage: it reads past the system's cache, and doesn't count as load. */
   getUncached?(key: Buffer): Promise<Buffer | undefined>;
   /**
-   * Entries in ascending order, as of this call; a range with records or packs may show later changes too. Unlike `get`,
-   * it waits for a slow disk without a limit.
+   * Entries in ascending order. This is no snapshot: it has all changes from before this call, and may have any part of
+   * later ones. Unlike `get`, it waits for a slow disk without a limit.
    */
   entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]>;
   /** Only the keys, which is much faster if values are large. */

@@ -22,13 +22,13 @@ export class IndexContent {
     return value && Buffer.from(value);
   }
 
-  /** The entries as they are now. Their values must not be changed. */
-  entries(range: KeyRange): (readonly [key: string, value: Buffer])[] {
+  /** The first `limit` entries as they are now. Their values must not be changed. */
+  entries(range: KeyRange, limit = Infinity): (readonly [key: string, value: Buffer])[] {
     const found: (readonly [string, Buffer])[] = [];
     const to = range.to.toString('latin1');
     for (let keys = this.#sorted.from(range.from.toString('latin1')); keys.length > 0;) {
       for (const key of keys) {
-        if (key >= to) return found;
+        if (key >= to || found.length === limit) return found;
         found.push([key, this.#values.get(key)!]);
       }
       keys = this.#sorted.from(`${keys.at(-1)!}\0`);

@@ -4,9 +4,13 @@ import { exists } from '../../../src/base/files/durable-files.ts';
 import { invariant, StorageError } from '../../../src/base/errors.ts';
 import type { DiskBatch, FileCheck, IndexDatabases, KeyRange } from '../../../src/storage/index.ts';
 import type { DiskWait } from '../../../src/storage/disk-wait.ts';
+import { type ListedPage, listInPages } from '../../../src/storage/log/paged-listing.ts';
 import type { IndexDatabase } from '../../../src/storage/log/value-index.ts';
 import { type IndexChange, IndexContent } from './index-content.ts';
 import type { SimulatedFiles } from './simulated-files.ts';
+
+/** Far fewer than LevelDB's pages have, so that the small stores of a simulation change between two pages too. */
+const PAGE_ITEMS = 64;
 
 export function simulatedIndexes(files: SimulatedFiles): IndexDatabases {
   return {
@@ -77,10 +81,15 @@ class SimulatedIndex implements IndexDatabase {
     return values;
   }
 
-  async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
-    const entries = this.#content.entries(range);
+  entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
+    return listInPages(range, (rest) => this.#readPage(rest));
+  }
+
+  async #readPage(range: KeyRange): Promise<ListedPage<readonly [Buffer, Buffer]>> {
+    const entries = this.#content.entries(range, PAGE_ITEMS);
     await this.#read();
-    for (const [key, value] of entries) yield [Buffer.from(key, 'latin1'), Buffer.from(value)];
+    const items = entries.map(([key, value]) => [Buffer.from(key, 'latin1'), Buffer.from(value)] as const);
+    return { items, endsAt: items[PAGE_ITEMS - 1]?.[0] };
   }
 
   async *keys(range: KeyRange): AsyncIterable<Buffer> {

@@ -107,7 +107,7 @@ onBoth('the copy of an index has what was flushed before it was made', async ({ 
   await again.close();
 });
 
-onBoth('an index keeps its keys in order, and a listing does not see later writes', async ({ indexes, directory }) => {
+onBoth('an index keeps its keys in order, and reads a short listing at once', async ({ indexes, directory }) => {
   const path = join(directory, 'db');
   await assert.rejects(indexes.open(path, { create: false }), { code: 'INDEX_DAMAGED' });
   const index = await indexes.open(path, { create: true });
@@ -130,6 +130,34 @@ onBoth('an index keeps its keys in order, and a listing does not see later write
   assert.deepEqual(await again.getMany([Buffer.of(3), Buffer.of(0x90)]), [Buffer.from('3'), undefined]);
   await again.close();
 });
+
+for (const [count, valueBytes] of [
+  [2001, 1],
+  [101, 8192],
+] as const) {
+  onBoth(`a listing of ${count} keys holds no snapshot while its caller works`, async ({ indexes, directory }) => {
+    const index = await indexes.open(join(directory, 'db'), { create: true });
+    // Each key is the least one after the key before it.
+    const keys = Array.from({ length: count }, (_, at) => Buffer.concat([Buffer.of(1)], 1 + at));
+    const range = { from: Buffer.of(1), to: Buffer.of(2) };
+    const batch = index.batch();
+    for (const key of keys) batch.put(key, Buffer.alloc(valueBytes));
+    await index.write(batch, false);
+    const listed: Buffer[] = [];
+    for await (const [key] of index.entries(range)) {
+      if (listed.push(key) > 1) continue;
+      const removal = index.batch();
+      removal.delete(keys.pop()!);
+      await index.write(removal, false);
+      // This waits until all iterators are closed.
+      await index.compact();
+    }
+    for await (const key of index.keys(range)) listed.push(key);
+    const lengthOf = ({ length }: Buffer): number => length;
+    assert.deepEqual(listed.map(lengthOf), [...keys, ...keys].map(lengthOf));
+    await index.close();
+  });
+}
 
 onBoth('an endpoint answers, refuses, and carries packets in order until one side ends', async (adapters) => {
   const { newEndpoint, runtime, host } = adapters;
