@@ -57,6 +57,11 @@ export class Day {
     for (const node of nodes) node.cutPower();
   }
 
+  async stop(node: ServerNode): Promise<void> {
+    node.beginStop('stop');
+    await this.stage.eventually(`${node.name} has stopped`, () => !node.isRunning);
+  }
+
   start(nodes: readonly ServerNode[] = this.nodes): void {
     for (const node of nodes) node.start();
   }

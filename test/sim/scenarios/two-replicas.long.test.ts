@@ -1,7 +1,9 @@
 /** Tests streams with two replicas, of which one is emptied or removed. */
 import assert from 'node:assert/strict';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import { api, storedPayloads, streamInfo } from '../clients/jetstream.ts';
 import { COMMAND, day, type Day, LONG_MS } from '../disasters/day.ts';
+import { inject, MARK } from '../disk-faults/injection.ts';
 import { isolate } from '../faults.ts';
 import { flipText } from '../machine/damage.ts';
 import type { Volume } from '../machine/volume.ts';
@@ -9,6 +11,11 @@ import { restart } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 
 const MESSAGES = 10;
+/** So large that it is stored in the log's files, and not in the index. */
+const MARKED = MARK.padStart(6000, '.');
+const FILLER = '.'.repeat(256 * 1024);
+const TEST_ONLY = { isTestOnly: true };
+const NIGHTLY = { ...TEST_ONLY, ...THIRD_TIER };
 const CHECKPOINTS = { afterEntries: 10, trailingEntries: 2 };
 
 /** Creates `S`, and resolves with its leader and its follower. */
@@ -97,8 +104,7 @@ for (const [how, lose] of Object.entries(LOSSES)) {
       await createPair(day);
       const identity = await identityOf(day);
       for (const node of day.nodes) {
-        node.beginStop('stop');
-        await day.stage.eventually(`${node.name} has stopped`, () => Promise.resolve(!node.isRunning));
+        await day.stop(node);
         node.start();
         await day.healthy();
       }
@@ -195,6 +201,95 @@ day('a survivor that can not read a message continues after a rescue', { inspect
   await day.fill('S', 1);
   assert.ok(day.hasLogged('messages.lost'));
 });
+
+/** Resolves when the node has caught up, and its scrubber has ended the pass that follows a start. */
+async function restartInOrder(day: Day, node: ServerNode): Promise<void> {
+  await day.stop(node);
+  node.start();
+  await day.healthy();
+  await day.fill('S', 1);
+  await day.stage.world.sleep(LONG_MS);
+}
+
+/** Stores `MARK` in `S` after `bytesBefore`, and resolves with the nodes. The first has it only on its disk. */
+async function storeMark(day: Day, bytesBefore = 0): Promise<[ServerNode, ServerNode, ...ServerNode[]]> {
+  for (let bytes = 0; bytes < bytesBefore; bytes += FILLER.length) await day.client.request('S', FILLER);
+  await day.client.request('S', MARKED);
+  const [survivor, other, ...rest] = await day.members('S');
+  await restartInOrder(day, survivor!);
+  return [survivor!, other!, ...rest];
+}
+
+async function assertHasMark(day: Day): Promise<void> {
+  await day.healthy();
+  await day.fill('S', 1);
+  assert.ok((await storedPayloads(day.client, 'S')).includes(MARKED));
+  assert.ok(!day.hasLogged('messages.lost'));
+}
+
+for (const [size, bytesBefore] of Object.entries({ small: 0, large: 5 * 1024 * 1024 })) {
+  const options = bytesBefore === 0 ? TEST_ONLY : NIGHTLY;
+  day(`the rotten survivor of a ${size} stream waits for the removed replica, which returns`, options, async (day) => {
+    await createPair(day);
+    const [survivor, other] = await storeMark(day, bytesBefore);
+    other.kill();
+    flipText(survivor.volume, MARK);
+    await LOSSES.removed(day, other);
+    await assertWaits(day, survivor);
+    assert.ok(!day.hasLogged('group.appointed'));
+    other.start();
+    await assertHasMark(day);
+  });
+}
+
+day('a rotten survivor continues after a rescue if the removed replica is gone', NIGHTLY, async (day) => {
+  await createPair(day);
+  const [survivor, other] = await storeMark(day);
+  other.kill();
+  day.operator.gone.add(other);
+  flipText(survivor.volume, MARK);
+  await LOSSES.removed(day, other);
+  await assertWaits(day, survivor);
+  await day.rescue(survivor);
+  await day.fill('S', 1);
+});
+
+for (const fault of ['hang', 'lasting error', 'misread'] as const) {
+  const title = `a survivor continues when its read fault (${fault}) ends, and others before`;
+  day(title, fault === 'hang' ? TEST_ONLY : NIGHTLY, async (day) => {
+    await createPair(day);
+    for (const name of ['T', 'U', 'V']) await day.create(name, 1, { num_replicas: 2 });
+    const [survivor, other] = await storeMark(day);
+    other.kill();
+    day.operator.gone.add(other);
+    inject(survivor.volume, { target: 'tail', fault }, 0);
+    await LOSSES.removed(day, other);
+    await assertWaits(day, survivor);
+    for (const name of ['T', 'U', 'V']) await day.fill(name, 1);
+    survivor.volume.readFaults.clear();
+    await assertHasMark(day);
+    assert.ok(!day.hasLogged('rescue.begun'));
+  });
+}
+
+for (const replicas of [2, 4]) {
+  const title = `rotten survivors of ${replicas} replicas continue when unmounted stores return without a checkpoint`;
+  day(title, { ...(replicas === 2 ? TEST_ONLY : NIGHTLY), nodes: replicas + 1 }, async (day) => {
+    await day.create('S', MESSAGES, { num_replicas: replicas });
+    const nodes = await storeMark(day);
+    const [survivors, others] = [nodes.slice(0, replicas / 2), nodes.slice(replicas / 2)];
+    for (const node of survivors.slice(1)) await restartInOrder(day, node);
+    day.cutPower(others);
+    for (const { volume } of survivors) flipText(volume, MARK);
+    const disks = day.empty(others);
+    day.start(others);
+    await assertWaits(day, survivors[0]!);
+    day.cutPower(others);
+    day.mount(others, disks);
+    day.start(others);
+    await assertHasMark(day);
+  });
+}
 
 day('a replica that was rolled back unnoticed waits for the other one, whose store is unmounted', {}, async (day) => {
   const [rolledBack, unmounted] = await createPair(day);
