@@ -1,9 +1,10 @@
 /** Tests direct gets through every node: linearizable ones, and those that a mirror answers for its origin. */
 import assert from 'node:assert/strict';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, outcomeOf, type PubAck, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import { headerOf, type Message } from '../clients/message-reader.ts';
-import { contentOf, createStream, scenario } from '../scenario.ts';
+import { contentOf, createStream, restart, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
 
@@ -131,3 +132,32 @@ scenario(
     for (const client of clients) await comesToAnswer(stage, client, 'MIRROR');
   },
 );
+
+for (const [replicas, allowsAtFirst] of [
+  [3, true],
+  [2, true],
+  [3, false],
+] as const) {
+  const gets = allowsAtFirst ? 'direct gets' : 'direct gets that are allowed later';
+  const title = `every node answers ${gets} after a memory stream with ${replicas} replicas has started again`;
+  scenario(title, { nodes: replicas + 2, skip: replicas === 2 && THIRD_TIER.skip }, async (stage) => {
+    await addStream(stage, 'S', { storage: 'memory', num_replicas: replicas, allow_direct: allowsAtFirst });
+    const clients = clientOnEachNode(stage);
+    for (let round = 0; round < 5; round++) for (const client of clients) await write(client, 'S', 'gone');
+    const members = await stage.eventually('S is settled', () => settledMembers(stage.operator.admin, 'S'));
+    await restart(
+      stage,
+      members.slice(0, 2).map((name) => stage.world.node(name)),
+    );
+    await stage.eventually('S stores again', async () => {
+      return outcomeOf<PubAck>(await stage.operator.admin.request('S.key', 'first')).kind === 'done';
+    });
+    const { config } = (await streamInfo(stage.operator.admin, 'S'))!;
+    assert.ok(await api(stage.operator.admin, 'STREAM.UPDATE.S', { ...config, allow_direct: true }));
+    await stage.world.sleep(1000);
+    for (const client of clients) {
+      if (!allowsAtFirst) await getLast(client, 'S', 1);
+      assert.equal((await getLast(client, 'S', 1))?.payload, 'first', client.node.name);
+    }
+  });
+}
