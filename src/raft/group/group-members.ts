@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { isMajority } from '../../base/majority.ts';
-import { isJoint, isVoter, members } from '../core/membership.ts';
+import { isJoint, isVoter, members, voterSets } from '../core/membership.ts';
 import type { Membership } from '../../storage/format/index.ts';
 import type { NodeView } from './node-view.ts';
 
@@ -50,13 +50,12 @@ export class GroupMembers {
     return isVoter(this.#membership(), this.#node.node);
   }
 
-  /** Sets of voters that must each agree by majority; two sets during a change of membership. */
+  /** The membership's sets of voters. Outside a change of members, the possible members make a second set. */
   get voterSets(): readonly (readonly NodeId[])[] {
     const membership = this.#membership();
-    const { voters, outgoing } = membership;
-    if (isJoint(membership)) return [voters, outgoing];
-    if (this.#others.length === 0) return [voters];
-    return [voters, [...new Set([...voters, ...this.#others])]];
+    const sets = voterSets(membership);
+    if (isJoint(membership) || this.#others.length === 0) return sets;
+    return [...sets, [...new Set([...membership.voters, ...this.#others])]];
   }
 
   /** True if a majority's nodes were heard from recently. */
