@@ -2,7 +2,16 @@
  * Sends requests whose outcome each replica decides by itself when it applies them. In a cluster with two versions, old
  * and new replicas must reach the same state, whichever node leads.
  */
-import { AckPolicy, DeliverPolicy, headers, RetentionPolicy, type NatsConnection, type StreamConfig } from 'nats';
+import assert from 'node:assert/strict';
+import {
+  AckPolicy,
+  DeliverPolicy,
+  DiscardPolicy,
+  headers,
+  RetentionPolicy,
+  type NatsConnection,
+  type StreamConfig,
+} from 'nats';
 import { callApi } from '../harness/api-call.ts';
 import { PATIENT, REPEATED } from '../harness/patience.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -11,11 +20,13 @@ const STREAMS = {
   DECIDED: { allow_msg_ttl: true, allow_rollup_hdrs: true, allow_atomic: true },
   COUNTED: { allow_msg_counter: true },
   LIMITED: { max_msgs_per_subject: 2, max_msgs: 12 },
+  FULL: { discard: DiscardPolicy.New, max_msgs: 1, allow_rollup_hdrs: true },
   QUEUED: { retention: RetentionPolicy.Workqueue },
 } satisfies Record<string, Partial<StreamConfig> & Record<string, unknown>>;
 export const DECIDED_STREAMS = Object.keys(STREAMS);
 
 const ROUNDS = 4;
+const STORE_FAILED = 10077;
 
 export async function addDecidedStreams(connection: NatsConnection): Promise<void> {
   const { streams } = await connection.jetstreamManager(PATIENT);
@@ -32,18 +43,30 @@ async function ask(connection: NatsConnection, subject: string, request: object)
   });
 }
 
-/** Repeats the publish until it is answered: one that is in flight while the leader changes may be lost. */
+/**
+ * Repeats the publish until it is answered: one that is in flight while the leader changes may be lost. Returns the code
+ * of its error, if any.
+ */
 async function publish(
   connection: NatsConnection,
   subject: string,
   values: Record<string, string> = {},
-): Promise<void> {
+): Promise<number | undefined> {
   const marked = headers();
   for (const [name, value] of Object.entries(values)) marked.set(name, value);
   const payload = 'Nats-Incr' in values ? '' : subject;
-  await waitFor(`an answer to ${subject}`, () =>
+  const answer = await waitFor(`an answer to ${subject}`, () =>
     connection.request(subject, payload, { ...REPEATED, headers: marked }),
   );
+  return answer.data.length === 0 ? undefined : answer.json<{ error?: { err_code: number } }>().error?.err_code;
+}
+
+/** Fills a stream, and returns whether it still accepts a rollup. */
+export async function acceptsRollupWhenFull(connection: NatsConnection): Promise<boolean> {
+  await publish(connection, 'FULL.a');
+  const code = await publish(connection, 'FULL.a', { 'Nats-Rollup': 'sub' });
+  assert.ok(code === undefined || code === STORE_FAILED, `error ${code}`);
+  return code === undefined;
 }
 
 async function publishMuch(connection: NatsConnection, run: string): Promise<void> {

@@ -17,7 +17,13 @@ import { executableOf } from '../harness/release-builds.ts';
 import { findRelease, LAST_RELEASE, missingReleases, RELEASES, type Release } from '../harness/releases.ts';
 import { MILLRACE, startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { addDecidedStreams, changeLeaders, DECIDED_STREAMS, requestDecisions } from './decided-requests.ts';
+import {
+  acceptsRollupWhenFull,
+  addDecidedStreams,
+  changeLeaders,
+  DECIDED_STREAMS,
+  requestDecisions,
+} from './decided-requests.ts';
 import { publishUntilAcked } from './real-nodes.ts';
 import { SteadyStream } from './steady-stream.ts';
 import { contentOf } from './store-content.ts';
@@ -81,6 +87,8 @@ async function decideAmongBoth({ nodes }: Servers, stage: string): Promise<void>
     const connection = await connect({ servers: url, ignoreClusterUpdates: true });
     try {
       await requestDecisions(connection, `${stage}${name}`);
+      const isKnown = LAST_RELEASE.applyLevel >= LEVEL_OF.fullStreamAcceptsRemovals;
+      assert.equal(await acceptsRollupWhenFull(connection), isKnown, 'a rule is used only if all nodes know it');
       await changeLeaders(connection);
     } finally {
       await connection.close();
@@ -225,6 +233,7 @@ describe('a cluster of the last release', { skip }, () => {
       for (const [at, [name]] of REPLICATED.entries()) {
         await assertReplicas(servers, name, await clients[at]!.finish());
       }
+      await waitFor('the newest rules', () => acceptsRollupWhenFull(connection));
       for (const stream of DECIDED_STREAMS) await assertReplicas(servers, stream, new Map());
       for (const node of servers.nodes) assert.doesNotMatch(await node.log(), SIGN_OF_DAMAGE, node.name);
     } finally {

@@ -11,7 +11,7 @@ import { answers, consumer, fails, messages, onCluster, publishes, receives, sce
 import type { Scenario, Step } from './scenario.ts';
 import { comesToHold, sourcing } from './origin-steps.ts';
 import { from } from './source-scenarios.ts';
-import { becomes } from './timed-steps.ts';
+import { becomes, refuses, stores } from './timed-steps.ts';
 
 export interface Difference {
   /** Heading under which docs/compatibility.md lists it. */
@@ -781,6 +781,22 @@ export const DIFFERENCES: readonly Difference[] = [
     topic: 'Publishing',
     what: 'A rollup removes its messages before the limits of the stream are applied.',
     why: '`nats-server` first removes the oldest messages of a full stream, although the rollup makes room.',
+  },
+  {
+    topic: 'Publishing',
+    what: 'A full stream, account or server accepts a message or atomic batch that leaves the stream no larger.',
+    why: 'Deleting a key or an object is a publish, and must be able to make room.',
+    scenario: scenario(
+      'a full stream accepts a rollup that is no larger than the messages that it removes',
+      ['F'],
+      [
+        stream('F', { subjects: ['f.*'], discard: 'new', max_bytes: 300, allow_rollup_hdrs: true }),
+        messages(['f.a', 'x'.repeat(200)], ['f.b', 'x']),
+        refuses('f.b', 'Nats-Rollup: sub', [503, 10077, 'maximum bytes exceeded'], 'x'.repeat(50)),
+        stores('f.a', 3, 'Nats-Rollup: sub', 'x'.repeat(50)),
+        becomes('F', { messages: 2, first_seq: 2 }),
+      ],
+    ),
   },
   {
     topic: 'Publishing',

@@ -264,11 +264,8 @@ test('a full stream accepts a message that replaces one of at least the same siz
   const count = await openFixture({ ...limits, maxMsgs: 2 });
   for (const subject of ['a', 'b']) await count.publish(subject);
   assert.deepEqual(await count.publish('c'), refusal(503, 10077, 'maximum messages exceeded'));
-  assert.deepEqual(
-    await count.publish('c', { 'Nats-Rollup': 'all' }),
-    refusal(503, 10077, 'maximum messages exceeded'),
-  );
   assert.deepEqual(await count.publish('a'), stored(3));
+  assert.deepEqual(await count.publish('c', { 'Nats-Rollup': 'all' }), stored(4));
   const bytes = await openFixture({ ...limits, maxBytes: 75 });
   for (const subject of ['a', 'b']) await bytes.publish(subject, {}, 'pppp');
   assert.deepEqual(await bytes.publish('a', {}, 'pppp'), stored(3));

@@ -1,8 +1,8 @@
 /**
  * Decides whether a stream that this node leads may store more: not if the disk is almost full, and otherwise up to the
- * limits of server and account. Deletes, purges and acks are always possible. If this node has no room, leadership
- * moves to a member that has: publishes wait for that, and are refused only if there is no such member. Memory is
- * different: every replica needs it, so the member with the highest pressure decides.
+ * limits of server and account. Deletes and purges through the API, and acks, are always possible. If this node has no
+ * room, leadership moves to a member that has: publishes wait for that, and are refused only if there is no such member.
+ * Memory is different: every replica needs it, so the member with the highest pressure decides.
  */
 import { INSUFFICIENT_RESOURCES } from '../../base/api/api-errors.ts';
 import type { MemoryPressure } from '../../base/memory/memory-pressure.ts';
@@ -15,7 +15,8 @@ import { CLEANING_WAIT_MS } from '../time-limits.ts';
 import type { AccountQuotas } from './account-quotas.ts';
 import type { Storage, StoreTotals } from './store-totals.ts';
 
-const NO_MEMORY: Shortage = { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: 0 };
+const NO_MEMORY = { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: 0 } as const;
+const NO_MEMORY_FOR_LOG: Shortage = { ...NO_MEMORY, refusesRemovals: true };
 const WAIT: Shortage = { kind: 'moving' };
 /** An MQTT device must write its session's record before it can take the messages that fill the store. */
 const SESSIONS_GRACE_BYTES = 4 * 1024 * 1024;
@@ -78,14 +79,17 @@ export class StoreLimits {
       isShortOfMemory: () => pressureOf(group) !== 'normal',
       shortage: (bytes) => {
         const pressure = pressureOf(group);
-        if (bytes > 0 && (pressure === 'critical' || (pressure === 'high' && storage === 'memory'))) return NO_MEMORY;
+        if (bytes > 0 && pressure === 'critical') return NO_MEMORY_FOR_LOG;
+        if (bytes > 0 && pressure === 'high' && storage === 'memory') return NO_MEMORY;
         const isLow = this.#isLow(storage);
         // A stream at its limit may have filled the disk with removed messages, faster than they are cleaned away.
         if (isLow && (bytes === 0 || stream.hasMaxBytes()) && this.#lowForMs() < CLEANING_WAIT_MS) return WAIT;
         const roomBytes = isLow ? 0 : this.#roomBytes(storage);
         // A stream that removes as much as it stores needs no additional room.
         if (isLow || (bytes > 0 && bytes > roomBytes)) {
-          return withGrace(stream.seekRoom() ? WAIT : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes });
+          if (stream.seekRoom()) return WAIT;
+          // A removal takes disk space at once, and frees it only later.
+          return withGrace({ kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes, refusesRemovals: isLow });
         }
         return withGrace(
           quotas.shortage(account, storage, {

@@ -122,6 +122,11 @@ export function sequencedBatchLayout(body: Buffer): SequencedBatchLayout | undef
   return { count, firstSeq: body.readDoubleBE(messagesEnd), messagesEnd };
 }
 
+/** The messages in the part of an entry after its header, as a view. */
+export function sequencedMessages(payload: Buffer): Buffer {
+  return payload.subarray(4, payload.length - FIRST_SEQ_BYTES - payload.readUInt32BE(0) * TIME_BYTES);
+}
+
 export function sequencedTimeUs(body: Buffer, { messagesEnd }: SequencedBatchLayout, ordinal: number): TimestampUs {
   return body.readDoubleBE(messagesEnd + FIRST_SEQ_BYTES + ordinal * TIME_BYTES) as TimestampUs;
 }

@@ -3,13 +3,15 @@
  * as it is to consumers and peers.
  *
  * A message is `u32 length | u32 headersLength | u16 subjectLength | u16 flags | subject | headers | payload`,
- * big-endian. `length` is the total length, including itself. The flags tell where the message comes from. `headers` is
- * the raw block from `NATS/1.0` through the blank line, or empty. A batch is a sequence of messages without separators.
+ * big-endian. `length` is the total length, including itself. The flags tell where the message comes from, and whether it
+ * met a shortage (shortage-mark.ts). `headers` is the raw block from `NATS/1.0` through the blank line, or empty. A
+ * batch is a sequence of messages without separators.
  */
 import { readUint16, readUint32, writeUint16, writeUint32 } from '../../base/bytes/big-endian.ts';
 
 export const MESSAGE_PREFIX_BYTES = 12;
 const AT_FLAGS = 10;
+export const AT_LOW_FLAGS = AT_FLAGS + 1;
 /**
  * Largest message with headers. `max_payload` is at most 64 MiB, so that a message always fits into a log entry and a
  * frame.
@@ -61,7 +63,7 @@ export function markSourced(target: Buffer, offset: number): void {
 }
 
 export function isSourced({ buffer, start }: MessageView): boolean {
-  return (buffer[start + AT_FLAGS + 1]! & SOURCED) !== 0;
+  return (buffer[start + AT_LOW_FLAGS]! & SOURCED) !== 0;
 }
 
 /**

@@ -2,11 +2,10 @@
  * Finds the publishes that would add a subject or a message id to a stream's indexes. They are refused while a replica
  * is short of memory. Small indexes may still grow, so that streams with a few subjects work as before.
  */
-import type { SubjectTransform } from '../../base/matching/subject-transform.ts';
 import type { MessageView } from '../messages/message-format.ts';
 import { MSG_ID, PublishHeaders } from '../messages/publish-headers.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
-import { transformOf } from './subject-rewriter.ts';
+import { subjectFinder } from './subject-rewriter.ts';
 
 /** An index with fewer entries is small. */
 const SMALL = 1024;
@@ -14,7 +13,7 @@ const SMALL = 1024;
 /** Judges the messages of one submission. */
 export class IndexGrowth {
   readonly #state: ReplicatedState;
-  readonly #transform: SubjectTransform | undefined;
+  readonly #findSubject: (message: MessageView) => number;
   readonly #headers = new PublishHeaders();
   readonly #limitsSubjects: boolean;
   readonly #limitsIds: boolean;
@@ -22,7 +21,7 @@ export class IndexGrowth {
   /** `replacesMessages`: the stream removes an old message for each new one, and with it old subjects. */
   constructor(state: ReplicatedState, replacesMessages: boolean) {
     this.#state = state;
-    this.#transform = transformOf(state.config.subjectTransform, () => 0);
+    this.#findSubject = subjectFinder(state.store.subjects, state.config.subjectTransform);
     this.#limitsSubjects = !replacesMessages && state.store.subjects.size >= SMALL;
     this.#limitsIds = state.dedupe.size >= SMALL;
   }
@@ -33,15 +32,7 @@ export class IndexGrowth {
   }
 
   grows(message: MessageView): boolean {
-    return (this.#limitsSubjects && this.#hasNewSubject(message)) || (this.#limitsIds && this.#hasNewId(message));
-  }
-
-  #hasNewSubject({ buffer, subjectStart, headersStart }: MessageView): boolean {
-    const { subjects } = this.#state.store;
-    const transform = this.#transform;
-    const length = transform?.apply(buffer, subjectStart, headersStart) ?? -1;
-    if (transform !== undefined && length >= 0) return subjects.find(transform.output, 0, length) < 0;
-    return subjects.find(buffer, subjectStart, headersStart) < 0;
+    return (this.#limitsSubjects && this.#findSubject(message) < 0) || (this.#limitsIds && this.#hasNewId(message));
   }
 
   #hasNewId({ buffer, headersStart, payloadStart }: MessageView): boolean {

@@ -8,6 +8,7 @@ import type { Evidence, KnownDifference } from './rule.ts';
 const NO_MESSAGE_FOUND = 10037;
 const WRONG_LAST_SEQUENCE = 10071;
 const RESTORE_FAILED = 10062;
+const STORE_FAILED = 10077;
 
 export const STREAM_RULES: readonly KnownDifference[] = [
   {
@@ -48,6 +49,16 @@ export const STREAM_RULES: readonly KnownDifference[] = [
           isDuplicate(ours) && !isDuplicate(theirs) && (wasGone(ours?.['seq']) || done(evidence, 'restore').length > 0),
       );
     },
+  },
+  {
+    row: 'A full stream, account or server accepts a message',
+    diverges: true,
+    explains: (mismatch, evidence) =>
+      answersUpTo(mismatch, evidence).some(([ours, theirs], at) => {
+        const { step } = evidence;
+        const rollsUp = step.kind === 'publish' && step.messages[at]?.headers?.['Nats-Rollup'] !== undefined;
+        return rollsUp && errorCodeOf(ours) === undefined && errorCodeOf(theirs) === STORE_FAILED;
+      }),
   },
   {
     row: 'A rollup removes its messages before the limits of the stream are applied.',

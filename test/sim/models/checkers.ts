@@ -203,6 +203,10 @@ export class PublishChecker {
     this.acknowledgedSeq = Math.max(this.acknowledgedSeq, outcome.seq);
   }
 
+  isCommitted(id: string): boolean {
+    return this.#committed.has(id);
+  }
+
   /** The publish was certainly not proposed, and is not repeated. */
   refused(id: string): void {
     if (this.#committed.has(id)) this.#complain(`${id} was refused, and is in the log`);

@@ -14,11 +14,13 @@ import {
   ENTRY_PREFIX_BATCH,
   ENTRY_PRODUCED_BATCH,
   entryKind,
+  entryLevel,
   entryPayload,
   entryRules,
   entryTimestamp,
 } from '../../../src/stream/entries/entry-format.ts';
-import { IDS_OUTLAST_PAUSE } from '../../../src/stream/apply-level.ts';
+import { IDS_OUTLAST_PAUSE, LEVEL_OF } from '../../../src/stream/apply-level.ts';
+import { shortageOf } from '../../../src/stream/messages/shortage-mark.ts';
 import { MAX_ID_AGEING_US } from '../../../src/stream/time-limits.ts';
 import type { LoggedOperation } from '../../../src/stream/entries/operation-applier.ts';
 import { isStub, sequencedBatchLayout, sequencedTimeUs } from '../../../src/stream/entries/sequenced-batch.ts';
@@ -56,6 +58,8 @@ export interface PersistentStream extends PersistentConsumers {
 interface Logged {
   readonly shown: Shown;
   readonly isTaken: boolean;
+  /** See `ModelMessage.shortage`. */
+  readonly shortage: number | undefined;
 }
 
 export class ReferenceStream implements Origin {
@@ -137,6 +141,7 @@ export class ReferenceStream implements Origin {
     if ((entryRules(body) & IDS_OUTLAST_PAUSE) !== 0 && this.config.mirror === undefined)
       this.model.postponeIds(Math.max(0, entryTimestamp(body) - this.#clockUs - MAX_ID_AGEING_US));
     this.#clockUs = Math.max(this.#clockUs, entryTimestamp(body));
+    this.model.acceptsRemovals = entryLevel(body) >= LEVEL_OF.fullStreamAcceptsRemovals;
     switch (entryKind(body)) {
       case ENTRY_BATCH:
         this.#applyBatch(body);
@@ -182,16 +187,17 @@ export class ReferenceStream implements Origin {
 
   #applyBatch(body: Buffer): void {
     this.#taken.beginEntry();
-    for (const { shown, isTaken } of this.#messagesOf(body)) {
-      if (isTaken) this.#source(shown);
-      else this.#publish(shown);
+    for (const logged of this.#messagesOf(body)) {
+      if (logged.isTaken) this.#source(logged);
+      else this.#publish(logged);
     }
   }
 
-  #source(shown: Omit<ShownMessage, 'seq'>): void {
-    if (!this.#taken.sourced(shown, this.model.firstSeq)) return;
+  #source({ shown, shortage }: Logged): void {
     const { subject, headers, payload, timestampUs } = shown;
-    const outcome = this.model.source({ subject, headers: parseHeaders(headers), payload }, timestampUs);
+    const message = { subject, headers: parseHeaders(headers), payload, shortage };
+    if (!this.#taken.sourced(shown, this.model.firstSeq, this.model.refusesCopy(message, timestampUs))) return;
+    const outcome = this.model.source(message, timestampUs);
     if (outcome.kind === 'stored') this.#noteStored(outcome.seq, shown);
   }
 
@@ -210,10 +216,15 @@ export class ReferenceStream implements Origin {
         this.#passOver(seq);
         continue;
       }
-      const { shown } = this.#logged(body, view, sequencedTimeUs(body, layout, ordinal));
+      const { shown, shortage } = this.#logged(body, view, sequencedTimeUs(body, layout, ordinal));
       this.#taken.mirrored(seq, model.lastSeq, shown);
       const { subject, headers, payload, timestampUs } = shown;
-      model.place(seq, { subject, headers: parseHeaders(headers), payload }, timestampUs, clockUs);
+      const message = { subject, headers: parseHeaders(headers), payload, shortage };
+      if (model.refusesCopy(message, timestampUs)) {
+        this.#passOver(seq - 1);
+        return;
+      }
+      model.place(seq, message, timestampUs, clockUs);
       this.#noteStored(seq, shown);
     }
   }
@@ -248,15 +259,15 @@ export class ReferenceStream implements Origin {
       payload: body.toString('utf8', view.payloadStart, view.end),
     };
     this.#copies.set(shown.payload, (this.#copies.get(shown.payload) ?? 0) + 1);
-    return { shown, isTaken: isSourced(view) };
+    return { shown, isTaken: isSourced(view), shortage: shortageOf(body, view.start)?.errCode };
   }
 
   #applyAtomic(body: Buffer): void {
-    const messages = this.#messagesOf(body).map(({ shown }) => shown);
-    const sent = messages.map((shown) => this.#sentAs(shown));
+    const messages = this.#messagesOf(body);
+    const sent = messages.map((logged) => this.#sentAs(logged));
     if (!sent.every((message) => message !== undefined)) return;
     this.model.publishAtomic(sent, this.#clockUs).forEach((outcome, at) => {
-      if (outcome.kind === 'stored') this.#noteStored(outcome.seq, messages[at]!);
+      if (outcome.kind === 'stored') this.#noteStored(outcome.seq, messages[at]!.shown);
       this.#publishes.committed(sent[at]!.id, outcome);
     });
   }
@@ -324,8 +335,9 @@ export class ReferenceStream implements Origin {
     }
   }
 
-  #publish(shown: Omit<ShownMessage, 'seq'>): void {
-    const sent = this.#sentAs(shown);
+  #publish(logged: Logged): void {
+    const { shown } = logged;
+    const sent = this.#sentAs(logged);
     if (sent === undefined) return;
     const outcome = this.model.publish(sent, shown.timestampUs);
     if (outcome.kind === 'stored') this.#noteStored(outcome.seq, shown);
@@ -333,11 +345,11 @@ export class ReferenceStream implements Origin {
   }
 
   /** Returns the client's message that was stored in this form. */
-  #sentAs(shown: Omit<ShownMessage, 'seq'>): SentMessage | undefined {
+  #sentAs({ shown, shortage }: Logged): (SentMessage & Pick<Logged, 'shortage'>) | undefined {
     const id = shown.payload.split(' ', 1)[0]!;
     const sent = this.#sent.get(id);
     const same = sent?.payload === shown.payload && sent.subject === shown.subject;
-    if (sent !== undefined && same && headerBlock(sent.headers) === shown.headers) return sent;
+    if (sent !== undefined && same && headerBlock(sent.headers) === shown.headers) return { ...sent, shortage };
     this.#complain(`the log holds ${id} with bytes that no client sent`);
     return undefined;
   }

@@ -9,6 +9,8 @@ export interface ModelMessage {
   readonly subject: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly payload?: string;
+  /** The error code of an account or a server that had no room for the message. */
+  readonly shortage?: number | undefined;
 }
 
 interface Stored {
@@ -20,6 +22,11 @@ interface Stored {
   readonly ttl: number;
   readonly headers: Readonly<Record<string, string>>;
 }
+
+type Sized = Pick<Stored, 'subject' | 'bytes'>;
+
+/** `asked`: the headers that have an effect, if not all have. */
+type Arriving = ModelMessage & { readonly asked?: Readonly<Record<string, string>> };
 
 /** Result of a publish: an error code, or the sequence of the message. */
 export type ModelOutcome =
@@ -36,6 +43,8 @@ export class StreamModel {
   readonly times = new Map<number, number>();
   /** Time of the last message of each active schedule. 0: none yet. */
   readonly schedules = new Map<number, number>();
+  /** False under the rules of earlier versions: a removal needs room as any message does, and no shortage counts. */
+  acceptsRemovals = true;
   #lastMsgId = '';
   readonly #ids = new Map<string, { readonly seq: number; readonly timestampUs: number }>();
   /** With interest retention: returns whether a consumer wants the subject. */
@@ -55,7 +64,7 @@ export class StreamModel {
   }
 
   get bytes(): number {
-    return [...this.messages.values()].reduce((sum, { bytes }) => sum + bytes, 0);
+    return bytesOf([...this.messages.values()]);
   }
 
   get subjects(): Set<string> {
@@ -70,9 +79,12 @@ export class StreamModel {
   /** Publishes an atomic batch: all messages are stored, or none. */
   publishAtomic(messages: readonly ModelMessage[], timestampUs: number): ModelOutcome[] {
     this.#expireIds(timestampUs);
-    const ids = messages.flatMap(({ headers }) => headers?.['Nats-Msg-Id'] ?? []);
-    const isRepeated = new Set(ids).size < ids.length || ids.some((id) => this.#ids.has(id));
-    if (isRepeated) return messages.map(() => ({ kind: 'error', errCode: 10201 }));
+    const ids = messages.map(({ headers }) => headers?.['Nats-Msg-Id'] ?? '');
+    const repeatedAt = ids.findIndex((id, at) => id !== '' && (ids.indexOf(id) < at || this.#ids.has(id)));
+    const errCode =
+      this.#lackOfRoom(repeatedAt < 0 ? messages : messages.slice(0, repeatedAt), true) ??
+      (repeatedAt < 0 ? undefined : 10201);
+    if (errCode !== undefined) return messages.map(() => ({ kind: 'error', errCode }));
     return messages.map((message) => ({ kind: 'stored', seq: this.#keep(message, timestampUs) }));
   }
 
@@ -100,6 +112,16 @@ export class StreamModel {
     this.lastSeq = seq - 1;
     if (clockUs !== undefined) this.#rememberPlaced(seq, message, timestampUs, clockUs);
     this.#keep(message, timestampUs, this.#askedByTaken(message));
+  }
+
+  /** Returns whether a message of a source or of the mirrored stream is refused for lack of room. */
+  refusesCopy(message: ModelMessage, timestampUs: number): boolean {
+    if (message.shortage === undefined) return false;
+    if (this.config.mirror === undefined) {
+      this.#expireIds(timestampUs);
+      if (this.config.duplicateWindowMs > 0 && this.#ids.has(message.headers?.['Nats-Msg-Id'] ?? '')) return false;
+    }
+    return this.#lackOfRoom([{ ...message, asked: this.#askedByTaken(message) }], false) !== undefined;
   }
 
   /** Returns the headers of a copied message that have an effect in this stream. */
@@ -164,7 +186,7 @@ export class StreamModel {
     this.#lastMsgId = id;
     if (id !== '' && this.config.duplicateWindowMs > 0 && this.config.mirror === undefined)
       this.#ids.set(id, { seq, timestampUs });
-    const needed = this.config.retention !== 'interest' || this.needs(subject) || 'Nats-Schedule' in headers;
+    const needed = this.#isNeeded({ subject, headers });
     this.#endSchedules(subject, headers);
     if (needed) {
       this.messages.set(seq, {
@@ -247,7 +269,8 @@ export class StreamModel {
     this.#trimHead();
   }
 
-  #check({ subject, headers = {}, payload = '' }: ModelMessage): ModelOutcome | undefined {
+  #check(message: ModelMessage): ModelOutcome | undefined {
+    const { subject, headers = {}, payload = '' } = message;
     const { config } = this;
     const given = (name: string): string | undefined => (headers[name] === '' ? undefined : headers[name]);
     const error = (errCode: number): ModelOutcome => ({ kind: 'error', errCode });
@@ -269,20 +292,63 @@ export class StreamModel {
     const rollup = given('Nats-Rollup')?.toLowerCase();
     if (rollup !== undefined && (!config.allowRollupHdrs || config.denyPurge)) return error(10111);
     if (rollup !== undefined && rollup !== 'sub' && rollup !== 'all') return error(10111);
-    return this.#isFull({ subject, headers, payload }, rollup !== undefined) ? error(10077) : undefined;
+    const errCode = this.#lackOfRoom([message], false);
+    return errCode === undefined ? undefined : error(errCode);
   }
 
-  #isFull(message: ModelMessage, rollup: boolean): boolean {
-    if (this.config.retention === 'interest' && !this.needs(message.subject)) return false;
+  /** Returns the error code if there is no room for these messages together. */
+  #lackOfRoom(messages: readonly Arriving[], isAtomic: boolean): number | undefined {
+    const [errCode] = messages.flatMap((message, at) => {
+      if (this.#isFull(message, isAtomic ? messages.slice(0, at) : undefined)) return [10077];
+      return this.acceptsRemovals && message.shortage !== undefined ? [message.shortage] : [];
+    });
+    return errCode === undefined || (this.acceptsRemovals && this.#makesRoom(messages)) ? undefined : errCode;
+  }
+
+  /** The rule of the reference server. `earlier`: the messages before this one in its atomic batch. */
+  #isFull(message: Arriving, earlier: readonly Arriving[] | undefined): boolean {
     const { discard, discardNewPerSubject, maxMsgsPerSubject, maxMsgs, maxBytes } = this.config;
-    if (discard !== 'new') return false;
-    const same = this.matching((subject) => subject === message.subject);
-    const replaces = maxMsgsPerSubject > 0 && same.length >= maxMsgsPerSubject;
-    if (replaces && discardNewPerSubject && !rollup) return true;
-    if (maxMsgs > 0 && this.messages.size >= maxMsgs && !replaces) return true;
+    if (discard !== 'new' || !this.#isNeeded(message)) return false;
+    const present = [...this.messages.values(), ...(earlier ?? []).map((each) => this.#sized(each))];
+    const same = present.filter(({ subject }) => subject === message.subject);
+    const isSubjectFull = maxMsgsPerSubject > 0 && same.length >= maxMsgsPerSubject;
+    if (isSubjectFull && discardNewPerSubject && rollupOf(message) === undefined) return true;
+    const replaces = isSubjectFull && earlier === undefined;
+    if (maxMsgs > 0 && present.length >= maxMsgs && !replaces) return true;
     const size = this.#size(message);
-    const fits = replaces && this.messages.get(same[0]!)!.bytes >= size;
-    return maxBytes > 0 && this.bytes + size > maxBytes && !fits;
+    const fits = replaces && same[0]!.bytes >= size;
+    return maxBytes > 0 && bytesOf(present) + size > maxBytes && !fits;
+  }
+
+  /** Tries the messages out: true if they leave the stream no larger by each measure in which they don't fit beside it. */
+  #makesRoom(messages: readonly Arriving[]): boolean {
+    const { discard, discardNewPerSubject, maxMsgsPerSubject, maxMsgs, maxBytes } = this.config;
+    const before: readonly Sized[] = [...this.messages.values()];
+    let after = before;
+    for (const message of messages) {
+      const rollup = rollupOf(message);
+      after = after.filter(({ subject }) => rollup !== 'all' && !(rollup && isSubjectSubset(subject, message.subject)));
+      if (!this.#isNeeded(message)) continue;
+      after = [...after, this.#sized(message)];
+      const same = after.filter(({ subject }) => subject === message.subject);
+      const replaced = maxMsgsPerSubject > 0 ? same.slice(0, -maxMsgsPerSubject) : [];
+      if (replaced.length > 0 && discardNewPerSubject) return false;
+      after = after.filter((each) => !replaced.includes(each));
+    }
+    const beside = [...before, ...messages.filter((each) => this.#isNeeded(each)).map((each) => this.#sized(each))];
+    const lacksCount = discard === 'new' && maxMsgs > 0 && beside.length > maxMsgs;
+    const lacksBytes =
+      (discard === 'new' && maxBytes > 0 && bytesOf(beside) > maxBytes) ||
+      messages.some(({ shortage }) => shortage !== undefined);
+    return !(lacksCount && after.length > before.length) && !(lacksBytes && bytesOf(after) > bytesOf(before));
+  }
+
+  #isNeeded({ subject, headers = {}, asked = headers }: Arriving): boolean {
+    return this.config.retention !== 'interest' || this.needs(subject) || 'Nats-Schedule' in asked;
+  }
+
+  #sized(message: ModelMessage): Sized {
+    return { subject: message.subject, bytes: this.#size(message) };
   }
 
   #size({ subject, headers = {}, payload = '' }: ModelMessage): number {
@@ -314,6 +380,14 @@ export class StreamModel {
       this.delete(seq);
     }
   }
+}
+
+function rollupOf({ headers, asked = headers }: Arriving): string | undefined {
+  return asked?.['Nats-Rollup']?.toLowerCase() || undefined;
+}
+
+function bytesOf(messages: readonly Sized[]): number {
+  return messages.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
 function ttlOf(headers: Readonly<Record<string, string>>): number {

@@ -36,6 +36,8 @@ export class TakenMessages {
   /** Entries with messages of removed sources, since the removal. */
   readonly #late = new Map<string, Set<number>>();
   #entry = 0;
+  /** The sources of which the present entry had a message refused. */
+  readonly #held = new Set<string>();
 
   constructor(options: {
     readonly config: () => StreamConfig;
@@ -60,6 +62,7 @@ export class TakenMessages {
   /** The messages that follow are in the next entry of the log. */
   beginEntry(): void {
     this.#entry++;
+    this.#held.clear();
   }
 
   /** A mirror with the last sequence `last` has stored this message at `seq`. */
@@ -87,10 +90,10 @@ export class TakenMessages {
   }
 
   /**
-   * The log contains a message of a source. Returns false for a duplicate. `firstSeq`: first sequence of the copying
-   * stream.
+   * The log contains a message of a source. Returns false for a duplicate, and from a message that `lacksRoom` on.
+   * `firstSeq`: first sequence of the copying stream.
    */
-  sourced(shown: Shown, firstSeq: number): boolean {
+  sourced(shown: Shown, firstSeq: number, lacksRoom: boolean): boolean {
     const value = shown.headers.split('\r\n').find((line) => line.startsWith(SOURCE_HEADER));
     const [origin, at, filters, destinations, subject, identity] = (value ?? '')
       .slice(SOURCE_HEADER.length)
@@ -121,6 +124,8 @@ export class TakenMessages {
     }
     const position = this.#positions.get(index);
     if (position !== undefined && seq <= position) return false;
+    if (lacksRoom) this.#held.add(index);
+    if (this.#held.has(index)) return false;
     // If the stream has lost its first messages and knows no position, it continues with messages newer than its last
     // one.
     if (position !== undefined || firstSeq <= 1) this.#checkPassedOver(source, position ?? 0, seq);

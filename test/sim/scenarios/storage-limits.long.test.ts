@@ -1,4 +1,4 @@
-/** Tests that each limit of bytes refuses the first message that doesn't fit, and none before it. */
+/** Tests that each limit of bytes refuses the first message that doesn't fit, none before it, and no removal. */
 import assert from 'node:assert/strict';
 import { USAGE_REFRESH_MS } from '../../../src/jetstream/time-limits.ts';
 import type { Client } from '../clients/client.ts';
@@ -84,3 +84,40 @@ scenario(
     assert.equal(stored.length, ROOM - 3 * 2);
   },
 );
+
+for (const storage of ['file', 'memory']) {
+  const limits = {
+    account: { accounts: accountWith(`{ ${storage === 'file' ? 'max_file' : 'max_mem'}: ${3 * LIMIT_BYTES} }`) },
+    server: { accounts: accountWith(': enabled'), jetstream: `max_${storage}_store: ${LIMIT_BYTES}` },
+  };
+  for (const [limit, options] of Object.entries(limits)) {
+    scenario(
+      `at the ${storage} limit of the ${limit}, each node replaces values and purges keys`,
+      { nodes: 3, ...options },
+      async (stage) => {
+        const clients = stage.world.nodes.map((node) => stage.client('other', { user: 'other', node, stays: true }));
+        const bucket = { subjects: ['KEYS.*'], discard: 'new', max_msgs_per_subject: 1, allow_rollup_hdrs: true };
+        await createStream(stage, 'KEYS', { ...bucket, storage, num_replicas: 3 }, clients[0]);
+        const write = async (at: number, payload: string, headers = {}): Promise<unknown> => {
+          const outcome = outcomeOf(await clients[at % clients.length]!.request(`KEYS.${at}`, payload, { headers }));
+          return outcome.kind === 'refused' ? outcome.error?.err_code : outcome.kind;
+        };
+        const full = limit === 'account' ? ACCOUNT_RESOURCES_EXCEEDED : INSUFFICIENT_RESOURCES;
+        for (let at = 0; at < ROOM; at++) assert.equal(await write(at, PAYLOAD), 'done');
+        await stage.world.sleep(2 * USAGE_REFRESH_MS);
+        assert.equal(await write(ROOM, PAYLOAD), full);
+        for (const at of clients.keys()) {
+          assert.equal(await write(at, PAYLOAD.repeat(2)), full);
+          assert.equal(await write(at, PAYLOAD), 'done');
+        }
+        await restart(stage, [stage.random.pick(stage.world.nodes)]);
+        await stage.eventually(
+          'a rollup is stored',
+          async () => (await write(0, PAYLOAD.slice(100), { 'Nats-Rollup': 'sub' })) === 'done',
+        );
+        assert.equal(await write(1, '', { 'Nats-Rollup': 'sub' }), 'done');
+        await stage.eventually('a new key has room', async () => (await write(ROOM, PAYLOAD)) === 'done');
+      },
+    );
+  }
+}

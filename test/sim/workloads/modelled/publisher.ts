@@ -2,7 +2,9 @@
  * Publishes to a stream that is compared with a model: messages with all kinds of headers, atomic batches and
  * schedules. It repeats failed publishes where that is safe, and shows every answer to the checkers.
  */
+import { ACCOUNT_RESOURCES_EXCEEDED } from '../../../../src/base/api/api-errors.ts';
 import { encodeMessage, type SubmissionException, type SubmissionOutcome } from '../../../../src/stream/index.ts';
+import { markShortage } from '../../../../src/stream/messages/shortage-mark.ts';
 import type { Client } from '../../clients/client.ts';
 import type { Replica } from '../../inspector.ts';
 import type { PublishOutcome } from '../../models/checkers.ts';
@@ -17,10 +19,12 @@ const TIMEOUT_MS = 700;
 const MAX_TRIES = 8;
 /** Error code: the leader was deposed before it proposed the message, which is certainly not stored. */
 const UNAVAILABLE = 10008;
-/** Error code: the leader is short of memory, and has not proposed the message. */
+/** Error code: the leader is short of memory. It has proposed the message only if that may remove others. */
 const NO_ROOM = 10023;
 /** Size of large messages. Removing one makes the stream rewrite its record. */
 const LARGE_BYTES = 5000;
+/** So many publishes of a stream with limits are marked as if its account were full. */
+const SHORTAGE_CHANCE = 0.05;
 
 export class Publisher {
   /** Number of publishes that wait for an answer or will be repeated. */
@@ -85,11 +89,13 @@ export class Publisher {
   /** Publishes an atomic batch without repeating it. The answer to the last message counts for all. */
   publishAtomic({ instance }: Replica): void {
     const { random } = this.#stage;
+    const { allowRollupHdrs } = this.#stream.config;
     const count = random.integer(1, 5);
     const batch = Array.from({ length: count }, (_, at): SentMessage => {
       const id = `m${++this.#messages}`;
       const headers: Record<string, string> = { 'Nats-Batch-Id': 'batch', 'Nats-Batch-Sequence': `${at + 1}` };
       if (at === count - 1) headers['Nats-Batch-Commit'] = '1';
+      if (at === 0 && allowRollupHdrs && random.chance(0.2)) headers['Nats-Rollup'] = random.pick(['sub', 'all']);
       if (random.chance(0.4)) headers['Nats-Msg-Id'] = random.chance(0.2) ? `id${random.integer(0, 5)}` : id;
       return { id, subject: this.#subject(), headers, payload: `${id} batch` };
     });
@@ -105,7 +111,7 @@ export class Publisher {
           : { kind: 'error', errCode: error.err_code },
       );
     };
-    instance.submit({ messages: encode(batch), count, settle });
+    instance.submit({ messages: this.#encode(batch), count, settle });
   }
 
   // ---- messages ------------------------------------------------------------------------------------------------
@@ -170,6 +176,12 @@ export class Publisher {
     }
   }
 
+  #encode(batch: readonly SentMessage[]): Buffer {
+    const { allowRollupHdrs, maxMsgsPerSubject } = this.#stream.config;
+    const isShort = (allowRollupHdrs || maxMsgsPerSubject > 0) && this.#stage.random.chance(SHORTAGE_CHANCE);
+    return isShort ? markShortage(encode(batch), ACCOUNT_RESOURCES_EXCEEDED) : encode(batch);
+  }
+
   #submit(batch: readonly SentMessage[], tries: number): void {
     const { world, history } = this.#stage;
     const leader = this.#leader();
@@ -191,7 +203,7 @@ export class Publisher {
       settle({ kind: 'unknown' });
     });
     leader.process.whenAwake(() => {
-      leader.instance.submit({ messages: encode(batch), count: batch.length, settle });
+      leader.instance.submit({ messages: this.#encode(batch), count: batch.length, settle });
     });
   }
 
@@ -218,7 +230,8 @@ export class Publisher {
     const { publishes, reads } = this.#stream;
     for (const [at, { id }] of batch.entries()) {
       const outcome = outcomeAt(at);
-      if (outcome.kind !== 'error' || outcome.errCode !== NO_ROOM) publishes.acknowledged(id, outcome);
+      const mayBeUnproposed = outcome.kind === 'error' && outcome.errCode === NO_ROOM;
+      if (!mayBeUnproposed || (tries === 1 && publishes.isCommitted(id))) publishes.acknowledged(id, outcome);
       else if (tries === 1) publishes.refused(id);
       this.#stage.history.count('modelled publishes');
     }

@@ -51,8 +51,7 @@ export function drawStream(random: Random, name: string, numReplicas: number): S
   });
   // No limits together with these policies: then only acks and purges remove messages, and the model knows the reason.
   if (random.chance(0.3)) return { ...base, retention: random.pick(['workqueue', 'interest']) };
-  const timed = { ...drawLimits(random), ...drawTimed(random) };
-  return { ...base, ...timed, allowAtomic: timed.discard === 'old' };
+  return { ...base, ...drawLimits(random), ...drawTimed(random), allowAtomic: true };
 }
 
 /** Returns a stream for scheduled messages, in place of the given one. */
