@@ -57,3 +57,17 @@ for (const [title, bytes, problem] of REFUSED) {
 test('invalid UTF-8 in a comment is ignored', () => {
   assert.equal(load(Buffer.from('# Zürich\nport: 4555 // größer', 'latin1')).options.port, 4555);
 });
+
+// The second half of the first two in UTF-16 is among the values that stand for bytes that are not UTF-8.
+for (const character of ['\u{1F4E6}', '\u{20080}', '\u{1F680}']) {
+  test(`${character} is one character, in every kind of string and in every encoding`, () => {
+    const text = `${character}: a${character}\nserver_tags: ["${character}", 'b${character}', $${character}]`;
+    const withForeignComment = Buffer.concat([Buffer.from('# Zürich\n', 'latin1'), Buffer.from(text)]);
+    for (const bytes of [Buffer.from(text), utf16(`\uFEFF${text}`, 'big'), withForeignComment]) {
+      assert.deepEqual(load(bytes).options.serverTags, [character, `b${character}`, `a${character}`]);
+    }
+    assert.deepEqual(problemsOf(`server_name: "${character}" ${character}`), [
+      `1:18: expected the end of the line, "," or ";" after a value, but found '${character}'`,
+    ]);
+  });
+}

@@ -19,16 +19,17 @@ export class Scanner {
   readonly #text: string;
   #offset = 0;
   #line = 1;
-  #lineStart = 0;
+  #column = 1;
 
   constructor(text: string, file: string) {
     this.#text = text;
     this.file = file;
   }
 
-  /** The next character, or an empty string at the end. */
-  peek(ahead = 0): string {
-    return this.#text.charAt(this.#offset + ahead);
+  /** The next character, or an empty string at the end. It is never half of a surrogate pair. */
+  peek(): string {
+    const code = this.#text.codePointAt(this.#offset);
+    return code === undefined ? '' : String.fromCodePoint(code);
   }
 
   take(): string {
@@ -39,11 +40,12 @@ export class Scanner {
   /** Like `take`, but also accepts bytes that are not valid text. For comments, where they do no harm. */
   #skip(): string {
     const char = this.peek();
-    this.#offset += 1;
+    this.#offset += char.length;
+    this.#column += 1;
     // A line ends with LF, CR LF or CR.
     if (char === '\n' || (char === '\r' && this.peek() !== '\n')) {
       this.#line += 1;
-      this.#lineStart = this.#offset;
+      this.#column = 1;
     }
     return char;
   }
@@ -60,7 +62,7 @@ export class Scanner {
   }
 
   get position(): Position {
-    return { file: this.file, line: this.#line, column: this.#offset - this.#lineStart + 1 };
+    return { file: this.file, line: this.#line, column: this.#column };
   }
 
   fail(message: string, position = this.position): never {
@@ -89,7 +91,7 @@ export class Scanner {
   }
 
   atComment(): boolean {
-    return this.peek() === '#' || (this.peek() === '/' && this.peek(1) === '/');
+    return this.peek() === '#' || this.#text.startsWith('//', this.#offset);
   }
 
   skipComment(): void {
