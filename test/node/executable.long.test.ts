@@ -24,7 +24,7 @@ const MAIN = `
   stat('.', () => {
     const threads = existsSync('/proc/self/task') ? readdirSync('/proc/self/task').length : 0;
     const codeVersion = require('v8').cachedDataVersionTag();
-    console.log(JSON.stringify({ name: basename(process.argv[1]), threads, codeVersion }));
+    console.log(JSON.stringify({ name: basename(process.argv[1]), threads, codeVersion, poolBytes: Buffer.poolSize }));
   });
 `;
 
@@ -33,6 +33,7 @@ interface Report {
   readonly threads: number;
   /** Depends on the version of V8 and on its options. */
   readonly codeVersion: number;
+  readonly poolBytes: number;
 }
 
 /** Runs the executable through a link named nats-server. */
@@ -44,8 +45,11 @@ function run(threadPoolSize: string | undefined): Report {
   writeFileSync(join(directory, 'dist', 'server', 'main.js'), MAIN);
   const link = join(directory, 'nats-server');
   symlinkSync(join(directory, 'bin', 'millrace'), link);
+  const largePools = join(directory, 'large-pools.js');
+  writeFileSync(largePools, 'Buffer.poolSize = 65536;');
   const env = {
     ...process.env,
+    NODE_OPTIONS: `--require ${JSON.stringify(largePools)}`,
     UV_THREADPOOL_SIZE: threadPoolSize,
     TMPDIR: directory,
     MILLRACE_MEMORY_LIMIT: `${2 ** 28}`,
@@ -105,6 +109,10 @@ test('the memory limit is the lowest of the cgroup, its parents and MILLRACE_MEM
 test('V8 accepts the compiled code that comes with Node.js, although the executable sets the size of the heap', () => {
   const plain = execFileSync('node', ['-p', 'require("v8").cachedDataVersionTag()'], { encoding: 'utf8' });
   assert.equal(run(undefined).codeVersion, Number(plain));
+});
+
+test('small buffers share pools of 8 KiB, whatever the default of Node.js', () => {
+  assert.equal(run(undefined).poolBytes, 8192);
 });
 
 test('the executable uses the name of the link through which it was started', () => {
