@@ -4,7 +4,7 @@ import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fragmentSize, volumeSpace } from '../../src/base/platform/free-space.ts';
-import { memoryLimitWarning } from '../../src/base/platform/memory-limit.ts';
+import { memoryLimitBytes, memoryLimitWarning } from '../../src/base/platform/memory-limit.ts';
 import { storageBudget, usableMemoryBytes } from '../../src/config/storage-budget.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { load } from './fixture.ts';
@@ -72,6 +72,13 @@ test('a configured size beyond the exact numbers is lowered to the largest', () 
   for (const size of ['9223372036854775807', '"9000000T"']) {
     assert.equal(load(`jetstream { max_file: ${size} }`).options.jetStream!.maxFileBytes, Number.MAX_SAFE_INTEGER);
   }
+});
+
+test('the memory limit is the one that the executable has found, and only without that the one that Node.js reports', (t) => {
+  t.mock.method(process, 'constrainedMemory', () => 96 * MIB);
+  assert.equal(memoryLimitBytes(String(256 * MIB)), 256 * MIB);
+  assert.equal(memoryLimitBytes('0'), totalmem());
+  assert.equal(memoryLimitBytes('512Mi'), 96 * MIB);
 });
 
 test('a memory limit that is not a number of bytes, or is too low, gives a warning with its name', () => {

@@ -103,7 +103,11 @@ test('the memory limit is the lowest of the cgroup, its parents and MILLRACE_MEM
   const inside = { 'memory/memory.limit_in_bytes': 500 * MIB, 'memory/job/memory.limit_in_bytes': 450 * MIB };
   assert.equal(limitMib('4:memory:/docker/1f2e', inside), 500);
   assert.equal(limitMib('4:memory:/docker/1f2e/job', inside), 450);
-  assert.match(launch('0::/a', {}), /^none /);
+  assert.equal(limitMib('0::/a.slice/b.service', { ...slice, 'a.slice/memory.high': 270 * MIB }), 270);
+  const reservations = { 'memory/a/memory.soft_limit_in_bytes': 96 * MIB, 'a/memory.low': 96 * MIB };
+  assert.equal(limitMib('4:memory:/a\n0::/a', { ...v1, ...reservations }), 400);
+  assert.equal(limitMib('4:memory:/a\n0::/a', reservations), 0);
+  assert.match(launch('0::/a', {}, { MILLRACE_MEMORY_LIMIT: '1Gi' }), /^1Gi /);
 });
 
 test('V8 accepts the compiled code that comes with Node.js, although the executable sets the size of the heap', () => {

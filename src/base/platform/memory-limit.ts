@@ -9,12 +9,13 @@ const MIN_LIMIT_BYTES = 64 * MIB;
 const FULL_CACHES_BYTES = 1536 * MIB;
 
 /**
- * The lowest of the machine's memory, the limit of this process's cgroup, and `MILLRACE_MEMORY_LIMIT`. The launcher
- * (`bin/millrace`) lowers that variable to the limits of parent cgroups, which Node.js doesn't look for.
+ * The lower of the machine's memory and `MILLRACE_MEMORY_LIMIT`, which the shell part of `bin/millrace` lowers to the
+ * limits of the cgroups. Only a process that was started without it asks Node.js, which overlooks parent cgroups, and
+ * on cgroup v1 takes a reservation for a limit.
  */
-export function memoryLimitBytes(): number {
+export function memoryLimitBytes(written = process.env['MILLRACE_MEMORY_LIMIT']): number {
   // Without a limit, `constrainedMemory` gives 0, undefined or a number near 2^64, depending on the system.
-  const limits = [totalmem(), process.constrainedMemory(), Number(process.env['MILLRACE_MEMORY_LIMIT'])];
+  const limits = [totalmem(), Number(written) >= 0 ? Number(written) : process.constrainedMemory()];
   return Math.max(MIN_LIMIT_BYTES, Math.floor(Math.min(...limits.filter((bytes) => bytes > 0))));
 }
 
