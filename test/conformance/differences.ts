@@ -795,6 +795,8 @@ export const DIFFERENCES: readonly Difference[] = [
         refuses('f.b', 'Nats-Rollup: sub', [503, 10077, 'maximum bytes exceeded'], 'x'.repeat(50)),
         stores('f.a', 3, 'Nats-Rollup: sub', 'x'.repeat(50)),
         becomes('F', { messages: 2, first_seq: 2 }),
+        stores('f.c', 4, 'Nats-Rollup: all', 'x'.repeat(80)),
+        becomes('F', { messages: 1, first_seq: 4 }),
       ],
     ),
   },
