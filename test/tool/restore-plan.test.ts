@@ -99,6 +99,15 @@ test('a stream that failed in the run comes from an earlier one if it exchanges 
   assert.deepEqual(plan([member('A', { isStale: true }), member('B')]), ['restore A', 'restore B']);
 });
 
+test('a unit with dead letters awaits the other dead letters before its first other stream', () => {
+  const config = { metadata: { 'millrace.accept_dead_letters': 'true', '_millrace.active': 'accept_dead_letters' } };
+  const members = [member('JOBS', { origins: ['DEAD'] }), member('DEAD', { config }), member('LATER', { config })];
+  assert.deepEqual(plan(members), [
+    'make way JOBS, make way DEAD, restore DEAD, await letters JOBS, restore JOBS',
+    'restore LATER',
+  ]);
+});
+
 test('the MQTT broker is paused first, and its gate is the last of its streams', () => {
   assert.deepEqual(plan(['X', '$MQTT_out', '$MQTT_sess'].map((name) => member(name))), [
     'reserve $MQTT_out, make way $MQTT_sess, restore $MQTT_sess, restore $MQTT_out',

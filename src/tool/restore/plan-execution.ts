@@ -4,9 +4,8 @@ import type { Context } from '../context.ts';
 import { AdvisedError, describe, ToolError } from '../failure.ts';
 import type { SavedRun } from '../backup/run-choice.ts';
 import { Adviser, type RestoreRequest } from './advice.ts';
-import type { Step, Unit } from './plan.ts';
+import { hasDeadLetters, makesWay, type Step, type Unit } from './plan.ts';
 import { obstacleOf, Planner, type Candidate } from './planner.ts';
-import { takesDeadLetters } from '../streams/stream-links.ts';
 
 /** Receives the outcome for each stream, by the name of its directory. */
 export interface Outcomes {
@@ -41,9 +40,8 @@ export async function restoreUnits(
     else if (request.dryRun) await print(unit, outcomes, context);
     else refused.push(...(await carryOut(unit, { outcomes, context, takeDeadLetters })));
   };
-  // The plan puts their units first. But such a unit may have a queue too, whose letters belong to a later one.
   const takeDeadLetters = async (): Promise<void> => {
-    while (waiting[0]?.members.some(({ config }) => takesDeadLetters(config)) === true) await takeNext();
+    while (waiting[0] !== undefined && hasDeadLetters(waiting[0])) await takeNext();
   };
   while (waiting.length > 0) await takeNext();
   // Advice comes last, because it must fit the account as this restore leaves it.
@@ -91,6 +89,7 @@ function stepText({ action, member: { name, occupant } }: Step<Candidate>): stri
       return `Would merge ${name}, which was created again, and keep its messages and consumers.`;
     case 'keep':
       return `Would keep ${name}, which was restored before.`;
+    case 'await letters':
     case 'verify':
       return undefined;
   }
@@ -105,17 +104,20 @@ async function carryOut(
   { members, steps }: Unit<Candidate>,
   { outcomes, context, takeDeadLetters }: Surroundings,
 ): Promise<Unit<Candidate>[]> {
-  const hasDeadLetters = members.some(({ config }) => takesDeadLetters(config));
   const failures = new Map<Candidate, unknown>();
   const giveUp = async (member: Candidate, error: unknown): Promise<void> => {
     failures.set(member, await member.restoration!.giveUp(error));
     if (context.brokenOff) throw failures.get(member);
   };
-  for (const { action, member } of steps) {
+  for (const step of steps) {
+    const { action, member } = step;
+    if (action === 'await letters') {
+      await takeDeadLetters();
+      continue;
+    }
     const restoration = member.restoration!;
-    const isEarly = action === 'reserve' || action === 'make way';
+    const isEarly = makesWay(step);
     const origins = members.filter(({ name }) => member.origins.includes(name));
-    if (hasDeadLetters && !isEarly && !takesDeadLetters(member.config)) await takeDeadLetters();
     try {
       if (origins.length > 0 && origins.every((origin) => failures.has(origin))) throw leftBecauseOf(origins[0]!);
       if (action === 'reserve') await restoration.reserve();

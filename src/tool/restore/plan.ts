@@ -44,8 +44,11 @@ export interface Obstacle {
 }
 
 export interface Step<M> {
-  /** `reserve`: like `make way`, but it first creates the stream if there is none. `keep`: it was restored before. */
-  readonly action: 'reserve' | 'make way' | 'restore' | 'replace' | 'merge' | 'keep' | 'verify';
+  /**
+   * `reserve`: like `make way`, but it first creates the stream if there is none. `await letters`: the remaining units with
+   * dead letters are restored now. `keep`: it was restored before.
+   */
+  readonly action: 'reserve' | 'make way' | 'await letters' | 'restore' | 'replace' | 'merge' | 'keep' | 'verify';
   readonly member: M;
 }
 
@@ -65,12 +68,28 @@ export interface PlanOptions {
 const ACTIONS = { none: 'restore', written: 'merge', restored: 'keep', original: 'verify', other: 'verify' } as const;
 
 export function planRestore<M extends Member>(all: readonly M[], options: PlanOptions): Unit<M>[] {
-  return unitsOf(all).map((members) => {
-    const refusals = members.flatMap((member) =>
-      obstaclesOf(member, all, options).map((each) => ({ ...each, member })),
-    );
-    return { members, refusals, steps: refusals.length > 0 ? [] : stepsOf(members) };
-  });
+  return unitsOf(all).map((members) => planUnit([members], all, options));
+}
+
+/** Plans a unit again with newer facts about its members. It stays one unit, even if these have split it into parts. */
+export function planAgain<M extends Member>(members: readonly M[], options: PlanOptions): Unit<M> {
+  return { ...planUnit(unitsOf(members), members, options), members };
+}
+
+function planUnit<M extends Member>(parts: readonly M[][], all: readonly M[], options: PlanOptions): Unit<M> {
+  const members = parts.flat();
+  const refusals = members.flatMap((member) => obstaclesOf(member, all, options).map((each) => ({ ...each, member })));
+  if (refusals.length > 0) return { members, refusals, steps: [] };
+  const steps = parts.flatMap(stepsOf);
+  return { members, refusals, steps: hasDeadLetters({ members }) ? withPauseForLetters(steps) : steps };
+}
+
+export function hasDeadLetters({ members }: Pick<Unit<Member>, 'members'>): boolean {
+  return members.some(({ config }) => takesDeadLetters(config));
+}
+
+export function makesWay({ action }: Step<Member>): boolean {
+  return action === 'reserve' || action === 'make way';
 }
 
 /** True if options would overcome all of the unit's refusals. */
@@ -149,6 +168,12 @@ function stepsOf<M extends Member>(members: readonly M[]): Step<M>[] {
     ...leaving.filter((each) => !isGate(each)).map((member) => ({ action: 'make way' as const, member })),
     ...members.map((member) => ({ action: actionOf(member), member })),
   ];
+}
+
+/** Units with dead letters come first. But such a unit may have a queue too, whose letters belong to a later one. */
+function withPauseForLetters<M extends Member>(steps: readonly Step<M>[]): readonly Step<M>[] {
+  const at = steps.findIndex((step) => !makesWay(step) && !takesDeadLetters(step.member.config));
+  return at < 0 ? steps : steps.toSpliced(at, 0, { action: 'await letters', member: steps[at]!.member });
 }
 
 function actionOf({ occupant }: Member): Step<Member>['action'] {

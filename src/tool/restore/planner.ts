@@ -10,7 +10,7 @@ import { followersOf } from './recreated-streams.ts';
 import { tryRestoring } from '../streams/permission-probes.ts';
 import { levelWithMirrors } from './queue-mirror-sequences.ts';
 import { isPassing, NameTaken, Restoration } from './stream-steps.ts';
-import { isFeasible, planRestore, type Member, type Obstacle, type PlanOptions, type Unit } from './plan.ts';
+import { isFeasible, planAgain, planRestore, type Member, type Obstacle, type PlanOptions, type Unit } from './plan.ts';
 import { Rehearsal } from './rehearsal.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
 import { originsOf } from '../streams/stream-links.ts';
@@ -85,9 +85,8 @@ export class Planner {
     const refresh = (member: Candidate): Promise<Candidate> =>
       this.#extend(member, async (restoration) => this.#withFollowers(await restoration.surveyAgain()));
     const members = isOccupied([...unit.members, ...rehearsed]) ? await mapConcurrently(rehearsed, refresh) : rehearsed;
-    const again = planRestore(members, this.#wish);
-    const refusals = [...again.flatMap((each) => each.refusals), ...unit.refusals];
-    return { members, refusals, steps: refusals.length > 0 ? [] : again.flatMap(({ steps }) => steps) };
+    const again = planAgain(members, this.#wish);
+    return unit.refusals.length > 0 ? { members, refusals: [...again.refusals, ...unit.refusals], steps: [] } : again;
   }
 
   async #read(saved: SavedStream, { at, streams }: SavedRun): Promise<Candidate> {
