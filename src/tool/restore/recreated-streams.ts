@@ -46,14 +46,36 @@ export type Occupant =
   | { readonly kind: 'original' }
   | { readonly kind: 'other' };
 
-/** `merges`: the user allows a newcomer with messages. The broker's streams may always have some. */
-export async function occupantOf(
-  api: ApiClient,
-  wanted: StreamDocument,
-  { backup, merges }: { readonly backup: Backup; readonly merges: boolean },
-): Promise<Occupant> {
+interface Wish {
+  readonly backup: Backup;
+  /** The user allows a newcomer with messages. The broker's streams may always have some. */
+  readonly merges: boolean;
+}
+
+export async function occupantOf(api: ApiClient, wanted: StreamDocument, wish: Wish): Promise<Occupant> {
   const info = await findStream(api, wanted.name!);
   if (info === undefined) return { kind: 'none' };
+  return (await unlessGone(api, info, classify(api, info, wanted, wish))) ?? occupantOf(api, wanted, wish);
+}
+
+/**
+ * Resolves with undefined if `work` has failed, and its stream was deleted or replaced. That can happen between any two
+ * requests: a program may do it, or the last request of a restore that was killed.
+ */
+export function unlessGone<T>(api: ApiClient, stream: StreamInfo, work: Promise<T>): Promise<T | undefined> {
+  return work.catch(async (error: unknown) => {
+    const now = await findStream(api, stream.config.name).catch(() => stream);
+    if (now?.created === stream.created) throw error;
+    return undefined;
+  });
+}
+
+async function classify(
+  api: ApiClient,
+  info: StreamInfo,
+  wanted: StreamDocument,
+  { backup, merges }: Wish,
+): Promise<Occupant> {
   if (info.created === backup.created) return { kind: 'original' };
   if (!api.isOurs) return { kind: 'other' };
   const all = await ancestorsOf(api, info);
@@ -95,7 +117,7 @@ async function isOwedMessages(api: ApiClient, config: StreamDocument): Promise<b
   for (const name of originsOf(config, api.externalPrefix)) {
     const origin = await findStream(api, name);
     if (origin?.config.retention !== 'interest' || origin.state.messages === 0) continue;
-    for (const consumer of await consumersOf(api, name)) {
+    for (const consumer of (await unlessGone(api, origin, consumersOf(api, name))) ?? []) {
       const { metadata = {} } = consumer.config;
       const owner = metadata['_nats.mirror.stream'] ?? metadata['_nats.src.stream'];
       if (owner === config.name && consumer.num_pending + consumer.num_ack_pending > 0) return true;
@@ -112,14 +134,12 @@ export async function followersOf(
 ): Promise<Follower[]> {
   const linked = streams.filter(({ config }) => originsOf(config, api.externalPrefix).includes(origin.config.name));
   if (linked.length === 0 || origin.state.last_seq === 0) return [];
-  // The identity of a fork has further parts, which an ancestor lacks.
-  const stemOf = (identity: string): string => identity.split('.')[0]!;
-  const history = (await ancestorsOf(api, origin)).map(([identity]) => stemOf(identity));
+  const history = await historyOf(api, origin);
   const followers: Follower[] = [];
   for (const { config } of linked) {
     const info = await findStream(api, config.name);
     if (info === undefined) continue;
-    const { ancestors = [], sources = [] } = await lineageOf(api, info);
+    const { ancestors = [], sources = [] } = (await unlessGone(api, info, lineageOf(api, info))) ?? {};
     const positions = [...ancestors, ...sources.map(([, seq, identity]): Ancestor => [identity, seq])];
     const seq = Math.max(
       ...positions.filter(([identity]) => history.includes(stemOf(identity))).map(([, last]) => last),
@@ -127,6 +147,17 @@ export async function followersOf(
     if (seq > 0) followers.push({ info, seq });
   }
   return followers;
+}
+
+/** The stems of the stream's identities. There are none if it is gone. */
+export async function historyOf(api: ApiClient, stream: StreamInfo): Promise<string[]> {
+  const ancestors = (await unlessGone(api, stream, ancestorsOf(api, stream))) ?? [];
+  return ancestors.map(([identity]) => stemOf(identity));
+}
+
+/** The identity of a fork has further parts, which an ancestor lacks. */
+export function stemOf(identity: string): string {
+  return identity.split('.')[0]!;
 }
 
 /** True if `time` is later than the backup's last message, or than the backup if it never had one. */
@@ -157,9 +188,10 @@ export async function ancestorsOf(api: ApiClient, info: StreamInfo): Promise<rea
   return [...earlier, ...ancestors];
 }
 
-async function lineageOf(api: ApiClient, { config, state }: StreamInfo): Promise<Lineage> {
+async function lineageOf(api: ApiClient, { config, state, created }: StreamInfo): Promise<Lineage> {
   const head: ArchiveHead = { consumers: [] };
-  const { chunks } = await openSnapshot(api, config.name, { consumers: false, startSeq: state.last_seq + 1 });
+  const same = api.onlyIf({ created });
+  const { chunks } = await openSnapshot(same, config.name, { consumers: false, startSeq: state.last_seq + 1 });
   const messages = archivedMessages(chunks, `the snapshot of ${config.name}`, head);
   while ((await messages.next()).done !== true);
   return head.lineage ?? {};

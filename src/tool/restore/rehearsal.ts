@@ -100,6 +100,11 @@ export class Rehearsal {
     return new Rehearsal(this.#context, this.#target);
   }
 
+  /** Call it if the server has no such stream. It may have had one when the rehearsal began. */
+  forget(name: string): void {
+    if (this.streams.some(({ config }) => config.name === name)) this.#replaced.add(name);
+  }
+
   /** @throws {ToolError} if it would be refused */
   async restore(config: StreamDocument, run: Run, newcomer: Newcomer | undefined): Promise<void> {
     this.#place(newcomer ? withSubjectsOf(newcomer.info, config, run) : config, run, newcomer);
@@ -133,7 +138,7 @@ export class Rehearsal {
       return;
     }
     // It was left behind by a move, which this restore takes back.
-    if (present !== undefined && !replaces && isClosed(config)) {
+    if (present !== undefined && !this.#replaced.has(config.name!) && isClosed(config)) {
       const state = isClosed(present.config) ? 'closed' : 'open, so it may have messages that the backup lacks';
       this.#context.note(`${config.name!} is still there, and ${state}. Back it up and delete it before the restore.`);
       this.#replaced.add(config.name!);

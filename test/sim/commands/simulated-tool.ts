@@ -60,6 +60,8 @@ export interface Mishaps {
    * answer to that one is read.
    */
   readonly killedAfter?: number | RegExp;
+  /** The last message of `killedAfter`, and the end of the connection, reach the server only after this. */
+  readonly underWayUntil?: Promise<unknown>;
   /** The number of the first step that doesn't happen (see `ToolRun.steps`). */
   readonly killedAtStep?: number;
   /** Called for each message, with its number and its first line. It and all later ones wait for the result. */
@@ -69,7 +71,7 @@ export interface Mishaps {
 export function runCommand(
   world: World,
   line: string | readonly string[],
-  { killedAfter = Infinity, killedAtStep, delay }: Mishaps = {},
+  { killedAfter = Infinity, underWayUntil, killedAtStep, delay }: Mishaps = {},
 ): Promise<ToolRun> {
   const own = new Process(HOST, world.time, world.random.fork());
   const words = typeof line === 'string' ? line.trim().split(/ +/) : line;
@@ -78,10 +80,14 @@ export function runCommand(
     let [text, stdout, steps] = ['', '', 0];
     const sent: string[] = [];
     let delayed: Promise<unknown> | undefined;
+    const disconnect = (): void => {
+      world.network.processEnded(own);
+    };
     const end = (code: number | undefined): void => {
       if (!own.isAlive) return;
       own.stop();
-      world.network.processEnded(own);
+      if (delayed !== undefined && delayed === underWayUntil) void delayed.then(disconnect);
+      else disconnect();
       world.history.note('TOOL', `${code === undefined ? 'IS KILLED' : `ends with ${code}`} ${text.slice(0, 600)}`);
       resolve({ code, text, stdout, steps });
     };
@@ -94,7 +100,10 @@ export function runCommand(
         const [head, payloadBytes] = COMMAND.exec(bytes.toString('latin1', at, at + LONGEST_LINE))!;
         const next = at + head.length + (payloadBytes === undefined ? 0 : Number(payloadBytes) + 2);
         const message = bytes.subarray(at, next);
-        delayed ??= payloadBytes === undefined ? undefined : delay?.(sent.length + 1, head);
+        if (payloadBytes !== undefined) sent.push(head);
+        const isLast = killedAfter instanceof RegExp ? killedAfter.test(sent.join('')) : sent.length >= killedAfter;
+        if (isLast) delayed ??= underWayUntil;
+        delayed ??= payloadBytes === undefined ? undefined : delay?.(sent.length, head);
         if (delayed === undefined) send(message);
         else {
           void delayed.then(() => {
@@ -103,9 +112,7 @@ export function runCommand(
           });
         }
         at = next;
-        if (payloadBytes === undefined) continue;
-        sent.push(head);
-        if (killedAfter instanceof RegExp ? !killedAfter.test(sent.join('')) : sent.length < killedAfter) continue;
+        if (payloadBytes === undefined || !isLast) continue;
         world.history.note('TOOL', `sends its last message: ${head.trim()}`);
         end(undefined);
       }
