@@ -39,6 +39,8 @@ function isOccupied(members: readonly Member[]): boolean {
 export class Planner {
   readonly #wish: Wish;
   readonly #context: Context;
+  /** The names of all streams that were planned. */
+  readonly #saved = new Set<string>();
   #rehearsal: Promise<Rehearsal> | undefined;
 
   constructor(wish: Wish, context: Context, rehearsal?: Rehearsal) {
@@ -60,6 +62,7 @@ export class Planner {
   async plan(run: SavedRun): Promise<Unit<Candidate>[]> {
     const members: Candidate[] = [];
     for (const saved of run.streams) members.push(await this.#survey(await this.#read(saved, run)));
+    for (const { name } of members) this.#saved.add(name);
     return planRestore(members, this.#wish);
   }
 
@@ -78,6 +81,7 @@ export class Planner {
         // Other units may have taken long, and programs may have created or used this stream meanwhile.
         const found = rehearsal.hasServer ? await restoration.surveyAgain() : {};
         if (isLinked && rehearsal.hasServer) await tryRestoring(await this.#context.api(), member.name);
+        if (dryRun && member.occupant.kind !== 'original') rehearsal.checkReopening(member.config, this.#saved);
         return { ...found, messages: await restoration.rehearse(rehearsal, dryRun) };
       });
       rehearsed.push(!dryRun && isPassing(result.obstacle?.reason) ? member : result);

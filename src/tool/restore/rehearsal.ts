@@ -54,6 +54,19 @@ function sizeOf({ config, bytes }: Sized): number {
   return bytes * Math.max(1, config.num_replicas ?? 1);
 }
 
+function conflictOf(
+  { name, subjects = [] }: StreamDocument,
+  others: readonly Pick<Sized, 'config'>[],
+): string | undefined {
+  const wanted = new SubjectOverlap(subjects);
+  for (const { config: other } of others) {
+    if (other.name === name) return `the name ${name!} is taken by another stream`;
+    const taken = other.subjects?.find((subject) => wanted.find(subject) !== undefined);
+    if (taken !== undefined) return `its subjects overlap ${taken} of ${other.name!}`;
+  }
+  return undefined;
+}
+
 export class Rehearsal {
   readonly #context: Context;
   readonly #target: Target | undefined;
@@ -114,10 +127,20 @@ export class Rehearsal {
     }
   }
 
+  /**
+   * For the dry run before a move, after which a closed stream is reopened. A successor among the `saved` streams is no
+   * obstacle, since it had the subjects already. @throws {ToolError} if another stream of the server has them
+   */
+  checkReopening(config: StreamDocument, saved: ReadonlySet<string>): void {
+    const others = this.streams.filter((other) => !saved.has(other.config.name));
+    const problem = isClosed(config) ? conflictOf(openConfig(config), others) : undefined;
+    if (problem !== undefined) throw new ToolError(`it could not be reopened: ${problem}`);
+  }
+
   /** Counts a stream as created, or returns why it doesn't fit beside the others. */
   add(config: StreamDocument, ownBytes: number): string | undefined {
     const bytes = sizeOf({ config, bytes: ownBytes });
-    const problem = this.#conflict(config) ?? this.#conflict(openConfig(config)) ?? this.#lack(config, bytes);
+    const problem = this.#conflict(config) ?? this.#lack(config, bytes);
     if (problem === undefined) this.#restored.push({ config, bytes });
     return problem;
   }
@@ -158,15 +181,9 @@ export class Rehearsal {
     if (silent.length > 0) throw new ToolError(`${noAnswerFrom(silent)}, so conflicts can't be ruled out`);
   }
 
-  #conflict({ name, subjects = [] }: StreamDocument): string | undefined {
-    const wanted = new SubjectOverlap(subjects);
-    const staying = this.#target?.streams.filter(({ config }) => !this.#replaced.has(config.name)) ?? [];
-    for (const { config: other } of [...staying, ...this.#restored]) {
-      if (other.name === name) return `the name ${name!} is taken by another stream`;
-      const taken = (other as StreamDocument).subjects?.find((subject) => wanted.find(subject) !== undefined);
-      if (taken !== undefined) return `its subjects overlap ${taken} of ${other.name!}`;
-    }
-    return undefined;
+  #conflict(wanted: StreamDocument): string | undefined {
+    const staying = this.streams.filter(({ config }) => !this.#replaced.has(config.name));
+    return conflictOf(wanted, [...staying, ...this.#restored]);
   }
 
   #lack({ num_replicas: replicas = 1, storage }: StreamDocument, bytes: number): string | undefined {
