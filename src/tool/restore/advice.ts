@@ -1,10 +1,14 @@
 /** Finds the commands that help after a unit was refused. Each is planned like a restore before it is advised. */
+import type { StreamInfo } from '@nats-io/jetstream';
+import type { Context } from '../context.ts';
+import { formatCountOf } from '../units.ts';
 import { commandText, restoreCommand, streamChainsIn, timeOf, type CommandOptions } from '../backup/chains.ts';
 import { lastWholeRun } from '../backup/chain-damage.ts';
 import { lastWholeRunOf, type SavedRun } from '../backup/run-choice.ts';
 import { bucketPrefixOf } from './bucket-renaming.ts';
 import { isFeasible, type Obstacle, type Unit } from './plan.ts';
 import type { Candidate, Planner, Wish } from './planner.ts';
+import { areCopiedAgain, asTheyAre, isAnyQueue, keepsAllItGets, usedCopyOf, withFollowers } from './used-copies.ts';
 import { feedsOf } from '../streams/stream-links.ts';
 
 export interface RestoreRequest extends Wish {
@@ -14,34 +18,54 @@ export interface RestoreRequest extends Wish {
   readonly changes?: CommandOptions;
 }
 
+type Refused = Pick<Unit<Candidate>, 'members' | 'refusals'>;
+
+async function rehearsed(planner: Planner, run: SavedRun): Promise<Unit<Candidate>[]> {
+  const units: Unit<Candidate>[] = [];
+  for (const unit of await planner.plan(run)) units.push(await planner.rehearse(unit));
+  return units;
+}
+
+/** Plans these streams alone. Undefined: options would not be enough to restore them all. */
+async function feasiblePlan(
+  planner: Planner,
+  members: readonly Candidate[],
+  at: string | undefined,
+): Promise<Refused | undefined> {
+  const units = await rehearsed(planner, { at, streams: members.map(({ saved }) => saved) });
+  return units.every(isFeasible) ? { members, refusals: units.flatMap(({ refusals }) => refusals) } : undefined;
+}
+
+function isHeldUpByCopies(members: readonly Candidate[]): boolean {
+  return members.some((member) => usedCopyOf(member) !== undefined) && !members.some(({ isBegun }) => isBegun);
+}
+
+function contentText({ config, state }: StreamInfo): string {
+  return `${config.name} with its ${formatCountOf(state.messages, 'message')} and ${formatCountOf(state.consumer_count, 'consumer')}`;
+}
+
 export class Adviser {
   readonly #request: RestoreRequest;
   readonly #planner: Planner;
+  readonly #context: Context;
 
-  constructor(request: RestoreRequest, planner: Planner) {
+  constructor(request: RestoreRequest, planner: Planner, context: Context) {
     this.#request = request;
     this.#planner = planner;
+    this.#context = context;
   }
 
-  /** Returns lines of which each ends with a command. `purpose` begins the line, unless the unit needs other names. */
+  /** Returns lines of which most end with a command. `purpose` begins the line, unless the unit needs other names. */
   async adviceFor(unit: Unit<Candidate>, at: string | undefined, purpose?: string): Promise<string[]> {
     const { members, refusals } = unit;
     const needs = (remedy: Obstacle['remedy']): boolean => refusals.some((each) => each.remedy === remedy);
     if (needs('earlier run')) return this.#afterDamage(members, at);
+    // With a `purpose`, the unit is not from the run that the user's command takes, so repeating that would not help.
+    if (needs('other name') && purpose === undefined && isHeldUpByCopies(members))
+      return [...(await this.#byDeletingCopies(members, at)), ...(await this.#besideRunningCopies(members, at))];
     if (needs('other name')) return this.#besideTakenNames(unit, at);
     if (needs('none')) return this.#forSoundOnes(members, at);
-    const { account, changes } = this.#request;
-    const consents = this.#consentsFor(refusals);
-    const { chains, run } = members[0]!.saved;
-    const command =
-      account === undefined || members.length === 1
-        ? restoreCommand(chains!.directory, { at: timeOf(run!), ...changes, ...consents })
-        : commandText('server restore', account.directory, {
-            at,
-            stream: members.map(({ saved }) => saved.name),
-            partial: account.partial || needs('partial'),
-            ...consents,
-          });
+    const command = this.#commandFor(unit, at);
     const isExact = !needs('allow-repeats') && !needs('partial');
     return [`${purpose ?? (isExact ? 'To keep them after those of the backup' : 'To accept that')}: ${command}`];
   }
@@ -50,10 +74,9 @@ export class Adviser {
   async forMixedRun(run: SavedRun): Promise<string[]> {
     const purpose = 'To take the last backups, from whichever run';
     const account = { ...this.#request.account!, partial: true };
-    const units: Unit<Candidate>[] = [];
-    for (const unit of await this.#planner.plan(run)) units.push(await this.#planner.rehearse(unit));
+    const units = await rehearsed(this.#planner, run);
     if (!units.every(isFeasible)) {
-      const adviser = new Adviser({ ...this.#request, account }, this.#planner);
+      const adviser = new Adviser({ ...this.#request, account }, this.#planner, this.#context);
       const lines = ['Even --partial would not restore all streams.'];
       for (const unit of units) lines.push(...(await adviser.adviceFor(unit, run.at, purpose)));
       return lines;
@@ -61,6 +84,20 @@ export class Adviser {
     const consents = this.#consentsFor(units.flatMap(({ refusals }) => refusals));
     const options = { at: run.at, stream: account.stream, partial: true, ...consents };
     return [`${purpose}: ${commandText('server restore', account.directory, options)}`];
+  }
+
+  #commandFor({ members, refusals }: Refused, at: string | undefined): string {
+    const { account, changes } = this.#request;
+    const consents = this.#consentsFor(refusals);
+    const { chains, run } = members[0]!.saved;
+    if (account === undefined || members.length === 1)
+      return restoreCommand(chains!.directory, { at: timeOf(run!), ...changes, ...consents });
+    return commandText('server restore', account.directory, {
+      at,
+      stream: members.map(({ saved }) => saved.name),
+      partial: account.partial || refusals.some(({ remedy }) => remedy === 'partial'),
+      ...consents,
+    });
   }
 
   #consentsFor(refusals: readonly Obstacle[]): CommandOptions {
@@ -111,6 +148,41 @@ export class Adviser {
     return [
       ...(await this.#planned({ at, streams: begun.map(({ saved }) => saved) }, purpose)),
       ...(await this.#underOtherNames(members.filter((member) => !begun.includes(member)))),
+    ];
+  }
+
+  /** The only way to get the whole unit back under its names. It has a command only if no message is lost by it. */
+  async #byDeletingCopies(members: readonly Candidate[], at: string | undefined): Promise<string[]> {
+    const api = await this.#context.api();
+    const copies = await asTheyAre(api, members.flatMap((member) => usedCopyOf(member) ?? []).reverse());
+    const names = copies.map(({ config }) => config.name);
+    const plan = await feasiblePlan(await this.#planner.afterDeleting(new Set(names)), members, at);
+    if (plan === undefined) return [];
+    const options = new Set(plan.refusals.map(({ remedy }) => `--${remedy}`));
+    const again = `repeat this command${options.size > 0 ? ` with ${[...options].join(' ')} added` : ''}`;
+    const way = `To restore under the same names, delete the present ${names.join(', ')}, and then ${again}.`;
+    const { streams } = await this.#planner.freshRehearsal();
+    if (!(await areCopiedAgain(api, members, streams)))
+      return [`${way} That deletes ${copies.map(contentText).join(', and ')}. Some messages may exist nowhere else.`];
+    const deletions = copies.map(
+      (copy) => `To delete ${contentText(copy)}: ${commandText('stream rm', copy.config.name, { force: true })}`,
+    );
+    return [`${way} The deleted messages are still in the origins, and are copied again.`, ...deletions];
+  }
+
+  /** Deletes nothing. The origins get their own names if that costs the running copies no more than repeats. */
+  async #besideRunningCopies(members: readonly Candidate[], at: string | undefined): Promise<string[]> {
+    const copies = members.flatMap((member) => usedCopyOf(member) ?? []);
+    const downstream = withFollowers(members, (member) => usedCopyOf(member) !== undefined);
+    const origins = members.filter((member) => !downstream.includes(member));
+    const isHarmless = origins.length > 0 && copies.every(keepsAllItGets) && !members.some(isAnyQueue);
+    const plan = isHarmless ? await feasiblePlan(this.#planner, origins, at) : undefined;
+    if (plan === undefined) return this.#underOtherNames(members);
+    const names = copies.map(({ config }) => config.name).join(', ');
+    const price = 'which will then store their old messages, and may repeat newer ones';
+    return [
+      `To delete nothing, restore the origins beside the present ${names}, ${price}: ${this.#commandFor(plan, at)}`,
+      ...(await this.#underOtherNames(downstream)),
     ];
   }
 

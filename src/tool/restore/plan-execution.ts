@@ -30,7 +30,7 @@ export async function restoreUnits(
 ): Promise<void> {
   const planner = new Planner(request, context);
   const rehearsal = request.dryRun ? await planner.rehearsal() : undefined;
-  const adviser = new Adviser(request, new Planner({ ...request, dryRun: false }, context, rehearsal));
+  const adviser = new Adviser(request, new Planner({ ...request, dryRun: false }, context, rehearsal), context);
   if (run.flaw !== undefined) throw new AdvisedError(run.flaw, (await adviser.forMixedRun(run)).join('\n'));
   const refused: Unit<Candidate>[] = [];
   const waiting = await planner.plan(run);

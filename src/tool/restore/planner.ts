@@ -18,6 +18,8 @@ import { originsOf } from '../streams/stream-links.ts';
 export interface Wish extends PlanOptions {
   /** Applies the command's options to a saved configuration. */
   readonly configure?: (saved: StreamDocument) => StreamDocument;
+  /** See `afterDeleting`. */
+  readonly deleted?: ReadonlySet<string>;
 }
 
 export interface Candidate extends Member {
@@ -57,6 +59,11 @@ export class Planner {
   /** Like `rehearsal`, without the streams that were rehearsed, and without limits if the server doesn't tell them. */
   async freshRehearsal(): Promise<Rehearsal> {
     return (await this.rehearsal().catch(() => undefined))?.again() ?? new Rehearsal(this.#context);
+  }
+
+  /** Returns a planner for the account as it would be without these streams. Its plans only serve as advice. */
+  async afterDeleting(deleted: ReadonlySet<string>): Promise<Planner> {
+    return new Planner({ ...this.#wish, deleted }, this.#context, (await this.freshRehearsal()).without(deleted));
   }
 
   async plan(run: SavedRun): Promise<Unit<Candidate>[]> {
@@ -117,7 +124,8 @@ export class Planner {
       saved.run!,
       streams.flatMap((each) => each.run ?? []),
     );
-    const job = { config, run, at: at ?? timeOf(run), merges: this.#wish.merge };
+    const { merge: merges, deleted } = this.#wish;
+    const job = { config, run, at: at ?? timeOf(run), merges, assumesDeletion: deleted?.has(member.name) === true };
     return { ...member, restoration: new Restoration(job, this.#context) };
   }
 

@@ -44,7 +44,8 @@ export type Occupant =
   | { readonly kind: 'restored'; readonly info: StreamInfo; readonly ancestors: readonly Ancestor[] }
   /** The stream that the backup was made of. */
   | { readonly kind: 'original' }
-  | { readonly kind: 'other' };
+  /** `usedCopy`: it was created again as a mirror or source, and has stored messages since. */
+  | { readonly kind: 'other'; readonly usedCopy?: StreamInfo };
 
 interface Wish {
   readonly backup: Backup;
@@ -88,8 +89,9 @@ async function classify(
   const isUsed = (config.mirror === undefined ? state.last_seq : state.messages) > 0;
   const isBegun = unfinishedOf(config)?.work === 'restore';
   // Copies of other streams would be taken a second time, and a mirror has no sequences of its own.
-  const copies = [config, wanted].some((each) => feedsOf(each).length > 0);
-  if ((isUsed && copies && !isBegun) || (await isOwedMessages(api, config))) return { kind: 'other' };
+  if (isUsed && !isBegun && feedsOf(config).length > 0) return { kind: 'other', usedCopy: info };
+  if (isUsed && !isBegun && feedsOf(wanted).length > 0) return { kind: 'other' };
+  if (await isOwedMessages(api, config)) return { kind: 'other' };
   if (merges || isBegun || wanted.name!.startsWith(MQTT_STREAM_PREFIX)) return { kind: 'newcomer', info, holdings };
   const subjectsOf = ({ subjects = [] }: StreamDocument): string => subjects.toSorted().join(' ');
   // It has been in use long enough to be rescued, or is meant for something else.

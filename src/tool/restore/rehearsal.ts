@@ -113,6 +113,15 @@ export class Rehearsal {
     return new Rehearsal(this.#context, this.#target);
   }
 
+  /** Like `again`, as if these streams were deleted. */
+  without(names: ReadonlySet<string>): Rehearsal {
+    if (this.#target === undefined) return this.again();
+    const { streams, account } = this.#target;
+    const left = streams.filter(({ config }) => !names.has(config.name));
+    const count = account.streams - streams.length + left.length;
+    return new Rehearsal(this.#context, { ...this.#target, streams: left, account: { ...account, streams: count } });
+  }
+
   /** Call it if the server has no such stream. It may have had one when the rehearsal began. */
   forget(name: string): void {
     if (this.streams.some(({ config }) => config.name === name)) this.#replaced.add(name);

@@ -86,6 +86,61 @@ for (const [kind, COPY] of Object.entries({ mirror: MIRROR, source: SOURCE })) {
   });
 }
 
+const AGGREGATE = { S: {}, T: {}, ALL: { sources: [{ name: 'S' }, { name: 'T' }] } };
+
+async function reopenAggregate(shop: Shop, streams: Readonly<Record<string, object>> = AGGREGATE): Promise<void> {
+  await shop.open(streams, 'user', 'T');
+  await shop.saveAndLose(streams);
+  await shop.open(streams, 'new');
+}
+
+advice('an aggregate and its mirror are in use again, and the operator deletes them', async (shop) => {
+  await reopenAggregate(shop, { ...AGGREGATE, COPY: { mirror: { name: 'ALL' } } });
+  await shop.run('consumer add ALL reader --pull');
+  const output = await shop.run('server restore DIR', 1);
+  assert.match(output, /delete the present COPY, ALL, and then repeat this command with --merge added\./);
+  assert.match(output, /^To delete ALL with its 1 message and \d consumers?: millrace stream rm ALL --force$/m);
+  await shop.follow('server restore DIR', 1, /^To delete \w+ with .*/gm);
+  await shop.run('server restore DIR --merge');
+  await shop.assertHolds({ S: 'old new', T: 'user', ALL: 'user old new', COPY: 'user old new' });
+});
+
+advice('an aggregate is in use again, and the operator keeps it', async (shop) => {
+  await reopenAggregate(shop, { ...AGGREGATE, ALL: { sources: [{ name: 'S' }, { name: 'T', filter_subject: 'T' }] } });
+  await shop.follow('server restore DIR --merge', 1, /^To (delete nothing|have both).*/gm);
+  await shop.lose('ALL');
+  await shop.assertHolds({ S: 'old new', T: 'user', ALL_OLD: 'user old' });
+});
+
+const ONLY_COPIES: Readonly<Record<string, (shop: Shop) => Promise<unknown>>> = {
+  'its origin has dropped': (shop) => shop.run('stream purge S --force'),
+  'a deleted origin had': (shop) => shop.lose('S').then(() => shop.open({ S: {} }, 'later')),
+  'was published to it': async (shop) => {
+    await shop.run('stream edit ALL --subjects own --force');
+    await shop.publish('own', 'own');
+  },
+};
+
+for (const [message, change] of Object.entries(ONLY_COPIES)) {
+  advice(`an aggregate has a message that ${message}, and so it has no command that deletes`, async (shop) => {
+    await reopenAggregate(shop);
+    await change(shop);
+    const output = await shop.run('server restore DIR --merge', 1);
+    assert.match(
+      output,
+      /That deletes ALL with its \d messages? and 0 consumers\. Some messages may exist nowhere else/,
+    );
+    assert.doesNotMatch(output, /stream rm/);
+    await shop.follow('server restore DIR --merge');
+  });
+}
+
+advice('old messages would evict the newer ones of a running aggregate', async (shop) => {
+  await reopenAggregate(shop, { ...AGGREGATE, ALL: { ...AGGREGATE.ALL, max_msgs: 2 } });
+  await shop.follow('server restore DIR --merge', 1, /^To (delete nothing|have both).*/gm);
+  await shop.assertHolds({ S: 'new', T: '', ALL: 'new', S_OLD: 'old', T_OLD: 'user', ALL_OLD: 'user old' });
+});
+
 advice('no run of a mirror is whole', async (shop) => {
   await shop.saveAndLose({ S: {}, COPY: MIRROR });
   shop.removeFiles(/COPY.stream\./);

@@ -73,10 +73,10 @@ export class Shop {
     assert.match(sent, requests);
   }
 
-  /** Runs a command, and then all that it advises. */
-  async follow(line: string, expectedCode = 1): Promise<void> {
+  /** Runs a command, and then all that it advises, or only the advice in the `lines` of its output. */
+  async follow(line: string, expectedCode = 1, lines = /^.*$/gm): Promise<void> {
     const output = await this.run(line, expectedCode);
-    const commands = advisedCommands(output);
+    const commands = advisedCommands(output.match(lines)?.join('\n') ?? '');
     assert.ok(commands.length > 0, `no advice: ${output}`);
     for (const words of commands) {
       const { code, text } = await runCommand(this.#stage.world, words);

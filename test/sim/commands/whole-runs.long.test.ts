@@ -183,9 +183,27 @@ class Story {
     const isKnown = (stream: DrawnStream): boolean => this.#runs.every((run) => run.has(stream));
     const refused = failed.flatMap((stream) => account.unitOf(stream, isKnown));
     assert.deepEqual(await changedAmong(refused), [], `a refused unit has changed: ${text}`);
-    for (const advised of advisedCommands(text.replaceAll(/^Left out .*|.* is unfinished.*/gm, ''))) {
+    // Of two ways, this operator takes the exact one, and none that makes a running source repeat messages.
+    const advice = advisedCommands(text.replaceAll(/^Left out .*|.* is unfinished.*|^To delete nothing.*/gm, ''));
+    const deletions = advice.filter(([, verb]) => verb === 'rm');
+    for (const advised of deletions.length > 0 ? deletions : advice) {
       const result = await runCommand(world, advised);
       assert.equal(result.code, 0, `the advice fails: ${advised.join(' ')}\n${result.text}`);
+    }
+    if (deletions.length > 0) {
+      const freed = deletions.flatMap(([, , name]) =>
+        account.unitOf(
+          lost.find((each) => each.name === name)!,
+          isKnown,
+        ),
+      );
+      const added = [...text.matchAll(/repeat this command with (.*?) added/g)].map(([, options]) => options);
+      const again = [...new Set([...line.split(' '), ...added.join(' ').split(' '), '--merge'])].join(' ');
+      return this.#restore(
+        again,
+        lost,
+        mayBeRefused.filter((stream) => !freed.includes(stream)),
+      );
     }
     const merged = await changedAmong(failed);
     const isMerged = (stream: DrawnStream): boolean =>
