@@ -19,9 +19,12 @@ const COLUMNS: readonly Column<Row>[] = [
 export class Report {
   readonly #context: Context;
   readonly #rows = new Map<string, Row>();
+  readonly #shared: object | undefined;
 
-  constructor(context: Context) {
+  /** `shared`: further fields for each row of the JSON, which is an array and so has no other place for them. */
+  constructor(context: Context, shared?: object) {
     this.#context = context;
+    this.#shared = shared;
   }
 
   /** A stream has one row, which keeps its first problem. */
@@ -59,7 +62,10 @@ export class Report {
   async end(): Promise<void> {
     const { output } = this.#context;
     const rows = [...this.#rows.values()].sort((a, b) => (a.stream < b.stream ? -1 : 1));
-    await output.document(rows, () => output.table(COLUMNS, rows, 'No streams.'));
+    await output.document(
+      rows.map((row) => ({ ...row, ...this.#shared })),
+      () => output.table(COLUMNS, rows, 'No streams.'),
+    );
     if (this.failed.size > 0) throw new ToolError(`${this.failed.size} of ${rows.length} streams failed`);
   }
 }

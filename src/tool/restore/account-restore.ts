@@ -3,7 +3,8 @@ import { command } from '../command.ts';
 import { ToolError } from '../failure.ts';
 import { argument, flag, list } from '../parameters/index.ts';
 import { streamChainsIn } from '../backup/chains.ts';
-import { chooseRun } from '../backup/run-choice.ts';
+import { accountRunTimes, chooseRun } from '../backup/run-choice.ts';
+import { noteRuns } from '../backup/run-overview.ts';
 import { RESTORE_OPTIONS } from './stream-restore.ts';
 import { Report } from '../backup/stream-outcomes.ts';
 
@@ -31,7 +32,10 @@ export const ACCOUNT_RESTORE = command({
     const absent = chosen.filter((name) => !run.streams.some((each) => each.name === name));
     if (absent.length > 0) throw new ToolError(`the backup of that time lacks ${absent.join(', ')}`);
     const streams = run.streams.filter(({ name }) => chosen.length === 0 || chosen.includes(name));
+    const isChecked = input.dryRun && run.flaw === undefined;
+    const overview = isChecked ? noteRuns({ ...run, streams }, await accountRunTimes(all, chosen), context) : undefined;
+    const report = new Report(context, overview && { run: overview });
     const { restoreUnits } = await import('./plan-execution.ts');
-    await restoreUnits({ ...run, streams }, { ...input, account: input }, new Report(context), context);
+    await restoreUnits({ ...run, streams }, { ...input, account: input }, report, context);
   },
 });

@@ -9,7 +9,8 @@ import { argument, count, flag, list, text, time } from '../parameters/index.ts'
 import { formatCountOf } from '../units.ts';
 import { chainsOf, timeOf } from '../backup/chains.ts';
 import { holdsChainFiles } from '../backup/chain-files.ts';
-import { lastRunOf, type SavedStream } from '../backup/run-choice.ts';
+import { lastRunOf, streamRunTimes, type SavedStream } from '../backup/run-choice.ts';
+import { noteRuns } from '../backup/run-overview.ts';
 import { BucketRenaming, bucketPrefixOf } from './bucket-renaming.ts';
 import { PLACEMENT_OPTIONS } from '../streams/config-options.ts';
 import { placementOf, type StreamDocument } from '../streams/stream-config.ts';
@@ -20,7 +21,7 @@ export const RESTORE_OPTIONS = {
   at: time('Take the last backup before this time, or before this long ago (default: the newest)'),
   merge: flag('If the stream was created again and has messages, keep them after those of the backup'),
   allowRepeats: flag('Merge even if a stream that sources this one then stores messages again'),
-  dryRun: flag('Only verify the backup, and print the steps or refusals'),
+  dryRun: flag('Only verify the backup, and print its age, the other runs, and the steps or refusals'),
 } as const;
 
 export const RESTORE = command({
@@ -39,6 +40,8 @@ export const RESTORE = command({
   run: async (input, context) => {
     const { at, name, subjects, replicas, detach, placementCluster: cluster, placementTags: tag } = input;
     const saved = await chosenRun(input, context);
+    const run = { at, streams: [saved] };
+    const overview = input.dryRun ? noteRuns(run, await streamRunTimes(saved.chains!), context) : undefined;
     const file = input.config === undefined ? undefined : await readConfigFile<StreamDocument>(input.config);
     const configure = (before: StreamDocument): StreamDocument => {
       const given = { ...(file ?? before), name: before.name! };
@@ -57,7 +60,7 @@ export const RESTORE = command({
       const { config, time: savedAt } = saved.run!.backup.parts.at(-1)!;
       const stream = name ?? config.name!;
       return output.document(
-        { stream, messages, time: savedAt },
+        { stream, messages, time: savedAt, run: overview },
         () => `The backup of ${savedAt} has ${stream} with ${formatCountOf(messages, 'message')}.\n`,
       );
     };
@@ -67,7 +70,7 @@ export const RESTORE = command({
     const changes = { name, subjects, replicas, config: input.config, detach, cluster, tag };
     // Most commands don't need the code that reads archives.
     const { restoreUnits } = await import('./plan-execution.ts');
-    await restoreUnits({ at, streams: [saved] }, { ...input, configure, changes }, { succeed, fail }, context);
+    await restoreUnits(run, { ...input, configure, changes }, { succeed, fail }, context);
   },
 });
 
