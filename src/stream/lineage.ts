@@ -11,7 +11,7 @@
 import type { TimestampUs } from '../base/brand.ts';
 import { shortHash } from '../base/text/short-hash.ts';
 import { formatRfc3339 } from '../base/time/rfc3339.ts';
-import { MAX_POSITIONS, type SourcePositions } from './source-positions.ts';
+import { MAX_POSITIONS, type SourcePositions, type SourceStart } from './source-positions.ts';
 
 /** So many ancestors are kept in any case. Versions before 0.4 keep no more, and refuse a backup that lists more. */
 const LATEST_ANCESTORS = 16;
@@ -29,6 +29,8 @@ export interface Lineage {
   readonly ancestors: readonly Ancestor[];
   /** The stream's own positions in its sources. Its messages don't show them once they are removed. */
   readonly sources: ReturnType<SourcePositions['entries']>;
+  /** The starts of its sources without a position. Versions before 0.9 neither write nor read them. */
+  readonly starts?: readonly SourceStart[] | undefined;
 }
 
 /** A fork changes these fields. `life` distinguishes the histories of one stream; it is empty for the first. */
@@ -81,18 +83,20 @@ export function lineageOfBackup(lineage: Lineage, identities: readonly string[],
   const own = identities.filter((identity) => identity !== '').map((identity): Ancestor => [identity, lastSeq]);
   const all = [...lineage.ancestors, ...own];
   const earlier = all.slice(0, -LATEST_ANCESTORS);
-  return { ancestors: all.slice(-LATEST_ANCESTORS), ...(earlier.length > 0 && { earlier }), sources: lineage.sources };
+  return { ...lineage, ancestors: all.slice(-LATEST_ANCESTORS), ...(earlier.length > 0 && { earlier }) };
 }
 
 /** Checks a lineage from a backup. Undefined: it is malformed. */
 export function readLineage(value: unknown): Lineage | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
-  const { ancestors, earlier = [], sources } = value as Readonly<Record<string, unknown>>;
+  const { ancestors, earlier = [], sources, starts } = value as Readonly<Record<string, unknown>>;
   const isSound =
     isTable(ancestors, LATEST_ANCESTORS, [isText, isSeq]) &&
     isTable(earlier, Infinity, [isText, isSeq]) &&
-    isTable(sources, MAX_POSITIONS, [isText, isSeq, isText]);
-  return isSound ? ({ ancestors: [...earlier, ...ancestors], sources } as unknown as Lineage) : undefined;
+    isTable(sources, MAX_POSITIONS, [isText, isSeq, isText]) &&
+    (starts === undefined || isTable(starts, MAX_POSITIONS, [isText, isSeq]));
+  if (!isSound) return undefined;
+  return { ancestors: [...earlier, ...ancestors], sources, ...(starts && { starts }) } as unknown as Lineage;
 }
 
 function isTable(

@@ -142,6 +142,7 @@ export class ReferenceStream implements Origin {
       this.model.postponeIds(Math.max(0, entryTimestamp(body) - this.#clockUs - MAX_ID_AGEING_US));
     this.#clockUs = Math.max(this.#clockUs, entryTimestamp(body));
     this.model.acceptsRemovals = entryLevel(body) >= LEVEL_OF.fullStreamAcceptsRemovals;
+    if (entryLevel(body) < LEVEL_OF.decidedSourceStarts) this.#taken.startsHaveMoved = true;
     switch (entryKind(body)) {
       case ENTRY_BATCH:
         this.#applyBatch(body);

@@ -38,6 +38,8 @@ export class TakenMessages {
   #entry = 0;
   /** The sources of which the present entry had a message refused. */
   readonly #held = new Set<string>();
+  /** True if the log has entries from before starts were decided. Only then may a source pass over older messages. */
+  startsHaveMoved = false;
 
   constructor(options: {
     readonly config: () => StreamConfig;
@@ -126,9 +128,7 @@ export class TakenMessages {
     if (position !== undefined && seq <= position) return false;
     if (lacksRoom) this.#held.add(index);
     if (this.#held.has(index)) return false;
-    // If the stream has lost its first messages and knows no position, it continues with messages newer than its last
-    // one.
-    if (position !== undefined || firstSeq <= 1) this.#checkPassedOver(source, position ?? 0, seq);
+    if (position !== undefined || this.#startsAsConfigured(firstSeq)) this.#checkPassedOver(source, position ?? 0, seq);
     this.#positions.set(index, seq);
     return true;
   }
@@ -140,10 +140,15 @@ export class TakenMessages {
     return sources.every((source) => {
       const position = this.#positions.get(indexOf(source));
       const left = this.#wantedAfter(source, position ?? 0);
-      if (position !== undefined || last.firstSeq <= 1) return left.length === 0;
+      if (position !== undefined || this.#startsAsConfigured(last.firstSeq)) return left.length === 0;
       const { stored } = this.#origin(source.name);
       return left.every((seq) => stored.get(seq)!.timestampUs <= last.timestampUs);
     });
+  }
+
+  /** Otherwise a source without a position continues with the messages that are newer than the stream's last one. */
+  #startsAsConfigured(firstSeq: number): boolean {
+    return firstSeq <= 1 || !this.startsHaveMoved;
   }
 
   /** Checks that a removed source adds only the messages that were on their way to the log. */
