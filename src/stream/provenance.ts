@@ -8,13 +8,25 @@ import type { Provenance } from './source-positions.ts';
 
 /** The longest sequence that entries below `LEVEL_OF.longSourceSeqs` can name. */
 const FORMER_MAX_DIGITS = 15;
+/** A space that is not inside a function of a destination, such as `{{partition(3, 1)}}`. */
+const SPACE_BETWEEN_WORDS = /(?<!\{\{[^{}.]{0,64}) | (?![^{}.]{0,64}\}\})/;
 
 /** Parses the header's value by the rules of an apply level; undefined if its form is unknown. */
 export function parseProvenance(value: string, level: number = APPLY_LEVEL): Provenance | undefined {
-  const [origin, digits = '', filters, destinations, subject = '', identity = ''] = value.split(' ');
+  const words = value.split(' ');
+  const mayHaveSpaces = level >= LEVEL_OF.spacesInDestinations && words.length > 5 && value.includes('{{');
+  const [origin, digits = '', filters, destinations, , identity = ''] = mayHaveSpaces
+    ? value.split(SPACE_BETWEEN_WORDS)
+    : words;
   const seq = parseWholeNumber(digits);
   if (destinations === undefined || seq < 0) return undefined;
   if (level < LEVEL_OF.longSourceSeqs && digits.length > FORMER_MAX_DIGITS) return undefined;
   const index = `${origin!} ${filters!} ${destinations}`;
-  return { index, seq, identity, origin: origin!, subject };
+  // Counters have stored their shares under the fifth word, and would count them again under another one.
+  return { index, seq, identity, origin: origin!, subject: words[4] ?? '' };
+}
+
+/** The name under which entries below `LEVEL_OF.spacesInDestinations` have stored a source's position. */
+export function formerIndex(index: string): string {
+  return index.split(' ', 3).join(' ');
 }

@@ -167,3 +167,15 @@ test('followers and checkpoints have the starts, and a first message replaces a 
   for (const { stream } of [fixture, restored]) assert.deepEqual(stream.lineage().starts, expected);
   for (const { machine } of fixture.followers) assert.equal(machine.digest(), fixture.machine.digest());
 });
+
+test('a source whose destination has spaces keeps its position through an upgrade, and then learns the identity', async () => {
+  const source = { ...A, subjectTransforms: [{ src: 'a.*', dest: 's.{{partition(3, 1)}}.{{ wildcard(1) }}' }] };
+  const mapping = indexName(source).slice('A '.length);
+  const fixture = await openBeforeUpgrade({ sources: [source] });
+  await storeSourced(fixture, `A 5 ${mapping} a.x ID`);
+  fixture.upgrade();
+  await publishLater(fixture);
+  assert.deepEqual(fixture.stream.lineage().sources, [[indexName(source), 5, '']]);
+  await storeSourced(fixture, `A 6 ${mapping} a.{{x ID`);
+  assert.deepEqual(fixture.stream.lineage().sources, [[indexName(source), 6, 'ID']]);
+});
