@@ -379,3 +379,73 @@ test("a source stores no message of another account that lies outside the source
   assert.deepEqual(payloads(taking), ['wanted.1']);
   assert.match(taking.sourcing.info()[0]!.error!.description, /matches no filter/);
 });
+
+async function purge({ stream, pass }: Taking): Promise<void> {
+  await Promise.all([stream.execute({ op: 'purge', filter: undefined, seq: undefined, keep: undefined }), pass(0)]);
+  await pass(0);
+}
+
+for (const [kind, open] of [
+  ['mirror', mirroring],
+  ['source', sourcing],
+] as const) {
+  test(`a full ${kind} continues as soon as it has room, proposes only what fits, and counts the rest as lag`, async () => {
+    const taking = await open({ discard: 'new', maxMsgs: 2 });
+    const { upstream, pass, group, sourcing: ways } = taking;
+    upstream.messages = numbered(200);
+    upstream.messages[3] = undefined;
+    await pass(20);
+    upstream.deliver(200);
+    upstream.askForFlow(upstream.flowSubject);
+    await pass(20);
+    const loggedBytes = (): number => [...group.entries.values()].reduce((sum, { body }) => sum + body.length, 0);
+    const firstBytes = loggedBytes();
+    const taken = [];
+    for (let round = 0; round < 100; round++) {
+      if (round < 99) assert.deepEqual(upstream.published, [], 'the origin hears only of stored messages');
+      if (round === 50) assert.equal(ways.info()[0]?.lag, 97);
+      taken.push(...payloads(taking));
+      await purge(taking);
+    }
+    assert.deepEqual(
+      taken,
+      upstream.messages.flatMap((message) => message?.payload ?? []),
+    );
+    assert.deepEqual([upstream.requests.length, upstream.published.length, ways.info()[0]?.lag], [1, 1, 0]);
+    assert.ok(loggedBytes() < 5 * firstBytes, `the log grew from ${firstBytes} to ${loggedBytes()} bytes`);
+  });
+
+  for (const [reason, config] of [
+    ['stays full', { maxMsgs: 1 }],
+    ['refuses a message for its size', { maxMsgs: 100, maxMsgSize: 500 }],
+    ['is sealed', { maxMsgs: 100, sealed: true }],
+  ] as const) {
+    test(`a ${kind} that ${reason} asks its origin every five seconds, and proposes little meanwhile`, async () => {
+      const { upstream, pass, group } = await open({ discard: 'new', ...config });
+      upstream.messages = [...numbered(1), { subject: 'up.x', payload: 'x'.repeat(1000) }];
+      for (let second = 0; second < 12; second++) {
+        upstream.deliver(2);
+        await pass(1000);
+      }
+      assert.ok(upstream.requests.length <= 3, `${upstream.requests.length} requests`);
+      assert.ok(upstream.requests.length > 1 && group.entries.size <= 8, `${group.entries.size} entries`);
+    });
+  }
+}
+
+test('a source that is removed while it waits for room stores nothing more', async () => {
+  const taking = await sourcing({ discard: 'new', maxMsgs: 2 });
+  const { upstream, pass, stream, sourcing: ways } = taking;
+  upstream.messages = numbered(4);
+  await pass(20);
+  upstream.deliver(4);
+  await pass(20);
+  await Promise.all([
+    stream.execute({ op: 'configure', config: { ...stream.config, sources: [] }, revision: 2 }),
+    pass(0),
+  ]);
+  ways.configChanged();
+  await pass(20);
+  await purge(taking);
+  assert.deepEqual(payloads(taking), []);
+});

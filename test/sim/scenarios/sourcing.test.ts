@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Handle } from '../../../src/raft/group/group-handle.ts';
 import { SECOND_TIER } from '../../harness/seeds.ts';
-import { api, streamInfo } from '../clients/jetstream.ts';
+import { api, fetch, streamInfo } from '../clients/jetstream.ts';
 import { faulty, withFaulty } from '../faulty.ts';
 import { contentOf, createStream, publishAll, restart, restartLeader, scenario } from '../scenario.ts';
 import { PublishHistory } from '../workloads/publish-history.ts';
@@ -97,3 +97,33 @@ scenario('a source skips nothing while its full leader tries in vain to hand ove
   await publishAll(stage, publishes, { messages: 1, inFlight: 1 });
   assert.deepEqual(await contentOf(stage, 'INTO', 3), await contentOf(stage, 'UP', 3));
 });
+
+scenario(
+  'two sources take turns to fill a small queue, as fast as its worker makes room',
+  { nodes: 1 },
+  async (stage) => {
+    const { world, operator } = stage;
+    const [origins, backlog] = [['A', 'B'], 100];
+    for (const name of origins) {
+      await createStream(stage, name);
+      await Promise.all(Array.from({ length: backlog }, () => operator.admin.request(name, name)));
+    }
+    const sources = origins.map((name) => ({ name }));
+    await createStream(stage, 'INTO', { sources, retention: 'workqueue', discard: 'new', max_msgs: 5 });
+    await stage.addConsumer('INTO.W', {});
+    const [jobs, startMs] = [[] as string[], world.nowMs];
+    while (jobs.length < 2 * backlog) {
+      for (const { payload, reply } of await fetch(world, operator.admin, {
+        consumer: 'INTO.W',
+        batch: 5,
+        expiresMs: 500,
+      })) {
+        jobs.push(payload);
+        operator.admin.publish(reply);
+      }
+      assert.ok(world.nowMs - startMs < 2000, `only ${jobs.length} jobs in two seconds`);
+    }
+    const early = jobs.slice(0, backlog).filter((job) => job === 'A').length;
+    assert.ok(Math.abs(early - backlog / 2) <= 10, `${early} of the first ${backlog} jobs are of one source`);
+  },
+);
