@@ -44,6 +44,21 @@ const CORRECTED = [
     reason: 'it takes the manifests of earlier runs for files that a stream needs',
   },
 ];
+/** The same for single steps of conformance scenarios, which are left out. */
+const CORRECTED_STEPS = [
+  {
+    version: '0.8.0',
+    file: 'conformance/publish-checks-scenarios.ts',
+    steps: /refuses\(('p\.a', 'Nats-Rollup: sub|'p\.[ad]', 'Nats-Rollup: all)', FULL\),/g,
+    reason: 'they expect a full stream to refuse a rollup that makes room',
+  },
+];
+
+function leaveOutSteps(checkout: string, { file, steps, reason }: (typeof CORRECTED_STEPS)[number]): void {
+  const path = join(checkout, 'test', file);
+  writeFileSync(path, readFileSync(path, 'utf8').replace(steps, ''));
+  console.log(`Leaving out steps of ${file}: ${reason}.`);
+}
 
 function skipCorrected(checkout: string, { file, title, reason }: (typeof CORRECTED)[number]): void {
   const path = join(checkout, 'test', file);
@@ -68,6 +83,7 @@ try {
     writeFileSync(join(checkout, 'src', module, 'index.ts'), `export * from '../../current/${module}/index.ts';\n`);
   }
   for (const test of CORRECTED) if (test.version === release.version) skipCorrected(checkout, test);
+  for (const steps of CORRECTED_STEPS) if (steps.version === release.version) leaveOutSteps(checkout, steps);
   const files = readdirSync(join(checkout, 'test'), { recursive: true, encoding: 'utf8' })
     .filter((file) => OUTSIDE.test(file) && !INSIDE.test(file))
     .filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter)));
