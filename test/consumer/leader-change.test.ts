@@ -104,3 +104,20 @@ test('a replica does not build the filter of a consumer again when it becomes th
   assert.deepEqual(filters[0]?.subjects, filterSubjects);
   assert.equal(new Set(filters).size, 1);
 });
+
+for (const [title, ackPolicy, endsWithLeader, isPrompt] of [
+  ['that its node carries over waits for a later record if there are no acks', 'none', false, false],
+  ['that no node carries over is recorded soon', 'none', true, true],
+  ['of a consumer with acks is recorded soon', 'explicit', false, true],
+] as const) {
+  test(`a pull request ${title}`, async () => {
+    const group = await groupWith({ durableName: '', ackPolicy }, 0, THREE);
+    const { host } = group.leader;
+    const before = host.appliedIndex;
+    group.consumers.pull('C', { reply: 'inbox', headers: Buffer.alloc(0), body: Buffer.from('1'), endsWithLeader });
+    await group.run(20);
+    assert.equal(host.appliedIndex > before, isPrompt);
+    await group.run(200);
+    assert.ok(host.appliedIndex > before);
+  });
+}
