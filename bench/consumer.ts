@@ -4,10 +4,11 @@
  *
  *   npx tsx bench/consumer.ts [messages=1000000] [payload bytes=128]
  */
+import type { MessageRun } from '../src/base/delivery/message-run.ts';
 import { silentLogger } from '../src/base/logger.ts';
 import { SystemRuntime } from '../src/base/runtime.ts';
 import { createConsumers, type ConsumerSet, type DeliveryTarget, type Outlet } from '../src/consumer/index.ts';
-import type { ConsumerHost, StoredMessage } from '../src/stream/index.ts';
+import type { ConsumerHost } from '../src/stream/index.ts';
 import { consumerConfig } from '../test/consumer/configs.ts';
 import { encodeMessage, openFixture } from '../test/stream/stream-fixture.ts';
 
@@ -41,7 +42,7 @@ class Client implements Outlet {
     return this.openTarget(worker);
   }
 
-  deliver(_target: DeliveryTarget, _message: StoredMessage, reply: Buffer, replyBytes: number): boolean {
+  deliver(_target: DeliveryTarget, { reply, replyBytes }: MessageRun): boolean {
     reply.copy(this.#acks[this.#gathered]!, 0, 0, replyBytes);
     this.#ackBytes[this.#gathered++] = replyBytes;
     this.delivered++;

@@ -30,7 +30,7 @@ import { NOTHING_HELD } from '../../src/base/api/setting-keys.ts';
 import { RECEIPT_PREFIX } from '../../src/base/delivery/worker-receipt.ts';
 import type { Advisory } from '../../src/consumer/advisories.ts';
 import { ConsumerCore } from '../../src/consumer/core/core.ts';
-import type { Delivery } from '../../src/consumer/core/dispatcher.ts';
+import type { Delivery } from '../../src/consumer/delivery/delivery.ts';
 import { ConsumerEffects, type Outgoing } from '../../src/consumer/core/effects.ts';
 import {
   withJobSettings,
@@ -296,7 +296,7 @@ export class ConsumerScript implements ScriptRun {
     dispatcher.beginSlice();
     while (dispatcher.nextRecorded()) dispatcher.sentRecorded(this.#deliver(dispatcher.delivery));
     for (let count = 0; count < TURN_MESSAGES; count++) {
-      const step = dispatcher.next();
+      const step = dispatcher.next({ messages: 1, bytes: Infinity });
       if (step === 'none') return;
       if (step === 'send') dispatcher.sent(this.#deliver(dispatcher.delivery));
     }

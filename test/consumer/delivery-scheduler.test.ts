@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import { DeliveryScheduler, type DeliveryBudget } from '../../src/consumer/leader/delivery-scheduler.ts';
+import type { DeliveryBudget } from '../../src/consumer/core/dispatcher.ts';
+import { DeliveryScheduler } from '../../src/consumer/leader/delivery-scheduler.ts';
 
 /** Returns how many messages each of `count` consumers with a backlog delivers in the first turn. */
 async function firstTurn(count: number): Promise<number[]> {

@@ -1,6 +1,6 @@
 /** A fake outlet that records what consumers send to clients. Tests decide which subjects have subscribers. */
+import type { MessageRun } from '../../src/base/delivery/message-run.ts';
 import type { DeliveryTarget, Outlet } from '../../src/consumer/index.ts';
-import type { StoredMessage } from '../../src/stream/index.ts';
 
 /** One thing that a consumer sent. */
 export interface Sent {
@@ -57,6 +57,7 @@ export class FakeOutlet implements Outlet {
     const target: OpenTarget = {
       subject,
       ...options,
+      takesRuns: true,
       interested: this.#interested(subject, options),
       close: () => {
         this.#targets.delete(target);
@@ -71,7 +72,13 @@ export class FakeOutlet implements Outlet {
     return this.openTarget(worker, { queue: undefined, wildcards: true, onChange });
   }
 
-  deliver(target: DeliveryTarget, message: StoredMessage, reply: Buffer, replyBytes: number): boolean {
+  deliver(target: DeliveryTarget, run: MessageRun): boolean {
+    do if (!this.#deliverOne(target, run)) return false;
+    while (run.advance());
+    return true;
+  }
+
+  #deliverOne(target: DeliveryTarget, { message, reply, replyBytes }: MessageRun): boolean {
     const { buffer, subjectStart, headersStart, payloadStart, end } = message;
     return this.#take(target, {
       subject: buffer.toString('utf8', subjectStart, headersStart),

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { until, type TestClient } from '../server/harness.ts';
 import { connectLine } from '../rig/raw-client.ts';
 import { client, linked, startLinked, wanted, type LinkedServer } from './harness.ts';
+import { runOfOne } from '../router/run-of-one.ts';
 
 const HUB = 'leafnodes { port: -1 }';
 const LEAF = 'leafnodes { remotes: [{ url: "nats-leaf://hub" }] }';
@@ -238,7 +239,7 @@ test('a message delivered from a stream keeps its own subject over a link', () =
     const reply = Buffer.from('$JS.ACK.S.C.1.1.1.1797554480162791078.0');
     const message = { buffer, subjectStart: 0, headersStart: 6, payloadStart: 6, end: 8 };
     assert.equal(route.exactPlain(), 1);
-    assert.equal(router.deliver(route, message, reply, reply.length), true);
+    assert.equal(router.deliver(route, runOfOne(message, reply)), true);
     await receiver.expect(`MSG s.o@ne 1 ${reply.toString()} 2\r\nhi\r\n`);
   }));
 

@@ -4,6 +4,7 @@ import fc from '../harness/properties.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { CONNECT, startServer, TestClient, type TestServer, until } from '../server/harness.ts';
+import { runOfOne } from './run-of-one.ts';
 
 interface Fabric {
   readonly servers: TestServer[];
@@ -357,7 +358,7 @@ test('a stored message delivered to another node keeps its own subject there', a
   assert.deepEqual([route.interested, route.exactPlain(), route.exactQueue('q')], [true, 0, 1]);
   const buffer = Buffer.from('orders.newhello');
   const message = { buffer, subjectStart: 0, headersStart: 10, payloadStart: 10, end: 15 };
-  assert.ok(router.deliver(route, message, Buffer.from('$JS.ACK.1'), 9));
+  assert.ok(router.deliver(route, runOfOne(message, Buffer.from('$JS.ACK.1'))));
   await client.expect('MSG orders.new 1 $JS.ACK.1 5\r\nhello\r\n');
   await client.expect('MSG orders.new 2 $JS.ACK.1 5\r\nhello\r\n');
   await stop(fabric);

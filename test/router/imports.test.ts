@@ -15,6 +15,7 @@ import {
   TurnEnd,
 } from '../../src/router/index.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
+import { runOfOne } from './run-of-one.ts';
 
 const OTHER = 'other' as NodeId;
 
@@ -335,7 +336,7 @@ test('a consumer that delivers into a stream is slowed down by it, and reaches n
   assert.deepEqual([api!.interested, archive!.exactPlain(), archive!.pendingBytes()], [false, 1, 7]);
   const stored = { buffer: text('ordersx'), subjectStart: 0, headersStart: 6, payloadStart: 6, end: 7 };
   assert.deepEqual(
-    [api!, archive!].map((route) => router.deliver(route, stored, text(''), 0)),
+    [api!, archive!].map((route) => router.deliver(route, runOfOne(stored))),
     [false, true],
   );
 });

@@ -6,6 +6,7 @@ import type { Publication, Publisher } from '../../src/router/types.ts';
 import { type Subscriber, SubjectRouter, Subscription, TurnEnd } from '../../src/router/index.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 import { sampleCount } from '../harness/seeds.ts';
+import { runOfOne } from './run-of-one.ts';
 
 const ACCOUNT = 'A';
 
@@ -266,10 +267,10 @@ test('a stored message is delivered with its own subject, but routed by the subj
   const buffer = Buffer.from('..orders.newHEADpayload..');
   const message = { buffer, subjectStart: 2, headersStart: 12, payloadStart: 16, end: 23 };
   assert.equal(route.pendingBytes(), 42);
-  assert.ok(router.deliver(route, message, Buffer.from('$JS.ACK.x__'), 9));
+  assert.ok(router.deliver(route, runOfOne(message, Buffer.from('$JS.ACK.x__'), 9)));
   assert.deepEqual(inbox.take(), ['deliver.x<orders.new:HEADpayload']);
   const nobody = router.openRoute(ACCOUNT, 'deliver.y', () => undefined);
-  assert.equal(router.deliver(nobody, message, Buffer.alloc(0), 0), false);
+  assert.equal(router.deliver(nobody, runOfOne(message)), false);
 });
 
 test('a large stored payload is offered without a copy, but not a reused buffer or a small part of a packet', () => {
@@ -282,17 +283,13 @@ test('a large stored payload is offered without a copy, but not a reused buffer 
   const stored = { buffer, subjectStart: 0, headersStart: 1, payloadStart: 1, end: buffer.length };
   router.deliver(
     router.openRoute(ACCOUNT, 'x', () => undefined),
-    stored,
-    Buffer.alloc(0),
-    0,
+    runOfOne(stored),
   );
   router.publishReply(ACCOUNT, buffer, 0, 1, buffer, buffer.length);
   const part = { ...stored, buffer: buffer.subarray(0, 10_000), end: 10_000 };
   router.deliver(
     router.openRoute(ACCOUNT, 'x', () => undefined),
-    part,
-    Buffer.alloc(0),
-    0,
+    runOfOne(part),
   );
   assert.deepEqual(offered, [true, false, false]);
 });

@@ -7,7 +7,7 @@
 export const CONGESTION_CHECK_MESSAGES = 32;
 const BYTES_PER_MESSAGE = 2048;
 
-/** Returns for how many messages one of this size counts. */
-export function congestionWeight(bytes: number): number {
-  return 1 + Math.floor(bytes / BYTES_PER_MESSAGE);
+/** Returns for how many messages a run of this size and length counts. */
+export function congestionWeight(bytes: number, count: number): number {
+  return count + Math.floor(bytes / BYTES_PER_MESSAGE);
 }

@@ -9,6 +9,7 @@ import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { SliceMeter } from '../../base/concurrency/slices.ts';
 import type { ConsumerHost } from '../../stream/index.ts';
+import type { DeliveryBudget } from '../core/dispatcher.ts';
 import { CONFIRMATION_RETRY_MS, STALE_CONFIRMATION_MS } from '../time-limits.ts';
 
 /** Smallest slice. If few consumers wait, they share the whole turn: each turn costs a write to the socket. */
@@ -19,12 +20,6 @@ const TURN_MESSAGES = 1024;
 const TURN_BYTES = 1024 * 1024;
 /** A node that stalls during this many confirmations in a row is overloaded, and must still deliver. */
 const MAX_CONFIRMATIONS = 8;
-
-/** Messages and bytes that a consumer may still deliver in its slice. One object is reused. */
-export interface DeliveryBudget {
-  messages: number;
-  bytes: number;
-}
 
 export interface Delivering {
   /** True while the consumer waits for its slice. `DeliveryScheduler` sets it; a closed consumer clears it. */

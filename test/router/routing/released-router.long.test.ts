@@ -12,10 +12,16 @@ import type { ReceivedMessage } from '../../../src/router/types.ts';
 import { extractSources, LAST_RELEASE, missingReleases } from '../../harness/releases.ts';
 import { temporaryDirectory } from '../../harness/temporary-directory.ts';
 import { ManualRuntime } from '../../harness/manual-runtime.ts';
+import { runOfOne } from '../run-of-one.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 /** The router of the last release, and the folders that it imports. */
 const SOURCES = ['src/router', 'src/base', 'src/protocol'];
+
+/** The last release delivers one message with each call. */
+interface ReleasedRouter {
+  deliver(route: object, stored: object, reply: Buffer, replyBytes: number): unknown;
+}
 
 const same = (subject: string) => ({
   account: 'A',
@@ -89,7 +95,9 @@ describe('nodes of the last release and of this version', { skip: missingRelease
       const route = sender!.openRoute('A', 'news', () => undefined);
       const stored = { buffer: Buffer.from('ordersx'), subjectStart: 0, headersStart: 6, payloadStart: 6, end: 7 };
       assert.equal(route.exactPlain(), 1);
-      sender!.deliver(route, stored, Buffer.from('$JS.ACK.1'), 9);
+      const reply = Buffer.from('$JS.ACK.1');
+      if (senderIsOld) (sender as unknown as ReleasedRouter).deliver(route, stored, reply, reply.length);
+      else sender!.deliver(route, runOfOne(stored, reply));
       await settled();
       assert.deepEqual(
         received.map(({ subject, reply }) => [subject, reply]),

@@ -1,4 +1,4 @@
-/** A client's side of WebSocket on the simulated network: the handshake, and binary frames of less than 64 KiB. */
+/** A client's side of WebSocket on the simulated network: the handshake, and binary frames. */
 
 export const HANDSHAKE = [
   'GET / HTTP/1.1',
@@ -11,9 +11,11 @@ export const HANDSHAKE = [
 ].join('\r\n');
 const BINARY = 0x82;
 const MASKED = 0x80;
+/** In place of a length: it follows in two bytes, or in eight. */
 const LONG = 126;
+const VERY_LONG = 127;
 
-/** The mask is zero, so the payload stays as it is. */
+/** The mask is zero, so the payload stays as it is. It must have less than 64 KiB. */
 export function frameOf(payload: Buffer): Buffer {
   const { length } = payload;
   const size = length < LONG ? [MASKED | length] : [MASKED | LONG, length >> 8, length & 0xff];
@@ -33,7 +35,9 @@ export class FrameReader {
     }
     const payloads: Buffer[] = [];
     while (this.#isUpgraded && input.length >= 4) {
-      const [start, length] = input[1] === LONG ? [4, input.readUInt16BE(2)] : [2, input[1]!];
+      const start = input[1] === VERY_LONG ? 10 : input[1] === LONG ? 4 : 2;
+      if (input.length < start) break;
+      const length = start === 10 ? input.readUInt32BE(6) : start === 4 ? input.readUInt16BE(2) : input[1]!;
       if (input.length < start + length) break;
       if (input[0] === BINARY) payloads.push(input.subarray(start, start + length));
       input = input.subarray(start + length);

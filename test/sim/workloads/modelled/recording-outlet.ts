@@ -46,7 +46,7 @@ export class RecordingOutlet implements Outlet {
 
   openTarget(...[subject, options]: Parameters<Outlet['openTarget']>): DeliveryTarget {
     if (isTaker({ subject })) return this.#server.openTarget(subject, options);
-    return { subject, interested: true, close: () => undefined };
+    return { subject, interested: true, takesRuns: true, close: () => undefined };
   }
 
   watchWorker(worker: string, onChange: () => void): DeliveryTarget {
@@ -56,11 +56,15 @@ export class RecordingOutlet implements Outlet {
   }
 
   deliver(...delivery: Parameters<Outlet['deliver']>): ReturnType<Outlet['deliver']> {
-    const [target, { seq, buffer, headersStart, payloadStart, end }, reply, replyBytes] = delivery;
+    const [target, run] = delivery;
     if (isTaker(target)) return this.#server.deliver(...delivery);
-    const payload = buffer.toString('utf8', payloadStart, end);
-    const pin = /\r\nNats-Pin-Id: (\w*)\r\n/.exec(buffer.toString('utf8', headersStart, payloadStart))?.[1];
-    this.#inbox?.message(target.subject, { seq, payload, reply: reply.toString('utf8', 0, replyBytes), pin });
+    do {
+      const { seq, buffer, headersStart, payloadStart, end } = run.message;
+      const payload = buffer.toString('utf8', payloadStart, end);
+      const pin = /\r\nNats-Pin-Id: (\w*)\r\n/.exec(buffer.toString('utf8', headersStart, payloadStart))?.[1];
+      const reply = run.reply.toString('utf8', 0, run.replyBytes);
+      this.#inbox?.message(target.subject, { seq, payload, reply, pin });
+    } while (run.advance());
     return true;
   }
 
