@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CompactWriter } from '../../src/consumer/state/compact-bytes.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
+import type { Sent } from './fake-outlet.ts';
 import { attempts, groupWith, place } from './scenario.ts';
 
 const UNACKED = { ackPolicy: 'none', maxAckPending: 0 } as const;
@@ -49,6 +50,46 @@ test('batches of several slices are sent whole and in order, and the next leader
   );
   await group.failOver({ lose: true });
   assert.deepEqual(await fetch(group, 1, 1), [1001]);
+});
+
+/** Returns when the first slice of a batch is sent, and the client has asked for the next batch. */
+async function askAhead(group: ConsumerGroup, batch: number): Promise<Sent[]> {
+  const sent: Sent[] = [];
+  // Without a lease, only the record itself sends a slice.
+  let confirm!: () => void;
+  group.pull({ batch });
+  await group.run(0);
+  group.leader.doubts = new Promise((resolve) => (confirm = resolve));
+  sent.push(...(await group.run(5)));
+  assert.ok(sent.length > 0 && sent.length < batch);
+  group.pull({ batch });
+  group.leader.doubts = undefined;
+  confirm();
+  return sent;
+}
+
+test('the next batch is proposed before the rest of this one is sent, and a crash then skips neither', async () => {
+  const group = await groupWith(UNACKED, 1000, { replicas: 3 });
+  const { host, outlet } = group.leader;
+  const first = await askAhead(group, 400);
+  group.quorum = false;
+  const sentAtProposals: number[] = [];
+  const propose = host.proposeProgress.bind(host);
+  host.proposeProgress = (body) => sentAtProposals.push(outlet.sent.length) > 0 && propose(body);
+  const rest = await group.run(20);
+  assert.deepEqual([sentAtProposals, first.length + rest.length], [[0], 400]);
+  group.quorum = true;
+  await group.failOver({ lose: true });
+  assert.deepEqual(await fetch(group, 1, 1), [401]);
+});
+
+test('a batch that waits for the memory of the one before it is delivered without a further request', async () => {
+  const group = await groupWith(UNACKED);
+  await group.storeMany(128);
+  for (let count = 0; count < 3; count++) await group.store(['s', 'x'.repeat(1024 * 1024)]);
+  await group.storeMany(10);
+  group.pull({ batch: 141 });
+  assert.equal(attempts(await group.run(20)).length, 141);
 });
 
 for (const retention of ['limits', 'interest'] as const) {

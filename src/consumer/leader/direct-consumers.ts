@@ -62,6 +62,10 @@ export class UnrecordedProgress implements ProgressSink {
     consumer.log.clear();
   }
 
+  hurry(): void {
+    // No progress waits here.
+  }
+
   answerWhenRecorded(consumer: Recorded, reply: string): void {
     consumer.log.clear();
     this.#answer(reply);

@@ -27,7 +27,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'consumer/delivery/redelivery.ts': { MIN_CUT: 2 },
   'consumer/delivery/run-length.ts': { MAX_RUN_MESSAGES: 3, MAX_RUN_BYTES: KIB },
   'consumer/interest-sweep.ts': { STEP_SEQS: 16 },
-  'consumer/leader/consumer.ts': { RECORDED_PER_PULL_SLICE: 2, RECORDED_PER_PUSH_SLICE: 3 },
+  'consumer/leader/consumer.ts': { RECORDED_BEFORE_PULL: 2, RECORDED_PER_SLICE: 3 },
   'consumer/leader/delivery-scheduler.ts': { SLICE_MESSAGES: 2, TURN_MESSAGES: 3 },
   'consumer/leader/leader-term.ts': { ADVISORIES_PER_SLICE: 1 },
   'consumer/leader/progress-recorder.ts': { MAX_ENTRY_BYTES: 64 },

@@ -6,7 +6,7 @@ import { api, deliveryOf, isWorkedOff, NS_PER_MS, streamInfo } from '../clients/
 import type { Stage, Workload } from '../stage.ts';
 
 /** The small limits with which a short backlog takes as many turns as a long one. */
-export const SMALL_SLICES = ['PULL', 'PUSH'].map((each) => `consumer/leader/consumer.ts RECORDED_PER_${each}_SLICE`);
+export const SMALL_SLICES = ['BEFORE_PULL', 'PER_SLICE'].map((each) => `consumer/leader/consumer.ts RECORDED_${each}`);
 
 const STREAM = 'BACKLOG';
 const MESSAGES = 400;
