@@ -23,3 +23,5 @@ export interface BenchCase {
 }
 
 export const OTHER_NODE = 'other-node';
+/** A command, with the name of a stream, that the JavaScript client runs in place of the load generator. */
+export const ORDERED_READER = 'ordered';

@@ -3,7 +3,7 @@
  * creating consumers.
  */
 import { RetentionPolicy } from 'nats';
-import type { BenchCase, ConsumerRequest } from './bench-case.ts';
+import { type BenchCase, type ConsumerRequest, ORDERED_READER } from './bench-case.ts';
 
 /** The settings that clients use for a key-value bucket. */
 export const BUCKET = { max_msgs_per_subject: 1, allow_direct: true };
@@ -13,6 +13,7 @@ const MANY = 100;
 
 const ONE = { name: 'C', durable_name: 'C', ack_policy: 'explicit', max_ack_pending: 50_000 };
 const WITHOUT_ACKS = { name: 'C', durable_name: 'C', ack_policy: 'none' };
+const EPHEMERAL_WITHOUT_ACKS = { name: 'C', ack_policy: 'none', inactive_threshold: 300_000_000_000 };
 const PUSHED = { ...WITHOUT_ACKS, deliver_subject: '_PUSH.0' };
 
 function many(config: (number: number) => ConsumerRequest): readonly ConsumerRequest[] {
@@ -67,6 +68,29 @@ const push: BenchCase['commands'] = (count) => [
   ['push', count, '1', '1'],
 ];
 
+const ordered: BenchCase['commands'] = (count) => [
+  ['js', 'bench', count, '128', '1000'],
+  [ORDERED_READER, 'BENCH'],
+];
+
+/** Replays without acks. */
+function replays(nodes: 1 | 3, count: number): BenchCase[] {
+  const shape = { nodes, stream: {}, count };
+  const kinds = Object.entries({ durable: WITHOUT_ACKS, ephemeral: EPHEMERAL_WITHOUT_ACKS });
+  return [
+    ...kinds.flatMap(([kind, config]) => [
+      { ...shape, name: `R${nodes} replay by pull, ${kind}`, consumers: [config], commands: pull('no acks') },
+      {
+        ...shape,
+        name: `R${nodes} replay by push, ${kind}`,
+        consumers: [{ ...config, deliver_subject: PUSHED.deliver_subject }],
+        commands: push,
+      },
+    ]),
+    { ...shape, name: `R${nodes} replay by an ordered consumer`, count: 100_000, commands: ordered },
+  ];
+}
+
 const workQueue: BenchCase['commands'] = (count) => [['queue', 'bench', 'BENCH', 'C', count, '128', '1000', '500']];
 
 function publishToPulls(subject: string): BenchCase['commands'] {
@@ -110,8 +134,7 @@ export const CONSUMER_CASES: readonly BenchCase[] = [
     consumers: [ONE],
     commands: workQueue,
   },
-  { ...R1, name: 'R1 replay by pull, no acks', count: 500_000, consumers: [WITHOUT_ACKS], commands: pull('no acks') },
-  { ...R1, name: 'R1 replay by push, no acks', count: 500_000, consumers: [PUSHED], commands: push },
+  ...replays(1, 500_000),
   { ...R1, name: 'R1 100 filters, pull', count: 100_000, consumers: filtered(''), commands: publishToPulls('bench.#') },
   {
     ...R1,
@@ -151,6 +174,7 @@ export const CONSUMER_CASES: readonly BenchCase[] = [
     commands: publishToWatchers(MANY),
   },
   { ...R3, name: 'R3 pull, ack explicit, 500 a batch', count: 200_000, consumers: [ONE], commands: pull('acks') },
+  ...replays(3, 200_000),
   { ...R3, name: 'R3 direct get, 1 k keys, leader', count: 200_000, stream: BUCKET, commands: directGets },
   {
     ...R3,

@@ -10,10 +10,11 @@ import { connect, RetentionPolicy, StorageType, type JetStreamManager, type Nats
 import { freePorts } from '../test/harness/free-ports.ts';
 import { startServers, type ServerProcess, type Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
-import { type BenchCase, OTHER_NODE } from './bench-case.ts';
+import { type BenchCase, ORDERED_READER, OTHER_NODE } from './bench-case.ts';
 import { CASES } from './cases.ts';
 import { leaderOf, median, residentMiB } from './contest.ts';
 import { runLoad, type Measurement } from './load-generator.ts';
+import { readInOrder } from './ordered-reader.ts';
 
 const RUNS = Number(process.env['RUNS'] ?? 3);
 const SCALE = Number(process.env['SCALE'] ?? 1);
@@ -86,7 +87,9 @@ async function measure(benchCase: BenchCase, at: Contestant): Promise<Measuremen
   for (const args of benchCase.commands(String(count))) {
     const [mode, ...rest] = args;
     const options = rest.map((option) => (option === OTHER_NODE ? otherPort : option));
-    measurement = await runLoad(mode!, port, ...options);
+    measurement = await (mode === ORDERED_READER
+      ? readInOrder(port, rest[0]!, count)
+      : runLoad(mode!, port, ...options));
   }
   if (benchCase.stream !== undefined) {
     await at.jsm.streams.delete('BENCH');
