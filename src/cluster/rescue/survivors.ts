@@ -18,6 +18,8 @@ import type { Surveys } from './survey.ts';
 
 /** The streams take turns in reading this much, so that a large one doesn't hold up the others. */
 const TURN_BYTES = 4 * 1024 * 1024;
+const DAMAGE_ADVICE =
+  'start the removed node, which may have the only intact copy; a rescue gives up the messages that are unreadable here';
 
 /** How far a replica has read its copy since it began to wait. */
 interface Reading {
@@ -90,7 +92,9 @@ export class Survivors {
       reading.next = check.next;
       return;
     }
-    if (check !== undefined && reading.failedMs === undefined) logger.warn({ group }, 'group.survivorDamaged');
+    if (check !== undefined && reading.failedMs === undefined) {
+      logger.warn({ group, advice: DAMAGE_ADVICE }, 'group.survivorDamaged');
+    }
     reading.failedMs = runtime.monotonicMs();
   }
 
