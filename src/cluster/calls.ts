@@ -5,7 +5,7 @@
 import type { NodeId } from '../base/brand.ts';
 import { reportIfBug } from '../base/caught-bugs.ts';
 import { UnavailableError } from '../base/errors.ts';
-import type { Runtime, Timer } from '../base/runtime.ts';
+import { afterReads, type Runtime, type Timer } from '../base/runtime.ts';
 import type { Answer, CallHandler, CallName, Question } from './call-table.ts';
 import { FRAME } from './links.ts';
 
@@ -135,7 +135,8 @@ export class Calls {
     const frame = links.codec.encodeRequest({ id, call, question });
     if (!links.send(to, FRAME.request, frame)) throw new UnavailableError('unreachable', `${to} is not connected`);
     return new Promise((resolve, reject) => {
-      const timer = this.#runtime.after(timeoutMs, () => {
+      // After a stall of this process, the reply and the traffic before it may be waiting in the socket.
+      const timer = afterReads(this.#runtime, timeoutMs, () => {
         this.#take(id)?.reject(new UnavailableError('timeout', `${to} did not answer in ${timeoutMs} ms`));
       });
       this.#waiting.set(id, { to, call, resolve, reject, timer });

@@ -13,6 +13,7 @@ import { encodeMessage, type SubmissionOutcome } from '../../../src/stream/index
 import { Stream } from '../../../src/stream/stream.ts';
 import { PROMPT_MS } from '../answers/answers.ts';
 import { checkCauses } from '../causes/causes.ts';
+import type { Client } from '../clients/client.ts';
 import { addStream, api, fetch, NS_PER_MS, settledMembers } from '../clients/jetstream.ts';
 import { faulty, sound, withAllFaulty, withFaulty } from '../faulty.ts';
 import { groupOf, type Replica } from '../inspector.ts';
@@ -427,39 +428,69 @@ scenario('a replica appends nothing to a log that it is discarding', INSPECTED, 
   await stage.eventually('the replicas agree again', () => stage.operator.replicasAgree());
 });
 
+/**
+ * A worker's node stalls while it waits for a former leader's last messages. The wait and the worker's request both
+ * expire, and then the delivery arrives. `pull` sends that request. Resolves when the node runs again.
+ */
+async function stallBeforeLastDelivery(stage: Stage, config: object, pull: (worker: Client) => void): Promise<Client> {
+  const { world, operator } = stage;
+  const { leader, follower, third, publish } = await castOf(stage);
+  await stage.addConsumer('S.C', config);
+  const worker = stage.client('worker', { node: follower, stays: true });
+  await worker.connected();
+  pull(worker);
+  await world.sleep(50);
+  const mend = world.network.cut(leader.host, follower.host);
+  await publish(1);
+  await world.sleep(10);
+  void api(operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: third.name } });
+  await world.within(1000, 'the new leader is known', () => statusAt(stage, follower)?.leader === third.name, 0.01);
+  // Once the new leader has asked what arrived, the node would drop the former one's delivery.
+  const mendToo = world.network.cut(third.host, follower.host);
+  await world.sleep(20);
+  follower.freeze(2500);
+  await world.sleep(LAST_MESSAGES_MS);
+  mend();
+  await world.sleep(follower.frozenUntilMs - world.nowMs + 50);
+  mendToo();
+  return worker;
+}
+
+function pullOne(worker: Client, reply: string): void {
+  worker.publish('$JS.API.CONSUMER.MSG.NEXT.S.C', JSON.stringify({ batch: 1, expires: 1000 * NS_PER_MS }), { reply });
+}
+
+for (const ack_policy of ['explicit', 'none']) {
+  scenario(
+    `a node that wakes up passes on a former leader's delivery before it ends the request (acks: ${ack_policy})`,
+    { ...INSPECTED, isTestOnly: true },
+    async (stage) => {
+      const statuses: number[] = [];
+      await stallBeforeLastDelivery(stage, { ack_policy }, (worker) => {
+        // Like a client library, the worker leaves its inbox when the request has ended.
+        const leave = worker.subscribe('inbox', ({ status }) => {
+          statuses.push(status);
+          leave();
+        });
+        pullOne(worker, 'inbox');
+      });
+      assert.deepEqual(statuses, [0]);
+    },
+  );
+}
+
 scenario(
-  "a node that wakes up may end a request before it passes on a former leader's delivery, which counts as delivered",
+  "a job comes again if its worker has left while a former leader's delivery waited at a stalled node",
   { ...INSPECTED, isTestOnly: true },
   async (stage) => {
-    const { world, operator } = stage;
-    const { leader, follower, third, publish } = await castOf(stage);
-    await stage.addConsumer('S.C', { ack_wait: 3000 * NS_PER_MS });
-    const worker = stage.client('worker', { node: follower, stays: true });
-    await worker.connected();
-    const statuses: number[] = [];
-    worker.subscribe('inbox', ({ status }) => statuses.push(status));
-    const request = JSON.stringify({ batch: 1, expires: 1000 * NS_PER_MS });
-    worker.publish('$JS.API.CONSUMER.MSG.NEXT.S.C', request, { reply: 'inbox' });
-    await world.sleep(50);
-    const mend = world.network.cut(leader.host, follower.host);
-    await publish(1);
-    await world.sleep(10);
-    void api(operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: third.name } });
-    await world.within(1000, 'the new leader is known', () => statusAt(stage, follower)?.leader === third.name, 0.01);
-    // Once the new leader has asked what arrived, the node would drop the former one's delivery.
-    const mendToo = world.network.cut(third.host, follower.host);
-    await world.sleep(20);
-    follower.freeze(2500);
-    await world.sleep(LAST_MESSAGES_MS);
-    mend();
-    await stage.eventually(
-      () => `more than ${statuses.join()} arrives`,
-      () => statuses.length === 2,
-    );
-    assert.deepEqual(statuses, [408, 0]);
-    mendToo();
+    const { world } = stage;
+    const worker = await stallBeforeLastDelivery(stage, { ack_wait: 3000 * NS_PER_MS }, (leaving) => {
+      const leave = leaving.subscribe('inbox', () => assert.fail('the worker is answered before it leaves'));
+      pullOne(leaving, 'inbox');
+      world.clients.after(1000, leave);
+    });
     const pull = () => fetch(world, worker, { consumer: 'S.C', batch: 1, expiresMs: 1000 });
     const again = await stage.eventually('the job comes again', async () => (await pull())[0]);
-    assert.deepEqual([again.seq, again.consumerSeq, again.attempt], [1, 2, 2]);
+    assert.deepEqual([again.seq, again.consumerSeq], [1, 2]);
   },
 );
