@@ -1,0 +1,122 @@
+/** Tests that no sender's burst closes readers that keep up, although its copies exceed the memory for output. */
+import assert from 'node:assert/strict';
+import { THIRD_TIER } from '../../harness/seeds.ts';
+import type { Client } from '../clients/client.ts';
+import { Device } from '../clients/device.ts';
+import { createStream, scenario, type ScenarioOptions } from '../scenario.ts';
+import { HUB, startEdge } from '../sites.ts';
+import type { Stage } from '../stage.ts';
+
+const SINGLE: ScenarioOptions = {
+  nodes: 1,
+  // The share for output is 15 MiB, and a burst makes about twice as much.
+  limits: { memoryMiB: 160, maxPendingKiB: 65_536, maxPayloadKiB: 1024 },
+  isTestOnly: true,
+};
+/** A whole burst arrives within one turn, and a write ends only in the next one, as with TLS. */
+const BUSY: ScenarioOptions = {
+  ...SINGLE,
+  prepare: (world) => {
+    world.node('n1').turnMs = 2;
+  },
+};
+const PAIR: ScenarioOptions = { ...BUSY, nodes: 2 };
+const READERS = 150;
+const QUIET_MS = 100;
+
+function burstOf(messages: number, bytes: number): string[] {
+  return Array.from({ length: messages }, (_, at) => `${at}`.padEnd(bytes, '.'));
+}
+
+/** These are too small for the readers to share one copy. */
+const SMALL_MESSAGES = burstOf(100, 1900);
+
+/** Counts the messages of a burst that have arrived in their order. */
+class Tally {
+  count = 0;
+
+  readonly add = ({ payload }: { readonly payload: string | Buffer }): void => {
+    assert.equal(Number.parseInt(payload.toString()), this.count++);
+  };
+}
+
+/** Connects the readers to the first node. */
+function subscribeAll(stage: Stage, subjectOf: (at: number) => string, queueOf?: (at: number) => string): Tally[] {
+  return Array.from({ length: READERS }, (_, at) => {
+    const tally = new Tally();
+    const reader = stage.client('reader', { node: stage.world.node('n1'), stays: true });
+    reader.subscribe(subjectOf(at), tally.add, queueOf?.(at));
+    return tally;
+  });
+}
+
+async function expectWhole(stage: Stage, tallies: readonly Tally[], sender: Client, burst: readonly string[]) {
+  await stage.world.sleep(QUIET_MS);
+  for (const payload of burst) sender.publish('in', payload);
+  const incomplete = (): number => tallies.filter(({ count }) => count < burst.length).length;
+  await stage.world.within(
+    2000,
+    () => `${incomplete()} readers get the rest`,
+    () => incomplete() === 0,
+  );
+}
+
+function farSender(stage: Stage): Client {
+  return stage.client('sender', { node: stage.world.node('n2'), stays: true });
+}
+
+scenario('a burst from another node reaches all subscribers and queue groups', PAIR, async (stage) => {
+  const tallies = subscribeAll(
+    stage,
+    () => 'in',
+    (at) => (at % 2 === 0 ? '' : `group${at}`),
+  );
+  await expectWhole(stage, tallies, farSender(stage), SMALL_MESSAGES);
+});
+
+scenario('a burst from another node reaches all MQTT devices', { ...PAIR, ...THIRD_TIER, mqtt: '' }, async (stage) => {
+  const { world } = stage;
+  const tallies = Array.from({ length: READERS }, () => new Tally());
+  const devices = tallies.map((tally, at) => {
+    const options = { version: 4, node: world.node('n1'), filters: [{ topic: 'in', qos: 0 }] } as const;
+    return new Device(world, `d${at}`, { ...options, receive: tally.add });
+  });
+  await stage.eventually('the devices have subscribed', () => devices.every(({ isSubscribed }) => isSubscribed));
+  await expectWhole(stage, tallies, farSender(stage), SMALL_MESSAGES);
+});
+
+scenario('a burst over a leaf link reaches all subscribers', { ...BUSY, ...HUB }, async (stage) => {
+  const tallies = subscribeAll(stage, () => 'in');
+  const sender = stage.client('sender', { node: startEdge(stage.world, 'west'), stays: true });
+  await createStream(stage, 'OTHER');
+  await stage.eventually('the link is up', async () => (await sender.request('OTHER'))?.status === 0);
+  await expectWhole(stage, tallies, sender, SMALL_MESSAGES);
+});
+
+scenario('a burst that a stream republishes reaches all subscribers', SINGLE, async (stage) => {
+  await createStream(stage, 'S', { subjects: ['in'], republish: { src: 'in', dest: 'out' } });
+  const tallies = subscribeAll(stage, () => 'out');
+  await expectWhole(stage, tallies, stage.operator.admin, SMALL_MESSAGES);
+});
+
+for (const { kind, config, options } of [
+  { kind: 'without acks', config: { ack_policy: 'none' }, options: SINGLE },
+  { kind: 'with acks', config: {}, options: { ...SINGLE, ...THIRD_TIER } },
+  { kind: 'with limited attempts', config: { max_deliver: 5 }, options: { ...SINGLE, ...THIRD_TIER } },
+]) {
+  scenario(`a burst reaches the readers of many consumers ${kind}`, options, async (stage) => {
+    await createStream(stage, 'S', { subjects: ['in'] });
+    const tallies = subscribeAll(stage, (at) => `out.${at}`);
+    await Promise.all(
+      tallies.map((_, at) => stage.addConsumer(`S.C${at}`, { ...config, deliver_subject: `out.${at}` })),
+    );
+    await expectWhole(stage, tallies, stage.operator.admin, burstOf(12, 17_000));
+  });
+
+  scenario(`a burst reaches the many readers of one consumer ${kind}`, options, async (stage) => {
+    await createStream(stage, 'S', { subjects: ['in'] });
+    const tallies = subscribeAll(stage, () => 'out');
+    await stage.addConsumer('S.C', { ...config, deliver_subject: 'out' });
+    await expectWhole(stage, tallies, stage.operator.admin, SMALL_MESSAGES);
+  });
+}
