@@ -112,6 +112,8 @@ export class FrameBacklog {
   #takeFrame(): boolean {
     const next = this.#frames[this.#head];
     if (next === undefined) return false;
+    // Before the handler runs, because it may close the link.
+    this.#head++;
     if (next.kind === FRAME.interest) {
       const interests = decodeInterests(next.body);
       if (interests === undefined) this.#isSound = false;
@@ -121,13 +123,14 @@ export class FrameBacklog {
       if (typeof outcome !== 'boolean') {
         this.#waitingBytes -= next.body.length - outcome.length;
         next.body = outcome;
+        this.#head--;
         this.#awaitsFlush = this.#keepsOrder = true;
         return true;
       }
       this.#waitingBytes -= next.body.length + FRAME_OVERHEAD_BYTES;
       this.#isSound &&= outcome;
     }
-    if (++this.#head * 2 >= this.#frames.length) {
+    if (this.#head * 2 >= this.#frames.length) {
       this.#frames = this.#frames.slice(this.#head);
       this.#head = 0;
     }
