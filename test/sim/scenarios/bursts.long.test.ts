@@ -85,6 +85,23 @@ scenario('a burst from another node reaches all MQTT devices', { ...PAIR, ...THI
   await expectWhole(stage, tallies, farSender(stage), SMALL_MESSAGES);
 });
 
+scenario(
+  'a burst of QoS 2 from many devices reaches all subscribers',
+  { ...BUSY, ...THIRD_TIER, mqtt: '' },
+  async (stage) => {
+    const { world } = stage;
+    let received = 0;
+    for (let at = 0; at < READERS; at++) stage.client('reader', { stays: true }).subscribe('in', () => received++);
+    const devices = Array.from({ length: 60 }, (_, at) => new Device(world, `d${at}`, { version: 4 }));
+    await stage.eventually('the devices are connected', () => devices.every(({ isConnected }) => isConnected));
+    // The stream then answers many at once.
+    world.node('n1').volume.syncMs = 20;
+    const burst = burstOf(6, 1900);
+    for (const device of devices) for (const payload of burst) device.publish('in', payload, 2, () => undefined);
+    await world.within(2000, 'all messages arrive', () => received === READERS * devices.length * burst.length);
+  },
+);
+
 scenario('a burst over a leaf link reaches all subscribers', { ...BUSY, ...HUB }, async (stage) => {
   const tallies = subscribeAll(stage, () => 'in');
   const sender = stage.client('sender', { node: startEdge(stage.world, 'west'), stays: true });
