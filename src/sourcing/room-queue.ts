@@ -2,9 +2,17 @@
  * Shares the room of a full stream with `discard: new` among its mirror or sources. They take turns, and propose only
  * the messages that fit, so that the log doesn't fill with refused ones.
  */
+import { US_PER_MS } from '../base/time/units.ts';
 import type { LogIndex } from '../raft/index.ts';
-import { emptyMessageView, isStub, readMessage, type Room, type StreamInstance } from '../stream/index.ts';
-import { ROOM_WAIT_MS } from './time-limits.ts';
+import {
+  emptyMessageView,
+  isStub,
+  readMessage,
+  type MessageView,
+  type Room,
+  type StreamInstance,
+} from '../stream/index.ts';
+import { MAX_HOLD_MS } from './time-limits.ts';
 
 export interface RoomWaiter {
   /** In stored form. */
@@ -16,7 +24,6 @@ export interface RoomWaiter {
 export class RoomQueue {
   readonly #stream: StreamInstance;
   readonly #waiters = new Set<RoomWaiter>();
-  readonly #view = emptyMessageView();
   /** True while the messages that have got the room are not applied yet. */
   #isFilling = false;
   #isWatching = false;
@@ -31,14 +38,37 @@ export class RoomQueue {
     return discard === 'new' && (maxMsgs > 0 || maxBytes > 0 || discardNewPerSubject);
   }
 
+  /** The age of the stream's last message. A mirror's may be older than its copy. */
+  get idleMs(): number {
+    return (this.#stream.runtime.wallUs() - this.#stream.state().lastTimestampUs) / US_PER_MS;
+  }
+
+  /**
+   * Calls `hasRoom` when the first of `messages` fits, unless the returned waiter is deleted first. Undefined: it fits
+   * now, so room would not help.
+   */
+  watch(messages: Buffer, hasRoom: () => void): RoomWaiter | undefined {
+    const room = this.#stream.index?.freeRoom({ mayReplace: true });
+    const view = emptyMessageView();
+    readMessage(messages, 0, messages.length, view);
+    if (room !== undefined && this.#takes(room, view)) return undefined;
+    const store = (): Promise<boolean> => {
+      hasRoom();
+      return Promise.resolve(false);
+    };
+    const waiter = { messages: Buffer.from(messages.subarray(0, view.end)), store };
+    this.add(waiter);
+    return waiter;
+  }
+
   /** The waiter leaves the queue when its `store` is called. */
   add(waiter: RoomWaiter): void {
     this.#waiters.add(waiter);
     this.#offer();
   }
 
-  delete(waiter: RoomWaiter): void {
-    this.#waiters.delete(waiter);
+  delete(waiter: RoomWaiter | undefined): void {
+    if (waiter !== undefined) this.#waiters.delete(waiter);
   }
 
   #offer(): void {
@@ -64,7 +94,7 @@ export class RoomQueue {
     this.#isWatching = true;
     let next = (this.#stream.appliedIndex + 1) as LogIndex;
     while (this.#stream.hasApplied(next)) next++;
-    void this.#stream.whenApplied(next, ROOM_WAIT_MS).then(() => {
+    void this.#stream.whenApplied(next, MAX_HOLD_MS).then(() => {
       this.#isWatching = false;
       this.#offer();
     });
@@ -73,19 +103,20 @@ export class RoomQueue {
   /** Undefined if not even the first message fits. */
   #storeIn(room: Room, waiter: RoomWaiter): Promise<boolean> | undefined {
     const { messages } = waiter;
+    const view = emptyMessageView();
     let [count, bytes] = [0, 0];
-    while (readMessage(messages, bytes, messages.length, this.#view) && this.#takesRoom(room)) {
+    while (readMessage(messages, bytes, messages.length, view) && this.#takes(room, view)) {
       count++;
-      bytes = this.#view.end;
+      bytes = view.end;
     }
     if (count === 0) return undefined;
     this.#waiters.delete(waiter);
     return waiter.store(count, bytes);
   }
 
-  #takesRoom(room: Room): boolean {
-    if (isStub(this.#view)) return true;
-    const { buffer, subjectStart, headersStart, payloadStart, end } = this.#view;
+  #takes(room: Room, view: MessageView): boolean {
+    if (isStub(view)) return true;
+    const { buffer, subjectStart, headersStart, payloadStart, end } = view;
     const { maxMsgSize } = this.#stream.config;
     if (maxMsgSize >= 0 && end - headersStart > maxMsgSize) return false;
     const subject = buffer.subarray(subjectStart, headersStart);

@@ -2,14 +2,15 @@
  * Proposes the messages of a mirror or source to the stream's log, batch by batch. While one batch is being stored, the
  * next one is collected. The result of a batch is known before the next one is proposed.
  *
- * If the stream is full, the rest of the batch waits for room, and is stored in parts. After `ROOM_WAIT_MS` of this, all
- * received messages are dropped and requested again, before the origin's window and their memory grow large.
+ * If the stream is full and its workers make room, the rest of the batch waits for that, and is stored in parts. The wait
+ * is short, because the origin may delete the messages meanwhile, and because they take memory. After it they are dropped,
+ * and requested again as soon as there is room.
  */
 import { invariant } from '../base/errors.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import { emptyMessageView, readMessage } from '../stream/index.ts';
 import type { RoomQueue, RoomWaiter } from './room-queue.ts';
-import { ROOM_WAIT_MS } from './time-limits.ts';
+import { MAX_HOLD_MS, STANDSTILL_MS } from './time-limits.ts';
 
 /** `count` messages in stored form. */
 export interface Messages {
@@ -37,6 +38,8 @@ export interface PipelineOptions<Batch> {
   readonly store: (part: BatchPart, batch: Batch) => Promise<PartOutcome>;
   /** A batch was not stored: later messages were dropped, and must be requested again. */
   readonly rewind: () => void;
+  /** The stream has room for the first message that was dropped. */
+  readonly resume: () => void;
 }
 
 interface Waiter {
@@ -55,8 +58,13 @@ export class StorePipeline<Batch extends Messages> {
   #isRestDropped = false;
   /** Defined while the rest is in the queue for room. */
   #roomWaiter: RoomWaiter | undefined;
-  /** Runs from the first refusal until the pipeline is empty. */
-  #fullTimer: Timer | undefined;
+  #holdTimer: Timer | undefined;
+  /** The time of the first refusal since the pipeline was last empty. */
+  #fullSinceMs: number | undefined;
+  /** When the stream last accepted a message of this pipeline. */
+  #acceptedMs = -Infinity;
+  /** Watches for room after messages were dropped. */
+  #roomWatch: RoomWaiter | undefined;
   #isScheduled = false;
   #waiters: Waiter[] = [];
   /** Number of batches sealed and stored since the start. */
@@ -74,7 +82,7 @@ export class StorePipeline<Batch extends Messages> {
 
   /** Counts the received messages that wait because the stream is full. */
   countHeldBack(): number {
-    if (this.#fullTimer === undefined) return 0;
+    if (this.#fullSinceMs === undefined) return 0;
     this.seal();
     return this.#queue.reduce((sum, { count }) => sum + count, this.#rest?.count ?? 0);
   }
@@ -115,11 +123,12 @@ export class StorePipeline<Batch extends Messages> {
     this.#queue = [];
     this.#queuedBytes = 0;
     this.#waiters = [];
-    this.#stopFullTimer();
+    this.#fullSinceMs = undefined;
     this.#isRestDropped = true;
+    this.#options.rooms.delete(this.#roomWatch);
+    this.#roomWatch = undefined;
     if (this.#roomWaiter === undefined) return;
-    this.#options.rooms.delete(this.#roomWaiter);
-    this.#roomWaiter = undefined;
+    this.#endHold();
     this.#endBatch();
   }
 
@@ -128,7 +137,7 @@ export class StorePipeline<Batch extends Messages> {
     if (this.#queue.length === 0) this.seal();
     const batch = this.#queue.shift();
     if (batch === undefined) {
-      this.#stopFullTimer();
+      this.#fullSinceMs = undefined;
       return;
     }
     this.#queuedBytes -= batch.messages.length;
@@ -141,6 +150,8 @@ export class StorePipeline<Batch extends Messages> {
   async #store(part: BatchPart, batch: Batch): Promise<boolean> {
     const accepted = await this.#options.store(part, batch);
     const rest = this.#rest!;
+    const hasAccepted = accepted !== 'retry' && accepted > 0;
+    if (hasAccepted) this.#acceptedMs = this.#options.runtime.monotonicMs();
     if (accepted === rest.count) {
       this.#endBatch();
     } else if (accepted === 'retry' || !this.#options.rooms.canHelp) {
@@ -150,29 +161,41 @@ export class StorePipeline<Batch extends Messages> {
       // A new session asks for the rest again.
       this.#endBatch();
     } else {
-      this.#awaitRoom(withoutFirst(rest, accepted), batch);
+      this.#hold(withoutFirst(rest, accepted), batch);
     }
     this.#send();
-    return accepted !== 'retry' && accepted > 0;
+    return hasAccepted;
   }
 
-  #awaitRoom(rest: BatchPart, batch: Batch): void {
-    const { runtime, rooms } = this.#options;
+  #hold(rest: BatchPart, batch: Batch): void {
     const { first, messages } = (this.#rest = rest);
-    this.#fullTimer ??= runtime.after(ROOM_WAIT_MS, () => {
-      this.#rewind();
-    });
     const store = (count: number, bytes: number): Promise<boolean> => {
-      this.#roomWaiter = undefined;
+      this.#endHold();
       return this.#store({ first, count, messages: messages.subarray(0, bytes) }, batch);
     };
-    this.#roomWaiter = { messages, store };
-    rooms.add(this.#roomWaiter);
+    const waiter = (this.#roomWaiter = { messages, store });
+    if (this.#limitHold(messages)) this.#options.rooms.add(waiter);
   }
 
-  #stopFullTimer(): void {
-    this.#fullTimer?.cancel();
-    this.#fullTimer = undefined;
+  /** Returns true if the rest may still wait, and looks again when that time is over. Otherwise drops all messages. */
+  #limitHold(messages: Buffer): boolean {
+    const { runtime, rooms, resume } = this.#options;
+    const nowMs = runtime.monotonicMs();
+    const idleMs = Math.min(rooms.idleMs, nowMs - this.#acceptedMs);
+    const leftMs = Math.min(STANDSTILL_MS - idleMs, (this.#fullSinceMs ??= nowMs) + MAX_HOLD_MS - nowMs);
+    if (leftMs > 0) {
+      this.#holdTimer = runtime.after(Math.ceil(leftMs), () => this.#limitHold(messages));
+      return true;
+    }
+    this.#rewind();
+    this.#roomWatch = rooms.watch(messages, resume);
+    return false;
+  }
+
+  #endHold(): void {
+    this.#holdTimer?.cancel();
+    this.#options.rooms.delete(this.#roomWaiter);
+    this.#roomWaiter = undefined;
   }
 
   #rewind(): void {

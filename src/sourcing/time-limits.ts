@@ -21,8 +21,6 @@ export const MAX_SILENCE_TIMEOUT_MS = 8 * SILENCE_TIMEOUT_MS;
 export const SHORT_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
 /** How often a stopped mirror looks whether it was purged or has opted in. */
 export const STOPPED_CHECK_MS = 1_000;
-/** Received messages wait this long for room in a full stream, and are then requested again. */
-export const ROOM_WAIT_MS = 5_000;
 
 // Attempts to reach the origin
 
@@ -37,7 +35,13 @@ export const MAX_FAILURE_PAUSE_MS = 2 * MINUTE_MS;
 export const MIN_JITTER_MS = 100;
 export const JITTER_SPREAD_MS = 100;
 
+// A full stream
+
+/** Received messages wait for room only while the stream has stored a message within this time. */
+export const STANDSTILL_MS = 500;
+/** They never wait longer than this, which replaces the pause before the next attempt. */
+export const MAX_HOLD_MS = MIN_PAUSE_MS;
+
 assertAscending({ ORIGIN_HEARTBEAT_MS, SUSPECT_MS, FLOW_STALL_MS, SILENCE_TIMEOUT_MS });
 assertAscending({ MIN_PAUSE_AFTER_CHANGE_MS, MIN_PAUSE_MS, FAILURE_PAUSE_MS, MAX_FAILURE_PAUSE_MS });
-// A wait for room replaces the pause before the next attempt.
-assertAscending({ MIN_PAUSE_MS, ROOM_WAIT_MS });
+assertAscending({ STANDSTILL_MS, MAX_HOLD_MS });

@@ -415,20 +415,35 @@ for (const [kind, open] of [
     assert.ok(loggedBytes() < 5 * firstBytes, `the log grew from ${firstBytes} to ${loggedBytes()} bytes`);
   });
 
+  test(`a ${kind} that has stayed full asks again as soon as it has room, and misses what its origin has purged`, async () => {
+    const taking = await open({ discard: 'new', maxMsgs: 2 });
+    const { upstream, pass } = taking;
+    upstream.messages = numbered(5);
+    await pass(20);
+    upstream.deliver(5);
+    await pass(600);
+    upstream.messages.fill(undefined, 0, 4);
+    await purge(taking);
+    await pass(200);
+    upstream.deliver(5);
+    await pass(20);
+    assert.deepEqual(payloads(taking), ['5']);
+  });
+
   for (const [reason, config] of [
     ['stays full', { maxMsgs: 1 }],
     ['refuses a message for its size', { maxMsgs: 100, maxMsgSize: 500 }],
     ['is sealed', { maxMsgs: 100, sealed: true }],
   ] as const) {
-    test(`a ${kind} that ${reason} asks its origin every five seconds, and proposes little meanwhile`, async () => {
+    test(`a ${kind} that ${reason} asks its origin only every two seconds, and proposes little meanwhile`, async () => {
       const { upstream, pass, group } = await open({ discard: 'new', ...config });
       upstream.messages = [...numbered(1), { subject: 'up.x', payload: 'x'.repeat(1000) }];
-      for (let second = 0; second < 12; second++) {
+      for (let second = 0; second < 6; second++) {
         upstream.deliver(2);
         await pass(1000);
       }
       assert.ok(upstream.requests.length <= 3, `${upstream.requests.length} requests`);
-      assert.ok(upstream.requests.length > 1 && group.entries.size <= 8, `${group.entries.size} entries`);
+      assert.ok(upstream.requests.length > 1 && group.entries.size <= 7, `${group.entries.size} entries`);
     });
   }
 }
