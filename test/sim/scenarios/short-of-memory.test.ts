@@ -123,3 +123,24 @@ scenario(
     await connect(stage, 'late');
   },
 );
+
+scenario(
+  'a memory stream accepts a rollup that makes room, until the pressure is critical',
+  { nodes: 1 },
+  async (stage) => {
+    const node = stage.world.node('n1');
+    const publish = async (subject: string, payload: string, headers = {}): Promise<unknown> => {
+      const outcome = outcomeOf(await stage.operator.admin.request(subject, payload, { headers }));
+      return outcome.kind === 'refused' ? outcome.error?.err_code : outcome.kind;
+    };
+    await createStream(stage, 'S', { subjects: ['s.>'], storage: 'memory', allow_rollup_hdrs: true });
+    for (const subject of ['s.a', 's.b']) await publish(subject, 'x'.repeat(100));
+    node.isShortOfMemory = true;
+    await stage.world.sleep(NOTICE_MS);
+    assert.equal(await publish('s.c', '', { 'Nats-Rollup': 'sub' }), INSUFFICIENT_RESOURCES);
+    assert.equal(await publish('s.a', '', { 'Nats-Rollup': 'sub' }), 'done');
+    node.shortageMiB = 1000;
+    await stage.world.sleep(NOTICE_MS);
+    assert.equal(await publish('s.b', '', { 'Nats-Rollup': 'sub' }), INSUFFICIENT_RESOURCES);
+  },
+);

@@ -1,6 +1,7 @@
 /** Tests that each limit of bytes refuses the first message that doesn't fit, none before it, and no removal. */
 import assert from 'node:assert/strict';
 import { USAGE_REFRESH_MS } from '../../../src/jetstream/time-limits.ts';
+import { SPACE_POLL_MS } from '../../../src/storage/time-limits.ts';
 import type { Client } from '../clients/client.ts';
 import { api, outcomeOf } from '../clients/jetstream.ts';
 import { createStream, restart, scenario } from '../scenario.ts';
@@ -10,6 +11,8 @@ import type { Stage } from '../stage.ts';
 const ROOM = 12;
 const PAYLOAD = 'x'.repeat(10_000);
 const LIMIT_BYTES = (ROOM + 0.5) * PAYLOAD.length;
+/** Free space below the low-water mark. */
+const LOW_BYTES = 20 * 2 ** 20;
 const ACCOUNT_RESOURCES_EXCEEDED = 10_002;
 const INSUFFICIENT_RESOURCES = 10_023;
 
@@ -121,3 +124,19 @@ for (const storage of ['file', 'memory']) {
     );
   }
 }
+
+scenario(
+  'on an almost full disk a rollup is refused, and a purge of its subject works',
+  { nodes: 1 },
+  async (stage) => {
+    const { admin } = stage.operator;
+    const { volume } = stage.world.nodes[0]!;
+    await createStream(stage, 'KEYS', { allow_rollup_hdrs: true });
+    assert.deepEqual(await fill(stage, admin, 'KEYS', 2), [2]);
+    volume.foreignBytes = volume.freeBytes - LOW_BYTES;
+    await stage.world.sleep(2 * SPACE_POLL_MS);
+    const outcome = outcomeOf(await admin.request('KEYS', '', { headers: { 'Nats-Rollup': 'sub' } }));
+    assert.equal(outcome.kind === 'refused' && outcome.error?.err_code, INSUFFICIENT_RESOURCES);
+    assert.equal((await api<{ purged: number }>(admin, 'STREAM.PURGE.KEYS', { filter: 'KEYS' }))?.purged, 2);
+  },
+);
