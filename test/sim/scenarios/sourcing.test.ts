@@ -127,3 +127,24 @@ scenario(
     assert.ok(Math.abs(early - backlog / 2) <= 10, `${early} of the first ${backlog} jobs are of one source`);
   },
 );
+
+scenario(
+  'a start sequence makes a changed source fetch the messages that it has left out',
+  { nodes: 1 },
+  async (stage) => {
+    const { admin } = stage.operator;
+    const edit = (source: object) =>
+      api(admin, 'STREAM.UPDATE.INTO', { name: 'INTO', sources: [{ name: 'UP', ...source }] });
+    await createStream(stage, 'UP', { subjects: ['up.*'] });
+    for (const subject of ['up.b', 'up.a']) await admin.request(subject, subject);
+    await createStream(stage, 'INTO', { sources: [{ name: 'UP', filter_subject: 'up.a' }] });
+    await contentOf(stage, 'INTO', 1);
+    await api(admin, 'STREAM.PURGE.INTO');
+
+    await edit({});
+    await admin.request('up.c', 'up.c');
+    assert.deepEqual(payloadsOf(await contentOf(stage, 'INTO', 1)), ['up.c']);
+    await edit({ filter_subject: 'up.>', opt_start_seq: 1 });
+    assert.deepEqual(payloadsOf(await contentOf(stage, 'INTO', 4)), ['up.c', 'up.b', 'up.a', 'up.c']);
+  },
+);
