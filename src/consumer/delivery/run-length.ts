@@ -3,7 +3,7 @@
  * first of them, and the others follow without checks of their own. So a run is longer than one message only where this
  * file knows that each would pass, and a new setting doesn't compile until it has its row here.
  *
- * The router and the connection still check each message, and end the run at the first one that they refuse.
+ * The client's connection still checks each message, and the run ends at the first one that it refuses.
  */
 import type { EarlyAcks } from '../acks/early-acks.ts';
 import type { KeyOrder } from '../order/key-order.ts';
