@@ -102,6 +102,11 @@ export function runLength(
 ): number {
   const { config, jobs } = ledger.state;
   const { push, order, denials, earlyAcks } = dispatcher;
+  const forClient =
+    request === undefined
+      ? push!.roomForRun(MAX_RUN_BYTES, dispatcher.delivery.reply.length)
+      : pulls.roomForRun(request, dispatcher.nowMs);
+  if (forClient <= 1) return 1;
   const isPlain =
     (jobs ?? order ?? denials) === undefined &&
     dispatcher.unavailableSeq === undefined &&
@@ -112,10 +117,5 @@ export function runLength(
     dispatcher.sendsAsStored &&
     (request ?? push)?.target.takesRuns === true &&
     allowsRuns(config);
-  if (!isPlain) return 1;
-  const forClient =
-    request === undefined
-      ? push!.roomForRun(MAX_RUN_BYTES, dispatcher.delivery.reply.length)
-      : pulls.roomForRun(request, dispatcher.nowMs);
-  return Math.max(1, Math.min(MAX_RUN_MESSAGES, ledger.room, forClient));
+  return isPlain ? Math.min(MAX_RUN_MESSAGES, ledger.room, forClient) : 1;
 }
