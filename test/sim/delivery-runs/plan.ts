@@ -8,6 +8,7 @@ export const SECRET_SUBJECT = 's.secret';
 export const MAX_MESSAGE_BYTES = 8192;
 /** With a rate limit, the whole stream takes about this long. */
 export const PACED_MS = 300;
+const LARGE_BYTES = 1024 * 1024;
 
 export interface DrawnMessage {
   readonly subject: string;
@@ -86,12 +87,14 @@ export function drawReader(random: Random, { messages }: StreamPlan, isCluster: 
   };
   // The end of a subscription on another server overtakes any number of messages.
   const isNear = way !== 'link' && way !== 'otherNode';
+  // How far a durable consumer without acks has recorded by then depends on the layout of its records in memory.
+  const fillsMemory = !hasAcks && 'durable_name' in config && streamBits > 8 * LARGE_BYTES;
   return {
     way,
     config,
     rounds: Array.from({ length: 3 }, () => (isPush ? [] : drawPulls(random))),
     wantsHeaders: !isPush || 'flow_control' in config || random.chance(0.7),
-    maxMessages: isNear && !isPaced && random.chance(0.25) ? random.integer(1, 200) : undefined,
+    maxMessages: isNear && !fillsMemory && !isPaced && random.chance(0.25) ? random.integer(1, 200) : undefined,
     stop: random.pick(['nothing', 'nothing', 'answering', 'connection']),
   };
 }
