@@ -78,7 +78,7 @@ test('the memory limit is the one that the executable has found, and only withou
   t.mock.method(process, 'constrainedMemory', () => 96 * MIB);
   assert.equal(memoryLimitBytes(String(256 * MIB)), 256 * MIB);
   assert.equal(memoryLimitBytes('0'), totalmem());
-  assert.equal(memoryLimitBytes('512Mi'), 96 * MIB);
+  for (const written of ['512Mi', '']) assert.equal(memoryLimitBytes(written), 96 * MIB);
 });
 
 test('a memory limit that is not a number of bytes, or is too low, gives a warning with its name', () => {

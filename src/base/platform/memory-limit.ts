@@ -15,7 +15,8 @@ const FULL_CACHES_BYTES = 1536 * MIB;
  */
 export function memoryLimitBytes(written = process.env['MILLRACE_MEMORY_LIMIT']): number {
   // Without a limit, `constrainedMemory` gives 0, undefined or a number near 2^64, depending on the system.
-  const limits = [totalmem(), Number(written) >= 0 ? Number(written) : process.constrainedMemory()];
+  const isGiven = written !== '' && Number(written) >= 0;
+  const limits = [totalmem(), isGiven ? Number(written) : process.constrainedMemory()];
   return Math.max(MIN_LIMIT_BYTES, Math.floor(Math.min(...limits.filter((bytes) => bytes > 0))));
 }
 
