@@ -230,6 +230,19 @@ test('a subject that refuses new messages accepts a rollup, and what follows it 
   assert.deepEqual(await bucket.send(...atomic(rollUp('a'), put('a', 1))), [STORED, STORED]);
 });
 
+for (const limit of ['maxBytes', 'maxMsgs', 'account'] as const) {
+  test(`at the limit ${limit}, an object can be deleted, but not replaced by one whose chunks were refused`, async () => {
+    const describe = (info: object): Publish => ({ ...rollUp('$O.files.M.YQ=='), payload: JSON.stringify(info) });
+    const intact = describe({ name: 'a', nuid: 'old', size: 200, description: 'longer than the next ones' });
+    const bucket = await Bucket.open({}, [put('$O.files.C.old'), intact]);
+    const full = await bucket.limit(limit);
+    const replacement = describe({ name: 'a', nuid: 'new', size: 200, description: '"deleted":true' });
+    assert.deepEqual(await bucket.send(put('$O.files.C.new'), replacement), [full, full]);
+    assert.equal((await bucket.send(...atomic(replacement))).at(-1), full);
+    assert.deepEqual(await bucket.send(describe({ name: 'a', nuid: 'old', size: 0, deleted: true })), [STORED]);
+  });
+}
+
 test('in a full account, a value replaces one of its size under the subject that a transform gives it', async () => {
   const config = { discard: 'old', maxMsgsPerSubject: 1, subjectTransform: { src: 'in.*', dest: 'k.$1' } } as const;
   const bucket = await Bucket.open(config, [put('in.a'), put('in.b')]);
