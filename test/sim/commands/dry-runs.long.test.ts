@@ -50,3 +50,19 @@ for (const { restore, isOld } of CASES) {
     }
   });
 }
+
+scenario('a dry run offers no run from which --keep has deleted a stream', { nodes: 1 }, async (stage) => {
+  const shop = new Shop(stage);
+  await shop.create({ IDLE: {} });
+  await shop.saveAndLose({ S: {} });
+  await shop.open({ S: {} }, 'of another chain');
+  await shop.run('server backup DIR');
+  await shop.publish('second');
+  await shop.run('server backup DIR --keep 1s');
+  for (const [options, count] of [['', 1] as const, [' --stream S', 1] as const, [' --stream IDLE', 2] as const]) {
+    const { stdout } = await shop.attempt(`server restore DIR --dry-run --json${options}`);
+    const others = (JSON.parse(stdout) as Row[])[0]!.run.other_runs;
+    assert.equal(others.length, count, options);
+    for (const { time } of others) await shop.run(`server restore DIR --dry-run --at ${time}${options}`);
+  }
+});
