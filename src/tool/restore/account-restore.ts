@@ -36,6 +36,7 @@ export const ACCOUNT_RESTORE = command({
     const overview = isChecked ? noteRuns({ ...run, streams }, await accountRunTimes(all, chosen), context) : undefined;
     const report = new Report(context, overview && { run: overview });
     const { restoreUnits } = await import('./plan-execution.ts');
-    await restoreUnits({ ...run, streams }, { ...input, account: input }, report, context);
+    const inBackup = run.streams.map(({ name }) => name);
+    await restoreUnits({ ...run, streams }, { ...input, account: input, inBackup }, report, context);
   },
 });

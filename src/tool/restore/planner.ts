@@ -18,6 +18,8 @@ import { originsOf } from '../streams/stream-links.ts';
 export interface Wish extends PlanOptions {
   /** Applies the command's options to a saved configuration. */
   readonly configure?: (saved: StreamDocument) => StreamDocument;
+  /** The names of all streams in the backup's run, including those that were not chosen. */
+  readonly inBackup?: readonly string[];
   /** See `afterDeleting`. */
   readonly deleted?: ReadonlySet<string>;
 }
@@ -41,13 +43,14 @@ function isOccupied(members: readonly Member[]): boolean {
 export class Planner {
   readonly #wish: Wish;
   readonly #context: Context;
-  /** The names of all streams that were planned. */
-  readonly #saved = new Set<string>();
+  /** The names of all streams that were planned, or are in the backup. */
+  readonly #saved: Set<string>;
   #rehearsal: Promise<Rehearsal> | undefined;
 
   constructor(wish: Wish, context: Context, rehearsal?: Rehearsal) {
     this.#wish = wish;
     this.#context = context;
+    this.#saved = new Set(wish.inBackup);
     this.#rehearsal = rehearsal && Promise.resolve(rehearsal);
   }
 

@@ -16,6 +16,7 @@ for (const successor of ['NEXT', 'T']) {
       await shop.run('server restore DIR --dry-run');
       await shop.run(`server restore DIR --stream ${successor}`);
       await shop.run('server restore DIR --merge --dry-run');
+      await shop.run('server restore DIR --stream S --stream COPY --dry-run');
       await shop.run('server restore DIR --stream S --stream COPY');
       await shop.assertHolds({ S: 'first', COPY: 'first', [successor]: 'old' });
     },
