@@ -12,7 +12,6 @@ import {
   S2Encoder,
   type ArchivedMessage,
 } from '../../archive/index.ts';
-import { headerValue } from '../../base/headers/header-block.ts';
 import { HeaderCursor } from '../../base/headers/header-cursor.ts';
 import { ToolError } from '../failure.ts';
 
@@ -163,12 +162,7 @@ function write(writer: ArchiveWriter, { seq, timestampUs, subject, headers, payl
 
 const SOURCE_HEADER = 'Nats-Stream-Source';
 /** Matches the header's value up to the subject, and after it the identity of the source stream. */
-const IDENTIFIED = /^((?:[^ ]+ ){4}[^ ]+) ([^ ]+)$/;
-
-/** The identity of the stream from which a source has copied the message. Undefined: the message names none. */
-export function originIdentityOf({ headers }: ArchivedMessage): string | undefined {
-  return IDENTIFIED.exec(headerValue(headers, SOURCE_HEADER) ?? '')?.[2];
-}
+const IDENTIFIED = /^((?:[^ ]+ ){4}[^ ]+) [^ ]+$/;
 
 /**
  * Removes the identity of the source stream. A server compares it before it continues with the next sequence. A

@@ -146,13 +146,13 @@ export function timeOf({ backup }: Run): string {
 /** By their names on the command line. A list repeats its option. */
 export type CommandOptions = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>;
 
-/** A command with one argument, as a shell takes it. */
-export function commandText(command: string, argument: string, options: CommandOptions): string {
+/** A command, as a shell takes it. */
+export function commandText(command: string, args: string | readonly string[], options: CommandOptions): string {
   const words = Object.entries(options).flatMap(([option, value = false]) => {
     if (typeof value === 'boolean') return value ? `--${option}` : [];
     return [value].flat().map((each) => `--${option} ${quoted(String(each))}`);
   });
-  return ['millrace', command, quoted(argument), ...words].join(' ');
+  return ['millrace', command, ...[args].flat().map(quoted), ...words].join(' ');
 }
 
 export function restoreCommand(directory: string, options: CommandOptions = {}): string {

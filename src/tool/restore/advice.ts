@@ -1,6 +1,7 @@
 /** Finds the commands that help after a unit was refused. Each is planned like a restore before it is advised. */
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { Context } from '../context.ts';
+import { mapConcurrently } from '../map-concurrently.ts';
 import { formatCountOf } from '../units.ts';
 import { commandText, restoreCommand, streamChainsIn, timeOf, type CommandOptions } from '../backup/chains.ts';
 import { lastWholeRun } from '../backup/chain-damage.ts';
@@ -8,7 +9,8 @@ import { lastWholeRunOf, type SavedRun } from '../backup/run-choice.ts';
 import { bucketPrefixOf } from './bucket-renaming.ts';
 import { isFeasible, type Obstacle, type Unit } from './plan.ts';
 import type { Candidate, Planner, Wish } from './planner.ts';
-import { areCopiedAgain, asTheyAre, isAnyQueue, keepsAllItGets, usedCopyOf, withFollowers } from './used-copies.ts';
+import { areHarmlessToCopy, downstreamOf, isAnyQueue, usedCopyOf, withFollowers } from './used-copies.ts';
+import { streamInfo } from '../streams/configure.ts';
 import { feedsOf } from '../streams/stream-links.ts';
 
 export interface RestoreRequest extends Wish {
@@ -40,8 +42,15 @@ function isHeldUpByCopies(members: readonly Candidate[]): boolean {
   return members.some((member) => usedCopyOf(member) !== undefined) && !members.some(({ isBegun }) => isBegun);
 }
 
-function contentText({ config, state }: StreamInfo): string {
-  return `${config.name} with its ${formatCountOf(state.messages, 'message')} and ${formatCountOf(state.consumer_count, 'consumer')}`;
+/** No stream has a dot in its name, so a restore doesn't read this directory even if it lies among the backups. */
+function savingAdvice(name: string): string {
+  const directory = `./${name}.saved-${new Date().toISOString().replaceAll(/[-:.]/g, '')}`;
+  return `To save ${name} first: ${commandText('stream backup', [name, directory], { consumers: true })}`;
+}
+
+function deletionAdvice({ config: { name }, state }: StreamInfo): string {
+  const content = `${formatCountOf(state.messages, 'message')} and ${formatCountOf(state.consumer_count, 'consumer')}`;
+  return `To delete ${name} with its ${content}, once it is saved: ${commandText('stream rm', name, { force: true })}`;
 }
 
 export class Adviser {
@@ -151,23 +160,28 @@ export class Adviser {
     ];
   }
 
-  /** The only way to get the whole unit back under its names. It has a command only if no message is lost by it. */
+  /** The only way to get the whole unit back under its names. The origins may lack what the copies have. */
   async #byDeletingCopies(members: readonly Candidate[], at: string | undefined): Promise<string[]> {
     const api = await this.#context.api();
-    const copies = await asTheyAre(api, members.flatMap((member) => usedCopyOf(member) ?? []).reverse());
+    // The restore of other units may have taken long, so the copies are read again.
+    const copies = await mapConcurrently(
+      members.flatMap((member) => usedCopyOf(member) ?? []).reverse(),
+      ({ config, created }) => streamInfo(api.onlyIf({ created }), config.name),
+    );
     const names = copies.map(({ config }) => config.name);
     const plan = await feasiblePlan(await this.#planner.afterDeleting(new Set(names)), members, at);
     if (plan === undefined) return [];
     const options = new Set(plan.refusals.map(({ remedy }) => `--${remedy}`));
     const again = `repeat this command${options.size > 0 ? ` with ${[...options].join(' ')} added` : ''}`;
-    const way = `To restore under the same names, delete the present ${names.join(', ')}, and then ${again}.`;
     const { streams } = await this.#planner.freshRehearsal();
-    if (!(await areCopiedAgain(api, members, streams)))
-      return [`${way} That deletes ${copies.map(contentText).join(', and ')}. Some messages may exist nowhere else.`];
-    const deletions = copies.map(
-      (copy) => `To delete ${contentText(copy)}: ${commandText('stream rm', copy.config.name, { force: true })}`,
-    );
-    return [`${way} The deleted messages are still in the origins, and are copied again.`, ...deletions];
+    const followers = downstreamOf(names, streams).filter((name) => !members.some((member) => member.name === name));
+    const way = [
+      `To restore under the same names, stop the programs that use these streams, save and delete the present ${names.join(', ')}, and then ${again}.`,
+      'Some of the deleted messages may exist nowhere else.',
+      ...(members.some(isAnyQueue) ? ['Jobs that were finished since the backup may come again.'] : []),
+      ...followers.map((name) => `${name} copies them, and may stop, or store old messages in place of newer ones.`),
+    ];
+    return [way.join(' '), ...[...names, ...followers].map(savingAdvice), ...copies.map(deletionAdvice)];
   }
 
   /** Deletes nothing. The origins get their own names if that costs the running copies no more than repeats. */
@@ -175,11 +189,14 @@ export class Adviser {
     const copies = members.flatMap((member) => usedCopyOf(member) ?? []);
     const downstream = withFollowers(members, (member) => usedCopyOf(member) !== undefined);
     const origins = members.filter((member) => !downstream.includes(member));
-    const isHarmless = origins.length > 0 && copies.every(keepsAllItGets) && !members.some(isAnyQueue);
+    const api = await this.#context.api();
+    // The user may lack the permission to list the streams.
+    const isHarmless =
+      origins.length > 0 && !members.some(isAnyQueue) && (await areHarmlessToCopy(api, origins).catch(() => false));
     const plan = isHarmless ? await feasiblePlan(this.#planner, origins, at) : undefined;
     if (plan === undefined) return this.#underOtherNames(members);
     const names = copies.map(({ config }) => config.name).join(', ');
-    const price = 'which will then store their old messages, and may repeat newer ones';
+    const price = 'which may then store their old messages, and repeat newer ones';
     return [
       `To delete nothing, restore the origins beside the present ${names}, ${price}: ${this.#commandFor(plan, at)}`,
       ...(await this.#underOtherNames(downstream)),

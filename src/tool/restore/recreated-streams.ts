@@ -152,13 +152,13 @@ export async function followersOf(
 }
 
 /** The stems of the stream's identities. There are none if it is gone. */
-export async function historyOf(api: ApiClient, stream: StreamInfo): Promise<string[]> {
+async function historyOf(api: ApiClient, stream: StreamInfo): Promise<string[]> {
   const ancestors = (await unlessGone(api, stream, ancestorsOf(api, stream))) ?? [];
   return ancestors.map(([identity]) => stemOf(identity));
 }
 
 /** The identity of a fork has further parts, which an ancestor lacks. */
-export function stemOf(identity: string): string {
+function stemOf(identity: string): string {
   return identity.split('.')[0]!;
 }
 

@@ -10,6 +10,9 @@ import { scenario } from '../scenario.ts';
 import { MIRROR, Shop, SOURCE } from './shop.ts';
 import { scratch } from './simulated-tool.ts';
 
+const BY_DELETING = /^To (save|delete) \w+ (first|with).*/gm;
+const BY_KEEPING = /^To (delete nothing|have both).*/gm;
+
 function advice(situation: string, script: (shop: Shop) => Promise<void>): void {
   scenario(`the advice works if ${situation}`, { nodes: 1 }, (stage) => script(new Shop(stage)));
 }
@@ -71,7 +74,7 @@ for (const [kind, COPY] of Object.entries({ mirror: MIRROR, source: SOURCE })) {
     const streams = { S: { retention: 'workqueue' }, COPY };
     await shop.saveAndLose(streams);
     await shop.open(streams, 'new');
-    await shop.follow('server restore DIR --merge');
+    await shop.follow('server restore DIR --merge', 1, BY_KEEPING);
     await shop.publish('next');
     await shop.assertHolds({ S: '', COPY: 'new next', S_OLD: '', COPY_OLD: 'old' });
   });
@@ -99,47 +102,84 @@ advice('an aggregate and its mirror are in use again, and the operator deletes t
   await shop.run('consumer add ALL reader --pull');
   const output = await shop.run('server restore DIR', 1);
   assert.match(output, /delete the present COPY, ALL, and then repeat this command with --merge added\./);
-  assert.match(output, /^To delete ALL with its 1 message and \d consumers?: millrace stream rm ALL --force$/m);
-  await shop.follow('server restore DIR', 1, /^To delete \w+ with .*/gm);
+  assert.match(
+    output,
+    /^To delete ALL with its 1 message and \d consumers?, once it is saved: millrace stream rm ALL --force$/m,
+  );
+  await shop.follow('server restore DIR', 1, BY_DELETING);
   await shop.run('server restore DIR --merge');
   await shop.assertHolds({ S: 'old new', T: 'user', ALL: 'user old new', COPY: 'user old new' });
 });
 
 advice('an aggregate is in use again, and the operator keeps it', async (shop) => {
   await reopenAggregate(shop, { ...AGGREGATE, ALL: { sources: [{ name: 'S' }, { name: 'T', filter_subject: 'T' }] } });
-  await shop.follow('server restore DIR --merge', 1, /^To (delete nothing|have both).*/gm);
+  await shop.follow('server restore DIR --merge', 1, BY_KEEPING);
   await shop.lose('ALL');
   await shop.assertHolds({ S: 'old new', T: 'user', ALL_OLD: 'user old' });
 });
 
-const ONLY_COPIES: Readonly<Record<string, (shop: Shop) => Promise<unknown>>> = {
-  'its origin has dropped': (shop) => shop.run('stream purge S --force'),
-  'a deleted origin had': (shop) => shop.lose('S').then(() => shop.open({ S: {} }, 'later')),
-  'was published to it': async (shop) => {
-    await shop.run('stream edit ALL --subjects own --force');
-    await shop.publish('own', 'own');
-  },
-};
+const ONLY_COPIES: readonly (readonly [message: string, held: string, change: (shop: Shop) => Promise<unknown>])[] = [
+  ['its origin has dropped', 'new', (shop) => shop.run('stream purge S --force')],
+  ['a deleted origin had', 'new later', (shop) => shop.lose('S').then(() => shop.open({ S: {} }, 'later'))],
+  [
+    'was published to it',
+    'new own',
+    (shop) => shop.run('stream edit ALL --subjects own --force').then(() => shop.publish('own', 'own')),
+  ],
+];
 
-for (const [message, change] of Object.entries(ONLY_COPIES)) {
-  advice(`an aggregate has a message that ${message}, and so it has no command that deletes`, async (shop) => {
+for (const [message, held, change] of ONLY_COPIES) {
+  advice(`an aggregate has a message that ${message}, and is saved before it is deleted`, async (shop) => {
     await reopenAggregate(shop);
     await change(shop);
-    const output = await shop.run('server restore DIR --merge', 1);
-    assert.match(
-      output,
-      /That deletes ALL with its \d messages? and 0 consumers\. Some messages may exist nowhere else/,
-    );
-    assert.doesNotMatch(output, /stream rm/);
-    await shop.follow('server restore DIR --merge');
+    assert.match(await shop.run('server restore DIR --merge', 1), /messages may exist nowhere else\.$/m);
+    const [saving] = await shop.follow('server restore DIR --merge', 1, BY_DELETING);
+    await shop.run('server restore DIR --merge');
+    await shop.lose('S', 'T', 'ALL');
+    await shop.run(`stream restore ${saving![3]!} --detach --subjects saved`);
+    await shop.assertHolds({ ALL: held });
   });
 }
 
-advice('old messages would evict the newer ones of a running aggregate', async (shop) => {
-  await reopenAggregate(shop, { ...AGGREGATE, ALL: { ...AGGREGATE.ALL, max_msgs: 2 } });
-  await shop.follow('server restore DIR --merge', 1, /^To (delete nothing|have both).*/gm);
-  await shop.assertHolds({ S: 'new', T: '', ALL: 'new', S_OLD: 'old', T_OLD: 'user', ALL_OLD: 'user old' });
+advice('an aggregate is a work queue, whose finished jobs would come again', async (shop) => {
+  await reopenAggregate(shop, { ...AGGREGATE, ALL: { ...AGGREGATE.ALL, retention: 'workqueue' } });
+  assert.match(await shop.run('server restore DIR --merge', 1), /Jobs that were finished .* may come again/);
 });
+
+advice('a stream outside the backup copies the aggregate, and so is saved as well', async (shop) => {
+  await reopenAggregate(shop);
+  await shop.open({ LAST: { sources: [{ name: 'ALL' }], max_msgs: 2 } }, 'next');
+  const commands = await shop.follow('server restore DIR --merge', 1, BY_DELETING);
+  assert.equal(commands.map(([, verb, name]) => `${verb!} ${name!}`).join(), 'backup ALL,backup LAST,rm ALL');
+});
+
+const HARMFUL_OPTIONS = {
+  max_msgs: 2,
+  max_age: 3600e9,
+  retention: 'workqueue',
+  allow_rollup_hdrs: true,
+  allow_msg_ttl: true,
+  republish: { src: '>', dest: 'again.>' },
+};
+
+for (const [option, value] of Object.entries(HARMFUL_OPTIONS)) {
+  advice(`a running aggregate has ${option}, and so must get no old messages`, async (shop) => {
+    await reopenAggregate(shop, { ...AGGREGATE, ALL: { ...AGGREGATE.ALL, [option]: value } });
+    await shop.follow('server restore DIR --merge', 1, BY_KEEPING);
+    await shop.assertHolds({ S: 'new', T: '', ALL: 'new', S_OLD: 'old', T_OLD: 'user', ALL_OLD: 'user old' });
+  });
+}
+
+for (const name of ['ALL', 'S']) {
+  advice(`old messages would evict those of a stream outside the backup that copies ${name}`, async (shop) => {
+    await reopenAggregate(shop);
+    await shop.open({ LAST: { sources: [{ name }], subjects: ['own'], max_msgs: 2 } }, 'next');
+    await shop.publish('own', 'own');
+    await shop.follow('server restore DIR --merge', 1, BY_KEEPING);
+    const restored = { S_OLD: 'old', T_OLD: 'user', ALL_OLD: 'user old' };
+    await shop.assertHolds({ S: 'new next', T: '', ALL: 'new next', LAST: 'next own', ...restored });
+  });
+}
 
 advice('no run of a mirror is whole', async (shop) => {
   await shop.saveAndLose({ S: {}, COPY: MIRROR });

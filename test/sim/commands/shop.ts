@@ -73,8 +73,8 @@ export class Shop {
     assert.match(sent, requests);
   }
 
-  /** Runs a command, and then all that it advises, or only the advice in the `lines` of its output. */
-  async follow(line: string, expectedCode = 1, lines = /^.*$/gm): Promise<void> {
+  /** Runs a command, and then all that it advises, or only the advice in these `lines`. Resolves with that advice. */
+  async follow(line: string, expectedCode = 1, lines = /^.*$/gm): Promise<string[][]> {
     const output = await this.run(line, expectedCode);
     const commands = advisedCommands(output.match(lines)?.join('\n') ?? '');
     assert.ok(commands.length > 0, `no advice: ${output}`);
@@ -82,6 +82,7 @@ export class Shop {
       const { code, text } = await runCommand(this.#stage.world, words);
       assert.equal(code, 0, `${output}\n${words.join(' ')}: ${text}`);
     }
+    return commands;
   }
 
   /** Kills a command when it has sent these requests, and waits until the server has given up on it. */

@@ -41,12 +41,16 @@ export interface ToolRun {
   readonly steps: number;
 }
 
-/** Returns the arguments of each command that an output advises, as a shell reads them up to the end of their line. */
+/**
+ * Returns the arguments of each command that an output advises, as a shell reads them up to the end of their line. A new
+ * directory takes the place of the working directory.
+ */
 export function advisedCommands(text: string): string[][] {
   return [...text.matchAll(/\bmillrace ((?:stream|server|account|consumer) .*)/g)].map(([, line]) =>
     execFileSync('sh', ['-c', `printf '%s\\0' ${line!}`], { cwd: scratch, encoding: 'utf8' })
       .split('\0')
-      .slice(0, -1),
+      .slice(0, -1)
+      .map((word) => (word.startsWith('./') ? join(mkdtempSync(join(scratch, 'cwd-')), word) : word)),
   );
 }
 

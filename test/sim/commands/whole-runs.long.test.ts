@@ -185,18 +185,20 @@ class Story {
     assert.deepEqual(await changedAmong(refused), [], `a refused unit has changed: ${text}`);
     // Of two ways, this operator takes the exact one, and none that makes a running source repeat messages.
     const advice = advisedCommands(text.replaceAll(/^Left out .*|.* is unfinished.*|^To delete nothing.*/gm, ''));
-    const deletions = advice.filter(([, verb]) => verb === 'rm');
-    for (const advised of deletions.length > 0 ? deletions : advice) {
+    const named = (name: string | undefined): DrawnStream => lost.find((each) => each.name === name)!;
+    const removals = advice.filter(([, verb]) => verb === 'backup' || verb === 'rm');
+    // What a copy has taken from a queue would be left only in the saved copy, so the operator keeps such a unit.
+    const kept = removals
+      .map(([, , name]) => named(name))
+      .filter(({ origins }) => origins.some(({ retention }) => retention !== 'limits'))
+      .flatMap((stream) => account.unitOf(stream, isKnown));
+    const deletions = removals.filter(([, , name]) => !kept.includes(named(name)));
+    for (const advised of deletions.length > 0 ? deletions : advice.filter((each) => !removals.includes(each))) {
       const result = await runCommand(world, advised);
       assert.equal(result.code, 0, `the advice fails: ${advised.join(' ')}\n${result.text}`);
     }
     if (deletions.length > 0) {
-      const freed = deletions.flatMap(([, , name]) =>
-        account.unitOf(
-          lost.find((each) => each.name === name)!,
-          isKnown,
-        ),
-      );
+      const freed = deletions.flatMap(([, , name]) => account.unitOf(named(name), isKnown));
       const added = [...text.matchAll(/repeat this command with (.*?) added/g)].map(([, options]) => options);
       const again = [...new Set([...line.split(' '), ...added.join(' ').split(' '), '--merge'])].join(' ');
       return this.#restore(

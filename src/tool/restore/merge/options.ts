@@ -127,7 +127,7 @@ function demandOf(value: unknown): number {
   return typeof value === 'string' ? Number(value === 'file') : Number(value ?? 0);
 }
 
-function isSet(value: unknown): boolean {
+export function isSet(value: unknown): boolean {
   return typeof value === 'object' && value !== null ? Object.keys(value).length > 0 : Boolean(value);
 }
 
