@@ -58,9 +58,12 @@ export class AnnouncedInterest implements InterestWatcher {
     );
   }
 
+  /** Also frees the tables, because the router's outdated matches may refer to the link for a long time. */
   end(): void {
     this.#ended = true;
-    for (const end of this.#endings) end();
+    for (const end of this.#endings.splice(0)) end();
+    this.#announced.clear();
+    this.#ofStreams.clear();
   }
 
   interestChanged(interest: Interest): void {

@@ -5,6 +5,7 @@ import { duplexPair } from 'node:stream';
 import { test } from 'node:test';
 import { OpenLink } from '../../src/leafnode/open-link.ts';
 import { until } from '../server/harness.ts';
+import { fieldsOf } from '../sim/probed.ts';
 import { client, linked, type LinkedServer } from './harness.ts';
 import { Peer, withServer } from './peer.ts';
 
@@ -72,4 +73,18 @@ test('a link whose stream had closed before it was read leaves nothing charged',
     await until('the charge', () => kept.heldBytes > 0);
     hub.runtime.advance(60_000);
     assert.equal(kept.heldBytes, 0);
+  }));
+
+test('a closed link frees its tables of interest, although a cached match may still refer to it', () =>
+  withServer(HUB, async (hub) => {
+    const peer = await linkToHub();
+    await (await client(hub)).roundTrip('SUB here 1\r\n');
+    await peer.roundTrip('LS+ there\r\n');
+    const [link] = hub.leafNodes.links();
+    assert.ok(link instanceof OpenLink);
+    const announced = fieldsOf(fieldsOf(link)['#announced'] as object)['#announced'] as Map<string, number>;
+    assert.deepEqual([announced.has('here'), link.wanted.has('there')], [true, true]);
+    peer.send('rubbish\r\n');
+    await linked(hub, 0);
+    assert.deepEqual([announced.size, link.wanted.size], [0, 0]);
   }));
