@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
+import { UnavailableError } from '../../src/base/errors.ts';
 import type { ClusterNode } from '../../src/cluster/index.ts';
 import type { ReceivedPosition } from '../../src/consumer/index.ts';
 import type { GroupId } from '../../src/raft/index.ts';
@@ -12,7 +13,7 @@ import { LEADER_WAIT_MS } from '../../src/base/time-limits.ts';
 import { Message } from '../../src/protocol/index.ts';
 import { SubjectRouter, TurnEnd } from '../../src/router/index.ts';
 import { FrameBuilder } from '../../src/router/nodes/routed-frame.ts';
-import { PULL_SWEEP_MS } from '../../src/jetstream/time-limits.ts';
+import { LAST_MESSAGES_MS, PULL_SWEEP_MS } from '../../src/jetstream/time-limits.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const [SELF, OLD, NEW] = ['n1', 'n2', 'n3'] as [NodeId, NodeId, NodeId];
@@ -49,6 +50,8 @@ interface SentPull {
 class Bench {
   readonly runtime = new ManualRuntime();
   readonly silent = new Set<NodeId>();
+  /** Nodes whose traffic has arrived, but still waits. */
+  readonly backlogged = new Set<NodeId>();
   /** The statuses that the client has received. */
   readonly statuses: string[] = [];
   /** The ack subjects of the messages that it has received. */
@@ -80,10 +83,18 @@ class Bench {
         onChange: (listener: () => void) => this.#leaderListeners.push(listener),
       },
       isResponsive: (node: NodeId) => !this.silent.has(node),
-      hasBacklog: () => false,
+      hasBacklog: (node: NodeId) => this.backlogged.has(node),
       pendingTraffic: () => 0,
       send: (to: NodeId, _kind: number, frame: Buffer) => this.#noteSent(to, frame),
-      calls: { call: () => new Promise<void>((resolve) => this.echoes.push(resolve)) },
+      calls: {
+        call: (_to: NodeId, _call: string, _question: object, timeoutMs: number) =>
+          new Promise<void>((resolve, reject) => {
+            this.echoes.push(resolve);
+            runtime.after(timeoutMs, () => {
+              reject(new UnavailableError('timeout', 'no echo'));
+            });
+          }),
+      },
       onTraffic: () => undefined,
       nodes: () => [],
       onStall: () => undefined,
@@ -204,6 +215,40 @@ test('after a handover, the last messages of the former leader are counted first
       [6, true],
       [5, false],
     ],
+  );
+});
+
+test("an expired request is not ended while its former leader's message waits in a backlog", async () => {
+  const bench = new Bench();
+  await bench.pull({ batch: 2, expires: SECOND / 10 });
+  await bench.pull(5, { consumer: 'D' });
+  bench.backlogged.add(OLD);
+  await bench.elect(NEW);
+  await bench.pass(LAST_MESSAGES_MS);
+  await bench.pass(PULL_SWEEP_MS);
+  assert.deepEqual(bench.statuses, []);
+  bench.deliver(1);
+  bench.backlogged.clear();
+  await bench.pass(PULL_SWEEP_MS);
+  assert.deepEqual([bench.acks, bench.statuses], [[ACK], [`408 Request Timeout${counts(1)}`]]);
+  bench.echoes.pop()!();
+  await bench.pass(0);
+  assert.deepEqual(
+    bench.sent().map(({ to, body }) => [to, body]),
+    [[NEW, 5]],
+  );
+});
+
+test("a backlog behind the former leader's last messages holds no request back", async () => {
+  const bench = new Bench();
+  await bench.pull(5);
+  bench.backlogged.add(OLD);
+  await bench.elect(NEW);
+  bench.echoes.shift()!();
+  await bench.pass(0);
+  assert.deepEqual(
+    bench.sent().map(({ to, body }) => [to, body]),
+    [[NEW, 5]],
   );
 });
 
