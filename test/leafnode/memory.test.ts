@@ -1,4 +1,7 @@
-/** Tests that the input which a leaf link holds is charged to the memory budget, bounded, and released again. */
+/**
+ * Tests that the input which a leaf link holds is charged to the memory budget, bounded, and released again, and that a
+ * burst passes whole while memory for output is low.
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { duplexPair } from 'node:stream';
@@ -14,9 +17,17 @@ const PAYLOAD = 'x'.repeat(400_000);
 const LARGE = `LMSG big ${PAYLOAD.length}\r\n${PAYLOAD}\r\n`;
 const FIRST_PART = 300_000;
 
-async function linkToHub(): Promise<Peer> {
+const BURST_MESSAGES = 100;
+const SMALL_PAYLOAD = 'x'.repeat(1900);
+
+/** Returns many messages as `operation` carries them. */
+function burstOf(operation: string): string {
+  return `${operation} ${SMALL_PAYLOAD.length}\r\n${SMALL_PAYLOAD}\r\n`.repeat(BURST_MESSAGES);
+}
+
+async function linkToHub(name = 'LEAF'): Promise<Peer> {
   const peer = new Peer('hub');
-  await peer.roundTrip('CONNECT {"name":"LEAF","server_id":"N1","remote_account":"$G"}\r\n');
+  await peer.roundTrip(`CONNECT {"name":"${name}","server_id":"N${name}","remote_account":"$G"}\r\n`);
   return peer;
 }
 
@@ -87,4 +98,59 @@ test('a closed link frees its tables of interest, although a cached match may st
     peer.send('rubbish\r\n');
     await linked(hub, 0);
     assert.deepEqual([announced.size, link.wanted.size], [0, 0]);
+  }));
+
+test('a link that ends while it waits for a flush still delivers the input that it has read', () =>
+  withServer(HUB, async (hub) => {
+    const { output } = hub.frontEnd.memoryBudget.shares;
+    const peer = await linkToHub();
+    const subscriber = await client(hub);
+    await subscriber.roundTrip('SUB in 1\r\n');
+    output.reserve(output.limitBytes);
+    peer.end(burstOf('LMSG in'));
+    await linked(hub, 0);
+    await subscriber.expect(burstOf('MSG in 1'));
+  }));
+
+test('a link that ends while a receiver has paused it is closed at once', () =>
+  withServer(HUB, async (hub) => {
+    const peer = await linkToHub();
+    const [link] = hub.leafNodes.links();
+    assert.ok(link instanceof OpenLink);
+    link.connection.transport.gate.pause({ listening: true });
+    peer.end('LMSG small 2\r\nhi\r\n');
+    await linked(hub, 0);
+    assert.equal(unparsedBytes(hub), 0);
+  }));
+
+test('a link that has ended is closed at its next tick if a receiver pauses it before its input is parsed', () =>
+  withServer(HUB, async (hub) => {
+    const { output } = hub.frontEnd.memoryBudget.shares;
+    const peer = await linkToHub();
+    await (await client(hub)).roundTrip('SUB in 1\r\n');
+    const [link] = hub.leafNodes.links();
+    assert.ok(link instanceof OpenLink);
+    const { connection } = link;
+    output.reserve(output.limitBytes);
+    peer.end(burstOf('LMSG in'));
+    await until('the end', () => connection.transport.isStreamClosed);
+    link.pause();
+    assert.equal(connection.closed, false);
+    connection.tick(hub.runtime.monotonicMs());
+    assert.equal(connection.closed, true);
+  }));
+
+test('a burst reaches all links that keep up, although its copies exceed the memory for their output', () =>
+  withServer(HUB, async (hub) => {
+    const { leafOutput } = hub.frontEnd.memoryBudget.shares;
+    const peers = await Promise.all(['A', 'B', 'C', 'D'].map((name) => linkToHub(name)));
+    for (const peer of peers) await peer.roundTrip('LS+ in\r\n');
+    const sender = await linkToHub();
+    const burst = burstOf('LMSG in');
+    leafOutput.reserve(leafOutput.limitBytes - burst.length);
+    await sender.roundTrip(burst);
+    for (const peer of peers) {
+      await peer.roundTrip();
+      assert.equal(peer.received.split(SMALL_PAYLOAD).length - 1, BURST_MESSAGES);
+    }
   }));

@@ -22,6 +22,12 @@ export class Peer {
     this.#transport.write(text);
   }
 
+  /** Sends `text` and closes the pipe. As with a socket, the other side notices that even while it is paused. */
+  end(text: string): void {
+    this.#transport.write(text);
+    this.#transport.destroy();
+  }
+
   /** Sends `text`, and waits until the server has handled it. */
   async roundTrip(text = ''): Promise<void> {
     const pongs = (): number => this.received.split('PONG\r\n').length;
