@@ -35,6 +35,12 @@ export class Attempts {
     this.#after(this.#jitterMs());
   }
 
+  /** Tries again in the next turn. The caller limits how often. */
+  now(): void {
+    this.cancel();
+    this.#after(0);
+  }
+
   /** The way to the origin may work now. Like `hurry`, but for changes that may come many times a second. */
   retrySoon(): void {
     this.#failures = 0;

@@ -1,126 +1,64 @@
 /**
- * Shares the room of a full stream with `discard: new` among its mirror or sources. They take turns, and propose only
- * the messages that fit, so that the log doesn't fill with refused ones.
+ * Ends the pause of a mirror or source early when the full stream that has refused its messages has room again.
+ *
+ * Refused messages are dropped, so a waiting source takes no memory, but each new session makes the origin send a whole
+ * window. That is worth it only when half of the stream's messages are gone, and for one source at a time.
  */
-import { US_PER_MS } from '../base/time/units.ts';
-import type { LogIndex } from '../raft/index.ts';
-import {
-  emptyMessageView,
-  isStub,
-  readMessage,
-  type MessageView,
-  type Room,
-  type StreamInstance,
-} from '../stream/index.ts';
-import { MAX_HOLD_MS } from './time-limits.ts';
-
-export interface RoomWaiter {
-  /** In stored form. */
-  readonly messages: Buffer;
-  /** Proposes the first `count` messages, which take `bytes`. Resolves with true if the stream has accepted any. */
-  store(count: number, bytes: number): Promise<boolean>;
-}
+import type { Timer } from '../base/runtime.ts';
+import type { StreamInstance } from '../stream/index.ts';
+import { ROOM_CHECK_MS } from './time-limits.ts';
+import type { Upstream } from './upstream.ts';
 
 export class RoomQueue {
   readonly #stream: StreamInstance;
-  readonly #waiters = new Set<RoomWaiter>();
-  /** True while the messages that have got the room are not applied yet. */
-  #isFilling = false;
-  #isWatching = false;
+  /** The number of messages in the stream at each waiter's refusal, earliest refusal first. */
+  readonly #waiters = new Map<Upstream, number>();
+  #timer: Timer | undefined;
 
   constructor(stream: StreamInstance) {
     this.#stream = stream;
   }
 
-  /** False if the stream can't be full, and so has refused a message for another reason. */
-  get canHelp(): boolean {
+  /** Call it when the stream has refused a message of `upstream`. */
+  add(upstream: Upstream): void {
+    this.#waiters.delete(upstream);
+    if (!this.#mayBeFull()) return;
+    this.#waiters.set(upstream, this.#stream.state().messages);
+    this.#checkLater();
+  }
+
+  stop(): void {
+    this.#waiters.clear();
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  /** False if the refusal has another reason, which an earlier session would meet again. */
+  #mayBeFull(): boolean {
     const { discard, maxMsgs, maxBytes, discardNewPerSubject } = this.#stream.config;
-    return discard === 'new' && (maxMsgs > 0 || maxBytes > 0 || discardNewPerSubject);
+    const { messages, bytes } = this.#stream.state();
+    if (discard !== 'new' || messages === 0) return false;
+    return discardNewPerSubject || (maxMsgs > 0 && 2 * messages > maxMsgs) || (maxBytes > 0 && 2 * bytes > maxBytes);
   }
 
-  /** The age of the stream's last message. A mirror's may be older than its copy. */
-  get idleMs(): number {
-    return (this.#stream.runtime.wallUs() - this.#stream.state().lastTimestampUs) / US_PER_MS;
-  }
-
-  /**
-   * Calls `hasRoom` when the first of `messages` fits, unless the returned waiter is deleted first. Undefined: it fits
-   * now, so room would not help.
-   */
-  watch(messages: Buffer, hasRoom: () => void): RoomWaiter | undefined {
-    const room = this.#stream.index?.freeRoom({ mayReplace: true });
-    const view = emptyMessageView();
-    readMessage(messages, 0, messages.length, view);
-    if (room !== undefined && this.#takes(room, view)) return undefined;
-    const store = (): Promise<boolean> => {
-      hasRoom();
-      return Promise.resolve(false);
-    };
-    const waiter = { messages: Buffer.from(messages.subarray(0, view.end)), store };
-    this.add(waiter);
-    return waiter;
-  }
-
-  /** The waiter leaves the queue when its `store` is called. */
-  add(waiter: RoomWaiter): void {
-    this.#waiters.add(waiter);
-    this.#offer();
-  }
-
-  delete(waiter: RoomWaiter | undefined): void {
-    if (waiter !== undefined) this.#waiters.delete(waiter);
-  }
-
-  #offer(): void {
-    if (this.#isFilling || this.#waiters.size === 0) return;
-    const room = this.#stream.index?.freeRoom({ mayReplace: true });
-    const parts = room === undefined ? [] : [...this.#waiters].flatMap((waiter) => this.#storeIn(room, waiter) ?? []);
-    if (parts.length === 0) this.#offerAfterNextEntry();
-    else void this.#offerAfter(parts);
-  }
-
-  async #offerAfter(parts: readonly Promise<boolean>[]): Promise<void> {
-    const { lastSeq } = this.#stream.state();
-    this.#isFilling = true;
-    const accepted = await Promise.all(parts);
-    this.#isFilling = false;
-    // Unless other messages have taken the room, a refusal has another reason, and would be repeated without end.
-    if (accepted.includes(true) || this.#stream.state().lastSeq > lastSeq) this.#offer();
-    else this.#offerAfterNextEntry();
-  }
-
-  #offerAfterNextEntry(): void {
-    if (this.#isWatching) return;
-    this.#isWatching = true;
-    let next = (this.#stream.appliedIndex + 1) as LogIndex;
-    while (this.#stream.hasApplied(next)) next++;
-    void this.#stream.whenApplied(next, MAX_HOLD_MS).then(() => {
-      this.#isWatching = false;
-      this.#offer();
+  #checkLater(): void {
+    this.#timer ??= this.#stream.runtime.after(ROOM_CHECK_MS, () => {
+      this.#timer = undefined;
+      this.#resumeNext();
+      if (this.#waiters.size > 0) this.#checkLater();
     });
   }
 
-  /** Undefined if not even the first message fits. */
-  #storeIn(room: Room, waiter: RoomWaiter): Promise<boolean> | undefined {
-    const { messages } = waiter;
-    const view = emptyMessageView();
-    let [count, bytes] = [0, 0];
-    while (readMessage(messages, bytes, messages.length, view) && this.#takes(room, view)) {
-      count++;
-      bytes = view.end;
+  #resumeNext(): void {
+    const { messages } = this.#stream.state();
+    for (const [upstream, atRefusal] of this.#waiters) {
+      if (!upstream.isWaiting) {
+        this.#waiters.delete(upstream);
+      } else if (2 * messages <= atRefusal) {
+        this.#waiters.delete(upstream);
+        upstream.resume();
+        return;
+      }
     }
-    if (count === 0) return undefined;
-    this.#waiters.delete(waiter);
-    return waiter.store(count, bytes);
-  }
-
-  #takes(room: Room, view: MessageView): boolean {
-    if (isStub(view)) return true;
-    const { buffer, subjectStart, headersStart, payloadStart, end } = view;
-    const { maxMsgSize } = this.#stream.config;
-    if (maxMsgSize >= 0 && end - headersStart > maxMsgSize) return false;
-    const subject = buffer.subarray(subjectStart, headersStart);
-    const [headers, payload] = [buffer.subarray(headersStart, payloadStart), buffer.subarray(payloadStart, end)];
-    return room.take({ subject, headers, payload }) === undefined;
   }
 }

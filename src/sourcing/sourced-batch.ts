@@ -3,12 +3,16 @@ import type { Seq } from '../base/brand.ts';
 import { enlarged } from '../base/bytes/byte-writing.ts';
 import { markSourced, raisedTtl, storedMessageBytes, writeMessagePrefix } from '../stream/index.ts';
 import { sourcedHeaders } from './header-lines.ts';
-import type { Messages } from './store-pipeline.ts';
 import type { UpstreamDelivery } from './types.ts';
 
 const SOURCE_HEADER = 'Nats-Stream-Source';
 const MAX_BATCH_BYTES = 512 * 1024;
 const FIRST_BYTES = 4096;
+
+export interface SourcedMessages {
+  readonly messages: Buffer;
+  readonly count: number;
+}
 
 export class SourcedBatchWriter {
   readonly #word: string;
@@ -64,7 +68,7 @@ export class SourcedBatchWriter {
   }
 
   /** Returns the collected messages and empties the writer; undefined if there are none. */
-  take(): Messages | undefined {
+  take(): SourcedMessages | undefined {
     if (this.#count === 0) return undefined;
     const taken = { messages: this.#messages.subarray(0, this.#bytes), count: this.#count };
     this.#messages = Buffer.allocUnsafeSlow(FIRST_BYTES);

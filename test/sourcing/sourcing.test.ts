@@ -389,30 +389,48 @@ for (const [kind, open] of [
   ['mirror', mirroring],
   ['source', sourcing],
 ] as const) {
-  test(`a full ${kind} continues as soon as it has room, proposes only what fits, and counts the rest as lag`, async () => {
-    const taking = await open({ discard: 'new', maxMsgs: 2 });
-    const { upstream, pass, group, sourcing: ways } = taking;
-    upstream.messages = numbered(200);
-    upstream.messages[3] = undefined;
+  for (const [limit, config] of [
+    ['one message', { maxMsgs: 1 }],
+    ['four messages', { maxMsgs: 4 }],
+    ['300 bytes', { maxBytes: 300 }],
+  ] as const) {
+    test(`a ${kind} for ${limit} continues soon after it was emptied, and confirms only what it has stored`, async () => {
+      const taking = await open({ discard: 'new', ...config });
+      const { upstream, pass } = taking;
+      upstream.messages = numbered(40);
+      const taken = [];
+      for (let round = 0; round < 4; round++) {
+        await pass(110);
+        assert.equal(upstream.requests.length, round + 1);
+        upstream.deliver(40);
+        upstream.askForFlow(upstream.flowSubject);
+        await pass(20);
+        taken.push(...payloads(taking));
+        await purge(taking);
+      }
+      assert.ok(taken.length >= 4);
+      assert.deepEqual(
+        taken,
+        numbered(taken.length).map((message) => message.payload),
+      );
+      assert.deepEqual(upstream.published, []);
+    });
+  }
+
+  test(`a full ${kind} keeps no refused message, and ends its pause only when half of its messages are gone`, async () => {
+    const { upstream, pass, stream } = await open({ discard: 'new', maxMsgs: 4 });
+    upstream.messages = numbered(40);
     await pass(20);
-    upstream.deliver(200);
-    upstream.askForFlow(upstream.flowSubject);
+    upstream.deliver(40);
     await pass(20);
-    const loggedBytes = (): number => [...group.entries.values()].reduce((sum, { body }) => sum + body.length, 0);
-    const firstBytes = loggedBytes();
-    const taken = [];
-    for (let round = 0; round < 100; round++) {
-      if (round < 99) assert.deepEqual(upstream.published, [], 'the origin hears only of stored messages');
-      if (round === 50) assert.equal(ways.info()[0]?.lag, 97);
-      taken.push(...payloads(taking));
-      await purge(taking);
+    for (const [keep, requests] of [
+      [3, 1],
+      [2, 2],
+    ]) {
+      await Promise.all([stream.execute({ op: 'purge', filter: undefined, seq: undefined, keep }), pass(0)]);
+      await pass(700);
+      assert.deepEqual([stream.state().messages, upstream.requests.length], [keep, requests]);
     }
-    assert.deepEqual(
-      taken,
-      upstream.messages.flatMap((message) => message?.payload ?? []),
-    );
-    assert.deepEqual([upstream.requests.length, upstream.published.length, ways.info()[0]?.lag], [1, 1, 0]);
-    assert.ok(loggedBytes() < 5 * firstBytes, `the log grew from ${firstBytes} to ${loggedBytes()} bytes`);
   });
 
   test(`a ${kind} that has stayed full asks again as soon as it has room, and misses what its origin has purged`, async () => {

@@ -106,28 +106,6 @@ export function emptySequencedBatch(nextSeq: Seq): Buffer {
   return payload;
 }
 
-/** Reads the result of `take` or `emptySequencedBatch`. The messages are a view. */
-export function sequencedContent(batch: Buffer): { messages: Buffer; count: number; firstSeq: number } {
-  const count = batch.readUInt32BE(0);
-  const messagesEnd = batch.length - FIRST_SEQ_BYTES - count * TIME_BYTES;
-  return { messages: batch.subarray(4, messagesEnd), count, firstSeq: batch.readDoubleBE(messagesEnd) };
-}
-
-/** Returns a sequenced batch with `count` of the messages of `batch`, from number `first` on. */
-export function sequencedPart(
-  batch: Buffer,
-  { first, count, messages }: { readonly first: number; readonly count: number; readonly messages: Buffer },
-): Buffer {
-  const whole = sequencedContent(batch);
-  const timesStart = batch.length - (whole.count - first) * TIME_BYTES;
-  const part = Buffer.allocUnsafeSlow(4 + messages.length + FIRST_SEQ_BYTES + count * TIME_BYTES);
-  let at = part.writeUInt32BE(count, 0);
-  at += messages.copy(part, at);
-  at = part.writeDoubleBE(whole.firstSeq + first, at);
-  batch.copy(part, at, timesStart, timesStart + count * TIME_BYTES);
-  return part;
-}
-
 /** Positions of the parts of a sequenced batch in its entry's body. */
 export interface SequencedBatchLayout {
   readonly count: number;

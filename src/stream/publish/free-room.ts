@@ -1,25 +1,22 @@
 /**
  * Works out which new messages a stream can store without its limits removing older ones. A redrive, which sends dead
- * letters back as jobs, asks first, because `discard: old` would make room by dropping other jobs. So does a mirror or
- * source that a full stream has refused.
+ * letters back as jobs, asks first, because `discard: old` would make room by dropping other jobs.
  *
  * Publishes that are in flight are not counted. If they fill the room, the stream removes as many messages as if they
  * had come after the redrive.
  */
 import type { ReplicatedState } from '../replicated-state.ts';
-import type { Room, RoomOptions, RoomRequest } from '../types.ts';
+import type { Room, RoomRequest } from '../types.ts';
 
 export class FreeRoom implements Room {
   readonly #state: ReplicatedState;
-  readonly #mayReplace: boolean;
   #messages = 0;
   #bytes = 0;
   /** Number of taken messages by subject, as a byte string. */
   readonly #bySubject = new Map<string, number>();
 
-  constructor(state: ReplicatedState, { mayReplace = false }: RoomOptions = {}) {
+  constructor(state: ReplicatedState) {
     this.#state = state;
-    this.#mayReplace = mayReplace;
   }
 
   take({ subject, headers, payload }: RoomRequest): string | undefined {
@@ -30,8 +27,7 @@ export class FreeRoom implements Room {
     const taken = this.#bySubject.get(key) ?? 0;
     const id = store.subjects.find(subject, 0, subject.length);
     const ofSubject = taken + (id < 0 ? 0 : store.subjects.countOf(id));
-    const isSubjectLimited = maxMsgsPerSubject > 0 && (config.discardNewPerSubject || !this.#mayReplace);
-    if (isSubjectLimited && ofSubject >= maxMsgsPerSubject) return 'maximum messages per subject exceeded';
+    if (maxMsgsPerSubject > 0 && ofSubject >= maxMsgsPerSubject) return 'maximum messages per subject exceeded';
     if (maxMsgs > 0 && store.messages + this.#messages >= maxMsgs) return 'maximum messages exceeded';
     if (maxBytes > 0 && store.bytes + this.#bytes + size > maxBytes) return 'maximum bytes exceeded';
     this.#messages++;
