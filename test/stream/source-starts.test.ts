@@ -91,6 +91,14 @@ test('a source whose filter is changed starts at the last message of that moment
   await assertStarts(fixture, [A_Y, secondUs]);
 });
 
+test('a source that replaces one of the same stream name in another place is not new', async () => {
+  const external = { ...A, external: { api: '$JS.hub.API', deliver: '' } };
+  const fixture = await openFixture({ ...FORGETFUL, sources: [external] });
+  const lastUs = await publishLater(fixture);
+  await edit(fixture, { sources: [A, B] });
+  await assertStarts(fixture, [A, lastUs], [B, 0]);
+});
+
 test('a further source of the same origin starts as configured', async () => {
   const fixture = await openFixture({ ...FORGETFUL, sources: [A_X] });
   await storeSourced(fixture, 'A 5 a.x > a.x ID');
@@ -148,9 +156,28 @@ test('a restored source has the start in its backup, or else starts at the last 
   assert.equal(readLineage({ ...lineage, starts: [['A > >', -1]] }), undefined);
 });
 
+for (const [way, config] of [
+  ['restored', { restoring: true, sources: [A] }],
+  ['imported', { mirror: B, subjects: [] }],
+] as const) {
+  test(`the source of a stream that was ${way} starts at the original's last message, even a removed one`, async () => {
+    const fixture = await openFixture(config, THREE);
+    await storeCopy(fixture);
+    for (const originalEndUs of [COPIED_US + 1, COPIED_US + 9, COPIED_US + 5])
+      await execute(fixture, { op: 'inherit', lineage: { ancestors: [], sources: [], originalEndUs } });
+    await edit(fixture, { mirror: undefined, sources: [A] });
+    await edit(fixture, { sources: [A_X] });
+    await assertStarts(fixture, [A, COPIED_US + 9], [A_X, COPIED_US + 9]);
+    for (const { machine } of fixture.followers) assert.equal(machine.digest(), fixture.machine.digest());
+  });
+}
+
 test('a restore below the apply level ignores the starts in its backup, as older replicas do', async () => {
   const fixture = await openBeforeUpgrade({ restoring: true, sources: [A] });
-  await execute(fixture, { op: 'inherit', lineage: { ancestors: [], sources: [], starts: [[indexName(A), 0]] } });
+  await execute(fixture, {
+    op: 'inherit',
+    lineage: { ancestors: [], sources: [], starts: [[indexName(A), 0]], originalEndUs: 1 },
+  });
   assert.equal(fixture.stream.lineage().starts, undefined);
 });
 

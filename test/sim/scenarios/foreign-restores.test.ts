@@ -1,6 +1,7 @@
 /** Tests where sources continue after a restore from backups that name no identities, as those of the reference server. */
 import assert from 'node:assert/strict';
 import { ArchiveWriter, S2Encoder } from '../../../src/archive/index.ts';
+import { formatRfc3339 } from '../../../src/base/time/rfc3339.ts';
 import { api } from '../clients/jetstream.ts';
 import { contentOf, createStream, restart, scenario } from '../scenario.ts';
 import type { Stage } from '../stage.ts';
@@ -8,9 +9,14 @@ import type { Stage } from '../stage.ts';
 const LONG_AGO_US = 1e15;
 const COPIED = ['a', 'b', 'c'];
 
+interface Config {
+  readonly name: string;
+  readonly sources?: readonly object[];
+}
+
 async function restore(
-  { operator: { admin } }: Stage,
-  config: { readonly name: string; readonly sources?: readonly object[] },
+  stage: Stage,
+  config: Config,
   payloads: readonly string[],
   firstUs: number,
   stepUs = 0,
@@ -23,6 +29,10 @@ async function restore(
     const offsets = { subjectStart: 0, headersStart: 3, payloadStart: 3 + headers.length, end: buffer.length };
     writer.message({ seq: at + 1, timestampUs: firstUs + at * stepUs, buffer, ...offsets });
   }
+  await sendArchive(stage, config, writer);
+}
+
+async function sendArchive({ operator: { admin } }: Stage, config: Config, writer: ArchiveWriter): Promise<void> {
   writer.end();
   const begun = await api<{ deliver_subject: string }>(admin, `STREAM.RESTORE.${config.name}`, { config, state: {} });
   const archive = new S2Encoder().encodeNow(writer.take(), undefined).toString('latin1');
@@ -75,5 +85,21 @@ scenario(
     await api(stage.operator.admin, 'STREAM.DELETE.LOG');
     await restoreOrigin(stage, 'x y');
     await assertAdded(stage, 'd x y');
+  },
+);
+
+scenario(
+  'a source from the foreign backup of an emptied stream takes only later messages',
+  { nodes: 1 },
+  async (stage) => {
+    await restoreOrigin(stage, 'a b c');
+    await stage.operator.admin.request('LOG', 'new');
+    const writer = new ArchiveWriter();
+    writer.state({ last_seq: 3, last_ts: formatRfc3339(LONG_AGO_US), consumer_count: 0 });
+    await sendArchive(stage, { name: 'ALL', sources: [{ name: 'LOG' }] }, writer);
+    assert.deepEqual(
+      (await contentOf(stage, 'ALL', 1)).map(([, payload]) => payload),
+      ['new'],
+    );
   },
 );
