@@ -121,3 +121,25 @@ for (const [title, ackPolicy, endsWithLeader, isPrompt] of [
     assert.ok(host.appliedIndex > before);
   });
 }
+
+for (const [title, pauseMs, isPrompt] of [
+  ['after a pause is recorded soon, so that the next leader repeats nothing', 10, true],
+  ['in a fast replay waits for a later record', 1, false],
+] as const) {
+  test(`an ordered consumer's pull request ${title}`, async () => {
+    const group = await groupWith({ durableName: '', ackPolicy: 'none', memStorage: true, numReplicas: 1 }, 0, THREE);
+    const { host } = group.leader;
+    let pulls = 0;
+    const pullFor = async (durationMs: number): Promise<void> => {
+      for (let leftMs = durationMs; leftMs > 0; leftMs -= pauseMs) {
+        const [reply, body] = [`inbox.${++pulls}`, Buffer.from('1')];
+        group.consumers.pull('C', { reply, headers: Buffer.alloc(0), body, endsWithLeader: false });
+        await group.run(pauseMs);
+      }
+    };
+    await pullFor(20);
+    const before = host.appliedIndex;
+    await pullFor(20);
+    assert.equal(host.appliedIndex > before, isPrompt);
+  });
+}
