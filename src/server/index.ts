@@ -68,5 +68,6 @@ export {
   peerContextOptions,
   TlsHandshakes,
 } from './tls/index.ts';
+export { OpenTransports } from './transport/open-transports.ts';
 export { LEAF_LINK, MQTT_DEVICE } from './transport/transport-kinds.ts';
 export { Transport, type TransportContext, type TransportOwner } from './transport/transport.ts';

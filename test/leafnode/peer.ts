@@ -44,6 +44,10 @@ export class Peer {
     this.#transport.pause();
   }
 
+  resumeReading(): void {
+    this.#transport.resume();
+  }
+
   async expect(pattern: RegExp): Promise<RegExpExecArray> {
     await until(
       () => `${pattern} in ${this.received}`,
