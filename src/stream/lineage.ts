@@ -31,8 +31,6 @@ export interface Lineage {
   readonly sources: ReturnType<SourcePositions['entries']>;
   /** The starts of its sources without a position. Versions before 0.9 neither write nor read them. */
   readonly starts?: readonly SourceStart[] | undefined;
-  /** Set by a restore whose archive lacks the original's last message: the time of that message. */
-  readonly originalEndUs?: number;
 }
 
 /** A fork changes these fields. `life` distinguishes the histories of one stream; it is empty for the first. */

@@ -156,27 +156,11 @@ test('a restored source has the start in its backup, or else starts at the last 
   assert.equal(readLineage({ ...lineage, starts: [['A > >', -1]] }), undefined);
 });
 
-for (const [way, config] of [
-  ['restored', { restoring: true, sources: [A] }],
-  ['imported', { mirror: B, subjects: [] }],
-] as const) {
-  test(`the source of a stream that was ${way} starts at the original's last message, even a removed one`, async () => {
-    const fixture = await openFixture(config, THREE);
-    await storeCopy(fixture);
-    for (const originalEndUs of [COPIED_US + 1, COPIED_US + 9, COPIED_US + 5])
-      await execute(fixture, { op: 'inherit', lineage: { ancestors: [], sources: [], originalEndUs } });
-    await edit(fixture, { mirror: undefined, sources: [A] });
-    await edit(fixture, { sources: [A_X] });
-    await assertStarts(fixture, [A, COPIED_US + 9], [A_X, COPIED_US + 9]);
-    for (const { machine } of fixture.followers) assert.equal(machine.digest(), fixture.machine.digest());
-  });
-}
-
 test('a restore below the apply level ignores the starts in its backup, as older replicas do', async () => {
   const fixture = await openBeforeUpgrade({ restoring: true, sources: [A] });
   await execute(fixture, {
     op: 'inherit',
-    lineage: { ancestors: [], sources: [], starts: [[indexName(A), 0]], originalEndUs: 1 },
+    lineage: { ancestors: [], sources: [], starts: [[indexName(A), 0]] },
   });
   assert.equal(fixture.stream.lineage().starts, undefined);
 });

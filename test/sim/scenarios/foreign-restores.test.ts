@@ -89,7 +89,7 @@ scenario(
 );
 
 scenario(
-  'a source from the foreign backup of an emptied stream takes only later messages',
+  'a source from the foreign backup of an emptied stream skips nothing, since it may have been behind',
   { nodes: 1 },
   async (stage) => {
     await restoreOrigin(stage, 'a b c');
@@ -98,8 +98,8 @@ scenario(
     writer.state({ last_seq: 3, last_ts: formatRfc3339(LONG_AGO_US), consumer_count: 0 });
     await sendArchive(stage, { name: 'ALL', sources: [{ name: 'LOG' }] }, writer);
     assert.deepEqual(
-      (await contentOf(stage, 'ALL', 1)).map(([, payload]) => payload),
-      ['new'],
+      (await contentOf(stage, 'ALL', 4)).map(([, payload]) => payload),
+      ['a', 'b', 'c', 'new'],
     );
   },
 );
