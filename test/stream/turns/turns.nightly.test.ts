@@ -21,7 +21,7 @@ const BACKGROUND: Visits = { blocks: 20, subjects: 300 };
 /** What a step has begun may go on for this long. */
 const AFTERMATH_MS = 500;
 const SIZING =
-  /^(api|base\/slices|stream\/(store|removal|expiry|records\/read-ahead))| (SLICE_BYTES|STEP_SEQS|CHUNK_BITS|MAX_BATCH_MESSAGES|APPLY_BUDGET_MS)/;
+  /^(api|base\/concurrency\/slices|stream\/(store|removal|expiry|records\/read-ahead))| (SLICE_BYTES|STEP_SEQS|CHUNK_BITS|MAX_BATCH_MESSAGES|APPLY_BUDGET_MS)/;
 const LIMITS = Object.entries(SMALL_LIMITS)
   .flatMap(([path, limits = {}]) => Object.keys(limits).map((name) => `${path} ${name}`))
   .filter((limit) => SIZING.test(limit));
