@@ -19,7 +19,7 @@ export interface Dialled {
 export interface DialOptions {
   readonly runtime: Runtime;
   readonly remote: LeafRemoteOptions;
-  /** Aborted when the connection is no longer wanted. */
+  /** Aborted when the connection is no longer wanted. It has no effect once `dial` has returned. */
   readonly signal: AbortSignal;
   /** Returns an INFO that asks for compression in this mode. */
   readonly offer: (mode: string) => Buffer;
@@ -30,7 +30,10 @@ export async function dial(url: LeafUrl, options: DialOptions): Promise<Dialled>
   const { remote, runtime, signal } = options;
   const { tls, firstInfoTimeoutMs } = remote;
   const proxy = url.webSocket ? remote.proxy : undefined;
-  const socket = await openSocket(proxy ?? url, options);
+  const { host, port } = proxy ?? url;
+  signal.throwIfAborted();
+  // With the option `signal`, an abort would also destroy the open link, and its last output.
+  const socket = connectTcp({ host, port, noDelay: true, allowHalfOpen: true });
   // Without a listener, a later error would end the process.
   socket.on('error', () => socket.destroy());
   const abort = (): void => {
@@ -38,6 +41,7 @@ export async function dial(url: LeafUrl, options: DialOptions): Promise<Dialled>
   };
   signal.addEventListener('abort', abort, { once: true });
   try {
+    await connected(socket, options);
     if (url.webSocket) return await dialWebSocket(socket, url, options);
     const secured = tls?.handshakeFirst === true ? await secure(socket, url, options) : undefined;
     const info = await expectInfo(secured ?? socket, runtime, firstInfoTimeoutMs);
@@ -52,12 +56,8 @@ export async function dial(url: LeafUrl, options: DialOptions): Promise<Dialled>
   }
 }
 
-function openSocket(
-  { host, port }: Pick<LeafUrl, 'host' | 'port'>,
-  { runtime, remote, signal }: DialOptions,
-): Promise<Socket> {
+function connected(socket: Socket, { runtime, remote }: DialOptions): Promise<void> {
   return new Promise((resolve, reject) => {
-    const socket = connectTcp({ host, port, noDelay: true, allowHalfOpen: true, signal });
     const timer = runtime.after(remote.dialTimeoutMs, () => {
       socket.destroy(new Error('no connection in time'));
     });
@@ -69,7 +69,7 @@ function openSocket(
     socket.once('connect', () => {
       timer.cancel();
       socket.off('error', reject);
-      resolve(socket);
+      resolve();
     });
   });
 }

@@ -14,6 +14,7 @@ import { listenForWebSockets } from '../../src/server/websocket/index.ts';
 import { emptyOverrides, loadOptions, type ServerOptions } from '../../src/config/index.ts';
 import { startLeafNodes } from '../../src/leafnode/index.ts';
 import { agree } from '../../src/leafnode/compression.ts';
+import { dial } from '../../src/leafnode/dial.ts';
 import { Doors } from '../../src/auth/login/index.ts';
 import { Authority, needsOpenssl } from '../harness/certificates.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -230,4 +231,24 @@ test('a server shows its key where users are known by theirs', async () => {
     `authorization { users: [{ nkey: ${user} }] }\nleafnodes { ${LISTENER} }`,
     (port) => `url: "nats://127.0.0.1:${port}", nkey: ${seed}`,
   );
+});
+
+test('stopping a remote ends a dial, but leaves an open connection to its link, which still has output', async () => {
+  const hub = await startServer('hub', 'leafnodes { listen: "127.0.0.1:-1", compression: off }');
+  try {
+    const [remote] = optionsOf(`leafnodes { remotes: [{ url: "nats-leaf://127.0.0.1:${hub.port}" }] }`).leafNodes!
+      .remotes;
+    const dialUntil = ({ signal }: AbortController) =>
+      dial(remote!.urls[0]!, { runtime: new SystemRuntime(), remote: remote!, signal, offer: () => Buffer.alloc(0) });
+    const [early, late] = [new AbortController(), new AbortController()];
+    const dialling = dialUntil(early);
+    early.abort();
+    await assert.rejects(dialling, /closed/);
+    const { transport } = await dialUntil(late);
+    late.abort();
+    assert.equal(transport.destroyed, false);
+    transport.destroy();
+  } finally {
+    await hub.close();
+  }
 });
