@@ -81,6 +81,8 @@ export const CONFIRM_AFTER_MS = 5000;
  * of the origin, or a crash that loses its last writes, repeats the deliveries without an ack.
  */
 export const ACK_BY_FLOW_MS = 1000;
+/** A heartbeat that is almost due goes before that request, so that an idle client sees the reference server's order. */
+export const EARLY_HEARTBEAT_MS = ACK_BY_FLOW_MS / 4;
 /** Distance alone delays the answer to a flow-control request by less than this. Any further time was spent in queues. */
 export const LONGEST_ROUND_TRIP_MS = 1000;
 /** A large set of pending messages is searched for expired ones only this often. */

@@ -71,6 +71,17 @@ test('a steady trickle of messages is acknowledged by flow control within a seco
   assert.deepEqual((await group.run(5000)).filter(isRequest), []);
 });
 
+test('after a few messages, the heartbeat comes before the request for their ack', async () => {
+  const group = await groupWith({ ...BY_FLOW, maxAckPending: 1000 });
+  group.outlet.listen('d');
+  for (let left = 3; left > 0; left--) {
+    await group.storeMany(1);
+    await group.run(20);
+  }
+  const asksForAck = (await group.run(1100)).map(({ reply }) => reply.startsWith('$JS.FC.'));
+  assert.deepEqual(asksForAck, [false, true]);
+});
+
 test('a direct consumer writes nothing to the log, and ends when its leader does', async () => {
   const group = await ConsumerGroup.open({ replicas: 3 });
   await group.storeMany(3);
