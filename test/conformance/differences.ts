@@ -643,7 +643,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: 'A leaf link over WebSocket follows `verify_and_map` of the WebSocket listener.',
-    why: 'It does the TLS handshake. `nats-server` follows the leaf listener.',
+    why: 'That listener does the TLS handshake. `nats-server` follows the leaf listener.',
   },
   {
     topic: 'Accounts and logins',
@@ -734,7 +734,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: "An account's `max_connections` in the configuration, and its limit of leaf links, count for each server.",
-    why: 'A configuration belongs to one server. `nats-server` counts the whole cluster, as both do for clients in a JWT.',
+    why: "A configuration belongs to one server. `nats-server` counts the whole cluster, as we do for a JWT's client limit.",
   },
   {
     topic: 'Accounts and logins',
