@@ -491,6 +491,6 @@ scenario(
     });
     const pull = () => fetch(world, worker, { consumer: 'S.C', batch: 1, expiresMs: 1000 });
     const again = await stage.eventually('the job comes again', async () => (await pull())[0]);
-    assert.deepEqual([again.seq, again.consumerSeq], [1, 2]);
+    assert.deepEqual([again.seq, again.consumerSeq, again.attempt], [1, 2, 1]);
   },
 );
