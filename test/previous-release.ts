@@ -44,7 +44,7 @@ const CORRECTED = [
     reason: 'it takes the manifests of earlier runs for files that a stream needs',
   },
 ];
-/** The same for single steps of conformance scenarios, which are left out. */
+/** Steps of a release's conformance scenarios that expect a result which was corrected since. They are left out. */
 const CORRECTED_STEPS = [
   {
     version: '0.8.0',

@@ -6,7 +6,7 @@ import { overviewOf } from '../../src/tool/backup/run-overview.ts';
 const DAY_MS = 86_400_000;
 const timeOf = (day: number): string => new Date(day * DAY_MS).toISOString();
 
-/** There is a run on each of the first `days`. */
+/** Returns the days that the overview of the `chosen` day lists, for a backup with `days` daily runs. */
 function listedDays(chosen: number, days: number): number[] {
   const all = Array.from({ length: days }, (_, day) => timeOf(day));
   const overview = overviewOf(timeOf(chosen), all, days * DAY_MS);

@@ -18,8 +18,9 @@ export class Delivery implements MessageRun<StoredMessage> {
   message = NO_MESSAGE;
   readonly reply: Buffer;
   replyBytes = 0;
-  /** Of the first message: its consumer sequence, and the number of undelivered messages after it. */
+  /** Consumer sequence of the first message. */
   consumerSeq = 0;
+  /** Number of undelivered messages after the first one. */
   #left = 0;
   readonly replies: AckReplyWriter;
 

@@ -183,11 +183,11 @@ class Story {
     const isKnown = (stream: DrawnStream): boolean => this.#runs.every((run) => run.has(stream));
     const refused = failed.flatMap((stream) => account.unitOf(stream, isKnown));
     assert.deepEqual(await changedAmong(refused), [], `a refused unit has changed: ${text}`);
-    // Of two ways, this operator takes the exact one, and none that makes a running source repeat messages.
+    // The operator follows the advice that restores exactly, and skips any that makes a running source repeat messages.
     const advice = advisedCommands(text.replaceAll(/^Left out .*|.* is unfinished.*|^To delete nothing.*/gm, ''));
     const named = (name: string | undefined): DrawnStream => lost.find((each) => each.name === name)!;
     const removals = advice.filter(([, verb]) => verb === 'backup' || verb === 'rm');
-    // What a copy has taken from a queue would be left only in the saved copy, so the operator keeps such a unit.
+    // A mirror or source of a queue may hold messages that the queue has dropped, so the operator doesn't delete it.
     const kept = removals
       .map(([, , name]) => named(name))
       .filter(({ origins }) => origins.some(({ retention }) => retention !== 'limits'))

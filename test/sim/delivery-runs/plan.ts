@@ -40,7 +40,7 @@ export interface ReaderPlan {
   readonly wantsHeaders: boolean;
   /** The first subscription ends after this many messages, and a second one follows a round later. */
   readonly maxMessages: number | undefined;
-  /** What the reader stops doing in the second round. */
+  /** From the second round on, the reader may stop answering, or close its connection. */
   readonly stop: 'nothing' | 'answering' | 'connection';
 }
 
