@@ -65,6 +65,11 @@ class Bucket {
     return readAll(this.fixture.stream).map((message) => message.split(' ')[1]!);
   }
 
+  /** Sets the subjects that consumers need, on both replicas. */
+  needs(interest: (subject: string) => boolean): void {
+    for (const { consumerMachine } of [this.fixture, ...this.fixture.followers]) consumerMachine.interest = interest;
+  }
+
   /** Sets a limit to the stream's present size, less `below`. Returns the error code of that limit. */
   async limit(limit: 'maxBytes' | 'maxMsgs' | 'account', below = 0): Promise<number> {
     const { stream, group } = this.fixture;
@@ -260,6 +265,20 @@ test('in a full account, possible removals in flight take no room, and other mes
   assert.equal(group.entries.size, entries);
   submit([put('a', 5000)]);
   assert.equal(bucket.heldBytes, bucket.bytes);
+});
+
+test('in a full account, a message of a batch that no consumer needs gets a sequence, and a needed one is refused', async () => {
+  const bucket = await Bucket.open({ retention: 'interest' }, [put('wanted')]);
+  bucket.needs((subject) => subject === 'wanted');
+  await bucket.limit('account');
+  const messages = [put('other'), put('wanted'), put('other')];
+  const batchReplies = messages.map((_, at) => ({ ordinal: at, reply: `_I.f.9.ok.${at + 1}.${Math.min(at, 1)}.$FI` }));
+  const fast = { messages: encodeMessages(messages), count: messages.length, batchReplies };
+  assert.deepEqual(await bucket.submit(fast), [STORED, ACCOUNT_FULL, STORED]);
+  assert.equal((await bucket.send(...atomic(...messages))).at(-1), ACCOUNT_FULL);
+  assert.deepEqual(await bucket.send(...atomic(put('other'), put('other'))), [STORED, STORED]);
+  assert.deepEqual([bucket.fixture.stream.state().lastSeq, bucket.subjects], [5, ['wanted']]);
+  assert.deepEqual(await bucket.send(put('other')), [ACCOUNT_FULL], 'the leader does not propose a single one');
 });
 
 test('a batch is refused if the account has become full before a commit that is not stored', async () => {

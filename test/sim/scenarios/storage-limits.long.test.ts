@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { USAGE_REFRESH_MS } from '../../../src/jetstream/time-limits.ts';
 import { SPACE_POLL_MS } from '../../../src/storage/time-limits.ts';
 import type { Client } from '../clients/client.ts';
-import { api, outcomeOf } from '../clients/jetstream.ts';
+import { addConsumer, api, outcomeOf } from '../clients/jetstream.ts';
+import type { Message } from '../clients/message-reader.ts';
 import { createStream, restart, scenario } from '../scenario.ts';
 import type { Stage } from '../stage.ts';
 
@@ -138,5 +139,33 @@ scenario(
     const outcome = outcomeOf(await admin.request('KEYS', '', { headers: { 'Nats-Rollup': 'sub' } }));
     assert.equal(outcome.kind === 'refused' && outcome.error?.err_code, INSUFFICIENT_RESOURCES);
     assert.equal((await api<{ purged: number }>(admin, 'STREAM.PURGE.KEYS', { filter: 'KEYS' }))?.purged, 2);
+  },
+);
+
+scenario(
+  'a full account accepts a fast batch that no consumer needs, and refuses one that a consumer needs',
+  { nodes: 3, accounts: accountWith(`{ max_file: ${LIMIT_BYTES} }`) },
+  async (stage) => {
+    const client = stage.client('other', { user: 'other' });
+    const config = { subjects: ['EVENTS.*'], retention: 'interest', allow_rollup_hdrs: true, allow_batched: true };
+    await createStream(stage, 'EVENTS', { ...config, num_replicas: 3 }, client);
+    assert.ok(await addConsumer(client, 'EVENTS.C', { filter_subject: 'EVENTS.wanted' }));
+    await createStream(stage, 'FILLER', {}, client);
+    assert.deepEqual(await fill(stage, client, 'FILLER'), [ROOM, ACCOUNT_RESOURCES_EXCEEDED]);
+    await stage.world.sleep(2 * USAGE_REFRESH_MS);
+    const publishBatch = async (topic: string): Promise<unknown> => {
+      // The batch's only message commits it. Answers with a type are flow control.
+      const reply = `_INBOX.${topic}.1.fail.1.2.$FI`;
+      const answer = await new Promise<Message>((resolve) => {
+        client.subscribe(reply, (message) => {
+          if (!message.payload.includes('"type"')) resolve(message);
+        });
+        client.publish(`EVENTS.${topic}`, PAYLOAD, { reply });
+      });
+      const outcome = outcomeOf(answer);
+      return outcome.kind === 'refused' ? outcome.error?.err_code : outcome.kind;
+    };
+    assert.equal(await publishBatch('wanted'), ACCOUNT_RESOURCES_EXCEEDED);
+    assert.equal(await publishBatch('other'), 'done');
   },
 );
