@@ -179,7 +179,7 @@ test('followers and checkpoints have the starts, and a first message replaces a 
   for (const { machine } of fixture.followers) assert.equal(machine.digest(), fixture.machine.digest());
 });
 
-test('a source whose destination has spaces keeps its position through an upgrade, and then learns the identity', async () => {
+test('a source with several spaces in its destination keeps its position in an upgrade, and learns the identity', async () => {
   const source = { ...A, subjectTransforms: [{ src: 'a.*', dest: 's.{{partition(3, 1)}}.{{ wildcard(1) }}' }] };
   const mapping = indexName(source).slice('A '.length);
   const fixture = await openBeforeUpgrade({ sources: [source] });
@@ -189,4 +189,15 @@ test('a source whose destination has spaces keeps its position through an upgrad
   assert.deepEqual(fixture.stream.lineage().sources, [[indexName(source), 5, '']]);
   await storeSourced(fixture, `A 6 ${mapping} a.{{x ID`);
   assert.deepEqual(fixture.stream.lineage().sources, [[indexName(source), 6, 'ID']]);
+});
+
+test('after an upgrade, a source whose destination has one space takes the messages of a recreated origin', async () => {
+  const source = { ...A, subjectTransforms: [{ src: 'a.*', dest: 's.{{partition(3, 1)}}' }] };
+  const mapping = indexName(source).slice('A '.length);
+  const fixture = await openBeforeUpgrade({ sources: [source] });
+  await storeSourced(fixture, `A 5 ${mapping} a.x OLD`);
+  fixture.upgrade();
+  await publishLater(fixture);
+  await storeSourced(fixture, `A 1 ${mapping} a.y NEW`);
+  assert.deepEqual(fixture.stream.lineage().sources?.at(-1), [indexName(source), 1, 'NEW']);
 });
