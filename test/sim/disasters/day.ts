@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { RescueReport } from '../../../src/cluster/index.ts';
 import type { Client } from '../clients/client.ts';
 import { settledMembers } from '../clients/jetstream.ts';
+import { isolate } from '../faults.ts';
 import type { Volume } from '../machine/volume.ts';
 import { createStream, scenario, type ScenarioOptions } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
@@ -19,8 +20,8 @@ export class Day {
   readonly stage: Stage;
   readonly operator: DutyOperator;
   readonly ledger: Ledger;
-  readonly client: Client;
   readonly nodes: readonly [ServerNode, ServerNode, ServerNode, ...ServerNode[]];
+  client: Client;
 
   constructor(stage: Stage) {
     this.stage = stage;
@@ -55,6 +56,17 @@ export class Day {
 
   cutPower(nodes: readonly ServerNode[] = this.nodes): void {
     for (const node of nodes) node.cutPower();
+  }
+
+  /**
+   * Cuts the node off from its peers, and returns a function that reconnects it. A client would stay with that node and
+   * learn nothing about the others, so `client` moves to one of them.
+   */
+  isolate(node: ServerNode): () => void {
+    if (this.client.node === node) {
+      this.client = this.stage.client('admin', { node: this.nodes.find((peer) => peer !== node && peer.isRunning)! });
+    }
+    return isolate(this.stage.world, [node]);
   }
 
   async stop(node: ServerNode): Promise<void> {

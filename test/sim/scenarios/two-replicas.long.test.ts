@@ -4,7 +4,6 @@ import { THIRD_TIER } from '../../harness/seeds.ts';
 import { api, storedPayloads, streamInfo } from '../clients/jetstream.ts';
 import { COMMAND, day, type Day, LONG_MS } from '../disasters/day.ts';
 import { inject, MARK } from '../disk-faults/injection.ts';
-import { isolate } from '../faults.ts';
 import { flipText } from '../machine/damage.ts';
 import type { Volume } from '../machine/volume.ts';
 import { restart } from '../scenario.ts';
@@ -314,7 +313,7 @@ day(
   { nodes: 5 },
   async (day) => {
     const [replaced, survivor] = await createPair(day);
-    const reconnectReplaced = isolate(day.stage.world, [replaced]);
+    const reconnectReplaced = day.isolate(replaced);
     await LOSSES.removed(day, replaced);
     await assertContinues(day);
     const successor = (await day.members('S')).find((node) => node !== survivor)!;
@@ -322,7 +321,7 @@ day(
     await day.stage.world.sleep(3000);
     reconnectReplaced();
     await day.stage.world.sleep(5000);
-    const reconnectSuccessor = isolate(day.stage.world, [successor]);
+    const reconnectSuccessor = day.isolate(successor);
     await LOSSES.emptied(day, survivor);
     await assertWaits(day, survivor);
     reconnectSuccessor();
