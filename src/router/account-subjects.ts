@@ -61,6 +61,8 @@ export class AccountSubjects implements Flushable {
   readonly #changed = new Set<Interest>();
   /** The subscriptions of each node and link, by `filter` or `filter queue`. */
   readonly #byPeer = new Map<Peer, Map<string, Subscription<Peer>>>();
+  /** Subjects of the subscriptions that were withdrawn. Undefined until this node stops. */
+  #withdrawnSubjects: Set<string> | undefined;
   readonly #watchers = new Set<InterestWatcher>();
   readonly #found: Interest[] = [];
   #subscriptions = 0;
@@ -180,9 +182,15 @@ export class AccountSubjects implements Flushable {
     const interest = this.#trie.get(subscription.subject);
     if (interest === undefined || subscription.position < 0 || subscription.isWithdrawn) return;
     subscription.isWithdrawn = true;
+    (this.#withdrawnSubjects ??= new Set()).add(subscription.subject);
     interest.membersIn(subscription.queue).withdrawn++;
     this.#touch(interest);
     this.streamImports.withdraw(subscription);
+  }
+
+  /** True if a subscription to `subject` was withdrawn, even one that has ended since. */
+  wasWithdrawn(subject: string): boolean {
+    return this.#withdrawnSubjects?.has(subject) === true;
   }
 
   /** Sets the number of members that another node, or a server at the other end of a link, has. 0: none any more. */

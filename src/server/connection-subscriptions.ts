@@ -94,10 +94,14 @@ export class ConnectionSubscriptions {
   /**
    * Tells other nodes that consumers must stop delivering to this connection. Returns false if none does. A wildcard
    * may also cover the client's requests, and a queue group passes its messages on to other members.
+   *
+   * A consumer is known only by its deliveries. A client that has returned to this stopping node may not have had one
+   * yet, so the subjects of earlier connections count too.
    */
   withdrawFromConsumers(): boolean {
     const targets = [...this.#bySid.values()].filter(
-      ({ hasConsumer, subject, queue }) => hasConsumer && queue === undefined && !hasWildcards(subject),
+      ({ hasConsumer, subject, queue }) =>
+        (hasConsumer || this.#account.wasWithdrawn(subject)) && queue === undefined && !hasWildcards(subject),
     );
     for (const subscription of targets) this.#account.withdraw(subscription);
     return targets.length > 0;

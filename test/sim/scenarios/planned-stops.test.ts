@@ -30,6 +30,40 @@ scenario('a watcher without acks misses no update when its node stops', { nodes:
   );
 });
 
+scenario('a watcher without acks misses no update if it returns to its stopping node', { nodes: 3 }, async (stage) => {
+  const { world, operator } = stage;
+  await stage.addStream('KEYS', {});
+  await stage.addConsumer('KEYS.watcher', { ack_policy: 'none', deliver_subject: 'updates' });
+  const leader = world.node((await streamInfo(operator.admin, 'KEYS'))!.cluster!.leader!);
+  const node = world.nodes.find((each) => each !== leader)!;
+  const seen: number[] = [];
+  const watcher = stage.client('watcher', { node, stays: true });
+  watcher.subscribe('updates', (message) => {
+    seen.push(deliveryOf(message).seq);
+  });
+  const writer = stage.client('writer', { node: leader, stays: true });
+  await writer.connected();
+  writer.publish('KEYS', 'x');
+  await stage.eventually('the first update arrives', () => seen.length === 1);
+  // A round trip takes longer than the node serves a client that has returned.
+  world.network.delayMs = 40;
+  node.beginStop('stop');
+  let updates = 1;
+  for (; node.isRunning; updates++) {
+    writer.publish('KEYS', 'x');
+    await world.sleep(20);
+  }
+  node.start();
+  writer.publish('KEYS', 'x');
+  updates++;
+  await stage.eventually('the last update arrives', () => seen.at(-1) === updates);
+  assert.deepEqual(
+    seen,
+    Array.from({ length: updates }, (_, at) => at + 1),
+  );
+  assert.ok(watcher.connections > 2, 'the watcher has returned before the restart');
+});
+
 for (const [what, isBusy, limitMs] of [
   ['an idle', false, 2000],
   ['a busy', true, 3500],
