@@ -199,5 +199,5 @@ test('after an upgrade, a source whose destination has one space takes the messa
   fixture.upgrade();
   await publishLater(fixture);
   await storeSourced(fixture, `A 1 ${mapping} a.y NEW`);
-  assert.deepEqual(fixture.stream.lineage().sources?.at(-1), [indexName(source), 1, 'NEW']);
+  assert.deepEqual(fixture.stream.lineage().sources.at(-1), [indexName(source), 1, 'NEW']);
 });
