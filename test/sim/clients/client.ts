@@ -137,6 +137,11 @@ export class Client {
   }
 
   /** Ends the connection, and makes no other. */
+  /** Leaves all further input of the current connection unread, like a frozen process. */
+  stopReading(): void {
+    this.#socket!.pause();
+  }
+
   close(): void {
     this.isConnected = false;
     this.#timer?.cancel();

@@ -3,13 +3,14 @@ import assert from 'node:assert/strict';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { Device } from '../clients/device.ts';
+import { fetch } from '../clients/jetstream.ts';
 import { createStream, scenario, type ScenarioOptions } from '../scenario.ts';
 import { HUB, startEdge } from '../sites.ts';
 import type { Stage } from '../stage.ts';
 
 const SINGLE: ScenarioOptions = {
   nodes: 1,
-  // The share for output is 15 MiB, and a burst makes about twice as much.
+  // A burst makes about twice as much output as its share allows.
   limits: { memoryMiB: 160, maxPendingKiB: 65_536, maxPayloadKiB: 1024 },
   isTestOnly: true,
 };
@@ -21,6 +22,7 @@ const BUSY: ScenarioOptions = {
   },
 };
 const PAIR: ScenarioOptions = { ...BUSY, nodes: 2 };
+const OUTPUT_SHARE_BYTES = 15 * 1024 * 1024;
 const READERS = 150;
 const QUIET_MS = 100;
 
@@ -137,3 +139,30 @@ for (const { kind, config, options } of [
     await expectWhole(stage, tallies, stage.operator.admin, SMALL_MESSAGES);
   });
 }
+
+scenario(
+  'a fetch without acks gets its recorded batch although frozen readers use up the memory',
+  SINGLE,
+  async (stage) => {
+    const { world, operator } = stage;
+    const node = world.node('n1');
+    await createStream(stage, 'S');
+    for (const payload of burstOf(5, 10)) await operator.admin.request('S', payload);
+    await stage.addConsumer('S.C', { ack_policy: 'none' });
+    const frozen = Array.from({ length: READERS }, () => stage.client('frozen', { stays: true }));
+    for (const reader of frozen) reader.subscribe('in', () => undefined);
+    const worker = stage.client('worker', { stays: true });
+    await world.sleep(QUIET_MS);
+    for (const reader of frozen) reader.stopReading();
+
+    // The burst arrives while the batch is being recorded.
+    node.volume.syncMs = 300;
+    let received = 0;
+    const fetched = fetch(world, worker, { consumer: 'S.C', batch: 5, expiresMs: 0, received: () => received++ });
+    await world.sleep(10);
+    for (const payload of burstOf(220, 1900)) operator.admin.publish('in', payload);
+    await world.within(1000, 'the batch arrives', () => received === 5);
+    assert.ok(node.heldMemory()['output']! > OUTPUT_SHARE_BYTES, 'the share is still used up');
+    await fetched;
+  },
+);
