@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { duplexPair } from 'node:stream';
 import { test } from 'node:test';
 import { OpenLink } from '../../src/leafnode/open-link.ts';
+import { LEAF_LINK } from '../../src/server/transport/transport-kinds.ts';
 import { until } from '../server/harness.ts';
 import { fieldsOf } from '../sim/probed.ts';
 import { client, linked, type LinkedServer } from './harness.ts';
@@ -110,6 +111,40 @@ test('a link that ends while it waits for a flush still delivers the input that 
     peer.end(burstOf('LMSG in'));
     await linked(hub, 0);
     await subscriber.expect(burstOf('MSG in 1'));
+  }));
+
+test('a link that waits for a flush keeps reading, so that a reset loses none of its messages', () =>
+  withServer(HUB, async (hub) => {
+    const { output } = hub.frontEnd.memoryBudget.shares;
+    const peer = await linkToHub();
+    const subscriber = await client(hub);
+    await subscriber.roundTrip('SUB in 1\r\n');
+    output.reserve(output.limitBytes);
+    peer.send(burstOf('LMSG in'));
+    await until('the first message', () => subscriber.received.includes('MSG in'));
+    peer.end(burstOf('LMSG in'));
+    await linked(hub, 0);
+    await subscriber.expect(burstOf('MSG in 1').repeat(2));
+  }));
+
+test('a link that waits for a flush reads only so far ahead', () =>
+  withServer(HUB, async (hub) => {
+    const { output } = hub.frontEnd.memoryBudget.shares;
+    const peer = await linkToHub();
+    await (await client(hub)).roundTrip('SUB in 1\r\n');
+    output.reserve(output.limitBytes);
+    const burst = burstOf('LMSG in');
+    const { flushAheadBytes } = LEAF_LINK;
+    for (let bytes = 0; bytes < 2 * flushAheadBytes; bytes += burst.length) peer.send(burst);
+    await until('the link has read ahead', () => unparsedBytes(hub) > flushAheadBytes);
+    const [link] = hub.leafNodes.links();
+    assert.ok(link instanceof OpenLink);
+    let mostBytes = 0;
+    await until('a burst has passed', () => {
+      mostBytes = Math.max(mostBytes, link.connection.parser.heldBytes);
+      return link.traffic.inMessages > BURST_MESSAGES;
+    });
+    assert.ok(mostBytes <= flushAheadBytes + 2 * burst.length, `${mostBytes} bytes`);
   }));
 
 test('a link that ends while a receiver has paused it is closed at once', () =>
