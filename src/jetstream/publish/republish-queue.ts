@@ -47,19 +47,26 @@ export class RepublishQueue {
     this.#work();
   }
 
+  /** Publishes all waiting copies now, even if that closes readers. */
+  flush(): void {
+    while (this.#waiting.size > 0) this.#publishOldest();
+  }
+
   #work(): void {
     const { share, runtime } = this.#options;
-    while (this.#waiting.size > 0 && (share.isUsedUp || this.#meter.maySend())) {
-      const copy = this.#waiting.shift()!;
-      share.release(bytesOf(copy));
-      this.#publish(copy);
-    }
+    while (this.#waiting.size > 0 && (share.isUsedUp || this.#meter.maySend())) this.#publishOldest();
     if (this.#waiting.size === 0 || this.#isTurnDue) return;
     this.#isTurnDue = true;
     runtime.defer(() => {
       this.#isTurnDue = false;
       this.#work();
     });
+  }
+
+  #publishOldest(): void {
+    const copy = this.#waiting.shift()!;
+    this.#options.share.release(bytesOf(copy));
+    this.#publish(copy);
   }
 
   #publish(copy: Copy): void {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { Device } from '../clients/device.ts';
-import { fetch } from '../clients/jetstream.ts';
+import { api, fetch } from '../clients/jetstream.ts';
 import { createStream, scenario, type ScenarioOptions } from '../scenario.ts';
 import { HUB, startEdge } from '../sites.ts';
 import type { Stage } from '../stage.ts';
@@ -63,6 +63,21 @@ async function expectWhole(stage: Stage, tallies: readonly Tally[], sender: Clie
   );
 }
 
+/** Connects readers to the first node that read nothing. `flood` makes them use up its share for output. */
+async function frozenReaders(stage: Stage): Promise<{ readonly flood: () => void }> {
+  const options = { node: stage.world.node('n1'), stays: true };
+  const readers = Array.from({ length: READERS }, () => stage.client('frozen', options));
+  for (const reader of readers) reader.subscribe('flood', () => undefined);
+  const sender = stage.client('sender', options);
+  await stage.world.sleep(QUIET_MS);
+  for (const reader of readers) reader.stopReading();
+  return {
+    flood: () => {
+      for (const payload of burstOf(220, 1900)) sender.publish('flood', payload);
+    },
+  };
+}
+
 function farSender(stage: Stage): Client {
   return stage.client('sender', { node: stage.world.node('n2'), stays: true });
 }
@@ -118,6 +133,33 @@ scenario('a burst that a stream republishes reaches all subscribers', SINGLE, as
   await expectWhole(stage, tallies, stage.operator.admin, SMALL_MESSAGES);
 });
 
+scenario(
+  "a new leader's republished copies don't overtake those that wait on the old one",
+  { ...BUSY, nodes: 3 },
+  async (stage) => {
+    const { world, operator } = stage;
+    const leader = world.node('n1');
+    const config = { subjects: ['in'], num_replicas: 3, republish: { src: 'in', dest: 'out' } };
+    await createStream(stage, 'S', config);
+    await api(operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: leader.name } });
+    subscribeAll(stage, () => 'out');
+    const tally = new Tally();
+    const client = farSender(stage);
+    client.subscribe('out', tally.add);
+    // Without room for output, each turn passes only one copy.
+    (await frozenReaders(stage)).flood();
+    await world.sleep(QUIET_MS);
+
+    const burst = burstOf(50, 1900);
+    const last = burst.pop()!;
+    await Promise.all(burst.map((payload) => client.request('in', payload)));
+    assert.ok(tally.count < burst.length, 'copies are waiting');
+    await api(client, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: 'n2' } });
+    await client.request('in', last);
+    await world.within(2000, 'all copies arrive', () => tally.count > burst.length);
+  },
+);
+
 for (const { kind, config, options } of [
   { kind: 'without acks', config: { ack_policy: 'none' }, options: SINGLE },
   { kind: 'with acks', config: {}, options: { ...SINGLE, ...THIRD_TIER } },
@@ -149,18 +191,15 @@ scenario(
     await createStream(stage, 'S');
     for (const payload of burstOf(5, 10)) await operator.admin.request('S', payload);
     await stage.addConsumer('S.C', { ack_policy: 'none' });
-    const frozen = Array.from({ length: READERS }, () => stage.client('frozen', { stays: true }));
-    for (const reader of frozen) reader.subscribe('in', () => undefined);
     const worker = stage.client('worker', { stays: true });
-    await world.sleep(QUIET_MS);
-    for (const reader of frozen) reader.stopReading();
+    const { flood } = await frozenReaders(stage);
 
-    // The burst arrives while the batch is being recorded.
+    // The flood arrives while the batch is being recorded.
     node.volume.syncMs = 300;
     let received = 0;
     const fetched = fetch(world, worker, { consumer: 'S.C', batch: 5, expiresMs: 0, received: () => received++ });
     await world.sleep(10);
-    for (const payload of burstOf(220, 1900)) operator.admin.publish('in', payload);
+    flood();
     await world.within(1000, 'the batch arrives', () => received === 5);
     assert.ok(node.heldMemory()['output']! > OUTPUT_SHARE_BYTES, 'the share is still used up');
     await fetched;
