@@ -21,7 +21,12 @@ async function replicated(cluster: ApiCluster, name: string, config: object = {}
   const created = await cluster.call('n1', `STREAM.CREATE.${name}`, { name, num_replicas: 3, ...config });
   assert.equal(errCode(created), undefined);
   const { stage } = cluster;
-  return (await stage.eventually(`${name} is settled`, () => settledMembers(stage.operator.admin, name)))[0]!;
+  const members = await stage.eventually(`${name} is settled`, () => settledMembers(stage.operator.admin, name));
+  // The leader allows a follower up to a second of lag, so it reports a new one as current before its first entry.
+  await stage.eventually(`each replica of ${name} answers reads`, () =>
+    members.every((node) => cluster.backend(node).replicas.localStream('APP', name) !== undefined),
+  );
+  return members[0]!;
 }
 
 apiScenario(
@@ -177,6 +182,17 @@ apiScenario('without a leader, a member answers STREAM.INFO, and other calls fai
   for (const call of ['STREAM.PURGE.S', 'CONSUMER.NAMES.S', 'CONSUMER.INFO.S.c']) {
     assert.equal(errCode(await cluster.call(node, call)), 10008, call);
   }
+});
+
+apiScenario('without a leader, a member that has not caught up refuses STREAM.INFO', { nodes: 5 }, async (cluster) => {
+  const { stage } = cluster;
+  const node = await replicated(cluster, 'S');
+  const { members, group } = cluster.backend(node).catalogue.stream('APP', 'S')!;
+  for (const member of members) stage.world.node(member).kill();
+  stage.world.node(node).start();
+  await stage.world.sleep(2000);
+  await stage.eventually('the replica is open', () => cluster.backend(node).cluster.host.group(group) !== undefined);
+  assert.equal(errCode(await cluster.call(node, 'STREAM.INFO.S')), 10008);
 });
 
 apiScenario('without a leader, STREAM.INFO still lists subjects and deleted messages', THREE, async (cluster) => {
