@@ -49,9 +49,13 @@ export class Client {
   isConnected = false;
   /** Called for each INFO after the login. */
   onInfo: ((info: Record<string, unknown>) => void) | undefined;
+  /** Called for a message that arrives after an `UNSUB` which the server could not read, because it was frozen. */
+  onCrossed: ((message: Message) => void) | undefined;
   readonly #world: World;
   readonly #options: ClientOptions;
   readonly #subscriptions = new Map<number, Subscription>();
+  /** The ids of the subscriptions that ended while the server was frozen. */
+  readonly #endedInFreeze = new Set<number>();
   readonly #requests = new Map<string, (answer: Message) => void>();
   readonly #reconnectListeners: (() => void)[] = [];
   readonly #waiting: (() => void)[] = [];
@@ -96,7 +100,9 @@ export class Client {
     this.#subscriptions.set(sid, { line, receive });
     if (this.isConnected) this.#write(line);
     return () => {
-      if (this.#subscriptions.delete(sid) && this.isConnected) this.#write(`UNSUB ${sid}\r\n`);
+      if (!this.#subscriptions.delete(sid) || !this.isConnected) return;
+      if (this.node.frozenUntilMs > this.#world.nowMs) this.#endedInFreeze.add(sid);
+      this.#write(`UNSUB ${sid}\r\n`);
     };
   }
 
@@ -157,7 +163,10 @@ export class Client {
   #connect(): void {
     const { network, clients, history } = this.#world;
     const reader = new MessageReader({
-      message: (sid, message) => this.#subscriptions.get(sid)?.receive(message),
+      message: (sid, message) => {
+        if (this.#endedInFreeze.has(sid)) this.onCrossed?.(message);
+        else this.#subscriptions.get(sid)?.receive(message);
+      },
       line: (line) => {
         this.#line(line);
       },

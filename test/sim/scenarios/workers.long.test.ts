@@ -457,3 +457,31 @@ scenario(
     assert.equal((await fetched).length, 1);
   },
 );
+
+scenario(
+  'a job that a frozen node passes to an abandoned pull is sent once, and the next job follows its ack',
+  { nodes: 3, isTestOnly: true },
+  async (stage) => {
+    const { world } = stage;
+    await stage.addStream('S', { subjects: ['job'] });
+    const leader = await leaderOf(stage);
+    const [home, third] = world.nodes.filter((node) => node !== leader) as [ServerNode, ServerNode];
+    const publisher = stage.client('publisher', { node: third, stays: true });
+    const worker = await Worker.start(stage, 'S', 'fetchOnce', home);
+    await world.sleep(100);
+    const mend = world.network.cut(leader.host, home.host);
+    await store(stage, publisher);
+    await world.sleep(100);
+    // A new leader would ask the courier, and make the delivery again.
+    third.kill();
+    // The pull expires after 5 s, and the worker gives it up after 7 s.
+    await world.sleep(4_500);
+    home.freeze(2_800);
+    mend();
+    await world.sleep(2_800);
+    third.start();
+    await store(stage, worker.client);
+    await world.within(RESUME_MS, 'both jobs arrive', () => worker.got.size === 2);
+    assert.deepEqual([worker.highestAttempt, worker.client.hasStayed], [1, true]);
+  },
+);

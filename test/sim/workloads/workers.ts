@@ -99,7 +99,14 @@ export class Worker {
   }
 
   async #fetch(consumer: string): Promise<never> {
-    const { world } = this.#stage;
+    const { world, history } = this.#stage;
+    // A frozen node may wake up to a job before it reads that the worker has given up its expired pull. No server can
+    // tell that from a delivery (docs/rare-cases.md), so the job counts, and its ack lets the later ones be checked.
+    this.client.onCrossed = (message) => {
+      if (message.status !== 0) return;
+      history.count('jobs that crossed the end of their pull');
+      void this.#work(deliveryOf(message));
+    };
     for (;;) {
       const [job] = await fetch(world, this.client, { consumer, batch: 1, expiresMs: 5_000 });
       await (job === undefined ? world.sleep(10) : this.#work(job));
