@@ -230,7 +230,7 @@ for (const variable of ['PEER', 'OLD_PEER']) {
       await old.streams.add({ name: 'SUMS' });
       await estate.run('stream close SUMS --server nats://old:4222');
       if (variable === 'PEER') await estate.goBack('SUMS');
-      else await assert.rejects(estate.goBack('SUMS'), /--dry-run.*allow_msg_counter, which needs nats-server 2.12/);
+      else await assert.rejects(estate.goBack('SUMS'), /--dry-run.*allow_msg_counter, which needs nats-server 2.12/s);
       await old.streams.info('SUMS');
       await streams.add({ name: 'ODD' });
       await estate.run('stream backup ODD ./odd');
