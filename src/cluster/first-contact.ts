@@ -27,7 +27,14 @@ export class FirstContact {
   constructor(options: FirstContactOptions) {
     this.#options = options;
     this.#reached = new Promise((resolve) => (this.#resolve = resolve));
-    options.calls.serve('echo', () => undefined);
+    // The router sends its frames at the end of the turn, and the reply must not overtake them.
+    options.calls.serve(
+      'echo',
+      () =>
+        new Promise<void>((resolve) => {
+          options.runtime.defer(resolve);
+        }),
+    );
   }
 
   /** Resolves when the peers are reached, or after `FIRST_CONTACT_TIMEOUT_MS`. */

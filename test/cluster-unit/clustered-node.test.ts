@@ -277,6 +277,22 @@ test('after a broken link is restored, interest is sent again first, then leader
     assert.equal(second.cluster.leaders.leaderOf(group), n2);
   }));
 
+test("an echo's reply follows the frames that its node sends at the end of the turn", () =>
+  TestCluster.run(2, async (cluster) => {
+    const [{ cluster: first }, { cluster: second, process }] = [await cluster.start(1), await cluster.start(2)];
+    await cluster.untilFormed(['n1', 'n2']);
+    const heard: string[] = [];
+    first.onTraffic(TRAFFIC.routedMessages, () => heard.push('frame'));
+    second.onTraffic(TRAFFIC.routedMessages, (from) => {
+      process.defer(() => second.send(from, TRAFFIC.routedMessages, Buffer.from('delivery')));
+    });
+    first.send(n2, TRAFFIC.routedMessages, Buffer.from('request'));
+    void first.calls.call(n2, 'echo', {}, 1000).then(() => heard.push('reply'));
+    process.turnMs = 10;
+    await cluster.until('both have arrived', () => heard.length === 2);
+    assert.deepEqual(heard, ['frame', 'reply']);
+  }));
+
 const idle = {
   term: 1,
   ready: true,
