@@ -147,14 +147,17 @@ test('a link that waits for a flush reads only so far ahead', () =>
     assert.ok(mostBytes <= flushAheadBytes + 2 * burst.length, `${mostBytes} bytes`);
   }));
 
-test('a link that ends while a receiver has paused it is closed at once', () =>
+test('a link that ends while a receiver has paused it delivers its input, and is closed at once', () =>
   withServer(HUB, async (hub) => {
     const peer = await linkToHub();
+    const subscriber = await client(hub);
+    await subscriber.roundTrip('SUB small 1\r\n');
     const [link] = hub.leafNodes.links();
     assert.ok(link instanceof OpenLink);
     link.connection.transport.gate.pause({ listening: true });
     peer.end('LMSG small 2\r\nhi\r\n');
     await linked(hub, 0);
+    await subscriber.expect('MSG small 1 2\r\nhi\r\n');
     assert.equal(unparsedBytes(hub), 0);
   }));
 
