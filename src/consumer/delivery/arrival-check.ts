@@ -19,10 +19,10 @@ export class ArrivalCheck {
   readonly #reports = new Map<string, CourierReport>();
 
   /** Checks the pending deliveries: all, or only those that went to the courier `only`. */
-  constructor({ state, held }: Ledger, only: string | undefined) {
+  constructor({ state, sentConsumerSeq }: Ledger, only: string | undefined) {
     const { pending } = state;
     this.consumerId = state.id;
-    this.through = Math.min(state.deliveredConsumerSeq, held.firstConsumerSeq - 1);
+    this.through = sentConsumerSeq;
     const lists = new Set<string>();
     for (let at = pending.head, last = NO_COURIERS; at < pending.tail; at++) {
       if (pending.couriersAt(at) !== last && this.#covers(state, at)) lists.add((last = pending.couriersAt(at)));

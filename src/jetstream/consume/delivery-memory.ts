@@ -2,7 +2,6 @@
 import { BACKLOG_BYTES, type MemoryBudget, type MemoryShare } from '../../base/memory/memory-budget.ts';
 import { OutputMeter, SHARED_SENDER_BYTES } from '../../base/memory/output-meter.ts';
 import type { OutputRoom } from '../../consumer/index.ts';
-import type { TurnMeter } from '../../router/index.ts';
 
 /** Part of the share for output that may wait for records. Slow readers stop at a half, so both fit. */
 const HELD_SHARE = 1 / 4;
@@ -11,13 +10,10 @@ export class DeliveryMemory implements OutputRoom {
   heldBytes = 0;
   readonly #output: MemoryShare;
   readonly #meter: OutputMeter;
-  /** Measures the recorded deliveries of all consumers together. */
-  readonly #recorded: TurnMeter;
 
-  constructor(budget: MemoryBudget, recorded: TurnMeter) {
+  constructor(budget: MemoryBudget) {
     this.#output = budget.shares.output;
     this.#meter = new OutputMeter(budget, SHARED_SENDER_BYTES);
-    this.#recorded = recorded;
   }
 
   beginSlice(): void {
@@ -26,10 +22,6 @@ export class DeliveryMemory implements OutputRoom {
 
   get mustPause(): boolean {
     return this.#meter.mustFlush || this.#output.isUsedUp;
-  }
-
-  maySendRecorded(): boolean {
-    return this.#recorded.maySend();
   }
 
   mayHoldMore(ownBytes: number): boolean {

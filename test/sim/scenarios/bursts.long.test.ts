@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { Device } from '../clients/device.ts';
-import { api, fetch } from '../clients/jetstream.ts';
+import { api, fetch, NS_PER_MS } from '../clients/jetstream.ts';
+import { headerOf } from '../clients/message-reader.ts';
 import { createStream, scenario, type ScenarioOptions } from '../scenario.ts';
 import { HUB, startEdge } from '../sites.ts';
 import type { Stage } from '../stage.ts';
@@ -155,6 +156,8 @@ scenario(
     await Promise.all(burst.map((payload) => client.request('in', payload)));
     assert.ok(tally.count < burst.length, 'copies are waiting');
     await api(client, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: 'n2' } });
+    // Copies that have left the queue still need a few turns to cross the link.
+    await world.sleep(20);
     await client.request('in', last);
     await world.within(2000, 'all copies arrive', () => tally.count > burst.length);
   },
@@ -203,5 +206,30 @@ scenario(
     await world.within(1000, 'the batch arrives', () => received === 5);
     assert.ok(node.heldMemory()['output']! > OUTPUT_SHARE_BYTES, 'the share is still used up');
     await fetched;
+  },
+);
+
+scenario(
+  'while the deliveries of a push consumer wait for memory, its heartbeats name none of them',
+  SINGLE,
+  async (stage) => {
+    const { world, operator } = stage;
+    await createStream(stage, 'S');
+    await operator.admin.request('S', 'x');
+    await stage.addConsumer('S.C', { ack_policy: 'none', deliver_subject: 'out', idle_heartbeat: 100 * NS_PER_MS });
+    const reader = stage.client('reader', { stays: true });
+    const { flood } = await frozenReaders(stage);
+
+    world.node('n1').volume.syncMs = 300;
+    const named: (string | undefined)[] = [];
+    let hasArrived = false;
+    reader.subscribe('out', (message) => {
+      if (message.status === 0) hasArrived = true;
+      else if (!hasArrived) named.push(headerOf(message, 'Nats-Last-Consumer'));
+    });
+    await world.sleep(10);
+    flood();
+    await stage.eventually('the message arrives', () => hasArrived);
+    assert.deepEqual(new Set(named), new Set(['0']));
   },
 );
