@@ -4,6 +4,8 @@
  * that through this class.
  */
 import { reportIfBug } from '../base/caught-bugs.ts';
+import { pause } from '../base/runtime.ts';
+import { SHORT_POLL_MS } from '../base/time-limits.ts';
 import { META_GROUP } from '../raft/index.ts';
 import { peersJson, replaceMember } from '../api/index.ts';
 import { AwaitedStreams } from './awaited-streams.ts';
@@ -11,6 +13,7 @@ import { Couriers } from './consume/couriers.ts';
 import { RequestSide } from './request-side.ts';
 import type { JetStreamServiceOptions } from './service-parts.ts';
 import { StreamHolder } from './stream-holder.ts';
+import { LAST_COPIES_MS } from './time-limits.ts';
 import { Advisories } from './upkeep/advisories.ts';
 import { LeaderRoute } from './leader-route.ts';
 import { LocalStreams } from './local-streams.ts';
@@ -93,6 +96,14 @@ export class JetStreamService {
   /** Resolves once the acks that arrived for streams led here are recorded, or a time limit has passed. */
   async acksRecorded(): Promise<void> {
     await Promise.all([...this.streams.all()].flatMap(({ consumers }) => consumers.term?.settled('progress') ?? []));
+  }
+
+  /** Resolves once no republished copy waits for the sockets, or a time limit has passed. */
+  async copiesRepublished(): Promise<void> {
+    const { runtime, memoryBudget } = this.#options;
+    const untilMs = runtime.monotonicMs() + LAST_COPIES_MS;
+    while (memoryBudget.shares.republishes.heldBytes > 0 && runtime.monotonicMs() < untilMs)
+      await pause(runtime, SHORT_POLL_MS);
   }
 
   /**

@@ -9,7 +9,7 @@ import {
   LEADER_WAIT_MS,
   NODE_ANSWER_MS,
 } from '../base/time-limits.ts';
-import { HOUR_MS } from '../base/time/units.ts';
+import { HOUR_MS, SECOND_MS } from '../base/time/units.ts';
 
 // The way to a leader
 
@@ -23,6 +23,8 @@ export const REPLACED_TIMEOUT_MS = NODE_ANSWER_MS;
  * The notice that a client waits for a stream is repeated, because a replica's node may not have been connected yet.
  */
 export const AWAITED_REPEAT_MS = HEARTBEAT_MS;
+/** How long a stopping server keeps its clients for the rest of a republished burst. */
+export const LAST_COPIES_MS = 3 * SECOND_MS;
 /** Within this time, a publish is answered, or refused because there is no leader. */
 export const PUBLISH_ANSWER_MS = LEADER_WAIT_MS + 500;
 /** A stream must remember ids for much longer than a publish may wait. */

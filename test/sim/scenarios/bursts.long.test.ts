@@ -163,6 +163,25 @@ scenario(
   },
 );
 
+/** At one copy per turn, a burst takes longer than a stopping server would otherwise keep its clients. */
+const SLOW: ScenarioOptions = {
+  ...SINGLE,
+  prepare: (world) => {
+    world.node('n1').turnMs = 15;
+  },
+};
+
+scenario('a server that stops first republishes the rest of a burst', SLOW, async (stage) => {
+  const { world, operator } = stage;
+  await createStream(stage, 'S', { subjects: ['in'], republish: { src: 'in', dest: 'out' } });
+  const tallies = subscribeAll(stage, () => 'out');
+  (await frozenReaders(stage)).flood();
+  await world.sleep(QUIET_MS);
+  await Promise.all(SMALL_MESSAGES.map((payload) => operator.admin.request('in', payload)));
+  world.node('n1').beginStop('stop');
+  await world.within(5000, 'all copies arrive', () => tallies.every(({ count }) => count === SMALL_MESSAGES.length));
+});
+
 for (const { kind, config, options } of [
   { kind: 'without acks', config: { ack_policy: 'none' }, options: SINGLE },
   { kind: 'with acks', config: {}, options: { ...SINGLE, ...THIRD_TIER } },
