@@ -1,0 +1,41 @@
+/** Tests that a message of QoS 2 is published exactly once, although its stream fails to read it for a while. */
+import assert from 'node:assert/strict';
+import { messageUnreadable } from '../../src/base/api/api-errors.ts';
+import { REASON } from '../../src/mqtt/core/index.ts';
+import { API_CODE, StoreError } from '../../src/mqtt/store/store-error.ts';
+import { HELD, Streams } from '../../src/mqtt/store/streams.ts';
+import { faulty, sound, withFaulty } from '../sim/faulty.ts';
+import { scenario } from '../sim/scenario.ts';
+import { connect, LASTING, login } from './probe.ts';
+
+const APP = login('app');
+const SETTINGS = { qos: 2, messageId: 1 } as const;
+
+const get = sound(Streams, 'get');
+const unreadable = faulty(Streams, {
+  get(stream, selector) {
+    if (stream !== HELD) return get.call(this, stream, selector);
+    return Promise.reject(new StoreError(API_CODE.streamFailed, messageUnreadable(1, 'unavailable').description));
+  },
+});
+
+for (const packet of ['PUBREL', 'PUBLISH'] as const) {
+  const title = `a ${packet} whose held message can't be read now closes the connection, and succeeds on the next one`;
+  scenario(title, { nodes: 1, mqtt: '' }, async (stage) => {
+    const reader = await connect(stage, 'reader', APP);
+    await reader.subscribe({ state: 1 });
+    const first = await connect(stage, 'device', { ...APP, ...LASTING });
+    const messageId = first.send('state', 'old', SETTINGS);
+    await first.next('pubrec');
+    await withFaulty(unreadable, async () => {
+      if (packet === 'PUBREL') first.wire.send({ cmd: 'pubrel', messageId });
+      else first.send('state', 'old', { ...SETTINGS, dup: true });
+      assert.equal(await first.ended(), REASON.busy);
+    });
+    const second = await connect(stage, 'device', { ...APP, ...LASTING });
+    second.wire.send({ cmd: 'pubrel', messageId });
+    assert.equal((await second.next('pubcomp')).reasonCode ?? 0, REASON.success);
+    assert.equal(await second.publish('state', 'new', SETTINGS), REASON.success);
+    assert.deepEqual(await reader.messages(), ['state=old q1', 'state=new q1']);
+  });
+}
