@@ -38,6 +38,8 @@ export class CompressedStream extends Duplex {
   readonly #compress: Compress;
   readonly #encoder = new S2Encoder();
   readonly #decoder = new S2Decoder();
+  /** The blocks of the last read that are still packed. A single read can unpack to many megabytes. */
+  #packed: Iterator<Buffer, unknown> | undefined;
   #compresses: boolean;
 
   constructor(socket: Duplex, mode: string, compress: Compress) {
@@ -46,9 +48,14 @@ export class CompressedStream extends Duplex {
     this.#socket = socket;
     this.#compress = compress;
     this.#compresses = mode !== 's2_auto' && mode !== 's2_uncompressed';
+    // A paused socket reports its end too, which must follow all blocks.
+    socket.on('end', () => {
+      while (this.#packed !== undefined) this.#unpack();
+    });
     translateSocket(socket, this, (chunk) => {
       this.receivedBytes += chunk.length;
-      this.#decode(chunk);
+      this.#packed = this.#decoder.blocks(chunk);
+      if (!this.#unpack()) socket.pause();
     });
   }
 
@@ -62,18 +69,24 @@ export class CompressedStream extends Duplex {
     if (this.mode === 's2_auto') this.#compresses = milliseconds > FAST_LINK_MS;
   }
 
-  #decode(chunk: Buffer): void {
+  /** Passes on blocks until the reader has enough. Returns true if it wants more than the last read had. */
+  #unpack(): boolean {
     try {
-      this.#decoder.decode(chunk, (data) => {
-        if (!this.push(data)) this.#socket.pause();
-      });
+      while (this.#packed !== undefined) {
+        const block = this.#packed.next();
+        if (block.done === true) this.#packed = undefined;
+        else if (!this.push(block.value)) return false;
+      }
+      return true;
     } catch (error) {
+      this.#packed = undefined;
       this.destroy(error as Error);
+      return false;
     }
   }
 
   override _read(): void {
-    this.#socket.resume();
+    if (this.#unpack()) this.#socket.resume();
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, callback: (error?: Error | null) => void): void {
