@@ -161,6 +161,19 @@ test('a link that ends while a receiver has paused it delivers its input, and is
     assert.equal(unparsedBytes(hub), 0);
   }));
 
+test('a link that a new one replaces first delivers the input that it has read ahead', () =>
+  withServer(HUB, async (hub) => {
+    const { output } = hub.frontEnd.memoryBudget.shares;
+    const peer = await linkToHub();
+    const subscriber = await client(hub);
+    await subscriber.roundTrip('SUB in 1\r\n');
+    output.reserve(output.limitBytes);
+    peer.send(burstOf('LMSG in'));
+    await linkToHub();
+    await peer.refused('Duplicate Remote LeafNode Connection');
+    await subscriber.expect(burstOf('MSG in 1'));
+  }));
+
 test('a link that has ended is closed at its next tick if a receiver pauses it before its input is parsed', () =>
   withServer(HUB, async (hub) => {
     const { output } = hub.frontEnd.memoryBudget.shares;
