@@ -98,12 +98,13 @@ export class JetStreamService {
     await Promise.all([...this.streams.all()].flatMap(({ consumers }) => consumers.term?.settled('progress') ?? []));
   }
 
-  /** Resolves once no republished copy waits for the sockets, or a time limit has passed. */
+  /** Resolves once no republished copy waits for the sockets. After a time limit, the rest is published at once. */
   async copiesRepublished(): Promise<void> {
     const { runtime, memoryBudget } = this.#options;
     const untilMs = runtime.monotonicMs() + LAST_COPIES_MS;
     while (memoryBudget.shares.republishes.heldBytes > 0 && runtime.monotonicMs() < untilMs)
       await pause(runtime, SHORT_POLL_MS);
+    for (const { instance } of this.streams.all()) instance.flushWatcher();
   }
 
   /**

@@ -16,16 +16,20 @@ const SINGLE: ScenarioOptions = {
   isTestOnly: true,
 };
 /** A whole burst arrives within one turn, and a write ends only in the next one, as with TLS. */
-const BUSY: ScenarioOptions = {
-  ...SINGLE,
-  prepare: (world) => {
-    world.node('n1').turnMs = 2;
-  },
-};
+const BUSY = withTurnsOf(2);
 const PAIR: ScenarioOptions = { ...BUSY, nodes: 2 };
 const OUTPUT_SHARE_BYTES = 15 * 1024 * 1024;
 const READERS = 150;
 const QUIET_MS = 100;
+
+function withTurnsOf(turnMs: number): ScenarioOptions {
+  return {
+    ...SINGLE,
+    prepare: (world) => {
+      world.node('n1').turnMs = turnMs;
+    },
+  };
+}
 
 function burstOf(messages: number, bytes: number): string[] {
   return Array.from({ length: messages }, (_, at) => `${at}`.padEnd(bytes, '.'));
@@ -163,15 +167,8 @@ scenario(
   },
 );
 
-/** At one copy per turn, a burst takes longer than a stopping server would otherwise keep its clients. */
-const SLOW: ScenarioOptions = {
-  ...SINGLE,
-  prepare: (world) => {
-    world.node('n1').turnMs = 15;
-  },
-};
-
-scenario('a server that stops first republishes the rest of a burst', SLOW, async (stage) => {
+// At one copy per turn, the burst takes longer than a stopping server would otherwise keep its clients.
+scenario('a server that stops first republishes the rest of a burst', withTurnsOf(15), async (stage) => {
   const { world, operator } = stage;
   await createStream(stage, 'S', { subjects: ['in'], republish: { src: 'in', dest: 'out' } });
   const tallies = subscribeAll(stage, () => 'out');
@@ -181,6 +178,22 @@ scenario('a server that stops first republishes the rest of a burst', SLOW, asyn
   world.node('n1').beginStop('stop');
   await world.within(5000, 'all copies arrive', () => tallies.every(({ count }) => count === SMALL_MESSAGES.length));
 });
+
+scenario(
+  'a stopping server that has waited too long republishes the rest at once',
+  { ...withTurnsOf(300), ...THIRD_TIER },
+  async (stage) => {
+    const { world, operator } = stage;
+    await createStream(stage, 'S', { subjects: ['in'], republish: { src: 'in', dest: 'out' } });
+    const tallies = subscribeAll(stage, () => 'out');
+    await world.sleep(2000);
+    const burst = burstOf(800, 1900);
+    await Promise.all(burst.map((payload) => operator.admin.request('in', payload)));
+    world.node('n1').beginStop('stop');
+    // That may close the other readers.
+    await world.within(20_000, 'a reader has all copies', () => tallies.some(({ count }) => count === burst.length));
+  },
+);
 
 for (const { kind, config, options } of [
   { kind: 'without acks', config: { ack_policy: 'none' }, options: SINGLE },
