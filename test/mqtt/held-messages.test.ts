@@ -30,7 +30,7 @@ for (const packet of ['PUBREL', 'PUBLISH'] as const) {
     await withFaulty(unreadable, async () => {
       if (packet === 'PUBREL') first.wire.send({ cmd: 'pubrel', messageId });
       else first.send('state', 'old', { ...SETTINGS, dup: true });
-      assert.equal(await first.ended(), REASON.busy);
+      assert.equal(await first.ended(), REASON.implementationSpecific);
     });
     const second = await connect(stage, 'device', { ...APP, ...LASTING });
     second.wire.send({ cmd: 'pubrel', messageId });

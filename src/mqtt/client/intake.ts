@@ -337,10 +337,13 @@ export class Intake {
     return !(outcome instanceof StoreError && outcome.isPassing);
   }
 
-  /** Version 3.1.1 has no way to refuse a message but to close. */
+  /**
+   * Version 3.1.1 has no way to refuse a message but to close. A held message that can't be read now isn't refused
+   * either: the client would reuse its packet id, and the held message would replace the new one.
+   */
   #refuse(type: AckType, id: number, failure: StoreError, reason: number): void {
     const device = this.#device;
-    if (device.closed || failure.isPassing || device.output.version !== 5) {
+    if (device.closed || failure.isPassing || failure.isUnreadable('unavailable') || device.output.version !== 5) {
       device.storeFailed(failure);
       return;
     }

@@ -62,7 +62,7 @@ export class HeldMessages {
     if (!(await this.#store(message, holding)) || !holding.dup) return;
     const { heldAs, packetId, turn } = holding;
     const subject = subjectOf(heldAs, `fence${packetId}`);
-    const former = await this.#get(subject);
+    const former = await this.#streams.get(HELD, { last_by_subj: subject });
     if (former !== undefined && turnOf(former) >= turn) return;
     // No late write can take the place of the message meanwhile.
     if (former !== undefined) await this.remove(former);
@@ -95,25 +95,15 @@ export class HeldMessages {
 
   /** Removes a message that a fence has made void, and doesn't return it. @throws {StoreError} */
   async find({ heldAs, claim }: Holder, packetId: number): Promise<HeldMessage | undefined> {
-    const stored = await this.#get(subjectOf(heldAs, packetId));
+    const stored = await this.#streams.get(HELD, { last_by_subj: subjectOf(heldAs, packetId) });
     if (stored === undefined) return undefined;
     const held = heldOf(stored);
     if (!isLiteralSubject(held.subject)) return undefined;
     if (held.messageId.startsWith(claim)) return held;
-    const fence = await this.#get(subjectOf(heldAs, `fence${packetId}`));
+    const fence = await this.#streams.get(HELD, { last_by_subj: subjectOf(heldAs, `fence${packetId}`) });
     if (fence === undefined || turnOf(stored) >= turnOf(fence)) return held;
     await this.remove(stored);
     return undefined;
-  }
-
-  /**
-   * A message that can't be read for now is reported as an outage, which closes the connection. After a refusal the
-   * client would reuse the packet id, and the message still held under it would replace the new one. @throws {StoreError}
-   */
-  async #get(subject: string): Promise<StreamMessage | undefined> {
-    const found = await this.#streams.get(HELD, { last_by_subj: subject }).catch(asStoreError);
-    if (!(found instanceof StoreError)) return found;
-    throw found.isUnreadable('unavailable') ? new StoreError(API_CODE.unavailable, found.message) : found;
   }
 
   /** @throws {StoreError} */
