@@ -48,14 +48,14 @@ export class CompressedStream extends Duplex {
     this.#socket = socket;
     this.#compress = compress;
     this.#compresses = mode !== 's2_auto' && mode !== 's2_uncompressed';
-    // A paused socket reports its end too, which must follow all blocks.
-    socket.on('end', () => {
-      while (this.#packed !== undefined) this.#unpack();
-    });
-    translateSocket(socket, this, (chunk) => {
+    const received = (chunk: Buffer): void => {
       this.receivedBytes += chunk.length;
       this.#packed = this.#decoder.blocks(chunk);
       if (!this.#unpack()) socket.pause();
+    };
+    // A paused socket reports its end too, which must follow all blocks.
+    translateSocket(socket, this, received, () => {
+      if (this.#packed === undefined) this.push(null);
     });
   }
 
@@ -86,7 +86,9 @@ export class CompressedStream extends Duplex {
   }
 
   override _read(): void {
-    if (this.#unpack()) this.#socket.resume();
+    if (!this.#unpack()) return;
+    if (this.#socket.readableEnded) this.push(null);
+    else this.#socket.resume();
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, callback: (error?: Error | null) => void): void {

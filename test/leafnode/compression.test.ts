@@ -38,5 +38,6 @@ test("the socket's end follows the blocks that were still packed", async () => {
   far.end();
   near.read(0);
   await once(near, 'end');
+  assert.ok(stream.readableLength <= 2 * BLOCK_BYTES, `${stream.readableLength} bytes are unpacked`);
   assert.ok((await buffer(stream)).equals(Buffer.concat(BLOCKS)));
 });

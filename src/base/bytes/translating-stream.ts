@@ -5,12 +5,17 @@ const sockets = new WeakMap<Duplex, Duplex>();
 
 /**
  * Passes the socket's bytes to `received`, and its end and errors to `stream`. The socket stays paused until the stream
- * resumes it.
+ * resumes it. A stream that keeps bytes of its own passes `ended`, and ends itself after them.
  */
-export function translateSocket(socket: Duplex, stream: Duplex, received: (chunk: Buffer) => void): void {
+export function translateSocket(
+  socket: Duplex,
+  stream: Duplex,
+  received: (chunk: Buffer) => void,
+  ended: () => void = () => stream.push(null),
+): void {
   sockets.set(stream, socketBelow(socket));
   socket.on('data', received);
-  socket.on('end', () => stream.push(null));
+  socket.on('end', ended);
   socket.on('error', (error) => {
     stream.destroy(error);
   });
