@@ -333,7 +333,8 @@ scenario(
 
 scenario(
   'a load that fills the links of any leader stops moving when each node has tried it',
-  { ...THREE, ...THIRD_TIER, patienceMs: 100_000 },
+  // With a few seeds, the third leader copes until the others count as recovered, and they try again.
+  { ...THREE, ...THIRD_TIER, patienceMs: 100_000, seed: 2 },
   async (stage) => {
     const { world } = stage;
     await stage.addStream('S', { max_msgs: 50 });
