@@ -32,6 +32,16 @@ async function linkToHub(name = 'LEAF'): Promise<Peer> {
   return peer;
 }
 
+/** Connects a link and a subscriber of `in`, and then uses up the memory for output. */
+async function linkThatWaitsForFlushes(hub: LinkedServer) {
+  const { output } = hub.frontEnd.memoryBudget.shares;
+  const peer = await linkToHub();
+  const subscriber = await client(hub);
+  await subscriber.roundTrip('SUB in 1\r\n');
+  output.reserve(output.limitBytes);
+  return { peer, subscriber };
+}
+
 function unparsedBytes({ frontEnd }: LinkedServer): number {
   return frontEnd.memoryBudget.shares.unparsed.heldBytes;
 }
@@ -103,11 +113,7 @@ test('a closed link frees its tables of interest, although a cached match may st
 
 test('a link that ends while it waits for a flush still delivers the input that it has read', () =>
   withServer(HUB, async (hub) => {
-    const { output } = hub.frontEnd.memoryBudget.shares;
-    const peer = await linkToHub();
-    const subscriber = await client(hub);
-    await subscriber.roundTrip('SUB in 1\r\n');
-    output.reserve(output.limitBytes);
+    const { peer, subscriber } = await linkThatWaitsForFlushes(hub);
     peer.end(burstOf('LMSG in'));
     await linked(hub, 0);
     await subscriber.expect(burstOf('MSG in 1'));
@@ -115,11 +121,7 @@ test('a link that ends while it waits for a flush still delivers the input that 
 
 test('a link that waits for a flush keeps reading, so that a reset loses none of its messages', () =>
   withServer(HUB, async (hub) => {
-    const { output } = hub.frontEnd.memoryBudget.shares;
-    const peer = await linkToHub();
-    const subscriber = await client(hub);
-    await subscriber.roundTrip('SUB in 1\r\n');
-    output.reserve(output.limitBytes);
+    const { peer, subscriber } = await linkThatWaitsForFlushes(hub);
     peer.send(burstOf('LMSG in'));
     await until('the first message', () => subscriber.received.includes('MSG in'));
     peer.end(burstOf('LMSG in'));
@@ -129,10 +131,7 @@ test('a link that waits for a flush keeps reading, so that a reset loses none of
 
 test('a link that waits for a flush reads only so far ahead', () =>
   withServer(HUB, async (hub) => {
-    const { output } = hub.frontEnd.memoryBudget.shares;
-    const peer = await linkToHub();
-    await (await client(hub)).roundTrip('SUB in 1\r\n');
-    output.reserve(output.limitBytes);
+    const { peer } = await linkThatWaitsForFlushes(hub);
     const burst = burstOf('LMSG in');
     const { flushAheadBytes } = LEAF_LINK;
     for (let bytes = 0; bytes < 2 * flushAheadBytes; bytes += burst.length) peer.send(burst);
@@ -163,11 +162,7 @@ test('a link that ends while a receiver has paused it delivers its input, and is
 
 test('a link that a new one replaces first delivers the input that it has read ahead', () =>
   withServer(HUB, async (hub) => {
-    const { output } = hub.frontEnd.memoryBudget.shares;
-    const peer = await linkToHub();
-    const subscriber = await client(hub);
-    await subscriber.roundTrip('SUB in 1\r\n');
-    output.reserve(output.limitBytes);
+    const { peer, subscriber } = await linkThatWaitsForFlushes(hub);
     peer.send(burstOf('LMSG in'));
     await linkToHub();
     await peer.refused('Duplicate Remote LeafNode Connection');
