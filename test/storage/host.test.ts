@@ -5,9 +5,11 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { StorageError } from '../../src/base/errors.ts';
 import type { Host } from '../../src/raft/host/host.ts';
+import { UnopenedGroups } from '../../src/raft/host/unopened-groups.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { makeMembership } from '../../src/storage/format/index.ts';
 import { entryKey, groupInfoKey } from '../../src/storage/keys.ts';
+import { objectsOf } from '../sim/epilogue/server-objects.ts';
 import { PERSISTENT, recordOf } from './counting-machine.ts';
 import { GROUP, HostCluster, type TestNode } from './host-cluster.ts';
 
@@ -676,6 +678,18 @@ test('a destroyed group leaves no data on the disk', async () => {
   );
   assert.equal(node.host!.group(GROUP), undefined);
   assert.deepEqual(await node.host!.storedGroups(), []);
+});
+
+test('a stored group that is destroyed before it was opened is no longer awaited', async () => {
+  const cluster = await HostCluster.started({ nodes: 1 });
+  const [node] = cluster.nodes as [TestNode];
+  await cluster.publish('m');
+  cluster.crash(node);
+  await cluster.startHost(node);
+  const unopened = [...objectsOf(node.host!).keys()].find((object) => object instanceof UnopenedGroups)!;
+  assert.notEqual(unopened.silentSinceMs(GROUP), undefined);
+  await cluster.settle('it is destroyed', node.host!.destroyGroup(GROUP));
+  assert.equal(unopened.silentSinceMs(GROUP), undefined);
 });
 
 test('a group that is opened after a stop in the middle of its deletion begins anew, and is not damaged', async () => {

@@ -60,10 +60,15 @@ export class UnopenedGroups {
   /** The group was opened. Returns the message that waits for it. */
   opened(group: GroupId): GroupMessage | undefined {
     const request = this.#requests.get(group) ?? this.#firstEntries.get(group)?.request;
-    this.#requests.delete(group);
-    this.#leaderWatches.delete(group);
+    this.forget(group);
     this.#firstEntries.delete(group);
     return request;
+  }
+
+  /** The stored group is no longer waiting to be opened. */
+  forget(group: GroupId): void {
+    this.#requests.delete(group);
+    this.#leaderWatches.delete(group);
   }
 }
 
