@@ -23,6 +23,16 @@ export class ApiRefusal extends ToolError {
   }
 }
 
+/** No stream has answered a publish. Either none stores the subject, or it has no leader (advice/leaders.ts). */
+export class UnansweredPublish extends ToolError {
+  readonly subject: string;
+
+  constructor(subject: string, cause: unknown) {
+    super(`no stream answers on ${subject}: either its stream has no leader, or none stores it`, { cause });
+    this.subject = subject;
+  }
+}
+
 /** A failure together with a second line, which names the wrong value and a remedy. */
 export class AdvisedError extends ToolError {
   readonly advice: string;
@@ -53,7 +63,14 @@ const API_ERROR_NAMES = new Set(['JetStreamApiError', 'StreamNotFoundError', 'Co
 
 /** Also finds the error as the cause of another one, as the client library wraps it in some calls. */
 export function isNoResponders(error: unknown): boolean {
-  return error instanceof Error && (error.name === 'NoResponders' || isNoResponders(error.cause));
+  return unansweredSubject(error) !== undefined;
+}
+
+/** Returns the subject for which the server has reported no responders. Undefined for any other error. */
+function unansweredSubject(error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined;
+  if (error.name !== 'NoResponders') return unansweredSubject(error.cause);
+  return (error as Error & { readonly subject?: string }).subject ?? '';
 }
 
 export function isForbidden(error: unknown): boolean {
@@ -98,19 +115,31 @@ export function describe(error: unknown): string {
     case 'TimeoutError':
       return 'no answer in time; --timeout gives it longer';
     case 'NoResponders':
-      return 'no client answers on this subject';
+      return silentStream(error) ?? 'no client answers on this subject';
     case 'RequestError':
       return error.cause instanceof Error ? describe(error.cause) : error.message;
     case 'InvalidCharacterError':
       return 'the client library can only store names with Latin letters';
     case 'JetStreamNotEnabled':
-      return 'JetStream is not enabled on this server';
+      return silentStream(error) ?? 'JetStream is not enabled on this server';
     case 'AuthorizationError':
     case 'UserAuthenticationExpiredError':
       return `the server refuses these credentials (${error.message})`;
     default:
       return systemFailure(error) ?? firstLine(error.message);
   }
+}
+
+/** The subjects on which only one stream answers: its direct gets and pulls, and the keys and objects of a bucket. */
+const OF_STREAM = /\.(?:DIRECT\.GET|CONSUMER\.MSG\.NEXT)\.([^.]+)/;
+const OF_BUCKET = /(?:^|\.)\$(?:KV|O)\.([^.]+)/;
+
+/** Without a leader, a stream reports no responders, which the client library takes for a server without JetStream. */
+function silentStream(error: Error): string | undefined {
+  const subject = unansweredSubject(error) ?? '';
+  const [bucket, stream] = [OF_BUCKET.exec(subject)?.[1], OF_STREAM.exec(subject)?.[1]];
+  if (bucket !== undefined) return `bucket ${bucket} has no leader, or does not exist`;
+  return stream && `stream ${stream} has no leader, or does not exist`;
 }
 
 function systemFailure(error: Error): string | undefined {

@@ -35,6 +35,21 @@ function configFile(config: object): string {
 }
 
 describe('advice', { skip }, () => {
+  test('the replay of a work queue points to stream view', async () => {
+    await run('stream add PARCELS --subjects parcels.> --retention workqueue');
+    const { stderr } = await millrace.run(shellWords('sub parcels.> --all'));
+    assert.match(stderr, /^millrace: PARCELS is a work queue, .*\n.*: millrace stream view PARCELS\n$/);
+    await run('stream rm PARCELS --force');
+  });
+
+  test('an unanswered publish names both possible causes to a user who may not list streams', async () => {
+    assert.equal(await advice('pub nowhere x --jetstream'), 'millrace: no stream stores nowhere');
+    assert.match(
+      await advice(`pub nowhere x --jetstream ${READER}`),
+      /either its stream has no leader, or none stores it$/,
+    );
+  });
+
   test('a misspelt stream, consumer or bucket gets a suggestion', async () => {
     await run('stream add ORDERS --subjects orders.> --max-msg-size 1KiB');
     await run('consumer add ORDERS worker');

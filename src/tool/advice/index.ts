@@ -3,10 +3,20 @@
  * which name, limit or key is wrong. An adviser finds that out, with further requests if necessary.
  */
 import type { Context } from '../context.ts';
-import { AdvisedError, apiCode, ApiRefusal, CONSUMER_NOT_FOUND, describe, STREAM_NOT_FOUND } from '../failure.ts';
+import {
+  AdvisedError,
+  apiCode,
+  ApiRefusal,
+  CONSUMER_NOT_FOUND,
+  describe,
+  JETSTREAM_UNAVAILABLE,
+  STREAM_NOT_FOUND,
+  UnansweredPublish,
+} from '../failure.ts';
 import { harmlessLine } from '../output/index.ts';
 import type { Adviser, Failure } from './adviser.ts';
 import { invalidField } from './config-fields.ts';
+import { exactCause, noLeader } from './leaders.ts';
 import { consumerExists, streamExists, unknownConsumer, unknownStream } from './names.ts';
 import { needsCluster, overlappingSubjects, tooFewServers } from './placement.ts';
 import { aboveMaxMessageSize, aboveMaxPayload, featureIsOff } from './publishing.ts';
@@ -14,6 +24,7 @@ import { aboveMaxMessageSize, aboveMaxPayload, featureIsOff } from './publishing
 /** Advisers by the `err_code` of the API. */
 const ADVISERS = new Map<number | undefined, Adviser>([
   [10005, tooFewServers],
+  [JETSTREAM_UNAVAILABLE, noLeader],
   [CONSUMER_NOT_FOUND, unknownConsumer],
   [10025, invalidField],
   [10054, aboveMaxMessageSize],
@@ -32,6 +43,7 @@ const ABOVE_MAX_PAYLOAD = 'max_payload size exceeded';
 
 /** Returns `error` with advice, or unchanged if there is none. `input` has the command's arguments and options. */
 export async function withAdvice(error: unknown, input: Failure['input'], context: Context): Promise<unknown> {
+  if (error instanceof UnansweredPublish) return exactCause(error, context);
   const text = describe(error);
   const adviser = text.includes(ABOVE_MAX_PAYLOAD) ? aboveMaxPayload : ADVISERS.get(apiCode(error));
   if (adviser === undefined) return error;

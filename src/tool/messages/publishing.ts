@@ -4,7 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import type { MsgHdrs, NatsConnection, Payload } from '@nats-io/transport-node';
 import { parseAnswer } from '../connection/index.ts';
-import { isNoResponders, ToolError } from '../failure.ts';
+import { isNoResponders, UnansweredPublish } from '../failure.ts';
 
 export interface MessageToPublish {
   readonly subject: string;
@@ -149,7 +149,7 @@ async function ask(
 ): Promise<object> {
   const options = { timeout: timeoutMs, ...(headers !== undefined && { headers }) };
   const answer = await connection.request(subject, body, options).catch((error: unknown) => {
-    if (isNoResponders(error)) throw new ToolError(`no stream stores ${subject}`, { cause: error });
+    if (isNoResponders(error)) throw new UnansweredPublish(subject, error);
     throw error;
   });
   return answer.data.length === 0 ? {} : parseAnswer(answer.string());

@@ -7,7 +7,7 @@ import type {
   OrderedConsumerOptions,
 } from '@nats-io/jetstream';
 import { onInterruption, type Context } from '../context.ts';
-import { apiCode, CONSUMER_NOT_FOUND, ToolError, UsageError } from '../failure.ts';
+import { AdvisedError, apiCode, CONSUMER_NOT_FOUND, ToolError, UsageError } from '../failure.ts';
 import type { PrintMessage } from '../message-form.ts';
 import { optionName } from '../parse.ts';
 import { count, flag, text, time, type Input } from '../parameters/index.ts';
@@ -34,6 +34,9 @@ export const REPLAY_OPTIONS = {
   ),
   originalPace: flag('Keep the original intervals between messages'),
 } as const;
+
+/** The `err_code`s with which work queues and interest streams refuse an ordered consumer. */
+const REFUSED_FOR_RETENTION = new Set<number | undefined>([10084, 10098, 10099, 10100, 10101, 10134]);
 
 type StartInput = Input<typeof REPLAY_OPTIONS>;
 
@@ -89,7 +92,7 @@ export async function readStream(
   const stream = input.stream ?? (await streamOf(input.subjects, context));
   const consumer =
     input.durable === undefined
-      ? await js.consumers.get(stream, orderedOptions(input))
+      ? await orderedConsumer(js, stream, input)
       : await durableConsumer(js, stream, input.durable, input);
   const { num_pending: waiting, config } = await consumer.info(true);
   context.note(`Reading ${stream}, where ${formatCountOf(waiting, 'message')} ${waiting === 1 ? 'waits' : 'wait'}`);
@@ -103,6 +106,19 @@ export async function readStream(
   await printStored(messages, input, print, acknowledge);
   // The client may still hold the last acknowledgement. After Ctrl-C the server may be gone.
   if (acknowledge && !signal.aborted) await connection.flush();
+}
+
+/** The server's refusals speak of the consumer, whereas the cause is a retention that needs acknowledgements. */
+async function orderedConsumer(js: JetStreamClient, stream: string, input: ReplayInput): Promise<Consumer> {
+  try {
+    return await js.consumers.get(stream, orderedOptions(input));
+  } catch (error) {
+    if (!REFUSED_FOR_RETENTION.has(apiCode(error))) throw error;
+    const { config } = await (await js.streams.get(stream)).info(true);
+    const kind = config.retention === 'workqueue' ? 'a work queue' : 'a replicated interest stream';
+    const refusal = new ToolError(`${stream} is ${kind}, which can't be replayed`, { cause: error });
+    throw new AdvisedError(refusal, `To look at its messages and leave them in place: millrace stream view ${stream}`);
+  }
 }
 
 /**
