@@ -67,3 +67,22 @@ scenario('jobs go out evenly at their rate', { nodes: 3 }, async (stage) => {
     .sort((a, b) => a - b);
   assert.ok(gapsMs[0]! > 0.7 * gapMs && gapsMs[JOBS - 8]! < 1.2 * gapMs, gapsMs.map(Math.round).join());
 });
+
+scenario('an update that removes a setting of a consumer or stream is logged', { nodes: 1 }, async (stage) => {
+  const { logged } = stage.world.nodes[0]!;
+  const update = async (call: string, body: object): Promise<boolean> => {
+    logged.delete('setting.removed');
+    await stage.eventually(call, () => api(stage.operator.admin, call, body));
+    return logged.has('setting.removed');
+  };
+  const updateConsumer = (metadata: object): Promise<boolean> =>
+    update('CONSUMER.CREATE.JOBS.work', {
+      stream_name: 'JOBS',
+      config: { durable_name: 'work', ack_policy: 'explicit', metadata },
+    });
+  await update('STREAM.CREATE.JOBS', { name: 'JOBS', metadata: { 'millrace.reads': 'linearizable' } });
+  await updateConsumer({ 'millrace.order_by': 'subject', team: 'mail' });
+  assert.equal(await updateConsumer({ 'millrace.order_by': 'tokens:1', 'millrace.rate': '5/s' }), false);
+  assert.equal(await updateConsumer({ 'millrace.rate': '9/s' }), true);
+  assert.equal(await update('STREAM.UPDATE.JOBS', { name: 'JOBS' }), true);
+});
