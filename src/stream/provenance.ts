@@ -34,6 +34,10 @@ export function parseProvenance(value: string, level: number = APPLY_LEVEL): Pro
  * position held back no repeats, and doesn't tell which origin it belongs to.
  */
 export function formerIndex(index: string): string | undefined {
-  const words = index.split(' ');
-  return words.length > INDEX_WORDS + 1 ? words.slice(0, INDEX_WORDS).join(' ') : undefined;
+  return index.split(' ').length > INDEX_WORDS + 1 ? cutIndex(index) : undefined;
+}
+
+/** A source's name as entries below `LEVEL_OF.spacesInDestinations` read it: up to the first space in its destination. */
+export function cutIndex(index: string): string {
+  return index.split(' ', INDEX_WORDS).join(' ');
 }

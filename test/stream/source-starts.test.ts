@@ -12,7 +12,9 @@ import {
   type StreamConfig,
   type StreamOperation,
   type StreamSource,
+  withWholeNames,
 } from '../../src/stream/index.ts';
+import type { SourcePosition } from '../../src/stream/source-positions.ts';
 import { plainSource } from '../harness/stream-config.ts';
 import { checkpoint, encodeMessage, type Fixture, openFixture, sortedPages, THREE } from './stream-fixture.ts';
 
@@ -41,9 +43,13 @@ async function publishLater({ runtime, publish, stream }: Fixture): Promise<numb
 }
 
 /** Stores message 7 of another history, as a mirror or a restore does. */
-async function storeCopy({ stream, group }: Fixture): Promise<void> {
+async function storeCopy({ stream, group }: Fixture, headers = ''): Promise<void> {
   const writer = new SequencedBatchWriter();
-  writer.add(7 as Seq, COPIED_US, { subject: Buffer.from('s.1'), headers: Buffer.alloc(0), payload: Buffer.alloc(0) });
+  writer.add(7 as Seq, COPIED_US, {
+    subject: Buffer.from('s.1'),
+    headers: Buffer.from(headers),
+    payload: Buffer.alloc(0),
+  });
   await Promise.all([stream.storeSequenced(writer.take()), group.run()]);
 }
 
@@ -89,6 +95,16 @@ test('a source whose filter is changed starts at the last message of that moment
   const secondUs = await publishLater(fixture);
   await edit(fixture, { sources: [A_Y] });
   await assertStarts(fixture, [A_Y, secondUs]);
+});
+
+test('a start that only a start time has caused goes when that time is removed', async () => {
+  const fixture = await openFixture({ sources: [A_X] });
+  const lastUs = await publishLater(fixture);
+  const timed = { ...A_Y, optStartTimeUs: COPIED_US };
+  await edit(fixture, { sources: [timed] });
+  await assertStarts(fixture, [timed, lastUs]);
+  await edit(fixture, { sources: [A_Y] });
+  await assertStarts(fixture, [A_Y, 0]);
 });
 
 test('a source that replaces one of the same stream name in another place is not new', async () => {
@@ -200,4 +216,26 @@ test('after an upgrade, a source whose destination has one space takes the messa
   await publishLater(fixture);
   await storeSourced(fixture, `A 1 ${mapping} a.y NEW`);
   assert.deepEqual(fixture.stream.lineage().sources.at(-1), [indexName(source), 1, 'NEW']);
+});
+
+/** Restores a backup of version 0.8 that has message 1 of the first source, and the position 3 under its cut name. */
+async function restoreWithCutName(...destinations: readonly string[]): Promise<SourcePosition | undefined> {
+  const sources = destinations.map((dest) => ({ ...A, subjectTransforms: [{ src: 'a.*', dest }] }));
+  const fixture = await openFixture({ restoring: true, sources });
+  await storeCopy(fixture, `NATS/1.0\r\nNats-Stream-Source: A 1 a.* ${destinations[0]!} a.x ID\r\n\r\n`);
+  const cutName = `A a.* ${destinations[0]!.split(' ')[0]!}`;
+  const lineage = withWholeNames({ ancestors: [], sources: [[cutName, 3, '}}']] }, fixture.stream);
+  await execute(fixture, { op: 'inherit', lineage });
+  await edit(fixture, {});
+  return fixture.stream.sourcePosition(indexName(sources[0]!));
+}
+
+test('a restored source with spaces in its destination continues at the saved position, with its identity', async () => {
+  for (const dest of ['s.{{ wildcard(1) }}', 's.{{partition(3, 1)}}'])
+    assert.deepEqual(await restoreWithCutName(dest), { seq: 3, identity: 'ID' }, dest);
+});
+
+test('a restored source ignores a saved position that it has shared with another source', async () => {
+  const position = await restoreWithCutName('s.{{ wildcard(1) }}.x', 's.{{ wildcard(1) }}.y');
+  assert.deepEqual(position, { seq: 1, identity: 'ID' });
 });
