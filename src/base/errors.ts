@@ -119,6 +119,9 @@ export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }
 
+/** An entry needs rules that only a later version knows. Skipping it would leave the replicas with different states. */
+export class NewerVersionError extends InvariantError {}
+
 /**
  * Asserts a condition that must hold for any input. If it fails, the code has a bug: the group or the node stops, and
  * recovers through Raft. The hot path passes a constant message, or throws an `InvariantError` itself. One that is

@@ -3,7 +3,7 @@
  * instance.
  */
 import type { Seq, TimestampUs } from '../base/brand.ts';
-import { invariant, InvariantError } from '../base/errors.ts';
+import { invariant, NewerVersionError } from '../base/errors.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { nextSlice, spend, type Sliced } from '../base/concurrency/slices.ts';
 import type { Entry, GroupHandle, LogIndex } from '../raft/index.ts';
@@ -133,7 +133,7 @@ export class StreamReplica {
     const { body } = entry;
     const kind = entryKind(body);
     if (kind === undefined) {
-      throw new InvariantError(`stream ${state.config.name}: entry ${entry.index} is of a kind unknown here`);
+      throw new NewerVersionError(`stream ${state.config.name}: entry ${entry.index} is of a kind unknown here`);
     }
     const timestampUs = this.#begin(entry);
     this.#batches.watcher = isOwn && state.config.republish !== undefined ? this.#watcher : undefined;

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import { contactProblem } from '../../src/monitoring/group-contact.ts';
+import { contactProblem, replicaProblem } from '../../src/monitoring/group-contact.ts';
+import type { GroupFailure, GroupStatus } from '../../src/raft/types.ts';
 
 const [n1, n2, n3] = ['n1', 'n2', 'n3'] as NodeId[] as [NodeId, NodeId, NodeId];
 const voters = [n1, n2, n3];
@@ -26,4 +27,13 @@ test('a leader without a majority is unhealthy, even before it steps down', () =
 
 test('a group without a leader is reported as having none', () => {
   assert.equal(seenFromN1(undefined, n2, n3), 'no leader');
+});
+
+test('a replica that an error has stopped names the cure, and does not claim to catch up', () => {
+  const behind = { leader: n2, voters, learners: [], caughtUp: false, commitIndex: 9, lastApplied: 4 };
+  const problemOf = (failure?: GroupFailure): string =>
+    replicaProblem({ node: n1, isUp: () => true }, { ...behind, failure } as unknown as GroupStatus)!;
+  assert.equal(problemOf(), 'still catching up, 5 entries to apply');
+  assert.match(problemOf('newerVersion'), /a newer version .*; upgrade this node$/);
+  assert.match(problemOf('error'), /group\.failed; restart this node$/);
 });

@@ -405,6 +405,7 @@ test('a group whose replicas all have different states stops, and reports that',
   (await cluster.untilLeader()).group!.propose(recordOf('b'));
   await cluster.until('all have stopped', () => cluster.nodes.every((node) => node.events.includes('group.failed')));
   for (const node of cluster.nodes) assert.equal(node.machine!.closed, true, node.id);
+  for (const node of cluster.nodes) assert.equal(node.group!.status.failure, 'error', node.id);
 });
 
 test('a node that lost synced data does not vote or count until a leader has repaired it', async () => {
