@@ -52,7 +52,6 @@ services:
     command:
       - --config.file=/etc/prometheus/prometheus.yml
       - --storage.tsdb.path=/prometheus
-      - --storage.tsdb.retention.time=15d
       - --web.user-assets=/srv/millrace # the runbooks, to which the alerts link
     restart: unless-stopped
     ports: ['127.0.0.1:9090:9090']
