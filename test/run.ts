@@ -1,7 +1,7 @@
 /**
  * Runs the test files whose path contains one of the filters given on the command line. Without a filter it runs the
  * first tier, with a filter or `--merge` also the second, and with `--all` also the third (docs/internals/tests.md). It
- * ends with the tests that were skipped, and with `--require-tools` fails if one of them lacked something.
+ * ends with a count of the skipped tests, and with `--require-tools` fails if one of them lacked something.
  * Node 20's `node --test` knows no globs and exits 0 when it found nothing to run, so the files are listed here, and
  * finding none is a failure. Nor does it say what a file that timed out was doing, so that is added at the end, after the
  * slowest files. The files run as JavaScript; what is printed names the sources.
@@ -86,7 +86,7 @@ stream
   .pipe(process.stdout);
 
 function reportSkipped(): void {
-  const lines = skipped.lines(bundled);
+  const lines = skipped.lines();
   if (lines.length > 0) console.log(['', 'Skipped:', ...lines].join('\n'));
   if (!skipped.lacksSomething) return;
   if (values['require-tools'] === true) console.error('This run fails, because a test lacked what it needs.');

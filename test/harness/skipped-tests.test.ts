@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import { test, type TestsStream } from 'node:test';
 import { SkippedTests } from './skipped-tests.ts';
 
-test('skipped tests are listed by reason, and only a missing tool counts as a lack', () => {
+test('skipped tests are counted by reason, and only a missing tool counts as a lack', () => {
   const events = new EventEmitter();
   const skipped = new SkippedTests(events as unknown as Pick<TestsStream, 'on'>);
   events.emit('test:pass', { file: '/built/a.test.mjs' });
@@ -12,12 +12,5 @@ test('skipped tests are listed by reason, and only a missing tool counts as a la
 
   for (const name of ['c', 'b', 'c']) events.emit('test:pass', { file: `/built/${name}.test.mjs`, skip: 'needs PEER' });
   assert.equal(skipped.lacksSomething, true);
-  assert.deepEqual(skipped.lines('/built'), ['      1  an intended difference (a)', '      3  needs PEER (b, c)']);
-});
-
-test('a test that shared code declares is listed by its title', () => {
-  const events = new EventEmitter();
-  const skipped = new SkippedTests(events as unknown as Pick<TestsStream, 'on'>);
-  events.emit('test:pass', { file: '/built/shared/chunk-1.mjs', name: 'a mirror waits', skip: 'in the second tier' });
-  assert.deepEqual(skipped.lines('/built'), ['      1  in the second tier ("a mirror waits")']);
+  assert.deepEqual(skipped.lines(), ['      1  an intended difference', '      3  needs PEER']);
 });

@@ -1,47 +1,32 @@
 /**
- * Collects which tests of a run were skipped, and why. A reason that begins with "needs" names something that is
- * missing.
+ * Counts the tests of a run that were skipped, by their reason. A reason that begins with "needs" names something that
+ * is missing.
  */
-import { relative } from 'node:path';
 import type { TestsStream } from 'node:test';
 
 const MISSING = 'needs ';
 
-interface Skipped {
-  readonly file: string;
-  readonly name: string;
-}
-
 export class SkippedTests {
-  /** For each reason, the skipped tests. A skipped suite counts as one test. */
-  readonly #tests = new Map<string, Skipped[]>();
+  /** For each reason, the number of skipped tests. A skipped suite counts as one test. */
+  readonly #counts = new Map<string, number>();
 
   constructor(events: Pick<TestsStream, 'on'>) {
-    events.on('test:pass', ({ skip, file = '', name }) => {
+    events.on('test:pass', ({ skip }) => {
       if (skip === undefined || skip === false) return;
       const reason = skip === true ? 'no reason given' : skip;
-      this.#tests.set(reason, [...(this.#tests.get(reason) ?? []), { file, name }]);
+      this.#counts.set(reason, (this.#counts.get(reason) ?? 0) + 1);
     });
   }
 
   /** True if a test was skipped because this machine or this run lacks something. */
   get lacksSomething(): boolean {
-    return [...this.#tests.keys()].some((reason) => reason.startsWith(MISSING));
+    return [...this.#counts.keys()].some((reason) => reason.startsWith(MISSING));
   }
 
-  /** Returns a line for each reason, with the number of tests and their files. */
-  lines(root: string): string[] {
-    return [...this.#tests]
+  /** Returns a line for each reason, with the number of tests. */
+  lines(): string[] {
+    return [...this.#counts]
       .sort(([a], [b]) => a.localeCompare(b))
-      .map(([reason, tests]) => {
-        const names = new Set(tests.map((each) => labelOf(each, root)));
-        return `${String(tests.length).padStart(7)}  ${reason} (${[...names].sort().join(', ')})`;
-      });
+      .map(([reason, count]) => `${String(count).padStart(7)}  ${reason}`);
   }
-}
-
-/** A scenario is declared by code that many files share, so only its title says which one it is. */
-function labelOf({ file, name }: Skipped, root: string): string {
-  const path = relative(root, file);
-  return path.startsWith('shared/') ? `"${name}"` : path.replace(/(\.test)?\.mjs$/, '');
 }
