@@ -1,8 +1,9 @@
 /** Tests that damage in LevelDB's tables never reaches the copy of the index. */
 import assert from 'node:assert/strict';
-import { mkdtemp, open, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'node:test';
+import { ClassicLevel } from 'classic-level';
 import { LevelDisk } from '../../src/storage/log/level-disk.ts';
 import { valueCheck } from '../../src/storage/log/value-check.ts';
 import { sealValue } from '../../src/storage/sealed-value.ts';
@@ -77,6 +78,22 @@ test('a whole table with a wrong value replaces the copy only if that has the sa
     await database.copyTo(join(root, 'copy'), Infinity);
     await database.compact();
     await database.copyTo(join(root, 'copy'), Infinity, isIntact);
+  }));
+
+test('a restore fails if LevelDB can not read a table of the copy, and the next one is complete', ({ mock }) =>
+  withCopied(async (_, root) => {
+    const repair = ClassicLevel.repair.bind(ClassicLevel);
+    // The table is empty only while LevelDB reads it. The copy is a link to the same file.
+    const repairWithoutTable = async (directory: string): Promise<void> => {
+      const name = (await readdir(join(root, 'copy'))).find((each) => each.includes('.ldb'))!;
+      const content = await readFile(join(root, 'copy', name));
+      await writeFile(join(root, 'copy', name), '');
+      await repair(directory);
+      await writeFile(join(root, 'copy', name), content);
+    };
+    mock.method(ClassicLevel, 'repair', repairWithoutTable, { times: 1 });
+    await assert.rejects(LevelDisk.restore(join(root, 'copy'), join(root, 'first')), { code: 'STORAGE_READ' });
+    await assertRestores(root, 100);
   }));
 
 test('an index is rebuilt from its copy with a fifth more free room than it takes', async (context) => {

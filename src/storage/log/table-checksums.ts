@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { ByteReader } from '../../base/bytes/byte-cursors.ts';
 import { copyBytes } from '../../base/bytes/byte-writing.ts';
 import { crc32c, maskedCrc32c } from '../../base/bytes/checksum.ts';
-import { isMissing, writeDurably } from '../../base/files/durable-files.ts';
+import { exists, isMissing, writeDurably } from '../../base/files/durable-files.ts';
 import type { FileSystem } from '../../base/files/file-system.ts';
 import type { ValueCheck } from './value-check.ts';
 
@@ -78,6 +78,14 @@ export async function findDamagedTables(files: FileSystem, directory: string): P
   const paths: string[] = [];
   for await (const { path } of damagedTables(files, directory)) paths.push(path);
   return paths;
+}
+
+/** Returns the name of a table without damage, if the directory exists and has one. */
+export async function findWholeTable(files: FileSystem, directory: string): Promise<string | undefined> {
+  for (const name of (await exists(files, directory)) ? await files.list(directory) : []) {
+    if (name.endsWith(TABLE) && isWholeTable(await files.readFile(join(directory, name)))) return name;
+  }
+  return undefined;
 }
 
 /** LevelDB refuses to open a database that needs a hidden table. */

@@ -49,6 +49,13 @@ export class SimulatedFiles implements FileSystem {
     if (extraMs > 0) await this.#process.sleep(extraMs);
   }
 
+  /** The index asks before each read. */
+  failsIndexRead(): boolean {
+    const fails = this.#volume.failsIndexRead?.() === true;
+    if (fails) this.#volume.faultyReads++;
+    return fails;
+  }
+
   /** @throws ENOENT, ENOTDIR */
   directory(path: string): Directory {
     const found = this.#find(path);

@@ -4,13 +4,13 @@ import { exists } from '../../../src/base/files/durable-files.ts';
 import { invariant, StorageError } from '../../../src/base/errors.ts';
 import type { DiskBatch, FileCheck, IndexDatabases, KeyRange } from '../../../src/storage/index.ts';
 import type { DiskWait } from '../../../src/storage/disk-wait.ts';
-import { type ListedPage, listInPages } from '../../../src/storage/log/paged-listing.ts';
+import { firstPage, type ListedPage, listInPages } from '../../../src/storage/log/paged-listing.ts';
 import type { IndexDatabase } from '../../../src/storage/log/value-index.ts';
 import { type IndexChange, IndexContent } from './index-content.ts';
 import type { SimulatedFiles } from './simulated-files.ts';
 
 /** Far fewer than LevelDB's pages have, so that the small stores of a simulation change between two pages too. */
-const PAGE_ITEMS = 64;
+const PAGE = { items: 64, bytes: Infinity };
 
 export function simulatedIndexes(files: SimulatedFiles): IndexDatabases {
   return {
@@ -61,7 +61,7 @@ class SimulatedIndex implements IndexDatabase {
   /** As with LevelDB, the keys that are asked for together are answered together. */
   async get(key: Buffer): Promise<Buffer | undefined> {
     await (this.#lookUp ??= this.#read().finally(() => (this.#lookUp = undefined)));
-    return this.#content.get(key);
+    return this.getNow(key);
   }
 
   /** As with LevelDB, a read is measured, and waits for the end of a stall. */
@@ -72,11 +72,13 @@ class SimulatedIndex implements IndexDatabase {
   }
 
   getNow(key: Buffer): Buffer | undefined {
+    const failure = this.#failureOfRead();
+    if (failure !== undefined) throw failure;
     return this.#content.get(key);
   }
 
   async getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
-    const values = keys.map((key) => this.#content.get(key));
+    const values = keys.map((key) => this.getNow(key));
     await this.#read();
     return values;
   }
@@ -85,11 +87,24 @@ class SimulatedIndex implements IndexDatabase {
     return listInPages(range, (rest) => this.#readPage(rest));
   }
 
+  /** As with LevelDB, an iterator skips the table that it can't read, here half a page, and says so only at its end. */
   async #readPage(range: KeyRange): Promise<ListedPage<readonly [Buffer, Buffer]>> {
-    const entries = this.#content.entries(range, PAGE_ITEMS);
+    const failure = this.#failureOfRead();
+    const skipped = failure === undefined ? 0 : PAGE.items / 2;
+    const entries = this.#content.entries(range, skipped + PAGE.items).slice(skipped);
     await this.#read();
     const items = entries.map(([key, value]) => [Buffer.from(key, 'latin1'), Buffer.from(value)] as const);
-    return { items, endsAt: items[PAGE_ITEMS - 1]?.[0] };
+    const end = (): Promise<void> => (failure === undefined ? Promise.resolve() : Promise.reject(failure));
+    const next = async (count: number): Promise<typeof items> => {
+      if (items.length < count) await end();
+      return items.splice(0, count);
+    };
+    return firstPage({ next, end }, PAGE);
+  }
+
+  #failureOfRead(): StorageError | undefined {
+    if (!this.#files.failsIndexRead()) return undefined;
+    return new StorageError('STORAGE_READ', 'reading the database failed', { cause: new Error('EIO') });
   }
 
   async *keys(range: KeyRange): AsyncIterable<Buffer> {

@@ -1,5 +1,6 @@
 /** Runs one suite on each adapter to the operating system and on its simulated twin, so that they can't drift apart. */
 import assert from 'node:assert/strict';
+import { readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { exists, replaceDurably } from '../../../src/base/files/durable-files.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
@@ -8,6 +9,7 @@ import { type Endpoint, type Outlet, Refusal } from '../../../src/cluster/transp
 import { GrpcEndpoint } from '../../../src/cluster/transport/grpc-endpoint.ts';
 import { encodeNodes, type Hello } from '../../../src/cluster/wire/link-frames.ts';
 import { type StoreDevices, systemDevices } from '../../../src/storage/index.ts';
+import { firstEntries } from '../../../src/storage/key-value-disk.ts';
 import { describe, nodeId } from '../../cluster-unit/link-harness.ts';
 import { test } from '../../harness/computing-test.ts';
 import { temporaryDirectory } from '../../harness/temporary-directory.ts';
@@ -26,6 +28,19 @@ interface Adapters extends StoreDevices {
   readonly host: string;
   readonly port: number;
   readonly newEndpoint: () => Endpoint;
+  /** Makes the oldest table of an index unreadable, which nothing may have read yet. Returns the cure. */
+  readonly failTable: (index: string) => () => void;
+}
+
+/** LevelDB opens a table when it first needs it, and a link to itself can't be opened. */
+function failRealTable(index: string): () => void {
+  const tables = readdirSync(index).filter((name) => name.endsWith('.ldb'));
+  const path = join(index, tables.sort()[0]!);
+  renameSync(path, `${path}.away`);
+  symlinkSync(path, path);
+  return () => {
+    renameSync(`${path}.away`, path);
+  };
 }
 
 function onBoth(title: string, suite: (adapters: Adapters) => Promise<void>): void {
@@ -33,14 +48,19 @@ function onBoth(title: string, suite: (adapters: Adapters) => Promise<void>): vo
     const [directory, runtime] = [temporaryDirectory('twins'), new SystemRuntime()];
     const names = { node: nodeId('n1'), clusterName: '', listen: { host: '127.0.0.1', port: 0 } };
     const newEndpoint = (): Endpoint => new GrpcEndpoint({ ...names, runtime, logger: silentLogger });
-    await suite({ ...systemDevices, directory, runtime, ...names.listen, newEndpoint });
+    await suite({ ...systemDevices, directory, runtime, ...names.listen, newEndpoint, failTable: failRealTable });
   });
   test(`${title} (simulated)`, async () => {
     const world = new World({ seed: 1, nodes: 0 });
     const { clients: runtime, network } = world;
-    const files = new SimulatedFiles(new Volume(), runtime);
+    const volume = new Volume();
+    const files = new SimulatedFiles(volume, runtime);
     const newEndpoint = (): Endpoint => new SimulatedEndpoint(network, runtime);
-    const devices = { files, indexes: simulatedIndexes(files) };
+    const failTable = () => {
+      volume.failsIndexRead = () => true;
+      return () => (volume.failsIndexRead = undefined);
+    };
+    const devices = { files, indexes: simulatedIndexes(files), failTable };
     await world.run(() => suite({ ...devices, directory: '/', runtime, host: runtime.host, port: 1, newEndpoint }));
     assertNoViolation(world.history);
   });
@@ -155,6 +175,37 @@ for (const [count, valueBytes] of [
     for await (const key of index.keys(range)) listed.push(key);
     const lengthOf = ({ length }: Buffer): number => length;
     assert.deepEqual(listed.map(lengthOf), [...keys, ...keys].map(lengthOf));
+    await index.close();
+  });
+}
+
+for (const [pageEnd, count, valueBytes] of [
+  ['its range', 3, 1],
+  ['its number of items', 1500, 1],
+  ['its size', 100, 8192],
+] as const) {
+  onBoth(`a listing yields nothing of a page with a failed read, which ends by ${pageEnd}`, async (adapters) => {
+    const { indexes, directory, failTable } = adapters;
+    const path = join(directory, 'db');
+    const keyOf = (table: number, at: number): Buffer => Buffer.of(table, at >> 8, at & 0xff);
+    const written = await indexes.open(path, { create: true });
+    for (const table of [1, 2]) {
+      const batch = written.batch();
+      for (let at = 0; at < count; at++) batch.put(keyOf(table, at), Buffer.alloc(valueBytes));
+      await written.write(batch, false);
+      await written.flush();
+    }
+    await written.close();
+    const index = await indexes.open(path, { create: false });
+    const cure = failTable(path);
+    const [range, failed] = [{ from: Buffer.of(1), to: Buffer.of(3) }, { code: 'STORAGE_READ' }];
+    await assert.rejects(index.entries(range)[Symbol.asyncIterator]().next(), failed);
+    await assert.rejects(index.keys(range)[Symbol.asyncIterator]().next(), failed);
+    await assert.rejects(index.get(keyOf(1, 0)), failed);
+    await assert.rejects(index.getMany([keyOf(2, 0), keyOf(1, 0)]), failed);
+    assert.throws(() => index.getNow(keyOf(1, 0)), failed);
+    cure();
+    assert.equal((await firstEntries(index, range, Infinity)).length, 2 * count);
     await index.close();
   });
 }

@@ -223,6 +223,8 @@ export class Volume {
   /** Lets the next sync report a failure, after it has made the data durable or without that. */
   failingSync: 'applied' | 'lost' | undefined;
   readonly readFaults = new Set<ReadFault>();
+  /** Called for each look-up in the index, and each page of a listing. True makes that read fail. */
+  failsIndexRead: (() => boolean) | undefined;
   /** Number of reads that have met a fault. */
   faultyReads = 0;
   /** Returns how much later than usual the process hears of the end of a sync, or of another call. */
