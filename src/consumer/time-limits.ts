@@ -108,6 +108,8 @@ export const CONFIRMATION_RETRY_MS = 20;
 export const STALE_CONFIRMATION_MS = HEARTBEAT_MS;
 /** Longest wait, before leadership is handed over, for the last acks to be replicated. */
 export const HANDOVER_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
+/** A follower keeps the positions of a handover this long. If it is elected later, it starts from the log. */
+export const NEXT_TERM_MS = ABANDONED_MS;
 /** Interval in which a leader that hands over looks whether its last deliveries have left. */
 export const UNSENT_CHECK_MS = 1;
 /** Longest wait of an API call for earlier pull requests and acks. Without a quorum or disk space they stay open. */

@@ -2,7 +2,7 @@
  * Counts the deliveries of an ordered consumer that its client has not confirmed yet, by answering a later flow-control
  * request. Until then they may be in a socket of a node that is about to fail. So only confirmed deliveries are
  * recorded, and the next leader repeats the others. The client notices the old consumer sequence, and continues where
- * it really was.
+ * it really was. An orderly handover avoids that repeat (leader/unconfirmed-handover.ts).
  *
  * Only the number of deliveries and the last sequence are kept: without acks, replicas need nothing else.
  */
@@ -36,8 +36,8 @@ export class UnconfirmedDeliveries {
     return this.#count;
   }
 
-  add(seq: number, atMs: number): void {
-    this.#count++;
+  add(seq: number, atMs: number, count = 1): void {
+    this.#count += count;
     this.#lastSeq = seq;
     this.#atMs = atMs;
   }

@@ -53,6 +53,10 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
   leaderLoad: [{ isReturn: true }, { messagesPerSecond: 0.5 }],
   retainedWrites: [{ account: 'A' }, undefined],
   endHold: [{ id: 2 ** 48 + 5 }, undefined],
+  sentPositions: [
+    { group, term: 3, positions: [{ consumerId: 2, subject: 'inbox', consumerSeq: 5, seq: index }] },
+    undefined,
+  ],
   missedOutcome: [{ leader: 'n1', sender: 'n2', id: 2 ** 31 + 5 }, { frame: Buffer.from('outcome') }],
   deletedConsumers: [
     { group, consumerIds: [1, 2, 3] },

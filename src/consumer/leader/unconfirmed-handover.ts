@@ -1,0 +1,104 @@
+/**
+ * Passes the unconfirmed deliveries of ordered push consumers (state/unconfirmed-deliveries.ts) to the next leader in
+ * an orderly handover, so that it doesn't repeat them. After a repeat, a client library replaces its consumer with one
+ * that starts at a sequence, and a list of a bucket's keys then contains old revisions.
+ *
+ * The log doesn't get these deliveries, because they may still be in a socket that is about to close. The next leader
+ * takes them over as unconfirmed, and so repeats them if the subscriber leaves and returns. If any step here fails, it
+ * starts from the log.
+ */
+import { nextSlice } from '../../base/concurrency/slices.ts';
+import { COURIER_SEPARATOR } from '../../base/delivery/delivery-stamp.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import { byteString } from '../../base/text/byte-string.ts';
+import { NEXT_TERM_MS } from '../time-limits.ts';
+import type { CourierPort, DeliveryTarget, Outlet, SentPosition } from '../types.ts';
+import type { Consumer } from './consumer.ts';
+
+/** A follower opens a target for each position of a call, in one turn. */
+const POSITIONS_PER_CALL = 1024;
+
+/** Tells the `voters` how far the consumers have sent. Call it once they begin no further delivery. */
+export async function passOnUnconfirmed(
+  consumers: Iterable<Consumer>,
+  handover: { port: CourierPort; runtime: Runtime; term: number; voters: readonly string[] },
+): Promise<void> {
+  const { port, runtime, term, voters } = handover;
+  const readers = [...consumers].filter(hasUnconfirmed).map((consumer) => {
+    const { ledger, pushCouriers } = consumer.core;
+    const { id, config, deliveredConsumerSeq: consumerSeq, deliveredStreamSeq: seq } = ledger.state;
+    const position = { consumerId: id, subject: config.deliverSubject, consumerSeq, seq };
+    return { consumer, ledger, position, couriers: pushCouriers.split(COURIER_SEPARATOR) };
+  });
+  if (readers.length === 0) return;
+  // The last messages leave at the end of this turn. They must reach the readers' nodes before the next leader's do.
+  await nextSlice(runtime);
+  const reached = await port.reachedCouriers();
+  const positions = readers
+    .filter(({ consumer, ledger }) => consumer.core.ledger === ledger && hasUnconfirmed(consumer))
+    .filter(({ couriers }) => couriers.every((courier) => reached.has(courier)))
+    .map(({ position }) => position);
+  for (let at = 0; at < positions.length; at += POSITIONS_PER_CALL)
+    await port.passOn(voters, term, positions.slice(at, at + POSITIONS_PER_CALL));
+}
+
+/** False also if the subscriber has been away, so that the deliveries must be repeated. */
+function hasUnconfirmed({ core, config }: Consumer): boolean {
+  return core.ledger.unconfirmed && core.pushActive && !core.draining && config.deliverGroup === '';
+}
+
+interface Offer {
+  readonly term: number;
+  readonly position: SentPosition;
+  readonly target: DeliveryTarget;
+}
+
+/** The positions that a follower has got from its leader. Each holds only as long as its subscriber stays. */
+export class OfferedPositions {
+  /** By the consumer's id. */
+  readonly #offers = new Map<number, Offer>();
+  readonly #outlet: Outlet;
+  readonly #runtime: Runtime;
+
+  constructor(outlet: Outlet, runtime: Runtime) {
+    this.#outlet = outlet;
+    this.#runtime = runtime;
+  }
+
+  /** Keeps the positions that the leader of `term` has sent, until the next term must have begun. */
+  keep(term: number, positions: readonly SentPosition[]): void {
+    const offers = positions.map((position) => this.#watch(term, position));
+    const expiry = this.#runtime.after(NEXT_TERM_MS, () => {
+      for (const offer of offers) this.#drop(offer);
+    });
+    expiry.unref?.();
+  }
+
+  /** Removes and returns the position at which the leader of the term before `term` has left the consumer. */
+  take(consumerId: number, term: number): SentPosition | undefined {
+    const offer = this.#offers.get(consumerId);
+    if (offer === undefined) return undefined;
+    const holds = offer.term === term - 1 && offer.target.interested;
+    this.#drop(offer);
+    return holds ? offer.position : undefined;
+  }
+
+  #watch(term: number, position: SentPosition): Offer {
+    const onChange = (): void => {
+      if (!target.interested) this.#drop(offer);
+    };
+    const options = { queue: undefined, wildcards: false, onChange };
+    const target = this.#outlet.openTarget(byteString(position.subject), options);
+    const offer = { term, position, target };
+    this.#offers.get(position.consumerId)?.target.close();
+    this.#offers.set(position.consumerId, offer);
+    onChange();
+    return offer;
+  }
+
+  #drop(offer: Offer): void {
+    if (this.#offers.get(offer.position.consumerId) !== offer) return;
+    this.#offers.delete(offer.position.consumerId);
+    offer.target.close();
+  }
+}

@@ -1,0 +1,169 @@
+/**
+ * Tests what the official JavaScript client returns to a reader while leaders change and nodes fail. The library
+ * answers a repeat or a gap with a new consumer, so faults that are harmless on the wire can be wrong answers above it.
+ */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import type { JetStreamClient } from '@nats-io/jetstream';
+import type { KV } from '@nats-io/kv';
+import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
+import type { Client } from '../clients/client.ts';
+import { api, settledMembers } from '../clients/jetstream.ts';
+import type * as Library from '../clients/official-client.ts';
+import { NodeProgram } from '../machine/node-program.ts';
+import { scenario, type ScenarioOptions } from '../scenario.ts';
+import type { ServerNode } from '../server-node.ts';
+import { HUB, startEdge } from '../sites.ts';
+import type { Stage } from '../stage.ts';
+import { CLIENT_PORT } from '../world.ts';
+
+const program = new NodeProgram<typeof Library>(join(import.meta.dirname, '..', 'clients', 'official-client.ts'));
+
+/** The library takes its names from the system's random numbers, so no seed repeats its traffic. */
+const CLUSTER: ScenarioOptions = { nodes: 3, isTestOnly: true, ...HUB };
+
+interface Members {
+  readonly leader: ServerNode;
+  readonly follower: ServerNode;
+  /** A client of the third node. */
+  readonly admin: Client;
+}
+
+async function addStream(stage: Stage, name: string, config: object): Promise<Members> {
+  await stage.addStream(name, config);
+  const names = await stage.eventually(`${name} is settled`, () => settledMembers(stage.operator.admin, name));
+  const [leader, follower, third] = names.map((each) => stage.world.node(each));
+  const admin = stage.client('admin', { node: third!, stays: true });
+  await admin.connected();
+  return { leader: leader!, follower: follower!, admin };
+}
+
+/** Connects to the first of `nodes`, and after a failure to the next. */
+async function connect(
+  { world }: Stage,
+  ...nodes: ServerNode[]
+): Promise<{ js: JetStreamClient; bucket: () => Promise<KV> }> {
+  const library = program.start({ world, process: world.clients });
+  const connection = await library.connect({
+    servers: nodes.map(({ host }) => `${host}:${CLIENT_PORT}`),
+    ...{ user: 'app', pass: 'secret', noRandomize: true, ignoreClusterUpdates: true },
+  });
+  const js = library.jetstream(connection, { domain: 'hub' });
+  return { js, bucket: () => new library.Kvm(js).open('B') };
+}
+
+async function linkedEdge(stage: Stage): Promise<ServerNode> {
+  const edge = startEdge(stage.world, 'west');
+  await stage.eventually('the edge has a link', () => edge.logged.has('leaf.created'));
+  await stage.world.sleep(100);
+  return edge;
+}
+
+async function stepDown(stage: Stage, admin: Client, stream: string): Promise<void> {
+  await stage.eventually('the leader steps down', () => api(admin, `STREAM.LEADER.STEPDOWN.${stream}`));
+}
+
+// ---- buckets --------------------------------------------------------------------------------------------------
+
+const KEYS = 700;
+const ALL_KEYS = Array.from({ length: KEYS }, (_, at) => `k${at}`);
+/** With this header in each entry, the list exceeds the first window of flow control, 2 MiB. */
+const PADDED = { headers: { Padding: 'x'.repeat(4000) } };
+const isDeleted = (key: string): boolean => key.endsWith('0');
+
+function addBucket(stage: Stage): Promise<Members> {
+  return addStream(stage, 'KV_B', { subjects: ['$KV.B.>'], max_msgs_per_subject: 5, allow_rollup_hdrs: true });
+}
+
+/** Puts each key twice in a row, and then deletes every tenth. So old revisions lie between the latest ones. */
+async function fill(admin: Client, keys: readonly string[]): Promise<void> {
+  for (const key of keys) for (const value of ['old', 'new']) admin.publish(`$KV.B.${key}`, value, PADDED);
+  const headers = { 'KV-Operation': 'DEL' };
+  await Promise.all(keys.filter(isDeleted).map((key) => admin.request(`$KV.B.${key}`, '', { headers })));
+}
+
+/** Returns an array that grows with the items of `iterable`. */
+function gather<T>(iterable: AsyncIterable<T>): T[] & { isComplete?: boolean } {
+  const items: T[] & { isComplete?: boolean } = [];
+  void (async () => {
+    for await (const item of iterable) items.push(item);
+    items.isComplete = true;
+  })();
+  return items;
+}
+
+type Place = (stage: Stage, members: Members) => ServerNode | Promise<ServerNode>;
+type Handover = (stage: Stage, members: Members) => Promise<void> | void;
+
+const stepsDown: Handover = (stage, { admin }) => stepDown(stage, admin, 'KV_B');
+const stepsDownTwice: Handover = async (stage, members) => {
+  await stepsDown(stage, members);
+  await stepsDown(stage, members);
+};
+const stops: Handover = (_, { leader }) => {
+  leader.beginStop('stop');
+};
+const drains: Handover = (_, { leader }) => {
+  leader.beginStop('lameDuck');
+};
+
+const LISTINGS: readonly (readonly [string, Place, Handover, object])[] = [
+  ['on another node while the leader steps down', (_, { follower }) => follower, stepsDown, {}],
+  ["on the leader's node while it steps down", (_, { leader }) => leader, stepsDown, THIRD_TIER],
+  ['behind a leaf link while the leader steps down', linkedEdge, stepsDown, THIRD_TIER],
+  ['through two step-downs', (_, { follower }) => follower, stepsDownTwice, THIRD_TIER],
+  ["on another node while the leader's node stops", (_, { follower }) => follower, stops, SECOND_TIER],
+  ["on another node while the leader's node drains", (_, { follower }) => follower, drains, THIRD_TIER],
+];
+
+for (const [title, place, handOver, tier] of LISTINGS) {
+  scenario(`a slow reader lists each live key once, ${title}`, { ...CLUSTER, ...tier }, async (stage) => {
+    const { world } = stage;
+    const members = await addBucket(stage);
+    await fill(members.admin, ALL_KEYS);
+    const home = await place(stage, members);
+    const bucket = await (await connect(stage, home)).bucket();
+    // The reader answers flow control only after the handover.
+    world.network.path(home.host, world.clients.host).bytesPerMs = 500;
+    const keys = gather(await bucket.keys());
+    await world.sleep(100);
+    await handOver(stage, members);
+    await stage.eventually('the list ends', () => keys.isComplete);
+    assert.deepEqual(
+      [...keys],
+      ALL_KEYS.filter((key) => !isDeleted(key)),
+    );
+  });
+}
+
+const LOSSES: readonly (readonly [string, Place, Handover, object])[] = [
+  ['its own node hands over and stops', (_, { leader }) => leader, stops, {}],
+  ['its own node hands over and drains', (_, { leader }) => leader, drains, THIRD_TIER],
+  ['its connection breaks after a step-down', (_, { follower }) => follower, stepsDown, SECOND_TIER],
+];
+
+for (const [title, place, handOver, tier] of LOSSES) {
+  scenario(
+    `a watcher gets the updates that were in its socket when ${title}`,
+    { ...CLUSTER, ...tier },
+    async (stage) => {
+      const { network, clients } = stage.world;
+      const members = await addBucket(stage);
+      const { admin } = members;
+      const home = await place(stage, members);
+      const updates = gather(await (await (await connect(stage, home, admin.node)).bucket()).watch());
+      await admin.request('$KV.B.a', 'first');
+      await stage.eventually('the first update arrives', () => updates.length > 0);
+      network.cut(home.host, clients.host);
+      for (const value of ['second', 'last']) await admin.request('$KV.B.a', value);
+      await handOver(stage, members);
+      await stage.world.sleep(1000);
+      network.reset(home.host, clients.host);
+      await stage.eventually('the last update arrives', () => updates.length >= 3);
+      assert.deepEqual(
+        updates.map((entry) => entry.string()),
+        ['first', 'second', 'last'],
+      );
+    },
+  );
+}
