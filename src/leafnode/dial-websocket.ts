@@ -53,7 +53,7 @@ export async function upgradeToWebSocket(
   if (accepted !== expected) throw new Error('no WebSocket: the answer is not one to this request');
   const { WebSocketStream } = await import('../server/websocket/index.ts');
   const settings = { runtime, compression: false, unmasked: true, isClient: true, maxCompressedBytes: () => 0 };
-  return new WebSocketStream(socket, rest, settings);
+  return new WebSocketStream(socket, rest, { ...settings, allowHalfOpen: true });
 }
 
 function readAnswer(

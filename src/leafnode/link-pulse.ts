@@ -16,6 +16,8 @@ export class LinkPulse {
   #receivedBytes = 0;
   #receiptedBytes = 0;
   #observedMs: number;
+  #parsedMs = -Infinity;
+  #hasParsedBacklog = false;
 
   constructor(nowMs: number) {
     this.#heardMs = nowMs;
@@ -27,6 +29,17 @@ export class LinkPulse {
     this.#heardMs = receivedBytes > this.#receivedBytes ? nowMs : Math.max(this.#heardMs, progressMs);
     this.#receivedBytes = receivedBytes;
     this.#observedMs = nowMs;
+  }
+
+  /** Working off input that was read ahead earns a receipt too. `parsedMs`: when the parser last continued. */
+  observeBacklog(parsedMs: number): void {
+    this.#hasParsedBacklog = parsedMs > this.#parsedMs;
+    this.#parsedMs = parsedMs;
+  }
+
+  /** When the last sign of life came. */
+  get heardMs(): number {
+    return this.#heardMs;
   }
 
   /** Time between the last sign of life and the last observation. */
@@ -42,7 +55,8 @@ export class LinkPulse {
 
   /** Returns true if the caller must send a receipt now. */
   takeReceipt(): boolean {
-    if (this.#receivedBytes - this.#receiptedBytes < RECEIPT_BYTES) return false;
+    if (this.#receivedBytes - this.#receiptedBytes < RECEIPT_BYTES && !this.#hasParsedBacklog) return false;
+    this.#hasParsedBacklog = false;
     this.#receiptedBytes = this.#receivedBytes;
     return true;
   }

@@ -37,13 +37,13 @@ export abstract class LinkStage implements LinkOperations {
   }
 
   onPong(): void {
-    this.connection.liveness.pong(this.connection.context.runtime.monotonicMs());
+    this.connection.pongArrived();
   }
 
   onFailure(failure: LinkFailure): void {
     const { error, reason } = FAILURES[failure];
     this.connection.logRefusal('warn', `leaf link broke the protocol: ${failure}`);
-    this.connection.close(reason, error);
+    this.connection.refuse(reason, error);
   }
 }
 
@@ -67,6 +67,6 @@ export abstract class HandshakeStage extends LinkStage {
 
   protected unexpected(): void {
     this.connection.logRefusal('warn', 'leaf link began with the wrong operation');
-    this.connection.close('Protocol Violation', 'Authorization Violation');
+    this.connection.refuse('Protocol Violation', 'Authorization Violation');
   }
 }

@@ -26,6 +26,10 @@ export const FAST_LINK_MS = 10;
 export const FAST_WRITE_MS = 50;
 /** A tested link must answer within this time, plus some round trips. */
 export const LINK_TEST_MS = 500;
+/** A link that ends in order is closed if neither side has read for this long. */
+export const LINK_END_SILENCE_MS = 2_500;
+/** Longest time in which a link that ends in order delivers its messages. Fanning out a large burst takes seconds. */
+export const LINK_END_MS = 20_000;
 
 // A cluster of spokes
 
@@ -38,4 +42,4 @@ export const IDLE_SUBJECT_MS = MINUTE_MS;
 /** Interval in which held pull requests look whether the link is back. */
 export const RELINK_CHECK_MS = 50;
 
-assertAscending({ FAST_WRITE_MS, LINK_TEST_MS });
+assertAscending({ FAST_WRITE_MS, LINK_TEST_MS, LINK_END_SILENCE_MS, LINK_END_MS });

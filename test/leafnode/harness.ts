@@ -163,7 +163,7 @@ export function startLinked(
     stop: async () => {
       servers.delete(name);
       cluster?.remove(node);
-      leafNodes.close();
+      void leafNodes.close();
       await frontEnd.close();
     },
   };
@@ -178,6 +178,11 @@ export function reach({ host }: Pick<LeafUrl, 'host'>): Duplex {
   const server = servers.get(host);
   if (server === undefined) throw new Error(`${host} is not there`);
   const [near, far] = duplexPair();
+  // A server reuses its buffers once a write is done, when a paused reader may still hold them.
+  for (const end of [near, far]) {
+    const push = end.push.bind(end);
+    end.push = (chunk: Buffer | null) => push(chunk && Buffer.from(chunk));
+  }
   near.on('close', () => far.destroy());
   far.on('close', () => near.destroy());
   near.on('error', () => near.destroy());

@@ -61,18 +61,17 @@ test('a reload adds, changes and removes remotes, and keeps the links of the oth
     const config = (...remotes: string[]): string =>
       `accounts { A {}, B {} }\nleafnodes { remotes: [${remotes.map((each) => `{ url: "nats://hub", ${each} }`).join()}] }`;
     const spoke = startLinked('spoke', config('account: A'));
-    const reload = async (...remotes: string[]): Promise<string[]> => {
+    const reload = async (remotes: string[], expected: string[]): Promise<void> => {
       spoke.leafNodes.reload(load(config(...remotes)).options.leafNodes);
-      await linked(spoke, remotes.length);
+      await until(`the links ${expected.join()}`, () => linksOf(spoke).join() === expected.join());
       await linked(hub, remotes.length);
-      return linksOf(spoke);
     };
     try {
       await linked(spoke);
-      assert.deepEqual(await reload('account: A, dial_timeout: 5', 'account: B'), ['A 1', 'B 2']);
-      assert.deepEqual(await reload('account: A', 'account: B, deny_imports: x'), ['A 1', 'B 3']);
-      assert.deepEqual(await reload('account: B, deny_imports: x'), ['B 3']);
-      assert.deepEqual(await reload(), []);
+      await reload(['account: A, dial_timeout: 5', 'account: B'], ['A 1', 'B 2']);
+      await reload(['account: A', 'account: B, deny_imports: x'], ['A 1', 'B 3']);
+      await reload(['account: B, deny_imports: x'], ['B 3']);
+      await reload([], []);
     } finally {
       await spoke.stop();
     }

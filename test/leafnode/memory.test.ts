@@ -200,20 +200,3 @@ test('a burst reaches all links that keep up, although its copies exceed the mem
       assert.equal(peer.received.split(SMALL_PAYLOAD).length - 1, BURST_MESSAGES);
     }
   }));
-
-test('a server that stops waits until the other side of a link has read its last messages', () =>
-  withServer(HUB, async (hub) => {
-    const peer = await linkToHub();
-    await peer.roundTrip('LS+ out\r\n');
-    const publisher = await client(hub);
-    peer.stopReading();
-    await publisher.roundTrip('PUB out 4\r\nlast\r\n');
-    hub.leafNodes.close();
-    let isWritten = false;
-    const written = hub.leafNodes.outputWritten().then(() => (isWritten = true));
-    await publisher.roundTrip();
-    assert.equal(isWritten, false);
-    peer.resumeReading();
-    await written;
-    assert.match(peer.received, /LMSG out 4\r\nlast/);
-  }));

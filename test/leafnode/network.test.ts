@@ -66,7 +66,7 @@ async function startServer(name: string, config: string) {
     port: webSocket?.port ?? leafNodes.port,
     close: async () => {
       webSocket?.close();
-      leafNodes.close();
+      await leafNodes.close();
       await frontEnd.close();
     },
   };
@@ -108,6 +108,11 @@ async function exchange(hubConfig: string, remote: (port: number) => string): Pr
 }
 
 const LISTENER = 'listen: "127.0.0.1:-1"';
+
+function tlsOfHub(): string {
+  const { certFile, keyFile } = authority!.issue();
+  return `tls { cert_file: "${certFile}", key_file: "${keyFile}", timeout: 20 }`;
+}
 
 test('both sides compress if they agree, each with its own method', async () => {
   const link = (hub: string, leaf: string) =>
@@ -165,6 +170,41 @@ test('a WebSocket carries a link, with TLS and without', { skip: needsOpenssl },
     return `url: "wss://localhost:${port}", tls { ca_file: "${authority!.caFile}" }`;
   });
 });
+
+for (const [way, hubConfig, remote] of [
+  ['TCP', () => `leafnodes { ${LISTENER} }`, 'compression: off, url: "nats'],
+  ['compression', () => `leafnodes { ${LISTENER} }`, 'compression: s2_fast, url: "nats'],
+  ['TLS', () => `leafnodes { ${LISTENER}, ${tlsOfHub()} }`, 'compression: off, tls { insecure: true }, url: "tls'],
+  ['a WebSocket', () => `leafnodes { ${LISTENER} }\nwebsocket { ${LISTENER}, no_tls: true }`, 'url: "ws'],
+] as const) {
+  const options = { skip: way === 'TLS' && needsOpenssl };
+  test(`a link with ${way} delivers the burst that the other side accepts at its very end`, options, async () => {
+    for (const isHubStopping of [true, false]) {
+      const hub = await startServer('hub', hubConfig());
+      const leaf = await startServer('leaf', `leafnodes { remotes: [{ ${remote}://127.0.0.1:${hub.port}" }] }`);
+      const [stopping, { frontEnd }] = isHubStopping ? [hub, leaf] : [leaf, hub];
+      try {
+        const link = await waitFor('the link', () => [...stopping.leafNodes.links()][0]);
+        let received = 0;
+        stopping.frontEnd.router.subscribe('$G', 'x', () => {
+          received++;
+          link.pause();
+          link.resume();
+        });
+        await waitFor('interest', () => frontEnd.router.isHeard('$G', 'x'));
+        const payload = Buffer.alloc(100_000);
+        link.connection.onLastMessage(() => {
+          for (let count = 0; count < 100; count++) frontEnd.router.publish('$G', { subject: 'x', payload });
+          frontEnd.router.flushSoon();
+        });
+        await stopping.leafNodes.close();
+        assert.equal(received, 100);
+      } finally {
+        await Promise.all([hub.close(), leaf.close()]);
+      }
+    }
+  });
+}
 
 test('a server without credentials that links over WebSocket is the no_auth_user of that listener', async () => {
   const users = 'accounts { A { users: [{ user: a, password: a }] } }';

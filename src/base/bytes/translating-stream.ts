@@ -20,7 +20,8 @@ export function translateSocket(
     stream.destroy(error);
   });
   socket.on('close', () => {
-    stream.destroy();
+    // After an orderly end in both directions, the stream closes by itself once its last bytes are read.
+    if (!socket.readableEnded || !stream.writableEnded) stream.destroy();
   });
   socket.pause();
 }

@@ -136,16 +136,17 @@ export class WebSocketListener {
     }
     this.#endHandshake(socket);
     socket.write(`HTTP/1.1 101 Switching Protocols\r\n${answer.headers.join('\r\n')}\r\n\r\n`, 'latin1');
+    const admitLeaf = isLeafPath(request.url ?? '') ? this.#parts.admitLeaf() : undefined;
     let link: ReturnType<AdmitLeaf> | undefined;
     const isLoggedIn = (): boolean => link?.isOpen ?? stream.user?.identity !== undefined;
     const stream: WebSocketStream = new WebSocketStream(socket, head, {
       runtime: this.#parts.runtime,
       compression: answer.compression,
       unmasked: answer.unmasked,
+      allowHalfOpen: admitLeaf !== undefined,
       maxCompressedBytes: () => (isLoggedIn() ? this.#parts.maxPayload() + GATHERED_BYTES : MAX_BYTES_BEFORE_LOGIN),
     });
     const { incoming, hasRoom } = handshake;
-    const admitLeaf = isLeafPath(request.url ?? '') ? this.#parts.admitLeaf() : undefined;
     if (admitLeaf !== undefined) {
       link = admitLeaf(stream, incoming);
       return;

@@ -36,6 +36,8 @@ export interface WebSocketSettings {
   readonly unmasked: boolean;
   /** This side opened the connection, so the frames that it sends must be masked. */
   readonly isClient?: boolean;
+  /** A Close frame ends only the input, and is answered after the pending output. */
+  readonly allowHalfOpen?: boolean;
   /** Returns the current limit for a compressed message, before and after decompression. */
   readonly maxCompressedBytes: () => number;
 }
@@ -148,7 +150,8 @@ export class WebSocketStream extends Duplex implements FrameEvents {
   }
 
   onClose(payload: Buffer): void {
-    this.#sendClose(Buffer.concat([frameHeader(OPCODE.close, payload.length), payload]));
+    if (this.#settings.allowHalfOpen !== true)
+      this.#sendClose(Buffer.concat([frameHeader(OPCODE.close, payload.length), payload]));
     this.push(null);
   }
 

@@ -1,0 +1,233 @@
+/** Tests that a leaf link which ends in order delivers the messages that it has accepted, and how long that may take. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { OpenLink } from '../../src/leafnode/open-link.ts';
+import { LINK_END_MS, LINK_END_SILENCE_MS, LINK_TICK_MS, STANDBY_REVIEW_MS } from '../../src/leafnode/time-limits.ts';
+import { load } from '../config/fixture.ts';
+import { until } from '../server/harness.ts';
+import { client, linked, type LinkedServer, startLinked, TestCluster, wanted } from './harness.ts';
+import { Peer, withServer } from './peer.ts';
+
+const HUB = 'leafnodes { port: -1 }';
+const spokeWith = (more = ''): string => `leafnodes { remotes: [{ url: "leaf://hub", ${more} }] }`;
+
+function linksOf({ leafNodes }: LinkedServer): OpenLink[] {
+  return [...leafNodes.links()];
+}
+
+function reload({ leafNodes }: LinkedServer, config: string): void {
+  leafNodes.reload(load(config).options.leafNodes);
+}
+
+/** Returns the subjects of the messages to `x.*` that `to` gets from now on. */
+async function listen(to: LinkedServer, from: LinkedServer): Promise<string[]> {
+  const subjects: string[] = [];
+  to.frontEnd.router.subscribe('$G', 'x.*', ({ subject }) => subjects.push(subject));
+  await wanted(from, 'x.1');
+  return subjects;
+}
+
+function publish({ frontEnd: { router } }: LinkedServer, ...subjects: string[]): void {
+  for (const subject of subjects) router.publish('$G', { subject, payload: Buffer.from('hi') });
+  router.flushSoon();
+}
+
+/** Gives the servers some turns of the event loop. */
+async function letWork(server: LinkedServer): Promise<void> {
+  const bystander = await client(server);
+  for (let turn = 0; turn < 5; turn++) await bystander.roundTrip();
+}
+
+function withLink(run: (sides: { hub: LinkedServer; spoke: LinkedServer }) => Promise<void>): Promise<void> {
+  return withServer(HUB, async (hub) => {
+    const spoke = startLinked('spoke', spokeWith());
+    try {
+      await linked(spoke);
+      await run({ hub, spoke });
+    } finally {
+      await spoke.stop();
+    }
+  });
+}
+
+for (const [sender, receiver] of [
+  ['hub', 'spoke'],
+  ['spoke', 'hub'],
+] as const) {
+  for (const stopping of [sender, receiver]) {
+    test(`a ${stopping} that stops keeps its link until the ${receiver} has handled the backlog`, () =>
+      withLink(async (sides) => {
+        const received = await listen(sides[receiver], sides[sender]);
+        const [link] = linksOf(sides[receiver]);
+        link!.pause();
+        publish(sides[sender], 'x.1', 'x.2');
+        const closed = sides[stopping].leafNodes.close().then(() => [...received]);
+        await letWork(sides.hub);
+        link!.resume();
+        assert.deepEqual(await closed, ['x.1', 'x.2']);
+      }));
+  }
+
+  test(`a redial passes the ${sender}'s backlog and its later messages in order, and then opens the new link`, () =>
+    withLink(async (sides) => {
+      const { hub, spoke } = sides;
+      const received = await listen(sides[receiver], sides[sender]);
+      const [link] = linksOf(sides[receiver]);
+      link!.pause();
+      publish(sides[sender], 'x.1');
+      reload(spoke, spokeWith('deny_imports: other'));
+      await letWork(hub);
+      assert.deepEqual(linksOf(sides[receiver]), [link]);
+      publish(sides[sender], 'x.2');
+      link!.resume();
+      await until('the new link', () => linksOf(sides[receiver]).some((each) => each !== link));
+      await wanted(sides[sender], 'x.1');
+      publish(sides[sender], 'x.3');
+      await letWork(hub);
+      assert.deepEqual(received, ['x.1', 'x.2', 'x.3']);
+    }));
+
+  test(`the deny rules of a reload apply at once to the ${sender}'s messages on the ending link`, () =>
+    withLink(async (sides) => {
+      const received = await listen(sides[receiver], sides[sender]);
+      publish(sides[sender], 'x.secret');
+      await until('the first message', () => received.length === 1);
+      const [link] = linksOf(sides[receiver]);
+      link!.pause();
+      reload(sides.spoke, spokeWith(`${sender === 'hub' ? 'deny_imports' : 'deny_exports'}: "x.secret"`));
+      publish(sides[sender], 'x.secret', 'x.1');
+      link!.resume();
+      await until('the end', () => link!.connection.closed);
+      assert.deepEqual(received, ['x.secret', 'x.1']);
+    }));
+
+  test(`a removed remote delivers the ${sender}'s backlog, and no later message`, () =>
+    withLink(async (sides) => {
+      const received = await listen(sides[receiver], sides[sender]);
+      const [link] = linksOf(sides[receiver]);
+      link!.pause();
+      publish(sides[sender], 'x.1');
+      reload(sides.spoke, 'leafnodes { remotes: [] }');
+      await letWork(sides.hub);
+      publish(sides[sender], 'x.2');
+      link!.resume();
+      await linked(sides.spoke, 0);
+      assert.deepEqual(received, ['x.1']);
+    }));
+}
+
+test('the hub stops choosing the queue members of a removed remote while its backlog still passes', () =>
+  withLink(async ({ hub, spoke }) => {
+    await (await client(spoke)).roundTrip('SUB jobs workers 1\r\n');
+    await wanted(hub, 'jobs');
+    linksOf(spoke)[0]!.pause();
+    reload(spoke, 'leafnodes { remotes: [] }');
+    await until('the withdrawal', () => linksOf(hub)[0]?.wanted.has('jobs workers') === false);
+  }));
+
+test('a link that becomes a standby first delivers its backlog, and the other link does not overtake that', async () => {
+  const cluster = new TestCluster('hubs');
+  const [first, second] = [startLinked('h1', HUB, cluster), startLinked('h2', HUB, cluster)];
+  // Until the release, each node is a cluster of its own.
+  cluster.hold();
+  const spoke = startLinked('spoke', 'leafnodes { remotes: [{ url: "leaf://h1" }, { url: "leaf://h2" }] }');
+  try {
+    await linked(spoke, 2);
+    await letWork(spoke);
+    spoke.runtime.advance(STANDBY_REVIEW_MS);
+    const received = await listen(spoke, first);
+    await wanted(second, 'x.1');
+    const [ending, kept] = linksOf(spoke);
+    ending!.pause();
+    publish(first, 'x.1');
+    cluster.release();
+    await letWork(spoke);
+    spoke.runtime.advance(STANDBY_REVIEW_MS);
+    await letWork(spoke);
+    publish(first, 'x.2');
+    await letWork(spoke);
+    ending!.resume();
+    await letWork(spoke);
+    assert.deepEqual([received, linksOf(spoke).map((link) => link === kept)], [['x.1', 'x.2'], [true]]);
+  } finally {
+    await Promise.all([first, second, spoke].map((server) => server.stop()));
+  }
+});
+
+async function linkToHub(login = ''): Promise<Peer> {
+  const peer = new Peer('hub');
+  await peer.roundTrip(`CONNECT {"name":"LEAF","server_id":"N1","sends_receipts":true${login}}\r\n`);
+  return peer;
+}
+
+/** Stops the hub, and returns after how long its link was closed. */
+async function timeOfStop(hub: LinkedServer, eachTick: () => Promise<void>): Promise<number> {
+  const startMs = hub.runtime.monotonicMs();
+  void hub.leafNodes.close();
+  while (linksOf(hub).length > 0) {
+    await eachTick();
+    hub.runtime.advance(LINK_TICK_MS);
+  }
+  return hub.runtime.monotonicMs() - startMs;
+}
+
+test('a stop waits only briefly for a frozen server', () =>
+  withServer(HUB, async (hub) => {
+    (await linkToHub()).stopReading();
+    assert.equal(await timeOfStop(hub, () => letWork(hub)), LINK_END_SILENCE_MS + LINK_TICK_MS);
+  }));
+
+test('a stop waits longer for a server that shows signs of life, but not without a limit', () =>
+  withServer(HUB, async (hub) => {
+    const peer = await linkToHub();
+    assert.equal(await timeOfStop(hub, () => peer.roundTrip()), LINK_END_MS);
+  }));
+
+test('the answer to an earlier PING does not end a link', () =>
+  withServer(HUB, async (hub) => {
+    const peer = await linkToHub();
+    const [link] = linksOf(hub);
+    link!.connection.closeUnlessAlive('Tested');
+    void hub.leafNodes.close();
+    await peer.roundTrip('PONG\r\n');
+    peer.send('PONG\r\n');
+    await linked(hub, 0);
+  }));
+
+test('a server sends receipts while it works off the input that it has read ahead', () =>
+  withServer(HUB, async (hub) => {
+    const peer = await linkToHub();
+    const [link] = linksOf(hub);
+    const handle = link!.onMessage.bind(link);
+    link!.onMessage = (...message) => {
+      handle(...message);
+      link!.pause();
+    };
+    peer.send('LMSG x 0\r\n\r\n'.repeat(9));
+    await letWork(hub);
+    const receiptsAfterTick = async (): Promise<number> => {
+      hub.runtime.advance(LINK_TICK_MS);
+      await letWork(hub);
+      return peer.received.split('+OK').length - 1;
+    };
+    const before = await receiptsAfterTick();
+    assert.equal(await receiptsAfterTick(), before);
+    link!.resume();
+    await letWork(hub);
+    assert.equal(await receiptsAfterTick(), before + 1);
+  }));
+
+test('an ending link whose user is removed is closed at once, and its input is dropped', () => {
+  const config = (user: string): string => `authorization { users: [{ user: ${user}, password: p }] }\n${HUB}`;
+  return withServer(config('leaf'), async (hub) => {
+    const peer = await linkToHub(',"user":"leaf","pass":"p"');
+    const [link] = linksOf(hub);
+    link!.connection.transport.gate.pause({ listening: true });
+    peer.send('LMSG x 0\r\n\r\n');
+    await until('the input', () => link!.connection.parser.hasBacklog);
+    const closed = hub.leafNodes.close();
+    hub.reloadLogins(config('other'));
+    await closed;
+    assert.equal(link!.traffic.inMessages, 0);
+  });
+});
