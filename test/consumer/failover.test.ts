@@ -85,7 +85,8 @@ test('the first delivery of a new leader already says how many messages remain',
 });
 
 test('a delivery that was not recorded before a failover is repeated, unless its ack comes first', async () => {
-  const group = await groupWith({}, 2, { replicas: 3 });
+  const group = await groupWith({}, 0, { replicas: 3 });
+  await group.storeMany(2);
   group.quorum = false;
   group.pull({ batch: 2 });
   const sent = await group.run(20);

@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { TimestampUs } from '../../src/base/brand.ts';
+import type { ConsumerRegistry } from '../../src/consumer/consumer-registry.ts';
 import type { ConsumerConfig } from '../../src/consumer/index.ts';
+import { CompactWriter } from '../../src/consumer/state/compact-bytes.ts';
+import { decodeConsumer, encodeConsumer } from '../../src/consumer/state/consumer-page.ts';
+import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
 import { consumerConfig } from './configs.ts';
 import { ConsumerGroup } from './consumer-group.ts';
 import type { Sent } from './fake-outlet.ts';
@@ -117,4 +122,85 @@ test('an ack sent to a deleted consumer counts for its successor of the same nam
   group.ack(former[1]!);
   await group.run(20);
   assert.equal(group.info().numAckPending, MESSAGES - 1);
+});
+
+const NEW_LIVES = {
+  reset: (group: ConsumerGroup) => group.settle(group.consumers.reset('C', 1)),
+  async 'created again'(group: ConsumerGroup) {
+    const { config } = group.info();
+    await group.settle(group.consumers.delete('C'));
+    await group.create(config);
+  },
+};
+const FIRST_ATTEMPTS = ['1#1', '2#1', '3#1', '4#1', '5#1'];
+
+for (const [way, beginLife] of Object.entries(NEW_LIVES)) {
+  for (const ackPolicy of ['explicit', 'all'] as const) {
+    test(`after a consumer with ack_policy ${ackPolicy} was ${way}, a new leader takes no earlier ack for a proof`, async () => {
+      const group = await groupWith({ ackPolicy }, MESSAGES, { replicas: 3 });
+      const former = await repliesOf(group);
+      await beginLife(group);
+      // The next leader knows the consumer from a checkpoint, and its clock is an hour behind.
+      await group.restart(1, -3_600_000);
+      await group.failOver({ lose: false });
+      for (const payload of ['', '+TERM', '+NXT', '-NAK', '+WPI']) {
+        for (const reply of former) group.ack(reply, payload, 'answer');
+      }
+      assert.deepEqual(await group.run(50), []);
+      group.pull({ batch: MESSAGES });
+      assert.deepEqual(attempts(await group.run(20)), FIRST_ATTEMPTS);
+    });
+  }
+
+  test(`after a consumer was ${way}, the ack of a later message proves its unrecorded delivery`, async () => {
+    const group = await groupWith({}, MESSAGES - 1, { replicas: 3 });
+    await beginLife(group);
+    await group.storeMany(1);
+    await group.restart(1);
+    group.pull({ batch: MESSAGES });
+    const sent = await group.run(1);
+    await group.failOver({ lose: true });
+    assert.equal(group.info().delivered.streamSeq, 0);
+    group.ack(sent.at(-1)!.reply, '', 'answer');
+    assert.deepEqual(
+      (await group.run(20)).map(({ to }) => to),
+      ['answer'],
+    );
+  });
+}
+
+test('a page of version 0.9 does not say where its consumer began, even if it has kept that from before a reset', () => {
+  const state = new ReplicatedConsumer({ id: 2, name: 'C', createdUs: 1 as TimestampUs }, consumerConfig({}), 1);
+  state.earlierLivesThrough = 7;
+  const page = encodeConsumer(state);
+  const textPage = (text: string): Buffer => {
+    const writer = new CompactWriter();
+    writer.text(text);
+    return writer.copy();
+  };
+  const plain = page.subarray(0, -textPage('life 2 7').length);
+  const pages = [page, plain, Buffer.concat([plain, textPage('life 1 7')])];
+  assert.deepEqual(
+    pages.map((each) => decodeConsumer(each).state.earlierLivesThrough),
+    [7, Infinity, Infinity],
+  );
+});
+
+test('a consumer from a checkpoint of version 0.9 may have begun after any message in that checkpoint', async () => {
+  const group = await groupWith({}, 0, { replicas: 3 });
+  await group.storeMany(MESSAGES);
+  const { registry } = group.replicas[1]!.consumers as unknown as { registry: ConsumerRegistry };
+  registry.pages.willChange(registry.get('C')!.replicated);
+  registry.get('C')!.replicated.earlierLivesThrough = Infinity;
+  await group.restart(1);
+  await group.storeMany(1);
+  group.pull({ batch: MESSAGES + 1 });
+  const sent = await group.run(1);
+  await group.failOver({ lose: true });
+  group.ack(sent[MESSAGES - 1]!.reply, '', 'older');
+  group.ack(sent[MESSAGES]!.reply, '', 'newer');
+  assert.deepEqual(
+    (await group.run(20)).map(({ to }) => to),
+    ['newer'],
+  );
 });

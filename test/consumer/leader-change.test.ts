@@ -50,7 +50,8 @@ test('a leader that stays after all serves the pulls that waited during the hand
 });
 
 test('the ack of a delivery that a crashed leader had not recorded is answered, and its message stays done', async () => {
-  const group = await groupWith({}, 4, THREE);
+  const group = await groupWith({}, 0, THREE);
+  await group.storeMany(4);
   const [, second, third] = await pulled(group, 3, 1);
   await group.failOver({ lose: true });
   assert.equal(group.info().delivered.streamSeq, 0);
@@ -67,7 +68,8 @@ test('the ack of a delivery that a crashed leader had not recorded is answered, 
 });
 
 test('such an ack waits for room under max_ack_pending, and its message is not sent meanwhile', async () => {
-  const group = await groupWith({ maxAckPending: 1 }, 3, THREE);
+  const group = await groupWith({ maxAckPending: 1 }, 0, THREE);
+  await group.storeMany(3);
   group.ack((await pulled(group, 1, 1))[0]!.reply);
   const [second] = await pulled(group, 1, 1);
   await group.failOver({ lose: true });

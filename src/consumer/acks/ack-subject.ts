@@ -3,6 +3,7 @@
  * delivery count, stream and consumer sequence, time, and number of messages still to come.
  */
 import { decimalBytes, writeDecimal } from '../../base/bytes/byte-writing.ts';
+import type { LifePosition } from '../types.ts';
 
 /** Numbers in a reply subject, in this order: attempts, stream sequence, consumer sequence, time, pending messages. */
 const NUMBERS = 5;
@@ -94,6 +95,8 @@ export interface AckTokens {
   timeUs: number;
   /** True if a consumer in another domain or account may have written these numbers. */
   isAmbiguous?: boolean;
+  /** For an ack that the cluster has delayed or repeated: a delivery that was made before the worker sent it. */
+  sentAfter?: LifePosition | undefined;
 }
 
 /**

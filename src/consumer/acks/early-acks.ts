@@ -1,7 +1,8 @@
 /**
  * Holds acks for deliveries that a failed leader had made but not recorded. Such an ack proves that its message, and
  * all before it, were sent. It waits here until the dispatcher has noted those deliveries, and is then handled like any
- * other, so a finished job gets its answer and doesn't run again.
+ * other, so a finished job gets its answer and doesn't run again. The ack of a message that is older than the consumer
+ * proves nothing, and doesn't get here (earlier-lives.ts).
  */
 import type { Seq } from '../../base/brand.ts';
 import type { SubjectFilter } from '../../stream/index.ts';

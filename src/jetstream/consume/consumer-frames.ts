@@ -6,15 +6,18 @@
  * | payload`. All numbers are big-endian. `length` counts the whole message, the others the bytes of their part.
  *
  * A message without a subject is a note about the next one, with the payload `u8 flags | f64 term`, and perhaps
- * `f64 seq | f64 consumerSeq | f64 timeUs`.
+ * `f64 seq | f64 consumerSeq | f64 timeUs`. One with an empty payload gives the `AckOrigin` of all messages up to the
+ * next of its kind, in place of headers: `u8 isDelayed | f64 group | f64 consumerId | f64 consumerSeq`, or nothing if
+ * they have none. Version 0.9 skips it.
  */
 import { copyBytes, enlarged, unpooledCopy } from '../../base/bytes/byte-writing.ts';
-import type { ReceivedPosition } from '../../consumer/index.ts';
+import type { LifePosition, ReceivedPosition } from '../../consumer/index.ts';
 import type { Publisher } from '../../router/index.ts';
 
 const PREFIX_BYTES = 14;
 const NOTE_BYTES = 9;
 const RECEIVED_BYTES = 24;
+const ORIGIN_BYTES = 25;
 const KEPT = 1;
 const REPLACES = 2;
 /** Version 0.7 ignores these two. */
@@ -94,6 +97,13 @@ export interface MessageNote {
   readonly sender?: AckSender | undefined;
 }
 
+/** The stream, and the consumer's latest delivery, that a node knew when it got an ack from its client (ack-origins.ts). */
+export interface AckOrigin extends LifePosition {
+  readonly group: number;
+  /** True if the ack has since waited for a leader, or is sent again. */
+  readonly isDelayed: boolean;
+}
+
 /** A message for a stream's consumer, on its way to the stream's leader. */
 export interface ConsumerMessage {
   readonly account: string;
@@ -103,17 +113,22 @@ export interface ConsumerMessage {
   /** True if a former leader forwarded the message. Only the leader of a later term may get it from here. */
   readonly relayed: boolean;
   readonly note?: MessageNote | undefined;
+  /** Undefined on a single server, and for an ack that has passed a node of version 0.9. */
+  readonly origin?: AckOrigin | undefined;
 }
 
 export class ConsumerFrameWriter {
   #buffer: Buffer = Buffer.alloc(0);
   #bytes = 0;
+  /** The origin of the last message. */
+  #origin: AckOrigin | undefined;
 
   get bytes(): number {
     return this.#bytes;
   }
 
-  add(account: Buffer, parts: ForwardedParts, note?: MessageNote): void {
+  add(account: Buffer, parts: ForwardedParts, note?: MessageNote, origin?: AckOrigin): void {
+    if (!isSameOrigin(origin, this.#origin)) this.#addOrigin(origin);
     if (note !== undefined) this.#addNote(note);
     const { buffer, subjectStart, subjectEnd, replyStart, replyEnd, headersStart, headersEnd } = parts;
     const { payloadStart, payloadEnd } = parts;
@@ -150,11 +165,28 @@ export class ConsumerFrameWriter {
     }
   }
 
+  #addOrigin(origin: AckOrigin | undefined): void {
+    const originBytes = origin === undefined ? 0 : ORIGIN_BYTES;
+    this.#reserve(PREFIX_BYTES + originBytes);
+    const buffer = this.#buffer;
+    const at = this.#bytes + PREFIX_BYTES;
+    buffer.fill(0, buffer.writeUInt32BE(PREFIX_BYTES + originBytes, this.#bytes), at);
+    buffer.writeUInt32BE(originBytes, at - 4);
+    this.#bytes = at + originBytes;
+    this.#origin = origin && { ...origin };
+    if (origin === undefined) return;
+    buffer[at] = origin.isDelayed ? 1 : 0;
+    buffer.writeDoubleBE(origin.group, at + 1);
+    buffer.writeDoubleBE(origin.consumerId, at + 9);
+    buffer.writeDoubleBE(origin.consumerSeq, at + 17);
+  }
+
   /** Returns the frame, and starts an empty one. */
   take(): Buffer {
     const frame = unpooledCopy(this.#buffer, 0, this.#bytes);
     if (this.#buffer.length > MAX_KEPT_BYTES) this.#buffer = Buffer.alloc(0);
     this.#bytes = 0;
+    this.#origin = undefined;
     return frame;
   }
 
@@ -171,7 +203,14 @@ export class ConsumerFrameWriter {
  */
 export function* messagesOf(frame: Buffer, relayed: boolean): Generator<ConsumerMessage> {
   const parts = { buffer: frame, ...NO_PARTS };
-  const message = { account: '', parts, publisher: undefined, relayed, note: undefined as MessageNote | undefined };
+  const message = {
+    account: '',
+    parts,
+    publisher: undefined,
+    relayed,
+    note: undefined as MessageNote | undefined,
+    origin: undefined as AckOrigin | undefined,
+  };
   for (let at = 0; at + PREFIX_BYTES <= frame.length; at = parts.payloadEnd) {
     const accountStart = at + PREFIX_BYTES;
     parts.subjectStart = accountStart + frame.readUInt16BE(at + 4);
@@ -181,7 +220,8 @@ export function* messagesOf(frame: Buffer, relayed: boolean): Generator<Consumer
     parts.payloadEnd = at + frame.readUInt32BE(at);
     if (parts.payloadEnd > frame.length || parts.payloadStart > parts.payloadEnd) return;
     if (parts.subjectEnd === parts.subjectStart) {
-      message.note = noteIn(parts);
+      if (parts.payloadEnd === parts.payloadStart) message.origin = originIn(parts);
+      else message.note = noteIn(parts);
       continue;
     }
     message.account = frame.toString('utf8', accountStart, parts.subjectStart);
@@ -208,6 +248,26 @@ function noteIn({ buffer, payloadStart, payloadEnd }: ForwardedParts): MessageNo
             timeUs: buffer.readDoubleBE(at + 16),
           },
   };
+}
+
+function originIn({ buffer, headersStart: at, headersEnd }: ForwardedParts): AckOrigin | undefined {
+  if (headersEnd - at < ORIGIN_BYTES) return undefined;
+  return {
+    group: buffer.readDoubleBE(at + 1),
+    consumerId: buffer.readDoubleBE(at + 9),
+    consumerSeq: buffer.readDoubleBE(at + 17),
+    isDelayed: buffer[at] === 1,
+  };
+}
+
+function isSameOrigin(a: AckOrigin | undefined, b: AckOrigin | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return (
+    a.consumerSeq === b.consumerSeq &&
+    a.consumerId === b.consumerId &&
+    a.group === b.group &&
+    a.isDelayed === b.isDelayed
+  );
 }
 
 function senderIn(flags: number): AckSender | undefined {

@@ -4,7 +4,7 @@ import type { ConsumerSet } from '../../consumer/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { AckBorders } from './ack-borders.ts';
 import type { ConsumerAddress, ReplyAddress } from './consumer-address.ts';
-import type { ForwardedParts, MessageNote } from './consumer-frames.ts';
+import type { AckOrigin, ForwardedParts, MessageNote } from './consumer-frames.ts';
 
 const NO_PAYLOAD: Buffer = Buffer.alloc(0);
 
@@ -18,6 +18,7 @@ export class LocalConsumers {
     end: 0,
     open: false,
     isAmbiguous: false,
+    sentAfter: undefined as AckOrigin | undefined,
     payload: NO_PAYLOAD,
     payloadStart: 0,
     payloadEnd: 0,
@@ -35,12 +36,18 @@ export class LocalConsumers {
     return this.#consumersOf(group)?.term?.serving === true;
   }
 
+  /** True if this node leads the stream, also while it is about to hand over. */
+  leads(group: GroupId): boolean {
+    return this.#consumersOf(group)?.term !== undefined;
+  }
+
   /** Returns false if there is no such consumer. */
   handle(
     { group, account }: StreamAssignment,
     address: ConsumerAddress,
     parts: ForwardedParts,
     note?: MessageNote,
+    origin?: AckOrigin,
   ): boolean {
     const consumers = this.#consumersOf(group);
     if (consumers === undefined) return false;
@@ -48,6 +55,10 @@ export class LocalConsumers {
     const reply = parts.replyEnd > parts.replyStart ? buffer.toString('latin1', parts.replyStart, parts.replyEnd) : '';
     switch (address.kind) {
       case 'ack': {
+        const sentAfter = origin?.isDelayed === true ? origin : undefined;
+        // A stream that was restored, or a mirror that was created again, has the same messages as the deleted one.
+        if (sentAfter !== undefined && sentAfter.group !== group) return false;
+        this.#ack.sentAfter = sentAfter;
         const addressee = this.#borders.addresseeOf(account, address, note?.sender);
         this.#ack.isAmbiguous = addressee === 'either';
         return addressee === 'namesake' || this.#handleAck(consumers, address, parts, reply);

@@ -79,7 +79,7 @@ rule(DedupeWindow, {
   },
 });
 rule(ConsumerRegistry, {
-  without: 'pages index #host #clock #replica #byId #tracking #sortedNames #persistent #marks',
+  without: 'pages index #host #clock #replica #byId #tracking #sortedNames #persistent #marks #unretiredThrough',
 });
 rule(InterestSweep, { without: '#stream #consumers' });
 rule(ReplicatedConsumer, { without: 'formerFilters' });

@@ -1,0 +1,25 @@
+/**
+ * Keeps the acks of a consumer's earlier lives from finishing its messages. A life begins when the consumer is created
+ * or reset, and has its own id. An ack's subject doesn't name that id, and is the same in each life.
+ *
+ * So an ack that comes straight from a worker counts if this life has delivered its message, as in the reference
+ * server. It never proves a delivery that an earlier life can have made. And one that the cluster has delayed or
+ * repeated counts only if this life had delivered the message when the worker sent the ack.
+ */
+import type { CoreEnvironment } from '../core/environment.ts';
+import type { ReplicatedConsumer } from '../state/replicated-state.ts';
+import type { AckTokens } from './ack-subject.ts';
+
+/** True if no earlier life can have delivered message `seq`, not even in a deleted stream of the same name. */
+export function isNewToLife(seq: number, state: ReplicatedConsumer, { stream }: CoreEnvironment): boolean {
+  // A mirror that was created again gets the same messages as before, with their sequences and times.
+  return seq > state.earlierLivesThrough && stream.config.mirror === undefined;
+}
+
+/** True for a delayed ack that an earlier life may have asked for. */
+export function mayBeOfEarlierLife({ seq, consumerSeq, sentAfter }: AckTokens, state: ReplicatedConsumer): boolean {
+  if (sentAfter === undefined || seq > state.earlierLivesThrough) return false;
+  if (sentAfter.consumerId !== state.id) return true;
+  const at = state.pending.find(seq);
+  return (at < 0 ? consumerSeq : state.pending.firstDeliveryAt(at)) > sentAfter.consumerSeq;
+}

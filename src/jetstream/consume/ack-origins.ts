@@ -1,0 +1,58 @@
+/**
+ * Notes what this node knows of a consumer when an ack for it arrives. If the ack then waits for a leader, or is sent
+ * again, the consumer may have been reset or replaced before it arrives there. The leader tells that by this note
+ * (../../consumer/acks/earlier-lives.ts).
+ */
+import { headerValue } from '../../base/headers/header-block.ts';
+import { parseWholeNumber } from '../../base/text/whole-number.ts';
+import type { ConsumerSet, LifePosition } from '../../consumer/index.ts';
+import type { GroupId } from '../../raft/index.ts';
+import type { AckOrigin, ForwardedParts } from './consumer-frames.ts';
+import type { Couriers } from './couriers.ts';
+
+const CONSUMER_ID = 'Millrace-Consumer-Id';
+
+/** The headers of an ack that a deposed leader passes on, after it has counted the ack for the consumer with this id. */
+export function passedOnHeaders(consumerId: number): Buffer {
+  return Buffer.from(`NATS/1.0\r\n${CONSUMER_ID}: ${consumerId}\r\n\r\n`);
+}
+
+/** Undefined unless the ack has those headers. */
+export function passedOnOrigin(group: GroupId, parts: ForwardedParts): AckOrigin | undefined {
+  const { buffer, headersStart, headersEnd } = parts;
+  if (headersEnd === headersStart) return undefined;
+  const consumerId = parseWholeNumber(headerValue(buffer.subarray(headersStart, headersEnd), CONSUMER_ID) ?? '');
+  return consumerId > 0 ? { group, consumerId, consumerSeq: Infinity, isDelayed: true } : undefined;
+}
+
+export class AckOrigins {
+  readonly #couriers: Pick<Couriers, 'lastPassed'>;
+  readonly #consumersOf: (group: GroupId) => ConsumerSet | undefined;
+  readonly #origin = { group: 0, consumerId: 0, consumerSeq: 0, isDelayed: false };
+
+  constructor(couriers: Pick<Couriers, 'lastPassed'>, consumersOf: (group: GroupId) => ConsumerSet | undefined) {
+    this.#couriers = couriers;
+    this.#consumersOf = consumersOf;
+  }
+
+  /**
+   * The origin of an ack that arrives now, valid until the next call. The node has usually passed the delivery on
+   * itself. Its replica knows of those that reached the worker through another node.
+   */
+  now(group: GroupId, consumer: string): AckOrigin {
+    const origin = this.#origin;
+    origin.group = group;
+    origin.consumerId = origin.consumerSeq = 0;
+    this.#advanceTo(this.#couriers.lastPassed(group, consumer));
+    this.#advanceTo(this.#consumersOf(group)?.lastDelivery(consumer));
+    return origin;
+  }
+
+  #advanceTo(position: LifePosition | undefined): void {
+    const origin = this.#origin;
+    if (position === undefined || position.consumerId < origin.consumerId) return;
+    if (position.consumerId === origin.consumerId && position.consumerSeq < origin.consumerSeq) return;
+    origin.consumerId = position.consumerId;
+    origin.consumerSeq = position.consumerSeq;
+  }
+}
