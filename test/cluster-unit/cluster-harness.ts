@@ -13,6 +13,7 @@ import {
 } from '../../src/cluster/index.ts';
 import { createRaftHost, type GroupOptions, type GroupStatus, type RaftHost } from '../../src/raft/index.ts';
 import { openNodeStorage } from '../../src/storage/index.ts';
+import type { Network } from '../sim/machine/network.ts';
 import { Process } from '../sim/machine/process.ts';
 import { simulatedMachine } from '../sim/machine/simulated-machine.ts';
 import { Volume } from '../sim/machine/volume.ts';
@@ -65,6 +66,14 @@ export class TestCluster {
 
   get routes(): string[] {
     return this.hosts.map((host) => `nats://${host}:${PORT}`);
+  }
+
+  get network(): Network {
+    return this.#world.network;
+  }
+
+  get nowMs(): number {
+    return this.#world.nowMs;
   }
 
   node(name: string): TestNode {
