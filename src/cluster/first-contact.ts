@@ -1,19 +1,38 @@
 /**
  * Detects when a starting node has reached all peers that are running: it has tried its routes once, and each node that
- * it has heard of has either sent its subscriptions or could not be connected.
+ * it has heard of has either sent its subscriptions or could not be connected. After `FIRST_CONTACT_TIMEOUT_MS`, it
+ * waits only for linked peers whose subscriptions are still arriving.
  */
 import type { NodeId } from '../base/brand.ts';
 import { reportIfBug } from '../base/caught-bugs.ts';
-import { UnavailableError } from '../base/errors.ts';
-import type { Runtime, Timer } from '../base/runtime.ts';
+import type { Logger } from '../base/logger.ts';
+import { afterReads, type Runtime, type Timer } from '../base/runtime.ts';
 import type { Calls } from './calls.ts';
-import { ECHO_TIMEOUT_MS, FIRST_CONTACT_TIMEOUT_MS } from './time-limits.ts';
+import {
+  ECHO_REPEAT_MS,
+  FIRST_CONTACT_TIMEOUT_MS,
+  INTEREST_PAUSE_MS,
+  LIVENESS_TICK_MS,
+  MAX_FIRST_CONTACT_MS,
+} from './time-limits.ts';
 
 export interface FirstContactOptions {
   readonly runtime: Runtime;
+  readonly logger: Logger;
   readonly calls: Pick<Calls, 'call' | 'serve'>;
   /** Returns the other nodes that this one has heard of. Undefined: its first search is still running. */
   readonly peers: () => readonly NodeId[] | undefined;
+  /** See `Links.lastContactMs`. */
+  readonly lastContactMs: (node: NodeId) => number | undefined;
+  /** True if frames of the node have arrived, and wait to be applied. */
+  readonly hasBacklog: (node: NodeId) => boolean;
+}
+
+/** A linked peer that has not replied yet. */
+interface Awaited {
+  /** When its link came up, or last brought subscriptions. */
+  progressAtMs: number;
+  repeat: Timer | undefined;
 }
 
 export class FirstContact {
@@ -22,7 +41,9 @@ export class FirstContact {
   #resolve: (() => void) | undefined;
   /** Nodes that need not be waited for any more. */
   readonly #settled = new Set<NodeId>();
+  readonly #awaited = new Map<NodeId, Awaited>();
   #timer: Timer | undefined;
+  #isOverdue = false;
 
   constructor(options: FirstContactOptions) {
     this.#options = options;
@@ -37,40 +58,83 @@ export class FirstContact {
     );
   }
 
-  /** Resolves when the peers are reached, or after `FIRST_CONTACT_TIMEOUT_MS`. */
+  /** Resolves when the peers are reached or given up, at the latest after `MAX_FIRST_CONTACT_MS`. */
   reached(): Promise<void> {
-    if (this.#resolve !== undefined) {
-      this.#timer ??= this.#options.runtime.after(FIRST_CONTACT_TIMEOUT_MS, () => {
-        this.stop();
-      });
-    }
+    if (this.#resolve !== undefined && this.#timer === undefined)
+      this.#checkAfter(FIRST_CONTACT_TIMEOUT_MS, this.#options.runtime.monotonicMs() + MAX_FIRST_CONTACT_MS);
     return this.#reached;
   }
 
-  /** A node sends its interest before all other traffic, so any reply shows that the interest has arrived. */
-  async up(node: NodeId): Promise<void> {
-    while (this.#resolve !== undefined && !this.#settled.has(node)) {
-      try {
-        await this.#options.calls.call(node, 'echo', {}, ECHO_TIMEOUT_MS);
-      } catch (error) {
-        reportIfBug(error);
-        if (error instanceof UnavailableError && error.reason === 'timeout') continue;
+  /** A peer would seem silent while its packets wait for this node's busy event loop. */
+  #checkAfter(delayMs: number, endMs: number): void {
+    const { runtime, logger } = this.#options;
+    this.#timer = afterReads(runtime, delayMs, () => {
+      const peers = runtime.monotonicMs() < endMs ? this.#sendingPeers() : [];
+      if (peers.length === 0) {
+        if (this.#awaited.size > 0) logger.warn({ peers: [...this.#awaited.keys()] }, 'subscriptions.incomplete');
+        this.stop();
+        return;
       }
-      this.settle(node);
-    }
+      if (!this.#isOverdue) logger.info({ peers }, 'subscriptions.awaited');
+      this.#isOverdue = true;
+      this.#checkAfter(LIVENESS_TICK_MS, endMs);
+    });
   }
 
-  /** Call this when a node could not be connected. */
+  #sendingPeers(): NodeId[] {
+    const { runtime, lastContactMs, hasBacklog } = this.#options;
+    return [...this.#awaited].flatMap(([node, { progressAtMs }]) => {
+      const isAlive = (lastContactMs(node) ?? Infinity) < FIRST_CONTACT_TIMEOUT_MS;
+      const isArriving = isAlive && runtime.monotonicMs() - progressAtMs < INTEREST_PAUSE_MS;
+      return isArriving || hasBacklog(node) ? [node] : [];
+    });
+  }
+
+  /**
+   * A node sends its interest before all other traffic, so any reply shows that the interest has arrived. Changes that
+   * it makes later queue behind the reply, and can't prolong the wait.
+   */
+  up(node: NodeId): void {
+    if (this.#resolve === undefined || this.#awaited.has(node)) return;
+    const awaited = { progressAtMs: this.#options.runtime.monotonicMs(), repeat: undefined };
+    this.#settled.delete(node);
+    this.#awaited.set(node, awaited);
+    this.#ask(node, awaited, ECHO_REPEAT_MS);
+  }
+
+  /** The earlier requests stay open, because their replies may be on the way. */
+  #ask(node: NodeId, awaited: Awaited, repeatMs: number): void {
+    const { runtime, calls } = this.#options;
+    awaited.repeat = runtime.after(repeatMs, () => {
+      this.#ask(node, awaited, 2 * repeatMs);
+    });
+    void calls
+      .call(node, 'echo', {}, MAX_FIRST_CONTACT_MS)
+      .catch(reportIfBug)
+      .then(() => {
+        if (this.#awaited.get(node) === awaited) this.settle(node);
+      });
+  }
+
+  /** Call this for each frame with subscriptions. */
+  interestArrived(node: NodeId): void {
+    const awaited = this.#awaited.get(node);
+    if (awaited !== undefined) awaited.progressAtMs = this.#options.runtime.monotonicMs();
+  }
+
+  /** Call this when a node could not be connected, or its link is lost. */
   settle(node: NodeId): void {
     if (this.#resolve === undefined) return;
+    this.#awaited.get(node)?.repeat?.cancel();
+    this.#awaited.delete(node);
     this.#settled.add(node);
     this.review();
   }
 
   /** Call this when the known nodes have changed, or a search has ended. */
   review(): void {
-    if (this.#resolve !== undefined && this.#options.peers()?.every((node) => this.#settled.has(node)) === true)
-      this.stop();
+    if (this.#resolve === undefined || this.#awaited.size > 0) return;
+    if (this.#isOverdue || this.#options.peers()?.every((node) => this.#settled.has(node)) === true) this.stop();
   }
 
   stop(): void {
@@ -78,5 +142,7 @@ export class FirstContact {
     this.#resolve?.();
     this.#resolve = undefined;
     this.#settled.clear();
+    for (const { repeat } of this.#awaited.values()) repeat?.cancel();
+    this.#awaited.clear();
   }
 }
