@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import type { JetStreamClient } from '@nats-io/jetstream';
+import type { Consumer, JetStreamClient } from '@nats-io/jetstream';
 import type { KV } from '@nats-io/kv';
 import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
@@ -166,4 +166,96 @@ for (const [title, place, handOver, tier] of LOSSES) {
       );
     },
   );
+}
+
+// ---- ordered pull consumers -----------------------------------------------------------------------------------
+
+const MESSAGES = 1500;
+/** The library notices a stall after 30 s at the earliest. */
+const STALL_MS = 15_000;
+
+/** Calls `received` with the sequence of each message, until that returns false. */
+type Reading = (consumer: Consumer, received: (seq: number) => boolean) => Promise<void>;
+
+function consuming(options: { max_messages: number } | { max_bytes: number }): Reading {
+  return async (consumer, received) => {
+    for await (const { seq } of await consumer.consume(options)) if (!received(seq)) return;
+  };
+}
+
+function fetching(options: { max_messages: number }): Reading {
+  return async (consumer, received) => {
+    for (;;) for await (const { seq } of await consumer.fetch(options)) if (!received(seq)) return;
+  };
+}
+
+const nextByNext: Reading = async (consumer, received) => {
+  for (;;) {
+    const message = await consumer.next();
+    if (message !== null && !received(message.seq)) return;
+  }
+};
+
+/** Each with the number of messages that it reads: more than its buffer can hold at the crash. */
+const READINGS: readonly (readonly [string, Reading, number])[] = [
+  ['consume 1', consuming({ max_messages: 1 }), 30],
+  ['consume 2', consuming({ max_messages: 2 }), 30],
+  ['consume 10', consuming({ max_messages: 10 }), 100],
+  ['consume 100', consuming({ max_messages: 100 }), 500],
+  ['consume 1000', consuming({ max_messages: 1000 }), MESSAGES],
+  ['consume 4 kB', consuming({ max_bytes: 4000 }), 500],
+  ['consume 1 MB', consuming({ max_bytes: 1_000_000 }), 500],
+  ['fetch 100', fetching({ max_messages: 100 }), 500],
+  ['next', nextByNext, 30],
+];
+
+type Victim = (members: Members, home: ServerNode, stage: Stage) => ServerNode;
+
+const theLeader: Victim = ({ leader }) => leader;
+const theirNode: Victim = (_, home) => home;
+const theLinkedNode: Victim = (_, __, { world }) => world.nodes.find(({ logged }) => logged.has('leaf.created'))!;
+
+const CRASHES: readonly (readonly [string, Place, Victim, object])[] = [
+  ['their own node is killed', (_, { follower }) => follower, theirNode, {}],
+  ['their leader is killed', (_, { follower }) => follower, theLeader, THIRD_TIER],
+  ['their leader is killed, which is their own node', (_, { leader }) => leader, theLeader, THIRD_TIER],
+  ['their leader is killed beyond a leaf link', linkedEdge, theLeader, THIRD_TIER],
+  ['the node that has their leaf link is killed', linkedEdge, theLinkedNode, THIRD_TIER],
+];
+
+for (const [title, place, choose, tier] of CRASHES) {
+  scenario(`ordered consumers of any buffer size don't stall when ${title}`, { ...CLUSTER, ...tier }, async (stage) => {
+    const { world } = stage;
+    const members = await addStream(stage, 'S', {});
+    const { admin } = members;
+    for (let sent = 1; sent < MESSAGES; sent++) admin.publish('S');
+    await admin.request('S');
+    const home = await place(stage, members);
+    const victim = choose(members, home, stage);
+    const { js } = await connect(stage, home, admin.node);
+    const readers = await Promise.all(
+      READINGS.map(async ([name, read, goal]) => {
+        return { name, read, goal, consumer: await js.consumers.get('S'), seqs: [] as number[] };
+      }),
+    );
+    // The line is slow, so that messages are on it at the crash.
+    const line = world.network.path(home.host, world.clients.host);
+    line.bytesPerMs = 500;
+    for (const { read, goal, consumer, seqs } of readers) void read(consumer, (seq) => seqs.push(seq) < goal);
+    await world.within(STALL_MS, 'all have begun', () => readers.every(({ seqs }) => seqs.length > 0), 1);
+    victim.kill();
+    if (victim === home) world.network.reset(home.host, world.clients.host);
+    line.bytesPerMs = Infinity;
+    const stalled = (): string[] => readers.filter(({ seqs, goal }) => seqs.length < goal).map(({ name }) => name);
+    await world.within(
+      STALL_MS,
+      () => `${stalled().join(', ')} continue`,
+      () => stalled().length === 0,
+    );
+    for (const { name, seqs } of readers)
+      assert.ok(
+        seqs.every((seq, at) => seq === at + 1),
+        name,
+      );
+  });
 }
