@@ -22,13 +22,18 @@ export function passedOnOrigin(group: GroupId, parts: ForwardedParts): AckOrigin
   const { buffer, headersStart, headersEnd } = parts;
   if (headersEnd === headersStart) return undefined;
   const consumerId = parseWholeNumber(headerValue(buffer.subarray(headersStart, headersEnd), CONSUMER_ID) ?? '');
-  return consumerId > 0 ? { group, consumerId, consumerSeq: Infinity, isDelayed: true } : undefined;
+  return consumerId > 0 ? { group, term: 0, consumerId, consumerSeq: Infinity, isDelayed: true } : undefined;
+}
+
+/** False for an ack that has come straight to the leader for which it was meant. A stalled link can outlast a term. */
+export function isDelayed(origin: AckOrigin, group: GroupId, term: number | undefined): boolean {
+  return origin.isDelayed || origin.group !== group || origin.term !== term;
 }
 
 export class AckOrigins {
   readonly #couriers: Pick<Couriers, 'lastPassed'>;
   readonly #consumersOf: (group: GroupId) => ConsumerSet | undefined;
-  readonly #origin = { group: 0, consumerId: 0, consumerSeq: 0, isDelayed: false };
+  readonly #origin = { group: 0, term: 0, consumerId: 0, consumerSeq: 0, isDelayed: false };
 
   constructor(couriers: Pick<Couriers, 'lastPassed'>, consumersOf: (group: GroupId) => ConsumerSet | undefined) {
     this.#couriers = couriers;
@@ -39,9 +44,10 @@ export class AckOrigins {
    * The origin of an ack that arrives now, valid until the next call. The node has usually passed the delivery on
    * itself. Its replica knows of those that reached the worker through another node.
    */
-  now(group: GroupId, consumer: string): AckOrigin {
+  now(group: GroupId, term: number, consumer: string): AckOrigin {
     const origin = this.#origin;
     origin.group = group;
+    origin.term = term;
     origin.consumerId = origin.consumerSeq = 0;
     this.#advanceTo(this.#couriers.lastPassed(group, consumer));
     this.#advanceTo(this.#consumersOf(group)?.lastDelivery(consumer));

@@ -7,7 +7,7 @@
  *
  * A message without a subject is a note about the next one, with the payload `u8 flags | f64 term`, and perhaps
  * `f64 seq | f64 consumerSeq | f64 timeUs`. One with an empty payload gives the `AckOrigin` of all messages up to the
- * next of its kind, in place of headers: `u8 isDelayed | f64 group | f64 consumerId | f64 consumerSeq`, or nothing if
+ * next of its kind, in place of headers: `u8 isDelayed | f64 group | f64 term | f64 consumerId | f64 consumerSeq`, or nothing if
  * they have none. Version 0.9 skips it.
  */
 import { copyBytes, enlarged, unpooledCopy } from '../../base/bytes/byte-writing.ts';
@@ -17,7 +17,7 @@ import type { Publisher } from '../../router/index.ts';
 const PREFIX_BYTES = 14;
 const NOTE_BYTES = 9;
 const RECEIVED_BYTES = 24;
-const ORIGIN_BYTES = 25;
+const ORIGIN_BYTES = 33;
 const KEPT = 1;
 const REPLACES = 2;
 /** Version 0.7 ignores these two. */
@@ -97,9 +97,10 @@ export interface MessageNote {
   readonly sender?: AckSender | undefined;
 }
 
-/** The stream, and the consumer's latest delivery, that a node knew when it got an ack from its client (ack-origins.ts). */
+/** What a node knew when it got an ack from its client: the stream, its term, and the consumer's latest delivery. */
 export interface AckOrigin extends LifePosition {
   readonly group: number;
+  readonly term: number;
   /** True if the ack has since waited for a leader, or is sent again. */
   readonly isDelayed: boolean;
 }
@@ -177,8 +178,9 @@ export class ConsumerFrameWriter {
     if (origin === undefined) return;
     buffer[at] = origin.isDelayed ? 1 : 0;
     buffer.writeDoubleBE(origin.group, at + 1);
-    buffer.writeDoubleBE(origin.consumerId, at + 9);
-    buffer.writeDoubleBE(origin.consumerSeq, at + 17);
+    buffer.writeDoubleBE(origin.term, at + 9);
+    buffer.writeDoubleBE(origin.consumerId, at + 17);
+    buffer.writeDoubleBE(origin.consumerSeq, at + 25);
   }
 
   /** Returns the frame, and starts an empty one. */
@@ -254,8 +256,9 @@ function originIn({ buffer, headersStart: at, headersEnd }: ForwardedParts): Ack
   if (headersEnd - at < ORIGIN_BYTES) return undefined;
   return {
     group: buffer.readDoubleBE(at + 1),
-    consumerId: buffer.readDoubleBE(at + 9),
-    consumerSeq: buffer.readDoubleBE(at + 17),
+    term: buffer.readDoubleBE(at + 9),
+    consumerId: buffer.readDoubleBE(at + 17),
+    consumerSeq: buffer.readDoubleBE(at + 25),
     isDelayed: buffer[at] === 1,
   };
 }
@@ -266,6 +269,7 @@ function isSameOrigin(a: AckOrigin | undefined, b: AckOrigin | undefined): boole
     a.consumerSeq === b.consumerSeq &&
     a.consumerId === b.consumerId &&
     a.group === b.group &&
+    a.term === b.term &&
     a.isDelayed === b.isDelayed
   );
 }

@@ -3,6 +3,7 @@ import type { StreamAssignment } from '../../cluster/index.ts';
 import type { ConsumerSet } from '../../consumer/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { AckBorders } from './ack-borders.ts';
+import { isDelayed } from './ack-origins.ts';
 import type { ConsumerAddress, ReplyAddress } from './consumer-address.ts';
 import type { AckOrigin, ForwardedParts, MessageNote } from './consumer-frames.ts';
 
@@ -36,9 +37,9 @@ export class LocalConsumers {
     return this.#consumersOf(group)?.term?.serving === true;
   }
 
-  /** True if this node leads the stream, also while it is about to hand over. */
-  leads(group: GroupId): boolean {
-    return this.#consumersOf(group)?.term !== undefined;
+  /** The term in which this node leads the stream, also while it is about to hand over. */
+  termOf(group: GroupId): number | undefined {
+    return this.#consumersOf(group)?.term?.number;
   }
 
   /** Returns false if there is no such consumer. */
@@ -55,7 +56,7 @@ export class LocalConsumers {
     const reply = parts.replyEnd > parts.replyStart ? buffer.toString('latin1', parts.replyStart, parts.replyEnd) : '';
     switch (address.kind) {
       case 'ack': {
-        const sentAfter = origin?.isDelayed === true ? origin : undefined;
+        const sentAfter = origin !== undefined && isDelayed(origin, group, consumers.term?.number) ? origin : undefined;
         // A stream that was restored, or a mirror that was created again, has the same messages as the deleted one.
         if (sentAfter !== undefined && sentAfter.group !== group) return false;
         this.#ack.sentAfter = sentAfter;

@@ -173,6 +173,26 @@ for (const way of WAYS) {
   });
 }
 
+scenario('acks on a stalled link miss a reset consumer when their node leads again', { nodes: 5 }, async (stage) => {
+  const { world } = stage;
+  const site = await Site.open(stage);
+  const worker = site.clientAt(site.outsider);
+  const held = await site.take(worker);
+  const mend = world.network.cut(site.outsider.host, site.leader.host);
+  answer(worker, held);
+  assert.ok(await api(site.admin, 'STREAM.LEADER.STEPDOWN.JOBS'));
+  await site.awaitOtherLeader();
+  await site.beginLife('reset');
+  await site.take(site.admin);
+  assert.ok(await api(site.admin, 'STREAM.LEADER.STEPDOWN.JOBS', { placement: { preferred: site.leader.name } }));
+  await stage.eventually(
+    'it leads again',
+    async () => (await settledMembers(site.admin, 'JOBS'))?.[0] === site.leader.name,
+  );
+  mend();
+  await site.assertAllInWork();
+});
+
 scenario('a reset consumer gets the acks that its deposed leader passes on', { nodes: 3 }, async (stage) => {
   const site = await Site.open(stage);
   await site.beginLife('reset');
