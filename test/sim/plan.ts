@@ -25,6 +25,7 @@ import { devices } from './workloads/devices.ts';
 import { dispatch } from './workloads/dispatch.ts';
 import { deadLetters, jobQueue } from './workloads/job-queue.ts';
 import { library } from './workloads/library.ts';
+import { lives } from './workloads/lives.ts';
 import { drawJobSettings } from './workloads/modelled/consumer-plan.ts';
 import { drawScheduling, drawStream, type ModelPlan, NO_MODELS } from './workloads/modelled/stream-plan.ts';
 import { drawTakers } from './workloads/modelled/taker-plan.ts';
@@ -41,7 +42,17 @@ import { tinkering } from './workloads/tinkering.ts';
 import { workers } from './workloads/workers.ts';
 import type { ServerLimits, WorldOptions } from './world.ts';
 
-const MIXED_WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, passingStreams, briefReaders, pipelines };
+const MIXED_WORKLOADS = {
+  streams,
+  consumers,
+  jobQueue,
+  bucket,
+  coreMessages,
+  passingStreams,
+  briefReaders,
+  pipelines,
+  lives,
+};
 /** Any plan may be widened by these workloads and faults. */
 const COMMON_WORKLOADS = {
   ...MIXED_WORKLOADS,

@@ -4,6 +4,7 @@
  */
 import type { TimestampUs } from '../../../src/base/brand.ts';
 import { WorkerWatch } from '../../../src/consumer/acks/worker-watch.ts';
+import { ConsumerRegistry } from '../../../src/consumer/consumer-registry.ts';
 import { Dispatcher } from '../../../src/consumer/core/dispatcher.ts';
 import type { DeadLetterPort, DeadLetterResult, JobSettings } from '../../../src/consumer/index.ts';
 import { ProgressRecorder } from '../../../src/consumer/leader/progress-recorder.ts';
@@ -11,6 +12,7 @@ import { KeyQueues } from '../../../src/consumer/order/key-queues.ts';
 import { JobState } from '../../../src/consumer/state/job-state.ts';
 import { Ledger } from '../../../src/consumer/state/ledger.ts';
 import { ProgressLog } from '../../../src/consumer/state/progress-log.ts';
+import { ReplicatedConsumer } from '../../../src/consumer/state/replicated-state.ts';
 import { RouterOutlet } from '../../../src/jetstream/consume/consumer-outlet.ts';
 import { DeadLetterRoute } from '../../../src/jetstream/dead/dead-letter-route.ts';
 import { PullCarrier } from '../../../src/jetstream/consume/pull-carrier.ts';
@@ -24,6 +26,7 @@ import type { PlantedBug } from './planted-bug.ts';
 const answerWhenRecorded = sound(ProgressRecorder, 'answerWhenRecorded');
 const checkWorkers = sound(WorkerWatch, 'check');
 const portFor = sound(DeadLetterRoute, 'portFor');
+const clone = sound(ReplicatedConsumer, 'clone');
 const NEVER_US = Number.MAX_SAFE_INTEGER as TimestampUs;
 
 const SENDS_AT_ONCE = faulty(Dispatcher, {
@@ -43,6 +46,8 @@ const LETTERS_IN_FLIGHT: Partial<Plan> = {
 };
 
 const LEFT_TOO_EARLY = /has left its queue before its dead letter was stored/;
+
+const NEVER_COMES_AGAIN = /life \d+ of \S+ delivers [\d,]+, for which no worker of that life has sent an ack/;
 
 /** These bugs show without faults. */
 function withJobs(jobs: Partial<JobSettings>): Pick<PlantedBug, 'kind' | 'plan'> {
@@ -65,6 +70,26 @@ function takingAsStored(kind: DeadLetterResult['kind']): Faulty {
 }
 
 export const CONSUMER_BUGS = {
+  provingOldAck: {
+    what: 'a new leader takes an ack from before a reset for the proof of a delivery',
+    changes: [
+      faulty(ReplicatedConsumer, {
+        clone() {
+          return Object.assign(clone.call(this), { earlierLivesThrough: 0 });
+        },
+      }),
+    ],
+    symptom: NEVER_COMES_AGAIN,
+    kind: 'clients',
+    plan: { workloads: ['lives'], drills: undefined, faults: ['moveLeaders'], durationMs: 10_000 },
+  },
+  repeatedOldAck: {
+    what: 'an ack that a node repeats counts for a later life of its consumer',
+    changes: [faulty(ConsumerRegistry, { mayHaveEarlierLife: () => false })],
+    symptom: NEVER_COMES_AGAIN,
+    kind: 'clients',
+    plan: { workloads: ['lives'], drills: undefined, faults: ['crash', 'brokenLinks'], durationMs: 10_000 },
+  },
   rashAck: {
     what: 'a double ack is answered before it is on record',
     changes: [

@@ -1,0 +1,191 @@
+/**
+ * A workload in which a consumer is reset, or deleted and created again, while workers still hold its messages. Each
+ * life must deliver every message until a worker answers a delivery of that life.
+ *
+ * The checker knows the life of each delivery from its own order of steps: a life begins while no pull request is open.
+ * An ack from a worker also counts for a later life that has delivered its message by then. So the workers send their
+ * late acks before the first pull request of the new life, and make sure that these have reached a leader. If they
+ * have any effect, that leader has taken them for a proof, or the cluster has repeated them.
+ */
+import type { Client } from '../clients/client.ts';
+import { ackConfirmed, api, ATTEMPT_MS, type Delivery, fetch, NS_PER_MS } from '../clients/jetstream.ts';
+import type { Stage, Workload } from '../stage.ts';
+import { PublishHistory } from './publish-history.ts';
+
+const STREAM = 'LIVES';
+const CONSUMER = `${STREAM}.replayed`;
+/** It never has a message. Its pull requests take the same way to the leader as the acks before them. */
+const EMPTY_CONSUMER = `${STREAM}.empty`;
+const BACKLOG = 5;
+const ACK_WAIT_MS = 1000;
+const PULL_MS = 300;
+const RETRY_MS = 100;
+const NO_MESSAGES = 404;
+const FINISHING = ['+ACK', '', '+TERM', '+NXT'];
+const ALL_KINDS = [...FINISHING, '-NAK', '+WPI'];
+
+export const lives: Workload = async (stage) => {
+  const replays = new Replays(stage);
+  await replays.prepare();
+  let isOver = false;
+  void (async () => {
+    do await replays.playLife();
+    while (!stage.faultsAreOver);
+    isOver = true;
+  })();
+  return async () => {
+    await stage.eventually(
+      () => replays.awaited,
+      () => isOver,
+    );
+  };
+};
+
+class Replays {
+  readonly #stage: Stage;
+  readonly #publishes: PublishHistory;
+  readonly #admin: Client;
+  /** They stay with their nodes, which could otherwise read the acks of a former connection at any later time. */
+  readonly #workers: readonly Client[];
+  readonly #ackPolicy: 'explicit' | 'all';
+  #life = 1;
+  /** The life with which the consumer was last created. Its description names that, so that it differs from the former. */
+  #createdAs = 1;
+  #step = 'begins';
+  /** The messages for which no worker has sent an ack in this life. */
+  #open = new Set<number>();
+  /** The messages whose acks were confirmed in this life. */
+  readonly #confirmed = new Set<number>();
+  /** True once a call has failed. It may still take effect, and so begin a life that the checker doesn't know of. */
+  #mayHaveStrayCall = false;
+  /** The deliveries that workers answer in the next life. */
+  #held: (readonly [Client, Delivery])[] = [];
+
+  constructor(stage: Stage) {
+    this.#stage = stage;
+    this.#publishes = new PublishHistory(stage, STREAM);
+    this.#admin = stage.client('replayer');
+    const nodes = stage.random.shuffled(stage.world.nodes).slice(0, 2);
+    this.#workers = nodes.map((node) => stage.client('slowWorker', { node, stays: true }));
+    this.#ackPolicy = stage.random.pick(['explicit', 'explicit', 'all']);
+  }
+
+  get awaited(): string {
+    return `life ${this.#life} of ${CONSUMER} ${this.#step}`;
+  }
+
+  async prepare(): Promise<void> {
+    const stage = this.#stage;
+    await stage.addStream(STREAM, { subjects: ['lives.*'] });
+    await stage.addConsumer(EMPTY_CONSUMER, { filter_subject: 'lives.none' });
+    for (let count = 0; count < BACKLOG; count++) await stage.eventually('a job is stored', () => this.#publish());
+    await stage.eventually(`${CONSUMER} is created`, () => this.#create());
+  }
+
+  async playLife(): Promise<void> {
+    const { world, random, history } = this.#stage;
+    await this.#answerLate();
+    if (random.chance(0.3)) await this.#publish();
+    this.#open = new Set(this.#publishes.acknowledged().map(({ seq }) => seq!));
+    // These deliveries get no answer in this life, so their messages must come again.
+    for (const worker of this.#workers) {
+      for (const delivery of await this.#fetch(worker)) this.#held.push([worker, delivery]);
+    }
+    await world.sleep(2 * ACK_WAIT_MS * random.next());
+    await this.#workOff();
+    await this.#flushWorkers();
+    history.count('consumer lives');
+    if (!this.#stage.faultsAreOver) await this.#beginLife();
+  }
+
+  async #answerLate(): Promise<void> {
+    const { world, random, history } = this.#stage;
+    for (const [worker, { reply }] of this.#held.splice(0)) {
+      await world.sleep(random.pick([0, 0, 500]) * random.next());
+      worker.publish(reply, random.pick(ALL_KINDS));
+      history.count('acks of earlier lives');
+    }
+    await this.#flushWorkers();
+  }
+
+  async #workOff(): Promise<void> {
+    const { world, random } = this.#stage;
+    while (this.#open.size > 0) {
+      this.#step = `delivers ${[...this.#open].join()}, for which no worker of that life has sent an ack`;
+      const worker = random.pick(this.#workers);
+      const deliveries = await this.#fetch(worker);
+      await Promise.all(deliveries.map((delivery) => this.#finish(worker, delivery)));
+      if (deliveries.length > 0) continue;
+      if (this.#mayHaveStrayCall) await this.#create();
+      await world.sleep(RETRY_MS);
+    }
+  }
+
+  async #finish(worker: Client, delivery: Delivery): Promise<void> {
+    const { random } = this.#stage;
+    const { seq, reply } = delivery;
+    for (const each of this.#open)
+      if (each === seq || (this.#ackPolicy === 'all' && each < seq)) this.#open.delete(each);
+    if (random.chance(0.7)) worker.publish(reply, random.pick(FINISHING));
+    else if (await ackConfirmed(worker, delivery)) this.#confirmed.add(seq);
+  }
+
+  async #fetch(worker: Client): Promise<Delivery[]> {
+    const { world, random, history } = this.#stage;
+    const batch = random.pick([1, 3, 20]);
+    const deliveries = await fetch(world, worker, { consumer: CONSUMER, batch, expiresMs: PULL_MS });
+    for (const delivery of deliveries) {
+      const { id } = this.#publishes.seen(delivery);
+      const isFinal = this.#confirmed.has(delivery.seq) && !this.#mayHaveStrayCall;
+      history.check(!isFinal, () => `life ${this.#life} of ${CONSUMER} delivered ${id} after its ack was confirmed`);
+    }
+    return deliveries;
+  }
+
+  /** Resolves when a leader has had all that the workers have sent, unless it was lost. */
+  async #flushWorkers(): Promise<void> {
+    this.#step = 'hears from its workers';
+    const flush = async (worker: Client): Promise<void> => {
+      const subject = `$JS.API.CONSUMER.MSG.NEXT.${EMPTY_CONSUMER}`;
+      while ((await worker.request(subject, '{"no_wait":true}', { timeoutMs: ATTEMPT_MS }))?.status !== NO_MESSAGES) {
+        await this.#stage.world.sleep(RETRY_MS);
+      }
+    };
+    await Promise.all(this.#workers.map(flush));
+  }
+
+  async #beginLife(): Promise<void> {
+    const { world, random, firstSeq } = this.#stage;
+    this.#life++;
+    this.#step = 'begins';
+    this.#confirmed.clear();
+    const isReset = random.chance(0.5);
+    for (;;) {
+      if (isReset) {
+        if (this.#mayHaveStrayCall) await this.#create();
+        if (await api(this.#admin, `CONSUMER.RESET.${CONSUMER}`, { seq: firstSeq })) return;
+      } else {
+        this.#createdAs = this.#life;
+        if (!(await api(this.#admin, `CONSUMER.DELETE.${CONSUMER}`))) this.#mayHaveStrayCall = true;
+        if (await this.#create()) return;
+      }
+      this.#mayHaveStrayCall = true;
+      await world.sleep(RETRY_MS);
+    }
+  }
+
+  /** Fails if the consumer that an earlier life has created is still there. */
+  #create(): Promise<object | undefined> {
+    const config = {
+      durable_name: CONSUMER.split('.')[1],
+      description: `life ${this.#createdAs}`,
+      ack_policy: this.#ackPolicy,
+      ack_wait: ACK_WAIT_MS * NS_PER_MS,
+    };
+    return api(this.#admin, `CONSUMER.CREATE.${CONSUMER}`, { stream_name: STREAM, action: 'create', config });
+  }
+
+  async #publish(): Promise<number | undefined> {
+    return (await this.#publishes.publish(this.#admin, 'lives.job')).seq;
+  }
+}
