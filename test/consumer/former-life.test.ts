@@ -9,7 +9,7 @@ import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts
 import { consumerConfig } from './configs.ts';
 import { ConsumerGroup } from './consumer-group.ts';
 import type { Sent } from './fake-outlet.ts';
-import { attempts, groupWith } from './scenario.ts';
+import { attempts, groupWith, place } from './scenario.ts';
 
 const MESSAGES = 5;
 /** The time between the messages of the deleted stream and those of the new one: no whole number of seconds. */
@@ -203,4 +203,21 @@ test('a consumer from a checkpoint of version 0.9 may have begun after any messa
     (await group.run(20)).map(({ to }) => to),
     ['newer'],
   );
+});
+
+test('a reader without acks continues after its last message only if no earlier life can have sent that', async () => {
+  const firstAfter = async (config: Partial<ConsumerConfig>, way: keyof typeof NEW_LIVES): Promise<number> => {
+    const group = await groupWith({ ackPolicy: 'none', durableName: '', ...config }, MESSAGES, { replicas: 3 });
+    group.pull({ batch: 3 });
+    const last = (await group.run(20)).at(-1)!;
+    await NEW_LIVES[way](group);
+    await group.failOver({ lose: false });
+    const timeUs = Number(last.reply.split('.').at(-2)!.slice(0, -3));
+    group.consumers.withdrawPulls('C', 'inbox', { ...place(last), timeUs });
+    group.pull({ batch: 1 });
+    return place((await group.run(200)).find(({ kind }) => kind === 'message')!).seq;
+  };
+  assert.equal(await firstAfter({}, 'reset'), 1);
+  assert.equal(await firstAfter({}, 'created again'), 1);
+  assert.equal(await firstAfter({ memStorage: true, numReplicas: 1 }, 'reset'), 1);
 });

@@ -8,6 +8,7 @@
  */
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
+import type { ReceivedPosition } from '../types.ts';
 import type { AckTokens } from './ack-subject.ts';
 
 /** True if no earlier life can have delivered message `seq`, not even in a deleted stream of the same name. */
@@ -22,4 +23,14 @@ export function mayBeOfEarlierLife({ seq, consumerSeq, sentAfter }: AckTokens, s
   if (sentAfter.consumerId !== state.id) return true;
   const at = state.pending.find(seq);
   return (at < 0 ? consumerSeq : state.pending.firstDeliveryAt(at)) > sentAfter.consumerSeq;
+}
+
+/**
+ * True if the last message of a reader without acks may have come from an earlier life, so that this one must not
+ * continue after it (../delivery/received-position.ts).
+ */
+export function mayBeEarlierPosition({ seq }: ReceivedPosition, state: ReplicatedConsumer): boolean {
+  if (seq > state.earlierLivesThrough) return false;
+  // Client libraries give these settings to their ordered consumers, and a new name to each.
+  return state.resets.length > 0 || !state.config.memStorage || state.config.numReplicas !== 1;
 }
