@@ -50,6 +50,7 @@ export abstract class ProtocolParser {
   #stopped = false;
   /** Input that waits for `resume`, oldest first. */
   readonly #backlog: Buffer[] = [];
+  #backlogBytes = 0;
 
   #carry: Buffer = NO_BYTES;
   #carried = 0;
@@ -84,9 +85,7 @@ export abstract class ProtocolParser {
 
   /** Memory of the input that was fed but not handled yet. */
   get heldBytes(): number {
-    let bytes = this.#carried > 0 ? this.#carry.length : 0;
-    for (const chunk of this.#backlog) bytes += chunk.length;
-    return bytes;
+    return this.#backlogBytes + (this.#carried > 0 ? this.#carry.length : 0);
   }
 
   /** True if input waits for `resume`. */
@@ -97,8 +96,12 @@ export abstract class ProtocolParser {
   /** Parses `chunk`. The caller may reuse its memory afterwards: a paused parser copies the input that it keeps. */
   feed(chunk: Buffer): void {
     if (this.#stopped) return;
-    if (this.#paused || this.#backlog.length > 0) this.#backlog.push(Buffer.from(chunk));
-    else this.#consume(chunk, false);
+    if (this.#paused || this.#backlog.length > 0) {
+      this.#backlog.push(Buffer.from(chunk));
+      this.#backlogBytes += chunk.length;
+    } else {
+      this.#consume(chunk, false);
+    }
   }
 
   /** Stops after the current operation. Input that was fed but not parsed is kept. */
@@ -108,13 +111,17 @@ export abstract class ProtocolParser {
 
   resume(): void {
     this.#paused = false;
-    while (this.#backlog.length > 0 && !this.isHalted) this.#consume(this.#backlog.shift()!, true);
+    while (this.#backlog.length > 0 && !this.isHalted) {
+      const chunk = this.#backlog.shift()!;
+      this.#backlogBytes -= chunk.length;
+      this.#consume(chunk, true);
+    }
   }
 
   /** Stops parsing permanently, because the connection closes. */
   stop(): void {
     this.#stopped = true;
-    this.#backlog.length = 0;
+    this.#backlog.length = this.#backlogBytes = 0;
     this.#memory?.release();
     this.#carry = NO_BYTES;
     this.#carried = 0;
@@ -162,6 +169,7 @@ export abstract class ProtocolParser {
     this.#message.immutableBuffer = undefined;
     if (at < 0 || at >= end || this.#stopped) return;
     this.#backlog.unshift(isOwned ? chunk.subarray(at) : Buffer.from(chunk.subarray(at)));
+    this.#backlogBytes += end - at;
   }
 
   /** Completes the operation in the carry buffer. Returns the offset in `chunk` where the next operation begins. */

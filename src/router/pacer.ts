@@ -9,8 +9,11 @@ import type { TurnMeter } from './turn-meter.ts';
 export interface Pausable {
   /** Defined for a connection. */
   readonly connectionId?: number;
-  /** Stops the sender until `resume` was called as often as `pause`. Neither call may send anything. */
-  pause(): void;
+  /**
+   * Stops the sender until `resume` was called as often as `pause`. Neither call may send anything. `awaited` is given
+   * if the sender waits for the window of another node.
+   */
+  pause(awaited?: 'window'): void;
   resume(): void;
 }
 
@@ -25,9 +28,9 @@ export class Pacer implements Pausable {
     this.#meter = meter;
   }
 
-  /** Call this before each message. False: it must wait for `whenReady`. */
-  maySend(): boolean {
-    return this.#pauses === 0 && this.#meter.maySend();
+  /** Call this before each message. False: it must wait for `whenReady`. `isUrgent`: it waits for no window. */
+  maySend(isUrgent = false): boolean {
+    return (isUrgent || this.#pauses === 0) && this.#meter.maySend();
   }
 
   /** Calls `task` in the next turn, or after the pause. Only one task may wait at a time. */

@@ -93,7 +93,7 @@ export class SendWindow {
     }
     this.#allowed.delete(key);
     this.#held.set(key, { sender, outputBytes });
-    sender.pause();
+    sender.pause('window');
   }
 
   /** Call this after sending any message of a publisher. Returns true if it is paused until the link has drained. */
