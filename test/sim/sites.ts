@@ -9,9 +9,9 @@ export const HUB = { jetstream: 'domain: hub', settings: `leafnodes { port: ${LE
 const HOSTS = { west: '192.0.2.51', east: '192.0.2.52' };
 export type EdgeName = keyof typeof HOSTS;
 
-/** Starts an edge whose domain has its name. It tries the hub's nodes in a random order. */
-export function startEdge(world: World, name: EdgeName, settings = ''): ServerNode {
-  const urls = world.random.shuffled(world.nodes).map(({ host }) => `"nats://app:secret@${host}:${LEAF_PORT}"`);
+/** Starts an edge whose domain has its name. It tries these nodes of the hub in a random order. */
+export function startEdge(world: World, name: EdgeName, settings = '', hubs = world.nodes): ServerNode {
+  const urls = world.random.shuffled(hubs).map(({ host }) => `"nats://app:secret@${host}:${LEAF_PORT}"`);
   const edge = world.addOutsider(
     name,
     HOSTS[name],

@@ -75,6 +75,13 @@ class Audience {
     const what = (): string => `the subscribers have ${this.count} of ${count} messages`;
     await this.#stage.world.within(withinMs, what, () => this.count >= count, 10);
   }
+
+  /** Like `gets`, and checks that a window has held the last tenth back. */
+  async getsPaced(count: number, withinMs?: number): Promise<void> {
+    await this.gets(count * 0.9, withinMs);
+    assert.ok(this.count < count, 'the messages arrive in parts');
+    await this.gets(count, withinMs);
+  }
 }
 
 /** Delays the packets between all nodes. A burst then takes about fifty times as long. */
@@ -120,9 +127,9 @@ function bystander(stage: Stage): () => Promise<void> {
 }
 
 /** Returns the client of an edge that is linked to the first node. */
-async function edgeClient(stage: Stage): Promise<Client> {
+async function edgeClient(stage: Stage, settings = ''): Promise<Client> {
   const { world } = stage;
-  const client = clientOf(stage, startEdge(world, 'west', '', [world.node('n1')]));
+  const client = clientOf(stage, startEdge(world, 'west', settings, [world.node('n1')]));
   const service = clientOf(stage, 'n2');
   service.subscribe('hub', ({ reply }) => {
     service.publish(reply);
@@ -156,7 +163,11 @@ function pullConsumer(batch: number): Sender {
 }
 
 function importer(exported: string, imported: string): Partial<ScenarioOptions> {
-  return { accounts: `OTHER { users: [{ user: other, password: secret }], ${exported} }`, app: imported, ...SECOND_TIER };
+  return {
+    accounts: `OTHER { users: [{ user: other, password: secret }], ${exported} }`,
+    app: imported,
+    ...SECOND_TIER,
+  };
 }
 
 const fromOtherAccount: Sender = (stage) => {
@@ -198,6 +209,21 @@ const SENDERS: [name: string, options: Partial<ScenarioOptions>, sender: Sender]
       };
     },
   ],
+  [
+    'devices with QoS 2',
+    { ...MQTT, ...THIRD_TIER },
+    async (stage) => {
+      const { world } = stage;
+      const options = { version: 4, node: world.node('n1'), packetIds: BURST } as const;
+      const devices = Array.from({ length: 30 }, (_, at) => new Device(world, `d${at}`, options));
+      await stage.eventually('the devices are connected', () => devices.every(({ isConnected }) => isConnected));
+      return () => {
+        for (const device of devices)
+          for (let at = 0; at < BURST / devices.length; at++)
+            device.publish('wide', payloadOf(device.name, at), 2, () => undefined);
+      };
+    },
+  ],
   ['a push consumer with acks', SECOND_TIER, pushConsumer({})],
   ['a push consumer without acks', {}, pushConsumer({ ack_policy: 'none' })],
   ['one large pull request', SECOND_TIER, pullConsumer(BURST)],
@@ -219,9 +245,8 @@ async function expectShortWait(stage: Stage, audience: Audience, sender: Sender)
   thinLink(stage);
   void start();
   await audience.gets(BURST / 10);
-  const before = audience.count;
   await request();
-  assert.ok(audience.count - before < BURST / 3, `the request has waited for ${audience.count - before} messages`);
+  assert.ok(audience.count < BURST / 2, `the request has waited for ${audience.count} messages`);
   await audience.gets(BURST);
 }
 
@@ -246,7 +271,7 @@ windowScenario('bursts in all directions between three nodes arrive', {}, async 
   delayLinks(stage, 10);
   for (const sender of senders) sendBurst(sender);
   // No window is lifted in this time.
-  await Promise.all(audiences.map((audience) => audience.gets(3 * BURST, 950)));
+  await Promise.all(audiences.map((audience) => audience.getsPaced(3 * BURST, 950)));
 });
 
 windowScenario('bursts cross a hub node in both directions of a leaf link', HUB, async (stage) => {
@@ -259,22 +284,25 @@ windowScenario('bursts cross a hub node in both directions of a leaf link', HUB,
   delayLinks(stage, 10);
   sendBurst(atEdge);
   sendBurst(sender, 'back');
-  await Promise.all([onSecond.gets(BURST, 950), onFirst.gets(BURST, 950)]);
+  await Promise.all([onSecond.getsPaced(BURST, 950), onFirst.getsPaced(BURST, 950)]);
   await stage.eventually('the edge gets the other burst', () => returned === BURST);
 });
 
-windowScenario('a paused leaf link is read ahead, so that its server drops nothing', { ...HUB, ...THIRD_TIER }, async (stage) => {
-  const atEdge = await edgeClient(stage);
-  atEdge.node.reload((config) => `${config}\nmax_pending: 1MB`);
-  const audience = new Audience(stage, 'n2');
-  await stage.world.sleep(QUIET_MS);
-  delayLinks(stage, 10);
-  for (let at = 0; at < 100; at++) {
-    atEdge.publish('wide', payloadOf('edge', at).padEnd(50_000));
-    await stage.world.sleep(2);
-  }
-  await audience.gets(100);
-});
+windowScenario(
+  'a paused leaf link is read ahead, so that its server drops nothing',
+  { ...HUB, ...THIRD_TIER },
+  async (stage) => {
+    const atEdge = await edgeClient(stage, 'max_pending: 1MB');
+    const audience = new Audience(stage, 'n2');
+    await stage.world.sleep(QUIET_MS);
+    delayLinks(stage, 10);
+    for (let at = 0; at < 100; at++) {
+      atEdge.publish('wide', payloadOf('edge', at).padEnd(50_000));
+      await stage.world.sleep(2);
+    }
+    await audience.gets(100);
+  },
+);
 
 const IMPATIENT = { settings: 'ping_interval: 200ms, ping_max: 1' };
 
@@ -296,7 +324,7 @@ windowScenario('a paused worker is not closed as stale, and its acks and pulls c
     if (++jobs < 3) pull();
   });
   pull();
-  await audience.gets(300);
+  await audience.getsPaced(300);
   await stage.eventually('the acks have arrived', async () => {
     const info = await api<{ ack_floor: { stream_seq: number } }>(operator.admin, 'CONSUMER.INFO.JOBS.C');
     return info?.ack_floor.stream_seq === 3;
@@ -312,27 +340,31 @@ windowScenario('a client whose PONG waits behind its burst is not closed as stal
   const client = clientOf(stage, 'n1');
   await client.connected();
   sendBurst(client);
-  await audience.gets(BURST);
+  await audience.getsPaced(BURST);
   assert.ok(client.hasStayed);
 });
 
-windowScenario('an ordered reader continues after its answer to flow control was paused', SECOND_TIER, async (stage) => {
-  const { world, operator } = stage;
-  await streamOn(stage, 'n2', 'LOG');
-  for (let at = 0; at < 60; at++) await operator.admin.request('LOG', 'x'.repeat(100_000));
-  const [audience, client] = [new Audience(stage, 'n2'), clientOf(stage, 'n1')];
-  await world.sleep(QUIET_MS);
-  delayLinks(stage, 50);
-  const seqs: number[] = [];
-  const reader = new OrderedConsumer(world, client, 'LOG', ({ consumerSeq }) => {
-    if (seqs.push(consumerSeq) === 1) sendBurst(client);
-  });
-  await audience.gets(BURST / 2);
-  assert.ok(reader.lastSeq < 60, 'the consumer waits for the answer');
-  await audience.gets(BURST);
-  await stage.eventually('the reader has all messages', () => reader.lastSeq === 60);
-  assert.equal(seqs.at(-1), 60, 'the reader has kept its consumer');
-});
+windowScenario(
+  'an ordered reader continues after its answer to flow control was paused',
+  SECOND_TIER,
+  async (stage) => {
+    const { world, operator } = stage;
+    await streamOn(stage, 'n2', 'LOG');
+    for (let at = 0; at < 60; at++) await operator.admin.request('LOG', 'x'.repeat(100_000));
+    const [audience, client] = [new Audience(stage, 'n2'), clientOf(stage, 'n1')];
+    await world.sleep(QUIET_MS);
+    delayLinks(stage, 50);
+    const seqs: number[] = [];
+    const reader = new OrderedConsumer(world, client, 'LOG', ({ consumerSeq }) => {
+      if (seqs.push(consumerSeq) === 1) sendBurst(client);
+    });
+    await audience.gets(BURST / 2);
+    assert.ok(reader.lastSeq < 60, 'the consumer waits for the answer');
+    await audience.getsPaced(BURST);
+    await stage.eventually('the reader has all messages', () => reader.lastSeq === 60);
+    assert.equal(seqs.at(-1), 60, 'the reader has kept its consumer');
+  },
+);
 
 windowScenario('a paused device outlasts its keep-alive', MQTT, async (stage) => {
   const { world } = stage;
@@ -349,6 +381,7 @@ windowScenario('a paused device outlasts its keep-alive', MQTT, async (stage) =>
   await world.sleep(3000);
   assert.ok(audience.count < BURST, 'the device is still paused');
   await audience.gets(BURST);
+  await stage.eventually('the ping is answered', () => packets.length > 1);
   assert.deepEqual(packets, ['connack', 'pingresp']);
 });
 
@@ -436,7 +469,8 @@ async function steadyDelays(stage: Stage, audience: Audience, count: number, beg
     await world.sleep(10);
   }
   assert.equal(delaysMs.length, count);
-  await audience.gets(count, 60_000);
+  thinLink(stage, Infinity);
+  await audience.gets(count);
   return delaysMs;
 }
 
