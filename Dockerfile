@@ -13,6 +13,9 @@ RUN npm run build && npm prune --omit=dev \
   && find node_modules/classic-level/prebuilds -mindepth 1 -maxdepth 1 ! -name 'linux-*' -exec rm -r {} +
 
 FROM node:${NODE}-trixie-slim
+# For the upload of backups. Unlike Node.js, restic has no certificate authorities of its own.
+RUN apt-get update && apt-get install --yes --no-install-recommends restic ca-certificates \
+  && rm -rf /var/lib/apt/lists/*
 WORKDIR /app
 COPY --from=build /app/node_modules ./node_modules
 COPY --from=build /app/dist ./dist

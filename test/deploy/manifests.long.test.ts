@@ -87,6 +87,16 @@ test("the chart's volume for backups outlasts the release, is bound at once, and
   assert.deepEqual(users.map(({ owner }) => owner.kind).sort(), ['CronJob', 'Job']);
 });
 
+test('the upload is off by default, and changes nothing in the job but its command and variables', () => {
+  const jobOf = (name: string): Container => renderedAs(name).backupJob.spec.containers[0]!;
+  const [plain, uploading] = [jobOf('helm-production'), jobOf('helm-upload')];
+  assert.deepEqual([plain.command, plain.envFrom], [undefined, undefined]);
+  assert.deepEqual([uploading.args, uploading.resources], [plain.args, plain.resources]);
+  assert.deepEqual(uploading.command, ['/app/image/upload-after']);
+  assert.deepEqual(uploading.envFrom, [{ secretRef: { name: 'millrace-upload', optional: true } }]);
+  assert.equal(environment(uploading)['UPLOAD_NAME'], 'queues/millrace');
+});
+
 test("the chart's requests give way to lower limits", () => {
   const { template } = renderedAs('helm-moved')
     .pods()
@@ -270,8 +280,8 @@ function optionsOf(rendered: Rendered): ServerOptions {
       return before + stand;
     });
   };
-  const { args } = container as Container & { readonly args: readonly string[] };
-  return loadOptions({ file: args[1], flags: emptyOverrides(), env: environment(container), readFile }).options;
+  return loadOptions({ file: container.args![1], flags: emptyOverrides(), env: environment(container), readFile })
+    .options;
 }
 
 function environment({ env = [] }: Container): Readonly<Record<string, string>> {

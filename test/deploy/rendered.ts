@@ -22,6 +22,8 @@ export interface Container {
   readonly name: string;
   readonly image: string;
   readonly command?: readonly string[];
+  readonly args?: readonly string[];
+  readonly envFrom?: readonly { readonly secretRef: { readonly name: string; readonly optional?: boolean } }[];
   readonly env?: readonly {
     readonly name: string;
     readonly value?: string;
@@ -93,6 +95,10 @@ export class Rendered {
       const template = job?.spec.template ?? (owner.spec?.['template'] as PodTemplate | undefined);
       return template === undefined ? [] : [{ owner, template }];
     });
+  }
+
+  get backupJob(): PodTemplate {
+    return this.pods().find(({ owner }) => owner.kind === 'CronJob')!.template;
   }
 
   /** The servers themselves. */

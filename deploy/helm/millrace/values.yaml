@@ -212,6 +212,12 @@ backup:
   env: {}
   # The claim outlasts the release. Without a size, a new one is as large as a node's volume.
   pvc: { size: '', storageClassName: '', existingClaim: '' }
+  # Copies the volume to object storage after each run, with restic. Off without a repository.
+  upload:
+    repository: '' # such as s3:https://s3.example.org/bucket/millrace; the bucket must exist
+    # Its keys become variables: RESTIC_PASSWORD, and for S3 AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+    existingSecret: ''
+    keepDays: 30 # 0: no snapshot is ever deleted
   merge: {}
   patch: []
 

@@ -7,12 +7,22 @@
 {{- if not (has (default "text" .Values.config.logFormat) (list "text" "json")) }}{{ fail "config.logFormat: expected text or json" }}{{ end }}
 {{- include "millrace.checkShrinking" . }}
 {{- include "millrace.checkVolumeSize" . }}
+{{- include "millrace.checkUpload" . }}
 {{- with .Values.config }}
 {{- if and .cluster.enabled .jetstream.enabled (lt (int .cluster.replicas) 2) }}{{ fail "config.cluster.replicas: a cluster needs two nodes at least, and three to survive the loss of one; for a single node set config.cluster.enabled to false" }}{{ end }}
 {{- range $name := list "nats" "cluster" "websocket" "leafnodes" "mqtt" }}
 {{- $tls := (get $.Values.config $name).tls }}
 {{- if and $tls.enabled (not (or $tls.secretName ($tls.merge).cert_file)) }}{{ fail (printf "config.%s.tls.secretName: name the Secret with the certificate" $name) }}{{ end }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "millrace.checkUpload" -}}
+{{- with .Values.backup.upload }}
+{{- if and .repository (not $.Values.backup.enabled) }}{{ fail "backup.upload.repository: there is nothing to upload; set backup.enabled, or leave the repository empty" }}{{ end }}
+{{- if and .repository (not .existingSecret) }}{{ fail "backup.upload.existingSecret: name the Secret with RESTIC_PASSWORD and the credentials" }}{{ end }}
+{{- if and .existingSecret (not .repository) }}{{ fail "backup.upload.repository: name the repository, or leave backup.upload.existingSecret empty too" }}{{ end }}
+{{- if not (regexMatch "^(0|[1-9][0-9]*)$" (dig "keepDays" 30 . | toString)) }}{{ fail "backup.upload.keepDays: expected a number of days, or 0 to keep all snapshots" }}{{ end }}
 {{- end }}
 {{- end }}
 

@@ -1,4 +1,19 @@
+{{/* The variables of deploy/image/upload-after and of restic, as a map. */}}
+{{- define "millrace.uploadEnv" -}}
+RESTIC_REPOSITORY: {{ quote .Values.backup.upload.repository }}
+RESTIC_CACHE_DIR: /tmp/restic
+{{- /* restic takes memory for each core of the host, and doesn't see the container's limit. */}}
+GOMAXPROCS: "2"
+GOMEMLIMIT: 400MiB
+UPLOAD_NAME: {{ default .Release.Namespace .Values.namespaceOverride }}/{{ include "millrace.fullname" . }}
+UPLOAD_KEEP_DAYS: {{ dig "keepDays" 30 .Values.backup.upload | quote }}
+{{- end }}
+
 {{- define "millrace.backup" -}}
+{{- /* After `helm upgrade --reuse-values`, the values of an earlier chart have no `upload`. */}}
+{{- $uploads := (.Values.backup.upload).repository }}
+{{- $env := deepCopy (default dict .Values.backup.env) }}
+{{- if $uploads }}{{ $env = mergeOverwrite (include "millrace.uploadEnv" . | fromYaml) $env }}{{ end }}
 {{- $name := printf "%s-backup" (include "millrace.fullname" .) }}
 {{- $own := dig "spec" "jobTemplate" "spec" "template" "spec" dict (default dict .Values.backup.merge) }}
 apiVersion: batch/v1
@@ -23,11 +38,16 @@ spec:
           containers:
             - name: backup
               {{- include "millrace.image" (dict "root" . "image" .Values.container.image) | nindent 14 }}
+              {{- if $uploads }}
+              command: [/app/image/upload-after]
+              {{- /* Without the Secret, the pod must still start, to back up to its volume or to restore from it. */}}
+              envFrom: [{ secretRef: { name: {{ quote .Values.backup.upload.existingSecret }}, optional: true } }]
+              {{- end }}
               args: [server, backup, /backup{{ with .Values.backup.keep }}, --keep={{ . }}{{ end }}]
               terminationMessagePolicy: FallbackToLogsOnError
               env:
                 {{- include "millrace.clientEnv" . | nindent 16 }}
-                {{- include "millrace.env" .Values.backup.env | nindent 16 }}
+                {{- include "millrace.env" $env | nindent 16 }}
               resources:
                 requests: { cpu: 100m, memory: 256Mi }
                 limits: { memory: 512Mi }

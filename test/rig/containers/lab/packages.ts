@@ -8,6 +8,8 @@ const DEBIAN = [
   ...['docker.io', 'docker-cli', 'docker-buildx', 'docker-compose', 'containerd', 'runc', 'etcd-server', 'prometheus'],
   ...['containernetworking-plugins', 'iptables', 'iproute2', 'conntrack', 'dnsmasq-base', 'tini', 'procps', 'openssl'],
 ];
+/** What the Dockerfile installs. */
+const IN_IMAGE = ['restic', 'ca-certificates'];
 const KUBERNETES = ['server', 'node', 'client'].map((part) => `kubernetes-${part}=1.34`);
 
 export async function installPackages(cache: string): Promise<void> {
@@ -35,11 +37,24 @@ export async function installPackages(cache: string): Promise<void> {
       touch debian.done`,
     );
   }
+  if (!existsSync(join(cache, 'parts/debs'))) {
+    // In the untouched system, apt fetches all the dependencies that the image lacks.
+    const apt = `apt-get update && apt-get install --yes --no-install-recommends --download-only ${IN_IMAGE.join(' ')}`;
+    await install(
+      "the image's Debian packages",
+      `rm -rf base && mkdir base
+      tar -C base -xf parts/slim.tar
+      cp /etc/hosts /etc/resolv.conf base/etc/
+      unshare --mount --pid --fork --root base --mount-proc sh -c ${quote(apt)}
+      mv base/var/cache/apt/archives parts/debs
+      rm -rf base`,
+    );
+  }
   const conda = (folder: string, names: readonly string[]): string =>
     `micromamba create --yes --quiet --channel conda-forge --prefix "$PWD/${folder}" ${names.join(' ')}`;
   if (!existsSync(join(cache, 'node/bin/node'))) await install('Node.js', conda('node', ['nodejs=24']));
-  if (!existsSync(join(cache, 'tools/bin/kubelet'))) {
-    await install('Kubernetes', conda('tools', [...KUBERNETES, 'kubernetes-helm', 'coredns']));
+  if (!existsSync(join(cache, 'tools/bin/rclone'))) {
+    await install('Kubernetes', conda('tools', [...KUBERNETES, 'kubernetes-helm', 'coredns', 'rclone']));
   }
   const lock = join(cache, 'parts/lock.done');
   if (!existsSync(lock) || !readFileSync(lock).equals(readFileSync(join(ROOT, 'package-lock.json')))) {

@@ -34,7 +34,10 @@ ENTRYPOINT ["/bin/prometheus"]
 END
 
 # This build of Node.js looks for OpenSSL's configuration where it was installed, and fails if that is below /root.
-stand_in node:24-trixie-slim /lab/node --build-context npm=/lab/parts/npm-cache <<END
+# The Dockerfile's apt-get finds its packages installed, and has no mirror to ask.
+stand_in node:24-trixie-slim /lab/node --build-context npm=/lab/parts/npm-cache --build-context debs=/lab/parts/debs <<END
+COPY --from=debs *.deb /debs/
+RUN DEBIAN_FRONTEND=noninteractive dpkg --install /debs/*.deb && rm -rf /debs /etc/apt/sources.list /etc/apt/sources.list.d/*
 COPY bin /usr/local/bin
 COPY lib /usr/local/lib
 ENV OPENSSL_CONF=/dev/null
