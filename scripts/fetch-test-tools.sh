@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Provides the programs that some tests need, from the machine's own Debian mirror, and fails if it can't.
-# nats-server and promtool are unpacked into the folder given as argument. Chromium has too many libraries for that, so
-# it is installed. Programs that are already there are kept.
+# nats-server, promtool and restic are unpacked into the folder given as argument. Chromium has too many libraries for
+# that, so it is installed. Debian's rclone lacks the S3 server, so that comes from conda-forge. Programs that are already
+# there are kept.
 set -euo pipefail
 mkdir -p "$1"
 tools=$(cd "$1" && pwd)
@@ -44,6 +45,18 @@ fi
 export PATH="$PATH:$tools"
 command -v promtool >/dev/null || unpack promtool 'Put promtool on the PATH.'
 promtool --version | sed -n 1p
+
+# The tests look in the folder first, because the machine's own restic and rclone may be too old. The image has trixie's.
+export PATH="$tools:$PATH"
+restic forget --help 2>/dev/null | grep 'Exit status is 10' >/dev/null ||
+  unpack restic 'Put restic 0.17 or later on the PATH.' trixie
+restic version
+if ! rclone serve --help 2>/dev/null | grep '^ *s3 ' >/dev/null; then
+  micromamba create --yes --quiet --channel conda-forge --prefix "$work/rclone" rclone ||
+    fail rclone 'Fetching it takes micromamba. Put that on the PATH, or an rclone that has "serve s3".'
+  install -m 755 "$work/rclone/bin/rclone" "$tools/rclone"
+fi
+rclone version | sed -n 1p
 
 if ! command -v chromium >/dev/null; then
   { apt-get -qq update && apt-get -qq install --yes --no-install-recommends chromium; } ||

@@ -13,9 +13,10 @@ const TOOLS = join(ROOT, '.peer');
 const PEER = process.env['PEER'] ?? join(TOOLS, 'nats-server');
 const OLD_PEER = process.env['OLD_PEER'] ?? join(TOOLS, 'nats-server-old');
 
-/** Files with tests that `npm test` skips without the reference server, a browser, or promtool. */
+/** Files with tests that `npm test` skips without the reference server, a browser, promtool, restic or rclone. */
 const NEEDING_TOOLS = [
   'conformance/ways-in',
+  'deploy/upload',
   'differential/',
   'leafnode/cluster-processes',
   'leafnode/credentials',
@@ -75,7 +76,7 @@ async function scenariosOnReference(): Promise<boolean> {
 
 if (!(await succeeds(join(ROOT, 'scripts', 'fetch-test-tools.sh'), [TOOLS]))) process.exit(1);
 
-const PATH = [process.env['PATH'], TOOLS].join(delimiter);
+const PATH = [TOOLS, process.env['PATH']].join(delimiter);
 const results = {
   'tests that need other programs': await passes(NEEDING_TOOLS, {
     PEER,

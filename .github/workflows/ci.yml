@@ -35,11 +35,14 @@ jobs:
 
   external:
     runs-on: ubuntu-latest
-    # The tools come from Debian.
+    # The tools come from Debian, and rclone from conda-forge.
     container: node:24-bookworm
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v6
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: npm ci --no-audit && npm run test:external
 
   release:

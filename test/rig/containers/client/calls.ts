@@ -8,6 +8,7 @@ import { createConnection } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { jetstream, jetstreamManager, type JetStreamManager, type StorageType } from '@nats-io/jetstream';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
+import { accountContents, addBusyConsumer } from '../../account-contents.ts';
 import { SteadyClient } from '../../steady-client.ts';
 import { until } from '../shell.ts';
 import { startLoad, type LoadReport } from './load.ts';
@@ -108,6 +109,11 @@ export const CALLS = {
     connected(target, (manager) =>
       until(`the stream ${name}`, async () => (await manager.streams.info(name)).state.messages),
     ),
+
+  addBusyConsumer: (target: Target, stream: string) => connected(target, (manager) => addBusyConsumer(manager, stream)),
+
+  contents: (target: Target) =>
+    connected(target, (manager) => until("the account's contents", () => accountContents(manager))),
 
   deleteStreams: (target: Target) =>
     connected(target, (manager) =>

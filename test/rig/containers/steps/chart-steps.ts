@@ -13,7 +13,7 @@ const install = (cluster: Kubernetes): Promise<void> =>
 const follow = (cluster: Kubernetes, words: string): Promise<string> =>
   cluster.current.follow('kubernetes', 'The chart', words);
 
-function runJob({ current }: Kubernetes, name: string): Promise<string> {
+export function runJob({ current }: Kubernetes, name: string): Promise<string> {
   return current.sh(current.documented('kubernetes', 'Backups', `create job ${name}`).replaceAll(' -n millrace', ''));
 }
 
