@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { Consumer, JetStreamClient } from '@nats-io/jetstream';
 import type { KV } from '@nats-io/kv';
+import { FAILOVER_MS } from '../../../src/base/time-limits.ts';
 import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, settledMembers } from '../clients/jetstream.ts';
@@ -173,6 +174,8 @@ for (const [title, place, handOver, tier] of LOSSES) {
 const MESSAGES = 1500;
 /** The library notices a stall after 30 s at the earliest. */
 const STALL_MS = 15_000;
+/** Enough to serve a pull request, but not to record its deliveries. */
+const FILL_MS = 1;
 
 /** Calls `received` with the sequence of each message, until that returns false. */
 type Reading = (consumer: Consumer, received: (seq: number) => boolean) => Promise<void>;
@@ -238,14 +241,15 @@ for (const [title, place, choose, tier] of CRASHES) {
         return { name, read, goal, consumer: await js.consumers.get('S'), seqs: [] as number[] };
       }),
     );
-    // The line is slow, so that messages are on it at the crash.
-    const line = world.network.path(home.host, world.clients.host);
-    line.bytesPerMs = 500;
     for (const { read, goal, consumer, seqs } of readers) void read(consumer, (seq) => seqs.push(seq) < goal);
-    await world.within(STALL_MS, 'all have begun', () => readers.every(({ seqs }) => seqs.length > 0), 1);
-    victim.kill();
+    await world.within(STALL_MS, 'all have begun', () => readers.every(({ seqs }) => seqs.length > 2), FILL_MS);
+    // At the crash the last requests are filled, their messages are still in the socket, and the log lacks them.
+    const mend = world.network.cut(home.host, world.clients.host);
+    await world.sleep(FILL_MS);
     if (victim === home) world.network.reset(home.host, world.clients.host);
-    line.bytesPerMs = Infinity;
+    victim.kill();
+    await world.sleep(FAILOVER_MS);
+    mend();
     const stalled = (): string[] => readers.filter(({ seqs, goal }) => seqs.length < goal).map(({ name }) => name);
     await world.within(
       STALL_MS,
