@@ -247,16 +247,17 @@ test('an ack is repeated if the link to its leader breaks in the turn in which i
   assert.deepEqual(bench.seen, [`to n2 as ${TRAFFIC.relayedAcks}`]);
 });
 
-test('acks wait for as long as there is no leader, pull requests for an election, answers to flow control never', async () => {
+test('acks wait for as long as there is no leader, pull requests and answers to flow control for an election', async () => {
   const bench = new Bench();
   assert.equal(bench.publish('$JS.ACK.S.C.1.1.1.0.0', 'confirm'), true);
   assert.equal(bench.publish(NEXT, 'in'), true);
-  assert.equal(bench.publish('$JS.FC.S.C.abcd', 'flow'), true);
+  assert.equal(bench.publish('$JS.FC.S.C.abcd'), true);
   bench.runtime.advance(10 * LONG_MS);
   assert.deepEqual(bench.seen, ['in hears 408']);
   bench.publish(NEXT, 'in', 'later');
+  bench.publish('$JS.FC.S.C.efgh');
   await bench.leads(SELF);
-  assert.deepEqual(bench.seen.slice(1), ['ack', 'pull later']);
+  assert.deepEqual(bench.seen.slice(1), ['ack', 'pull later', 'flow']);
 });
 
 test('acks that outlast an outage leave most of the room to elections', async () => {

@@ -9,13 +9,13 @@ import type { KV } from '@nats-io/kv';
 import { FAILOVER_MS } from '../../../src/base/time-limits.ts';
 import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
-import { api, settledMembers } from '../clients/jetstream.ts';
+import { api, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import type * as Library from '../clients/official-client.ts';
 import { NodeProgram } from '../machine/node-program.ts';
 import { scenario, type ScenarioOptions } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import { HUB, startEdge } from '../sites.ts';
-import type { Stage } from '../stage.ts';
+import { RECOVERY_MS, type Stage } from '../stage.ts';
 import { CLIENT_PORT } from '../world.ts';
 
 const program = new NodeProgram<typeof Library>(join(import.meta.dirname, '..', 'clients', 'official-client.ts'));
@@ -71,6 +71,7 @@ const ALL_KEYS = Array.from({ length: KEYS }, (_, at) => `k${at}`);
 /** With this header in each entry, the list exceeds the first window of flow control, 2 MiB. */
 const PADDED = { headers: { Padding: 'x'.repeat(4000) } };
 const isDeleted = (key: string): boolean => key.endsWith('0');
+const LIVE_KEYS = ALL_KEYS.filter((key) => !isDeleted(key));
 
 function addBucket(stage: Stage): Promise<Members> {
   return addStream(stage, 'KV_B', { subjects: ['$KV.B.>'], max_msgs_per_subject: 5, allow_rollup_hdrs: true });
@@ -130,12 +131,30 @@ for (const [title, place, handOver, tier] of LISTINGS) {
     await world.sleep(100);
     await handOver(stage, members);
     await stage.eventually('the list ends', () => keys.isComplete);
-    assert.deepEqual(
-      [...keys],
-      ALL_KEYS.filter((key) => !isDeleted(key)),
-    );
+    assert.deepEqual([...keys], LIVE_KEYS);
   });
 }
+
+scenario(
+  'a list continues if its reader answers flow control in a handover that fails',
+  { ...CLUSTER, ...SECOND_TIER },
+  async (stage) => {
+    const { world } = stage;
+    const { leader, follower, admin } = await addBucket(stage);
+    await fill(admin, ALL_KEYS);
+    const bucket = await (await connect(stage, leader)).bucket();
+    const keys = gather(await bucket.keys());
+    const mend = world.network.cut(leader.host, world.clients.host);
+    await world.sleep(100);
+    follower.freeze(2 * RECOVERY_MS);
+    void api(admin, 'STREAM.LEADER.STEPDOWN.KV_B', { placement: { preferred: follower.name } });
+    await world.sleep(10);
+    mend();
+    await stage.eventually('the list ends', () => keys.isComplete);
+    assert.deepEqual([...keys], LIVE_KEYS);
+    assert.equal((await streamInfo(admin, 'KV_B'))?.cluster?.leader, leader.name);
+  },
+);
 
 const LOSSES: readonly (readonly [string, Place, Handover, object])[] = [
   ['its own node hands over and stops', (_, { leader }) => leader, stops, {}],
