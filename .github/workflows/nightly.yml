@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, seeds, gentle, testers, release]
+        part: [tests, seeds, gentle, testers, rollouts, release]
     runs-on: ubuntu-latest
     timeout-minutes: 180
     steps:

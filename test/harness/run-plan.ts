@@ -70,6 +70,7 @@ const LONGEST = [
   'conformance/cluster',
   'sim/scenarios',
   'cluster/upgrade',
+  'rollout/rollout',
   'sim/kinds',
   'storage',
   'cluster/client-failover',

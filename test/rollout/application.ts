@@ -1,0 +1,87 @@
+/** An application: a connection of the official JavaScript client with its defaults, and the judge of its stalls. */
+import { jetstream, type ConsumerMessages, type JetStreamClient } from '@nats-io/jetstream';
+import { connect, TimeoutError, type NatsConnection } from '@nats-io/transport-node';
+import type { ServerProcess } from '../harness/server-process.ts';
+import { stops, type Operation } from './plan.ts';
+import type { Verdict } from './verdict.ts';
+
+/** Longer than the 90 s after which a push reader has missed its heartbeats, so that the library speaks first. */
+export const READER_PATIENCE_MS = 120_000;
+const ROUTINE = new Set(['next', 'discard', 'flow_control']);
+
+export class Application {
+  /** The node that the application was connected to when the current step began. */
+  node: string;
+  readonly #connection: NatsConnection;
+  readonly #verdict: Verdict;
+  #operation: Operation | undefined;
+
+  private constructor(connection: NatsConnection, node: string, verdict: Verdict) {
+    this.#connection = connection;
+    this.node = node;
+    this.#verdict = verdict;
+  }
+
+  /** The library learns the other nodes' addresses from this one. */
+  static async start({ url, name }: ServerProcess, verdict: Verdict): Promise<Application> {
+    return new Application(await connect({ servers: url }), name, verdict);
+  }
+
+  /** True if the current step stops the application's node. */
+  get losesNode(): boolean {
+    return this.#operation !== undefined && stops(this.#operation, this.node);
+  }
+
+  beginStep(operation: Operation): void {
+    this.node = this.#connection.info?.server_name ?? this.node;
+    this.#operation = operation;
+  }
+
+  close(): Promise<void> {
+    return this.#connection.close();
+  }
+
+  /**
+   * Returns a client for one reader. Buckets and object stores don't pass on the notifications of their consumers, so
+   * this client listens to each push consumer that it creates.
+   */
+  clientFor(reader: string): JetStreamClient {
+    const js = jetstream(this.#connection);
+    const getPushConsumer = js.consumers.getPushConsumer.bind(js.consumers);
+    js.consumers.getPushConsumer = async (stream, options) => {
+      const consumer = await getPushConsumer(stream, options);
+      const consume = consumer.consume.bind(consumer);
+      consumer.consume = async (settings) => this.observe(reader, await consume(settings));
+      return consumer;
+    };
+    return js;
+  }
+
+  /** Reports it if the library says that `messages` has missed its heartbeats. */
+  observe(reader: string, messages: ConsumerMessages): ConsumerMessages {
+    const listen = async (): Promise<void> => {
+      for await (const { type } of messages.status()) {
+        if (!ROUTINE.has(type)) this.#verdict.note(`${reader} at ${this.node}: ${type}`);
+        if (type !== 'heartbeats_missed') continue;
+        const excuse = this.losesNode ? 'stall' : undefined;
+        this.#verdict.findUnless(excuse, 'missed heartbeats', `${reader} at ${this.node}`);
+      }
+    };
+    void listen();
+    return messages;
+  }
+
+  /** Makes a call of the library that sends requests, and repeats it after a time-out. */
+  async call<T>(reader: string, call: () => Promise<T>): Promise<T> {
+    for (;;) {
+      try {
+        return await call();
+      } catch (error) {
+        if (!(error instanceof TimeoutError)) throw error;
+        const excuse = this.#operation?.kind === 'restart' ? 'timeout' : undefined;
+        this.#verdict.findUnless(excuse, 'failed call', `${reader} at ${this.node} has timed out`);
+        if (excuse === undefined) throw error;
+      }
+    }
+  }
+}

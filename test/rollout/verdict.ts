@@ -1,0 +1,99 @@
+/** Collects what a rollout has found, and counts what it has checked and what it has excused. */
+import { timeOfDay } from '../rig/steady-client.ts';
+
+export type Fault =
+  | 'lost job'
+  | 'repeated job'
+  | 'wrong key list'
+  | 'wrong result'
+  | 'failed call'
+  | 'missed heartbeats'
+  | 'logged exception'
+  | 'no progress';
+
+/** All that the model lets pass. The comments name the pages of the manual that allow it. */
+export const EXCUSES = {
+  // clients.md
+  oldRevisions: 'a listing had old revisions after its own node had stopped',
+  // rare-cases.md, "Deliveries"
+  stall: 'a reader missed heartbeats after its own node had stopped',
+  // rare-cases.md, "Deliveries"
+  repeatAfterMove: "a job came again after its worker's node had stopped",
+  // clients.md
+  oldRevisionsAfterOutage: 'a listing had old revisions after an unplanned election or a silent node',
+  // guarantees.md, "Delivery to consumers"
+  repeatAfterOutage: 'a job came again after an unplanned election or a silent node',
+  // operations.md, "Restart a node"
+  timeout: 'a request timed out during a restart',
+} as const;
+
+export type Excuse = keyof typeof EXCUSES;
+
+export interface Finding {
+  readonly fault: Fault;
+  readonly text: string;
+}
+
+export class Counts<Key extends string = string> extends Map<Key, number> {
+  add(key: Key, count = 1): void {
+    this.set(key, (this.get(key) ?? 0) + count);
+  }
+
+  override toString(): string {
+    return this.size === 0 ? 'none' : Array.from(this, ([key, count]) => `${key}: ${count}`).join('; ');
+  }
+}
+
+export class Verdict {
+  readonly findings: Finding[] = [];
+  readonly checked = new Counts();
+  readonly excused = new Counts();
+  /** Names the current step in findings. */
+  during = 'set-up';
+  readonly #log: ((text: string) => void) | undefined;
+
+  constructor(log: ((text: string) => void) | undefined) {
+    this.#log = log;
+  }
+
+  /** Adds a line to the verbose output. */
+  note(text: string): void {
+    this.#log?.(`${timeOfDay(performance.now())} ${text}`);
+  }
+
+  find(fault: Fault, text: string): void {
+    this.note(`${fault}: ${text}`);
+    this.findings.push({ fault, text: `${this.during}: ${fault}: ${text}` });
+  }
+
+  /** Counts the excuse if there is one, and otherwise a finding. */
+  findUnless(excuse: Excuse | undefined, fault: Fault, text: string): void {
+    if (excuse === undefined) {
+      this.find(fault, text);
+      return;
+    }
+    this.note(`excused: ${fault}: ${text}`);
+    this.excused.add(EXCUSES[excuse]);
+  }
+}
+
+export interface Difference {
+  readonly missing: number;
+  /** Items that were not expected, and repeats. */
+  readonly surplus: number;
+  readonly text: string;
+}
+
+/** Returns undefined if both lists have the same items in the same order. */
+export function differenceOf(got: readonly string[], expected: readonly string[]): Difference | undefined {
+  let at = 0;
+  while (at < expected.length && got[at] === expected[at]) at++;
+  if (at === expected.length && at === got.length) return undefined;
+  const [distinct, wanted] = [new Set(got), new Set(expected)];
+  const missing = expected.filter((item) => !distinct.has(item)).length;
+  const unexpected = [...distinct].filter((item) => !wanted.has(item)).length;
+  const repeats = got.length - distinct.size;
+  const counts = `${missing} of ${expected.length} are missing, ${unexpected} don't belong, and ${repeats} are repeats`;
+  const first = `item ${at + 1} is ${got[at] ?? 'the end'} instead of ${expected[at] ?? 'the end'}`;
+  return { missing, surplus: unexpected + repeats, text: `${counts}; ${first}` };
+}
