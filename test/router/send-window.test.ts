@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
 import { SendWindow } from '../../src/router/nodes/send-window.ts';
 import { Random } from '../sim/random.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
@@ -26,7 +27,8 @@ function setUp() {
     isResponsive: true,
     echo: () => new Promise<boolean>((settle) => echoes.push(settle)),
   };
-  const window = new SendWindow(link, runtime, 16 * MIB);
+  const { unparsed } = new MemoryBudget(1024 * MIB).shares;
+  const window = new SendWindow(link, { runtime, maxPendingBytes: 16 * MIB, unparsed });
   /** Sends one message that causes this much output. */
   const send = (outputMiB: number, sender = new Sender()): Sender => {
     window.add((outputMiB * MIB) / READERS - 128, READERS, sender);
@@ -36,7 +38,7 @@ function setUp() {
     for (const settle of echoes.splice(0)) settle(isAnswered);
     await new Promise(setImmediate);
   };
-  return { time, runtime, link, window, echoes, send, answerAll };
+  return { time, runtime, link, unparsed, window, echoes, send, answerAll };
 }
 
 test('a full window pauses the sender of a burst, but not a bystander with one small message', async () => {
@@ -55,6 +57,15 @@ test('a crowd of small senders is paused when it has overdrawn the window', () =
   const crowd = Array.from({ length: 1000 }, () => send(0.25));
   assert.equal(crowd.filter(({ pauses }) => pauses === 0).length, (3 * 32) / 0.25 - 1);
   assert.ok(window.isOverdrawn);
+});
+
+test('no further connection is paused when the input of the paused ones fills its share', () => {
+  const { send, unparsed } = setUp();
+  const connection = (connectionId: number): Sender => Object.assign(new Sender(), { connectionId });
+  unparsed.charge(unparsed.limitBytes / 2);
+  assert.equal(send(32, connection(1)).pauses, 1);
+  unparsed.charge(unparsed.limitBytes / 4);
+  assert.deepEqual([send(32, connection(2)).pauses, send(32).pauses], [0, 1]);
 });
 
 test('paused senders continue in their order, and only as many at once as have room', async () => {

@@ -8,6 +8,7 @@
  * A node that is frozen or stays slow would hold up the subscribers of all other nodes. So the limit on output is
  * *lifted* for it until it has caught up. The limit on bytes never is: it bounds this node's memory.
  */
+import type { MemoryShare } from '../../base/memory/memory-budget.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import { HEARTBEAT_MS, SHORT_POLL_MS } from '../../base/time-limits.ts';
 import type { Pausable } from '../pacer.ts';
@@ -27,6 +28,11 @@ const COPY_OVERHEAD_BYTES = 128;
 const ALLOWANCE = 1 / 64;
 /** Thousands of senders could each use their allowance, so together they may add only this many windows. */
 const MAX_OVERDRAFT = 2;
+/**
+ * A paused connection holds input, and is closed if the share for that is overdrawn. So beyond this part of the share,
+ * the messages of further connections wait in the link.
+ */
+const MAX_UNPARSED_SHARE = 2 / 3;
 
 export interface WindowLink {
   readonly pendingBytes: number;
@@ -34,6 +40,13 @@ export interface WindowLink {
   readonly isResponsive: boolean;
   /** Resolves with true once the node has handled all earlier messages, and with false if that stays unknown. */
   echo(): Promise<boolean>;
+}
+
+export interface SendWindowOptions {
+  readonly runtime: Runtime;
+  /** If more is pending on the link, publishers are paused until only half is left. */
+  readonly maxPendingBytes: number;
+  readonly unparsed: MemoryShare;
 }
 
 interface Held {
@@ -46,6 +59,7 @@ export class SendWindow {
   readonly #link: WindowLink;
   readonly #runtime: Runtime;
   readonly #maxPendingBytes: number;
+  readonly #unparsed: MemoryShare;
   /** All output since the link began, and the parts of it for which an echo was sent, and answered. */
   #sentBytes = 0;
   #askedBytes = 0;
@@ -65,10 +79,11 @@ export class SendWindow {
   #isLiftedForever = false;
   #isClosed = false;
 
-  constructor(link: WindowLink, runtime: Runtime, maxPendingBytes: number) {
+  constructor(link: WindowLink, { runtime, maxPendingBytes, unparsed }: SendWindowOptions) {
     this.#link = link;
     this.#runtime = runtime;
     this.#maxPendingBytes = maxPendingBytes;
+    this.#unparsed = unparsed;
   }
 
   /** True if not even a sender that has sent nothing yet should begin. */
@@ -83,7 +98,7 @@ export class SendWindow {
     this.#askIfDue();
     if (this.#roomBytes > 0) return;
     this.#pollSoon();
-    if (sender === undefined) return;
+    if (sender === undefined || (sender.connectionId !== undefined && this.#lacksMemory)) return;
     const key = keyOf(sender);
     if (this.#held.has(key)) return;
     const outputBytes = (this.#allowed.get(key) ?? 0) + bytes;
@@ -117,6 +132,10 @@ export class SendWindow {
   close(): void {
     this.#isClosed = true;
     this.lift();
+  }
+
+  get #lacksMemory(): boolean {
+    return this.#unparsed.heldBytes > this.#unparsed.limitBytes * MAX_UNPARSED_SHARE;
   }
 
   get #unconfirmedBytes(): number {
