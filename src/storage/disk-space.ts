@@ -1,6 +1,9 @@
 /**
  * Watches the free space on the disk. Below a low-water mark, publishes should be refused while deletions still work. A
  * reserve file is deleted when there is no space for a write or for opening LevelDB.
+ *
+ * LevelDB merges tables whenever it chooses, writes the result before it deletes them, and fails for good if that
+ * doesn't fit. So the mark also leaves room for one merge, which can cover the whole index.
  */
 import { join } from 'node:path';
 import type { FileSystem, VolumeSpace } from '../base/files/file-system.ts';
@@ -13,13 +16,15 @@ const MIB = 1024 * 1024;
 /** Data that LevelDB collects before it writes a table. It also writes one when it opens. */
 const INDEX_BYTES = 8 * MIB;
 const MIN_RESERVE_BYTES = 2 * INDEX_BYTES;
+/** Room beside a merge, for the writes that are under way when space becomes low. */
+const MERGE_MARGIN_BYTES = 16 * MIB;
 const MAX_SEGMENT_BYTES = 64 * MIB;
 const MIN_SEGMENT_BYTES = 4 * MIB;
 /** A stream that replaces its messages at full speed leaves this many segments of garbage before they are removed. */
 const GARBAGE_SEGMENTS = 6;
 const SLICE_BYTES = MIB;
-/** Space counts as sufficient again at this multiple of the low-water mark. */
-const ENOUGH_AGAIN = 1.25;
+/** Space counts as sufficient again when there is room for this share of `SpaceMarks.lowWaterBytes`. */
+const ENOUGH_AGAIN = 1 / 4;
 
 /** How the space of a volume is divided. */
 export interface SpaceMarks {
@@ -27,7 +32,7 @@ export interface SpaceMarks {
    * Size of the reserve. A start needs room for a LevelDB table, a new log segment, and another segment for cleaning.
    */
   readonly reserveBytes: number;
-  /** Below this many free bytes, space counts as low. */
+  /** Below this many free bytes, space counts as low, even with a small index. */
   readonly lowWaterBytes: number;
   /** Size of a log segment: a small volume must not be filled by segments that wait to be cleaned. */
   readonly segmentBytes: number;
@@ -53,6 +58,8 @@ export function keepableBytes({ freeBytes, totalBytes }: VolumeSpace, storeBytes
 }
 
 export class DiskSpace {
+  /** Set it when the index is open. */
+  indexBytes: () => number = () => 0;
   readonly #files: FileSystem;
   readonly #directory: string;
   readonly #runtime: Runtime;
@@ -83,7 +90,7 @@ export class DiskSpace {
 
   /** Bytes that can be written before space counts as low; negative if it is. */
   get roomBytes(): number {
-    return this.#freeBytes - this.#marks.lowWaterBytes;
+    return this.#freeBytes - Math.max(this.#marks.lowWaterBytes, this.indexBytes() + MERGE_MARGIN_BYTES);
   }
 
   get segmentBytes(): number {
@@ -143,7 +150,7 @@ export class DiskSpace {
     this.#freeBytes = freeBytes;
     this.#seen = space;
     this.#marks = spaceMarks(totalBytes);
-    const low = freeBytes < this.#marks.lowWaterBytes * (this.#low ? ENOUGH_AGAIN : 1);
+    const low = this.roomBytes < (this.#low ? this.#marks.lowWaterBytes * ENOUGH_AGAIN : 0);
     if (low !== this.#low) this.#logger.warn({ low, freeBytes }, 'disk.space');
     this.#low = low;
   }

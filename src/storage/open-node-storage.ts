@@ -199,6 +199,7 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
       storage?.giveUp(error);
     },
   });
+  space.indexBytes = () => disk.indexBytes;
   try {
     storage = await NodeStorage.open({
       disk: cipher === undefined ? disk : new EncryptedDisk(disk, cipher),
@@ -247,10 +248,10 @@ async function openDisk(
 ): Promise<LoggedDisk> {
   const logDirectory = join(directory, LOG_DIRECTORY);
   if (options.create) await createLogDirectory(logDirectory, files);
-  // LevelDB's lock prevents that a second process uses the directory, so it comes first.
-  const database = await indexes.open(join(directory, DATABASE_DIRECTORY), options);
-  const { isIntact, isRebuilt } = options;
   const roomBytes = (): number => options.space.roomBytes;
+  // LevelDB's lock prevents that a second process uses the directory, so it comes first.
+  const database = await indexes.open(join(directory, DATABASE_DIRECTORY), { ...options, roomBytes });
+  const { isIntact, isRebuilt } = options;
   try {
     return await LoggedDisk.open({
       files: new DirectoryFiles(logDirectory, files, options.space, options.wait),

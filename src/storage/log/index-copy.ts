@@ -40,7 +40,7 @@ export class IndexCopy {
   async update(): Promise<void> {
     const { files, database, directory, roomBytes, logger, isIntact } = this.#options;
     try {
-      await database.copyTo(directory, roomBytes(), this.#mayBeBetter ? isIntact : undefined);
+      await database.copyTo(directory, roomBytes, this.#mayBeBetter ? isIntact : undefined);
       this.#mayBeBetter = true;
       this.#isGivenUp = false;
     } catch (error) {
