@@ -327,10 +327,16 @@ export class Fitness implements NodeFitness {
     // If commits need this node anyway, they are no faster under another leader.
     const helps = (voter: NodeId, successor: NodeId): boolean =>
       spared.includes(voter) &&
-      this.gradeOf(voter) < own &&
+      (this.gradeOf(voter) < own || (ailment === 'linksLate' && this.#onlyMissesThisNode(voter))) &&
       this.#verdictOf(successor)?.cutFrom.includes(voter) !== true;
     const independent = spared.filter((node) => isMajority(voters, (voter) => helps(voter, node)));
     return independent.filter((node) => this.gradeOf(node, storage) < own && !this.#hadTheSame(node, ailment));
+  }
+
+  /** True for a well peer that hears all nodes but this one, as when TCP holds up this node's packets to it. */
+  #onlyMissesThisNode(node: NodeId): boolean {
+    const vitals = this.#heard.get(node);
+    return vitals?.unheard.join() === this.#options.node && presentAilment(vitals) === undefined;
   }
 
   /** True if `node` reaches more of the voters than this node does, or as many and more of the other nodes. */
