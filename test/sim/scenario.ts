@@ -21,8 +21,6 @@ export function assertNoViolation(history: History, replay = ''): void {
 }
 
 export interface ScenarioOptions extends Omit<WorldOptions, 'seed'> {
-  /** The seed of the test, unless `SIM_SEED` names another. Default: 1. */
-  readonly seed?: number;
   /** Attaches the inspector, with these changes to the policy for checkpoints. */
   readonly inspected?: Partial<CheckpointPolicy>;
   /** Called before the nodes start. */
@@ -52,7 +50,7 @@ export function scenario(title: string, options: ScenarioOptions, script: Scenar
   if (collected !== undefined) collected.push({ title, options, script });
   else if (isInSample(title, SAMPLE_EVERY)) {
     test(title, options, async () => {
-      const world = new World({ ...options, seed: Number(process.env['SIM_SEED'] ?? options.seed ?? 1) });
+      const world = new World({ ...options, seed: Number(process.env['SIM_SEED'] ?? 1) });
       await playScenario(world, { title, options, script });
       assertNoViolation(world.history);
     });

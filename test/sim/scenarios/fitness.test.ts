@@ -89,10 +89,14 @@ const SICK_LEADERS: Record<string, readonly [cause: RegExp, Strike]> = {
   'that one follower does not hear': [/no link to/, (stage, at) => cutOneWay(stage, { from: at.leader, to: at.door })],
 };
 
+const LONGEST_WAITS_MS: Record<string, number> = {
+  'whose disk stalls': 3000,
+  // TCP doubles its pause with each loss in a row, so a publish may time out and be repeated, as if the leader had died.
+  'that loses packets': 2500,
+};
+
 for (const [title, [cause, strike]] of Object.entries(SICK_LEADERS)) {
-  // With about one seed in ten, packets are lost so often in a row that a publish times out and must be repeated.
-  const options = { ...THREE, seed: title === 'that loses packets' ? 2 : 1 };
-  scenario(`a leader ${title} hands over, says why, and needs no command afterwards`, options, async (stage) => {
+  scenario(`a leader ${title} hands over, says why, and needs no command afterwards`, THREE, async (stage) => {
     const load = await startLoad(stage);
     const lines: string[] = [];
     load.leader.onLog = (event, { msg }) => {
@@ -104,14 +108,25 @@ for (const [title, [cause, strike]] of Object.entries(SICK_LEADERS)) {
     assert.ok([load.door.name, load.third.name].includes(after.leader!));
     await stage.world.sleep(4000);
     const longestMs = await load.finish();
-    assert.ok(longestMs < (title === 'whose disk stalls' ? 3000 : 2000), `clients waited for ${longestMs} ms`);
+    assert.ok(longestMs < (LONGEST_WAITS_MS[title] ?? 2000), `clients waited for ${longestMs} ms`);
     cure();
     await stage.healthy();
     assert.deepEqual(leadership(stage), after);
-    assert.equal(lines.length, 2);
+    // By chance, a node may lose no packet for long enough to count as well.
+    if (title !== 'that loses packets') assert.equal(lines.length, 2);
     assert.match(lines[0]!, cause);
+    assert.match(lines.at(-1)!, /is well again/);
   });
 }
+
+scenario('a leader whose packets are late hands over while one follower gets none of them', THREE, async (stage) => {
+  const { leader, door, third } = await startLoad(stage);
+  const { world } = stage;
+  // The link to the other follower holds up beats, but never for long enough to cause an election.
+  world.network.path(leader.host, door.host).burstMs = 200;
+  cutOneWay(stage, { from: leader, to: third });
+  await world.within(3000, 'the other follower leads', () => leadership(stage).leader === door.name);
+});
 
 scenario(
   'a node with a stalled disk is not ready, shows the wait, and gets no stream and no leadership',
@@ -333,15 +348,15 @@ scenario(
 
 scenario(
   'a load that fills the links of any leader stops moving when each node has tried it',
-  // With a few seeds, the third leader copes until the others count as recovered, and they try again.
-  { ...THREE, ...THIRD_TIER, patienceMs: 100_000, seed: 2 },
+  { ...THREE, ...THIRD_TIER, patienceMs: 100_000 },
   async (stage) => {
     const { world } = stage;
     await stage.addStream('S', { max_msgs: 50 });
     const client = stage.client('app', { node: (await membersOf(stage))[1]! });
     for (const node of world.nodes) thinLinks(stage, node, 250);
     const payload = 'x'.repeat(30_000);
-    for (let count = 0; count < 4; count++) stage.repeat('publishing', 50, () => client.request('S', payload));
+    // A steady load may leave a steady queue, which delays no beat more than the one before. Waves never do.
+    stage.repeat('publishing', 200, () => Promise.all([1, 2, 3, 4].map(() => client.request('S', payload))));
     await world.sleep(50_000);
     assert.ok(leadership(stage).term <= 3, `term ${leadership(stage).term}`);
     for (const node of world.nodes) assert.equal((await health(stage, node, { ready: true }))['status'], 'ok');
