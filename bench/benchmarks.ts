@@ -45,6 +45,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   stalls: { file: 'stalls.ts', usage: '[keys|crowd]', summary: 'the longest turns of the event loop; has a bound' },
   jobs: { file: 'jobs.ts', usage: '[order|gets]', summary: 'the cost of order by key, and of linearizable reads' },
   mqtt: { file: 'mqtt.ts', summary: 'MQTT flows and crowds of devices, beside other brokers' },
+  bystander: { file: 'bystander.ts', summary: "a bystander's longest wait during a burst between two nodes" },
   leaf: { file: 'leaf.ts', summary: 'messages through a leaf link' },
   'front-end': { file: 'front-end.ts', summary: 'one layer: connections and the router' },
   'raft-core': { file: 'raft-core.ts', usage: '[SECONDS]', summary: 'one layer: the core of Raft' },

@@ -28,7 +28,7 @@ export interface Contestant {
   readonly jsm: JetStreamManager;
 }
 
-interface LineUp extends Pick<ServerOptions, 'relay'> {
+interface LineUp extends Pick<ServerOptions, 'relay' | 'config'> {
   /** Adds the reference server with `sync_interval: always`, unless ALWAYS is 0. */
   readonly withAlways?: boolean;
 }
@@ -63,7 +63,7 @@ export async function contest(
 /** One measurement of a quantity, whose name includes the unit. */
 export type Figure = readonly [quantity: string, value: number];
 
-interface Rules extends Pick<LineUp, 'withAlways'> {
+interface Rules extends Pick<LineUp, 'withAlways' | 'config'> {
   readonly nodes: 1 | 3;
   readonly runs?: number;
   /** The limit for each node. */
@@ -73,10 +73,10 @@ interface Rules extends Pick<LineUp, 'withAlways'> {
 /** Like `contest`, but RUNS times in alternation. It prints the median and the range of each quantity. */
 export async function repeatedContest(
   title: string,
-  { nodes, runs = RUNS, withAlways = false, memoryBytes }: Rules,
+  { nodes, runs = RUNS, memoryBytes, ...lineUp }: Rules,
   measure: (at: Contestant) => Promise<readonly Figure[]>,
 ): Promise<void> {
-  const kinds = kindsOf(nodes, { withAlways });
+  const kinds = kindsOf(nodes, lineUp);
   const columns = [...kinds.values()].map((options) => ({ options, figures: [] as Figure[] }));
   const run = (options: ServerOptions): Promise<readonly Figure[]> =>
     memoryBytes === undefined
