@@ -5,7 +5,7 @@ import { testFound } from './planted/planted-bug.ts';
 import { testFault, testReplay, testRuns } from './runs.ts';
 import { type Kind, KINDS } from './simulation.ts';
 
-const MAIN_KINDS: readonly Kind[] = ['clients', 'devices', 'workers', 'sick', 'gentle', 'disasters'];
+const MAIN_KINDS: readonly Kind[] = ['clients', 'devices', 'workers', 'sick', 'gentle', 'disasters', 'bursts'];
 const SEEDS = byTier({ merge: 1, all: 3 });
 
 for (const kind of byTier({ merge: MAIN_KINDS, all: KINDS })) testRuns(kind, SEEDS);

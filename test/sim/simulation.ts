@@ -4,6 +4,7 @@
  */
 import { BALANCING_PERIOD_MS } from '../../src/jetstream/time-limits.ts';
 import { answerPlanOf, askForAnswers } from './answers/answers.ts';
+import { playBurst } from './bursts.ts';
 import { checkCauses } from './causes/causes.ts';
 import { type DisasterPlan, disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
 import { playRandomCell } from './disk-faults/sweep.ts';
@@ -32,8 +33,8 @@ const CALM_MS = 400;
 /** Rare events end with the last storm, or this long after the last one could have begun. */
 const RARE_AFTERMATH_MS = 2000;
 
-export type Kind = PlanKind | 'disasters' | 'scenarios' | 'answers' | 'disks';
-export const KINDS: readonly Kind[] = [...PLAN_KINDS, 'disasters', 'scenarios', 'answers', 'disks'];
+export type Kind = PlanKind | 'disasters' | 'scenarios' | 'answers' | 'disks' | 'bursts';
+export const KINDS: readonly Kind[] = [...PLAN_KINDS, 'disasters', 'scenarios', 'answers', 'disks', 'bursts'];
 const OF_ODD_SEEDS: readonly Kind[] = ['clients', 'answers', 'clients', 'scenarios'];
 const OF_EVEN_SEEDS = KINDS.filter((kind) => !OF_ODD_SEEDS.includes(kind));
 
@@ -57,6 +58,7 @@ export async function simulate(kind: Kind, seed: number, options: RunOptions = {
   const turn = Math.floor(seed / (2 * OF_ODD_SEEDS.length));
   if (kind === 'scenarios') return replayScenarios({ seed, turn }, prepare);
   if (kind === 'disks') return playRandomCell(seed, prepare);
+  if (kind === 'bursts') return (await playBurst(seed, prepare)).history;
   if (kind === 'answers') {
     const plan = answerPlanOf(seed, turn);
     const world = new World(plan);
