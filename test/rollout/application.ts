@@ -5,8 +5,6 @@ import type { ServerProcess } from '../harness/server-process.ts';
 import { stops, type Operation } from './plan.ts';
 import type { Verdict } from './verdict.ts';
 
-/** Longer than the 90 s after which a push reader has missed its heartbeats, so that the library speaks first. */
-export const READER_PATIENCE_MS = 120_000;
 const ROUTINE = new Set(['next', 'discard', 'flow_control']);
 
 export class Application {

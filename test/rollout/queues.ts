@@ -5,8 +5,7 @@
  */
 import type { ConsumerInfo, ConsumerMessages, JsMsg } from '@nats-io/jetstream';
 import { nanos } from '@nats-io/transport-node';
-import { waitFor } from '../harness/wait-for.ts';
-import { READER_PATIENCE_MS, type Application } from './application.ts';
+import type { Application } from './application.ts';
 import { JOBS, type Operator } from './operator.ts';
 import type { Outages } from './outages.ts';
 import type { NodeName, QueuePlan, RenewedQueuePlan, SteadyQueuePlan } from './plan.ts';
@@ -108,7 +107,7 @@ abstract class Queue<Plan extends QueuePlan> {
   protected async until(what: string, holds: (info: ConsumerInfo) => boolean): Promise<void> {
     const { consumers } = await this.surroundings.operator.manager();
     const probe = async (): Promise<boolean> => holds(await consumers.info(JOBS, this.name));
-    await waitFor(`${what}, of ${this.title}`, probe, READER_PATIENCE_MS);
+    await this.surroundings.verdict.waitFor(`${what}, of ${this.title}`, probe);
   }
 
   /** Waits until the consumer reports no backlog, and then looks for jobs that no worker has finished. */

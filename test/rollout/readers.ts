@@ -3,8 +3,7 @@ import { createHash } from 'node:crypto';
 import type { JetStreamClient } from '@nats-io/jetstream';
 import { Kvm, type KV, type KvEntry } from '@nats-io/kv';
 import { Objm } from '@nats-io/obj';
-import { waitFor } from '../harness/wait-for.ts';
-import { READER_PATIENCE_MS, type Application } from './application.ts';
+import type { Application } from './application.ts';
 import { revisionText, type BucketModel, type Model } from './model.ts';
 import { CATALOG, EVENTS, OBJECT } from './operator.ts';
 import type { Outages } from './outages.ts';
@@ -105,7 +104,7 @@ export class Reader {
     const expected = this.#expected();
     const name = `${this.#kind} at ${this.application.node}`;
     const isDone = (): boolean => this.#hasEnded || (end === 'never' && this.#got.at(-1) === expected.at(-1));
-    await waitFor(`the end of ${name}`, isDone, READER_PATIENCE_MS).catch((error: unknown) => {
+    await this.#verdict.waitFor(`the end of ${name}`, isDone).catch((error: unknown) => {
       throw new Error(`${name} stands still: ${differenceOf(this.#got, expected)?.text}`, { cause: error });
     });
     this.#verdict.checked.add(this.#kind);

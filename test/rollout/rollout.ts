@@ -104,6 +104,7 @@ class Rollout {
       operator.write(writes),
       ...queues.map((queue) => queue.duringOperation()),
     ]);
+    verdict.note('the operation is over');
 
     await Promise.all([...readers, ...queues, ...this.#followers].map((each) => each.judge(this.#outages)));
     // A reader can have all earlier writes, and yet have stalled since.

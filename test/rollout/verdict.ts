@@ -1,5 +1,10 @@
 /** Collects what a rollout has found, and counts what it has checked and what it has excused. */
+import { waitFor } from '../harness/wait-for.ts';
 import { timeOfDay } from '../rig/steady-client.ts';
+
+/** Longer than the 90 s after which a push reader has missed its heartbeats, so that the library speaks first. */
+const PATIENCE_MS = 120_000;
+const NOTED_WAIT_MS = 4000;
 
 export type Fault =
   | 'lost job'
@@ -59,6 +64,18 @@ export class Verdict {
   /** Adds a line to the verbose output. */
   note(text: string): void {
     this.#log?.(`${timeOfDay(performance.now())} ${text}`);
+  }
+
+  /** Waits for a reader or a worker. The verbose output names a long wait while it lasts. */
+  async waitFor(what: string, probe: () => Promise<boolean> | boolean): Promise<void> {
+    const timer = setInterval(() => {
+      this.note(`still waiting for ${what}`);
+    }, NOTED_WAIT_MS);
+    try {
+      await waitFor(what, probe, PATIENCE_MS);
+    } finally {
+      clearInterval(timer);
+    }
   }
 
   find(fault: Fault, text: string): void {
