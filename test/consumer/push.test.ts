@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { ConsumerRegistry } from '../../src/consumer/consumer-registry.ts';
 import { consumerConfig } from './configs.ts';
+import type { FakeOutlet } from './fake-outlet.ts';
 import { attempts, groupWith, place, summary } from './scenario.ts';
 
 test('a push consumer delivers only while its subject has a plain subscriber, not one in a queue group', async () => {
@@ -151,6 +153,37 @@ describe('deliveries to an ordered consumer that its client has not confirmed', 
       (await group.run(10)).map((one) => [place(one).seq, place(one).consumerSeq]),
       [[5, 3]],
     );
+  });
+
+  /** Returns the first message of the next leader, which was told that three of the five are sent. */
+  async function afterOffer(termsAgo: number, meanwhile?: (outlet: FakeOutlet) => void): Promise<number[]> {
+    const group = await groupWith(ORDERED, 5, { replicas: 3 });
+    const to = (group.leaderAt + 1) % 3;
+    const { consumers, outlet } = group.replicas[to]!;
+    assert.ok(consumers.registry instanceof ConsumerRegistry);
+    const consumerId = consumers.registry.get('C')!.replicated.id;
+    outlet.listen('d');
+    consumers.offered(group.leader.host.status.term - termsAgo, [{ consumerId, subject: 'd', consumerSeq: 3, seq: 3 }]);
+    meanwhile?.(outlet);
+    await group.failOver({ lose: false, to });
+    const { seq, consumerSeq, pending } = place((await group.run(500)).find(({ kind }) => kind === 'message')!);
+    return [seq, consumerSeq, pending];
+  }
+
+  test('are taken over by the next leader after a handover', async () => {
+    assert.deepEqual(await afterOffer(0), [4, 4, 1]);
+  });
+
+  test('are repeated after a handover if the client has reconnected before the election', async () => {
+    const meanwhile = (outlet: FakeOutlet): void => {
+      outlet.leave('d');
+      outlet.listen('d');
+    };
+    assert.deepEqual(await afterOffer(0, meanwhile), [1, 1, 4]);
+  });
+
+  test('are repeated if another term has followed the handover', async () => {
+    assert.deepEqual(await afterOffer(1), [1, 1, 4]);
   });
 
   test('are repeated when the client subscribes again', async () => {
