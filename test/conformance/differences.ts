@@ -306,6 +306,11 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
+    what: 'When a JavaScript ordered consumer replaces its consumer after a gap, it gets a `408` for the pull requests that it had open at the former one.',
+    why: 'That library still counts them, and on `nats-server` waits until it has missed its heartbeats.',
+  },
+  {
+    topic: 'Consumers',
     what: 'Deleting a message that waits for its ack does not acknowledge the messages before it.',
     why: 'With `ack_policy: all`, it does on `nats-server`.',
   },
