@@ -3,7 +3,7 @@
  * delivery count, stream and consumer sequence, time, and number of messages still to come.
  */
 import { decimalBytes, writeDecimal } from '../../base/bytes/byte-writing.ts';
-import type { LifePosition } from '../types.ts';
+import type { SentAfter } from '../types.ts';
 
 /** Numbers in a reply subject, in this order: attempts, stream sequence, consumer sequence, time, pending messages. */
 const NUMBERS = 5;
@@ -96,7 +96,7 @@ export interface AckTokens {
   /** True if a consumer in another domain or account may have written these numbers. */
   isAmbiguous?: boolean;
   /** For an ack that the cluster has delayed or repeated: a delivery that was made before the worker sent it. */
-  sentAfter?: LifePosition | undefined;
+  sentAfter?: SentAfter | undefined;
 }
 
 /**

@@ -8,7 +8,7 @@
  */
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
-import type { ReceivedPosition } from '../types.ts';
+import type { ReceivedPosition, SentAfter } from '../types.ts';
 import type { AckTokens } from './ack-subject.ts';
 
 /** True if no earlier life can have delivered message `seq`, not even in a deleted stream of the same name. */
@@ -17,12 +17,25 @@ export function isNewToLife(seq: number, state: ReplicatedConsumer, { stream }: 
   return seq > state.earlierLivesThrough && stream.config.mirror === undefined;
 }
 
-/** True for a delayed ack that an earlier life may have asked for. */
-export function mayBeOfEarlierLife({ seq, consumerSeq, sentAfter }: AckTokens, state: ReplicatedConsumer): boolean {
+/** True for an ack that a deposed leader passes on, after it has counted the ack for the life with this id. */
+export function isCountedBy(consumerId: number, sentAfter: SentAfter | undefined): boolean {
+  return sentAfter?.consumerId === consumerId && sentAfter.consumerSeq === Infinity;
+}
+
+/**
+ * True for a delayed ack that an earlier life may have asked for. `inheritedSeq`: the consumer sequence up to which
+ * earlier leaders have delivered.
+ */
+export function mayBeOfEarlierLife(tokens: AckTokens, state: ReplicatedConsumer, inheritedSeq: number): boolean {
+  const { seq, consumerSeq, sentAfter } = tokens;
   if (sentAfter === undefined || seq > state.earlierLivesThrough) return false;
-  if (sentAfter.consumerId !== state.id) return true;
   const at = state.pending.find(seq);
-  return (at < 0 ? consumerSeq : state.pending.firstDeliveryAt(at)) > sentAfter.consumerSeq;
+  const firstDelivery = at < 0 ? consumerSeq : state.pending.firstDeliveryAt(at);
+  if (sentAfter.consumerId === state.id) return firstDelivery > sentAfter.consumerSeq;
+  // A worker whose node has stopped acks through one that may know no delivery. Such an ack has only waited for this
+  // leader, and counts as it would have for the previous one.
+  const hasOnlyWaited = sentAfter.consumerId === 0 && sentAfter.isRepeat !== true && state.resets.length === 0;
+  return !hasOnlyWaited || firstDelivery > inheritedSeq;
 }
 
 /**

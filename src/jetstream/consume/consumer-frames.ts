@@ -7,17 +7,21 @@
  *
  * A message without a subject is a note about the next one, with the payload `u8 flags | f64 term`, and perhaps
  * `f64 seq | f64 consumerSeq | f64 timeUs`. One with an empty payload gives the `AckOrigin` of all messages up to the
- * next of its kind, in place of headers: `u8 isDelayed | f64 group | f64 term | f64 consumerId | f64 consumerSeq`, or nothing if
+ * next of its kind, in place of headers: `u8 flags | f64 group | f64 term | f64 consumerId | f64 consumerSeq`, or nothing if
  * they have none. Version 0.9 skips it.
  */
 import { copyBytes, enlarged, unpooledCopy } from '../../base/bytes/byte-writing.ts';
-import type { LifePosition, ReceivedPosition } from '../../consumer/index.ts';
+import type { ReceivedPosition, SentAfter } from '../../consumer/index.ts';
 import type { Publisher } from '../../router/index.ts';
 
 const PREFIX_BYTES = 14;
 const NOTE_BYTES = 9;
 const RECEIVED_BYTES = 24;
 const ORIGIN_BYTES = 33;
+/** The flags of an origin. */
+const DELAYED = 1;
+const REPEAT = 2;
+/** The flags of a note. */
 const KEPT = 1;
 const REPLACES = 2;
 /** Version 0.7 ignores these two. */
@@ -98,7 +102,7 @@ export interface MessageNote {
 }
 
 /** What a node knew when it got an ack from its client: the stream, its term, and the consumer's latest delivery. */
-export interface AckOrigin extends LifePosition {
+export interface AckOrigin extends SentAfter {
   readonly group: number;
   readonly term: number;
   /** True if the ack has since waited for a leader, or is sent again. */
@@ -176,7 +180,7 @@ export class ConsumerFrameWriter {
     this.#bytes = at + originBytes;
     this.#origin = origin && { ...origin };
     if (origin === undefined) return;
-    buffer[at] = origin.isDelayed ? 1 : 0;
+    buffer[at] = (origin.isDelayed ? DELAYED : 0) | (origin.isRepeat === true ? REPEAT : 0);
     buffer.writeDoubleBE(origin.group, at + 1);
     buffer.writeDoubleBE(origin.term, at + 9);
     buffer.writeDoubleBE(origin.consumerId, at + 17);
@@ -259,7 +263,8 @@ function originIn({ buffer, headersStart: at, headersEnd }: ForwardedParts): Ack
     term: buffer.readDoubleBE(at + 9),
     consumerId: buffer.readDoubleBE(at + 17),
     consumerSeq: buffer.readDoubleBE(at + 25),
-    isDelayed: buffer[at] === 1,
+    isDelayed: (buffer[at]! & DELAYED) !== 0,
+    isRepeat: (buffer[at]! & REPEAT) !== 0,
   };
 }
 
@@ -270,7 +275,8 @@ function isSameOrigin(a: AckOrigin | undefined, b: AckOrigin | undefined): boole
     a.consumerId === b.consumerId &&
     a.group === b.group &&
     a.term === b.term &&
-    a.isDelayed === b.isDelayed
+    a.isDelayed === b.isDelayed &&
+    a.isRepeat === b.isRepeat
   );
 }
 
