@@ -66,14 +66,6 @@ export class AnnouncedInterest implements InterestWatcher {
     this.#ofStreams.clear();
   }
 
-  /** Makes the other side give the messages for queue groups to other members. */
-  withdrawGroups(): void {
-    for (const key of this.#announced.keys()) {
-      const [subject, queue] = key.split(' ');
-      if (queue !== undefined) this.#options.write(interestLine(subject!, queue, 0));
-    }
-  }
-
   interestChanged(interest: Interest): void {
     const { filter } = interest;
     this.#announcePlain(filter, interest);

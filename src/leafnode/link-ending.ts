@@ -1,23 +1,33 @@
 /**
- * Tracks a leaf link that this server ends on purpose. It sends a PING and keeps reading: the PONG proves that each side
+ * Tracks a leaf link of a server that stops. It sends a PING and keeps reading: the PONG proves that each side
  * has handled all that the other had accepted before. Every server answers, so the other side needs no extension.
  */
-import { LINK_END_MS, LINK_END_SILENCE_MS, LINK_TICK_MS } from './time-limits.ts';
+import { LINK_END_MS, LINK_END_ROUND_MS, LINK_END_SILENCE_MS, LINK_TICK_MS } from './time-limits.ts';
 
 export class LinkEnding {
   readonly reason: string;
-  /** Number of the PONG that answers the ending's PING. */
-  readonly awaitedPong: number;
+  /** Number of the PONG that answers the ending's last PING. */
+  awaitedPong = 0;
+  #pingedMs = 0;
   readonly #untilMs: number;
   #progressMs: number;
   /** Ticks are counted, not time, so that a stall of this process doesn't look like silence. */
   #silentTicks = 0;
 
-  constructor(reason: string, { awaitedPong, nowMs }: { readonly awaitedPong: number; readonly nowMs: number }) {
+  constructor(reason: string, nowMs: number) {
     this.reason = reason;
-    this.awaitedPong = awaitedPong;
     this.#untilMs = nowMs + LINK_END_MS;
     this.#progressMs = nowMs;
+  }
+
+  pinged(awaitedPong: number, nowMs: number): void {
+    this.awaitedPong = awaitedPong;
+    this.#pingedMs = nowMs;
+  }
+
+  /** True if the PONG took so long that a new backlog may have formed behind it. */
+  isLate(nowMs: number): boolean {
+    return nowMs - this.#pingedMs > LINK_END_ROUND_MS;
   }
 
   /** Call this at each tick. `progressMs`: when either side was last seen to read. */

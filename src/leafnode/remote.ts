@@ -10,7 +10,6 @@ import { parseAddress, type LeafRemoteOptions, type LeafUrl } from '../config/in
 import type { dial, Dialled, DialOptions } from './dial.ts';
 import type { LeafInfo } from './far-server.ts';
 import type { LinkConnection } from './link-connection.ts';
-import type { OpenLink } from './open-link.ts';
 import { REFUSED_WAIT_MS, SETTINGS_TIMEOUT_MS, TOO_OLD_WAIT_MS } from './time-limits.ts';
 
 const MAX_DISCOVERED = 256;
@@ -31,8 +30,6 @@ export class Remote {
   /** Distinguishes the remotes of this process, from 1 on. */
   readonly number: number;
   readonly loginLimit = new GrowingLimit(SETTINGS_TIMEOUT_MS);
-  /** Undefined while no link is open. */
-  link: OpenLink | undefined;
   readonly #parts: RemoteParts;
   readonly #configured: readonly LeafUrl[];
   #discovered: readonly LeafUrl[] = [];
@@ -43,7 +40,7 @@ export class Remote {
   #failures = 0;
   #timer: Timer | undefined;
   #connection: LinkConnection | undefined;
-  #lostMs = 0;
+  #lostMs: number;
   #loggedMs = -Infinity;
   readonly #stopped = new AbortController();
 
@@ -52,6 +49,7 @@ export class Remote {
     this.options = options;
     this.number = number;
     this.#configured = options.keepOrder ? options.urls : shuffled(options.urls, parts.runtime);
+    this.#lostMs = parts.runtime.monotonicMs();
   }
 
   /** Number of the current attempt, from 1 on. */
@@ -59,23 +57,24 @@ export class Remote {
     return this.#attempts;
   }
 
-  /** For how long there has been no open link. Undefined: there is one, or `start` waits for one to end. */
+  /** For how long there has been no open link. Undefined: there is one. */
   get unlinkedMs(): number | undefined {
-    const isLinked = this.link !== undefined || this.#attempts === 0;
-    return isLinked ? undefined : this.#parts.runtime.monotonicMs() - this.#lostMs;
+    return this.#connection?.isOpen === true ? undefined : this.#parts.runtime.monotonicMs() - this.#lostMs;
   }
 
-  /** Further calls do nothing. */
   start(): void {
-    if (this.#attempts > 0) return;
-    this.#lostMs = this.#parts.runtime.monotonicMs();
     void this.#attempt();
   }
 
-  stop(reason: string): void {
+  /** Makes no further attempt, and leaves the current connection open. */
+  stop(): void {
     this.#stopped.abort();
     this.#timer?.cancel();
-    this.#connection?.finish(reason);
+  }
+
+  close(reason: string): void {
+    this.stop();
+    this.#connection?.close(reason);
   }
 
   /** Takes the addresses of the other cluster's nodes from an INFO. They get the scheme and user of the current URL. */
@@ -136,7 +135,6 @@ export class Remote {
   #lost(reason: string): void {
     const { logger, reconnectMs } = this.#parts;
     this.#connection = undefined;
-    this.link = undefined;
     this.#failures = 0;
     this.#loggedMs = -Infinity;
     if (this.#stopped.signal.aborted) return;

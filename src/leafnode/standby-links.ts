@@ -14,11 +14,7 @@ export interface StandbyLink {
   readonly loopMarks: ReadonlySet<string>;
   /** Starts the exchange of interest, and with it that of messages. */
   carry(): void;
-  /** Takes no further messages, and closes once the earlier ones are delivered. */
-  giveWay(reason: string): void;
-  pause(): void;
-  resume(): void;
-  readonly connection: { readonly takesMessages: boolean; onClosed(listener: () => void): void };
+  readonly connection: { close(reason: string): void };
 }
 
 export class StandbyLinks {
@@ -66,20 +62,10 @@ export class StandbyLinks {
         if (others.length > 0) this.#reviewLater();
         if (twin !== undefined && compare(link, twin) === 'apart') this.#assignRole(link);
         // The other cluster was split, and is whole again. The link comes back as a standby.
-        const kept = others.find((each) => each.connection.takesMessages && compare(link, each) === 'same');
-        if (twin === undefined && kept !== undefined && link.connection.takesMessages) replace(link, kept);
+        if (twin === undefined && others.some((each) => compare(link, each) === 'same')) link.connection.close(DOUBLED);
       }
     });
   }
-}
-
-/** The kept link is not read until the other has ended, so that its messages don't overtake that one's backlog. */
-function replace(link: StandbyLink, kept: StandbyLink): void {
-  kept.pause();
-  link.connection.onClosed(() => {
-    kept.resume();
-  });
-  link.giveWay(DOUBLED);
 }
 
 /** Links with different rules carry different messages, so each of them is used. */

@@ -20,22 +20,15 @@ export class SubjectGate {
   readonly #deny: SubjectMatcher;
   readonly #allowed: SubjectTrie<true> | undefined;
   readonly #denied: SubjectTrie<true>;
-  readonly #rules: readonly GateRules[];
 
   /** Combines several rules: only what all of them allow may pass. At most one may have `allow`. */
   constructor(...rules: readonly GateRules[]) {
-    this.#rules = rules;
     const allow = rules.find((each) => each.allow !== undefined)?.allow;
     const deny = [...new Set(rules.flatMap((each) => each.deny ?? []))];
     this.#allow = allow && new SubjectMatcher(allow);
     this.#deny = new SubjectMatcher(deny);
     this.#allowed = allow && trieOf(allow.map(byteString));
     this.#denied = trieOf(deny.map(byteString));
-  }
-
-  /** Returns a gate that also denies these subjects. */
-  denying(deny: GateRules['deny']): SubjectGate {
-    return new SubjectGate(...this.#rules, { deny });
   }
 
   /** True if a message with the subject in `buffer[start, end)` may pass. */

@@ -1,5 +1,5 @@
 /** Timeouts and intervals of leaf links. */
-import { assertAscending, FAILOVER_MS, SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
+import { assertAscending, FAILOVER_MS, SLOW_NODE_ANSWER_MS, STOP_BACKLOG_MS } from '../base/time-limits.ts';
 import { MINUTE_MS } from '../base/time/units.ts';
 
 // Opening a link
@@ -26,10 +26,12 @@ export const FAST_LINK_MS = 10;
 export const FAST_WRITE_MS = 50;
 /** A tested link must answer within this time, plus some round trips. */
 export const LINK_TEST_MS = 500;
+/** A link that ends in order stays in full use until a PING is answered within this time. */
+export const LINK_END_ROUND_MS = 1_000;
 /** A link that ends in order is closed if neither side has read for this long. */
 export const LINK_END_SILENCE_MS = 2_500;
-/** Longest time in which a link that ends in order delivers its messages. Fanning out a large burst takes seconds. */
-export const LINK_END_MS = 20_000;
+/** Longest time in which a link that ends in order delivers its messages. */
+export const LINK_END_MS = STOP_BACKLOG_MS;
 
 // A cluster of spokes
 
@@ -42,4 +44,4 @@ export const IDLE_SUBJECT_MS = MINUTE_MS;
 /** Interval in which held pull requests look whether the link is back. */
 export const RELINK_CHECK_MS = 50;
 
-assertAscending({ FAST_WRITE_MS, LINK_TEST_MS, LINK_END_SILENCE_MS, LINK_END_MS });
+assertAscending({ FAST_WRITE_MS, LINK_TEST_MS, LINK_END_ROUND_MS, LINK_END_SILENCE_MS, LINK_END_MS });

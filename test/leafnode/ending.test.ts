@@ -1,15 +1,21 @@
-/** Tests that a leaf link which ends in order delivers the messages that it has accepted, and how long that may take. */
+/** Tests what a leaf link delivers when a server stops or the link is replaced, and how long that may take. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OpenLink } from '../../src/leafnode/open-link.ts';
-import { LINK_END_MS, LINK_END_SILENCE_MS, LINK_TICK_MS, STANDBY_REVIEW_MS } from '../../src/leafnode/time-limits.ts';
+import {
+  LINK_END_MS,
+  LINK_END_ROUND_MS,
+  LINK_END_SILENCE_MS,
+  LINK_TICK_MS,
+  STANDBY_REVIEW_MS,
+} from '../../src/leafnode/time-limits.ts';
 import { load } from '../config/fixture.ts';
 import { until } from '../server/harness.ts';
 import { client, linked, type LinkedServer, startLinked, TestCluster, wanted } from './harness.ts';
 import { Peer, withServer } from './peer.ts';
 
 const HUB = 'leafnodes { port: -1 }';
-const spokeWith = (more = ''): string => `leafnodes { remotes: [{ url: "leaf://hub", ${more} }] }`;
+const SPOKE = 'leafnodes { remotes: [{ url: "leaf://hub" }] }';
 
 function linksOf({ leafNodes }: LinkedServer): OpenLink[] {
   return [...leafNodes.links()];
@@ -40,7 +46,7 @@ async function letWork(server: LinkedServer): Promise<void> {
 
 function withLink(run: (sides: { hub: LinkedServer; spoke: LinkedServer }) => Promise<void>): Promise<void> {
   return withServer(HUB, async (hub) => {
-    const spoke = startLinked('spoke', spokeWith());
+    const spoke = startLinked('spoke', SPOKE);
     try {
       await linked(spoke);
       await run({ hub, spoke });
@@ -67,88 +73,86 @@ for (const [sender, receiver] of [
         assert.deepEqual(await closed, ['x.1', 'x.2']);
       }));
   }
-
-  test(`a redial passes the ${sender}'s backlog and its later messages in order, and then opens the new link`, () =>
-    withLink(async (sides) => {
-      const { hub, spoke } = sides;
-      const received = await listen(sides[receiver], sides[sender]);
-      const [link] = linksOf(sides[receiver]);
-      link!.pause();
-      publish(sides[sender], 'x.1');
-      reload(spoke, spokeWith('deny_imports: other'));
-      await letWork(hub);
-      assert.deepEqual(linksOf(sides[receiver]), [link]);
-      publish(sides[sender], 'x.2');
-      link!.resume();
-      await until('the new link', () => linksOf(sides[receiver]).some((each) => each !== link));
-      await wanted(sides[sender], 'x.1');
-      publish(sides[sender], 'x.3');
-      await letWork(hub);
-      assert.deepEqual(received, ['x.1', 'x.2', 'x.3']);
-    }));
-
-  test(`the deny rules of a reload apply at once to the ${sender}'s messages on the ending link`, () =>
-    withLink(async (sides) => {
-      const received = await listen(sides[receiver], sides[sender]);
-      publish(sides[sender], 'x.secret');
-      await until('the first message', () => received.length === 1);
-      const [link] = linksOf(sides[receiver]);
-      link!.pause();
-      reload(sides.spoke, spokeWith(`${sender === 'hub' ? 'deny_imports' : 'deny_exports'}: "x.secret"`));
-      publish(sides[sender], 'x.secret', 'x.1');
-      link!.resume();
-      await until('the end', () => link!.connection.closed);
-      assert.deepEqual(received, ['x.secret', 'x.1']);
-    }));
-
-  test(`a removed remote delivers the ${sender}'s backlog, and no later message`, () =>
-    withLink(async (sides) => {
-      const received = await listen(sides[receiver], sides[sender]);
-      const [link] = linksOf(sides[receiver]);
-      link!.pause();
-      publish(sides[sender], 'x.1');
-      reload(sides.spoke, 'leafnodes { remotes: [] }');
-      await letWork(sides.hub);
-      publish(sides[sender], 'x.2');
-      link!.resume();
-      await linked(sides.spoke, 0);
-      assert.deepEqual(received, ['x.1']);
-    }));
 }
 
-test('the hub stops choosing the queue members of a removed remote while its backlog still passes', () =>
+test('a reload closes the link of a removed remote at once, after the input that was read', () =>
   withLink(async ({ hub, spoke }) => {
-    await (await client(spoke)).roundTrip('SUB jobs workers 1\r\n');
-    await wanted(hub, 'jobs');
-    linksOf(spoke)[0]!.pause();
+    const received = await listen(spoke, hub);
+    const [link] = linksOf(spoke);
+    link!.connection.transport.gate.pause({ listening: true });
+    publish(hub, 'x.1');
+    await until('the input', () => link!.connection.parser.hasBacklog);
     reload(spoke, 'leafnodes { remotes: [] }');
-    await until('the withdrawal', () => linksOf(hub)[0]?.wanted.has('jobs workers') === false);
+    assert.deepEqual(linksOf(spoke), []);
+    await letWork(hub);
+    assert.deepEqual(received, ['x.1']);
   }));
 
-test('a link that becomes a standby first delivers its backlog, and the other link does not overtake that', async () => {
+const [H1, H2] = ['url: "leaf://h1"', 'url: "leaf://h2"'];
+const remotes = (...each: string[]): string => `leafnodes { remotes: [${each.map((one) => `{ ${one} }`).join()}] }`;
+
+for (const { title, before, after, reached, isCluster = false } of [
+  { title: 'a standby', before: [H1, H2], after: [H2], reached: [true, true], isCluster: true },
+  { title: 'another hub', before: [H1], after: [H2], reached: [false, true] },
+  { title: 'a changed remote', before: [H1], after: [`${H1}, deny_imports: y`], reached: [true, false] },
+  {
+    title: 'each of two changed remotes, under its own deny rules,',
+    before: [H1, `${H2}, deny_exports: "x.*"`],
+    after: [`${H1}, deny_imports: y`, `${H2}, deny_imports: y, deny_exports: "x.*"`],
+    reached: [true, false],
+  },
+]) {
+  test(`after a reload, ${title} takes over without waiting for the old link's backlog`, async () => {
+    const cluster = isCluster ? new TestCluster('hubs') : undefined;
+    const hubs = [startLinked('h1', HUB, cluster), startLinked('h2', HUB, cluster)];
+    const received = hubs.map(({ frontEnd }) => {
+      const subjects: string[] = [];
+      frontEnd.router.subscribe('$G', 'x.*', ({ subject }) => subjects.push(subject));
+      return subjects;
+    });
+    const spoke = startLinked('spoke', remotes(...before));
+    try {
+      await linked(spoke, before.length);
+      await wanted(spoke, 'x.1');
+      const old = linksOf(spoke)[0]!;
+      old.pause();
+      reload(spoke, remotes(...after));
+      assert.ok(old.connection.closed);
+      await linked(spoke, after.length);
+      await wanted(spoke, 'x.1');
+      publish(spoke, 'x.1');
+      await letWork(spoke);
+      assert.deepEqual(
+        received,
+        reached.map((isReached) => (isReached ? ['x.1'] : [])),
+      );
+    } finally {
+      await Promise.all([...hubs, spoke].map((server) => server.stop()));
+    }
+  });
+}
+
+test('when a split hub is whole again, the backlog of the link that is closed does not hold up the other', async () => {
   const cluster = new TestCluster('hubs');
   const [first, second] = [startLinked('h1', HUB, cluster), startLinked('h2', HUB, cluster)];
   // Until the release, each node is a cluster of its own.
   cluster.hold();
-  const spoke = startLinked('spoke', 'leafnodes { remotes: [{ url: "leaf://h1" }, { url: "leaf://h2" }] }');
+  const spoke = startLinked('spoke', remotes(H1, H2));
   try {
     await linked(spoke, 2);
     await letWork(spoke);
     spoke.runtime.advance(STANDBY_REVIEW_MS);
     const received = await listen(spoke, first);
     await wanted(second, 'x.1');
-    const [ending, kept] = linksOf(spoke);
-    ending!.pause();
-    publish(first, 'x.1');
+    const [slow, kept] = linksOf(spoke);
+    slow!.pause();
     cluster.release();
     await letWork(spoke);
     spoke.runtime.advance(STANDBY_REVIEW_MS);
     await letWork(spoke);
-    publish(first, 'x.2');
+    publish(first, 'x.1');
     await letWork(spoke);
-    ending!.resume();
-    await letWork(spoke);
-    assert.deepEqual([received, linksOf(spoke).map((link) => link === kept)], [['x.1', 'x.2'], [true]]);
+    assert.deepEqual([received, linksOf(spoke).map((link) => link === kept)], [['x.1'], [true]]);
   } finally {
     await Promise.all([first, second, spoke].map((server) => server.stop()));
   }
@@ -190,6 +194,19 @@ test('the answer to an earlier PING does not end a link', () =>
     link!.connection.closeUnlessAlive('Tested');
     void hub.leafNodes.close();
     await peer.roundTrip('PONG\r\n');
+    peer.send('PONG\r\n');
+    await linked(hub, 0);
+  }));
+
+test('a stopping server keeps using its link until a PING has met no backlog', () =>
+  withServer(HUB, async (hub) => {
+    const peer = await linkToHub();
+    const [link] = linksOf(hub);
+    void hub.leafNodes.close();
+    hub.runtime.advance(LINK_END_ROUND_MS + 1);
+    peer.send('PONG\r\n');
+    await letWork(hub);
+    assert.ok(link!.connection.takesMessages);
     peer.send('PONG\r\n');
     await linked(hub, 0);
   }));
