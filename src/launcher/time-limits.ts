@@ -1,5 +1,5 @@
 /** Timeouts for starting and stopping servers. */
-import { assertAscending, SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
+import { assertAscending, LONGEST_STOP_MS, SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
 import { MINUTE_MS, SECOND_MS } from '../base/time/units.ts';
 
 /** Shortest and longest pause between two looks at a server. */
@@ -14,8 +14,8 @@ export const RECONNECT_MS = 4 * SECOND_MS;
 /** A node that is silent for this long may be frozen. */
 export const ANSWER_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
 /** A node that needs longer for a regular stop is killed. */
-export const STOP_TIMEOUT_MS = 20 * SECOND_MS;
+export const STOP_TIMEOUT_MS = LONGEST_STOP_MS;
 /** Default of the option `timeoutMs`. */
 export const DEFAULT_TIMEOUT_MS = MINUTE_MS;
 
-assertAscending({ MIN_PAUSE_MS, MAX_PAUSE_MS, ANSWER_TIMEOUT_MS, STOP_TIMEOUT_MS, DEFAULT_TIMEOUT_MS });
+assertAscending({ MIN_PAUSE_MS, MAX_PAUSE_MS, ANSWER_TIMEOUT_MS, DEFAULT_TIMEOUT_MS });

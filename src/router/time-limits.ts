@@ -6,6 +6,7 @@ import {
   NODE_ANSWER_MS,
   RECONNECT_WAIT_MS,
   SLOW_NODE_ANSWER_MS,
+  STOP_BACKLOG_MS,
 } from '../base/time-limits.ts';
 import { MINUTE_MS, SECOND_MS } from '../base/time/units.ts';
 
@@ -26,7 +27,7 @@ export const SLOW_NODE_MS = SLOW_NODE_ANSWER_MS;
 export const ECHO_MS = ABANDONED_MS;
 export const ECHO_RETRY_MS = 250;
 /** How long a stopping node waits for another one that is still working off its messages. */
-export const LINK_END_MS = 20 * SECOND_MS;
+export const LINK_END_MS = STOP_BACKLOG_MS;
 /** How long a stopping node keeps answers for a client that has left. Clients reconnect sooner, or no longer wait. */
 export const LATE_REPLY_MS = RECONNECT_WAIT_MS + SECOND_MS;
 export const LATE_REPLY_POLL_MS = 10;

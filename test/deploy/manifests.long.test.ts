@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { parse } from 'yaml';
 import { DIGEST_FILE, inputsDigest, ROOT } from '../../scripts/manifest-inputs.ts';
+import { LONGEST_STOP_MS } from '../../src/base/time-limits.ts';
 import { emptyOverrides, loadOptions, type ServerOptions } from '../../src/config/index.ts';
 import { Authority, needsOpenssl, type CertificateFiles } from '../harness/certificates.ts';
 import { allRendered, type Container, type Labels, type Rendered, renderedAs, type Resource } from './rendered.ts';
@@ -208,7 +209,8 @@ for (const rendered of allRendered()) {
       const port = (name: string): number | undefined =>
         server.ports!.find((candidate) => candidate.name === name)?.containerPort;
       assert.ok(
-        rendered.servers.template.spec.terminationGracePeriodSeconds! * 1000 > 10_000 + options.lameDuckDurationMs,
+        rendered.servers.template.spec.terminationGracePeriodSeconds! * 1000 >
+          10_000 + options.lameDuckDurationMs + LONGEST_STOP_MS,
       );
       assert.equal(options.log.format, rendered.name === 'helm-single' ? 'json' : 'text');
       assert.equal(port('monitor'), options.monitoring?.port);

@@ -17,8 +17,8 @@ spec:
         prometheus.io/port: '8222'
         prometheus.io/path: /metrics
     spec:
-      # More than preStop and the configuration's lame duck periods take together.
-      terminationGracePeriodSeconds: 90
+      # More than preStop, the configuration's lame duck periods and the longest stop (80 s) take together.
+      terminationGracePeriodSeconds: 130
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:

@@ -656,7 +656,7 @@ spec:
           type: RuntimeDefault
       serviceAccountName: millrace-nats
       shareProcessNamespace: true
-      terminationGracePeriodSeconds: 90
+      terminationGracePeriodSeconds: 130
       tolerations:
       - effect: NoSchedule
         key: pool

@@ -256,7 +256,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: queue
-      terminationGracePeriodSeconds: 90
+      terminationGracePeriodSeconds: 130
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:

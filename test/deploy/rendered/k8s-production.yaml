@@ -282,7 +282,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       shareProcessNamespace: true
-      terminationGracePeriodSeconds: 90
+      terminationGracePeriodSeconds: 130
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:

@@ -168,7 +168,7 @@ spec:
         runAsUser: 1000
         seccompProfile:
           type: RuntimeDefault
-      terminationGracePeriodSeconds: 90
+      terminationGracePeriodSeconds: 130
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:
