@@ -4,7 +4,7 @@
  */
 import { classifySubject } from '../protocol/index.ts';
 import { StreamImports } from './imports/stream-imports.ts';
-import { Interest, type Members, type AnnouncedMembers } from './interest.ts';
+import { Interest, isInCluster, type Members, type AnnouncedMembers } from './interest.ts';
 import { DecidedPrefixes } from './match/decided-prefixes.ts';
 import { MatchCache } from './match/match-cache.ts';
 import { MatchResult } from './match/match-result.ts';
@@ -161,6 +161,7 @@ export class AccountSubjects implements Flushable {
     this.#touch(interest);
     this.streamImports.follow(subscription);
     if (subscription.rules.location !== 'local') return;
+    if (subscription.queue === undefined) this.routes.subscriberArrived(subscription.subject);
     this.#subscriptions++;
     this.statistics.inserts++;
   }
@@ -205,6 +206,9 @@ export class AccountSubjects implements Flushable {
     const subscription = new Subscription(peer, { subject, queue, members, leafs });
     ofPeer.set(key, subscription);
     this.subscribe(subscription);
+    const clientsBefore = before !== undefined && isInCluster(before) ? before.members : 0;
+    if (queue === undefined && isInCluster(subscription) && members > clientsBefore)
+      this.routes.subscriberArrived(subject);
   }
 
   /** Removes all interest of a link that has closed. */

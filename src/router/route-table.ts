@@ -12,6 +12,8 @@ export interface WatchedRoute {
   readonly subject: string;
   readonly closed: boolean;
   readonly onChange: () => void;
+  /** See `RouteHandle`. */
+  arrivals: number;
 }
 
 export class RouteTable implements Flushable {
@@ -46,6 +48,13 @@ export class RouteTable implements Flushable {
       this.#addAll(this.#bySubject.get(interest.filter));
     }
     if (before === 0 && this.#changed.size > 0) this.#turnEnd.add(this);
+  }
+
+  /** Call it when a client of this cluster has subscribed to `filter` without a queue group. */
+  subscriberArrived(filter: string): void {
+    if (this.#bySubject.size === 0) return;
+    const routes = this.#bySubject.get(filter);
+    if (routes !== undefined) for (const route of routes) route.arrivals++;
   }
 
   /** Notifies all routes. */

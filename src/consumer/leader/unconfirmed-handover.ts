@@ -51,6 +51,11 @@ interface Offer {
   readonly term: number;
   readonly position: SentPosition;
   readonly target: DeliveryTarget;
+  readonly arrivals: number | undefined;
+}
+
+function isUnchanged({ target, arrivals }: Offer): boolean {
+  return target.interested && target.arrivals === arrivals;
 }
 
 /** The positions that a follower has got from its leader. Each holds only as long as its subscriber stays. */
@@ -78,18 +83,18 @@ export class OfferedPositions {
   take(consumerId: number, term: number): SentPosition | undefined {
     const offer = this.#offers.get(consumerId);
     if (offer === undefined) return undefined;
-    const holds = offer.term === term - 1 && offer.target.interested;
+    const holds = offer.term === term - 1 && isUnchanged(offer);
     this.#drop(offer);
     return holds ? offer.position : undefined;
   }
 
   #watch(term: number, position: SentPosition): Offer {
     const onChange = (): void => {
-      if (!target.interested) this.#drop(offer);
+      if (!isUnchanged(offer)) this.#drop(offer);
     };
     const options = { queue: undefined, wildcards: false, onChange };
     const target = this.#outlet.openTarget(byteString(position.subject), options);
-    const offer = { term, position, target };
+    const offer = { term, position, target, arrivals: target.arrivals };
     this.#offers.get(position.consumerId)?.target.close();
     this.#offers.set(position.consumerId, offer);
     onChange();

@@ -188,6 +188,81 @@ for (const [title, place, handOver, tier] of LOSSES) {
   );
 }
 
+const FEW_KEYS = ALL_KEYS.slice(0, 20);
+/** Long enough for a client to reconnect, and too short for an election. */
+const SHORT_DELAY_MS = 200;
+/** The library waits this long after a connection before it tries the same server again. */
+const RECONNECT_WAIT_MS = 3000;
+
+/** Each names the nodes that a reader knows, and keeps the leader from seeing a moment without its subscription. */
+type Move = readonly [string, (members: Members) => ServerNode[], (stage: Stage, members: Members) => void, object];
+
+const delaysOldNode: Move[2] = ({ world }, { leader, follower }) => {
+  void world.sleep(SHORT_DELAY_MS).then(world.network.cut(follower.host, leader.host));
+};
+const pausesLeader: Move[2] = (_, { leader }) => {
+  leader.freeze(SHORT_DELAY_MS);
+};
+
+const MOVES: readonly Move[] = [
+  ["to the leader's node before its old node reports", ({ follower, leader }) => [follower, leader], delaysOldNode, {}],
+  [
+    'to a third node before its old node reports',
+    ({ follower, admin }) => [follower, admin.node],
+    delaysOldNode,
+    THIRD_TIER,
+  ],
+  ['to the same node while the leader pauses', ({ follower }) => [follower], pausesLeader, SECOND_TIER],
+];
+
+for (const [title, nodesOf, hideAbsence, tier] of MOVES) {
+  scenario(
+    `a list has the keys that were in its socket when its reader reconnects ${title}`,
+    { ...CLUSTER, ...tier },
+    async (stage) => {
+      const { world } = stage;
+      const members = await addBucket(stage);
+      const { follower, admin } = members;
+      for (const key of FEW_KEYS) await admin.request(`$KV.B.${key}`, 'value');
+      const bucket = await (await connect(stage, ...nodesOf(members))).bucket();
+      await world.sleep(RECONNECT_WAIT_MS);
+      const keys = gather(await bucket.keys());
+      const mend = world.network.cut(follower.host, world.clients.host);
+      await world.sleep(100);
+      assert.equal(keys.length, 0);
+      hideAbsence(stage, members);
+      world.network.reset(follower.host, world.clients.host);
+      mend();
+      await world.within(2 * RECOVERY_MS, 'the list ends', () => keys.isComplete === true);
+      assert.deepEqual([...keys], FEW_KEYS);
+    },
+  );
+}
+
+scenario(
+  'a list has the keys that reach its stopping node after that has closed the connection',
+  { ...CLUSTER, ...SECOND_TIER },
+  async (stage) => {
+    const { world } = stage;
+    const { leader, follower, admin } = await addBucket(stage);
+    for (const key of FEW_KEYS) await admin.request(`$KV.B.${key}`, 'value');
+    const bucket = await (await connect(stage, follower, leader)).bucket();
+    await world.sleep(RECONNECT_WAIT_MS);
+    follower.beginStop('stop');
+    await world.sleep(SHORT_DELAY_MS);
+    const keys = gather(await bucket.keys());
+    // The node has seen no delivery when it closes the connection, and so does not withdraw the subscription first.
+    const mendDeliveries = world.network.cut(leader.host, follower.host);
+    await world.sleep(10);
+    const mendReports = world.network.cut(follower.host, leader.host);
+    await world.sleep(2 * SHORT_DELAY_MS);
+    mendDeliveries();
+    mendReports();
+    await world.within(2 * RECOVERY_MS, 'the list ends', () => keys.isComplete === true);
+    assert.deepEqual([...keys], FEW_KEYS);
+  },
+);
+
 // ---- ordered pull consumers -----------------------------------------------------------------------------------
 
 const MESSAGES = 1500;
