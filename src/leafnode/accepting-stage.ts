@@ -105,7 +105,7 @@ export class AcceptingStage extends HandshakeStage {
       if (hasWaited) this.connection.transport.gate.resume();
       if (outcome.kind === 'refused') {
         this.#refusedLogin(connect, outcome);
-        this.connection.refuse(outcome.reason, outcome.error);
+        this.connection.close(outcome.reason, outcome.error);
       } else {
         this.#accept(connect, outcome.identity, attempt);
       }
@@ -117,7 +117,7 @@ export class AcceptingStage extends HandshakeStage {
 
   override onError(text: string): void {
     this.connection.logRefusal('warn', 'leaf link ended in its handshake', { error: text });
-    this.connection.refuse('Client Closed');
+    this.connection.close('Client Closed');
   }
 
   #refusalOf({ lang, gateway, cluster }: LeafConnect): string | undefined {
@@ -157,7 +157,7 @@ export class AcceptingStage extends HandshakeStage {
 
   #refuse(error: string): void {
     this.connection.logRefusal('warn', 'leaf link refused', { reason: error });
-    this.connection.refuse('Authentication Failure', error);
+    this.connection.close('Authentication Failure', error);
   }
 
   #refusedLogin({ name, version }: LeafConnect, { user, reason, why }: Refusal): void {

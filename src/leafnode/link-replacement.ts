@@ -42,7 +42,7 @@ export class LinkReplacement {
       // Another remote of the same process is a standby for this one. If either were closed, they would evict each other.
       const isTwin = far.serverId === settings.far.serverId && far.remote !== settings.far.remote;
       if (isTwin) connection.closeUnlessAlive(DUPLICATE);
-      else connection.close(DUPLICATE, DUPLICATE);
+      else connection.closeAfterInput(DUPLICATE, DUPLICATE);
     }
     const cluster = this.#cluster;
     if (cluster === undefined) return;
@@ -58,7 +58,7 @@ export class LinkReplacement {
     for (const { connection, settings } of this.#linksOn(route)) {
       const own = keyOf(settings);
       if (remote === '' || remote !== own.remote) connection.closeUnlessAlive(DUPLICATE);
-      else if (own.attempt < attempt) connection.close(DUPLICATE, DUPLICATE);
+      else if (own.attempt < attempt) connection.closeAfterInput(DUPLICATE, DUPLICATE);
     }
   }
 

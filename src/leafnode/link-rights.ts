@@ -95,7 +95,7 @@ export class LinkRights implements RightsHolder {
 
   close(reason: string, error?: string, why?: string): void {
     if (why !== undefined) this.#connection.logRefusal('warn', reason, {}, why);
-    this.#connection.refuse(reason, error);
+    this.#connection.close(reason, error);
   }
 
   kick(): void {

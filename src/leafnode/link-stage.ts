@@ -43,7 +43,7 @@ export abstract class LinkStage implements LinkOperations {
   onFailure(failure: LinkFailure): void {
     const { error, reason } = FAILURES[failure];
     this.connection.logRefusal('warn', `leaf link broke the protocol: ${failure}`);
-    this.connection.refuse(reason, error);
+    this.connection.close(reason, error);
   }
 }
 
@@ -67,6 +67,6 @@ export abstract class HandshakeStage extends LinkStage {
 
   protected unexpected(): void {
     this.connection.logRefusal('warn', 'leaf link began with the wrong operation');
-    this.connection.refuse('Protocol Violation', 'Authorization Violation');
+    this.connection.close('Protocol Violation', 'Authorization Violation');
   }
 }

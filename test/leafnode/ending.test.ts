@@ -75,7 +75,7 @@ for (const [sender, receiver] of [
   }
 }
 
-test('a reload closes the link of a removed remote at once, after the input that was read', () =>
+test('a reload closes the link of a removed remote at once, and floods no reader with the input that was held back', () =>
   withLink(async ({ hub, spoke }) => {
     const received = await listen(spoke, hub);
     const [link] = linksOf(spoke);
@@ -85,7 +85,7 @@ test('a reload closes the link of a removed remote at once, after the input that
     reload(spoke, 'leafnodes { remotes: [] }');
     assert.deepEqual(linksOf(spoke), []);
     await letWork(hub);
-    assert.deepEqual(received, ['x.1']);
+    assert.deepEqual(received, []);
   }));
 
 const [H1, H2] = ['url: "leaf://h1"', 'url: "leaf://h2"'];
