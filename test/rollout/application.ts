@@ -6,6 +6,8 @@ import { stops, type Operation } from './plan.ts';
 import type { Verdict } from './verdict.ts';
 
 const ROUTINE = new Set(['next', 'discard', 'flow_control']);
+/** With its defaults, `consume()` pulls again once it has got this many of the messages that it counts on. */
+const REFILL_MESSAGES = 25;
 
 export class Application {
   /** The node that the application was connected to when the current step began. */
@@ -58,10 +60,17 @@ export class Application {
   /** Reports it if the library says that `messages` has missed its heartbeats. */
   observe(reader: string, messages: ConsumerMessages): ConsumerMessages {
     const listen = async (): Promise<void> => {
-      for await (const { type } of messages.status()) {
+      // An ordered consumer that is replaced during a move may ask for too little. Its stall can outlast the step.
+      let wasReplacedInMove = false;
+      let asksTooLittle = false;
+      for await (const status of messages.status()) {
+        const { type } = status;
+        if (type === 'reset') wasReplacedInMove ||= this.losesNode;
+        if (type === 'next') asksTooLittle = status.options.batch < REFILL_MESSAGES;
         if (!ROUTINE.has(type)) this.#verdict.note(`${reader} at ${this.node}: ${type}`);
         if (type !== 'heartbeats_missed') continue;
-        const excuse = this.losesNode ? 'stall' : undefined;
+        const excuse = wasReplacedInMove && asksTooLittle ? 'stall' : undefined;
+        wasReplacedInMove = false;
         this.#verdict.findUnless(excuse, 'missed heartbeats', `${reader} at ${this.node}`);
       }
     };

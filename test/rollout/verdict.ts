@@ -21,7 +21,7 @@ export const EXCUSES = {
   // clients.md
   oldRevisions: 'a listing had old revisions after its own node had stopped',
   // rare-cases.md, "Deliveries"
-  stall: 'a reader missed heartbeats after its own node had stopped',
+  stall: 'an ordered consumer asked for too little after its own node had stopped, and missed heartbeats',
   // rare-cases.md, "Deliveries"
   repeatAfterMove: "a job came again after its worker's node had stopped",
   // clients.md
