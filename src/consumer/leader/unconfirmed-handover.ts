@@ -33,7 +33,7 @@ export async function passOnUnconfirmed(
   if (readers.length === 0) return;
   // The last messages leave at the end of this turn. They must reach the readers' nodes before the next leader's do.
   await nextSlice(runtime);
-  const reached = await port.reachedCouriers();
+  const reached = await port.reachedCouriers(new Set(readers.flatMap(({ couriers }) => couriers)));
   const positions = readers
     .filter(({ consumer, ledger }) => consumer.core.ledger === ledger && hasUnconfirmed(consumer))
     .filter(({ couriers }) => couriers.every((courier) => reached.has(courier)))

@@ -156,6 +156,20 @@ scenario(
   },
 );
 
+scenario('a follower that has just frozen delays a handover only until it counts as silent', CLUSTER, async (stage) => {
+  const { world } = stage;
+  const { leader, follower, admin } = await addBucket(stage);
+  const successor = world.nodes.find((node) => node !== leader && node !== follower)!;
+  const entries = gather(await (await (await connect(stage, leader)).bucket()).watch());
+  await admin.request('$KV.B.before', 'x');
+  await world.within(100, 'the first entry arrives', () => entries.length === 1);
+  follower.freeze(2 * RECOVERY_MS);
+  void api(admin, 'STREAM.LEADER.STEPDOWN.KV_B', { placement: { preferred: successor.name } });
+  await world.sleep(10);
+  admin.publish('$KV.B.after', 'x');
+  await world.within(700, 'the second entry arrives', () => entries.length === 2);
+});
+
 const LOSSES: readonly (readonly [string, Place, Handover, object])[] = [
   ['its own node hands over and stops', (_, { leader }) => leader, stops, {}],
   ['its own node hands over and drains', (_, { leader }) => leader, drains, THIRD_TIER],
