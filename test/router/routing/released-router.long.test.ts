@@ -18,11 +18,6 @@ const ROOT = join(import.meta.dirname, '..', '..', '..');
 /** The router of the last release, and the folders that it imports. */
 const SOURCES = ['src/router', 'src/base', 'src/protocol'];
 
-/** The last release delivers one message with each call. */
-interface ReleasedRouter {
-  deliver(route: object, stored: object, reply: Buffer, replyBytes: number): unknown;
-}
-
 const same = (subject: string) => ({
   account: 'A',
   subject,
@@ -96,8 +91,7 @@ describe('nodes of the last release and of this version', { skip: missingRelease
       const stored = { buffer: Buffer.from('ordersx'), subjectStart: 0, headersStart: 6, payloadStart: 6, end: 7 };
       assert.equal(route.exactPlain(), 1);
       const reply = Buffer.from('$JS.ACK.1');
-      if (senderIsOld) (sender as unknown as ReleasedRouter).deliver(route, stored, reply, reply.length);
-      else sender!.deliver(route, runOfOne(stored, reply));
+      sender!.deliver(route, runOfOne(stored, reply));
       await settled();
       assert.deepEqual(
         received.map(({ subject, reply }) => [subject, reply]),
