@@ -75,6 +75,24 @@ export class LinkParser extends ProtocolParser {
     this.#operations = operations;
   }
 
+  /** The link has closed, so all operations but messages are ignored from now on. */
+  keepOnlyMessages(): void {
+    const operations = this.#operations;
+    const ignore = (): void => undefined;
+    this.#operations = {
+      onMessage: operations.onMessage.bind(operations),
+      onOversized: operations.onOversized.bind(operations),
+      onInterest: ignore,
+      onInterestGone: ignore,
+      onInfo: ignore,
+      onConnect: ignore,
+      onError: ignore,
+      onPing: ignore,
+      onPong: ignore,
+      onFailure: ignore,
+    };
+  }
+
   setBounds(bounds: LinkBounds): void {
     this.#bounds = bounds;
     this.forgetLine();

@@ -11,10 +11,10 @@ export interface Pausable {
   readonly connectionId?: number;
   /**
    * Stops the sender until `resume` was called as often as `pause`. Neither call may send anything. `awaited` is given
-   * if the sender waits for the window of another node.
+   * to both if the sender waits for the window of another node.
    */
   pause(awaited?: 'window'): void;
-  resume(): void;
+  resume(awaited?: 'window'): void;
 }
 
 export class Pacer implements Pausable {

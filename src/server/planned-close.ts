@@ -21,6 +21,8 @@ import {
   MAX_RETURNS_MS,
   NEXT_INPUT_WITHIN_MS,
   QUIET_MS,
+  REST_MS,
+  REST_SILENCE_MS,
   RETURN_MS,
   SERVING_MS,
   SETTLING_MS,
@@ -36,6 +38,8 @@ export interface OpenClients {
   readonly connections: ReadonlyMap<number, ClientConnection | ForeignClient>;
   /** Its port is 0 while it is closed. */
   readonly listener: { readonly port: number; close(): void };
+  /** See `ClientMemory.rests`. */
+  readonly rests: ReadonlySet<{ parseRest(): void }>;
   readonly broadcastInfo: () => void;
   /** Resolves once the closed connections have written their output, or after about a second. */
   readonly outputWritten: () => Promise<void>;
@@ -111,6 +115,19 @@ export class PlannedClose {
     await this.#clients.outputWritten();
   }
 
+  /** Resolves when the bursts that closed connections have left are published. A full link may pause them meanwhile. */
+  async restsHandled(): Promise<void> {
+    const runtime = this.#runtime;
+    const { rests, router } = this.#clients;
+    let heardMs = runtime.monotonicMs();
+    const untilMs = heardMs + REST_MS;
+    while (rests.size > 0 && runtime.monotonicMs() < Math.min(untilMs, heardMs + REST_SILENCE_MS)) {
+      await pause(runtime, CLOSE_POLL_MS);
+      if ([...router.peers()].every(({ isResponsive }) => isResponsive)) heardMs = runtime.monotonicMs();
+    }
+    for (const rest of [...rests]) rest.parseRest();
+  }
+
   #close(connection: ClientConnection | ForeignClient): Promise<void> {
     if (!(connection instanceof ClientConnection)) return connection.leave(REASON);
     return this.#closeOnceAnswered(connection, { isAlone: this.#isAlone, servingMs: SERVING_MS });
@@ -141,7 +158,10 @@ export class PlannedClose {
         if (isAlone) connection.close(REASON);
         else if (consumers === 'stopped' && this.#departures.tryLeave(connection.queueGroups()))
           connection.handOver(REASON, returnsWithinMs);
-        if (connection.closed) resolve();
+        if (!connection.closed) return;
+        if (!isRead) connection.resume();
+        isRead = true;
+        resolve();
       };
       const closeIfAnswered = (): void => {
         if (!connection.closed && questions.areAnswered()) close();

@@ -11,7 +11,7 @@
 import type { MemoryShare } from '../../base/memory/memory-budget.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import { HEARTBEAT_MS, SHORT_POLL_MS } from '../../base/time-limits.ts';
-import type { Pausable } from '../pacer.ts';
+import { Pacer, type Pausable } from '../pacer.ts';
 import { ECHO_RETRY_MS, SILENT_NODE_MS, SLOW_NODE_MS, WINDOW_DUE_MS } from '../time-limits.ts';
 
 /** Output that may be unconfirmed. Other traffic waits for about as long as the node takes to write this. */
@@ -65,8 +65,12 @@ export class SendWindow {
   #askedBytes = 0;
   #confirmedBytes = 0;
   #openEchoes = 0;
-  /** The output of each sender that is not paused, since the window was full. */
+  /** The output that each sender has added to a full window since the last confirmation, unless it is paused. */
   readonly #allowed = new Map<Pausable | number, number>();
+  /** The allowances that were used, less half of the output that was confirmed since. */
+  #allowedBytes = 0;
+  /** The output of consumers since the window was full. */
+  #deliveredBytes = 0;
   /** The senders that wait for a confirmation, in the order in which they continue. */
   readonly #held = new Map<Pausable | number, Held>();
   /** The publishers that wait for the link to drain. */
@@ -86,9 +90,9 @@ export class SendWindow {
     this.#unparsed = unparsed;
   }
 
-  /** True if not even a sender that has sent nothing yet should begin. */
+  /** True if consumers have added so much to a full window that not even a new route should begin. */
   get isOverdrawn(): boolean {
-    return this.#roomBytes <= -WINDOW_BYTES * MAX_OVERDRAFT;
+    return this.#roomBytes <= 0 && this.#deliveredBytes >= WINDOW_BYTES * MAX_OVERDRAFT;
   }
 
   /** Call this after sending a message for at least `MIN_READERS`. `sender` undefined: it can't be paused. */
@@ -99,10 +103,12 @@ export class SendWindow {
     if (this.#roomBytes > 0) return;
     this.#pollSoon();
     if (sender === undefined || (sender.connectionId !== undefined && this.#lacksMemory)) return;
+    if (sender.connectionId === undefined && !(sender instanceof Pacer)) this.#deliveredBytes += bytes;
     const key = keyOf(sender);
     if (this.#held.has(key)) return;
     const outputBytes = (this.#allowed.get(key) ?? 0) + bytes;
-    if (outputBytes <= WINDOW_BYTES * ALLOWANCE && !this.isOverdrawn) {
+    if (outputBytes <= WINDOW_BYTES * ALLOWANCE && this.#allowedBytes < WINDOW_BYTES * MAX_OVERDRAFT) {
+      this.#allowedBytes += bytes;
       this.#allowed.set(key, outputBytes);
       return;
     }
@@ -158,6 +164,9 @@ export class SendWindow {
     this.#openEchoes--;
     const bytes = Math.max(0, askedBytes - this.#confirmedBytes);
     this.#confirmedBytes += bytes;
+    // Output that no pause holds back can keep the window full for long. Bystanders get a part of its progress.
+    this.#allowed.clear();
+    this.#allowedBytes = Math.max(0, this.#allowedBytes - bytes / 2);
     this.#overdueMs = Math.max(0, this.#overdueMs - (bytes / WINDOW_BYTES) * WINDOW_DUE_MS);
     if (this.#isLifted && this.#unconfirmedBytes < WINDOW_BYTES) {
       this.#isLifted = false;
@@ -170,12 +179,15 @@ export class SendWindow {
   /** Resumes only as many senders as have room, because each sends a message before it can be paused again. */
   #release(): void {
     let roomBytes = this.#roomBytes;
-    if (roomBytes > 0) this.#allowed.clear();
+    if (roomBytes > 0) {
+      this.#allowed.clear();
+      this.#allowedBytes = this.#deliveredBytes = 0;
+    }
     for (const [key, { sender, outputBytes }] of this.#held) {
       if (roomBytes <= 0) break;
       roomBytes -= outputBytes;
       this.#held.delete(key);
-      sender.resume();
+      sender.resume('window');
     }
     if (this.#congested.size === 0 || (!this.#isClosed && this.#link.pendingBytes > this.#maxPendingBytes / 2)) return;
     for (const publisher of this.#congested.values()) publisher.resume();

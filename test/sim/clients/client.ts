@@ -142,16 +142,22 @@ export class Client {
     });
   }
 
-  /** Ends the connection, and makes no other. */
   /** Leaves all further input of the current connection unread, like a frozen process. */
   stopReading(): void {
     this.#socket!.pause();
   }
 
+  /** Ends the connection, and makes no other. */
   close(): void {
     this.isConnected = false;
     this.#timer?.cancel();
     this.#socket?.close();
+  }
+
+  /** Like `close`, and loses what the server has not read. A real socket does that when the server next writes to it. */
+  abort(): void {
+    this.close();
+    this.#socket?.vanish();
   }
 
   #write(text: string): void {

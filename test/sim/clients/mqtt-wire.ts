@@ -80,6 +80,12 @@ export class MqttWire {
     this.#socket.resume();
   }
 
+  /** Closes, and loses what the server has not read. A real socket does that when the server next writes to it. */
+  abort(): void {
+    this.#socket.vanish();
+    this.isOpen = false;
+  }
+
   /** Ends the connection after what was written. */
   close(): void {
     if (this.isOpen) this.#socket.close();

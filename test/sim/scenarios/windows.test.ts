@@ -14,6 +14,7 @@ import { createStream, type Scenario, scenario, type ScenarioOptions } from '../
 import type { ServerNode } from '../server-node.ts';
 import { HUB, startEdge } from '../sites.ts';
 import type { Stage } from '../stage.ts';
+import { WEBSOCKET_PORT } from '../world.ts';
 
 const READERS = 16;
 const BURST = 300;
@@ -21,6 +22,7 @@ const MESSAGE_BYTES = 500;
 const QUIET_MS = 300;
 /** A burst needs about 1.5 s on such a path. */
 const THIN_BYTES_PER_MS = 100;
+const WEBSOCKET = { settings: `websocket { port: ${WEBSOCKET_PORT}, no_tls: true }`, ...SECOND_TIER };
 const MQTT = { mqtt: '', ...SECOND_TIER };
 
 /** Unless the options say otherwise, there are three nodes. */
@@ -415,6 +417,187 @@ windowScenario('a paused publisher that closes loses nothing', {}, async (stage)
   const { audience, sender } = await midBurst(stage);
   sender.close();
   await audience.gets(BURST);
+});
+
+/** Starts a burst, and resolves when the first node has had the time to read it, but has passed on only its beginning. */
+async function heldBurst<T>(stage: Stage, sender: T, send: (sender: T) => void): Promise<Audience> {
+  const audience = new Audience(stage, 'n2');
+  await stage.world.sleep(QUIET_MS);
+  delayLinks(stage, 20);
+  send(sender);
+  await audience.gets(10);
+  assert.ok(audience.count < BURST / 2);
+  return audience;
+}
+
+function firstFrontEnd({ world }: Stage) {
+  return world.node('n1').server!.controlled.frontEnd;
+}
+
+/** The first node's end of the connection that has sent the burst. */
+function burstConnection(stage: Stage) {
+  return [...firstFrontEnd(stage).connections()].find(({ traffic }) => traffic.inBytes > 10 * MESSAGE_BYTES)!;
+}
+
+async function expectNothingHeld(stage: Stage): Promise<void> {
+  await stage.eventually('the memory is free', () => stage.world.node('n1').bytesInTransit().length === 0);
+  assert.equal(firstFrontEnd(stage).clientMemory.rests.size, 0);
+}
+
+for (const overWebSocket of [false, true]) {
+  const title = `a paused publisher whose ${overWebSocket ? 'WebSocket' : 'socket'} is reset loses nothing, and stays paced`;
+  windowScenario(title, overWebSocket ? WEBSOCKET : {}, async (stage) => {
+    const sender = stage.client('client', { node: stage.world.node('n1'), stays: true, overWebSocket });
+    const audience = await heldBurst(stage, sender, sendBurst);
+    sender.abort();
+    await audience.getsPaced(BURST);
+    await expectNothingHeld(stage);
+  });
+}
+
+windowScenario('without memory to read a burst ahead, its messages pass the window', {}, async (stage) => {
+  const { bursts } = firstFrontEnd(stage).memoryBudget.shares;
+  const takenBytes = bursts.limitBytes - 20 * MESSAGE_BYTES;
+  const [audience, sender] = [new Audience(stage, 'n2'), clientOf(stage, 'n1')];
+  await stage.world.sleep(QUIET_MS);
+  delayLinks(stage, 20);
+  bursts.reserve(takenBytes);
+  sendBurst(sender);
+  await stage.world.sleep(10);
+  sender.abort();
+  await audience.gets(BURST, 100);
+  bursts.release(takenBytes);
+  await expectNothingHeld(stage);
+});
+
+const ENDINGS: [name: string, options: Partial<ScenarioOptions>, end: (stage: Stage, sender: Client) => void][] = [
+  [
+    'is kicked',
+    {},
+    (stage) => {
+      burstConnection(stage).kick();
+    },
+  ],
+  [
+    'is a slow consumer',
+    { settings: 'max_pending: 4MB', ...SECOND_TIER },
+    (stage, sender) => {
+      sender.stopReading();
+      const flooder = clientOf(stage, 'n1');
+      void flooder.connected().then(() => {
+        for (let at = 0; at < 12; at++) flooder.publish(`_INBOX.${sender.name}.answer.0`, 'x'.repeat(500_000));
+      });
+    },
+  ],
+  [
+    'loses its user in a reload',
+    SECOND_TIER,
+    ({ world }) => {
+      world.node('n1').reload((config) => config.replace('user: app,', 'user: other,'));
+    },
+  ],
+];
+
+for (const [name, options, end] of ENDINGS) {
+  windowScenario(`the burst of a paused publisher that ${name} arrives`, options, async (stage) => {
+    const sender = clientOf(stage, 'n1');
+    const audience = await heldBurst(stage, sender, sendBurst);
+    const connection = burstConnection(stage);
+    delayLinks(stage, 200);
+    end(stage, sender);
+    await stage.world.within(1000, 'the connection is closed', () => connection.closed, 1);
+    assert.ok(audience.count < BURST / 2);
+    await audience.gets(BURST);
+    await expectNothingHeld(stage);
+  });
+}
+
+/** Connects the device `job`, whose will goes to the topic `will`. */
+async function job(stage: Stage, node: string): Promise<MqttWire> {
+  const { world } = stage;
+  let isAccepted = false;
+  const events = { packet: () => (isAccepted = true), ended: () => undefined };
+  const wire = new MqttWire(world, { node: world.node(node), name: 'job', version: 4 }, events);
+  wire.send(wire.connectPacket({ clientId: 'job', will: { topic: 'will', payload: Buffer.from('gone') } }));
+  await world.within(10_000, 'the device is connected', () => isAccepted, 1);
+  return wire;
+}
+
+/** Sends the messages of a burst from `first` on, and DISCONNECT. */
+function runJob(
+  wire: MqttWire,
+  { first = 0, count = BURST, qos = 0 }: { first?: number; count?: number; qos?: 0 | 1 },
+): void {
+  const publish = { cmd: 'publish', topic: 'wide', qos, dup: false, retain: false } as const;
+  for (let at = first; at < first + count; at++)
+    wire.send({ ...publish, messageId: at + 1, payload: payloadOf('job', at) });
+  wire.send({ cmd: 'disconnect' });
+}
+
+const TAKEOVERS = [
+  { node: 'n1', qos: 0, options: { mqtt: '' } },
+  { node: 'n1', qos: 1, options: MQTT },
+  { node: 'n3', qos: 0, options: MQTT },
+] as const;
+
+for (const { node, qos, options } of TAKEOVERS) {
+  const title = `a takeover on ${node} follows a paused device's burst of QoS ${qos} and its DISCONNECT`;
+  windowScenario(title, options, async (stage) => {
+    let wills = 0;
+    clientOf(stage, 'n2').subscribe('will', () => wills++);
+    const earlier = await job(stage, 'n1');
+    const audience = new Audience(stage, 'n2');
+    await stage.world.sleep(QUIET_MS);
+    delayLinks(stage, 20);
+    runJob(earlier, { qos });
+    await audience.gets(10);
+    earlier.abort();
+    runJob(await job(stage, node), { first: BURST, count: 10 });
+    await audience.gets(BURST + 10);
+    await stage.world.sleep(2000);
+    assert.equal(wills, 0);
+    await expectNothingHeld(stage);
+  });
+}
+
+windowScenario('the will of a paused device that is kicked follows its burst', MQTT, async (stage) => {
+  const wire = await job(stage, 'n1');
+  const publish = { cmd: 'publish', topic: 'wide', qos: 0, dup: false, retain: false } as const;
+  let hasWill = false;
+  let messages = 0;
+  const watcher = clientOf(stage, 'n2');
+  watcher.subscribe('wide', () => (messages += hasWill ? 0 : 1));
+  watcher.subscribe('will', () => (hasWill = true));
+  await heldBurst(stage, wire, () => {
+    for (let at = 0; at < BURST; at++) wire.send({ ...publish, payload: payloadOf('job', at) });
+  });
+  burstConnection(stage).kick();
+  await stage.eventually('the will arrives', () => hasWill);
+  assert.equal(messages, BURST);
+});
+
+for (const how of ['is kicked', 'loses its login']) {
+  windowScenario(`the burst of a paused leaf link that ${how} arrives`, { ...HUB, ...SECOND_TIER }, async (stage) => {
+    const audience = await heldBurst(stage, await edgeClient(stage), sendBurst);
+    const frontEnd = firstFrontEnd(stage);
+    const clients = new Set<unknown>(frontEnd.connections());
+    const link = frontEnd.rightsHolders().find((holder) => !clients.has(holder))!;
+    if (how === 'is kicked') link.kick();
+    else link.close('Credentials Revoked');
+    await audience.gets(BURST, 200);
+  });
+}
+
+windowScenario('a stop waits for the rest of a burst that a full link holds up', THIRD_TIER, async (stage) => {
+  const { world } = stage;
+  const [audience, sender] = [new Audience(stage, 'n2'), clientOf(stage, 'n1')];
+  await world.sleep(QUIET_MS);
+  thinLink(stage, 3000);
+  for (let at = 0; at < 60; at++) sender.publish('wide', payloadOf(sender.name, at).padEnd(500_000));
+  await audience.gets(1);
+  sender.abort();
+  world.node('n1').beginStop('stop');
+  await audience.gets(60, 20_000);
 });
 
 for (const how of ['stop', 'lameDuck'] as const) {
