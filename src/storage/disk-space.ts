@@ -3,7 +3,8 @@
  * reserve file is deleted when there is no space for a write or for opening LevelDB.
  *
  * LevelDB merges tables whenever it chooses, writes the result before it deletes them, and fails for good if that
- * doesn't fit. So the mark also leaves room for one merge, which can cover the whole index.
+ * doesn't fit. So the mark also leaves room for one merge, which can cover the whole index, and for what the
+ * copy of the index lacks.
  */
 import { join } from 'node:path';
 import type { FileSystem, VolumeSpace } from '../base/files/file-system.ts';
@@ -58,8 +59,8 @@ export function keepableBytes({ freeBytes, totalBytes }: VolumeSpace, storeBytes
 }
 
 export class DiskSpace {
-  /** Set it when the index is open. */
-  indexBytes: () => number = () => 0;
+  /** See `LoggedDisk.indexNeedsBytes`. Set it when the index is open. */
+  indexNeedsBytes: () => number = () => 0;
   readonly #files: FileSystem;
   readonly #directory: string;
   readonly #runtime: Runtime;
@@ -90,7 +91,12 @@ export class DiskSpace {
 
   /** Bytes that can be written before space counts as low; negative if it is. */
   get roomBytes(): number {
-    return this.#freeBytes - Math.max(this.#marks.lowWaterBytes, this.indexBytes() + MERGE_MARGIN_BYTES);
+    return this.#freeBytes - Math.max(this.#marks.lowWaterBytes, this.indexNeedsBytes() + MERGE_MARGIN_BYTES);
+  }
+
+  /** Like `roomBytes`, for the copy of the index. It may take the room for a merge, because it prevents a loss. */
+  get copyRoomBytes(): number {
+    return this.#freeBytes - this.#marks.lowWaterBytes;
   }
 
   get segmentBytes(): number {

@@ -199,7 +199,7 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
       storage?.giveUp(error);
     },
   });
-  space.indexBytes = () => disk.indexBytes;
+  space.indexNeedsBytes = () => disk.indexNeedsBytes;
   try {
     storage = await NodeStorage.open({
       disk: cipher === undefined ? disk : new EncryptedDisk(disk, cipher),
@@ -265,7 +265,7 @@ async function openDisk(
         files,
         database,
         directory: join(directory, INDEX_COPY_DIRECTORY),
-        roomBytes,
+        roomBytes: () => options.space.copyRoomBytes,
         logger,
         isIntact,
         isRebuilt,

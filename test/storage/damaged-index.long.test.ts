@@ -105,7 +105,7 @@ test('with its copy, an index is rebuilt completely although the start of the lo
     for (const [name, damage] of Object.entries({ ...INDEX_DAMAGE, 'a bit in each key': flipKeys })) {
       const directory = await copy();
       const index = await LevelDisk.open(join(directory, 'db'), { create: false });
-      await index.copyTo(join(directory, 'db.copy'), () => Infinity);
+      await index.copyTo(join(directory, 'db.copy'), Infinity);
       await index.close();
       await rm((await files(join(directory, 'log'), /\.log$/))[0]!);
       await damage(join(directory, 'db'));
@@ -162,7 +162,7 @@ test('a start that can read neither the index nor its copy gives nothing up, eve
   withStore(ONLY_SMALL, async ({ copy, expected }) => {
     const directory = await copy();
     const index = await LevelDisk.open(join(directory, 'db'), { create: false });
-    await index.copyTo(join(directory, 'db.copy'), () => Infinity);
+    await index.copyTo(join(directory, 'db.copy'), Infinity);
     await index.close();
     await rm((await files(join(directory, 'log'), /\.log$/))[0]!);
     const failing = { readFile: (path: string) => (path.includes('.ldb') ? failWith('EIO') : readFile(path)) };

@@ -15,7 +15,7 @@ function volume(totalMiB: number, indexMiB: number) {
   const seen = { totalBytes: totalMiB * MIB, freeBytes: 0 };
   const files = { ...systemFiles, spaceOf: () => Promise.resolve(seen) };
   const space = new DiskSpace(files, '/store', { runtime, logger: silentLogger });
-  space.indexBytes = () => indexMiB * MIB;
+  space.indexNeedsBytes = () => indexMiB * MIB;
   return async (freeMiB: number) => {
     seen.freeBytes = freeMiB * MIB;
     runtime.advance(SPACE_FRESH_MS + 1);

@@ -176,7 +176,7 @@ for (const copyAfter of [undefined, 0, 1]) {
         await write(directory, changes, []);
         if (at !== copyAfter) continue;
         const index = await LevelDisk.open(join(directory, 'db'), { create: false });
-        await index.copyTo(join(directory, 'db.copy'), () => Infinity).finally(() => index.close());
+        await index.copyTo(join(directory, 'db.copy'), Infinity).finally(() => index.close());
       }
       await damage(join(directory, 'log'), 'in the hole');
       for (const text of ['before the hole', 'after the hole']) await damage(join(directory, 'db'), text);

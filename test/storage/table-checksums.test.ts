@@ -82,7 +82,7 @@ withTable('a database with a damaged table is refused at each start', async (dir
 withTable('a table and its copy mend each other while the database is open', async (directory, table) => {
   const copy = `${directory}.copy`;
   const disk = await LevelDisk.open(directory, { create: false });
-  await disk.copyTo(copy, () => Infinity);
+  await disk.copyTo(copy, Infinity);
   const copied = join(
     copy,
     (await readdir(copy)).find((name) => name.includes('.ldb'))!,
@@ -102,10 +102,7 @@ withTable('a table and its copy mend each other while the database is open', asy
 withTable('a damaged table is not copied', async (directory, table) => {
   const disk = await LevelDisk.open(directory, { create: false });
   await damageFirstKey(table);
-  await assert.rejects(
-    disk.copyTo(`${directory}.copy`, () => Infinity),
-    { code: 'INDEX_DAMAGED' },
-  );
+  await assert.rejects(disk.copyTo(`${directory}.copy`, Infinity), { code: 'INDEX_DAMAGED' });
   await disk.close();
 });
 

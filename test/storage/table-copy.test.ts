@@ -30,7 +30,7 @@ async function copied(root: string, count: number): Promise<LevelDisk> {
     database,
     Array.from({ length: count }, (_, at) => [keyOf(at), valueOf(at)]),
   );
-  await database.copyTo(join(root, 'copy'), () => Infinity, isIntact);
+  await database.copyTo(join(root, 'copy'), Infinity, isIntact);
   return database;
 }
 
@@ -67,35 +67,18 @@ test('a merge that has dropped keys does not replace the copy, although every va
     await file.close();
     await database.compact();
     assert.equal(await database.get(keyOf(0)), undefined);
-    await assert.rejects(
-      database.copyTo(join(root, 'copy'), () => Infinity, isIntact),
-      /when it was merged/,
-    );
+    await assert.rejects(database.copyTo(join(root, 'copy'), Infinity, isIntact), /when it was merged/);
     await assertRestores(root, 100);
   }));
 
 test('a whole table with a wrong value replaces the copy only if that has the same fault', () =>
   withCopied(async (database, root) => {
     await put(database, [[keyOf(7), valueOf(8)]]);
-    await assert.rejects(
-      database.copyTo(join(root, 'copy'), () => Infinity, isIntact),
-      /has a wrong value/,
-    );
+    await assert.rejects(database.copyTo(join(root, 'copy'), Infinity, isIntact), /has a wrong value/);
     await assertRestores(root, 100);
-    await database.copyTo(join(root, 'copy'), () => Infinity);
+    await database.copyTo(join(root, 'copy'), Infinity);
     await database.compact();
-    await database.copyTo(join(root, 'copy'), () => Infinity, isIntact);
-  }));
-
-test('an update of the copy stops when other writes take the room that its remaining tables need', () =>
-  withCopied(async (database, root) => {
-    for (const number of [100, 101]) await put(database, [[keyOf(number), valueOf(number)]]);
-    const rooms = [MIB, 0];
-    await assert.rejects(
-      database.copyTo(join(root, 'copy'), () => rooms.shift()!),
-      { code: 'STORAGE_FULL' },
-    );
-    await assertRestores(root, 100);
+    await database.copyTo(join(root, 'copy'), Infinity, isIntact);
   }));
 
 test('merged tables are released sooner while the disk has no room for all tables a second time', ({ mock }) =>

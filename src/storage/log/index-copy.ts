@@ -15,7 +15,7 @@ export interface IndexCopyOptions {
   readonly files: FileSystem;
   readonly database: IndexDatabase;
   readonly directory: string;
-  /** Bytes that can be written before the node would refuse publishes. */
+  /** See `DiskSpace.copyRoomBytes`. */
   readonly roomBytes: () => number;
   readonly logger: Logger;
   readonly isIntact: ValueCheck;
@@ -25,7 +25,9 @@ export interface IndexCopyOptions {
 
 export class IndexCopy {
   readonly #options: IndexCopyOptions;
-  #isGivenUp = false;
+  #hasFailed = false;
+  #lacksRoom = false;
+  #bytes: number | undefined;
   #mayBeBetter: boolean;
 
   constructor(options: IndexCopyOptions) {
@@ -33,20 +35,38 @@ export class IndexCopy {
     this.#mayBeBetter = !options.isRebuilt;
   }
 
+  /** Size of the index when it was last copied, or 0 if the copy is gone. Undefined until an update tells. */
+  get bytes(): number | undefined {
+    return this.#bytes;
+  }
+
+  /** True if the last update found too little room. */
+  get lacksRoom(): boolean {
+    return this.#lacksRoom;
+  }
+
   /**
    * Resolves when the copy has everything that the index has flushed, or else is gone: cleaning must go on when the
-   * disk is full, and erased data must not stay in an old copy. @throws {StorageError} INDEX_DAMAGED
+   * disk is full, and erased data must not stay in an old copy. `mayLag`: the caller removes nothing, so an old copy
+   * stays if there is no room for a new one. @throws {StorageError} INDEX_DAMAGED
    */
-  async update(): Promise<void> {
+  async update({ mayLag = false } = {}): Promise<void> {
     const { files, database, directory, roomBytes, logger, isIntact } = this.#options;
     try {
-      await database.copyTo(directory, roomBytes, this.#mayBeBetter ? isIntact : undefined);
+      const bytes = await database.size();
+      await database.copyTo(directory, roomBytes(), this.#mayBeBetter ? isIntact : undefined);
+      this.#bytes = bytes;
       this.#mayBeBetter = true;
-      this.#isGivenUp = false;
+      this.#hasFailed = false;
+      this.#lacksRoom = false;
     } catch (error) {
-      if (error instanceof StorageError && error.code === 'INDEX_DAMAGED') throw error;
-      if (!this.#isGivenUp) logger.warn({ directory, error }, 'index.notCopied');
-      this.#isGivenUp = true;
+      const code = error instanceof StorageError ? error.code : undefined;
+      if (code === 'INDEX_DAMAGED') throw error;
+      if (!this.#hasFailed) logger.warn({ directory, error }, 'index.notCopied');
+      this.#hasFailed = true;
+      this.#lacksRoom = code === 'STORAGE_FULL';
+      if (mayLag && this.#lacksRoom) return;
+      this.#bytes = 0;
       await files.remove(directory);
       await files.syncDirectory(dirname(directory));
     }

@@ -58,10 +58,10 @@ export interface IndexDatabase extends KeyValueDisk {
   size(): Promise<number>;
   /**
    * Makes `directory` a durable copy of everything that was flushed, in place of an earlier copy.
-   * @throws {StorageError} STORAGE_FULL as soon as the rest takes more than `roomBytes`; INDEX_DAMAGED if the new copy
-   * would have damage that the earlier one lacks, as far as the database's checksums and `isIntact` tell
+   * @throws {StorageError} STORAGE_FULL if that takes more than `roomBytes`; INDEX_DAMAGED if the new copy would have
+   * damage that the earlier one lacks, as far as the database's checksums and `isIntact` tell
    */
-  copyTo(directory: string, roomBytes: () => number, isIntact?: ValueCheck): Promise<void>;
+  copyTo(directory: string, roomBytes: number, isIntact?: ValueCheck): Promise<void>;
   /**
    * Reads each file of the database and its counterpart in `copy`, and mends one from the other.
    * @throws {StorageError} INDEX_DAMAGED if a damaged file has no whole copy
@@ -71,7 +71,8 @@ export interface IndexDatabase extends KeyValueDisk {
 
 /** See index-copy.ts. */
 interface IndexCopy {
-  update(): Promise<void>;
+  readonly lacksRoom: boolean;
+  update(options?: { readonly mayLag: boolean }): Promise<void>;
   mend(): Promise<void>;
 }
 
@@ -361,6 +362,16 @@ export class ValueIndex {
   /** Call it between `settle` and the removal of a segment. */
   async updateCopy(): Promise<void> {
     await this.#copy?.update();
+  }
+
+  /** Like `updateCopy`, for a caller that removes nothing: without room, the old copy stays. */
+  async refreshCopy(): Promise<void> {
+    await this.#copy?.update({ mayLag: true });
+  }
+
+  /** True if the copy is outdated or gone, because its last update found too little room. */
+  get copyLacksRoom(): boolean {
+    return this.#copy?.lacksRoom === true;
   }
 
   /** Removes a deleted segment from the index. */

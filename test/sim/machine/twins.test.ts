@@ -117,12 +117,8 @@ onBoth('the copy of an index has what was flushed before it was made', async ({ 
     batch.put(Buffer.of(1), Buffer.from(value));
     await index.write(batch, false);
     await index.flush();
-    if (value === 'first')
-      await assert.rejects(
-        index.copyTo(copy, () => 0),
-        { code: 'STORAGE_FULL' },
-      );
-    if (value !== 'third') await index.copyTo(copy, () => Infinity);
+    if (value === 'first') await assert.rejects(index.copyTo(copy, 0), { code: 'STORAGE_FULL' });
+    if (value !== 'third') await index.copyTo(copy, Infinity);
   }
   await index.close();
   assert.equal(await indexes.restore(copy, restored), true);
