@@ -31,11 +31,12 @@ export function mayBeOfEarlierLife(tokens: AckTokens, state: ReplicatedConsumer,
   if (sentAfter === undefined || seq > state.earlierLivesThrough) return false;
   const at = state.pending.find(seq);
   const firstDelivery = at < 0 ? consumerSeq : state.pending.firstDeliveryAt(at);
-  if (sentAfter.consumerId === state.id) return firstDelivery > sentAfter.consumerSeq;
-  // A worker whose node has stopped acks through one that may know no delivery. Such an ack has only waited for this
-  // leader, and counts as it would have for the previous one.
-  const hasOnlyWaited = sentAfter.consumerId === 0 && sentAfter.isRepeat !== true && state.resets.length === 0;
-  return !hasOnlyWaited || firstDelivery > inheritedSeq;
+  const knewThisLife = sentAfter.consumerId === state.id;
+  if (knewThisLife && firstDelivery <= sentAfter.consumerSeq) return false;
+  // A worker whose node has stopped acks through one that doesn't know its delivery. If such an ack has only waited for
+  // this leader, it counts as it would have for the previous one.
+  const knewNoLife = sentAfter.consumerId === 0 && state.resets.length === 0;
+  return !(knewThisLife || knewNoLife) || sentAfter.isRepeat === true || firstDelivery > inheritedSeq;
 }
 
 /**

@@ -11,6 +11,7 @@ import { nextSlice } from '../../base/concurrency/slices.ts';
 import { COURIER_SEPARATOR } from '../../base/delivery/delivery-stamp.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { byteString } from '../../base/text/byte-string.ts';
+import { hasOneSubscriber } from '../state/unconfirmed-deliveries.ts';
 import { NEXT_TERM_MS } from '../time-limits.ts';
 import type { CourierPort, DeliveryTarget, Outlet, SentPosition } from '../types.ts';
 import type { Consumer } from './consumer.ts';
@@ -34,17 +35,26 @@ export async function passOnUnconfirmed(
   // The last messages leave at the end of this turn. They must reach the readers' nodes before the next leader's do.
   await nextSlice(runtime);
   const reached = await port.reachedCouriers(new Set(readers.flatMap(({ couriers }) => couriers)));
-  const positions = readers
-    .filter(({ consumer, ledger }) => consumer.core.ledger === ledger && hasUnconfirmed(consumer))
-    .filter(({ couriers }) => couriers.every((courier) => reached.has(courier)))
-    .map(({ position }) => position);
-  for (let at = 0; at < positions.length; at += POSITIONS_PER_CALL)
-    await port.passOn(voters, term, positions.slice(at, at + POSITIONS_PER_CALL));
+  const passOn = async (positions: readonly SentPosition[]): Promise<void> => {
+    for (let at = 0; at < positions.length; at += POSITIONS_PER_CALL)
+      await port.passOn(voters, term, positions.slice(at, at + POSITIONS_PER_CALL));
+  };
+  const hasStayed = ({ consumer, ledger }: (typeof readers)[number]): boolean =>
+    consumer.core.ledger === ledger && isBeingRead(consumer);
+  const offered = readers.filter((reader) => hasStayed(reader) && reader.couriers.every((each) => reached.has(each)));
+  await passOn(offered.map(({ position }) => position));
+  // A follower watches a subscriber only once it has the position. So one that has changed until then is taken back.
+  await passOn(offered.filter((reader) => !hasStayed(reader)).map(({ position }) => ({ ...position, consumerSeq: 0 })));
+}
+
+function hasUnconfirmed(consumer: Consumer): boolean {
+  const { core, config } = consumer;
+  return core.ledger.unconfirmed && isBeingRead(consumer) && hasOneSubscriber(config);
 }
 
 /** False also if the subscriber has been away, so that the deliveries must be repeated. */
-function hasUnconfirmed({ core, config }: Consumer): boolean {
-  return core.ledger.unconfirmed && core.pushActive && !core.draining && config.deliverGroup === '';
+function isBeingRead({ core }: Consumer): boolean {
+  return core.pushActive && !core.draining;
 }
 
 interface Offer {

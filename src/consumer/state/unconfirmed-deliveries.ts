@@ -25,6 +25,11 @@ export function isConfirmedByFlow(config: ConsumerConfig): boolean {
   return config.ackPolicy === 'none' && config.flowControl && config.durableName === '' && !config.direct;
 }
 
+/** True if such a consumer is a library's, with a single subscriber. Libraries ask for one replica, and users rarely do. */
+export function hasOneSubscriber({ numReplicas, deliverGroup }: ConsumerConfig): boolean {
+  return numReplicas === 1 && deliverGroup === '';
+}
+
 export class UnconfirmedDeliveries {
   #count = 0;
   #lastSeq = 0;

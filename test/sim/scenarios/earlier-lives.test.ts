@@ -230,36 +230,43 @@ scenario('a handover loses no ack of a node that knows nothing of the consumer',
   await site.assertWorkedOff();
 });
 
+for (const known of [0, 1]) {
+  scenario(
+    `a moved worker's acks count if they wait on a node that knows ${known} deliveries`,
+    { nodes: 5 },
+    async (stage) => {
+      const site = await Site.open(stage);
+      await site.beginLife('created again');
+      const worker = site.clientAt(site.outsider);
+      const own = known === 0 ? [] : await site.take(worker, known);
+      const held = [...own, ...(await site.take(site.clientAt(site.leader), JOBS - known))];
+      await stage.world.sleep(RECORDED_MS);
+      site.follower.kill();
+      site.leader.beginStop('stop');
+      await stage.world.within(20_000, 'the leader has stopped', () => !site.leader.isRunning);
+      await stage.world.sleep(1000);
+      for (const { reply } of held) worker.publish(reply);
+      await stage.world.sleep(1000);
+      site.leader.start();
+      await site.assertWorkedOff();
+    },
+  );
+}
+
 scenario(
-  'acks that wait on a node without any knowledge of a recreated consumer count',
+  'acks that a node without a replica repeats miss a consumer that was created again',
   { nodes: 5 },
   async (stage) => {
     const site = await Site.open(stage);
+    answer(site.clientAt(site.outsider), await site.take(site.admin));
+    await stage.world.sleep(50);
     await site.beginLife('created again');
-    const held = await site.take(site.clientAt(site.leader));
+    await site.take(site.admin);
     await stage.world.sleep(RECORDED_MS);
-    const worker = site.clientAt(site.outsider);
-    site.follower.kill();
-    site.leader.beginStop('stop');
-    await stage.world.within(20_000, 'the leader has stopped', () => !site.leader.isRunning);
-    await stage.world.sleep(1000);
-    for (const { reply } of held) worker.publish(reply);
-    await stage.world.sleep(1000);
-    site.leader.start();
-    await site.assertWorkedOff();
+    site.leader.kill();
+    await site.assertAllInWork();
   },
 );
-
-scenario('acks that such a node repeats miss a consumer that was created again', { nodes: 5 }, async (stage) => {
-  const site = await Site.open(stage);
-  answer(site.clientAt(site.outsider), await site.take(site.admin));
-  await stage.world.sleep(50);
-  await site.beginLife('created again');
-  await site.take(site.admin);
-  await stage.world.sleep(RECORDED_MS);
-  site.leader.kill();
-  await site.assertAllInWork();
-});
 
 scenario('an ack that a deposed leader passes on proves its unrecorded delivery', { nodes: 3 }, async (stage) => {
   const site = await Site.open(stage);

@@ -202,6 +202,21 @@ for (const [title, place, handOver, tier] of LOSSES) {
   );
 }
 
+scenario('further subscribers of a consumer that is not ordered cause no repeats', CLUSTER, async (stage) => {
+  const { admin } = await addStream(stage, 'S', {});
+  const received: unknown[] = [];
+  admin.subscribe('out', (message) => message.status === 0 && received.push(message));
+  const config = { deliver_subject: 'out', ack_policy: 'none', flow_control: true, idle_heartbeat: 5e9 };
+  assert.ok(await api(admin, 'CONSUMER.CREATE.S', { stream_name: 'S', config }));
+  for (let count = 0; count < 3; count++) {
+    await admin.request('S', 'x');
+    await stage.world.sleep(100);
+    admin.subscribe('out', () => undefined);
+    await stage.world.sleep(100);
+  }
+  assert.equal(received.length, 3);
+});
+
 const FEW_KEYS = ALL_KEYS.slice(0, 20);
 /** Long enough for a client to reconnect, and too short for an election. */
 const SHORT_DELAY_MS = 200;

@@ -1,0 +1,30 @@
+/** Tests which positions a leader passes to its followers in a handover. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SystemRuntime } from '../../src/base/runtime.ts';
+import type { CourierPort, SentPosition } from '../../src/consumer/index.ts';
+import type { Consumer } from '../../src/consumer/leader/consumer.ts';
+import { passOnUnconfirmed } from '../../src/consumer/leader/unconfirmed-handover.ts';
+import { consumerConfig } from './configs.ts';
+
+function reader(id: number) {
+  const config = consumerConfig({ deliverSubject: `inbox.${id}`, numReplicas: 1 });
+  const ledger = { unconfirmed: true, state: { id, config, deliveredConsumerSeq: 5, deliveredStreamSeq: 9 } };
+  return { config, core: { ledger, pushCouriers: 'n2', pushActive: true, draining: false } };
+}
+
+test('a leader takes back the position of a reader that reconnects while the followers get it', async () => {
+  const [staying, reconnecting] = [reader(1), reader(2)];
+  const calls: string[][] = [];
+  const port = {
+    reachedCouriers: (couriers: ReadonlySet<string>) => Promise.resolve(couriers),
+    passOn(_voters: readonly string[], _term: number, positions: readonly SentPosition[]) {
+      calls.push(positions.map(({ consumerId, consumerSeq }) => `${consumerId} at ${consumerSeq}`));
+      reconnecting.core.draining = true;
+      return Promise.resolve();
+    },
+  } as unknown as CourierPort;
+  const consumers = [staying, reconnecting] as unknown as Consumer[];
+  await passOnUnconfirmed(consumers, { port, runtime: new SystemRuntime(), term: 1, voters: ['n1', 'n2', 'n3'] });
+  assert.deepEqual(calls, [['1 at 5', '2 at 5'], ['2 at 0']]);
+});
