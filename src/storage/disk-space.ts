@@ -1,10 +1,6 @@
 /**
  * Watches the free space on the disk. Below a low-water mark, publishes should be refused while deletions still work. A
  * reserve file is deleted when there is no space for a write or for opening LevelDB.
- *
- * LevelDB merges tables whenever it chooses, writes the result before it deletes them, and fails for good if that
- * doesn't fit. So the mark also leaves room for one merge, which can cover the whole index, and for what the
- * copy of the index lacks.
  */
 import { join } from 'node:path';
 import type { FileSystem, VolumeSpace } from '../base/files/file-system.ts';
@@ -17,15 +13,13 @@ const MIB = 1024 * 1024;
 /** Data that LevelDB collects before it writes a table. It also writes one when it opens. */
 const INDEX_BYTES = 8 * MIB;
 const MIN_RESERVE_BYTES = 2 * INDEX_BYTES;
-/** Room beside a merge, for the writes that are under way when space becomes low. */
-const MERGE_MARGIN_BYTES = 16 * MIB;
 const MAX_SEGMENT_BYTES = 64 * MIB;
 const MIN_SEGMENT_BYTES = 4 * MIB;
 /** A stream that replaces its messages at full speed leaves this many segments of garbage before they are removed. */
 const GARBAGE_SEGMENTS = 6;
 const SLICE_BYTES = MIB;
-/** Space counts as sufficient again when there is room for this share of `SpaceMarks.lowWaterBytes`. */
-const ENOUGH_AGAIN = 1 / 4;
+/** Space counts as sufficient again at this multiple of the low-water mark. */
+const ENOUGH_AGAIN = 1.25;
 
 /** How the space of a volume is divided. */
 export interface SpaceMarks {
@@ -33,7 +27,7 @@ export interface SpaceMarks {
    * Size of the reserve. A start needs room for a LevelDB table, a new log segment, and another segment for cleaning.
    */
   readonly reserveBytes: number;
-  /** Below this many free bytes, space counts as low, even with a small index. */
+  /** Below this many free bytes, space counts as low. */
   readonly lowWaterBytes: number;
   /** Size of a log segment: a small volume must not be filled by segments that wait to be cleaned. */
   readonly segmentBytes: number;
@@ -59,8 +53,6 @@ export function keepableBytes({ freeBytes, totalBytes }: VolumeSpace, storeBytes
 }
 
 export class DiskSpace {
-  /** See `LoggedDisk.indexNeedsBytes`. Set it when the index is open. */
-  indexNeedsBytes: () => number = () => 0;
   readonly #files: FileSystem;
   readonly #directory: string;
   readonly #runtime: Runtime;
@@ -91,11 +83,6 @@ export class DiskSpace {
 
   /** Bytes that can be written before space counts as low; negative if it is. */
   get roomBytes(): number {
-    return this.#freeBytes - Math.max(this.#marks.lowWaterBytes, this.indexNeedsBytes() + MERGE_MARGIN_BYTES);
-  }
-
-  /** Like `roomBytes`, for the copy of the index. It may take the room for a merge, because it prevents a loss. */
-  get copyRoomBytes(): number {
     return this.#freeBytes - this.#marks.lowWaterBytes;
   }
 
@@ -156,7 +143,7 @@ export class DiskSpace {
     this.#freeBytes = freeBytes;
     this.#seen = space;
     this.#marks = spaceMarks(totalBytes);
-    const low = this.roomBytes < (this.#low ? this.#marks.lowWaterBytes * ENOUGH_AGAIN : 0);
+    const low = freeBytes < this.#marks.lowWaterBytes * (this.#low ? ENOUGH_AGAIN : 1);
     if (low !== this.#low) this.#logger.warn({ low, freeBytes }, 'disk.space');
     this.#low = low;
   }

@@ -199,7 +199,6 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
       storage?.giveUp(error);
     },
   });
-  space.indexNeedsBytes = () => disk.indexNeedsBytes;
   try {
     storage = await NodeStorage.open({
       disk: cipher === undefined ? disk : new EncryptedDisk(disk, cipher),
@@ -248,10 +247,10 @@ async function openDisk(
 ): Promise<LoggedDisk> {
   const logDirectory = join(directory, LOG_DIRECTORY);
   if (options.create) await createLogDirectory(logDirectory, files);
-  const roomBytes = (): number => options.space.roomBytes;
   // LevelDB's lock prevents that a second process uses the directory, so it comes first.
-  const database = await indexes.open(join(directory, DATABASE_DIRECTORY), { ...options, roomBytes });
+  const database = await indexes.open(join(directory, DATABASE_DIRECTORY), options);
   const { isIntact, isRebuilt } = options;
+  const roomBytes = (): number => options.space.roomBytes;
   try {
     return await LoggedDisk.open({
       files: new DirectoryFiles(logDirectory, files, options.space, options.wait),
@@ -265,7 +264,7 @@ async function openDisk(
         files,
         database,
         directory: join(directory, INDEX_COPY_DIRECTORY),
-        roomBytes: () => options.space.copyRoomBytes,
+        roomBytes,
         logger,
         isIntact,
         isRebuilt,

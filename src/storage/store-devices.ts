@@ -15,13 +15,7 @@ export interface IndexDatabases {
    */
   open(
     directory: string,
-    options: {
-      readonly create: boolean;
-      readonly wait?: DiskWait;
-      readonly onDamaged?: (error: StorageError) => void;
-      /** Bytes that can be written before the node would refuse publishes. Default: no limit. */
-      readonly roomBytes?: () => number;
-    },
+    options: { readonly create: boolean; readonly wait?: DiskWait; readonly onDamaged?: (error: StorageError) => void },
   ): Promise<IndexDatabase>;
   /** Creates a database from the readable tables in `directory`, and drops the others. @throws {StorageError} */
   repair(directory: string): Promise<void>;

@@ -35,8 +35,6 @@ export const UPKEEP_REVIEW_MS = 1000;
 export const MAX_ERASE_PAUSE_MS = 15_000;
 /** Interval in which the tables are verified that LevelDB has merged. They take room until then. */
 export const MERGE_CHECK_MS = 1000;
-/** Replaces `MERGE_CHECK_MS` while the disk has no room for all tables a second time. */
-export const QUICK_MERGE_CHECK_MS = 100;
 /** A reader turns to another replica after this time. The wait in a queue that moves does not count. */
 export const READ_TIMEOUT_MS = 10_000;
 /** Interval in which the cleaner returns to segments that had unreadable data. */

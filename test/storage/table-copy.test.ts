@@ -7,7 +7,6 @@ import { ClassicLevel } from 'classic-level';
 import { LevelDisk } from '../../src/storage/log/level-disk.ts';
 import { valueCheck } from '../../src/storage/log/value-check.ts';
 import { sealValue } from '../../src/storage/sealed-value.ts';
-import { MERGE_CHECK_MS, QUICK_MERGE_CHECK_MS } from '../../src/storage/time-limits.ts';
 import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { SmallDisk } from './small-disk.ts';
 
@@ -79,21 +78,6 @@ test('a whole table with a wrong value replaces the copy only if that has the sa
     await database.copyTo(join(root, 'copy'), Infinity);
     await database.compact();
     await database.copyTo(join(root, 'copy'), Infinity, isIntact);
-  }));
-
-test('merged tables are released sooner while the disk has no room for all tables a second time', ({ mock }) =>
-  withCopied(async (database, root) => {
-    await database.close();
-    const timers = mock.method(globalThis, 'setTimeout');
-    for (const [roomBytes, pauseMs] of [
-      [MIB, MERGE_CHECK_MS],
-      [1024, QUICK_MERGE_CHECK_MS],
-    ] as const) {
-      const reopened = await LevelDisk.open(join(root, 'db'), { create: false, roomBytes: () => roomBytes });
-      const plannedMs = timers.mock.calls.at(-1)?.arguments[1];
-      await reopened.close();
-      assert.equal(plannedMs, pauseMs);
-    }
   }));
 
 test('a restore fails if LevelDB can not read a table of the copy, and the next one is complete', ({ mock }) =>

@@ -15,7 +15,7 @@ export interface IndexCopyOptions {
   readonly files: FileSystem;
   readonly database: IndexDatabase;
   readonly directory: string;
-  /** See `DiskSpace.copyRoomBytes`. */
+  /** Bytes that can be written before the node would refuse publishes. */
   readonly roomBytes: () => number;
   readonly logger: Logger;
   readonly isIntact: ValueCheck;
@@ -25,9 +25,7 @@ export interface IndexCopyOptions {
 
 export class IndexCopy {
   readonly #options: IndexCopyOptions;
-  #hasFailed = false;
-  #lacksRoom = false;
-  #bytes: number | undefined;
+  #isGivenUp = false;
   #mayBeBetter: boolean;
 
   constructor(options: IndexCopyOptions) {
@@ -35,38 +33,20 @@ export class IndexCopy {
     this.#mayBeBetter = !options.isRebuilt;
   }
 
-  /** Size of the index when it was last copied, or 0 if the copy is gone. Undefined until an update tells. */
-  get bytes(): number | undefined {
-    return this.#bytes;
-  }
-
-  /** True if the last update found too little room. */
-  get lacksRoom(): boolean {
-    return this.#lacksRoom;
-  }
-
   /**
    * Resolves when the copy has everything that the index has flushed, or else is gone: cleaning must go on when the
-   * disk is full, and erased data must not stay in an old copy. `mayLag`: the caller removes nothing, so an old copy
-   * stays if there is no room for a new one. @throws {StorageError} INDEX_DAMAGED
+   * disk is full, and erased data must not stay in an old copy. @throws {StorageError} INDEX_DAMAGED
    */
-  async update({ mayLag = false } = {}): Promise<void> {
+  async update(): Promise<void> {
     const { files, database, directory, roomBytes, logger, isIntact } = this.#options;
     try {
-      const bytes = await database.size();
       await database.copyTo(directory, roomBytes(), this.#mayBeBetter ? isIntact : undefined);
-      this.#bytes = bytes;
       this.#mayBeBetter = true;
-      this.#hasFailed = false;
-      this.#lacksRoom = false;
+      this.#isGivenUp = false;
     } catch (error) {
-      const code = error instanceof StorageError ? error.code : undefined;
-      if (code === 'INDEX_DAMAGED') throw error;
-      if (!this.#hasFailed) logger.warn({ directory, error }, 'index.notCopied');
-      this.#hasFailed = true;
-      this.#lacksRoom = code === 'STORAGE_FULL';
-      if (mayLag && this.#lacksRoom) return;
-      this.#bytes = 0;
+      if (error instanceof StorageError && error.code === 'INDEX_DAMAGED') throw error;
+      if (!this.#isGivenUp) logger.warn({ directory, error }, 'index.notCopied');
+      this.#isGivenUp = true;
       await files.remove(directory);
       await files.syncDirectory(dirname(directory));
     }

@@ -147,9 +147,9 @@ export class LogUpkeep {
     await index.settle(end);
   }
 
-  /** Brings the copy of the index up to date if there is room, after all other work. */
-  async refreshCopy(): Promise<void> {
-    if (!this.#isOver) await this.exclusively(() => this.#disk.index.refreshCopy());
+  /** Brings the copy of the index up to date, after all other work. */
+  async updateCopy(): Promise<void> {
+    if (!this.#isOver) await this.exclusively(() => this.#disk.index.updateCopy());
   }
 
   /** See `KeyValueDisk.erase`. */
@@ -240,8 +240,6 @@ export class LogUpkeep {
       });
     } else if (load === IDLE && this.#bytesSinceSettled > segmentBytes * IDLE_REPLAY) {
       this.#startUnlessBusy(() => this.settle());
-    } else if (index.copyLacksRoom) {
-      this.#startUnlessBusy(() => index.refreshCopy());
     }
   }
 

@@ -36,13 +36,6 @@ export class MergedTables {
     this.#database = database;
   }
 
-  /** Size of the open tables. Those that LevelDB deletes keep their room until the next `findDamaged`. */
-  get openBytes(): number {
-    let bytes = 0;
-    for (const { table } of this.#open.values()) bytes += table.bytes;
-    return bytes;
-  }
-
   /** Resolves with a table that was damaged when LevelDB merged it, now or earlier. Calls must not overlap. */
   async findDamaged(): Promise<Table | undefined> {
     const tables = new Map((await this.#database.tables()).map((table) => [table.name, table]));

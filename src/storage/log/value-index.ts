@@ -71,8 +71,7 @@ export interface IndexDatabase extends KeyValueDisk {
 
 /** See index-copy.ts. */
 interface IndexCopy {
-  readonly lacksRoom: boolean;
-  update(options?: { readonly mayLag: boolean }): Promise<void>;
+  update(): Promise<void>;
   mend(): Promise<void>;
 }
 
@@ -362,16 +361,6 @@ export class ValueIndex {
   /** Call it between `settle` and the removal of a segment. */
   async updateCopy(): Promise<void> {
     await this.#copy?.update();
-  }
-
-  /** Like `updateCopy`, for a caller that removes nothing: without room, the old copy stays. */
-  async refreshCopy(): Promise<void> {
-    await this.#copy?.update({ mayLag: true });
-  }
-
-  /** True if the copy is outdated or gone, because its last update found too little room. */
-  get copyLacksRoom(): boolean {
-    return this.#copy?.lacksRoom === true;
   }
 
   /** Removes a deleted segment from the index. */
