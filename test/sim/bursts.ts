@@ -5,7 +5,6 @@
  * Computing takes no virtual time, so a thin link stands in for the work of the readers' node.
  */
 import type { Client } from './clients/client.ts';
-import { Device } from './clients/device.ts';
 import { fetch, outcomeOf } from './clients/jetstream.ts';
 import { withSmallLimits } from './probed.ts';
 import { Random } from './random.ts';
@@ -37,11 +36,6 @@ type Send = (payload: string) => void;
 /** Each prepares one of the senders of a kind. A stream gets the burst on the senders' node, and passes it on. */
 const SENDERS = {
   client: ({ stage, from }) => publisher(stage, from, SUBJECT),
-  device: async ({ stage, from }, at) => {
-    const device = new Device(stage.world, `d${at}`, { version: 4, node: from });
-    await stage.eventually('a device is connected', () => device.isConnected);
-    return device.tell.bind(device, SUBJECT);
-  },
   republish: async ({ stage, from }, at) => {
     await stage.addStream(`IN${at}`, { ...onlyOn(from), republish: { src: `IN${at}`, dest: SUBJECT } });
     return publisher(stage, from, `IN${at}`);
@@ -87,7 +81,7 @@ function planOf(seed: number) {
 export async function playBurst(seed: number, prepare?: (world: World, plan: object) => void): Promise<World> {
   const plan = planOf(seed);
   const accounts = 'OTHER { users: [{ user: other, password: secret }] }';
-  const world = new World({ seed, nodes: 3, mqtt: '', accounts });
+  const world = new World({ seed, nodes: 3, accounts });
   prepare?.(world, plan);
   const limits = { [WINDOW_LIMIT]: WINDOW_BYTES };
   await withSmallLimits([WINDOW_LIMIT], () => world.run(() => play(new Stage(world), plan)), limits);

@@ -104,8 +104,6 @@ export class Intake {
   /** Packet ids of the PUBRELs that wait. The first ones are in progress. */
   readonly #releases: number[] = [];
   #isHolding = false;
-  /** True once a failure has gone unanswered. The client sends that message again, and no later one may overtake it. */
-  #hasFailed = false;
   /** A batch waits for subscribers only once, because there may be new ones all the time. */
   #hasWaited = false;
   #onIdle: (() => void)[] | undefined;
@@ -120,7 +118,6 @@ export class Intake {
   /** False: the packet must wait. @throws {PacketError} */
   publish(packet: PublishView): boolean {
     const { qos, payloadStart, payloadEnd } = packet;
-    if (qos > 0 && this.#hasFailed) return true;
     if (qos > 0 && this.#isBatchClosed) return this.#wait();
     // It must not overtake a retained message of QoS 2 that the client has released, unless a full store holds that up.
     if (packet.retain && qos < 2 && this.#releases.length > 0 && !this.hasUnfinishedRelease) return this.#wait();
@@ -134,7 +131,6 @@ export class Intake {
 
   /** Takes a PUBREL. False: it must wait. */
   release(id: number): boolean {
-    if (this.#hasFailed) return true;
     if (this.#releases.length >= RECEIVE_MAXIMUM || this.#batch.some((ack) => ack.id === id)) return this.#wait();
     if (this.#releases.push(id) === 1) void this.#releaseAll();
     return true;
@@ -303,7 +299,7 @@ export class Intake {
     for (const { type, id, reason, outcome } of this.#batch) {
       const failure = outcome?.failure;
       const isFull = failure?.code === API_CODE.storeFailed || failure?.lacksRoom === true;
-      if (this.#device.closed && failure === undefined) continue;
+      if (this.#device.closed) break;
       if (failure === undefined) this.#device.output.ack(type, id, reason);
       else this.#refuse(type, id, failure, isFull ? REASON.quotaExceeded : REASON.implementationSpecific);
     }
@@ -324,10 +320,7 @@ export class Intake {
       this.hasUnfinishedRelease ||= postponed.length > 0;
       // One at a time, a small message can't overtake a large one for which there is no room yet.
       atOnce = postponed.length > 0 ? 1 : RELEASES_AT_ONCE;
-      if (postponed.length > 0 && this.#device.closed) {
-        this.#releases.length = 0;
-        this.#hasFailed = true;
-      }
+      if (postponed.length > 0 && this.#device.closed) this.#releases.length = 0;
       this.#resumeInput();
       if (this.#releases.length === 0) return;
       if (postponed.length > 0) await pause(this.#context.runtime, FULL_STORE_PAUSE_MS);
@@ -351,7 +344,6 @@ export class Intake {
   #refuse(type: AckType, id: number, failure: StoreError, reason: number): void {
     const device = this.#device;
     if (device.closed || failure.isPassing || failure.isUnreadable('unavailable') || device.output.version !== 5) {
-      this.#hasFailed = true;
       device.storeFailed(failure);
       return;
     }

@@ -117,8 +117,6 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
   }
 
   evict(code: number): void {
-    // The next holder waits for the rest of this connection's burst, even if the connection has closed.
-    this.#device.transport.gate.ignoreWindows();
     if (this.#device.closed) return;
     const ending = evictionEnding(code);
     if (ending.code === REASON.takenOver) this.#context.counters.takeovers++;
@@ -167,9 +165,6 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
   async #storeEnd(session: LiveSession): Promise<void> {
     const { claim } = session;
     const sinceMs = wallMs(this.#context);
-    // The rest of a burst precedes the will, and may end with a DISCONNECT that withdraws it.
-    const rest = this.#device.transport.keepRest();
-    if (rest !== undefined) await rest.then(() => this.intake?.forgetLastTopic());
     await this.intake?.idle();
     await session.close();
     Object.assign(claim.record, { connected: false, sinceMs });

@@ -200,32 +200,6 @@ const SENDERS: [name: string, options: Partial<ScenarioOptions>, sender: Sender]
     fromOtherAccount,
   ],
   ['a leaf link', { ...HUB, ...SECOND_TIER }, async (stage) => sendBurst.bind(undefined, await edgeClient(stage))],
-  [
-    'an MQTT device',
-    MQTT,
-    async (stage) => {
-      const device = new Device(stage.world, 'device', { version: 4, node: stage.world.node('n1') });
-      await stage.eventually('the device is connected', () => device.isConnected);
-      return () => {
-        for (let at = 0; at < BURST; at++) device.tell('wide', payloadOf('device', at));
-      };
-    },
-  ],
-  [
-    'devices with QoS 2',
-    { ...MQTT, ...THIRD_TIER },
-    async (stage) => {
-      const { world } = stage;
-      const options = { version: 4, node: world.node('n1'), packetIds: BURST } as const;
-      const devices = Array.from({ length: 30 }, (_, at) => new Device(world, `d${at}`, options));
-      await stage.eventually('the devices are connected', () => devices.every(({ isConnected }) => isConnected));
-      return () => {
-        for (const device of devices)
-          for (let at = 0; at < BURST / devices.length; at++)
-            device.publish('wide', payloadOf(device.name, at), 2, () => undefined);
-      };
-    },
-  ],
   ['a push consumer with acks', SECOND_TIER, pushConsumer({})],
   ['a push consumer without acks', {}, pushConsumer({ ack_policy: 'none' })],
   ['one large pull request', SECOND_TIER, pullConsumer(BURST)],
@@ -368,25 +342,6 @@ windowScenario(
   },
 );
 
-windowScenario('a paused device outlasts its keep-alive', MQTT, async (stage) => {
-  const { world } = stage;
-  const audience = new Audience(stage, 'n2');
-  const packets: string[] = [];
-  const events = { packet: ({ cmd }: { cmd: string }) => packets.push(cmd), ended: () => packets.push('end') };
-  const wire = new MqttWire(world, { node: world.node('n1'), name: 'device', version: 4 }, events);
-  wire.send(wire.connectPacket({ clientId: 'device', keepalive: 1 }));
-  await stage.eventually('the device is connected', () => packets.length > 0);
-  delayLinks(stage, 100);
-  const publish = { cmd: 'publish', topic: 'wide', qos: 0, dup: false, retain: false } as const;
-  const burst = Array.from({ length: BURST }, (_, at) => wire.encode({ ...publish, payload: payloadOf('device', at) }));
-  wire.write(Buffer.concat([...burst, wire.encode({ cmd: 'pingreq' })]));
-  await world.sleep(3000);
-  assert.ok(audience.count < BURST, 'the device is still paused');
-  await audience.gets(BURST);
-  await stage.eventually('the ping is answered', () => packets.length > 1);
-  assert.deepEqual(packets, ['connack', 'pingresp']);
-});
-
 windowScenario('an expiring fetch without acks gets its messages during a burst', SECOND_TIER, async (stage) => {
   await streamOn(stage, 'n1', 'S');
   await fill(stage, 'S', 5);
@@ -445,12 +400,21 @@ async function expectNothingHeld(stage: Stage): Promise<void> {
 }
 
 for (const overWebSocket of [false, true]) {
-  const title = `a paused publisher whose ${overWebSocket ? 'WebSocket' : 'socket'} is reset loses nothing, and stays paced`;
+  const title = `a paused publisher whose ${overWebSocket ? 'WebSocket' : 'socket'} is reset loses nothing, and is not overtaken`;
   windowScenario(title, overWebSocket ? WEBSOCKET : {}, async (stage) => {
     const sender = stage.client('client', { node: stage.world.node('n1'), stays: true, overWebSocket });
     const audience = await heldBurst(stage, sender, sendBurst);
+    stage.world.network.reset(stage.world.node('n1').host, stage.world.clients.host);
     sender.abort();
-    await audience.getsPaced(BURST);
+    const next = clientOf(stage, 'n1');
+    let countAtNext = 0;
+    clientOf(stage, 'n2').subscribe('next', () => (countAtNext = audience.count));
+    await stage.world.sleep(60);
+    next.publish('next', '');
+    await audience.gets(BURST);
+    await stage.eventually('the next message arrives', () => countAtNext > 0);
+    assert.equal(countAtNext, BURST);
+    assert.ok(firstFrontEnd(stage).traffic.total().inMessages > BURST, 'all messages are counted');
     await expectNothingHeld(stage);
   });
 }
@@ -524,32 +488,22 @@ async function job(stage: Stage, node: string): Promise<MqttWire> {
 }
 
 /** Sends the messages of a burst from `first` on, and DISCONNECT. */
-function runJob(
-  wire: MqttWire,
-  { first = 0, count = BURST, qos = 0 }: { first?: number; count?: number; qos?: 0 | 1 },
-): void {
-  const publish = { cmd: 'publish', topic: 'wide', qos, dup: false, retain: false } as const;
-  for (let at = first; at < first + count; at++)
-    wire.send({ ...publish, messageId: at + 1, payload: payloadOf('job', at) });
+function runJob(wire: MqttWire, { first = 0, count = BURST }: { first?: number; count?: number }): void {
+  const publish = { cmd: 'publish', topic: 'wide', qos: 0, dup: false, retain: false } as const;
+  for (let at = first; at < first + count; at++) wire.send({ ...publish, payload: payloadOf('job', at) });
   wire.send({ cmd: 'disconnect' });
 }
 
-const TAKEOVERS = [
-  { node: 'n1', qos: 0, options: { mqtt: '' } },
-  { node: 'n1', qos: 1, options: MQTT },
-  { node: 'n3', qos: 0, options: MQTT },
-] as const;
-
-for (const { node, qos, options } of TAKEOVERS) {
-  const title = `a takeover on ${node} follows a paused device's burst of QoS ${qos} and its DISCONNECT`;
-  windowScenario(title, options, async (stage) => {
+for (const node of ['n1', 'n3']) {
+  const title = `a takeover on ${node} follows a device's burst, which no window pauses, and its DISCONNECT`;
+  windowScenario(title, MQTT, async (stage) => {
     let wills = 0;
     clientOf(stage, 'n2').subscribe('will', () => wills++);
     const earlier = await job(stage, 'n1');
     const audience = new Audience(stage, 'n2');
     await stage.world.sleep(QUIET_MS);
     delayLinks(stage, 20);
-    runJob(earlier, { qos });
+    runJob(earlier, {});
     await audience.gets(10);
     earlier.abort();
     runJob(await job(stage, node), { first: BURST, count: 10 });
@@ -559,22 +513,6 @@ for (const { node, qos, options } of TAKEOVERS) {
     await expectNothingHeld(stage);
   });
 }
-
-windowScenario('the will of a paused device that is kicked follows its burst', MQTT, async (stage) => {
-  const wire = await job(stage, 'n1');
-  const publish = { cmd: 'publish', topic: 'wide', qos: 0, dup: false, retain: false } as const;
-  let hasWill = false;
-  let messages = 0;
-  const watcher = clientOf(stage, 'n2');
-  watcher.subscribe('wide', () => (messages += hasWill ? 0 : 1));
-  watcher.subscribe('will', () => (hasWill = true));
-  await heldBurst(stage, wire, () => {
-    for (let at = 0; at < BURST; at++) wire.send({ ...publish, payload: payloadOf('job', at) });
-  });
-  burstConnection(stage).kick();
-  await stage.eventually('the will arrives', () => hasWill);
-  assert.equal(messages, BURST);
-});
 
 for (const how of ['is kicked', 'loses its login']) {
   windowScenario(`the burst of a paused leaf link that ${how} arrives`, { ...HUB, ...SECOND_TIER }, async (stage) => {
@@ -610,7 +548,7 @@ for (const how of ['stop', 'lameDuck'] as const) {
   });
 }
 
-windowScenario('a node that stops reads the rest of a paused device', MQTT, async (stage) => {
+windowScenario('a node that stops delivers the burst of a device', MQTT, async (stage) => {
   const { world } = stage;
   const audience = new Audience(stage, 'n2');
   const device = new Device(world, 'device', { version: 4, node: world.node('n1') });
