@@ -13,18 +13,21 @@ function reader(id: number) {
   return { config, core: { ledger, pushCouriers: 'n2', pushActive: true, draining: false } };
 }
 
-test('a leader takes back the position of a reader that reconnects while the followers get it', async () => {
+test('only followers that watch a reader get its position, and only if it has stayed until then', async () => {
   const [staying, reconnecting] = [reader(1), reader(2)];
   const calls: string[][] = [];
   const port = {
     reachedCouriers: (couriers: ReadonlySet<string>) => Promise.resolve(couriers),
-    passOn(_voters: readonly string[], _term: number, positions: readonly SentPosition[]) {
-      calls.push(positions.map(({ consumerId, consumerSeq }) => `${consumerId} at ${consumerSeq}`));
+    passOn(voters: readonly string[], _term: number, positions: readonly SentPosition[]) {
+      calls.push([voters.join(), ...positions.map(({ consumerId, consumerSeq }) => `${consumerId} at ${consumerSeq}`)]);
       reconnecting.core.draining = true;
-      return Promise.resolve();
+      return Promise.resolve(['n2']);
     },
   } as unknown as CourierPort;
   const consumers = [staying, reconnecting] as unknown as Consumer[];
   await passOnUnconfirmed(consumers, { port, runtime: new SystemRuntime(), term: 1, voters: ['n1', 'n2', 'n3'] });
-  assert.deepEqual(calls, [['1 at 5', '2 at 5'], ['2 at 0']]);
+  assert.deepEqual(calls, [
+    ['n1,n2,n3', '1 at 0', '2 at 0'],
+    ['n2', '1 at 5'],
+  ]);
 });

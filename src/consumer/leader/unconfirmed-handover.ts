@@ -18,6 +18,8 @@ import type { Consumer } from './consumer.ts';
 
 /** A follower opens a target for each position of a call, in one turn. */
 const POSITIONS_PER_CALL = 1024;
+/** A position with this consumer sequence only asks a follower to watch the subscriber. */
+const WATCH_ONLY = 0;
 
 /** Tells the `voters` how far the consumers have sent. Call it once they begin no further delivery. */
 export async function passOnUnconfirmed(
@@ -35,16 +37,17 @@ export async function passOnUnconfirmed(
   // The last messages leave at the end of this turn. They must reach the readers' nodes before the next leader's do.
   await nextSlice(runtime);
   const reached = await port.reachedCouriers(new Set(readers.flatMap(({ couriers }) => couriers)));
+  let followers = voters;
   const passOn = async (positions: readonly SentPosition[]): Promise<void> => {
     for (let at = 0; at < positions.length; at += POSITIONS_PER_CALL)
-      await port.passOn(voters, term, positions.slice(at, at + POSITIONS_PER_CALL));
+      followers = await port.passOn(followers, term, positions.slice(at, at + POSITIONS_PER_CALL));
   };
   const hasStayed = ({ consumer, ledger }: (typeof readers)[number]): boolean =>
     consumer.core.ledger === ledger && isBeingRead(consumer);
   const offered = readers.filter((reader) => hasStayed(reader) && reader.couriers.every((each) => reached.has(each)));
-  await passOn(offered.map(({ position }) => position));
-  // A follower watches a subscriber only once it has the position. So one that has changed until then is taken back.
-  await passOn(offered.filter((reader) => !hasStayed(reader)).map(({ position }) => ({ ...position, consumerSeq: 0 })));
+  // This node watches the subscribers until the followers do. So a follower gets the positions only after it has answered.
+  await passOn(offered.map(({ position }) => ({ ...position, consumerSeq: WATCH_ONLY })));
+  await passOn(offered.filter(hasStayed).map(({ position }) => position));
 }
 
 function hasUnconfirmed(consumer: Consumer): boolean {
@@ -59,7 +62,7 @@ function isBeingRead({ core }: Consumer): boolean {
 
 interface Offer {
   readonly term: number;
-  readonly position: SentPosition;
+  position: SentPosition;
   readonly target: DeliveryTarget;
   readonly arrivals: number | undefined;
 }
@@ -82,7 +85,13 @@ export class OfferedPositions {
 
   /** Keeps the positions that the leader of `term` has sent, until the next term must have begun. */
   keep(term: number, positions: readonly SentPosition[]): void {
-    const offers = positions.map((position) => this.#watch(term, position));
+    const offers: Offer[] = [];
+    for (const position of positions) {
+      const watched = this.#offers.get(position.consumerId);
+      if (position.consumerSeq === WATCH_ONLY) offers.push(this.#watch(term, position));
+      else if (watched?.term === term) watched.position = position;
+    }
+    if (offers.length === 0) return;
     const expiry = this.#runtime.after(NEXT_TERM_MS, () => {
       for (const offer of offers) this.#drop(offer);
     });
@@ -93,7 +102,7 @@ export class OfferedPositions {
   take(consumerId: number, term: number): SentPosition | undefined {
     const offer = this.#offers.get(consumerId);
     if (offer === undefined) return undefined;
-    const holds = offer.term === term - 1 && isUnchanged(offer);
+    const holds = offer.term === term - 1 && offer.position.consumerSeq !== WATCH_ONLY && isUnchanged(offer);
     this.#drop(offer);
     return holds ? offer.position : undefined;
   }

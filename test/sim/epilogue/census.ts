@@ -34,6 +34,8 @@ const FEW = [
   'SubmissionExchange.#outstanding SubmissionExchange.#refusing SubmissionExchange.#answered ConsumerGateway. NodeLinks.#routineReasons LimitedLog.',
   'AccountTraffic.#closed Api.#totals Advisories.#auditRoutes CatalogueState.#sorted Generations. SmallMap. MatchResult.',
   'AccountSubjects. RouteWatch.#routes.reached MemoryArena.#idle RoutedFrameReader. Duplex. Segment. BatchLog. ValueIndex.#liveBytes ValueIndex.#valuesEnd timers:()=>{this.#tickTimer',
+  // The time limit of a greeting: each search greets all routes.
+  'timers:()=>{call.cancel()',
 ].flatMap((line) => line.split(' '));
 const FEW_ITEMS = 15;
 const MAX_ROUGH_ITEMS = 30;
