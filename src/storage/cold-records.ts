@@ -106,6 +106,7 @@ export class ColdRecords {
   #version = 0;
   /** Resolves when the replacement that is being written has taken effect. */
   #replacing: Promise<void> | undefined;
+  #resume: (() => void) | undefined;
   /** Highest index given to `put`. Up to there, a record may have been replaced since a listing. */
   #putThrough = 0;
   readonly #indexMendedFor = new IndexRanges();
@@ -331,13 +332,20 @@ export class ColdRecords {
       batch.delete(entryKey(this.#group, index), index > this.#putThrough ? record?.length : undefined);
     }
     this.packs.replace(batch, packs, added);
-    let resume: () => void;
+    let resume!: () => void;
     this.#replacing = new Promise((resolve) => (resume = resolve));
+    this.#resume = resume;
     return () => {
       if (!this.packs.hasVoidPacks) this.packs.replaced(packs, added);
       this.#version++;
       resume();
     };
+  }
+
+  /** The group has closed, so a replacement that is being written will never be reported. Its readers continue. */
+  close(): void {
+    this.packs.void();
+    this.#resume?.();
   }
 
   async #hasChangedSince(version: number): Promise<boolean> {

@@ -384,6 +384,6 @@ export class GroupStorage {
   close(): void {
     for (const index of this.#cached.keys()) this.#cache.forget(this.#cached, index);
     this.#memory?.clear();
-    this.cold.packs.void();
+    this.cold.close();
   }
 }

@@ -298,6 +298,19 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
     await storage.close();
   });
 
+  on('a listing that waits for a replacement of records ends when its group is closed', async (place) => {
+    const storage = await openStorage(await place.open(), true);
+    const group = await create(storage);
+    await store(storage, group, entriesOf(['a']));
+    const batch = storage.begin();
+    group.replace(batch, { removed: [], added: [] });
+    await storage.commit(batch);
+    const listing = group.cold.list(1, 1);
+    group.close();
+    assert.equal((await listing).through, 1);
+    await storage.close();
+  });
+
   on('another database with the same identity is refused', async (place) => {
     await (await openStorage(await place.open(), true)).close();
     const opened = NodeStorage.open({
