@@ -26,7 +26,7 @@ const BOUNDED = [
   // by pair of nodes, until the late beats between them have faded
   'Fitness.vitals.lateBeats Fitness.#heard.lateBeats Fitness.#peers.vitals.lateBeats',
   // by node, by account or by consumer, and built when first needed
-  'Load. StoreTotals. LocalUsage. CarriedStream.consumers',
+  'Load. StoreTotals. LocalUsage. CarriedStream.consumers CarriedStream.byName',
 ].flatMap((line) => line.split(' '));
 /** Beginnings of the places that get an item for each peer, account or open file when that is first used. */
 const FEW = [
