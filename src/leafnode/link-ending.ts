@@ -9,6 +9,7 @@ export class LinkEnding {
   /** Number of the PONG that answers the ending's last PING. */
   awaitedPong = 0;
   #pingedMs = 0;
+  #rounds = 0;
   readonly #untilMs: number;
   #progressMs: number;
   /** Ticks are counted, not time, so that a stall of this process doesn't look like silence. */
@@ -23,11 +24,15 @@ export class LinkEnding {
   pinged(awaitedPong: number, nowMs: number): void {
     this.awaitedPong = awaitedPong;
     this.#pingedMs = nowMs;
+    this.#rounds++;
   }
 
-  /** True if the PONG took so long that a new backlog may have formed behind it. */
-  isLate(nowMs: number): boolean {
-    return nowMs - this.#pingedMs > LINK_END_ROUND_MS;
+  /**
+   * True if the first PONG took so long that a new backlog may have formed behind it. A further round would not help: the
+   * line is then long, or its readers keep refilling it.
+   */
+  needsAnotherRound(nowMs: number): boolean {
+    return this.#rounds === 1 && nowMs - this.#pingedMs > LINK_END_ROUND_MS;
   }
 
   /** Call this at each tick. `progressMs`: when either side was last seen to read. */

@@ -26,7 +26,7 @@ export const FAST_LINK_MS = 10;
 export const FAST_WRITE_MS = 50;
 /** A tested link must answer within this time, plus some round trips. */
 export const LINK_TEST_MS = 500;
-/** A link that ends in order stays in full use until a PING is answered within this time. */
+/** A link that ends in order stays in full use for a second round trip if the first takes longer than this. */
 export const LINK_END_ROUND_MS = 1_000;
 /** A link that ends in order is closed if neither side has read for this long. */
 export const LINK_END_SILENCE_MS = 2_500;

@@ -198,7 +198,7 @@ test('the answer to an earlier PING does not end a link', () =>
     await linked(hub, 0);
   }));
 
-test('a stopping server keeps using its link until a PING has met no backlog', () =>
+test('a stopping server keeps using its link for one more round if its PING has met a backlog', () =>
   withServer(HUB, async (hub) => {
     const peer = await linkToHub();
     const [link] = linksOf(hub);
@@ -207,6 +207,7 @@ test('a stopping server keeps using its link until a PING has met no backlog', (
     peer.send('PONG\r\n');
     await letWork(hub);
     assert.ok(link!.connection.takesMessages);
+    hub.runtime.advance(LINK_END_ROUND_MS + 1);
     peer.send('PONG\r\n');
     await linked(hub, 0);
   }));
