@@ -87,6 +87,7 @@ export function isVolumeFull(error: unknown): boolean {
   return error instanceof Error && ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '');
 }
 
+export const NO_ANSWER = 'no answer in time; --timeout gives it longer';
 const UNTRUSTED = 'its certificate is not trusted; --tls-ca names an authority to trust';
 
 const CAUSES: Readonly<Record<string, string>> = {
@@ -113,7 +114,7 @@ export function describe(error: unknown): string {
   if (code !== undefined) return `${error.message} (${code})`;
   switch (error.name) {
     case 'TimeoutError':
-      return 'no answer in time; --timeout gives it longer';
+      return NO_ANSWER;
     case 'NoResponders':
       return silentStream(error) ?? 'no client answers on this subject';
     case 'RequestError':

@@ -50,6 +50,12 @@ describe('advice', { skip }, () => {
     );
   });
 
+  test('a publish to a stream that times out names a missing leader as a cause', async () => {
+    await run('stream add MUTE --subjects mute --no-ack');
+    assert.match(await advice('pub mute x --jetstream --timeout 100ms'), /^A stream that has no leader /);
+    await run('stream rm MUTE --force');
+  });
+
   test('a misspelt stream, consumer or bucket gets a suggestion', async () => {
     await run('stream add ORDERS --subjects orders.> --max-msg-size 1KiB');
     await run('consumer add ORDERS worker');

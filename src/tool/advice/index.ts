@@ -10,13 +10,14 @@ import {
   CONSUMER_NOT_FOUND,
   describe,
   JETSTREAM_UNAVAILABLE,
+  NO_ANSWER,
   STREAM_NOT_FOUND,
   UnansweredPublish,
 } from '../failure.ts';
 import { harmlessLine } from '../output/index.ts';
 import type { Adviser, Failure } from './adviser.ts';
 import { invalidField } from './config-fields.ts';
-import { exactCause, noLeader } from './leaders.ts';
+import { exactCause, lateStream, noLeader } from './leaders.ts';
 import { consumerExists, streamExists, unknownConsumer, unknownStream } from './names.ts';
 import { needsCluster, overlappingSubjects, tooFewServers } from './placement.ts';
 import { aboveMaxMessageSize, aboveMaxPayload, featureIsOff } from './publishing.ts';
@@ -45,7 +46,7 @@ const ABOVE_MAX_PAYLOAD = 'max_payload size exceeded';
 export async function withAdvice(error: unknown, input: Failure['input'], context: Context): Promise<unknown> {
   if (error instanceof UnansweredPublish) return exactCause(error, context);
   const text = describe(error);
-  const adviser = text.includes(ABOVE_MAX_PAYLOAD) ? aboveMaxPayload : ADVISERS.get(apiCode(error));
+  const adviser = adviserFor(error, text);
   if (adviser === undefined) return error;
   context.ignoreComplaints();
   try {
@@ -55,6 +56,11 @@ export async function withAdvice(error: unknown, input: Failure['input'], contex
     // The adviser's own request failed, for example without a permission. The user needs the original error.
     return error;
   }
+}
+
+function adviserFor(error: unknown, text: string): Adviser | undefined {
+  if (text.includes(ABOVE_MAX_PAYLOAD)) return aboveMaxPayload;
+  return text === NO_ANSWER ? lateStream : ADVISERS.get(apiCode(error));
 }
 
 /** A request for a stream is its configuration. A request for a consumer has it in `config`. */
