@@ -151,3 +151,20 @@ test('the limit on bytes holds although the window is lifted, until the link bre
   window.close();
   assert.equal(publisher.pauses, 0);
 });
+
+test('output that no pause holds back keeps the window full, and paused senders still continue in their order', async () => {
+  const { send, window, echoes } = setUp();
+  const flood = (): void => {
+    window.add((16 * MIB) / READERS - 128, READERS, undefined);
+  };
+  for (let count = 0; count < 4; count++) flood();
+  const [small, large] = [send(1), send(20)];
+  const pauses: string[] = [];
+  for (let count = 0; count < 3; count++) {
+    echoes.shift()!(true);
+    await new Promise(setImmediate);
+    flood();
+    pauses.push(`${small.pauses} ${large.pauses}`);
+  }
+  assert.deepEqual(pauses, ['0 1', '0 1', '0 0']);
+});

@@ -71,6 +71,8 @@ export class SendWindow {
   #allowedBytes = 0;
   /** The output of consumers since the window was full. */
   #deliveredBytes = 0;
+  /** Half of the output that was confirmed while the window stayed full, less that of the senders resumed for it. */
+  #earnedBytes = 0;
   /** The senders that wait for a confirmation, in the order in which they continue. */
   readonly #held = new Map<Pausable | number, Held>();
   /** The publishers that wait for the link to drain. */
@@ -164,9 +166,10 @@ export class SendWindow {
     this.#openEchoes--;
     const bytes = Math.max(0, askedBytes - this.#confirmedBytes);
     this.#confirmedBytes += bytes;
-    // Output that no pause holds back can keep the window full for long. Bystanders get a part of its progress.
+    // Output that no pause holds back can keep the window full for long. Other senders get a part of its progress.
     this.#allowed.clear();
     this.#allowedBytes = Math.max(0, this.#allowedBytes - bytes / 2);
+    if (this.#held.size > 0) this.#earnedBytes += bytes / 2;
     this.#overdueMs = Math.max(0, this.#overdueMs - (bytes / WINDOW_BYTES) * WINDOW_DUE_MS);
     if (this.#isLifted && this.#unconfirmedBytes < WINDOW_BYTES) {
       this.#isLifted = false;
@@ -181,14 +184,18 @@ export class SendWindow {
     let roomBytes = this.#roomBytes;
     if (roomBytes > 0) {
       this.#allowed.clear();
-      this.#allowedBytes = this.#deliveredBytes = 0;
+      this.#allowedBytes = this.#deliveredBytes = this.#earnedBytes = 0;
     }
     for (const [key, { sender, outputBytes }] of this.#held) {
-      if (roomBytes <= 0) break;
+      if (roomBytes <= 0) {
+        if (outputBytes > this.#earnedBytes) break;
+        this.#earnedBytes -= outputBytes;
+      }
       roomBytes -= outputBytes;
       this.#held.delete(key);
       sender.resume('window');
     }
+    if (this.#held.size === 0) this.#earnedBytes = 0;
     if (this.#congested.size === 0 || (!this.#isClosed && this.#link.pendingBytes > this.#maxPendingBytes / 2)) return;
     for (const publisher of this.#congested.values()) publisher.resume();
     this.#congested.clear();
