@@ -15,11 +15,18 @@ export class Application {
   readonly #connection: NatsConnection;
   readonly #verdict: Verdict;
   #operation: Operation | undefined;
+  /** How often the connection has come back while its node was stopping. */
+  #moves = 0;
 
   private constructor(connection: NatsConnection, node: string, verdict: Verdict) {
     this.#connection = connection;
     this.node = node;
     this.#verdict = verdict;
+    void this.#countMoves();
+  }
+
+  async #countMoves(): Promise<void> {
+    for await (const { type } of this.#connection.status()) if (type === 'reconnect' && this.losesNode) this.#moves++;
   }
 
   /** The library learns the other nodes' addresses from this one. */
@@ -63,13 +70,17 @@ export class Application {
       // An ordered consumer that is replaced during a move may ask for too little. Its stall can outlast the step.
       let wasReplacedInMove = false;
       let asksTooLittle = false;
+      // After a move, the library pulls only once it has its consumer's info, and waits 30 s if that request times out.
+      let movesAtPull: number | undefined;
       for await (const status of messages.status()) {
         const { type } = status;
         if (type === 'reset') wasReplacedInMove ||= this.losesNode;
         if (type === 'next') asksTooLittle = status.options.batch < REFILL_MESSAGES;
+        if (type === 'next') movesAtPull = this.#moves;
         if (!ROUTINE.has(type)) this.#verdict.note(`${reader} at ${this.node}: ${type}`);
         if (type !== 'heartbeats_missed') continue;
-        const excuse = wasReplacedInMove && asksTooLittle ? 'stall' : undefined;
+        const hasNotPulled = movesAtPull !== undefined && movesAtPull < this.#moves;
+        const excuse = hasNotPulled ? 'noPull' : wasReplacedInMove && asksTooLittle ? 'stall' : undefined;
         wasReplacedInMove = false;
         this.#verdict.findUnless(excuse, 'missed heartbeats', `${reader} at ${this.node}`);
       }

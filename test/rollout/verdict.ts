@@ -23,6 +23,8 @@ export const EXCUSES = {
   // rare-cases.md, "Deliveries"
   stall: 'an ordered consumer asked for too little after its own node had stopped, and missed heartbeats',
   // rare-cases.md, "Deliveries"
+  noPull: 'a reader did not pull again after its own node had stopped, and missed heartbeats',
+  // rare-cases.md, "Deliveries"
   repeatAfterMove: "a job came again after its worker's node had stopped",
   // clients.md
   oldRevisionsAfterOutage: 'a listing had old revisions after an unplanned election or a silent node',
