@@ -60,7 +60,7 @@ export async function withAdvice(error: unknown, input: Failure['input'], contex
 
 function adviserFor(error: unknown, text: string): Adviser | undefined {
   if (text.includes(ABOVE_MAX_PAYLOAD)) return aboveMaxPayload;
-  return text === NO_ANSWER ? lateStream : ADVISERS.get(apiCode(error));
+  return text === NO_ANSWER && !(error instanceof AdvisedError) ? lateStream : ADVISERS.get(apiCode(error));
 }
 
 /** A request for a stream is its configuration. A request for a consumer has it in `config`. */
