@@ -158,7 +158,7 @@ test('output that no pause holds back keeps the window full, and paused senders 
     window.add((16 * MIB) / READERS - 128, READERS, undefined);
   };
   for (let count = 0; count < 4; count++) flood();
-  const [small, large] = [send(1), send(20)];
+  const [small, large] = [send(1), send(10)];
   const pauses: string[] = [];
   for (let count = 0; count < 3; count++) {
     echoes.shift()!(true);
@@ -167,4 +167,14 @@ test('output that no pause holds back keeps the window full, and paused senders 
     pauses.push(`${small.pauses} ${large.pauses}`);
   }
   assert.deepEqual(pauses, ['0 1', '0 1', '0 0']);
+});
+
+test('consumers that have overdrawn a window continue although other output keeps it full', async () => {
+  const { send, window, echoes } = setUp();
+  for (const outputMiB of [32, 32]) window.add((outputMiB * MIB) / READERS - 128, READERS, undefined);
+  send(64);
+  assert.ok(window.isOverdrawn);
+  echoes.shift()!(true);
+  await new Promise(setImmediate);
+  assert.ok(!window.isOverdrawn);
 });

@@ -69,9 +69,9 @@ export class SendWindow {
   readonly #allowed = new Map<Pausable | number, number>();
   /** The allowances that were used, less half of the output that was confirmed since. */
   #allowedBytes = 0;
-  /** The output of consumers since the window was full. */
+  /** The output of consumers since the window was full, less a quarter of the output that was confirmed since. */
   #deliveredBytes = 0;
-  /** Half of the output that was confirmed while the window stayed full, less that of the senders resumed for it. */
+  /** A quarter of the output that was confirmed while the window stayed full, less that of the senders resumed for it. */
   #earnedBytes = 0;
   /** The senders that wait for a confirmation, in the order in which they continue. */
   readonly #held = new Map<Pausable | number, Held>();
@@ -169,7 +169,8 @@ export class SendWindow {
     // Output that no pause holds back can keep the window full for long. Other senders get a part of its progress.
     this.#allowed.clear();
     this.#allowedBytes = Math.max(0, this.#allowedBytes - bytes / 2);
-    if (this.#held.size > 0) this.#earnedBytes += bytes / 2;
+    this.#deliveredBytes = Math.max(0, this.#deliveredBytes - bytes / 4);
+    if (this.#held.size > 0) this.#earnedBytes += bytes / 4;
     this.#overdueMs = Math.max(0, this.#overdueMs - (bytes / WINDOW_BYTES) * WINDOW_DUE_MS);
     if (this.#isLifted && this.#unconfirmedBytes < WINDOW_BYTES) {
       this.#isLifted = false;
