@@ -156,14 +156,19 @@ describe('deliveries to an ordered consumer that its client has not confirmed', 
   });
 
   /** Returns the first message of the next leader, which was told that three of the five are sent. */
-  async function afterOffer(termsAgo: number, meanwhile?: (outlet: FakeOutlet) => void): Promise<number[]> {
+  async function afterOffer(
+    termsAgo: number,
+    meanwhile?: (outlet: FakeOutlet) => void,
+    offers = [0, 3],
+  ): Promise<number[]> {
     const group = await groupWith(ORDERED, 5, { replicas: 3 });
     const to = (group.leaderAt + 1) % 3;
     const { consumers, outlet } = group.replicas[to]!;
     assert.ok(consumers.registry instanceof ConsumerRegistry);
     const consumerId = consumers.registry.get('C')!.replicated.id;
     outlet.listen('d');
-    consumers.offered(group.leader.host.status.term - termsAgo, [{ consumerId, subject: 'd', consumerSeq: 3, seq: 3 }]);
+    const term = group.leader.host.status.term - termsAgo;
+    for (const consumerSeq of offers) consumers.offered(term, [{ consumerId, subject: 'd', consumerSeq, seq: 3 }]);
     meanwhile?.(outlet);
     await group.failOver({ lose: false, to });
     const { seq, consumerSeq, pending } = place((await group.run(500)).find(({ kind }) => kind === 'message')!);
@@ -180,6 +185,10 @@ describe('deliveries to an ordered consumer that its client has not confirmed', 
       outlet.listen('d');
     };
     assert.deepEqual(await afterOffer(0, meanwhile), [1, 1, 4]);
+  });
+
+  test('are repeated unless the next leader was first asked to watch the client, and then got the position', async () => {
+    for (const offers of [[0], [3]]) assert.deepEqual(await afterOffer(0, undefined, offers), [1, 1, 4]);
   });
 
   test('are repeated if another term has followed the handover', async () => {
