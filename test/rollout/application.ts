@@ -58,20 +58,21 @@ export class Application {
     js.consumers.getPushConsumer = async (stream, options) => {
       const consumer = await getPushConsumer(stream, options);
       const consume = consumer.consume.bind(consumer);
-      consumer.consume = async (settings) => this.observe(reader, await consume(settings));
+      consumer.consume = async (settings) => this.observe(reader, await consume(settings), { pulls: false });
       return consumer;
     };
     return js;
   }
 
   /** Reports it if the library says that `messages` has missed its heartbeats. */
-  observe(reader: string, messages: ConsumerMessages): ConsumerMessages {
+  observe(reader: string, messages: ConsumerMessages, { pulls = true } = {}): ConsumerMessages {
     const listen = async (): Promise<void> => {
       // An ordered consumer that is replaced during a move may ask for too little. Its stall can outlast the step.
       let wasReplacedInMove = false;
       let asksTooLittle = false;
       // After a move, the library pulls only once it has its consumer's info, and waits 30 s if that request times out.
-      let movesAtPull: number | undefined;
+      // Its first pull comes before any notification.
+      let movesAtPull = this.#moves;
       for await (const status of messages.status()) {
         const { type } = status;
         if (type === 'reset') wasReplacedInMove ||= this.losesNode;
@@ -79,7 +80,7 @@ export class Application {
         if (type === 'next') movesAtPull = this.#moves;
         if (!ROUTINE.has(type)) this.#verdict.note(`${reader} at ${this.node}: ${type}`);
         if (type !== 'heartbeats_missed') continue;
-        const hasNotPulled = movesAtPull !== undefined && movesAtPull < this.#moves;
+        const hasNotPulled = pulls && movesAtPull < this.#moves;
         const excuse = hasNotPulled ? 'noPull' : wasReplacedInMove && asksTooLittle ? 'stall' : undefined;
         wasReplacedInMove = false;
         this.#verdict.findUnless(excuse, 'missed heartbeats', `${reader} at ${this.node}`);
