@@ -41,7 +41,7 @@ export type { MessageMark, RescuedEnd, Weight } from './rescue/step-messages.ts'
 export { holdersOf } from './catalogue/catalogue-state.ts';
 export { HeldGroups } from './held-groups.ts';
 export { hasTag } from './catalogue/placement.ts';
-export { fittestPeer, leaderToReadFrom, nodesNotToAwait, peersToAsk, wasJustHeard } from './sick-peers.ts';
+export { fittestPeer, leaderToReadFrom, nodesNotToAwait, peersToAsk } from './sick-peers.ts';
 export { fileState, volatileState, type DurableState } from './node-state.ts';
 export type { NodeLinks } from './transport/node-links.ts';
 export type { PeerOptions, PeerTlsOptions } from './options.ts';

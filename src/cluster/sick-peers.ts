@@ -4,7 +4,6 @@ import { isMajority } from '../base/majority.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { SICK_NODE_ANSWER_MS, SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
 import type { GroupId } from '../raft/index.ts';
-import { RECENT_CONTACT_MS } from './time-limits.ts';
 import type { ClusterNode, NodeInfo } from './types.ts';
 
 /** Returns any of the fittest responsive peers among `nodes`. */
@@ -61,9 +60,4 @@ export function peersToAsk(
   const sickMs = areMostWell(cluster, nodes) ? SICK_NODE_ANSWER_MS : timeoutMs;
   const peers = nodes.filter((node) => node !== cluster.node && cluster.isResponsive(node));
   return peers.map((node) => ({ node, timeoutMs: cluster.host.fitness.gradeOf(node) > 0 ? sickMs : timeoutMs }));
-}
-
-/** Stricter than `isResponsive`, which gives a node more time after it has been late. */
-export function wasJustHeard(cluster: Pick<ClusterNode, 'nodes'>, node: NodeId): boolean {
-  return (cluster.nodes().find((each) => each.node === node)?.lastContactMs ?? Infinity) < RECENT_CONTACT_MS;
 }

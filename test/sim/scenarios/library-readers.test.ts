@@ -156,7 +156,7 @@ scenario(
   },
 );
 
-scenario('a follower that has just frozen delays a handover only until it counts as silent', CLUSTER, async (stage) => {
+scenario('a follower that has just frozen delays a handover by one time limit only', CLUSTER, async (stage) => {
   const { world } = stage;
   const { leader, follower, admin } = await addBucket(stage);
   const successor = world.nodes.find((node) => node !== leader && node !== follower)!;
@@ -167,7 +167,7 @@ scenario('a follower that has just frozen delays a handover only until it counts
   void api(admin, 'STREAM.LEADER.STEPDOWN.KV_B', { placement: { preferred: successor.name } });
   await world.sleep(10);
   admin.publish('$KV.B.after', 'x');
-  await world.within(700, 'the second entry arrives', () => entries.length === 2);
+  await world.within(1500, 'the second entry arrives', () => entries.length === 2);
 });
 
 const LOSSES: readonly (readonly [string, Place, Handover, object])[] = [
