@@ -70,7 +70,6 @@ const LONGEST = [
   'conformance/cluster',
   'sim/scenarios',
   'cluster/upgrade',
-  'rollout/rollout',
   'sim/kinds',
   'storage',
   'cluster/client-failover',
@@ -98,6 +97,9 @@ const LONGEST = [
   'cost/',
   'examples/',
 ];
+
+/** Its applications share one process. If that is starved, they miss the moment to move, and wait for half a minute. */
+const LAST = 'rollout/rollout';
 
 const ENDING = /(\.long|\.nightly)?\.test\.ts$/;
 
@@ -140,6 +142,7 @@ export function planRun(files: readonly string[]): TestProcess[] {
 }
 
 function rank(name: string): number {
+  if (name.startsWith(LAST)) return LONGEST.length + 1;
   const at = LONGEST.findIndex((beginning) => name.startsWith(beginning));
   return at === -1 ? LONGEST.length : at;
 }
