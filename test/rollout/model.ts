@@ -30,22 +30,22 @@ export class BucketModel {
     this.#writes[write.revision - 1] = write;
   }
 
-  /** What `keys()` returns. */
+  /** The expected result of `keys()`. */
   keys(): string[] {
     return this.latest().flatMap(({ key, operation }) => (operation === 'PUT' ? [key] : []));
   }
 
-  /** What a new `watch()` begins with: the last revision of each key. */
+  /** The first entries of a new `watch()`: the last revision of each key. */
   latest(): Revision[] {
     return this.#kept(1);
   }
 
-  /** What `history()` returns. */
+  /** The expected result of `history()`. */
   all(): Revision[] {
     return this.#kept(this.history);
   }
 
-  /** What a `watch()` gets after it has seen `revision`. */
+  /** The entries that a `watch()` gets after it has seen `revision`. */
   since(revision: number): Revision[] {
     return this.#writes.slice(revision);
   }

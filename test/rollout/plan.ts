@@ -25,7 +25,7 @@ export interface SteadyQueuePlan {
 export interface RenewedQueuePlan extends Omit<SteadyQueuePlan, 'kind'> {
   readonly kind: 'reset' | 'recreate';
   readonly ackPolicy: 'explicit' | 'all';
-  /** What the worker of the first life says about its slow jobs, and when, relative to the operation. */
+  /** The answer of the first worker to its slow jobs, and its time relative to the operation. */
   readonly lateAnswer: 'ack' | 'term' | 'nak' | 'working';
   readonly lateAnswerAt: 'before' | 'during' | 'after';
   /** The worker of the second life, and when it begins to pull. */

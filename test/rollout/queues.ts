@@ -28,7 +28,7 @@ export function queueOf(name: string, plan: QueuePlan, surroundings: Surrounding
     : new RenewedQueue(name, plan, surroundings);
 }
 
-/** What both kinds share: the consumer, its jobs, and one worker at a time. */
+/** The parts that both kinds share: the consumer, its jobs, and one worker at a time. */
 abstract class Queue<Plan extends QueuePlan> {
   protected readonly name: string;
   protected readonly plan: Plan;

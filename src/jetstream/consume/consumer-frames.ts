@@ -101,7 +101,7 @@ export interface MessageNote {
   readonly sender?: AckSender | undefined;
 }
 
-/** What a node knew when it got an ack from its client: the stream, its term, and the consumer's latest delivery. */
+/** The stream, its term and the consumer's latest delivery, as a node knew them when it got an ack from its client. */
 export interface AckOrigin extends SentAfter {
   readonly group: number;
   readonly term: number;

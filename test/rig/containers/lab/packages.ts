@@ -8,7 +8,7 @@ const DEBIAN = [
   ...['docker.io', 'docker-cli', 'docker-buildx', 'docker-compose', 'containerd', 'runc', 'etcd-server', 'prometheus'],
   ...['containernetworking-plugins', 'iptables', 'iproute2', 'conntrack', 'dnsmasq-base', 'tini', 'procps', 'openssl'],
 ];
-/** What the Dockerfile installs. */
+/** The packages that the Dockerfile installs. */
 const IN_IMAGE = ['restic', 'ca-certificates'];
 const KUBERNETES = ['server', 'node', 'client'].map((part) => `kubernetes-${part}=1.34`);
 
