@@ -205,6 +205,10 @@ test('a consumer from a checkpoint of version 0.9 may have begun after any messa
   );
 });
 
+function positionOf(delivery: Sent) {
+  return { ...place(delivery), timeUs: Number(delivery.reply.split('.').at(-2)!.slice(0, -3)) };
+}
+
 test('a reader without acks continues after its last message only if no earlier life can have sent that', async () => {
   const firstAfter = async (config: Partial<ConsumerConfig>, way: keyof typeof NEW_LIVES): Promise<number> => {
     const group = await groupWith({ ackPolicy: 'none', durableName: '', ...config }, MESSAGES, { replicas: 3 });
@@ -212,12 +216,22 @@ test('a reader without acks continues after its last message only if no earlier 
     const last = (await group.run(20)).at(-1)!;
     await NEW_LIVES[way](group);
     await group.failOver({ lose: false });
-    const timeUs = Number(last.reply.split('.').at(-2)!.slice(0, -3));
-    group.consumers.withdrawPulls('C', 'inbox', { ...place(last), timeUs });
+    group.consumers.withdrawPulls('C', 'inbox', positionOf(last));
     group.pull({ batch: 1 });
     return place((await group.run(200)).find(({ kind }) => kind === 'message')!).seq;
   };
   assert.equal(await firstAfter({}, 'reset'), 1);
   assert.equal(await firstAfter({}, 'created again'), 1);
   assert.equal(await firstAfter({ memStorage: true, numReplicas: 1 }, 'reset'), 1);
+});
+
+test('a reader without acks gets deliveries again that were lost on their way, also after a reset', async () => {
+  const config = { ackPolicy: 'none', durableName: '', memStorage: true, numReplicas: 1 } as const;
+  const group = await groupWith(config, MESSAGES, { replicas: 3 });
+  await NEW_LIVES.reset(group);
+  group.pull({ batch: 4 });
+  const [, second] = await group.run(20);
+  group.consumers.withdrawPulls('C', 'inbox', positionOf(second!));
+  group.pull({ batch: 1 });
+  assert.equal(place((await group.run(200)).find(({ kind }) => kind === 'message')!).seq, 3);
 });

@@ -41,10 +41,10 @@ export function mayBeOfEarlierLife(tokens: AckTokens, state: ReplicatedConsumer,
 
 /**
  * True if the last message of a reader without acks may have come from an earlier life, so that this one must not
- * continue after it (../delivery/received-position.ts).
+ * skip ahead to it (../delivery/received-position.ts). Going back to it skips nothing.
  */
 export function mayBeEarlierPosition({ seq }: ReceivedPosition, state: ReplicatedConsumer): boolean {
-  if (seq > state.earlierLivesThrough) return false;
+  if (seq > state.earlierLivesThrough || seq <= state.deliveredStreamSeq) return false;
   // Client libraries give these settings to their ordered consumers, and a new name to each.
   return state.resets.length > 0 || !state.config.memStorage || state.config.numReplicas !== 1;
 }
