@@ -16,10 +16,10 @@ import { mayReach } from './interest.ts';
 import type { FarMember, MatchedGroup, MatchResult } from './match/match-result.ts';
 import { refusalKey } from './nodes/routed-frame.ts';
 import { MIN_READERS } from './nodes/send-window.ts';
-import type { Pausable } from './pacer.ts';
 import { type Reach, REACH_FROM } from './reach.ts';
 import type { Source } from './source.ts';
 import type { Handler, Hop, StreamImport, Subscription } from './subscription.ts';
+import type { Pausable } from './types.ts';
 
 /** If the copies of one message for its subscribers would take more, they share one. */
 const MAX_COPIED_BYTES = 1024 * 1024;
@@ -30,7 +30,7 @@ export type KeptFromService = (account: string, message: Message) => void;
 export class MessagePath {
   /** Counts the messages, so that a receiver can tell a second subscription's copy from a second message. */
   serial = 0;
-  /** The consumer or queue that sends the current message, also through imports. Undefined: its publisher does. */
+  /** The consumer that sends the current message, also through imports. Undefined: its publisher does. */
   ownSender: Pausable | undefined;
   #deniedTo: Subscription | undefined;
   readonly #runtime: Runtime;

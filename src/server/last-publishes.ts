@@ -31,8 +31,9 @@ export class LastPublishes implements OperationHandler {
     // The server no longer checks whether the client is alive.
   }
 
+  /** Ends the parsing, because the following messages are meant for another login. */
   onConnect(): boolean {
-    return true;
+    return false;
   }
 
   onFailure(): void {

@@ -2,9 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
 import { SendWindow } from '../../src/router/nodes/send-window.ts';
-import { Pacer } from '../../src/router/pacer.ts';
-import { TurnEnd } from '../../src/router/turn-end.ts';
-import { TurnMeter } from '../../src/router/turn-meter.ts';
 import { Random } from '../sim/random.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
 
@@ -63,11 +60,10 @@ test('a crowd of small senders is paused when it has overdrawn the window', () =
 });
 
 test('an overdraft from large first messages or from a queue of the server takes no allowance away', async () => {
-  const { send, window, runtime, answerAll } = setUp();
+  const { send, window, answerAll } = setUp();
   const connection = (connectionId: number): Sender => Object.assign(new Sender(), { connectionId });
-  const queue = new Pacer(runtime, new TurnMeter(new MemoryBudget(), new TurnEnd(runtime)));
   for (let id = 1; id <= 40; id++) send(50, connection(id));
-  for (let at = 0; at < 1000; at++) window.add(4096, READERS, queue);
+  for (let at = 0; at < 1000; at++) window.add(4096, READERS, undefined);
   const bystander = send(0.3, connection(41));
   assert.deepEqual([bystander.pauses, window.isOverdrawn], [0, false]);
   await answerAll();

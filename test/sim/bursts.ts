@@ -36,10 +36,6 @@ type Send = (payload: string) => void;
 /** Each prepares one of the senders of a kind. A stream gets the burst on the senders' node, and passes it on. */
 const SENDERS = {
   client: ({ stage, from }) => publisher(stage, from, SUBJECT),
-  republish: async ({ stage, from }, at) => {
-    await stage.addStream(`IN${at}`, { ...onlyOn(from), republish: { src: `IN${at}`, dest: SUBJECT } });
-    return publisher(stage, from, `IN${at}`);
-  },
   consumer: async ({ stage, from }, at) => {
     await stage.addStream(`IN${at}`, onlyOn(from));
     await stage.addConsumer(`IN${at}.C`, { ack_policy: 'none', deliver_subject: SUBJECT });

@@ -11,8 +11,8 @@
 import type { MemoryShare } from '../../base/memory/memory-budget.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import { HEARTBEAT_MS, SHORT_POLL_MS } from '../../base/time-limits.ts';
-import { Pacer, type Pausable } from '../pacer.ts';
 import { ECHO_RETRY_MS, SILENT_NODE_MS, SLOW_NODE_MS, WINDOW_DUE_MS } from '../time-limits.ts';
+import type { Pausable } from '../types.ts';
 
 /** Output that may be unconfirmed. Other traffic waits for about as long as the node takes to write this. */
 const WINDOW_BYTES = 32 * 1024 * 1024;
@@ -105,7 +105,7 @@ export class SendWindow {
     if (this.#roomBytes > 0) return;
     this.#pollSoon();
     if (sender === undefined || (sender.connectionId !== undefined && this.#lacksMemory)) return;
-    if (sender.connectionId === undefined && !(sender instanceof Pacer)) this.#deliveredBytes += bytes;
+    if (sender.connectionId === undefined) this.#deliveredBytes += bytes;
     const key = keyOf(sender);
     if (this.#held.has(key)) return;
     const outputBytes = (this.#allowed.get(key) ?? 0) + bytes;

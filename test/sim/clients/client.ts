@@ -154,6 +154,11 @@ export class Client {
     this.#socket?.close();
   }
 
+  /** Sends another CONNECT on the open connection, which no official client does. */
+  logInAgain(settings: object): void {
+    this.#write(`CONNECT ${JSON.stringify(settings)}\r\n`);
+  }
+
   /** Like `close`, and loses what the server has not read. A real socket does that when the server next writes to it. */
   abort(): void {
     this.close();

@@ -204,14 +204,6 @@ const SENDERS: [name: string, options: Partial<ScenarioOptions>, sender: Sender]
   ['a push consumer without acks', {}, pushConsumer({ ack_policy: 'none' })],
   ['one large pull request', SECOND_TIER, pullConsumer(BURST)],
   ['many small pull requests', SECOND_TIER, pullConsumer(1)],
-  [
-    'a stream that republishes',
-    {},
-    async (stage) => {
-      await streamOn(stage, 'n1', 'S', { subjects: ['S'], republish: { src: 'S', dest: 'wide' } });
-      return sendBurst.bind(undefined, clientOf(stage, 'n1'), 'S');
-    },
-  ],
 ];
 
 async function expectShortWait(stage: Stage, audience: Audience, sender: Sender): Promise<void> {
@@ -238,6 +230,23 @@ windowScenario('wildcard subscribers and queue groups add up in a window', {}, (
   const audience = new Audience(stage, 'n2', (at) => (at < 7 ? [filters[at % 3]!] : [filters[at % 3]!, `group${at}`]));
   return expectShortWait(stage, audience, () => sendBurst.bind(undefined, clientOf(stage, 'n1'), 'a.wide'));
 });
+
+// Copies that waited would all be published at once when the leader's term ends, and close these subscribers.
+windowScenario(
+  "no window holds republished copies back from the subscribers of the stream's node",
+  {},
+  async (stage) => {
+    const [near, far] = [new Audience(stage, 'n1'), new Audience(stage, 'n2')];
+    await streamOn(stage, 'n1', 'S', { subjects: ['S'], republish: { src: 'S', dest: 'wide' } });
+    const sender = clientOf(stage, 'n1');
+    await stage.world.sleep(QUIET_MS);
+    thinLink(stage);
+    sendBurst(sender, 'S');
+    await near.gets(BURST);
+    assert.ok(far.count < BURST / 2, `the copies have waited until the other node had ${far.count}`);
+    await far.gets(BURST);
+  },
+);
 
 windowScenario('bursts in all directions between three nodes arrive', {}, async (stage) => {
   const { world } = stage;
@@ -418,6 +427,24 @@ for (const overWebSocket of [false, true]) {
     await expectNothingHeld(stage);
   });
 }
+
+windowScenario(
+  'the rest of a burst ends at another CONNECT, so that no later message has the first login',
+  {},
+  async (stage) => {
+    const sender = clientOf(stage, 'n1');
+    clientOf(stage, 'n2').subscribe('later', () => assert.fail('the message has reached the first account'));
+    const audience = await heldBurst(stage, sender, () => {
+      sendBurst(sender);
+      sender.logInAgain({ user: 'other' });
+      sender.publish('later', '');
+    });
+    burstConnection(stage).kick();
+    await audience.gets(BURST);
+    await stage.world.sleep(QUIET_MS);
+    await expectNothingHeld(stage);
+  },
+);
 
 windowScenario('without memory to read a burst ahead, its messages pass the window', {}, async (stage) => {
   const { bursts } = firstFrontEnd(stage).memoryBudget.shares;
