@@ -100,6 +100,8 @@ export class ClientSession implements OperationHandler {
   readonly traffic: TrafficCounters = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0 };
   /** Number of operations that show that the client is active. */
   operations = 0;
+  /** True from a CONNECT until it is accepted. */
+  hasOpenConnect = false;
   readonly subscriptions: ConnectionSubscriptions;
   readonly #context: ConnectionContext;
   readonly #connection: SessionConnection;
@@ -272,6 +274,7 @@ export class ClientSession implements OperationHandler {
   }
 
   onConnect(json: Buffer): boolean {
+    this.hasOpenConnect = true;
     this.operations++;
     this.#connection.liveness.answeredInfo();
     const sent = parseConnectOptions(json, this.#connection.givenCredentials);
@@ -417,6 +420,7 @@ export class ClientSession implements OperationHandler {
     // A second CONNECT may lead to another account. No state of the first account may remain.
     this.subscriptions.moveTo(this.#gate.account);
     this.#connected = true;
+    this.hasOpenConnect = false;
     this.#connection.settingsChanged();
     this.#connection.liveness.connected();
     this.#context.onConnected(this.#connection.connectionId);

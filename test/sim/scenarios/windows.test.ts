@@ -428,23 +428,23 @@ for (const overWebSocket of [false, true]) {
   });
 }
 
-windowScenario(
-  'the rest of a burst ends at another CONNECT, so that no later message has the first login',
-  {},
-  async (stage) => {
+for (const isKicked of [true, false]) {
+  const title = `the rest of a burst ends at another CONNECT that ${isKicked ? 'comes after the close' : 'is refused'}`;
+  windowScenario(title, {}, async (stage) => {
     const sender = clientOf(stage, 'n1');
-    clientOf(stage, 'n2').subscribe('later', () => assert.fail('the message has reached the first account'));
+    clientOf(stage, 'n2').subscribe('later', () => assert.fail('a later message has reached the first account'));
     const audience = await heldBurst(stage, sender, () => {
       sendBurst(sender);
-      sender.logInAgain({ user: 'other' });
-      sender.publish('later', '');
+      sender.logInAgain({ user: 'other', pass: 'wrong' });
+      // Enough that some are still held when the CONNECT is parsed.
+      sendBurst(sender, 'later');
     });
-    burstConnection(stage).kick();
+    if (isKicked) burstConnection(stage).kick();
     await audience.gets(BURST);
     await stage.world.sleep(QUIET_MS);
     await expectNothingHeld(stage);
-  },
-);
+  });
+}
 
 windowScenario('without memory to read a burst ahead, its messages pass the window', {}, async (stage) => {
   const { bursts } = firstFrontEnd(stage).memoryBudget.shares;
