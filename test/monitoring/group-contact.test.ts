@@ -37,3 +37,8 @@ test('a replica that an error has stopped names the cure, and does not claim to 
   assert.match(problemOf('newerVersion'), /a newer version .*; upgrade this node$/);
   assert.match(problemOf('error'), /group\.failed; restart this node$/);
 });
+
+test('an error that stops a current replica does not take its node away from the other streams', () => {
+  const status = { leader: n2, voters, learners: [], caughtUp: true, current: true, failure: 'error' };
+  assert.equal(replicaProblem({ node: n1, isUp: () => true }, status as unknown as GroupStatus), undefined);
+});
