@@ -114,7 +114,8 @@ class Tinkerer {
       for (const call of this.#promised.keys()) if (call.startsWith('CONSUMER')) this.#promised.delete(call);
     } else {
       this.#promised.clear();
-      if (await api(this.#client, `STREAM.DELETE.${stream.name}`)) this.#stream = undefined;
+      // Without a clear answer, the stream may still be deleted later.
+      if (!isRefused(await tryApi(this.#client, `STREAM.DELETE.${stream.name}`))) this.#stream = undefined;
     }
   }
 
