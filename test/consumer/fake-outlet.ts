@@ -44,6 +44,16 @@ export class FakeOutlet implements Outlet {
     this.#refresh();
   }
 
+  /** Like `listen`, but consumers hear of it only when the result is called, as the router does at the end of a turn. */
+  listenUnnoticed(subject: string): () => void {
+    this.#listeners.add(key(subject, undefined));
+    const targets = [...this.#targets].filter((target) => target.subject === subject);
+    for (const target of targets) target.interested = true;
+    return () => {
+      for (const target of targets) target.onChange();
+    };
+  }
+
   leave(subject: string, queue?: string): void {
     this.#listeners.delete(key(subject, queue));
     this.#deaf.add(subject);

@@ -195,6 +195,15 @@ describe('deliveries to an ordered consumer that its client has not confirmed', 
     assert.deepEqual(await afterOffer(1), [1, 1, 4]);
   });
 
+  test('are not repeated if they were made in the turn in which the client first subscribed', async () => {
+    const group = await groupWith(ORDERED, 2);
+    const notify = group.outlet.listenUnnoticed('d');
+    await group.store(['s', 'm3']);
+    assert.deepEqual(summary(await group.run(10)), ['d m1', 'd m2', 'd m3']);
+    notify();
+    assert.deepEqual(await group.run(100), []);
+  });
+
   test('are repeated when the client subscribes again', async () => {
     const group = await groupWith(ORDERED, 3);
     group.outlet.listen('d');
