@@ -541,6 +541,27 @@ for (const node of ['n1', 'n3']) {
   });
 }
 
+windowScenario(
+  'the will of a device that is kicked follows its burst, which is still in the link',
+  MQTT,
+  async (stage) => {
+    const wire = await job(stage, 'n1');
+    const publish = { cmd: 'publish', topic: 'wide', qos: 0, dup: false, retain: false } as const;
+    let hasWill = false;
+    let messages = 0;
+    const watcher = clientOf(stage, 'n2');
+    watcher.subscribe('wide', () => (messages += hasWill ? 0 : 1));
+    watcher.subscribe('will', () => (hasWill = true));
+    await heldBurst(stage, wire, () => {
+      thinLink(stage);
+      for (let at = 0; at < BURST; at++) wire.send({ ...publish, payload: payloadOf('job', at) });
+    });
+    burstConnection(stage).kick();
+    await stage.eventually('the will arrives', () => hasWill);
+    assert.equal(messages, BURST);
+  },
+);
+
 for (const how of ['is kicked', 'loses its login']) {
   windowScenario(`the burst of a paused leaf link that ${how} arrives`, { ...HUB, ...SECOND_TIER }, async (stage) => {
     const audience = await heldBurst(stage, await edgeClient(stage), sendBurst);
