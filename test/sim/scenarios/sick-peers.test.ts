@@ -1,7 +1,7 @@
 /** Tests that a request doesn't wait for a sick node which it can do without. */
 import assert from 'node:assert/strict';
 import type { NodeId } from '../../../src/base/brand.ts';
-import { ELECTION_TIMEOUT_MS } from '../../../src/base/time-limits.ts';
+import { ELECTION_TIMEOUT_MS, SICK_NODE_ANSWER_MS, SLOW_NODE_ANSWER_MS } from '../../../src/base/time-limits.ts';
 import { Host } from '../../../src/raft/host/host.ts';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
@@ -152,6 +152,20 @@ scenario('a list waits for the stream of a node that only pauses', THREE, async 
   await createStream(stage, 'ALONE', { placement: { tags: [other.name] } });
   other.freeze(1500);
   assert.deepEqual(await missingFromList(clientOn(stage, leader.name)), []);
+});
+
+scenario('a list waits for a silent node only until it has been silent for two seconds', THREE, async (stage) => {
+  const { world } = stage;
+  const [leader, other] = metaLeaderAndOther(stage);
+  await createStream(stage, 'ALONE', { placement: { tags: [other.name] } });
+  const client = clientOn(stage, leader.name);
+  const silentSinceMs = world.nowMs;
+  other.freeze(3 * SLOW_NODE_ANSWER_MS);
+  await world.sleep(1000);
+  assert.deepEqual(await missingFromList(client), ['ALONE']);
+  const silentMs = world.nowMs - silentSinceMs;
+  assert.ok(silentMs < SLOW_NODE_ANSWER_MS + 2 * SICK_NODE_ANSWER_MS, `the answer came after ${silentMs} ms`);
+  assert.deepEqual(await promptly(stage, missingFromList(client)), ['ALONE']);
 });
 
 scenario('a list does not wait for a stream that is deleted meanwhile', THREE, async (stage) => {
