@@ -25,6 +25,8 @@ export const ORDER = Buffer.from(
 );
 /** Shorter than `PATIENCE`, because a cluster that is still forming may leave a request unanswered. */
 const PROBE = { timeout: 3000 };
+/** A cluster of `nats-server` may report a stream as created before every node routes its subjects. */
+const RETRYING = { retries: 3 };
 const PRIME = 7919;
 
 /** Prepares one kind of work, and returns the part whose cost is measured. */
@@ -89,7 +91,7 @@ export class Application {
 
   /** Publishes `count` orders, to the subjects `s.0` and so on in turn. */
   fill(count: number, subjects = 1): Promise<void> {
-    return times(count, MANY_IN_FLIGHT, (number) => this.js.publish(`s.${number % subjects}`, ORDER));
+    return times(count, MANY_IN_FLIGHT, (number) => this.js.publish(`s.${number % subjects}`, ORDER, RETRYING));
   }
 
   async addConsumer(config: Partial<ConsumerConfig> = {}): Promise<Consumer> {

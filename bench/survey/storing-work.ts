@@ -1,5 +1,6 @@
 /** The survey's work that changes what is stored: publishes, large payloads, mirrors, purges, and short-lived streams. */
-import { StoreCompression } from '@nats-io/jetstream';
+import { setTimeout as delay } from 'node:timers/promises';
+import { JetStreamApiError, StoreCompression, type PubAck } from '@nats-io/jetstream';
 import { Objm } from '@nats-io/obj';
 import { headers } from '@nats-io/transport-node';
 import { waitFor } from '../../test/harness/wait-for.ts';
@@ -8,6 +9,19 @@ import { MANY_IN_FLIGHT, ORDER, receive, scattered, STREAM, type Work } from './
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
+const WRITE_IN_PROGRESS = 10164;
+const RETRY_PAUSE_MS = 10;
+
+/** A cluster of `nats-server` may refuse a conditional publish while it counts the previous one as in progress. */
+async function retryingOnce(publish: () => Promise<PubAck>): Promise<PubAck> {
+  try {
+    return await publish();
+  } catch (error) {
+    if (!(error instanceof JetStreamApiError && error.code === WRITE_IN_PROGRESS)) throw error;
+    await delay(RETRY_PAUSE_MS);
+    return publish();
+  }
+}
 
 export const STORING_WORK: Readonly<Record<string, Work>> = {
   'publish: ids and headers, a subject each': async (application) => {
@@ -29,8 +43,9 @@ export const STORING_WORK: Readonly<Record<string, Work>> = {
     await application.addStream();
     const writeHistory = async (key: number): Promise<void> => {
       const expect = { lastSubjectSequence: 0 };
+      const publish = (): Promise<PubAck> => application.js.publish(`s.${key}`, ORDER, { expect });
       for (let left = application.scaled(100); left > 0; left--) {
-        expect.lastSubjectSequence = (await application.js.publish(`s.${key}`, ORDER, { expect })).seq;
+        expect.lastSubjectSequence = (await retryingOnce(publish)).seq;
       }
     };
     return () => times(MANY_IN_FLIGHT, MANY_IN_FLIGHT, writeHistory);
