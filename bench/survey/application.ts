@@ -12,6 +12,7 @@ import { Kvm, type KV } from '@nats-io/kv';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { waitFor } from '../../test/harness/wait-for.ts';
 import { times } from '../contest.ts';
+import { retryingOnce } from './brief-refusals.ts';
 
 export const STREAM = 'ORDERS';
 export const CONSUMER = 'workers';
@@ -25,8 +26,6 @@ export const ORDER = Buffer.from(
 );
 /** Shorter than `PATIENCE`, because a cluster that is still forming may leave a request unanswered. */
 const PROBE = { timeout: 3000 };
-/** A cluster of `nats-server` may report a stream as created before every node routes its subjects. */
-const RETRYING = { retries: 3 };
 const PRIME = 7919;
 
 /** Prepares one kind of work, and returns the part whose cost is measured. */
@@ -91,7 +90,9 @@ export class Application {
 
   /** Publishes `count` orders, to the subjects `s.0` and so on in turn. */
   fill(count: number, subjects = 1): Promise<void> {
-    return times(count, MANY_IN_FLIGHT, (number) => this.js.publish(`s.${number % subjects}`, ORDER, RETRYING));
+    return times(count, MANY_IN_FLIGHT, (number) =>
+      retryingOnce(() => this.js.publish(`s.${number % subjects}`, ORDER)),
+    );
   }
 
   async addConsumer(config: Partial<ConsumerConfig> = {}): Promise<Consumer> {

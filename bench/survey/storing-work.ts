@@ -1,27 +1,14 @@
 /** The survey's work that changes what is stored: publishes, large payloads, mirrors, purges, and short-lived streams. */
-import { setTimeout as delay } from 'node:timers/promises';
-import { JetStreamApiError, StoreCompression, type PubAck } from '@nats-io/jetstream';
+import { StoreCompression, type PubAck } from '@nats-io/jetstream';
 import { Objm } from '@nats-io/obj';
 import { headers } from '@nats-io/transport-node';
 import { waitFor } from '../../test/harness/wait-for.ts';
 import { times } from '../contest.ts';
 import { MANY_IN_FLIGHT, ORDER, receive, scattered, STREAM, type Work } from './application.ts';
+import { retryingOnce } from './brief-refusals.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
-const WRITE_IN_PROGRESS = 10164;
-const RETRY_PAUSE_MS = 10;
-
-/** A cluster of `nats-server` may refuse a conditional publish while it counts the previous one as in progress. */
-async function retryingOnce(publish: () => Promise<PubAck>): Promise<PubAck> {
-  try {
-    return await publish();
-  } catch (error) {
-    if (!(error instanceof JetStreamApiError && error.code === WRITE_IN_PROGRESS)) throw error;
-    await delay(RETRY_PAUSE_MS);
-    return publish();
-  }
-}
 
 export const STORING_WORK: Readonly<Record<string, Work>> = {
   'publish: ids and headers, a subject each': async (application) => {
