@@ -4,7 +4,7 @@ import { JetStreamApiError, type PubAck } from '@nats-io/jetstream';
 import { RequestError } from '@nats-io/transport-node';
 
 const WRITE_IN_PROGRESS = 10164;
-const PAUSE_MS = 100;
+const PAUSE_MS = 400;
 
 /** It may count the previous conditional publish as in progress, or not yet route the subjects of a new stream. */
 function isBriefRefusal(error: unknown): boolean {
