@@ -1,4 +1,4 @@
-/** Repeats a publish that a cluster of `nats-server` has refused only for a moment. Any other failure ends the survey. */
+/** Repeats a publish that a cluster of `nats-server` has refused only for a moment. Other failures end the survey. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { JetStreamApiError, type PubAck } from '@nats-io/jetstream';
 import { RequestError } from '@nats-io/transport-node';
