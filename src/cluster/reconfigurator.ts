@@ -122,7 +122,7 @@ export class Reconfigurator {
         (a, b) =>
           gradeOf(a.node) - gradeOf(b.node) ||
           a.lag - b.lag ||
-          (a.lastContactMs ?? Infinity) - (b.lastContactMs ?? Infinity),
+          (a.silentForMs ?? Infinity) - (b.silentForMs ?? Infinity),
       );
     if (successors[0] !== undefined) await handle.transferLeadership(successors[0].node);
   }

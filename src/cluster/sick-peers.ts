@@ -42,8 +42,8 @@ export function nodesNotToAwait(cluster: Pick<ClusterNode, 'nodes' | 'host' | 'i
     cluster,
     infos.map(({ node }) => node),
   );
-  const mayBeBusy = ({ node, lastContactMs = Infinity }: NodeInfo): boolean =>
-    !cluster.isResponsive(node) && lastContactMs < SLOW_NODE_ANSWER_MS && fitness.whyUnfit(node) === undefined;
+  const mayBeBusy = ({ node, silentForMs = Infinity }: NodeInfo): boolean =>
+    !cluster.isResponsive(node) && silentForMs < SLOW_NODE_ANSWER_MS && fitness.whyUnfit(node) === undefined;
   const hopeless = infos.filter((info) => !info.up || (judges && fitness.isSick(info.node) && !mayBeBusy(info)));
   return new Set(hopeless.map(({ node }) => node));
 }

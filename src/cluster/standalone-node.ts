@@ -87,7 +87,7 @@ export class StandaloneNode implements ClusterNode {
       jetstream: true,
       tags: this.#tags,
     };
-    return [{ node: this.node, ...what, up: true, lastContactMs: 0 }];
+    return [{ node: this.node, ...what, up: true, silentForMs: 0 }];
   }
 
   setClientUrls(urls: readonly string[]): void {

@@ -24,7 +24,7 @@ function starting() {
   const contact = new FirstContact({
     runtime,
     logger: silentLogger,
-    lastContactMs: () => 0,
+    silentForMs: () => 0,
     hasBacklog: () => state.hasBacklog,
     calls: { call, serve: () => undefined },
     peers: () => state.peers,

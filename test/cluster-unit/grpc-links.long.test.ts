@@ -147,7 +147,7 @@ test('if a network drops all packets without an error, the peer counts as down a
     relay.hold();
     assert.ok(b.links.send(n1, 'traffic', 40, Buffer.from('held')));
     await until('the silent peer counts as away', () => !a.links.isUp(n2));
-    assert.ok((a.links.lastContactMs(n2) ?? 0) > 1000);
+    assert.ok((a.links.silentForMs(n2) ?? 0) > 1000);
     assert.equal(a.links.send(n2, 'control', FRAME.raft, Buffer.from('outdated')), false);
     relay.release();
     await until('the frame arrives', () => a.heard.length === 4);

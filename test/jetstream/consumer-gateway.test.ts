@@ -82,7 +82,7 @@ class Bench {
       pendingTraffic: () => this.pendingBytes,
       isResponsive: (node: NodeId) => !this.down.has(node),
       hasBacklog: () => false,
-      nodes: () => [{ node: OTHER, lastContactMs: SILENCE_MS }],
+      nodes: () => [{ node: OTHER, silentForMs: SILENCE_MS }],
       onStall: () => undefined,
       catalogueIsCurrent: () => (isCatalogueLost ? new Promise(() => undefined) : Promise.resolve()),
       interest: { onLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener) },

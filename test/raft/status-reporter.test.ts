@@ -13,7 +13,7 @@ function leaderAt(commitIndex: number, matchIndex: number): RaftCore {
 
 test('after a memory group has begun again with a shorter log, a follower that has all of it keeps up', () => {
   let nowMs = 0;
-  const node = { runtime: { monotonicMs: () => (nowMs += 1000) }, lastContactMs: () => nowMs } as unknown as Parts[0];
+  const node = { runtime: { monotonicMs: () => (nowMs += 1000) }, heardAtMs: () => nowMs } as unknown as Parts[0];
   const reporter = new StatusReporter(node, {
     sender: { isSendingTo: () => false, progressOf: () => undefined },
     receiver: {},

@@ -95,12 +95,12 @@ function replicaJson(cluster: NodeKnowledge, status: GroupStatus, member: NodeId
   const peer = status.peers.find(({ node }) => node === member);
   const info = cluster.nodes().find(({ node }) => node === member);
   const isUp = info?.up === true;
-  const heardMs = peer?.lastContactMs ?? (member === cluster.node ? 0 : info?.lastContactMs);
+  const silentForMs = peer?.silentForMs ?? (member === cluster.node ? 0 : info?.silentForMs);
   return {
     name: member,
     current: member === cluster.node ? isCurrentHere(status) : isUp && isCurrent(peer),
     offline: !isUp || undefined,
-    active: msToNanos(heardMs ?? 0),
+    active: msToNanos(silentForMs ?? 0),
     lag: peer?.lag || undefined,
     copy: peer?.copy && copyJson(peer.copy),
     pending: (status.voters.length > 0 && !status.voters.includes(member)) || undefined,
@@ -114,7 +114,7 @@ function copyJson({ bytes, rest }: CopyProgress): object {
 }
 
 function isCurrent(peer: PeerStatus | undefined): boolean {
-  return peer?.keepsUp === true && (peer.lastContactMs ?? Infinity) < CURRENT_WITHIN_MS;
+  return peer?.keepsUp === true && (peer.silentForMs ?? Infinity) < CURRENT_WITHIN_MS;
 }
 
 /**

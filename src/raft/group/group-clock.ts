@@ -196,6 +196,6 @@ export class GroupClock {
    */
   readonly #nodeContact = (node: NodeId): number | undefined => {
     const { runtime } = this.#node;
-    return this.#node.isAlive(node) ? runtime.monotonicMs() : this.#node.lastContactMs(node);
+    return this.#node.isAlive(node) ? runtime.monotonicMs() : this.#node.heardAtMs(node);
   };
 }

@@ -32,7 +32,8 @@ export interface NodeView {
   readonly stallEndedMs: number;
 
   isAlive(node: NodeId): boolean;
-  lastContactMs(node: NodeId): number | undefined;
+  /** When a frame last arrived from the node, on the monotonic clock; undefined if none has since its link broke. */
+  heardAtMs(node: NodeId): number | undefined;
   /**
    * How long `node` may be silent before it is considered failed; without a node, the longest such time of all nodes.
    */

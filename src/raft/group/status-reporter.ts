@@ -73,14 +73,14 @@ export class StatusReporter {
     // A memory group that begins again has a shorter log, and may hibernate before the history has noted that.
     const settledIndex = Math.min(this.#commits.settledIndex, core.commitIndex);
     for (const [node, progress] of core.peers) {
-      const lastContact = this.#node.lastContactMs(node);
+      const heardAtMs = this.#node.heardAtMs(node);
       const catchingUp = this.#sender.isSendingTo(node) || progress.repair !== undefined;
       peers.push({
         node,
         matchIndex: progress.matchIndex,
         lag: Math.max(0, core.commitIndex - progress.matchIndex),
         keepsUp: !catchingUp && progress.matchIndex >= settledIndex,
-        lastContactMs: lastContact === undefined ? undefined : now - lastContact,
+        silentForMs: heardAtMs === undefined ? undefined : now - heardAtMs,
         catchingUp,
         copy: this.#sender.progressOf(node),
       });

@@ -30,9 +30,9 @@ export interface Listening {
 
 interface Peer {
   /** When any frame last arrived from the peer; undefined if never. */
-  lastContactMs: number | undefined;
+  heardAtMs: number | undefined;
   /** When any frame last arrived from the peer, on the `listenedMs` clock. */
-  heardAtMs: number;
+  heardAtListenedMs: number;
   /** When the peer's last beat arrived, on the `listenedMs` clock. */
   beatAtMs: number | undefined;
   readonly detector: FailureDetector;
@@ -53,7 +53,7 @@ export class Peers {
   readonly #listening: () => Listening;
   readonly #peers = new Map<NodeId, Peer>();
   /** When a frame last arrived from any peer, on the `listenedMs` clock. */
-  #heardAtMs = 0;
+  #heardAtListenedMs = 0;
 
   constructor(
     storage: NodeStorage,
@@ -81,10 +81,11 @@ export class Peers {
   /** Notes that a frame arrived from `node`. */
   heardOf(node: NodeId): void {
     const peer = this.#peer(node);
-    peer.lastContactMs = this.#runtime.monotonicMs();
-    peer.heardAtMs = this.#listening().listenedMs;
-    if (peer.heardAtMs - this.#heardAtMs > OUTAGE_TIMEOUTS * this.#timing.electionTimeoutMinMs) this.#forgetOutage();
-    this.#heardAtMs = peer.heardAtMs;
+    peer.heardAtMs = this.#runtime.monotonicMs();
+    peer.heardAtListenedMs = this.#listening().listenedMs;
+    if (peer.heardAtListenedMs - this.#heardAtListenedMs > OUTAGE_TIMEOUTS * this.#timing.electionTimeoutMinMs)
+      this.#forgetOutage();
+    this.#heardAtListenedMs = peer.heardAtListenedMs;
   }
 
   /**
@@ -124,12 +125,12 @@ export class Peers {
   /** The link to `node` broke. */
   lost(node: NodeId): void {
     const peer = this.#peer(node);
-    peer.lastContactMs = undefined;
+    peer.heardAtMs = undefined;
     peer.beatAtMs = undefined;
   }
 
-  lastContactMs(node: NodeId): number | undefined {
-    return this.#peers.get(node)?.lastContactMs;
+  heardAtMs(node: NodeId): number | undefined {
+    return this.#peers.get(node)?.heardAtMs;
   }
 
   /**
@@ -138,8 +139,8 @@ export class Peers {
    */
   isSilent(node: NodeId, timeoutMs = this.failureTimeoutMs(node)): boolean {
     const peer = this.#peers.get(node);
-    if (peer?.lastContactMs === undefined) return true;
-    return this.#listening().listenedMs - peer.heardAtMs > timeoutMs;
+    if (peer?.heardAtMs === undefined) return true;
+    return this.#listening().listenedMs - peer.heardAtListenedMs > timeoutMs;
   }
 
   /**
@@ -178,8 +179,8 @@ export class Peers {
     if (peer === undefined) {
       const { electionTimeoutMinMs, heartbeatMs } = this.#timing;
       peer = {
-        lastContactMs: undefined,
-        heardAtMs: 0,
+        heardAtMs: undefined,
+        heardAtListenedMs: 0,
         beatAtMs: undefined,
         detector: new FailureDetector(electionTimeoutMinMs, heartbeatMs),
         incarnation: 0,

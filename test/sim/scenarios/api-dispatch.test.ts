@@ -53,7 +53,7 @@ apiScenario(
       readonly leader_since: string;
     };
     const activeNs = (name: string): number =>
-      Math.round(stream.status.peers.find(({ node }) => node === name)!.lastContactMs! * NS_PER_MS);
+      Math.round(stream.status.peers.find(({ node }) => node === name)!.silentForMs! * NS_PER_MS);
     assert.match(groupName, /^S-R3F-\w{8}$/);
     assert.equal(Date.parse(since), Math.floor(leaderSinceUs! / 1000));
     assert.deepEqual(shown, {
