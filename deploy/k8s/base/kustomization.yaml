@@ -13,4 +13,4 @@ configMapGenerator:
     files: [millrace.conf, clients.conf, peers.conf]
 images:
   - name: millrace
-    newTag: 0.10.0
+    newTag: 0.11.0

@@ -18,4 +18,4 @@ patches:
 # The base's tag does not reach the containers that are added here.
 images:
   - name: millrace
-    newTag: 0.10.0
+    newTag: 0.11.0

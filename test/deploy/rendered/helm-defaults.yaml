@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.10.0
-    helm.sh/chart: millrace-0.10.0
+    app.kubernetes.io/version: 0.11.0
+    helm.sh/chart: millrace-0.11.0
   name: millrace
   namespace: queues
 spec:
@@ -52,8 +52,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.10.0
-    helm.sh/chart: millrace-0.10.0
+    app.kubernetes.io/version: 0.11.0
+    helm.sh/chart: millrace-0.11.0
   name: millrace
   namespace: queues
 spec:
@@ -106,8 +106,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.10.0
-    helm.sh/chart: millrace-0.10.0
+    app.kubernetes.io/version: 0.11.0
+    helm.sh/chart: millrace-0.11.0
   name: millrace-config
   namespace: queues
 
@@ -121,8 +121,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.10.0
-    helm.sh/chart: millrace-0.10.0
+    app.kubernetes.io/version: 0.11.0
+    helm.sh/chart: millrace-0.11.0
   name: millrace-headless
   namespace: queues
 spec:
@@ -155,8 +155,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.10.0
-    helm.sh/chart: millrace-0.10.0
+    app.kubernetes.io/version: 0.11.0
+    helm.sh/chart: millrace-0.11.0
   name: millrace
   namespace: queues
 spec:
@@ -180,8 +180,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.10.0
-    helm.sh/chart: millrace-0.10.0
+    app.kubernetes.io/version: 0.11.0
+    helm.sh/chart: millrace-0.11.0
   name: millrace
   namespace: queues
 spec:
@@ -204,8 +204,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.10.0
-        helm.sh/chart: millrace-0.10.0
+        app.kubernetes.io/version: 0.11.0
+        helm.sh/chart: millrace-0.11.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -223,7 +223,7 @@ spec:
           value: admin
         - name: MILLRACE_SYSTEM_PASSWORD_FILE
           value: /var/run/nats/system-password
-        image: millrace:0.10.0
+        image: millrace:0.11.0
         lifecycle:
           preStop:
             exec:
@@ -285,7 +285,7 @@ spec:
         - /app/image/reload-on-change
         - /var/run/nats/nats.pid
         - /etc/nats-config
-        image: millrace:0.10.0
+        image: millrace:0.11.0
         name: reloader
         resources:
           limits:
@@ -363,9 +363,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: test
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.10.0
+    helm.sh/chart: millrace-0.11.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
@@ -384,7 +384,7 @@ spec:
   containers:
     - name: test
       
-      image: millrace:0.10.0
+      image: millrace:0.11.0
       command:
         - sh
         - -exc

@@ -101,7 +101,7 @@ spec:
               optional: true
         - name: MILLRACE_SYSTEM_PASSWORD_FILE
           value: /run/millrace/system-password
-        image: millrace:0.10.0
+        image: millrace:0.11.0
         lifecycle:
           preStop:
             exec:
