@@ -7,7 +7,7 @@ import { cp, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { connect as connectLater } from '@nats-io/transport-node';
-import { connect, headers, RequestStrategy, type NatsConnection, type PubAck } from 'nats';
+import { connect, RequestStrategy, type NatsConnection, type PubAck } from 'nats';
 import { OLDEST_PROTOCOL_VERSION } from '../../src/cluster/wire/versions.ts';
 import { LEVEL_OF } from '../../src/stream/apply-level.ts';
 import { THIRD_TIER } from '../harness/seeds.ts';
@@ -28,58 +28,14 @@ import { publishUntilAcked } from './real-nodes.ts';
 import { SteadyStream } from './steady-stream.ts';
 import { contentOf } from './store-content.ts';
 import { assertSettingsWork, storeOldKeys } from './upgraded-settings.ts';
-import { LASTING_STREAMS, PICTURE, writeStore, type WorkInHand } from './written-store.ts';
+import { continueWork, LASTING_STREAMS, SIGN_OF_DAMAGE, writeStore } from './written-store.ts';
 
 const REPLICATED = [
   ['FILES', 'file'],
   ['MEMORY', 'memory'],
 ] as const;
 
-/** The brackets matter: the log also has random ids, which may contain any three letters. */
-const SIGN_OF_DAMAGE = /digestDoubt|digestMismatch|Damaged|set aside|\[FTL\]/;
-
 const skip = missingReleases();
-
-/** Checks that clients can continue with the new server where they stopped with the old one. */
-async function goOn(connection: NatsConnection, { ackSubject, dueMs }: WorkInHand, keptId: number): Promise<void> {
-  const js = connection.jetstream(PATIENT);
-  const { streams, consumers } = await connection.jetstreamManager(PATIENT);
-
-  const { num_ack_pending: pending, delivered } = await consumers.info('FILES', 'pull');
-  await connection.request(ackSubject, '', PATIENT);
-  const now = await consumers.info('FILES', 'pull');
-  assert.equal(now.num_ack_pending, pending - 1, 'a message that the old server delivered is acknowledged');
-  const next = await (await js.consumers.get('FILES', 'pull')).next({ expires: PATIENT.timeout });
-  assert.ok(next!.seq > delivered.stream_seq, `${next!.seq} comes after ${delivered.stream_seq}`);
-
-  const { last_seq: last } = (await streams.info('FILES')).state;
-  const repeated = await js.publish('files.0', 'again', { msgID: `id-${keptId}` });
-  assert.deepEqual([repeated.duplicate, repeated.seq], [true, keptId + 1]);
-  assert.equal((await js.publish('files.0', 'new')).seq, last + 1);
-  for (const copy of ['MIRROR', 'SOURCED']) {
-    const { state } = await waitFor(`the new message in ${copy}`, async () => {
-      const info = await streams.info(copy);
-      return info.state.last_seq > last && info;
-    });
-    assert.equal(state.last_seq, last + 1, `${copy} took nothing twice`);
-  }
-
-  const increment = headers();
-  increment.set('Nats-Incr', '+1');
-  const counted = (await js.publish('count.a', '', { headers: increment })) as { readonly val?: string };
-  assert.equal(counted.val, '11');
-  assert.equal((await js.publish('memory.a', 'back')).stream, 'MEMORY');
-  assert.equal((await (await js.views.kv('settings')).get('colour'))?.string(), 'd');
-  assert.deepEqual(Buffer.from((await (await js.views.os('pictures')).getBlob('one'))!), PICTURE);
-
-  const timed = await waitFor('the schedule, and the end of the short life', async () => {
-    const { state } = await streams.info('TIMED', { subjects_filter: '>' });
-    const subjects = Object.keys(state.subjects ?? {}).sort();
-    return subjects.includes('timed.fired') && !subjects.includes('timed.short') && subjects;
-  });
-  assert.deepEqual(timed, ['timed.fired', 'timed.long']);
-  assert.ok(Date.now() >= dueMs);
-}
 
 /** Sends requests through an old and a new node, and changes the leaders of the streams in between. */
 async function decideAmongBoth({ nodes }: Servers, stage: string): Promise<void> {
@@ -154,8 +110,7 @@ async function assertOpensStore(release: Release, format: number, signal: NodeJS
     for (const [at, stream] of LASTING_STREAMS.entries()) {
       assert.deepEqual(await contentOf(connection, stream), contents[at], stream);
     }
-    // The first messages were purged, which frees their ids in all but the first release.
-    await goOn(connection, work, release.applyLevel < LEVEL_OF.purgeFreesIds ? 0 : 12);
+    await continueWork(connection, work, release);
     await connection.close();
   } finally {
     await servers.stop('SIGKILL');

@@ -1,4 +1,4 @@
-/** Fills a single server's store with some data of every kind, as clients would leave it. */
+/** Fills a server or cluster with data of every kind, as clients would leave it, and continues their work later. */
 import assert from 'node:assert/strict';
 import {
   AckPolicy,
@@ -10,7 +10,9 @@ import {
   type NatsConnection,
   type StreamConfig,
 } from 'nats';
+import { LEVEL_OF } from '../../src/stream/apply-level.ts';
 import { PATIENT } from '../harness/patience.ts';
+import type { Release } from '../harness/releases.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 const MESSAGES = 240;
@@ -19,7 +21,9 @@ const HOUR_MS = 3_600_000;
 const HOUR_NS = HOUR_MS * 1_000_000;
 /** The streams whose messages survive a restart. `TIMED` is left out because its messages expire by themselves. */
 export const LASTING_STREAMS = ['FILES', 'JOBS', 'COUNTERS', 'MIRROR', 'SOURCED', 'KV_settings', 'OBJ_pictures'];
-export const PICTURE = Buffer.alloc(300_000, 'picture');
+const PICTURE = Buffer.alloc(300_000, 'picture');
+/** In a log. The brackets matter: the log also has random ids, which may contain any three letters. */
+export const SIGN_OF_DAMAGE = /digestDoubt|digestMismatch|Damaged|group\.failed|set aside|\[FTL\]/;
 
 /** Unfinished work of the clients. */
 export interface WorkInHand {
@@ -29,10 +33,10 @@ export interface WorkInHand {
   readonly dueMs: number;
 }
 
-async function addStreams(connection: NatsConnection): Promise<void> {
+async function addStreams(connection: NatsConnection, replicas: number): Promise<void> {
   const { streams } = await connection.jetstreamManager(PATIENT);
   const add = (config: Partial<StreamConfig> & { readonly name: string } & Record<string, unknown>) =>
-    streams.add(config);
+    streams.add({ ...config, num_replicas: replicas });
   await add({ name: 'FILES', subjects: ['files.>'], duplicate_window: HOUR_NS, allow_direct: true });
   await add({ name: 'MEMORY', subjects: ['memory.>'], storage: StorageType.Memory });
   await add({ name: 'JOBS', subjects: ['jobs.>'], retention: RetentionPolicy.Workqueue, discard: DiscardPolicy.New });
@@ -124,17 +128,66 @@ async function storeTimed(connection: NatsConnection): Promise<number> {
   return dueMs;
 }
 
-export async function writeStore(connection: NatsConnection): Promise<WorkInHand> {
-  await addStreams(connection);
+export async function writeStore(connection: NatsConnection, replicas = 1): Promise<WorkInHand> {
+  await addStreams(connection, replicas);
   await fillStreams(connection);
   await removeSome(connection);
   const js = connection.jetstream(PATIENT);
-  const settings = await js.views.kv('settings', { history: 3 });
+  const settings = await js.views.kv('settings', { history: 3, replicas });
   for (const value of ['a', 'b', 'c', 'd']) await settings.put('colour', value);
   await settings.put('gone', 'x');
   await settings.delete('gone');
   const pictures = await js.views.os('pictures');
+  // The library's own option for this sends a field that servers refuse.
+  await (await connection.jetstreamManager(PATIENT)).streams.update('OBJ_pictures', { num_replicas: replicas });
   await pictures.putBlob({ name: 'one' }, PICTURE);
   const ackSubject = await workOn(connection);
   return { ackSubject, dueMs: await storeTimed(connection) };
+}
+
+/** Checks that clients can continue with the new server where they stopped with the old one. */
+export async function continueWork(
+  connection: NatsConnection,
+  { ackSubject, dueMs }: WorkInHand,
+  writer: Release,
+): Promise<void> {
+  const js = connection.jetstream(PATIENT);
+  const { streams, consumers } = await connection.jetstreamManager(PATIENT);
+
+  const { num_ack_pending: pending, delivered } = await consumers.info('FILES', 'pull');
+  await connection.request(ackSubject, '', PATIENT);
+  const now = await consumers.info('FILES', 'pull');
+  assert.equal(now.num_ack_pending, pending - 1, 'a message that the old server delivered is acknowledged');
+  const next = await (await js.consumers.get('FILES', 'pull')).next({ expires: PATIENT.timeout });
+  assert.ok(next!.seq > delivered.stream_seq, `${next!.seq} comes after ${delivered.stream_seq}`);
+
+  // The first messages were purged, which frees their ids in all but the first release.
+  const keptId = writer.applyLevel < LEVEL_OF.purgeFreesIds ? 0 : 12;
+  const { last_seq: last } = (await streams.info('FILES')).state;
+  const repeated = await js.publish('files.0', 'again', { msgID: `id-${keptId}` });
+  assert.deepEqual([repeated.duplicate, repeated.seq], [true, keptId + 1]);
+  assert.equal((await js.publish('files.0', 'new')).seq, last + 1);
+  for (const copy of ['MIRROR', 'SOURCED']) {
+    const { state } = await waitFor(`the new message in ${copy}`, async () => {
+      const info = await streams.info(copy);
+      return info.state.last_seq > last && info;
+    });
+    assert.equal(state.last_seq, last + 1, `${copy} took nothing twice`);
+  }
+
+  const increment = headers();
+  increment.set('Nats-Incr', '+1');
+  const counted = (await js.publish('count.a', '', { headers: increment })) as { readonly val?: string };
+  assert.equal(counted.val, '11');
+  assert.equal((await js.publish('memory.a', 'back')).stream, 'MEMORY');
+  assert.equal((await (await js.views.kv('settings')).get('colour'))?.string(), 'd');
+  assert.deepEqual(Buffer.from((await (await js.views.os('pictures')).getBlob('one'))!), PICTURE);
+
+  const timed = await waitFor('the schedule, and the end of the short life', async () => {
+    const { state } = await streams.info('TIMED', { subjects_filter: '>' });
+    const subjects = Object.keys(state.subjects ?? {}).sort();
+    return subjects.includes('timed.fired') && !subjects.includes('timed.short') && subjects;
+  });
+  assert.deepEqual(timed, ['timed.fired', 'timed.long']);
+  assert.ok(Date.now() >= dueMs);
 }

@@ -59,13 +59,18 @@ const levelPackage: Plugin = {
 };
 
 async function bundleFirstRelease(sources: string): Promise<void> {
+  await bundleProgram(sources, 'server');
+  await bundleProgram(sources, 'tool');
+}
+
+async function bundleProgram(sources: string, program: string): Promise<void> {
   // The sources look for package.json three folders up, and the executable starts this file.
-  await mkdir(join(sources, 'dist', 'server'), { recursive: true });
-  await writeFile(join(sources, 'dist', 'server', 'main.js'), "import './bundle/main.js';\n");
+  await mkdir(join(sources, 'dist', program), { recursive: true });
+  await writeFile(join(sources, 'dist', program, 'main.js'), "export * from './bundle/main.js';\n");
   await build({
     absWorkingDir: sources,
-    entryPoints: ['src/server/main.ts'],
-    outfile: 'dist/server/bundle/main.js',
+    entryPoints: [`src/${program}/main.ts`],
+    outfile: `dist/${program}/bundle/main.js`,
     bundle: true,
     format: 'esm',
     platform: 'node',
