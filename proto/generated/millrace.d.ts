@@ -330,12 +330,11 @@ export namespace millrace {
         journal?: (millrace.JournalCounter.$Properties|null);
         chunk?: (millrace.SnapshotChunk.$Properties|null);
         recordWanted?: (millrace.RecordWanted.$Properties|null);
-        record?: (millrace.RecordFound.$Properties|null);
         digest?: (millrace.DigestNotice.$Properties|null);
         nothingLeft?: (millrace.NothingLeft.$Properties|null);
         persistentPages?: (millrace.PersistentPages.$Properties|null);
         records?: (millrace.RecordsFound.$Properties|null);
-        notice?: ("beat"|"journal"|"chunk"|"recordWanted"|"record"|"digest"|"nothingLeft"|"persistentPages"|"records");
+        notice?: ("beat"|"journal"|"chunk"|"recordWanted"|"digest"|"nothingLeft"|"persistentPages"|"records");
         static encode(message: millrace.RaftFrame.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.RaftFrame & millrace.RaftFrame.$Shape;
     }
@@ -346,12 +345,11 @@ export namespace millrace {
             journal?: (millrace.JournalCounter.$Properties|null);
             chunk?: (millrace.SnapshotChunk.$Properties|null);
             recordWanted?: (millrace.RecordWanted.$Properties|null);
-            record?: (millrace.RecordFound.$Properties|null);
             digest?: (millrace.DigestNotice.$Properties|null);
             nothingLeft?: (millrace.NothingLeft.$Properties|null);
             persistentPages?: (millrace.PersistentPages.$Properties|null);
             records?: (millrace.RecordsFound.$Properties|null);
-            notice?: ("beat"|"journal"|"chunk"|"recordWanted"|"record"|"digest"|"nothingLeft"|"persistentPages"|"records");
+            notice?: ("beat"|"journal"|"chunk"|"recordWanted"|"digest"|"nothingLeft"|"persistentPages"|"records");
             $unknowns?: Uint8Array[];
         }
         type $Shape = {
@@ -360,14 +358,13 @@ export namespace millrace {
           journal?: millrace.JournalCounter.$Shape|null;
           chunk?: millrace.SnapshotChunk.$Shape|null;
           recordWanted?: millrace.RecordWanted.$Shape|null;
-          record?: millrace.RecordFound.$Shape|null;
           digest?: millrace.DigestNotice.$Shape|null;
           nothingLeft?: millrace.NothingLeft.$Shape|null;
           persistentPages?: millrace.PersistentPages.$Shape|null;
           records?: millrace.RecordsFound.$Shape|null;
           $unknowns?: Uint8Array[];
         } & (
-          ({ notice?: undefined; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "beat"; beat: millrace.Beat.$Shape; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "journal"; beat?: null; journal: millrace.JournalCounter.$Shape; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "chunk"; beat?: null; journal?: null; chunk: millrace.SnapshotChunk.$Shape; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "recordWanted"; beat?: null; journal?: null; chunk?: null; recordWanted: millrace.RecordWanted.$Shape; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "record"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record: millrace.RecordFound.$Shape; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "digest"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest: millrace.DigestNotice.$Shape; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "nothingLeft"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft: millrace.NothingLeft.$Shape; persistentPages?: null; records?: null }|{ notice?: "persistentPages"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages: millrace.PersistentPages.$Shape; records?: null }|{ notice?: "records"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; record?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records: millrace.RecordsFound.$Shape })
+          ({ notice?: undefined; beat?: null; journal?: null; chunk?: null; recordWanted?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "beat"; beat: millrace.Beat.$Shape; journal?: null; chunk?: null; recordWanted?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "journal"; beat?: null; journal: millrace.JournalCounter.$Shape; chunk?: null; recordWanted?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "chunk"; beat?: null; journal?: null; chunk: millrace.SnapshotChunk.$Shape; recordWanted?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "recordWanted"; beat?: null; journal?: null; chunk?: null; recordWanted: millrace.RecordWanted.$Shape; digest?: null; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "digest"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; digest: millrace.DigestNotice.$Shape; nothingLeft?: null; persistentPages?: null; records?: null }|{ notice?: "nothingLeft"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; digest?: null; nothingLeft: millrace.NothingLeft.$Shape; persistentPages?: null; records?: null }|{ notice?: "persistentPages"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; digest?: null; nothingLeft?: null; persistentPages: millrace.PersistentPages.$Shape; records?: null }|{ notice?: "records"; beat?: null; journal?: null; chunk?: null; recordWanted?: null; digest?: null; nothingLeft?: null; persistentPages?: null; records: millrace.RecordsFound.$Shape })
         );
     }
     interface IGroupMessage extends millrace.GroupMessage.$Properties {
@@ -827,28 +824,6 @@ export namespace millrace {
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.RecordWanted.$Properties;
-    }
-    interface IRecordFound extends millrace.RecordFound.$Properties {
-    }
-    class RecordFound {
-        constructor(properties?: millrace.RecordFound.$Properties);
-        $unknowns?: Uint8Array[];
-        group: number;
-        index: number;
-        record: Uint8Array;
-        identity?: (number|null);
-        static encode(message: millrace.RecordFound.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.RecordFound & millrace.RecordFound.$Shape;
-    }
-    namespace RecordFound {
-        interface $Properties {
-            group?: (number|null);
-            index?: (number|null);
-            record?: (Uint8Array|null);
-            identity?: (number|null);
-            $unknowns?: Uint8Array[];
-        }
-        type $Shape = millrace.RecordFound.$Properties;
     }
     interface IRecordsFound extends millrace.RecordsFound.$Properties {
     }

@@ -1690,7 +1690,6 @@ export const millrace = $root.millrace = (() => {
         RaftFrame.prototype.journal = null;
         RaftFrame.prototype.chunk = null;
         RaftFrame.prototype.recordWanted = null;
-        RaftFrame.prototype.record = null;
         RaftFrame.prototype.digest = null;
         RaftFrame.prototype.nothingLeft = null;
         RaftFrame.prototype.persistentPages = null;
@@ -1698,7 +1697,7 @@ export const millrace = $root.millrace = (() => {
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(RaftFrame.prototype, "notice", {
-            get: $util.oneOfGetter($oneOfFields = ["beat", "journal", "chunk", "recordWanted", "record", "digest", "nothingLeft", "persistentPages", "records"]),
+            get: $util.oneOfGetter($oneOfFields = ["beat", "journal", "chunk", "recordWanted", "digest", "nothingLeft", "persistentPages", "records"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         RaftFrame.encode = function (message, writer, _depth) {
@@ -1719,8 +1718,6 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.SnapshotChunk.encode(message.chunk, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
             if (message.recordWanted != null && $Object.hasOwnProperty.call(message, "recordWanted"))
                 $root.millrace.RecordWanted.encode(message.recordWanted, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
-            if (message.record != null && $Object.hasOwnProperty.call(message, "record"))
-                $root.millrace.RecordFound.encode(message.record, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
             if (message.digest != null && $Object.hasOwnProperty.call(message, "digest"))
                 $root.millrace.DigestNotice.encode(message.digest, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
             if (message.nothingLeft != null && $Object.hasOwnProperty.call(message, "nothingLeft"))
@@ -1795,13 +1792,6 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.recordWanted = $root.millrace.RecordWanted.decode(reader, reader.size(), $undefined, _depth + 1, message.recordWanted);
                         message.notice = "recordWanted";
-                        continue;
-                    }
-                case 6: {
-                        if (wireType !== 2)
-                            break;
-                        message.record = $root.millrace.RecordFound.decode(reader, reader.size(), $undefined, _depth + 1, message.record);
-                        message.notice = "record";
                         continue;
                     }
                 case 7: {
@@ -4154,123 +4144,6 @@ export const millrace = $root.millrace = (() => {
             return message;
         };
         return RecordWanted;
-    })();
-    millrace.RecordFound = (function() {
-        const RecordFound = function (properties) {
-            if (properties)
-                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
-                        this[keys[i]] = properties[keys[i]];
-        };
-        RecordFound.prototype.group = 0;
-        RecordFound.prototype.index = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
-        RecordFound.prototype.record = $util.newBuffer([]);
-        RecordFound.prototype.identity = null;
-        // OneOf field names bound to virtual getters and setters
-        let $oneOfFields;
-        // Virtual OneOf for proto3 optional field
-        $Object.defineProperty(RecordFound.prototype, "_identity", {
-            get: $util.oneOfGetter($oneOfFields = ["identity"]),
-            set: $util.oneOfSetter($oneOfFields)
-        });
-        RecordFound.encode = function (message, writer, _depth) {
-            if (!writer)
-                writer = $Writer.create();
-            if (_depth === $undefined)
-                _depth = 0;
-            if (_depth > $util.recursionLimit)
-                throw $Error("max depth exceeded");
-            if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== 0)
-                writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.group);
-            if (message.index != null && $Object.hasOwnProperty.call(message, "index") && (typeof message.index === "object" ? message.index.low || message.index.high : message.index !== 0))
-                writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.index);
-            if (message.record != null && $Object.hasOwnProperty.call(message, "record") && message.record.length)
-                writer.uint32(/* id 3, wireType 2 =*/26).bytes(message.record);
-            if (message.identity != null && $Object.hasOwnProperty.call(message, "identity"))
-                writer.uint32(/* id 10, wireType 0 =*/80).uint32(message.identity);
-            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-                for (let i = 0; i < message.$unknowns.length; ++i)
-                    writer.raw(message.$unknowns[i]);
-            return writer;
-        };
-        RecordFound.decode = function (reader, length, _end, _depth, _target) {
-            if (!(reader instanceof $Reader))
-                reader = $Reader.create(reader);
-            if (_depth === $undefined)
-                _depth = 0;
-            if (_depth > $Reader.recursionLimit)
-                throw $Error("max depth exceeded");
-            let end, message, value;
-            if (length === $undefined)
-                end = reader.len;
-            else {
-                end = reader.pos + length;
-                if (end > reader.len)
-                    throw $RangeError("index out of range");
-                length = reader.len;
-                reader.len = end;
-            }
-            message = _target || new $root.millrace.RecordFound();
-            while (reader.pos < end) {
-                let start = reader.pos;
-                let tag = reader.tag();
-                if (tag === _end) {
-                    _end = $undefined;
-                    break;
-                }
-                let wireType = tag & 7;
-                switch (tag >>>= 3) {
-                case 1: {
-                        if (wireType !== 0)
-                            break;
-                        if (value = reader.uint32())
-                            message.group = value;
-                        else
-                            delete message.group;
-                        continue;
-                    }
-                case 2: {
-                        if (wireType !== 0)
-                            break;
-                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
-                            message.index = value;
-                        else
-                            delete message.index;
-                        continue;
-                    }
-                case 3: {
-                        if (wireType !== 2)
-                            break;
-                        if ((value = reader.bytes()).length)
-                            message.record = value;
-                        else
-                            delete message.record;
-                        continue;
-                    }
-                case 10: {
-                        if (wireType !== 0)
-                            break;
-                        message.identity = reader.uint32();
-                        message._identity = "identity";
-                        continue;
-                    }
-                }
-                reader.skipType(wireType, _depth, tag);
-                if (!reader.discardUnknown) {
-                    $util.makeProp(message, "$unknowns", false);
-                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-                }
-            }
-            if (length !== $undefined) {
-                if (reader.pos !== end)
-                    throw $RangeError("index out of range");
-                reader.len = length;
-            }
-            if (_end !== $undefined)
-                throw $Error("missing end group");
-            return message;
-        };
-        return RecordFound;
     })();
     millrace.RecordsFound = (function() {
         const RecordsFound = function (properties) {

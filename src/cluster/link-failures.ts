@@ -31,7 +31,7 @@ const CAUSES: readonly (readonly [RegExp, string])[] = [
 const HUNG_UP =
   /ECONNRESET|EPIPE|Connection dropped|socket disconnected|alert|Last error: (null|Failed to connect|\.|$)/;
 const NOT_HTTP2 = /Protocol error|Session closed with error code|RST_STREAM with code 2/;
-/** Causes that show a running node, and a mistake in the configuration of one side. */
+/** Causes that show a running node, and a mistake in the configuration or the version of one side. */
 const MISTAKE = /certificate (is|has|lacks) |password is wrong|cluster\.name|not its cluster port|advertise/;
 
 /** `error`: as gRPC words it. A peer's own refusal stays as it is. */

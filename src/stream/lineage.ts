@@ -13,7 +13,7 @@ import { shortHash } from '../base/text/short-hash.ts';
 import { formatRfc3339 } from '../base/time/rfc3339.ts';
 import { MAX_POSITIONS, type SourcePositions, type SourceStart } from './source-positions.ts';
 
-/** So many ancestors are kept in any case. Versions before 0.4 keep no more, and refuse a backup that lists more. */
+/** So many ancestors are kept in any case. A backup has any others in a second list, `earlier`. */
 const LATEST_ANCESTORS = 16;
 const SEPARATOR = '.';
 

@@ -11,16 +11,15 @@ type Settings = Readonly<Record<string, string>>;
 
 interface Circumstances {
   readonly held?: HeldSettings;
-  readonly rulesAreKnown?: boolean;
   readonly config?: Partial<ConsumerConfig>;
 }
 
 const metadataOf = (settings: Settings): Settings =>
   Object.fromEntries(Object.entries(settings).map(([name, value]) => [`millrace.${name}`, value]));
 
-function resultOf(settings: Settings, { held = NOTHING_HELD, rulesAreKnown = true, config }: Circumstances) {
+function resultOf(settings: Settings, { held = NOTHING_HELD, config }: Circumstances) {
   const asked = consumerConfig({ ackPolicy: 'explicit', metadata: metadataOf(settings), ...config });
-  return withJobSettings(asked, { stream: { subjects: ['jobs.>'] }, held, rulesAreKnown: () => rulesAreKnown });
+  return withJobSettings(asked, { stream: { subjects: ['jobs.>'] }, held });
 }
 
 function accepted(settings: Settings, circumstances: Circumstances = {}): ConsumerConfig {
@@ -95,20 +94,10 @@ test('a consumer may keep dead letters in its own stream only if its filter excl
   accepted({ dead_letter: 'jobs.dead' }, { config: { filterSubjects: ['jobs.mail.>'] } });
 });
 
-test('only a new or changed setting waits until every server knows the rules', () => {
-  const held = jobSettingsOf(accepted({ nak_delay: '1s' }));
-  assert.deepEqual(accepted({ nak_delay: '1s' }, { held, rulesAreKnown: false }).jobs?.nakDelaysMs, [1000]);
-  assert.match(
-    refusal({ nak_delay: '2s' }, { held, rulesAreKnown: false }),
-    /^millrace\.nak_delay can not be set until/,
-  );
-  assert.equal(accepted({}, { held, rulesAreKnown: false }).jobs, undefined);
-});
-
 test('keys that an earlier version stored have no effect until their value changes', () => {
   const old = { owner: 'me', order_by: 'subject', order_window: 'wide' };
   const held = { metadata: metadataOf(old), active: [] };
-  assert.equal(accepted(old, { held, rulesAreKnown: false }).jobs, undefined);
+  assert.equal(accepted(old, { held }).jobs, undefined);
   const extended = accepted({ ...old, nak_delay: '1s' }, { held });
   assert.deepEqual(jobSettingsOf(extended).active, ['nak_delay']);
   assert.deepEqual(accepted({ ...old, nak_delay: '1s' }, { held: jobSettingsOf(extended) }), extended);
@@ -121,13 +110,12 @@ test('a restore renews the settings that were in force, and no others', () => {
   const held = heldInBackup(withActive(metadataOf(settings), ['order_by']));
   const { jobs } = accepted(settings, { held });
   assert.deepEqual([jobs?.order?.window, jobs?.nakDelaysMs], [9, []]);
-  assert.match(refusal(settings, { held, rulesAreKnown: false }), /can not be set until/);
 });
 
 test("a stream's settings are checked against the rest of its configuration", () => {
   const outcome = (settings: Settings, changes: Partial<StreamConfig> = {}): string => {
     const config = plainStreamConfig({ duplicateWindowMs: 1000, metadata: metadataOf(settings), ...changes });
-    const result = withStreamSettings(config, NOTHING_HELD, () => true);
+    const result = withStreamSettings(config, NOTHING_HELD);
     return result.ok ? streamSettingsOf(result.config).active.join() : result.error.description;
   };
   assert.equal(outcome({ reads: 'linearizable', accept_dead_letters: 'true' }), 'accept_dead_letters,reads');

@@ -75,20 +75,6 @@ test('a peer that could not be connected at first is awaited once its link is up
   assert.equal(await isReached(), false);
 });
 
-test('a request is repeated for an older peer that has dropped its reply, and the reply to any of them counts', async () => {
-  for (const answered of [0, 2]) {
-    const { runtime, failures, state, contact, isReached } = starting();
-    state.peers = [n2];
-    contact.up(n2);
-    runtime.advance(300);
-    assert.deepEqual([failures.length, await isReached()], [3, false]);
-    failures[answered]!(new UnavailableError('refused', 'n2 does not serve this call'));
-    assert.equal(await isReached(), true);
-    runtime.advance(MAX_FIRST_CONTACT_MS);
-    assert.equal(failures.length, 3);
-  }
-});
-
 test('a live peer whose subscriptions do not get through is given up after ten seconds', async () => {
   const { contact, waitedMs } = starting();
   contact.up(n2);

@@ -15,7 +15,7 @@ const STARTING: Description = {
   instance: 'present',
   address: '192.0.2.2:6222',
   clientUrls: [],
-  version: '',
+  version: '1.0.0',
   jetstream: false,
   tags: [],
   metaId: '',

@@ -47,6 +47,13 @@ async function assertUpgrades(release: Release, signal: NodeJS.Signals): Promise
   }
 }
 
+/** A restored origin has a new identity, so a restore takes the old one out of the copies' headers. */
+function withoutOriginIdentity(message: StreamContent['messages'][number]): unknown {
+  if (typeof message !== 'object' || !('hdrs' in message)) return message;
+  const block = Buffer.from(message.hdrs as string, 'base64').toString();
+  return { ...message, hdrs: block.replace(/(Nats-Stream-Source:(?: \S+){5}) \S+/, '$1') };
+}
+
 async function assertRestores(release: Release): Promise<void> {
   const binary = await executableOf(release);
   await withServers({ nodes: 1, binary }, async (old) => {
@@ -55,7 +62,7 @@ async function assertRestores(release: Release): Promise<void> {
     const { code, stderr } = await new CommandLine(old.first.url, binary).start(['account', 'backup', directory]).ended;
     assert.equal(code, 0, stderr);
     const kept = ({ messages, consumers }: StreamContent): object => ({
-      messages,
+      messages: messages.map(withoutOriginIdentity),
       positions: consumers.map((consumer) => ({ ...consumer, config: undefined, created: undefined })),
     });
     await withServers({ nodes: 1 }, async (current) => {

@@ -1,15 +1,13 @@
 /**
  * Tests upgrades from released versions: a new server opens the store of each of them, and the nodes of a cluster of the
- * last one are replaced one by one while clients are active.
+ * last one are replaced one by one while clients are active, and go back. An earlier release is refused.
  */
 import assert from 'node:assert/strict';
 import { cp, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { connect as connectLater } from '@nats-io/transport-node';
-import { connect, RequestStrategy, type NatsConnection, type PubAck } from 'nats';
-import { OLDEST_PROTOCOL_VERSION } from '../../src/cluster/wire/versions.ts';
-import { LEVEL_OF } from '../../src/stream/apply-level.ts';
+import { connect, RequestStrategy, type NatsConnection, type PubAck, type StreamInfo } from 'nats';
 import { THIRD_TIER } from '../harness/seeds.ts';
 import { nextBeat } from '../harness/pace.ts';
 import { PATIENT } from '../harness/patience.ts';
@@ -35,6 +33,8 @@ const REPLICATED = [
   ['MEMORY', 'memory'],
 ] as const;
 
+const LAST_WITHOUT_SETTINGS = findRelease('b0fa0f0')!;
+
 const skip = missingReleases();
 
 /** Sends requests through an old and a new node, and changes the leaders of the streams in between. */
@@ -43,8 +43,7 @@ async function decideAmongBoth({ nodes }: Servers, stage: string): Promise<void>
     const connection = await connect({ servers: url, ignoreClusterUpdates: true });
     try {
       await requestDecisions(connection, `${stage}${name}`);
-      const isKnown = LAST_RELEASE.applyLevel >= LEVEL_OF.fullStreamAcceptsRemovals;
-      assert.equal(await acceptsRollupWhenFull(connection), isKnown, 'a rule is used only if all nodes know it');
+      assert.ok(await acceptsRollupWhenFull(connection));
       await changeLeaders(connection);
     } finally {
       await connection.close();
@@ -140,7 +139,7 @@ describe('the stores of all releases', { skip }, () => {
     'settings that an old server stored and ignored stay without effect, and it refuses the new store',
     THIRD_TIER,
     async () => {
-      const old = await executableOf(RELEASES.findLast(({ applyLevel }) => applyLevel < LEVEL_OF.settingsInMetadata)!);
+      const old = await executableOf(LAST_WITHOUT_SETTINGS);
       const servers = await startServers({ nodes: 1, binary: old });
       const { first: server } = servers;
       const connection = await connect({ servers: server.url, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
@@ -178,17 +177,14 @@ describe('a cluster of the last release', { skip }, () => {
       for (const [name, storage] of REPLICATED) clients.push(await SteadyStream.start(loaded, name, storage));
       for (const [at, node] of servers.nodes.entries()) {
         await Promise.all(clients.map((each) => each.progress(20)));
-        await node.kill('SIGTERM');
-        node.binary = MILLRACE;
-        node.start();
-        await node.ready();
+        await replace(node, MILLRACE);
         await Promise.all(clients.map((each) => each.progress(20)));
         if (node !== servers.nodes.at(-1)) await decideAmongBoth(servers, String(at));
       }
       for (const [at, [name]] of REPLICATED.entries()) {
         await assertReplicas(servers, name, await clients[at]!.finish());
       }
-      await waitFor('the newest rules', () => acceptsRollupWhenFull(connection));
+      await requestDecisions(connection, 'upgraded');
       for (const stream of DECIDED_STREAMS) await assertReplicas(servers, stream, new Map());
       for (const node of servers.nodes) assert.doesNotMatch(await node.log(), SIGN_OF_DAMAGE, node.name);
     } finally {
@@ -254,14 +250,8 @@ describe('a cluster of the last release', { skip }, () => {
           const publish = async (): Promise<void> => {
             while (!progress.isUpgraded) await publishNumbers(connection, acked, 4).then(nextBeat);
           };
-          const upgrade = async (): Promise<void> => {
-            await node.kill('SIGTERM');
-            node.binary = MILLRACE;
-            node.start();
-            await node.ready();
-          };
-          await Promise.all([publish(), upgrade().finally(() => (progress.isUpgraded = true))]).finally(() =>
-            connection.close(),
+          await Promise.all([publish(), replace(node, MILLRACE).finally(() => (progress.isUpgraded = true))]).finally(
+            () => connection.close(),
           );
         }
         await assertReplicas(servers, 'NUMBERS', acked);
@@ -288,10 +278,7 @@ describe('a cluster of the last release', { skip }, () => {
           await streams.add({ name: 'COPY', mirror: { name: 'FILES' }, num_replicas: 3 });
           for (const node of servers.nodes) {
             await client.progress(10);
-            await node.kill('SIGTERM');
-            node.binary = MILLRACE;
-            node.start();
-            await node.ready();
+            await replace(node, MILLRACE);
             if (node !== servers.nodes[1]) continue;
             await Promise.all(servers.nodes.map((each) => each.kill('SIGKILL')));
             await servers.start();
@@ -311,21 +298,90 @@ describe('a cluster of the last release', { skip }, () => {
     );
   }
 
-  test('a node of an earlier release is refused, and both sides log why', THIRD_TIER, async () => {
-    const earlier = RELEASES.findLast(({ protocol }) => protocol < OLDEST_PROTOCOL_VERSION)!;
-    const servers = await startServers({ nodes: 3, binary: await executableOf(earlier) });
-    const [upgraded, old] = servers.nodes as [ServerProcess, ServerProcess];
+  test(
+    'nodes go back until the last one is upgraded, although they have restarted while it was down',
+    THIRD_TIER,
+    async () => {
+      const servers = await startServers({ nodes: 3, binary });
+      const [first, second, last] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
+      const options = { servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 };
+      const [connection, loaded] = [await connect(options), await connectLater(options)];
+      const client = await SteadyStream.start(loaded, 'FILES', 'file');
+      let rounds = 0;
+      /** Kills the nodes, because a checkpoint would hide the level of their entries. */
+      const restart = async (nodes: readonly ServerProcess[], executable: string): Promise<void> => {
+        await Promise.all(nodes.map((node) => node.kill('SIGKILL')));
+        for (const node of nodes) Object.assign(node, { binary: executable }).start();
+        await Promise.all(nodes.map((node) => node.ready()));
+        await client.progress(10);
+        for (const name of singles) await publishUntilAcked(connection, name, rounds);
+        rounds++;
+      };
+      const singles = await addStreamOnEach(connection, [first, second]);
+      try {
+        for (const node of [first, second]) await restart([node], MILLRACE);
+        await last.kill('SIGKILL');
+        await restart([first, second], MILLRACE);
+        await restart([last], binary);
+        for (const node of [first, second]) await restart([node], binary);
+
+        await assertReplicas(servers, 'FILES', await client.finish());
+        for (const name of singles) assert.equal((await messagesAt(connection, name)).size, rounds, name);
+        for (const node of servers.nodes) assert.doesNotMatch(await node.log(), SIGN_OF_DAMAGE, node.name);
+      } finally {
+        await Promise.allSettled([client.close(), connection.close(), loaded.close()]);
+        await servers.stop('SIGKILL');
+      }
+    },
+  );
+
+  test('a node that goes back after the last upgrade stops its replica, and loses nothing', THIRD_TIER, async () => {
+    const servers = await startServers({ nodes: 3, binary });
+    const [first, second] = servers.nodes as [ServerProcess, ServerProcess];
+    const acked = new Map<number, number>();
     try {
-      await upgraded.kill('SIGTERM');
-      const { length: earlierChars } = await upgraded.log();
-      upgraded.binary = MILLRACE;
-      upgraded.start();
-      const reason = new RegExp(
-        `${old.name} runs version ${earlier.version}.*too old for this cluster: upgrade every node to 0.3.0 first`,
-      );
-      for (const node of [upgraded, old])
-        await waitFor(`the reason on ${node.name}`, async () => reason.test(await node.log()));
-      assert.doesNotMatch((await upgraded.log()).slice(earlierChars), /peer\.up/);
+      await addNumbers(first);
+      for (const node of servers.nodes) await replace(node, MILLRACE);
+      await publishSomeAt(servers, second, acked);
+      await first.kill('SIGKILL');
+      Object.assign(first, { binary }).start();
+      await waitFor('the stop of the replica', async () => (await first.log()).includes('group.failed'));
+      await replace(first, MILLRACE);
+      await publishSomeAt(servers, first, acked);
+    } finally {
+      await servers.stop('SIGKILL');
+    }
+  });
+
+  test('nodes of an earlier release are refused, and all say what to do, which then works', async () => {
+    const earlier = RELEASES.at(-2)!;
+    const servers = await startServers({ nodes: 3, binary: await executableOf(earlier) });
+    const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
+    const acked = new Map<number, number>();
+    const reason = new RegExp(`advertises version ${earlier.version}.*too old for this cluster: stop all nodes`);
+    const assertAdvice = async (node: ServerProcess): Promise<void> => {
+      const health = await waitFor(`the reason on ${node.name}`, async () => {
+        const { error = '' } = await node.document<{ error?: string }>('/healthz');
+        return reason.test(error) && reason.test(await node.log()) && error;
+      });
+      assert.doesNotMatch(health + (await node.log()), /rescue/);
+    };
+    try {
+      await addNumbers(first);
+      await first.kill('SIGTERM');
+      const { length: earlierChars } = await first.log();
+      Object.assign(first, { binary: MILLRACE }).start();
+      await assertAdvice(first);
+      const connection = await connect({ servers: second.url, ignoreClusterUpdates: true });
+      acked.set(0, (await publishUntilAcked(connection, 'NUMBERS.next', 0).finally(() => connection.close())).seq);
+      assert.doesNotMatch((await first.log()).slice(earlierChars), /peer\.up/);
+
+      await second.kill('SIGTERM');
+      Object.assign(second, { binary: MILLRACE }).start();
+      await assertAdvice(third);
+      await replace(third, MILLRACE);
+      await Promise.all([first.ready(), second.ready()]);
+      await assertReplicas(servers, 'NUMBERS', acked);
     } finally {
       await servers.stop('SIGKILL');
     }
@@ -361,37 +417,6 @@ describe('a cluster of the last release', { skip }, () => {
   );
 
   test(
-    'a cluster with two histories asks for the upgrade of a node of 0.3.0, and then rescues itself',
-    THIRD_TIER,
-    async () => {
-      const servers = await startServers({ nodes: 3, binary: await executableOf(findRelease('0.3.0')!) });
-      const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
-      const acked = new Map<number, number>();
-      try {
-        await addNumbers(first);
-        await stopAndCopy(servers, [first, second]);
-        await servers.start();
-        await publishSomeAt(servers, third, acked);
-        await stopAndCopy(servers, []);
-
-        for (const node of [first, second]) await upgradeOnCopy(node);
-        await Promise.all([first.ready(), second.ready()]);
-        third.start();
-        const advice = new RegExp(`two histories, and ${third.name} runs version .*: upgrade it first`);
-        await waitFor('the advice', async () => advice.test((await first.log()) + (await second.log())));
-
-        await third.kill('SIGTERM');
-        third.binary = MILLRACE;
-        third.start();
-        await Promise.all(servers.nodes.map((node) => node.ready()));
-        await assertReplicas(servers, 'NUMBERS', acked);
-      } finally {
-        await servers.stop('SIGKILL');
-      }
-    },
-  );
-
-  test(
     'a disk of 0.3.0 sets its messages aside, although the old disks have forgotten that they served without it',
     THIRD_TIER,
     async () => {
@@ -415,12 +440,9 @@ describe('a cluster of the last release', { skip }, () => {
         await Promise.all([first.ready(), second.ready()]);
         // It gets the number of LOST, and its limit would leave one of those messages.
         await fill(first, 'OTHER', { num_replicas: 2, max_msgs: 1 }, 200);
-        for (const node of [first, second, third]) {
-          if (node !== third) await node.kill('SIGTERM');
-          node.binary = MILLRACE;
-          node.start();
-          await node.ready();
-        }
+        await Promise.all([first.kill('SIGTERM'), second.kill('SIGTERM')]);
+        await Promise.all([replace(first, MILLRACE), replace(second, MILLRACE)]);
+        await replace(third, MILLRACE);
         for (const name of ['SHARED', 'LOST'])
           await waitFor(name, async () => (await third.log()).includes(`5 messages of ${name} are set aside`));
       } finally {
@@ -429,6 +451,24 @@ describe('a cluster of the last release', { skip }, () => {
     },
   );
 });
+
+/** Stops a node in order, and resolves once it is healthy with another executable. */
+async function replace(node: ServerProcess, binary: string): Promise<void> {
+  await node.kill('SIGTERM');
+  Object.assign(node, { binary }).start();
+  await node.ready();
+}
+
+/** Gives each of `nodes` a stream with one replica, and returns their names. Streams on other nodes are deleted. */
+async function addStreamOnEach(connection: NatsConnection, nodes: readonly ServerProcess[]): Promise<string[]> {
+  const { streams } = await connection.jetstreamManager(PATIENT);
+  const added: StreamInfo[] = [];
+  const on = ({ name }: ServerProcess) => added.find(({ cluster }) => cluster?.leader === name);
+  while (!nodes.every(on)) added.push(await streams.add({ name: `SINGLE${added.length}`, allow_direct: true }));
+  const kept = nodes.map((node) => on(node)!.config.name);
+  for (const { config } of added) if (!kept.includes(config.name)) await streams.delete(config.name);
+  return kept;
+}
 
 async function messagesOn({ monitorPort }: ServerProcess): Promise<number> {
   const answer = await fetch(`http://127.0.0.1:${monitorPort}/jsz`);

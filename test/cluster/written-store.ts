@@ -10,9 +10,8 @@ import {
   type NatsConnection,
   type StreamConfig,
 } from 'nats';
-import { LEVEL_OF } from '../../src/stream/apply-level.ts';
 import { PATIENT } from '../harness/patience.ts';
-import type { Release } from '../harness/releases.ts';
+import { RELEASES, type Release } from '../harness/releases.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 const MESSAGES = 240;
@@ -162,7 +161,7 @@ export async function continueWork(
   assert.ok(next!.seq > delivered.stream_seq, `${next!.seq} comes after ${delivered.stream_seq}`);
 
   // The first messages were purged, which frees their ids in all but the first release.
-  const keptId = writer.applyLevel < LEVEL_OF.purgeFreesIds ? 0 : 12;
+  const keptId = writer === RELEASES[0] ? 0 : 12;
   const { last_seq: last } = (await streams.info('FILES')).state;
   const repeated = await js.publish('files.0', 'again', { msgID: `id-${keptId}` });
   assert.deepEqual([repeated.duplicate, repeated.seq], [true, keptId + 1]);

@@ -49,8 +49,6 @@ export interface ConsumerGroupOptions {
   readonly seed?: number;
   readonly stream?: Partial<StreamConfig>;
   readonly deadLetters?: DeadLetterPort;
-  /** See `ConsumerGroup.knownLevel`. */
-  readonly knownLevel?: number;
 }
 
 export class ConsumerGroup {
@@ -58,8 +56,6 @@ export class ConsumerGroup {
   readonly replicas: Replica[] = [];
   /** While false, nothing commits. */
   quorum = true;
-  /** The newest apply level that all replicas know. */
-  knownLevel: number;
   readonly #options: ConsumerGroupOptions;
   readonly #random: Random;
   readonly #raft: ScriptedGroup;
@@ -75,7 +71,6 @@ export class ConsumerGroup {
   private constructor(options: ConsumerGroupOptions) {
     this.#options = options;
     this.#random = new Random(options.seed ?? 1);
-    this.knownLevel = options.knownLevel ?? Infinity;
     this.#raft = new ScriptedGroup({
       members: options.replicas ?? 1,
       open: openGroup((handle, at) => this.#newReplica(handle, at)),
@@ -228,7 +223,6 @@ export class ConsumerGroup {
       group: handle,
       runtime,
       logger: silentLogger,
-      knowsRules: (_nodes, level) => level <= this.knownLevel,
       createConsumerMachine: (offered) =>
         (consumers = createConsumers((host = offered), { runtime, outlet, deadLetters, logger: silentLogger })),
     });

@@ -104,7 +104,7 @@ export class ConsumerScript implements ScriptRun {
     const metadata = Object.fromEntries(settings.filter(([name, text]) => name.includes('.') && text !== ''));
     const values = settings.filter(([name]) => !name.includes('.')).map(([name, text]) => [name, valueOf(text)]);
     const plain = consumerConfig({ ...(Object.fromEntries(values) as Partial<ConsumerConfig>), metadata });
-    const result = withJobSettings(plain, { stream: { subjects: [] }, held: NOTHING_HELD, rulesAreKnown: () => true });
+    const result = withJobSettings(plain, { stream: { subjects: [] }, held: NOTHING_HELD });
     return result.ok ? result.config : assert.fail(result.error.description);
   }
 
@@ -130,7 +130,6 @@ export class ConsumerScript implements ScriptRun {
       congested: () => false,
       isShortOfMemory: () => false,
       watchWorker: (worker: string, onChange: () => void) => Object.assign(this.#target(worker), { onChange }),
-      knows: () => true,
       terminationsHeard: () => true,
     };
     const onReady = (): void => {

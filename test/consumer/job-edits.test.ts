@@ -1,9 +1,9 @@
 /** Tests that edits, restores and a cluster with version 0.1 keep what a job queue has promised. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import type { ConsumerConfig, DeadLetterBatch, DeadLetterResult, JobSettings } from '../../src/consumer/index.ts';
 import { withWorker } from '../../src/base/delivery/worker-header.ts';
-import { LEVEL_OF } from '../../src/stream/index.ts';
+import { ProgressLog } from '../../src/consumer/state/progress-log.ts';
 import { encodeHeaders } from '../stream/stream-fixture.ts';
 import { consumerConfig } from './configs.ts';
 import { ConsumerGroup } from './consumer-group.ts';
@@ -53,37 +53,26 @@ for (const jobs of [JOBS, undefined]) {
   });
 }
 
-test('beside version 0.1, checkpoints keep their form, and naks still outlast a change of leader', async () => {
-  const group = await groupWith({ maxDeliver: 5, jobs: { ...JOBS, nakDelaysMs: [] } }, 3, {
-    replicas: 3,
-    knownLevel: LEVEL_OF.reservations,
+test('an edit does not move a delay that version 0.1 recorded as a shifted ack wait', async () => {
+  const group = await groupWith({ maxDeliver: 5, jobs: { ...JOBS, nakDelaysMs: [] } }, 1, { replicas: 3 });
+  group.pull();
+  const [delayed] = await group.run(10);
+  const shiftMs = group.info().config.ackWaitMs;
+  const asTouch = mock.method(ProgressLog.prototype, 'giveBack', function (this: ProgressLog, seq: number, ms: number) {
+    this.touch(seq, ms - shiftMs);
   });
-  group.pull({ batch: 3 });
-  const [plain, delayed, terminated] = await group.run(10);
-  group.ack(plain!.reply, '-NAK');
   group.ack(delayed!.reply, `-NAK {"delay":${60_000 * MS_NS}}`);
-  group.ack(terminated!.reply, '+TERM why');
-  await group.run(10);
-  const versions: number[] = [];
-  group.consumers.registry.pages.begin();
-  group.consumers.registry.pages.write(
-    { put: (_, page) => versions.push(page[0]!), delete: () => undefined },
-    Infinity,
-  );
-  assert.deepEqual(versions, [1, 3]);
+  await group.run(10).finally(() => {
+    asTouch.mock.restore();
+  });
+  assert.equal(asTouch.mock.callCount(), 1);
   await group.failOver({ lose: false });
-  group.pull({ batch: 3 });
-  const [again] = await group.run(10);
-  assert.deepEqual(attempts([again!]), ['1#2']);
-  group.ack(again!.reply);
-  // After the upgrade, an edit no longer moves the delay that the log has as a shifted ack wait.
-  group.knownLevel = Infinity;
   await group.create({ ...group.info().config, ackWaitMs: 1000 });
   await group.run(10);
   await group.failOver({ lose: false });
   group.pull();
   assert.deepEqual(attempts(await group.run(59_000)), []);
-  assert.deepEqual(attempts(await group.run(1000)), ['2#2']);
+  assert.deepEqual(attempts(await group.run(1000)), ['1#2']);
 });
 
 test('a stream remembers its redriven jobs through a checkpoint, and only those that a redrive announced', async () => {
@@ -119,11 +108,8 @@ test('a dead letter is retried in the next round, however many before it can nev
   assert.equal(stored, 1);
 });
 
-test("a worker's limit outlasts a change of leader although the version of a replica that is down is unknown", async () => {
-  const group = await groupWith({ jobs: { ...JOBS, maxPerWorker: 1 } }, 3, {
-    replicas: 3,
-    knownLevel: LEVEL_OF.reservations,
-  });
+test("a worker's limit outlasts a change of leader", async () => {
+  const group = await groupWith({ jobs: { ...JOBS, maxPerWorker: 1 } }, 3, { replicas: 3 });
   const pull = async (): Promise<string[]> => {
     await group.failOver({ lose: false });
     group.pull({ batch: 3 }, 'inbox', 'C', withWorker('', 'w'));

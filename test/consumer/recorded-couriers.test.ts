@@ -1,14 +1,12 @@
-/** Tests the replicated facts of apply level 6: in checkpoints, before that level is in use, and through an outage. */
+/** Tests the replicated facts of apply level 6: in checkpoints, and through an outage. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import { decodeConsumer, encodeConsumer } from '../../src/consumer/state/consumer-page.ts';
 import { ReplicatedClock } from '../../src/consumer/state/replicated-clock.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
-import { LEVEL_OF } from '../../src/stream/index.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 import { consumerConfig } from './configs.ts';
-import { attempts, groupWith } from './scenario.ts';
 
 test('a checkpoint keeps the couriers of each latest delivery, the schedule of a replay and the resets', () => {
   const state = new ReplicatedConsumer({ id: 1, name: 'C', createdUs: 1 as TimestampUs }, consumerConfig({}), 1);
@@ -35,17 +33,6 @@ test('a checkpoint keeps the consumer sequence of a first attempt that was sent 
   const consumerSeq = state.resend(1, 200, '');
   const { pending } = decodeConsumer(encodeConsumer(state)).state;
   assert.equal(pending.lastDeliveryAt(pending.find(1)), consumerSeq);
-});
-
-test('before all members are known to have level 6, an attempt that reached nobody still counts', async () => {
-  const group = await groupWith({ maxDeliver: 3 }, 1, { replicas: 3, knownLevel: LEVEL_OF.couriers - 1 });
-  group.quorum = false;
-  group.pull({}, 'left');
-  await group.run(10);
-  group.outlet.leave('left');
-  group.pull({}, 'next');
-  await group.heal();
-  assert.deepEqual(attempts(await group.run(10)), ['1#2']);
 });
 
 test('an entry that is committed after an outage does not set the clock back, but a leader that is behind does', () => {

@@ -7,9 +7,9 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { commitOf } from '../../scripts/commit.ts';
 import { ROOT } from '../../scripts/manifest-inputs.ts';
-import { PROTOCOL_VERSION } from '../../src/cluster/wire/versions.ts';
+import { OLDEST_PROTOCOL_VERSION, PROTOCOL_VERSION } from '../../src/cluster/wire/versions.ts';
 import { ENCRYPTED_FORMAT, FORMAT } from '../../src/storage/identity.ts';
-import { APPLY_LEVEL } from '../../src/stream/index.ts';
+import { APPLY_LEVEL, OLDEST_PEER_LEVEL } from '../../src/stream/apply-level.ts';
 import { findRelease, LAST_RELEASE, RELEASES, type Release } from '../harness/releases.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
@@ -63,6 +63,10 @@ test('a version that was released keeps its formats: after a change of one, rais
   // A tag comes before its row in the table, which names the tagged commit.
   const tagged = spawnSync('git', ['show', `v${version}:CHANGELOG.md`], { cwd: ROOT, encoding: 'utf8' });
   if (tagged.status === 0) assert.deepEqual(entriesIn(tagged.stdout)[0], entryOf(PRESENT));
+});
+
+test('the oldest peer is the last release', () => {
+  assert.deepEqual([OLDEST_PROTOCOL_VERSION, OLDEST_PEER_LEVEL], [LAST_RELEASE.protocol, LAST_RELEASE.applyLevel]);
 });
 
 test('the guard of formats refuses a changed format under a released version, and a lower one under any', () => {

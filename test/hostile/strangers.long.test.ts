@@ -66,7 +66,7 @@ function greetWithWrongPassword(port: number): Promise<unknown> {
     node,
     address: '127.0.0.1:1',
     instance: 'i',
-    version: '',
+    version: '1.0.0',
     metaId: '',
     clientUrls: [],
     tags: [],

@@ -3,7 +3,6 @@
  * kinds of runs only say what is likely. The few combinations that are left out lose data by the manual's own words.
  */
 import type { CheckpointPolicy } from '../../src/raft/index.ts';
-import { APPLY_LEVEL, LEVEL_OF } from '../../src/stream/apply-level.ts';
 import type { FaultName, Plan, WorkloadName } from './plan.ts';
 import type { Random } from './random.ts';
 import { RARE_EVENTS } from './rare/rare-events.ts';
@@ -104,7 +103,6 @@ export function widened(
     return !plan.faults.includes('reshuffle') || !NEEDING_REPLICAS.includes(name);
   };
   const faults = [...plan.faults, ...some(all.faults.filter(isPossible), [0, 1, 2, 3])];
-  const needsLevels = plan.streams.length > 0 || workloads.some((name) => WITH_BROKER.includes(name));
   const rarities = [drawRarities(random), plan, ...workloads.map((name) => RARITIES_WITH[name])];
   const smallLimits = [...new Set(rarities.flatMap((each) => each?.smallLimits ?? []))];
   const wide: Plan = {
@@ -118,7 +116,7 @@ export function widened(
       config.storage === 'file' && random.chance(0.2) ? { ...config, compression: 's2' } : config,
     ),
     cipher: random.chance(0.1) ? random.pick(['aes', 'chacha'] as const) : undefined,
-    olderLevel: !needsLevels && random.chance(0.2) ? random.integer(LEVEL_OF.couriers, APPLY_LEVEL) : undefined,
+    hasOlderNode: random.chance(0.2),
     ending: random.pick(['deletion', 'purge'] as const),
     // It restarts all nodes at once, and would have to wait half a minute for the pull requests of drills.
     takesCensus: !usesMemory && random.chance(0.4) && (plan.drills ?? []).length === 0,

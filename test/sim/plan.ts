@@ -110,8 +110,8 @@ export interface Plan extends ModelPlan {
   /** The constants that have their value of `SMALL_LIMITS`, each as its file and name. */
   readonly smallLimits?: readonly string[];
   readonly cipher?: WorldOptions['cipher'];
-  /** The apply level of a node that is upgraded in the middle of the storms. Undefined: all nodes have the newest. */
-  readonly olderLevel?: number | undefined;
+  /** True: streams act as if a node of the previous release were upgraded in the middle of the storms. */
+  readonly hasOlderNode?: boolean;
   /** True: the plan is not widened, and no cause is checked. That shows what the checkers of symptoms find alone. */
   readonly isPlain?: boolean;
 }

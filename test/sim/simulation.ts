@@ -103,7 +103,7 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   const { world, history } = stage;
   stage.inspector.attach(plan.checkpoints);
   if (!plan.isPlain) checkCauses(world, { seed: plan.seed, keepsCommits: true });
-  if (plan.olderLevel !== undefined) holdLevelBack(stage, plan.olderLevel, CALM_MS + plan.durationMs / 2);
+  if (plan.hasOlderNode === true) holdLevelBack(stage, CALM_MS + plan.durationMs / 2);
   for (const node of world.nodes) {
     node.onLog = (event, { error, msg, term, stream }) => {
       const isElection = event === 'group.leader' && Number(term) > 1;

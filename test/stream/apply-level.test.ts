@@ -1,8 +1,9 @@
-/** Tests the rules of apply levels 3 and later, and that a leader keeps the earlier ones while a member does not know them. */
+/** Tests the rules of apply levels 3 and later, that old entries keep theirs, and which level a leader writes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
-import { APPLY_LEVEL, headerRules, IDS_OUTLAST_PAUSE } from '../../src/stream/apply-level.ts';
+import { APPLY_LEVEL, headerRules, IDS_OUTLAST_PAUSE, OLDEST_PEER_LEVEL } from '../../src/stream/apply-level.ts';
+import { entryRules } from '../../src/stream/entries/entry-format.ts';
 import { SequencedBatchWriter } from '../../src/stream/index.ts';
 import { parseProvenance } from '../../src/stream/provenance.ts';
 import { plainSource } from '../harness/stream-config.ts';
@@ -20,10 +21,8 @@ import { pass } from './timed.ts';
 
 const ORIGIN = plainSource('O');
 
-/** A stream whose members know the rules up to `members.level`. */
-async function withMembers(members: { readonly level: number }): Promise<Fixture> {
-  const knowsRules = (_: unknown, level: number): boolean => level <= members.level;
-  return openFixture({ allowRollupHdrs: true }, { knowsRules });
+function openAtLevel(level: number): Promise<Fixture> {
+  return openFixture({ allowRollupHdrs: true }, { stampedRules: level });
 }
 
 /** Publishes a rollup on `a.*` in one entry with a match, and returns the subjects that are left. */
@@ -34,13 +33,13 @@ async function rollUp({ submit, group, stream }: Fixture): Promise<string[]> {
 }
 
 test('a rollup on a subject with a wildcard removes all earlier matches, also those of its own batch', async () => {
-  const fixture = await withMembers({ level: 3 });
+  const fixture = await openAtLevel(3);
   for (const subject of ['a.1', 'b', 'a.*', 'a.1.x']) await fixture.publish(subject);
   assert.deepEqual(await rollUp(fixture), ['b', 'a.1.x', 'a.*', 'a.3']);
 });
 
 test('the expected sequence of a subject with a wildcard is that of the last match', async () => {
-  const { publish } = await withMembers({ level: 3 });
+  const { publish } = await openAtLevel(3);
   for (const subject of ['a.1', 'a.2', 'b']) await publish(subject);
   assert.deepEqual(await publish('a.*', { 'Nats-Expected-Last-Subject-Sequence': '2' }), { stream: 'S', seq: 4 });
 });
@@ -53,13 +52,10 @@ test('a full interest stream that discards new messages accepts one that no cons
   assert.match(JSON.stringify(await publish('wanted')), /maximum messages exceeded/);
 });
 
-test('a leader uses new rules only when all members know them, and keeps them from then on', async () => {
-  const members = { level: 2 };
-  const fixture = await withMembers(members);
+test('each entry is applied by the rules of its own level', async () => {
+  const fixture = await openAtLevel(1);
   assert.deepEqual(await rollUp(fixture), ['a.2', 'a.*', 'a.3']);
-  members.level = 3;
-  assert.deepEqual(await rollUp(fixture), ['a.*', 'a.3']);
-  members.level = 0;
+  fixture.group.stampedRules = undefined;
   assert.deepEqual(await rollUp(fixture), ['a.*', 'a.3']);
 });
 
@@ -108,15 +104,17 @@ async function duplicatesAfter({ publish, runtime }: Fixture, pausesMs: readonly
 }
 
 const HOUR_MS = 3_600_000;
+const FIRST_LEVEL_WITH_FLAG = 6;
 
 function openWithIds(name: string, level: number, idsOutlastPauses = true): Promise<Fixture> {
-  const knowsRules = (_: unknown, asked: number): boolean => asked <= level;
-  // Only on a stream with schedules does this version write entries of level 5.
-  const config = { name, duplicateWindowMs: 5000, allowMsgSchedules: level === 5 };
-  return openFixture(config, { knowsRules, idsOutlastPauses });
+  const hasFlag = idsOutlastPauses && level >= FIRST_LEVEL_WITH_FLAG;
+  return openFixture(
+    { name, duplicateWindowMs: 5000 },
+    { stampedRules: headerRules(level, hasFlag), idsOutlastPauses },
+  );
 }
 
-test('ids age during a pause unless the stream is told otherwise, and its members can apply that', async () => {
+test('ids age during a pause unless the entry after it says otherwise', async () => {
   for (const [name, level, isTold] of [
     ['S', 5, true],
     ['$MQTT_msgs', 4, true],
@@ -153,11 +151,31 @@ test('a message from a source may name a sequence of 16 digits from level 7 on',
   assert.equal(seqAt(7, '9007199254740992'), undefined);
 });
 
-test('entries name the newest level once all members know it, and the level before it until then', () => {
-  const rulesFor = (known: number, idsOutlastPauses: boolean) =>
-    headerRules(baseConfig, { rulesAreKnown: (level) => level <= known, idsOutlastPauses });
-  for (const known of [APPLY_LEVEL - 1, APPLY_LEVEL]) {
-    assert.equal(rulesFor(known, false), known);
-    assert.equal(rulesFor(known, true), known | IDS_OUTLAST_PAUSE);
+/** Publishes a message, and returns the level and the flag of its entry. */
+async function rulesOfNext({ publish, group }: Fixture): Promise<number> {
+  await publish('a');
+  return entryRules([...group.entries.values()].at(-1)!.body);
+}
+
+test('a leader writes the level of the oldest peer while a node may need that, and never again afterwards', async () => {
+  for (const flag of [0, IDS_OUTLAST_PAUSE]) {
+    let isOlder = true;
+    const fixture = await openFixture({}, { mayHaveOlderNode: () => isOlder, idsOutlastPauses: flag !== 0 });
+    assert.equal(await rulesOfNext(fixture), OLDEST_PEER_LEVEL | flag);
+    isOlder = false;
+    assert.equal(fixture.host.applyLevel, APPLY_LEVEL);
+    isOlder = true;
+    assert.equal(await rulesOfNext(fixture), APPLY_LEVEL | flag);
   }
+});
+
+test('a stream that has reached the newest level keeps it after a restart, although a node is not seen', async () => {
+  const live = await openFixture();
+  await live.publish('a');
+  const pages = new Map<string, Buffer>();
+  await checkpoint(live.machine, pages);
+  const restarted = await openFixture({}, { mayHaveOlderNode: () => true });
+  await restarted.group.continueLog(live.group);
+  await restarted.machine.restore({ appliedIndex: live.group.status.lastApplied, pages: sortedPages(pages) });
+  assert.equal(await rulesOfNext(restarted), APPLY_LEVEL);
 });

@@ -5,6 +5,7 @@
  */
 import { type Entry, type GroupHandle, type LogIndex, type StateMachine } from '../../src/raft/index.ts';
 import { allocateRecord, pointAtBody, RECORD_HEADER_BYTES } from '../../src/storage/format/index.ts';
+import { setEntryRules } from '../../src/stream/entries/entry-format.ts';
 import { afterApplying } from '../harness/after-applying.ts';
 import { StreamAudit } from '../harness/stream-audit.ts';
 
@@ -19,6 +20,8 @@ export class GroupTap {
   readonly reads: LogIndex[] = [];
   /** A read from disk waits for this. */
   disk: Promise<void> | undefined;
+  /** Replaces the level and the flag in the header of each proposal, as if an earlier release had written it. */
+  stampedRules: number | undefined;
   /** The records that this member has proposed in its term, by their indexes, until they are applied. */
   readonly #proposed = new Map<LogIndex, Buffer>();
   /** Records that are served in place of the group's own. */
@@ -36,6 +39,7 @@ export class GroupTap {
     this.#tapRecords();
     const propose = handle.propose.bind(handle);
     handle.propose = (record) => {
+      if (this.stampedRules !== undefined) setEntryRules(record, this.stampedRules);
       const index = propose(record);
       if (index !== undefined) this.#proposed.set(index, record);
       return index;

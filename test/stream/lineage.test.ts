@@ -51,7 +51,7 @@ test('a stream forgets an ancestor only when their shared messages are gone', ()
   assert.equal(forkOften(200, (seq) => seq + 1).ancestors.length, 16);
 });
 
-test('a backup has all ancestors, and lists no more of them than version 0.3 accepts', () => {
+test('a backup has all ancestors, and its first list has no more of them than a restore accepts', () => {
   const now = forkOften(40);
   const saved = lineageOfBackup({ ...now, sources: [] }, [idOf(now)], 45) as { ancestors: unknown[] };
   const { ancestors } = readLineage(JSON.parse(JSON.stringify(saved)))!;

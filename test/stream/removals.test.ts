@@ -45,14 +45,14 @@ class Bucket {
   fixture!: Fixture;
   accountBytes = Infinity;
   heldBytes = 0;
-  level: number = LEVEL_OF.fullStreamAcceptsRemovals;
   refusesRemovals = false;
 
   static async open(config: Partial<StreamConfig>, content: readonly Publish[], level?: number): Promise<Bucket> {
     const bucket = new Bucket();
-    bucket.level = level ?? bucket.level;
-    const knowsRules = (_: unknown, wanted: number): boolean => wanted <= bucket.level;
-    bucket.fixture = await openFixture({ ...BUCKET, ...config }, { gate: bucket.#gate(), knowsRules, members: 2 });
+    bucket.fixture = await openFixture(
+      { ...BUCKET, ...config },
+      { gate: bucket.#gate(), stampedRules: level, members: 2 },
+    );
     if (content.length > 0) await bucket.send(...content);
     return bucket;
   }
@@ -161,14 +161,6 @@ for (const limit of ['maxBytes', 'maxMsgs', 'account'] as const) {
       assert.deepEqual(await bucket.submit(submission), [full, STORED, full, STORED]);
       assert.deepEqual(bucket.subjects, ['b', 'a']);
     }
-  });
-
-  test(`at the limit ${limit}, a removal is refused until all members know the rule`, async () => {
-    const bucket = await Bucket.open({}, [put('a')], LEVEL_OF.fullStreamAcceptsRemovals - 1);
-    const full = await bucket.limit(limit);
-    assert.deepEqual(await bucket.send(rollUp('a')), [full]);
-    bucket.level++;
-    assert.deepEqual(await bucket.send(rollUp('a')), [STORED]);
   });
 
   test(`at the limit ${limit}, a source's removals are stored up to its first refused message`, async () => {
@@ -341,5 +333,15 @@ for (const seed of seedsUpTo(8)) {
       assert.ok(bucket.bytes <= Math.min(bucket.accountBytes, limits.maxBytes > 0 ? limits.maxBytes : Infinity));
       assert.ok(limits.maxMsgs < 0 || stream.state().messages <= limits.maxMsgs);
     }
+  });
+}
+
+for (const limit of ['maxBytes', 'maxMsgs'] as const) {
+  test(`at the limit ${limit}, a removal in an entry below the rule's level is refused`, async () => {
+    const bucket = await Bucket.open({}, [put('a')], LEVEL_OF.fullStreamAcceptsRemovals - 1);
+    const full = await bucket.limit(limit);
+    assert.deepEqual(await bucket.send(rollUp('a')), [full]);
+    bucket.fixture.group.stampedRules = undefined;
+    assert.deepEqual(await bucket.send(rollUp('a')), [STORED]);
   });
 }

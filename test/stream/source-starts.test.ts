@@ -67,12 +67,11 @@ async function assertStarts(fixture: Fixture, ...expected: readonly [StreamSourc
     assert.equal(fixture.stream.sourceStartUs(source), startUs, indexName(source));
 }
 
-/** A stream whose members know the level only after `upgrade`. */
+/** A stream whose entries have the level only after `upgrade`. */
 async function openBeforeUpgrade(config: Partial<StreamConfig>): Promise<Fixture & { upgrade(): void }> {
-  let level = LEVEL_OF.decidedSourceStarts - 1;
-  const fixture = await openFixture(config, { knowsRules: (_, wanted) => wanted <= level });
+  const fixture = await openFixture(config, { stampedRules: LEVEL_OF.decidedSourceStarts - 1 });
   const upgrade = (): void => {
-    level++;
+    fixture.group.stampedRules = undefined;
   };
   return { ...fixture, upgrade };
 }

@@ -1,10 +1,10 @@
-/** Tests backups between this version and earlier ones: each tool restores what the other wrote. */
+/** Tests backups between this version and earlier ones: this tool restores all, and the last release's tool restores this one's. */
 import assert from 'node:assert/strict';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { executableOf } from '../harness/release-builds.ts';
-import { findRelease, missingReleases } from '../harness/releases.ts';
+import { findRelease, LAST_RELEASE, missingReleases } from '../harness/releases.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { BackupStage, chainNames } from './backup-stage.ts';
@@ -62,8 +62,8 @@ describe('backups and earlier versions', { skip: missingReleases() }, () => {
     assert.doesNotMatch(await old.output('stream ls --names'), /MERGING/);
   });
 
-  test('the old tool restores the current chain, and one that was retired', async () => {
-    const directory = join(root, 'new');
+  test("the last release's tool restores the current chain, and one that was retired", async () => {
+    const [directory, tool] = [join(root, 'new'), await executableOf(LAST_RELEASE)];
     await current.add('N', 'a b c');
     for (const seq of [2, 4]) {
       await current.output(`server backup ${directory}`);
@@ -74,11 +74,12 @@ describe('backups and earlier versions', { skip: missingReleases() }, () => {
     await current.removeAll();
     await current.add('N', 'new');
     await current.output(`server backup ${directory}`);
-    await oldTool(atOld, `server restore ${directory}`);
-    assert.equal(await old.content('N'), '1:new');
+    await current.removeAll();
+    await oldTool(atNew, `server restore ${directory}`, tool);
+    assert.equal(await current.content('N'), '1:new');
     const retired = join(directory, readdirSync(directory).sort()[1]!);
-    await oldTool(atOld, `stream restore ${retired} --name RETIRED --subjects retired`);
-    assert.equal(await old.content('RETIRED'), '1:a 3:c 5:d');
+    await oldTool(atNew, `stream restore ${retired} --name RETIRED --subjects retired`, tool);
+    assert.equal(await current.content('RETIRED'), '1:a 3:c 5:d');
   });
 
   test('a run of the old tool after the last manifest is the one that is restored', async () => {
@@ -103,9 +104,6 @@ describe('backups and earlier versions', { skip: missingReleases() }, () => {
       assert.equal(await current.restored(`${directory}/T`), `1:a ${run + 3}:${word}`);
     }
     assert.equal(chainNames(directory), 'T');
-    await current.removeAll();
-    await oldTool(atNew, `server restore ${directory}`, tool);
-    assert.equal(await current.content('T'), '1:a 7:new');
     rmSync(join(directory, 'T', 'increments.json'));
     await assert.rejects(current.restored(`${directory}/T`), /increments.json: no such file/);
   });

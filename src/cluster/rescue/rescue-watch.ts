@@ -10,6 +10,7 @@ import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import { isMistake } from '../link-failures.ts';
 import type { MetaEntry } from '../meta/meta-entry.ts';
 import { FIRST_ELECTION_MS, RESCUE_AFTER_MS, RESCUE_WATCH_MS, SURVEY_AGAIN_MS } from '../time-limits.ts';
+import { isTooOld } from '../wire/versions.ts';
 import { adviceFor, COMMAND, isBeingFounded, KEEPS_READING } from './advice.ts';
 import { RescueObstacle } from './losses.ts';
 import { mayRescueItself, type Situation } from './situation.ts';
@@ -98,7 +99,7 @@ export class RescueWatch {
   }
 
   get needsOperator(): boolean {
-    return this.#needsOperator;
+    return this.#needsOperator && !this.#options.obstacles().some(isTooOld);
   }
 
   #tick(): void {

@@ -18,7 +18,7 @@ const ID_BYTES = 4;
 const MANY_TRACKED = 8192;
 
 export const GLOBALS_KEY = Buffer.from([PAGE.globals]);
-/** This page exists only after a redrive, which needs apply level 5 on all nodes. */
+/** This page exists only after a redrive. */
 const REDRIVES_KEY = Buffer.from([PAGE.redrives]);
 
 export function consumerKey(id: number): Buffer {

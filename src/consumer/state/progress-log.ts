@@ -40,11 +40,9 @@ const STEP = {
   revokeCleared: 17,
   reserve: 18,
   skipReserved: 19,
-  // A leader takes these steps only when all nodes know apply level 5.
   handOut: 20,
   giveBack: 21,
   explain: 22,
-  // A leader takes these steps only when all nodes know apply level 6.
   couriers: 23,
   resend: 24,
   redirect: 25,

@@ -4,9 +4,10 @@ import { test } from 'node:test';
 import type { CallName } from '../../../src/cluster/index.ts';
 import { decodeReply, decodeRequest, encodeReply } from '../../../src/cluster/wire/call-frames.ts';
 import { millrace } from '../../../src/cluster/wire/coding.ts';
-import { protocolMismatch } from '../../../src/cluster/wire/versions.ts';
+import { isMistake } from '../../../src/cluster/link-failures.ts';
+import { PROTOCOL_VERSION, protocolMismatch } from '../../../src/cluster/wire/versions.ts';
 import fc from '../../harness/properties.ts';
-import { RELEASES } from '../../harness/releases.ts';
+import { LAST_RELEASE, RELEASES } from '../../harness/releases.ts';
 import { describe } from '../link-harness.ts';
 import { CALL_SAMPLES, RESCUE_SAMPLE } from './call-samples.ts';
 import { answered, asked } from './round-trips.ts';
@@ -96,16 +97,17 @@ test('a call of a later version is recognised as unknown', () => {
   assert.deepEqual(decodeRequest(later), { id: 5, call: undefined, question: undefined });
 });
 
-test('the handshake accepts a peer with a common protocol, and refuses versions before 0.3.0', () => {
-  const mismatch = (protocol: number, oldestProtocol: number, { version, applyLevel } = RELEASES.at(-1)!): unknown => {
-    const from = { ...describe('n2', ''), version, applyLevel };
+test('the handshake accepts the last release and the next one, and refuses all others', () => {
+  const mismatch = (version: string, protocol: number, oldestProtocol = protocol): string | undefined => {
+    const from = { ...describe('n2', ''), version };
     return protocolMismatch({ protocol, oldestProtocol, from, cluster: '', secret: '', to: '', link: 0, session: 1 });
   };
-  assert.equal(mismatch(2, 1), undefined);
-  assert.equal(mismatch(3, 2), undefined);
-  assert.match(mismatch(4, 3) as string, /protocol 4 is not spoken here/);
-  for (const release of RELEASES.filter(({ protocol }) => protocol === 1)) {
-    const tooOld = 'which is too old for this cluster: upgrade every node to 0.3.0 first';
-    assert.equal(mismatch(1, 1, release), `n2 runs version ${release.version}, ${tooOld}`);
+  assert.equal(mismatch(`${LAST_RELEASE.version}+1a2b3c4d`, LAST_RELEASE.protocol), undefined);
+  assert.equal(mismatch('1.0.0', PROTOCOL_VERSION + 1, PROTOCOL_VERSION), undefined);
+  assert.match(mismatch('1.1.0', PROTOCOL_VERSION + 2, PROTOCOL_VERSION + 1)!, /protocol \d+ is not spoken here/);
+  for (const { version, protocol } of RELEASES.slice(0, -1)) {
+    const reason = mismatch(version, protocol)!;
+    assert.match(reason, new RegExp(`^n2 advertises version ${version}, which is too old.*: stop all nodes`));
+    assert.ok(isMistake(reason), 'no rescue is advised');
   }
 });

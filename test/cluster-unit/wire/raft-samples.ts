@@ -181,7 +181,6 @@ export const NOTICES: readonly NodeFrame[] = [
 ];
 
 export const NOTICES_WITH_RECORDS: readonly NodeFrame[] = [
-  { kind: 'record', group, index: far, record },
   {
     kind: 'records',
     group,

@@ -1,9 +1,7 @@
 /** Tests that known damage is mended at once and by ranges, and that a node is healthy only afterwards. */
 import assert from 'node:assert/strict';
-import { RecordRepair } from '../../../src/raft/host/record-repair.ts';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import { settledMembers } from '../clients/jetstream.ts';
-import { faulty, sound, withAllFaulty } from '../faulty.ts';
 import { Directory, type File } from '../machine/volume.ts';
 import { contentOf, createStream, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
@@ -127,26 +125,5 @@ scenario(
     assert.deepEqual(lacking(emptied), []);
     assert.ok(leader.logged.has('record.damaged') && !leader.logged.has('snapshot.unreadable'));
     assert.equal((await contentOf(stage, 'S', MESSAGES)).length, MESSAGES);
-  },
-);
-
-scenario(
-  'peers of version 0.5, which read only the first entry of a request, mend a short segment too',
-  OPTIONS,
-  async (stage) => {
-    const [, , node] = await fill(stage);
-    await stop(stage, node);
-    cut(node, 'short');
-    const asked = sound(RecordRepair, 'asked');
-    const older = faulty(RecordRepair, {
-      asked(group, from, frame) {
-        return asked.call(this, group, from, { ...frame, request: 0, entries: [] });
-      },
-    });
-    await withAllFaulty([older], async () => {
-      node.start();
-      await stage.world.within(3000, 'the node is healthy', () => stage.operator.areHealthy([node]));
-    });
-    assert.deepEqual(lacking(node), []);
   },
 );

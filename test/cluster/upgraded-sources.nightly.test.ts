@@ -1,4 +1,4 @@
-/** Tests where sources start on a store of version 0.8, and in a cluster with its nodes. */
+/** Tests where sources start on a store of version 0.8. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { connect, type NatsConnection, type StreamInfo } from 'nats';
@@ -6,7 +6,6 @@ import { callApi } from '../harness/api-call.ts';
 import { REPEATED } from '../harness/patience.ts';
 import { executableOf } from '../harness/release-builds.ts';
 import { findRelease, missingReleases } from '../harness/releases.ts';
-import { THIRD_TIER } from '../harness/seeds.ts';
 import { MILLRACE, startServers, type ServerProcess } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
@@ -39,16 +38,13 @@ async function assertContent(connection: NatsConnection, expected: readonly stri
   assert.deepEqual(content, expected);
 }
 
-/** Creates the origins A, B and C with an old message each, and INTO, which has lost its first message. */
-async function createStreams(
-  connection: NatsConnection,
-  replicas: number,
-): Promise<(...origins: string[]) => Promise<unknown>> {
-  for (const name of ['A', 'B', 'C']) {
-    await call(connection, `STREAM.CREATE.${name}`, { name, num_replicas: replicas });
+/** Creates the origins A and B with an old message each, and INTO, which has lost its first message. */
+async function createStreams(connection: NatsConnection): Promise<(...origins: string[]) => Promise<unknown>> {
+  for (const name of ['A', 'B']) {
+    await call(connection, `STREAM.CREATE.${name}`, { name });
     await publish(connection, name, `old ${name}`);
   }
-  const config = { name: 'INTO', subjects: ['own'], num_replicas: replicas, duplicate_window: 1e8 };
+  const config = { name: 'INTO', subjects: ['own'], duplicate_window: 1e8 };
   await call(connection, 'STREAM.CREATE.INTO', config);
   await publish(connection, 'own', 'purged', 'own');
   await call(connection, 'STREAM.PURGE.INTO', { keep: 1 });
@@ -68,46 +64,13 @@ describe('sources after an upgrade', { skip: missingReleases() }, () => {
     const servers = await startServers({ nodes: 1, binary: await executableOf(WITHOUT_STARTS) });
     const connection = await connect({ servers: servers.urls, ...RECONNECTING });
     try {
-      const setSources = await createStreams(connection, 1);
+      const setSources = await createStreams(connection);
       await setSources('A');
       await upgrade(servers.first);
       await publish(connection, 'A', 'new A');
       await assertContent(connection, ['own', 'new A']);
       await setSources('A', 'B');
       await assertContent(connection, ['own', 'new A', 'old B']);
-    } finally {
-      await connection.close();
-      await servers.stop('SIGKILL');
-    }
-  });
-
-  test('leaders of both versions continue the same sources, and their replicas stay equal', THIRD_TIER, async () => {
-    const servers = await startServers({ nodes: 3, binary: await executableOf(WITHOUT_STARTS) });
-    const connection = await connect({ servers: servers.urls, ...RECONNECTING });
-    const [first, ...others] = servers.nodes as [ServerProcess, ...ServerProcess[]];
-    const expected = ['own'];
-    const copyUnder = async ({ name }: ServerProcess, origin: string): Promise<void> => {
-      await waitFor(`${name} leads`, async () => {
-        if ((await call(connection, 'STREAM.INFO.INTO')).cluster?.leader === name) return true;
-        await callApi(connection, 'STREAM.LEADER.STEPDOWN.INTO', { placement: { preferred: name } }, REPEATED);
-        return false;
-      });
-      expected.push(`${origin} ${expected.length}`);
-      await publish(connection, origin, expected.at(-1)!);
-      await assertContent(connection, expected);
-    };
-    try {
-      const setSources = await createStreams(connection, 3);
-      await setSources('A');
-      await upgrade(first);
-      await copyUnder(first, 'A');
-      await setSources('A', 'B');
-      for (const node of [...others, first]) for (const origin of ['A', 'B']) await copyUnder(node, origin);
-      for (const node of others) await upgrade(node);
-      await copyUnder(first, 'B');
-      await setSources('A', 'B', 'C');
-      await assertContent(connection, [...expected, 'old C']);
-      for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /digestDoubt|digestMismatch|\[FTL\]/);
     } finally {
       await connection.close();
       await servers.stop('SIGKILL');
