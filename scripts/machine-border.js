@@ -10,7 +10,7 @@ export const BEYOND_BORDER = [
   'base/platform/**',
   'base/runtime.ts',
   'storage/{system-devices,denied-access,log/level-disk}.ts',
-  'cluster/transport/{grpc-endpoint,peer-credentials}.ts',
+  'cluster/transport/{grpc-endpoint,peer-credentials,peer-resolver}.ts',
   'node/assembly/machine.ts',
   'server/{client-listener,client-urls,shared-reads}.ts',
   'node/memory/{process-memory,garbage-watch}.ts',

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { FRAME, type LinkName } from '../../src/cluster/links.ts';
 import { HAS_IPV6 } from '../harness/has-ipv6.ts';
@@ -177,3 +178,27 @@ test(
     }
   },
 );
+
+for (const host of ['127.0.0.1', 'localhost']) {
+  test(`greetings of ${host} leave no files open`, async () => {
+    const [a, b] = await Promise.all([startLinks('n1'), startLinks('n2')]);
+    const greet = (): Promise<unknown> => a.links.greet(b.address.replace('127.0.0.1', host));
+    const openFiles = (): number => readdirSync('/dev/fd').length;
+    try {
+      await greet();
+      const before = openFiles();
+      // Waiting would let a garbage collection close them. The last connections may still be closing.
+      for (let i = 0; i < 30; i++) {
+        await greet();
+        assert.ok(openFiles() < before + 10, `${openFiles() - before} more files after ${i + 1} greetings`);
+      }
+    } finally {
+      await Promise.all([a.links.stop(), b.links.stop()]);
+    }
+  });
+}
+
+test('a greeting of an address without a host fails with its reason', async () => {
+  const { links } = await startLinks('n1');
+  await assert.rejects(links.greet(':6222'), { message: 'the name does not resolve' }).finally(() => links.stop());
+});
