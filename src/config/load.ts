@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { LaunchSettings } from '../base/launch-protocol.ts';
-import { decodeText, EncodingError } from '../base/text/text-encoding.ts';
+import { decodeText } from '../base/text/text-encoding.ts';
 import { assemble } from './assemble.ts';
 import { emptyDraft, type FlagOverrides, type OptionsDraft } from './draft.ts';
 import { isolated } from './isolation.ts';
@@ -23,7 +23,7 @@ export interface LoadInputs {
   readonly file: string | undefined;
   readonly flags: FlagOverrides;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** @throws errors of the file system, or {EncodingError} */
+  /** @throws errors of the file system */
   readonly readFile?: (path: string) => string;
   /** Only for a server that the launcher has started. It takes precedence over file and flags. */
   readonly launch?: LaunchSettings;
@@ -66,7 +66,6 @@ function readMain(file: string, readFile: (path: string) => string): string {
   try {
     return readFile(file);
   } catch (error) {
-    if (error instanceof EncodingError) throw new ConfigError([`${file}:${error.line}:1: ${error.message}`]);
     const reason =
       (error as NodeJS.ErrnoException).code === 'ENOENT' ? 'no such file or directory' : (error as Error).message;
     throw new ConfigError([`open ${file}: ${reason}`]);

@@ -1,31 +1,20 @@
 /** Reads, writes and compares configurations as JSON documents. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { isObject } from '../base/text/json-fields.ts';
-import { decodeText, EncodingError, FOREIGN_BYTES } from '../base/text/text-encoding.ts';
 import type { Context } from './context.ts';
 import { ToolError } from './failure.ts';
 import { formatDuration, fromNanos } from './units.ts';
+import { wholeText } from './whole-text.ts';
 
 /** Reads a JSON file in UTF-8 or UTF-16. @throws {ToolError} with the line of the error */
 export async function readJsonFile(path: string): Promise<unknown> {
-  const bytes = await readFile(path);
+  const text = wholeText(await readFile(path), path);
+  if (text.trim() === '') throw new ToolError(`${path}: the file is empty`);
   try {
-    const text = decodeText(bytes);
-    const foreign = FOREIGN_BYTES.exec(text);
-    if (foreign !== null) {
-      const line = text.slice(0, foreign.index).split('\n').length;
-      throw new ToolError(`${path}: line ${line} is neither UTF-8 nor UTF-16: save the file as UTF-8`);
-    }
-    if (text.trim() === '') throw new ToolError(`${path}: the file is empty`);
     return JSON.parse(text);
   } catch (error) {
-    if (error instanceof EncodingError) {
-      throw new ToolError(`${path}: line ${error.line}: ${error.message}`, { cause: error });
-    }
-    if (error instanceof SyntaxError)
-      // The message may quote several lines of the file.
-      throw new ToolError(`${path}: ${error.message.replace(/\s+/g, ' ')}`, { cause: error });
-    throw error;
+    // The message may quote several lines of the file.
+    throw new ToolError(`${path}: ${(error as SyntaxError).message.replace(/\s+/g, ' ')}`, { cause: error });
   }
 }
 

@@ -14,8 +14,6 @@ const READ: readonly (readonly [encoding: string, bytes: Buffer])[] = [
   ['UTF-8 with a byte order mark', Buffer.from(`\uFEFF${TEXT}`)],
   ['UTF-16LE with a byte order mark', utf16(`\uFEFF${TEXT}`, 'little')],
   ['UTF-16BE with a byte order mark', utf16(`\uFEFF${TEXT}`, 'big')],
-  ['UTF-16LE', utf16(TEXT, 'little')],
-  ['UTF-16BE', utf16(TEXT, 'big')],
 ];
 for (const [encoding, bytes] of READ) {
   test(`a configuration in ${encoding} is read, and so is an included file`, () => {
@@ -26,40 +24,39 @@ for (const [encoding, bytes] of READ) {
   });
 }
 
-const SAVE = 'save the file as UTF-8';
-const REFUSED: readonly (readonly [title: string, bytes: Buffer, problem: string])[] = [
-  [
-    'ISO-8859-1',
-    Buffer.from('port: 1\nserver_name: Zürich', 'latin1'),
-    `2:15: byte 0xFC is not UTF-8, possibly ISO-8859-1 or Windows-1252: ${SAVE}`,
-  ],
-  ['UTF-32LE', Buffer.from('p\0\0\0o\0\0\0'), `1:1: the encoding is UTF-32: ${SAVE}`],
-  ['UTF-32BE with a byte order mark', Buffer.from('0000feff00000070', 'hex'), `1:1: the encoding is UTF-32: ${SAVE}`],
-  [
-    'half a character at the end of UTF-16',
-    utf16('\uFEFFport: 1\n#', 'little').subarray(0, -1),
-    `2:1: a character is cut off (UTF-16LE): ${SAVE}`,
-  ],
-  [
-    'UTF-8 with zero bytes',
-    Buffer.from('p\0ort: 4222, server_name: name'),
-    `1:1: the encoding is unclear, possibly UTF-16LE without a byte order mark: ${SAVE}`,
-  ],
+const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
+const REFUSED: readonly (readonly [title: string, bytes: Buffer, place: string])[] = [
+  ['Windows-1252 in a word', latin1('port: 1\r\nserver_name: Zürich'), '2:15'],
+  ['Windows-1252 before a closing quote', latin1('port: 1\nserver_name: "café"'), '2:18'],
+  ['Windows-1252 in a name', latin1('größe: 1'), '1:3'],
+  ['Windows-1252 in a block', latin1('server_name: (\né\n)\n'), '2:1'],
+  ['UTF-16LE without a byte order mark', utf16('port: 1', 'little'), '1:2'],
+  ['UTF-16BE without a byte order mark', utf16(TEXT, 'big'), '1:1'],
+  ['UTF-16LE without a byte order mark that begins with a comment', utf16(TEXT, 'little'), '2:1'],
+  ['UTF-16 that was appended to UTF-8', Buffer.concat([latin1('port: 1\n'), utf16('debug: true', 'little')]), '2:2'],
+  ['UTF-32LE with a byte order mark', Buffer.from('fffe000070000000', 'hex'), '1:1'],
+  ['UTF-32BE with a byte order mark', Buffer.from('0000feff00000070', 'hex'), '1:1'],
+  ['half a character at the end of UTF-16', utf16('\uFEFF#\nport: 12', 'little').subarray(0, -1), '2:8'],
 ];
-for (const [title, bytes, problem] of REFUSED) {
+for (const [title, bytes, place] of REFUSED) {
   test(`${title} is refused with its place, in an included file as well`, () => {
+    const problem = `${place}: unreadable character: save the text as UTF-8`;
     assert.deepEqual(problemsOf(bytes), [problem]);
     const including = problemsOf('include more.conf', { files: { '/etc/more.conf': bytes } });
     assert.deepEqual(including, [`/etc/more.conf:${problem}`]);
   });
 }
 
+test('U+FFFD can be written as an escape, and comes unchanged from the environment', () => {
+  assert.equal(load('server_name: "a\\uFFFD"').options.serverName, 'a\uFFFD');
+  assert.equal(load('server_name: $NAME', { env: { NAME: 'a\uFFFD' } }).options.serverName, 'a\uFFFD');
+});
+
 test('invalid UTF-8 in a comment is ignored', () => {
   assert.equal(load(Buffer.from('# Zürich\nport: 4555 // größer', 'latin1')).options.port, 4555);
 });
 
-// The second half of the first two in UTF-16 is among the values that stand for bytes that are not UTF-8.
-for (const character of ['\u{1F4E6}', '\u{20080}', '\u{1F680}']) {
+for (const character of ['\u{1F4E6}', '\u{20080}']) {
   test(`${character} is one character, in every kind of string and in every encoding`, () => {
     const text = `${character}: a${character}\nserver_tags: ["${character}", 'b${character}', $${character}]`;
     const withForeignComment = Buffer.concat([Buffer.from('# Zürich\n', 'latin1'), Buffer.from(text)]);

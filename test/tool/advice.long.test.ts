@@ -112,6 +112,13 @@ describe('commands that read', { skip }, () => {
     assert.equal((await run('stream get LINES 1 --translate "wc -c" --raw')).trim(), '3');
   });
 
+  test('pub --lines refuses UTF-16, and publishes no part of it', async () => {
+    await run('stream add WIDE');
+    const input = Buffer.from('\uFEFFone\r\ntwo\r\n', 'utf16le');
+    assert.match((await millrace.run(['pub', 'WIDE', '--lines', '-J'], { input })).stderr, /stdin is UTF-16/);
+    assert.match(await run('stream info WIDE --json'), /"messages": 0/);
+  });
+
   test('ordered consumers are deleted when the command ends, and durable ones stay', async () => {
     await run('kv add colours');
     await run('kv put colours sky blue');

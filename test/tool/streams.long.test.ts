@@ -273,7 +273,7 @@ describe('streams', () => {
       assert.deepEqual(JSON.parse(readFileSync(file, 'utf8')), { subjects: ['grüße'], name: 'X' });
     }
     writeFileSync(file, Buffer.from(json, 'latin1'));
-    assert.match((await add()).stderr, /written\.json: line 1 is neither UTF-8 nor UTF-16/);
+    assert.match((await add()).stderr, /written\.json: line 1: unreadable character/);
   });
 
   test('common options of the nats tool work', async () => {

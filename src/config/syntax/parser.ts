@@ -3,7 +3,6 @@
  * comments, variables and includes. It does not know the options.
  */
 import { dirname, resolve } from 'node:path';
-import { EncodingError } from '../../base/text/text-encoding.ts';
 import { readLiteral } from './literals.ts';
 import { Problems, type Position } from '../tables/problems.ts';
 import { isBlank, isLineEnd, Scanner, SyntaxProblem } from './scanner.ts';
@@ -18,7 +17,7 @@ const BCRYPT_PREFIX = '$2a$';
 
 export interface ParseInputs {
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** @throws errors of the file system, or {EncodingError} */
+  /** @throws errors of the file system */
   readonly readFile: (path: string) => string;
 }
 
@@ -273,10 +272,8 @@ class ConfigParser {
       this.#problems.error(position, `environment variable "${name}" refers to itself`);
       return undefined;
     }
-    const parser = new ConfigParser(new Scanner(text, source), this.#inputs, this.#problems, [
-      ...this.#sources,
-      source,
-    ]);
+    const scanner = new Scanner(text, source, { isFile: false });
+    const parser = new ConfigParser(scanner, this.#inputs, this.#problems, [...this.#sources, source]);
     try {
       const value = parser.parseLone(this.#scopes);
       return value === undefined ? undefined : { ...value, position };
@@ -305,10 +302,6 @@ class ConfigParser {
     try {
       text = this.#inputs.readFile(path);
     } catch (error) {
-      if (error instanceof EncodingError) {
-        this.#problems.error({ file: path, line: error.line, column: 1 }, error.message);
-        return;
-      }
       this.#problems.error(position, `can't read included file "${name}": ${(error as Error).message}`);
       return;
     }

@@ -1,5 +1,5 @@
 /** Scans the text of a configuration file character by character: positions, blanks, comments and quoted strings. */
-import { foreignByte } from '../../base/text/text-encoding.ts';
+import { UNREADABLE, UNREADABLE_PROBLEM } from '../../base/text/text-encoding.ts';
 import type { Position } from '../tables/problems.ts';
 
 /** A syntax error. It ends the parsing of this file. */
@@ -17,11 +17,14 @@ const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', '
 export class Scanner {
   readonly file: string;
   readonly #text: string;
+  readonly #isFile: boolean;
   #offset = 0;
   #line = 1;
   #column = 1;
 
-  constructor(text: string, file: string) {
+  /** `isFile` is false for an environment variable, whose characters are all taken as they are. */
+  constructor(text: string, file: string, { isFile = true } = {}) {
+    this.#isFile = isFile;
     this.#text = text;
     this.file = file;
   }
@@ -33,11 +36,11 @@ export class Scanner {
   }
 
   take(): string {
-    this.#refuseForeignByte();
+    this.#refuseUnreadable();
     return this.#skip();
   }
 
-  /** Like `take`, but also accepts bytes that are not valid text. For comments, where they do no harm. */
+  /** Like `take`, but also accepts an unreadable character. For comments, where it does no harm. */
   #skip(): string {
     const char = this.peek();
     this.#offset += char.length;
@@ -50,11 +53,8 @@ export class Scanner {
     return char;
   }
 
-  #refuseForeignByte(): void {
-    const byte = foreignByte(this.peek());
-    if (byte === undefined) return;
-    const shown = `0x${byte.toString(16).toUpperCase()}`;
-    this.fail(`byte ${shown} is not UTF-8, possibly ISO-8859-1 or Windows-1252: save the file as UTF-8`);
+  #refuseUnreadable(): void {
+    if (this.#isFile && UNREADABLE.test(this.peek())) this.fail(UNREADABLE_PROBLEM);
   }
 
   atEnd(): boolean {
@@ -71,7 +71,7 @@ export class Scanner {
 
   /** Describes the next character for an error message. */
   describeNext(): string {
-    this.#refuseForeignByte();
+    this.#refuseUnreadable();
     if (this.atEnd()) return 'the end of the file';
     return isLineEnd(this.peek()) ? 'the end of the line' : `'${this.peek()}'`;
   }

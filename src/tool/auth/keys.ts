@@ -9,6 +9,7 @@ import type { Context } from '../context.ts';
 import { describe, ToolError, UsageError } from '../failure.ts';
 import { readBody } from '../messages/body.ts';
 import { argument, choice, integer, optional, withDefault } from '../parameters/index.ts';
+import { wholeText } from '../whole-text.ts';
 
 const KINDS = ['user', 'account', 'operator', 'server', 'curve'] as const;
 
@@ -79,7 +80,5 @@ export const PASSWORD = command({
 
 async function typedPassword(given: string | undefined, context: Context): Promise<string> {
   const body = await readBody(context, given);
-  return Buffer.from(body)
-    .toString()
-    .replace(/\r?\n$/, '');
+  return wholeText(Buffer.from(body), 'stdin').replace(/\r?\n$/, '');
 }

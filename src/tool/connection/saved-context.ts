@@ -7,6 +7,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { decodeText } from '../../base/text/text-encoding.ts';
 import { ToolError } from '../failure.ts';
+import { wholeText } from '../whole-text.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -46,12 +47,13 @@ export class SavedContexts {
 
   /** @throws {ToolError} if it does not exist or can't be read */
   read(name: string): SavedContext {
-    let text: string;
+    let bytes: Buffer;
     try {
-      text = decodeText(readFileSync(this.#path(name)));
+      bytes = readFileSync(this.#path(name));
     } catch (error) {
       throw new ToolError(`no context is called ${name}; "millrace context ls" lists them`, { cause: error });
     }
+    const text = wholeText(bytes, this.#path(name));
     try {
       // The `nats` tool writes empty fields for settings that were not given.
       const fields = JSON.parse(text) as Readonly<Record<string, unknown>>;
@@ -110,7 +112,7 @@ export class SavedContexts {
 }
 
 function nameIn(path: string): string | undefined {
-  const name = withoutMissing(() => readFileSync(path, 'utf8').trim(), '');
+  const name = withoutMissing(() => decodeText(readFileSync(path)).trim(), '');
   return name === '' ? undefined : name;
 }
 

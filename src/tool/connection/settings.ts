@@ -3,6 +3,7 @@
  * precedence.
  */
 import { readFileSync } from 'node:fs';
+import { decodeText } from '../../base/text/text-encoding.ts';
 import { UsageError } from '../failure.ts';
 import { DEFAULT_TIMEOUT_MS, SHORTEST_TIMEOUT_MS } from '../time-limits.ts';
 import { parseDuration } from '../units.ts';
@@ -76,7 +77,7 @@ export function withSystemLogin(settings: ConnectionSettings, env: Environment):
   return {
     ...settings,
     user,
-    password: given === '' && file !== undefined ? readFileSync(file, 'utf8').trim() : given,
+    password: given === '' && file !== undefined ? decodeText(readFileSync(file)).trim() : given,
   };
 }
 

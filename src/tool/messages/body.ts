@@ -1,5 +1,6 @@
 /** Reads the body of a message to publish from the command line, a file or stdin, and fills in its placeholders. */
 import { readFile } from 'node:fs/promises';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import type { MsgHdrs } from '@nats-io/transport-node';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
@@ -50,15 +51,19 @@ export async function readBody(
 
 const LF = 0x0a;
 const CR = 0x0d;
-const BYTE_ORDER_MARK = Buffer.from('\uFEFF');
+const UTF8_MARK_BYTES = 3;
 
-/** Yields the lines of stdin as bytes, without line ends, and without the byte order mark that some editors write. */
+/**
+ * Yields the lines of stdin as bytes, without line ends, and without the byte order mark that some editors write.
+ * @throws {UsageError} for UTF-16, whose characters would be cut in two
+ */
 export async function* stdinLines(context: Context): AsyncGenerator<Uint8Array> {
   let isFirst = true;
   for await (const line of splitLines(context.io.stdin)) {
-    const isMarked = isFirst && BYTE_ORDER_MARK.equals(line.subarray(0, BYTE_ORDER_MARK.length));
+    const marked = isFirst ? getBOMEncoding(line) : null;
     isFirst = false;
-    yield isMarked ? line.subarray(BYTE_ORDER_MARK.length) : line;
+    if (marked !== null && marked !== 'utf-8') throw new UsageError('stdin is UTF-16: save the text as UTF-8');
+    yield marked === null ? line : line.subarray(UTF8_MARK_BYTES);
   }
 }
 
