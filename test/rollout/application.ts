@@ -2,6 +2,7 @@
 import { jetstream, type ConsumerMessages, type JetStreamClient } from '@nats-io/jetstream';
 import { connect, TimeoutError, type NatsConnection } from '@nats-io/transport-node';
 import type { ServerProcess } from '../harness/server-process.ts';
+import { meet, since, type Period } from './period.ts';
 import { stops, type Operation } from './plan.ts';
 import type { Verdict } from './verdict.ts';
 
@@ -15,7 +16,10 @@ export class Application {
   readonly #connection: NatsConnection;
   readonly #verdict: Verdict;
   #operation: Operation | undefined;
-  /** How often the connection has come back while its node was stopping. */
+  /** The last move: from the signal to its node until that is ready again, and the application is connected. */
+  #move: Period | undefined;
+  #isConnected = true;
+  /** How often the connection has come back during a move. */
   #moves = 0;
 
   private constructor(connection: NatsConnection, node: string, verdict: Verdict) {
@@ -26,7 +30,10 @@ export class Application {
   }
 
   async #countMoves(): Promise<void> {
-    for await (const { type } of this.#connection.status()) if (type === 'reconnect' && this.losesNode) this.#moves++;
+    for await (const { type } of this.#connection.status()) {
+      if (type === 'disconnect' || type === 'reconnect') this.#isConnected = type === 'reconnect';
+      if (type === 'reconnect' && this.isMoving) this.#moves++;
+    }
   }
 
   /** The library learns the other nodes' addresses from this one. */
@@ -37,6 +44,23 @@ export class Application {
   /** True if the current step stops the application's node. */
   get losesNode(): boolean {
     return this.#operation !== undefined && stops(this.#operation, this.node);
+  }
+
+  get isMoving(): boolean {
+    return this.#move?.untilMs === Infinity;
+  }
+
+  hasMovedIn(period: Period): boolean {
+    return this.#move !== undefined && meet(this.#move, period);
+  }
+
+  /** Call it when the application's node gets its signal. Resolves when the move is over. */
+  async moveDuring(restart: Promise<unknown>): Promise<void> {
+    const fromMs = Date.now();
+    this.#move = { fromMs, untilMs: Infinity };
+    await restart;
+    await this.#verdict.waitFor(`the application of ${this.node} to reconnect`, () => this.#isConnected);
+    this.#move = since(fromMs);
   }
 
   beginStep(operation: Operation): void {
@@ -75,7 +99,7 @@ export class Application {
       let movesAtPull = this.#moves;
       for await (const status of messages.status()) {
         const { type } = status;
-        if (type === 'reset') wasReplacedInMove ||= this.losesNode;
+        if (type === 'reset') wasReplacedInMove ||= this.isMoving || movesAtPull < this.#moves;
         if (type === 'next') asksTooLittle = status.options.batch < REFILL_MESSAGES;
         if (type === 'next') movesAtPull = this.#moves;
         if (!ROUTINE.has(type)) this.#verdict.note(`${reader} at ${this.node}: ${type}`);
@@ -90,17 +114,16 @@ export class Application {
     return messages;
   }
 
-  /** Makes a call of the library that sends requests, and repeats it after a time-out. */
+  /** Makes a call of the library that sends requests. One that has timed out in a move is repeated once. */
   async call<T>(reader: string, call: () => Promise<T>): Promise<T> {
-    for (;;) {
-      try {
-        return await call();
-      } catch (error) {
-        if (!(error instanceof TimeoutError)) throw error;
-        const excuse = this.#operation?.kind === 'restart' ? 'timeout' : undefined;
-        this.#verdict.findUnless(excuse, 'failed call', `${reader} at ${this.node} has timed out`);
-        if (excuse === undefined) throw error;
-      }
+    const calledMs = Date.now();
+    try {
+      return await call();
+    } catch (error) {
+      if (!(error instanceof TimeoutError) || !this.hasMovedIn(since(calledMs))) throw error;
+      this.#verdict.findUnless('timeout', 'failed call', `${reader} at ${this.node} has timed out`);
+      await this.#verdict.waitFor(`the move from ${this.node}`, () => !this.isMoving);
+      return call();
     }
   }
 }

@@ -9,11 +9,13 @@ import { Objm } from '@nats-io/obj';
 import { connect, headers, type MsgHdrs, type NatsConnection } from '@nats-io/transport-node';
 import { askMonitor } from '../../src/launcher/monitor.ts';
 import { PATIENT, REPEATED } from '../harness/patience.ts';
-import type { ServerProcess, Servers } from '../harness/server-process.ts';
+import type { Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { SteadyClient } from '../rig/steady-client.ts';
 import type { Random } from '../sim/random.ts';
 import type { BucketModel, Model, Revision } from './model.ts';
+import type { Stop } from './outages.ts';
+import { since } from './period.ts';
 import { stops, type Operation } from './plan.ts';
 
 export const CATALOG = 'KV_catalog';
@@ -101,10 +103,21 @@ export class Operator {
     return (await this.#steady.persist(`publish to ${subject}`, () => js.publish(subject, payload, options))).seq;
   }
 
-  /** Resolves when all nodes are ready, and the leaders have moved. */
-  async carryOut(operation: Operation, leaders: ReadonlyMap<string, string>): Promise<void> {
-    if (operation.kind === 'restart') await restart(this.#servers.byName(operation.node), operation.signal);
-    else await Promise.all(Array.from(leaders, ([stream, leader]) => this.#stepDown(stream, leader)));
+  /** Resolves when the leaders have moved. */
+  async stepDown(leaders: ReadonlyMap<string, string>): Promise<void> {
+    await Promise.all(Array.from(leaders, ([stream, leader]) => this.#stepDown(stream, leader)));
+  }
+
+  /** Follows "Restart a node" in docs/operations.md, and resolves when the node is ready again. */
+  async restart(name: string, signal: NodeJS.Signals): Promise<Stop> {
+    const node = this.#servers.byName(name);
+    const [pid, signalledMs] = [node.pid!, Date.now()];
+    const code = await node.kill(signal);
+    const stop = { node: name, pid, ...since(signalledMs) };
+    if (code !== 0) throw new Error(`${name} has ended with ${code} after ${signal}`);
+    node.start();
+    await waitFor(`${name} being ready`, () => askMonitor(node.monitorPort, '/healthz?ready=1'));
+    return stop;
   }
 
   /** Resolves with the leader of each stream. */
@@ -145,14 +158,6 @@ export class Operator {
     if (operation === 'PURGE') fields.set('Nats-Rollup', 'sub');
     bucket.written({ revision: await this.publish(`$KV.${bucket.name}.${key}`, value, fields), key, operation, value });
   }
-}
-
-/** Follows "Restart a node" in docs/operations.md. */
-async function restart(node: ServerProcess, signal: NodeJS.Signals): Promise<void> {
-  const code = await node.kill(signal);
-  if (code !== 0) throw new Error(`${node.name} has ended with ${code} after ${signal}`);
-  node.start();
-  await waitFor(`${node.name} being ready`, () => askMonitor(node.monitorPort, '/healthz?ready=1'));
 }
 
 async function inBatches(count: number, write: (number: number) => Promise<void>): Promise<void> {

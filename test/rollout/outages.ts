@@ -1,32 +1,127 @@
 /**
- * Finds unplanned failures in the servers' logs. A busy machine can hold up a node until the others take it for dead,
- * and the manual promises less for that than for an orderly handover.
+ * Finds the leaderships that have ended without a handover: a node has stopped as a leader, or a follower has held a
+ * pre-vote. The test does nothing that calls for either, so both are faults, unless the test has itself measured that
+ * the machine held up a node that was needed just then. A server's log can prove a fault, but never earns an excuse.
  */
-import type { Servers } from '../harness/server-process.ts';
+import { ELECTION_TIMEOUT_MS, FAILOVER_MS, HEARTBEAT_MS } from '../../src/base/time-limits.ts';
+import type { LeaderChange, NodeHistory } from './node-history.ts';
+import { meet, overlapMs, type Period } from './period.ts';
+import type { Verdict } from './verdict.ts';
 
-/** Only a follower whose leader has fallen silent holds a pre-vote. The successor in a handover campaigns at once. */
-const LOST_LEADER = / group\.leader .*role=preCandidate .*stream=(\S+)/g;
-const SILENT_NODE = ' peer.silent ';
+/**
+ * A node that is held up for this long, just before a heartbeat is due, may be taken for dead. It allows for a further
+ * hold-up that is too short to be recorded.
+ */
+const HARMFUL_HOLD_UP_MS = ELECTION_TIMEOUT_MS - HEARTBEAT_MS - 50;
+
+/** A node's process, from the test's signal to its end. */
+export interface Stop extends Period {
+  readonly node: string;
+  readonly pid: number;
+}
+
+/** A group was without a leader, because `leader` stopped as one, or a follower lost it. */
+interface Outage {
+  readonly group: string;
+  readonly leader: string | undefined;
+  readonly period: Period;
+}
 
 export class Outages {
-  readonly #servers: Servers;
-  #earlierLengths: readonly number[] = [];
+  readonly #verdict: Verdict;
+  readonly #histories: () => Promise<readonly NodeHistory[]>;
+  #stepBeganMs = 0;
+  /** The groups that the current step's stop has not handed over. */
+  #abandoned: Outage[] = [];
+  /** The stops of nodes that led a group, by whether they handed all over. */
+  readonly #stops = { orderly: 0, abrupt: 0 };
 
-  constructor(servers: Servers) {
-    this.#servers = servers;
+  /** `histories` must include each hold-up that began before a change in them. */
+  constructor(verdict: Verdict, histories: () => Promise<readonly NodeHistory[]>) {
+    this.#verdict = verdict;
+    this.#histories = histories;
   }
 
-  async beginStep(): Promise<void> {
-    this.#earlierLengths = (await this.#logs()).map((log) => log.length);
+  beginStep(nowMs: number): void {
+    this.#stepBeganMs = nowMs;
+    this.#abandoned = [];
   }
 
-  /** True if the stream has lost its leader in this step, or any node has fallen silent. */
-  async haveHit(stream: string): Promise<boolean> {
-    const news = (await this.#logs()).map((log, at) => log.slice(this.#earlierLengths[at])).join('\n');
-    return news.includes(SILENT_NODE) || [...news.matchAll(LOST_LEADER)].some(([, name]) => name === stream);
+  /** A handover needs the leader and its successor, which may be any other node. */
+  async judgeStop(stop: Stop): Promise<void> {
+    const histories = await this.#histories();
+    const changes = histories.find(({ node }) => node === stop.node)!.changes.filter(({ pid }) => pid === stop.pid);
+    const led = groupsLed(changes.filter(({ atMs }) => atMs < stop.fromMs));
+    const kept = groupsLed(changes);
+    this.#verdict.checked.add('leaderships at a stop', led.length);
+    if (kept.length === 0) {
+      if (led.length > 0) this.#stops.orderly++;
+      return;
+    }
+    this.#stops.abrupt++;
+    const period = { fromMs: stop.fromMs, untilMs: Infinity };
+    this.#abandoned = kept.map((group) => ({ group, leader: stop.node, period }));
+    // A stop is long, and tries twice, so short hold-ups don't add up to an excuse.
+    const longestMs = Math.max(0, ...holdUpsMs(histories, stop));
+    const text = `${stop.node} has stopped as the leader of ${kept.join(', ')}; the longest hold-up was ${longestMs} ms`;
+    this.#verdict.findUnless(longestMs >= ELECTION_TIMEOUT_MS ? 'stopInHoldUp' : undefined, 'no handover', text);
   }
 
-  #logs(): Promise<string[]> {
-    return Promise.all(this.#servers.nodes.map((node) => node.log()));
+  /** Judges the pre-votes of the current step. The successor in a handover campaigns without one. */
+  async judgeElections(): Promise<void> {
+    const histories = await this.#histories();
+    for (const { group, leader, follower, period } of this.#preVotes(histories)) {
+      // `judgeStop` has judged these.
+      if (this.#abandoned.some((each) => each.group === group && each.leader === leader)) continue;
+      const involved = histories.filter(({ node }) => node === leader || node === follower);
+      const heldUpMs = holdUpsMs(involved, period).reduce((sum, ms) => sum + ms, 0);
+      const text = `${follower} has lost ${leader} as the leader of ${group}, after hold-ups of ${heldUpMs} ms`;
+      this.#verdict.findUnless(
+        heldUpMs >= HARMFUL_HOLD_UP_MS ? 'electionInHoldUp' : undefined,
+        'unplanned election',
+        text,
+      );
+    }
   }
+
+  /** A busy machine may spoil one stop, but it doesn't excuse a server that never hands over. */
+  judgeRollout(): void {
+    const { orderly, abrupt } = this.#stops;
+    if (orderly > 0 && orderly >= abrupt) return;
+    this.#verdict.find('no handover', `only ${orderly} of ${orderly + abrupt} stops have handed all leaderships over`);
+  }
+
+  /**
+   * True if, during `period`, the stream had an outage, or a client's node was held up until the others could take it
+   * for dead. The outage itself is judged like any other.
+   */
+  async haveHit({ stream, node }: { stream: string; node: string }, period: Period): Promise<boolean> {
+    const histories = await this.#histories();
+    const outages = [...this.#abandoned, ...this.#preVotes(histories)];
+    if (outages.some((outage) => outage.group === stream && meet(outage.period, period))) return true;
+    const { holdUps } = histories.find((history) => history.node === node)!;
+    return holdUps.some((holdUp) => holdUp.untilMs - holdUp.fromMs >= FAILOVER_MS && meet(holdUp, period));
+  }
+
+  /** Each one's period is the silence before it. */
+  #preVotes(histories: readonly NodeHistory[]): (Outage & { readonly follower: string })[] {
+    return histories.flatMap(({ node: follower, changes }) =>
+      changes.flatMap(({ group, role, atMs }, at) => {
+        if (role !== 'preCandidate' || atMs < this.#stepBeganMs) return [];
+        const leader = changes.slice(0, at).findLast((earlier) => earlier.group === group)?.leader;
+        return { group, leader, follower, period: { fromMs: atMs - FAILOVER_MS, untilMs: atMs } };
+      }),
+    );
+  }
+}
+
+/** The groups that a node leads after these changes. */
+function groupsLed(changes: readonly LeaderChange[]): string[] {
+  const roles = new Map(changes.map(({ group, role }) => [group, role]));
+  return [...roles].flatMap(([group, role]) => (role === 'leader' ? group : []));
+}
+
+/** The lengths of these nodes' hold-ups, as far as they lie in `period`. */
+function holdUpsMs(histories: readonly NodeHistory[], period: Period): number[] {
+  return histories.flatMap(({ holdUps }) => holdUps.map((holdUp) => overlapMs(holdUp, period))).filter((ms) => ms > 0);
 }

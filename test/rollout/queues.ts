@@ -8,13 +8,14 @@ import { nanos } from '@nats-io/transport-node';
 import type { Application } from './application.ts';
 import { JOBS, type Operator } from './operator.ts';
 import type { Outages } from './outages.ts';
+import { since } from './period.ts';
 import type { NodeName, QueuePlan, RenewedQueuePlan, SteadyQueuePlan } from './plan.ts';
-import type { Verdict } from './verdict.ts';
+import type { Excuse, Verdict } from './verdict.ts';
 
 /** Longer than any step, so that only a lost ack or delivery makes a job come again. */
 const ACK_WAIT_MS = 30_000;
-/** A delivery may be lost with its worker's connection, and the step has to wait for the next one. */
-const MOVING_ACK_WAIT_MS = 1000;
+/** A delivery or an ack may be lost with its worker's connection, and the step has to wait for the next delivery. */
+const ACK_WAIT_AFTER_MOVE_MS = 1000;
 
 export interface Surroundings {
   readonly operator: Operator;
@@ -37,9 +38,9 @@ abstract class Queue<Plan extends QueuePlan> {
   protected readonly acked = new Set<number>();
   /** The deliveries that the first worker has not answered yet. */
   protected readonly slow: JsMsg[] = [];
+  protected readonly published: number[] = [];
   /** Called for each delivery. */
   protected work: (job: JsMsg) => void = () => undefined;
-  readonly #published: number[] = [];
   #messages: ConsumerMessages | undefined;
 
   constructor(name: string, plan: Plan, surroundings: Surroundings) {
@@ -58,19 +59,18 @@ abstract class Queue<Plan extends QueuePlan> {
     await consumers.add(JOBS, { ...config, ack_policy: ackPolicy, ack_wait: nanos(ackWaitMs) });
   }
 
-  protected async publish(count: number): Promise<void> {
-    for (let i = 0; i < count; i++) {
-      this.#published.push(await this.surroundings.operator.publish(`jobs.${this.name}`, 'job'));
-    }
+  /** Resolves with the job's sequence. */
+  protected async publish(): Promise<number> {
+    const seq = await this.surroundings.operator.publish(`jobs.${this.name}`, 'job');
+    this.published.push(seq);
+    return seq;
   }
 
   /** Publishes the first jobs, and resolves when the first worker has acked all but the slow ones. */
   protected async workUntilSlow(): Promise<void> {
     const { jobs, slowJobs, worker } = this.plan;
-    const { operator } = this.surroundings;
-    const publishes = Array.from({ length: jobs }, () => operator.publish(`jobs.${this.name}`, 'job'));
-    this.#published.push(...(await Promise.all(publishes)).sort((a, b) => a - b));
-    const slow = new Set(this.#published.slice(-slowJobs));
+    const published = await Promise.all(Array.from({ length: jobs }, () => this.publish()));
+    const slow = new Set(published.sort((a, b) => a - b).slice(-slowJobs));
     this.work = (job) => {
       if (slow.delete(job.seq)) this.slow.push(job);
       else this.ack(job);
@@ -104,6 +104,12 @@ abstract class Queue<Plan extends QueuePlan> {
     job.ack();
   }
 
+  /** Resolves when the first worker's answers have arrived: a call waits for the earlier acks of its connection. */
+  protected async awaitAnswers(): Promise<void> {
+    const application = this.surroundings.applicationAt(this.plan.worker);
+    await application.call(this.title, () => application.clientFor(this.title).consumers.get(JOBS, this.name));
+  }
+
   protected async until(what: string, holds: (info: ConsumerInfo) => boolean): Promise<void> {
     const { consumers } = await this.surroundings.operator.manager();
     const probe = async (): Promise<boolean> => holds(await consumers.info(JOBS, this.name));
@@ -116,51 +122,77 @@ abstract class Queue<Plan extends QueuePlan> {
     await this.stopWorker();
     const { verdict } = this.surroundings;
     verdict.checked.add(`${this.plan.kind} consumer`);
-    const lost = this.#published.filter((seq) => !this.acked.has(seq));
+    const lost = this.published.filter((seq) => !this.acked.has(seq));
     if (lost.length === 0) return;
     verdict.find(
       'lost job',
-      `${lost.length} of ${this.#published.length} count as done without an ack, in ${this.title}`,
+      `${lost.length} of ${this.published.length} count as done without an ack, in ${this.title}`,
     );
   }
 }
 
 class SteadyQueue extends Queue<SteadyQueuePlan> {
+  readonly #createdMs = Date.now();
   readonly #seen = new Set<number>();
-  #repeats = 0;
+  readonly #repeated = new Set<number>();
+  /** The jobs that were published or acked while the worker moved to another node. */
+  readonly #inMove = new Set<number>();
 
-  get #losesNode(): boolean {
-    return this.surroundings.applicationAt(this.plan.worker).losesNode;
+  get #application(): Application {
+    return this.surroundings.applicationAt(this.plan.worker);
   }
 
   async prepare(): Promise<void> {
-    await this.create('explicit', this.#losesNode ? MOVING_ACK_WAIT_MS : ACK_WAIT_MS);
+    await this.create('explicit', ACK_WAIT_MS);
     await this.workUntilSlow();
+    await this.awaitAnswers();
   }
 
   /** Answers a slow job after each new one, so that acks meet the handover. */
   async duringOperation(): Promise<void> {
     for (let i = 0; i < this.plan.laterJobs; i++) {
-      await this.publish(1);
+      const { isMoving } = this.#application;
+      const seq = await this.publish();
+      if (isMoving) this.#inMove.add(seq);
       if (this.slow.length > 1) this.ack(this.slow.pop()!);
     }
   }
 
   async judge(outages: Outages): Promise<void> {
     for (const job of this.slow) this.ack(job);
+    if (this.#application.losesNode) await this.#shortenAckWait();
     await this.judgeBacklog();
-    if (this.#repeats === 0) return;
-    const afterOutage = (await outages.haveHit(JOBS)) ? 'repeatAfterOutage' : undefined;
-    const excuse = this.#losesNode ? 'repeatAfterMove' : afterOutage;
-    this.surroundings.verdict.findUnless(excuse, 'repeated job', `${this.#repeats} came again, in ${this.title}`);
+    if (this.#repeated.size === 0) return;
+    const text = `${this.#repeated.size} came again, in ${this.title}`;
+    this.surroundings.verdict.findUnless(await this.#excuseForRepeats(outages), 'repeated job', text);
   }
 
   protected override delivered(job: JsMsg): void {
-    // A slow job outlasts the short ack wait, and then comes again by right.
-    const isOverdue = this.#losesNode && this.slow.some(({ seq }) => seq === job.seq);
-    if ((this.#seen.has(job.seq) || job.redelivered) && !isOverdue) this.#repeats++;
+    if (this.#seen.has(job.seq) || job.redelivered) this.#repeated.add(job.seq);
     this.#seen.add(job.seq);
     super.delivered(job);
+  }
+
+  protected override ack(job: JsMsg): void {
+    if (this.#application.isMoving && !this.acked.has(job.seq)) this.#inMove.add(job.seq);
+    super.ack(job);
+  }
+
+  /** Only the jobs of the move may become overdue by this, so it waits for the acks of the others. */
+  async #shortenAckWait(): Promise<void> {
+    const { operator, verdict } = this.surroundings;
+    await verdict.waitFor(`the jobs after the move, of ${this.title}`, () =>
+      this.published.every((seq) => this.acked.has(seq) || this.#inMove.has(seq)),
+    );
+    await this.awaitAnswers();
+    const { consumers } = await operator.manager();
+    await consumers.update(JOBS, this.name, { ack_wait: nanos(ACK_WAIT_AFTER_MOVE_MS) });
+  }
+
+  async #excuseForRepeats(outages: Outages): Promise<Excuse | undefined> {
+    if ([...this.#repeated].every((seq) => this.#inMove.has(seq))) return 'repeatAfterMove';
+    const isHit = await outages.haveHit({ stream: JOBS, node: this.plan.worker }, since(this.#createdMs));
+    return isHit ? 'repeatAfterOutage' : undefined;
   }
 }
 
@@ -193,9 +225,9 @@ class RenewedQueue extends Queue<RenewedQueuePlan> {
   }
 
   async duringOperation(): Promise<void> {
-    await this.publish(1);
+    await this.publish();
     this.#answerLate('during');
-    await this.publish(this.plan.laterJobs);
+    for (let i = 0; i < this.plan.laterJobs; i++) await this.publish();
   }
 
   async judge(): Promise<void> {
@@ -210,7 +242,7 @@ class RenewedQueue extends Queue<RenewedQueuePlan> {
       else job.nak();
     }
     if (this.plan.successorAt === 'after') {
-      await this.#awaitLateAnswers();
+      await this.awaitAnswers();
       await this.startWorker(this.plan.successor);
     }
     await this.judgeBacklog();
@@ -228,11 +260,5 @@ class RenewedQueue extends Queue<RenewedQueuePlan> {
 
   #answerLate(moment: RenewedQueuePlan['lateAnswerAt']): void {
     if (moment === this.plan.lateAnswerAt) for (const job of this.slow) job[this.plan.lateAnswer]();
-  }
-
-  /** A call waits for the earlier acks of its connection. */
-  async #awaitLateAnswers(): Promise<void> {
-    const application = this.surroundings.applicationAt(this.plan.worker);
-    await application.call(this.title, () => application.clientFor(this.title).consumers.get(JOBS, this.name));
   }
 }

@@ -75,7 +75,7 @@ export class Reader {
   readonly #verdict: Verdict;
   readonly #expected: () => readonly string[];
   readonly #got: string[] = [];
-  #hasEnded = false;
+  readonly #period = { fromMs: Date.now(), untilMs: Infinity };
   #error: unknown;
 
   /** Starts the call. */
@@ -88,14 +88,14 @@ export class Reader {
       void this.#read({ js: application.clientFor(kind), application, model, name: kind }, begin)
         .catch((error: unknown) => (this.#error = error))
         .finally(() => {
-          this.#hasEnded = true;
+          this.#period.untilMs = Date.now();
           begin();
         });
     });
   }
 
   get hasEnded(): boolean {
-    return this.#hasEnded;
+    return this.#period.untilMs < Infinity;
   }
 
   /** Waits until the reader has ended or has the last write, and compares its items with the model. */
@@ -103,7 +103,7 @@ export class Reader {
     const { end, isListing } = READINGS[this.#kind];
     const expected = this.#expected();
     const name = `${this.#kind} at ${this.application.node}`;
-    const isDone = (): boolean => this.#hasEnded || (end === 'never' && this.#got.at(-1) === expected.at(-1));
+    const isDone = (): boolean => this.hasEnded || (end === 'never' && this.#got.at(-1) === expected.at(-1));
     await this.#verdict.waitFor(`the end of ${name}`, isDone).catch((error: unknown) => {
       throw new Error(`${name} stands still: ${differenceOf(this.#got, expected)?.text}`, { cause: error });
     });
@@ -120,8 +120,9 @@ export class Reader {
   }
 
   async #excuseForOldRevisions(outages: Outages): Promise<Excuse | undefined> {
-    if (this.application.losesNode) return 'oldRevisions';
-    return (await outages.haveHit(CATALOG)) ? 'oldRevisionsAfterOutage' : undefined;
+    if (this.application.hasMovedIn(this.#period)) return 'oldRevisions';
+    const isHit = await outages.haveHit({ stream: CATALOG, node: this.application.node }, this.#period);
+    return isHit ? 'oldRevisionsAfterOutage' : undefined;
   }
 
   async #read(context: Context, begin: () => void): Promise<void> {

@@ -7,9 +7,10 @@ import { startServers, type Servers } from '../harness/server-process.ts';
 import { Random } from '../sim/random.ts';
 import { Application } from './application.ts';
 import { Model } from './model.ts';
+import { historyOf, RECORDING_HOLD_UPS, type NodeHistory } from './node-history.ts';
 import { Operator } from './operator.ts';
 import { Outages } from './outages.ts';
-import { describeOperation, NODES, planRollout, type NodeName, type Step } from './plan.ts';
+import { describeOperation, NODES, planRollout, type NodeName, type Operation, type Step } from './plan.ts';
 import { queueOf } from './queues.ts';
 import { Reader } from './readers.ts';
 import { Verdict } from './verdict.ts';
@@ -28,7 +29,8 @@ const CONFIG = 'lame_duck_grace_period: 100ms\nlame_duck_duration: 30s';
 export async function playRollout({ seed, server, log }: RolloutOptions): Promise<Verdict> {
   const random = new Random(seed);
   const steps = planRollout(random);
-  const servers = await startServers({ nodes: NODES.length, config: CONFIG, ...(server && { binary: server }) });
+  const cluster = { nodes: NODES.length, config: CONFIG, env: RECORDING_HOLD_UPS };
+  const servers = await startServers({ ...cluster, ...(server && { binary: server }) });
   const verdict = new Verdict(log);
   const rollout = new Rollout(servers, random, verdict);
   try {
@@ -38,7 +40,10 @@ export async function playRollout({ seed, server, log }: RolloutOptions): Promis
       verdict.during = `step ${at + 1}, ${describeOperation(step.operation)}`;
       verdict.note(verdict.during);
       await rollout.play(step, at + 1);
+      verdict.checked.add('steps');
     }
+    verdict.during = 'all steps';
+    rollout.judge();
   } catch (error) {
     verdict.find('no progress', withCauses(error));
   } finally {
@@ -75,7 +80,7 @@ class Rollout {
   constructor(servers: Servers, random: Random, verdict: Verdict) {
     this.#verdict = verdict;
     this.#servers = servers;
-    this.#outages = new Outages(servers);
+    this.#outages = new Outages(verdict, () => historiesOf(servers));
     this.#operator = new Operator(servers, this.#model, random);
   }
 
@@ -87,7 +92,7 @@ class Rollout {
   async play({ operation, calls, queues: plans, writes }: Step, number: number): Promise<void> {
     const [operator, verdict] = [this.#operator, this.#verdict];
     const applicationAt = (node: NodeName): Application => this.#applications.find((each) => each.node === node)!;
-    await this.#outages.beginStep();
+    this.#outages.beginStep(Date.now());
     await operator.connect(operation);
     await this.#placeApplications(operation);
     const queues = plans.map((plan, at) =>
@@ -100,7 +105,7 @@ class Rollout {
     await Promise.race(readers.filter((_, at) => calls[at]!.call === 'keys').map((reader) => reader.begun));
     verdict.checked.add('calls under way at an operation', readers.filter((reader) => !reader.hasEnded).length);
     await Promise.all([
-      operator.carryOut(operation, leaders),
+      this.#carryOut(operation, leaders),
       operator.write(writes),
       ...queues.map((queue) => queue.duringOperation()),
     ]);
@@ -110,14 +115,27 @@ class Rollout {
     // A reader can have all earlier writes, and yet have stalled since.
     await operator.write(1);
     await Promise.all(this.#followers.map((reader) => reader.judge(this.#outages)));
+    await this.#outages.judgeElections();
+  }
+
+  judge(): void {
+    this.#outages.judgeRollout();
   }
 
   async close(): Promise<void> {
     await Promise.all([this.#operator, ...this.#applications].map((each) => each.close()));
   }
 
+  async #carryOut(operation: Operation, leaders: ReadonlyMap<string, string>): Promise<void> {
+    if (operation.kind === 'stepDown') return this.#operator.stepDown(leaders);
+    const restart = this.#operator.restart(operation.node, operation.signal);
+    const moves = this.#applications.filter((each) => each.losesNode).map((each) => each.moveDuring(restart));
+    const [stop] = await Promise.all([restart, ...moves]);
+    await this.#outages.judgeStop(stop);
+  }
+
   /** Starts an application at each node that has none, and waits until its readers have caught up. */
-  async #placeApplications(operation: Step['operation']): Promise<void> {
+  async #placeApplications(operation: Operation): Promise<void> {
     for (const application of this.#applications) application.beginStep(operation);
     const vacant = this.#servers.nodes.filter(({ name }) => !this.#applications.some(({ node }) => node === name));
     const followers: Reader[] = [];
@@ -132,6 +150,15 @@ class Rollout {
     this.#followers.push(...followers);
     await Promise.all(followers.map((reader) => reader.judge(this.#outages)));
   }
+}
+
+/** A hold-up is recorded when it ends, so the hold-ups are read last, after each node has answered. */
+async function historiesOf({ nodes }: Servers): Promise<NodeHistory[]> {
+  const read = (): Promise<NodeHistory[]> =>
+    Promise.all(nodes.map(async (node) => historyOf(node.name, await node.log())));
+  const before = await read();
+  await Promise.all(nodes.map((node) => node.document('/varz')));
+  return (await read()).map((history, at) => ({ ...history, changes: before[at]!.changes }));
 }
 
 function withCauses(error: unknown): string {

@@ -6,6 +6,11 @@ import { parseArgs } from 'node:util';
 import { describeFailure, playRollout } from './rollout.ts';
 import { Counts } from './verdict.ts';
 
+/** A run fails if more of its steps need a rare excuse: the server is at fault, or the machine too busy to tell. */
+const MAX_EXCUSED_SHARE = 1 / 3;
+/** In a shorter run, that may be chance. */
+const FEWEST_STEPS_FOR_SHARE = 25;
+
 const { values } = parseArgs({
   options: {
     first: { type: 'string', default: '1' },
@@ -21,13 +26,14 @@ if (!Number.isInteger(first) || !Number.isInteger(seeds) || seeds < 1) {
 }
 
 const [checked, excused, faults] = [new Counts(), new Counts(), new Counts()];
-let failed = 0;
+let [failed, excusedSteps] = [0, 0];
 for (let seed = first; seed < first + seeds; seed++) {
   const options = { seed, server: values.server, log: values.verbose ? console.log : undefined };
   const beginMs = performance.now();
   const verdict = await playRollout(options);
   for (const [what, count] of verdict.checked) checked.add(what, count);
   for (const [what, count] of verdict.excused) excused.add(what, count);
+  excusedSteps += verdict.excusedSteps.size;
   for (const fault of new Set(verdict.findings.map((finding) => finding.fault))) faults.add(fault);
   if (verdict.findings.length > 0) {
     failed++;
@@ -38,5 +44,8 @@ for (let seed = first; seed < first + seeds; seed++) {
   }
 }
 console.log(`Checked: ${checked.toString()}\nExcused: ${excused.toString()}`);
+const steps = checked.get('steps') ?? 0;
+const isTooOftenExcused = steps >= FEWEST_STEPS_FOR_SHARE && excusedSteps > steps * MAX_EXCUSED_SHARE;
+console.log(`${excusedSteps} of ${steps} steps have needed a rare excuse${isTooOftenExcused ? ': too many' : ''}`);
 console.log(`${failed} of ${seeds} seeds have failed${failed === 0 ? '' : `. Seeds with ${faults.toString()}`}`);
-process.exit(failed === 0 ? 0 : 1);
+process.exit(failed === 0 && !isTooOftenExcused ? 0 : 1);

@@ -13,10 +13,15 @@ export type Fault =
   | 'wrong result'
   | 'failed call'
   | 'missed heartbeats'
+  | 'no handover'
+  | 'unplanned election'
   | 'logged exception'
   | 'no progress';
 
-/** All that the model lets pass. The comments name the pages of the manual that allow it. */
+/**
+ * All that the model lets pass. Each case needs a cause at that node and that moment: the test has stopped the node, or
+ * has measured that it was held up. The comments name the pages of the manual that allow it.
+ */
 export const EXCUSES = {
   // clients.md
   oldRevisions: 'a listing had old revisions after its own node had stopped',
@@ -27,14 +32,20 @@ export const EXCUSES = {
   // rare-cases.md, "Deliveries"
   repeatAfterMove: "a job came again after its worker's node had stopped",
   // clients.md
-  oldRevisionsAfterOutage: 'a listing had old revisions after an unplanned election or a silent node',
+  oldRevisionsAfterOutage: 'a listing had old revisions after an outage of its stream or its node',
   // guarantees.md, "Delivery to consumers"
-  repeatAfterOutage: 'a job came again after an unplanned election or a silent node',
+  repeatAfterOutage: 'a job came again after an outage of its stream or its node',
   // operations.md, "Restart a node"
-  timeout: 'a request timed out during a restart',
+  timeout: 'a request timed out that was open while its own node stopped',
+  // The machine's doing: no promise of an orderly handover holds for a node that doesn't run.
+  stopInHoldUp: 'a node stopped as a leader while a node was held up',
+  electionInHoldUp: 'a follower held a pre-vote after it or its leader was held up',
 } as const;
 
 export type Excuse = keyof typeof EXCUSES;
+
+/** What any move may do to a call or a delivery that is under way. */
+const USUAL_EXCUSES = new Set<Excuse>(['oldRevisions', 'repeatAfterMove']);
 
 export interface Finding {
   readonly fault: Fault;
@@ -55,6 +66,8 @@ export class Verdict {
   readonly findings: Finding[] = [];
   readonly checked = new Counts();
   readonly excused = new Counts();
+  /** The steps that have needed an excuse that should be rare. */
+  readonly excusedSteps = new Set<string>();
   /** Names the current step in findings. */
   during = 'set-up';
   readonly #log: ((text: string) => void) | undefined;
@@ -93,6 +106,7 @@ export class Verdict {
     }
     this.note(`excused: ${fault}: ${text}`);
     this.excused.add(EXCUSES[excuse]);
+    if (!USUAL_EXCUSES.has(excuse)) this.excusedSteps.add(this.during);
   }
 }
 
