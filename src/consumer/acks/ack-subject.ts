@@ -3,20 +3,15 @@
  * delivery count, stream and consumer sequence, time, and number of messages still to come.
  */
 import { decimalBytes, writeDecimal } from '../../base/bytes/byte-writing.ts';
+import { ACK_NUMBERS, AckNumbers } from '../../base/delivery/ack-numbers.ts';
 import type { SentAfter } from '../types.ts';
 
-/** Numbers in a reply subject, in this order: attempts, stream sequence, consumer sequence, time, pending messages. */
-const NUMBERS = 5;
-const NUMBERS_MAX_BYTES = NUMBERS * 20;
+const NUMBERS_MAX_BYTES = ACK_NUMBERS * 20;
 /** The dots between the numbers, and the three zeros that make nanoseconds of the time. */
-const FIXED_BYTES = NUMBERS - 1 + 3;
+const FIXED_BYTES = ACK_NUMBERS - 1 + 3;
 const ZERO = 0x30;
 const NINE = 0x39;
 const DOT = 0x2e;
-/** The first three tokens of `<dc>.<sseq>.<dseq>.<ts>.<pending>` must be numbers. */
-const SEQUENCE_TOKENS = 3;
-/** Longest number of nanoseconds that this server writes as a time. */
-const MAX_TIME_DIGITS = 19;
 
 /**
  * Writes the reply subjects of one consumer into `buffer`. Each `write` changes only the digits that differ from the
@@ -26,9 +21,9 @@ export class AckReplyWriter {
   readonly buffer: Buffer;
   readonly #prefixBytes: number;
   /** Value of each number in `buffer`, and where its digits begin and end. */
-  readonly #values = new Float64Array(NUMBERS);
-  readonly #starts = new Array<number>(NUMBERS).fill(0);
-  readonly #ends = new Array<number>(NUMBERS).fill(0);
+  readonly #values = new Float64Array(ACK_NUMBERS);
+  readonly #starts = new Array<number>(ACK_NUMBERS).fill(0);
+  readonly #ends = new Array<number>(ACK_NUMBERS).fill(0);
 
   /** `start`: the part of the subject before the consumer's name. */
   constructor(start: string, consumer: string) {
@@ -91,7 +86,7 @@ export interface AckTokens {
   attempts: number;
   seq: number;
   consumerSeq: number;
-  /** Time at which the message was stored, possibly with a fraction; 0 if unreadable. */
+  /** Time at which the message was stored; 0 if unreadable. */
   timeUs: number;
   /** True if a consumer in another domain or account may have written these numbers. */
   isAmbiguous?: boolean;
@@ -99,10 +94,12 @@ export interface AckTokens {
   sentAfter?: SentAfter | undefined;
 }
 
+const numbers = new AckNumbers();
+
 /**
  * Reads `<dc>.<sseq>.<dseq>.<ts>.<pending>` in subject[start, end). With `open`, more tokens may follow, as in the
  * longer layout. Returns `foreign` if the subject has another form, so that no consumer listens to it, and `unreadable`
- * if the form is right but a number is not.
+ * if the form is right but one of the first three numbers is not.
  */
 export function parseAckTokens(
   subject: Buffer,
@@ -111,59 +108,12 @@ export function parseAckTokens(
   open: boolean,
   out: AckTokens,
 ): 'ack' | 'unreadable' | 'foreign' {
-  let token = 0;
-  let value = 0;
-  let digits = 0;
-  let readable = true;
-  let at = start;
-  for (; at < end && token < SEQUENCE_TOKENS; at++) {
-    const byte = subject[at]!;
-    if (byte === DOT) {
-      if (digits === 0) return 'foreign';
-      if (token === 0) out.attempts = value;
-      else if (token === 1) out.seq = value;
-      else out.consumerSeq = value;
-      token++;
-      value = 0;
-      digits = 0;
-      continue;
-    }
-    const digit = byte - ZERO;
-    digits++;
-    value = value * 10 + digit;
-    if (digit < 0 || digit > 9 || value > Number.MAX_SAFE_INTEGER) readable = false;
-  }
-  if (token < SEQUENCE_TOKENS) return 'foreign';
-  const timeEnd = readTime(subject, at, end, out);
-  if (timeEnd === at) return 'foreign';
-  const others = countTokens(subject, timeEnd + 1, end);
-  if (others === 0 || (others > 1 && !open)) return 'foreign';
-  return readable ? 'ack' : 'unreadable';
-}
-
-/** Reads the nanoseconds at `start` into `out.timeUs` and returns where the token ends. */
-function readTime(subject: Buffer, start: number, end: number, out: AckTokens): number {
-  let ns = 0;
-  let readable = true;
-  let at = start;
-  for (; at < end && subject[at] !== DOT; at++) {
-    const digit = subject[at]! - ZERO;
-    if (digit < 0 || digit > 9) readable = false;
-    ns = ns * 10 + digit;
-  }
-  out.timeUs = readable && at - start <= MAX_TIME_DIGITS ? ns / 1000 : 0;
-  return at;
-}
-
-/** Number of tokens in subject[start, end); 0 if one is empty or `start` lies after `end`. */
-function countTokens(subject: Buffer, start: number, end: number): number {
-  let tokens = 1;
-  let tokenStart = start;
-  for (let at = start; at < end; at++) {
-    if (subject[at] !== DOT) continue;
-    if (at === tokenStart) return 0;
-    tokens++;
-    tokenStart = at + 1;
-  }
-  return tokenStart < end ? tokens : 0;
+  const tokens = numbers.readTokens(subject, start, end);
+  if (tokens < ACK_NUMBERS || (tokens > ACK_NUMBERS && !open)) return 'foreign';
+  if (Number.isNaN(numbers.attempts + numbers.seq + numbers.consumerSeq)) return 'unreadable';
+  out.attempts = numbers.attempts;
+  out.seq = numbers.seq;
+  out.consumerSeq = numbers.consumerSeq;
+  out.timeUs = numbers.timeUs || 0;
+  return 'ack';
 }

@@ -8,6 +8,8 @@
  * nothing, even if the session has their message: a link may have held them back since before a restart, when the
  * numbers were different, and two leaders may have repeated different messages.
  */
+import { AckNumbers } from '../../../base/delivery/ack-numbers.ts';
+import { US_PER_MS } from '../../../base/time/units.ts';
 
 /** The numbers in the reply subject of a consumer's delivery. */
 export interface Delivery {
@@ -21,44 +23,15 @@ export interface Delivery {
   readonly waiting: number;
 }
 
-/** Tokens before the numbers: `$JS.ACK.<stream>.<consumer>`, or with a domain and an account after `ACK`. */
-const SHORT_LAYOUT = { before: 4, all: 9 };
-const LONG_LAYOUT = { before: 6, all: 11 };
-const DIGITS_BELOW_MS = 6;
-const ZERO = 0x30;
-
-/** Where each token of the subject that is being parsed begins, and where a further one would. */
-const tokenStarts = new Int32Array(LONG_LAYOUT.all + 2);
-
-/** Reads a token without its last `ignoredDigits`. NaN: it is no number. */
-function numberIn(reply: string, token: number, ignoredDigits = 0): number {
-  let value = 0;
-  for (let at = tokenStarts[token]!; at < tokenStarts[token + 1]! - 1 - ignoredDigits; at++) {
-    const digit = reply.charCodeAt(at) - ZERO;
-    if (digit < 0 || digit > 9) return NaN;
-    value = value * 10 + digit;
-  }
-  return value;
-}
+const numbers = new AckNumbers();
 
 /** Undefined: the subject is not that of an ack. */
 export function parseDelivery(reply: string): Delivery | undefined {
-  if (!reply.startsWith('$JS.ACK.')) return undefined;
-  let count = 1;
-  for (let dot = reply.indexOf('.'); dot >= 0 && count < LONG_LAYOUT.all + 1; dot = reply.indexOf('.', dot + 1))
-    tokenStarts[count++] = dot + 1;
-  tokenStarts[count] = reply.length + 1;
-  if (count !== SHORT_LAYOUT.all && count < LONG_LAYOUT.all) return undefined;
-  const at = count === SHORT_LAYOUT.all ? SHORT_LAYOUT.before : LONG_LAYOUT.before;
-  const delivery = {
-    consumer: reply.slice(tokenStarts[at - 1], tokenStarts[at]! - 1),
-    attempts: numberIn(reply, at),
-    seq: numberIn(reply, at + 1),
-    consumerSeq: numberIn(reply, at + 2),
-    storedMs: numberIn(reply, at + 3, DIGITS_BELOW_MS),
-    waiting: numberIn(reply, at + 4),
-  };
-  return delivery.seq > 0 && delivery.waiting >= 0 ? delivery : undefined;
+  const subject = Buffer.from(reply);
+  if (!numbers.readSubject(subject, 0, subject.length)) return undefined;
+  const { attempts, seq, consumerSeq, timeUs, pending, consumerStart, consumerEnd } = numbers;
+  const consumer = subject.toString('utf8', consumerStart, consumerEnd);
+  return { consumer, attempts, seq, consumerSeq, storedMs: Math.floor(timeUs / US_PER_MS), waiting: pending };
 }
 
 /**
