@@ -28,3 +28,21 @@ test('a reader returns the fields, and notices a frame that ends at any earlier 
     assert.deepEqual([fieldsOf(cut).at(-1), cut.rest().length, cut.isAtEnd, cut.isCut], ['', 0, false, true]);
   }
 });
+
+test('varints and sized fields have the bytes that stores hold', () => {
+  const writer = new ByteWriter(Buffer.alloc(0)).varint(300).signed(-1).signed(64).sizedText('ü');
+  assert.equal(writer.sizedBytes(Buffer.of(7)).finish().toString('hex'), 'ac02' + '01' + '8001' + '02c3bc' + '0107');
+});
+
+test('a varint that is longer than allowed counts as a cut', () => {
+  const reader = new ByteReader(Buffer.from('808001', 'hex'));
+  assert.deepEqual([reader.varint(2), reader.isCut], [0, true]);
+});
+
+test('a strict reader throws at the first field that is cut', () => {
+  assert.deepEqual(fieldsOf(ByteReader.strict(FRAME)), fieldsOf(new ByteReader(FRAME)));
+  for (let length = 0; length < FRAME.length; length++) {
+    assert.throws(() => fieldsOf(ByteReader.strict(FRAME.subarray(0, length))), /cut off/);
+  }
+  assert.throws(() => ByteReader.strict(Buffer.of(2, 0)).sizedBytes(), /cut off/);
+});

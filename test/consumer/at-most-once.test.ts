@@ -1,7 +1,7 @@
 /** Tests that a durable consumer without acks neither repeats nor skips messages, and what version 0.1 may leave behind. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CompactWriter } from '../../src/consumer/state/compact-bytes.ts';
+import { ByteWriter } from '../../src/base/bytes/byte-cursors.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { Sent } from './fake-outlet.ts';
 import { attempts, groupWith, place } from './scenario.ts';
@@ -23,9 +23,9 @@ async function fetch(group: ConsumerGroup, rounds: number, batch: number): Promi
 
 /** Commits steps of the first consumer, in the bytes that version 0.1 wrote, and restarts the next leader. */
 async function failOverAfter(group: ConsumerGroup, steps: readonly number[]): Promise<void> {
-  const entry = new CompactWriter();
-  for (const versionClockAndId of [1, 0, 1]) entry.number(versionClockAndId);
-  entry.bytes(Buffer.from(steps));
+  const entry = new ByteWriter();
+  for (const versionClockAndId of [1, 0, 1]) entry.varint(versionClockAndId);
+  entry.sizedBytes(Buffer.from(steps));
   assert.ok(group.leader.host.proposeProgress(entry.copy()));
   await group.heal();
   await group.restart(1);

@@ -25,6 +25,7 @@
  * core wants from its host. `recorded` lists the steps as they stand in the log.
  */
 import assert from 'node:assert/strict';
+import { ByteReader, ByteWriter } from '../../src/base/bytes/byte-cursors.ts';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
 import { NOTHING_HELD } from '../../src/base/api/setting-keys.ts';
 import { RECEIPT_PREFIX } from '../../src/base/delivery/worker-receipt.ts';
@@ -41,7 +42,6 @@ import {
 import { stepsOf } from '../../src/consumer/state/apply-steps.ts';
 import { decodeConsumer, encodeConsumer } from '../../src/consumer/state/consumer-page.ts';
 import { RunningDigest } from '../../src/consumer/state/running-digest.ts';
-import { CompactReader, CompactWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { replaySteps, type ProgressSteps } from '../../src/consumer/state/progress-log.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
 import type { LoggedOperation } from '../../src/stream/entries/operation-applier.ts';
@@ -316,15 +316,15 @@ export class ConsumerScript implements ScriptRun {
 
   /** Writes the noted steps as they go into the log. */
   #record(core: ConsumerCore): void {
-    const entry = new CompactWriter();
+    const entry = new ByteWriter();
     this.#effects.recordWithinMs = Infinity;
     core.beforeRecord();
     core.ledger.log.takeInto(entry);
     const steps: string[] = [];
-    const bytes = new CompactReader(entry.copy()).bytes();
+    const bytes = ByteReader.strict(entry.copy()).sizedBytes();
     const replica = { stream: this.#fixture.host, digest: new RunningDigest(), release: () => undefined };
-    replaySteps(new CompactReader(bytes), stepTexts(steps));
-    replaySteps(new CompactReader(bytes), stepsOf(core.ledger.replicated, 0 as TimestampUs, replica));
+    replaySteps(ByteReader.strict(bytes), stepTexts(steps));
+    replaySteps(ByteReader.strict(bytes), stepsOf(core.ledger.replicated, 0 as TimestampUs, replica));
     this.#events.push(`recorded: ${steps.join(', ')}`);
     core.recorded();
   }

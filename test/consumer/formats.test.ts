@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ByteReader, ByteWriter } from '../../src/base/bytes/byte-cursors.ts';
 import { trieOf } from '../../src/base/matching/subject-trie.ts';
 import fc from '../harness/properties.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { AckPending } from '../../src/consumer/acks/ack-pending.ts';
 import { decimalBytes, writeDecimal } from '../../src/base/bytes/byte-writing.ts';
 import { AckReplyWriter, parseAckTokens } from '../../src/consumer/acks/ack-subject.ts';
-import { CompactReader, CompactWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { FilterIndex } from '../../src/base/matching/filter-index.ts';
 import { parseDurationNs } from '../../src/base/time/go-duration.ts';
 import { ProgressLog, replaySteps } from '../../src/consumer/state/progress-log.ts';
@@ -95,9 +95,9 @@ test('an ack subject needs the right number of tokens, and valid numbers in the 
 test('a signed number has the bytes of twice its value, or of one less if it is negative', () => {
   fc.assert(
     fc.property(fc.integer({ min: -(2 ** 51), max: 2 ** 51 }), (value) => {
-      const [signed, doubled] = [new CompactWriter(), new CompactWriter()];
+      const [signed, doubled] = [new ByteWriter(), new ByteWriter()];
       signed.signed(value);
-      doubled.number(value < 0 ? -value * 2 - 1 : value * 2);
+      doubled.varint(value < 0 ? -value * 2 - 1 : value * 2);
       assert.deepEqual(signed.copy(), doubled.copy());
     }),
   );
@@ -106,15 +106,15 @@ test('a signed number has the bytes of twice its value, or of one less if it is 
 test('numbers and texts in the compact encoding are decoded as they were written', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.maxSafeNat(), fc.maxSafeInteger(), fc.string())), (values) => {
-      const writer = new CompactWriter();
+      const writer = new ByteWriter();
       for (const [number, signed, text] of values) {
-        writer.number(number);
+        writer.varint(number);
         writer.signed(signed);
-        writer.text(text);
+        writer.sizedText(text);
       }
-      const reader = new CompactReader(writer.copy());
-      for (const value of values) assert.deepEqual([reader.number(), reader.signed(), reader.text()], value);
-      assert.ok(reader.atEnd);
+      const reader = ByteReader.strict(writer.copy());
+      for (const value of values) assert.deepEqual([reader.varint(), reader.signed(), reader.sizedText()], value);
+      assert.ok(reader.isAtEnd);
     }),
   );
 });
@@ -129,7 +129,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
   log.wait('inbox');
   log.unwait('inbox');
   log.exhaust(3);
-  const writer = new CompactWriter();
+  const writer = new ByteWriter();
   log.takeInto(writer);
   assert.ok(writer.length < 50);
   assert.ok(log.empty);
@@ -139,7 +139,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     (...values: unknown[]): void => {
       seen.push([kind, ...values]);
     };
-  replaySteps(new CompactReader(new CompactReader(writer.view()).bytes()), {
+  replaySteps(ByteReader.strict(ByteReader.strict(writer.finish()).sizedBytes()), {
     deliver: note('deliver'),
     redeliver: note('redeliver'),
     resend: note('resend'),

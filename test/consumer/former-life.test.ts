@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ByteWriter } from '../../src/base/bytes/byte-cursors.ts';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import type { ConsumerRegistry } from '../../src/consumer/consumer-registry.ts';
 import type { ConsumerConfig } from '../../src/consumer/index.ts';
-import { CompactWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { decodeConsumer, encodeConsumer } from '../../src/consumer/state/consumer-page.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
 import { consumerConfig } from './configs.ts';
@@ -174,8 +174,8 @@ test('a page of version 0.9 does not say where its consumer began, even if it ha
   state.earlierLivesThrough = 7;
   const page = encodeConsumer(state);
   const textPage = (text: string): Buffer => {
-    const writer = new CompactWriter();
-    writer.text(text);
+    const writer = new ByteWriter();
+    writer.sizedText(text);
     return writer.copy();
   };
   const plain = page.subarray(0, -textPage('life 2 7').length);

@@ -2,7 +2,7 @@
  * Tracks which worker has each unacknowledged message of a job queue, and when a message that got a nak is due again. A
  * message with neither a worker nor such a time waits for its ack wait.
  */
-import type { CompactReader, CompactWriter } from './compact-bytes.ts';
+import type { ByteReader, ByteWriter } from '../../base/bytes/byte-cursors.ts';
 
 const NO_SEQS: ReadonlySet<number> = new Set();
 
@@ -69,23 +69,23 @@ export class Custody {
     return copy;
   }
 
-  encode(writer: CompactWriter): void {
-    writer.number(this.#holders.size);
+  encode(writer: ByteWriter): void {
+    writer.varint(this.#holders.size);
     for (const [seq, worker] of this.#holders) {
-      writer.number(seq);
-      writer.text(worker);
+      writer.varint(seq);
+      writer.sizedText(worker);
     }
-    writer.number(this.#retriesMs.size);
+    writer.varint(this.#retriesMs.size);
     for (const [seq, retryMs] of this.#retriesMs) {
-      writer.number(seq);
+      writer.varint(seq);
       writer.signed(retryMs);
     }
   }
 
-  static decode(reader: CompactReader): Custody {
+  static decode(reader: ByteReader): Custody {
     const custody = new Custody();
-    for (let left = reader.number(); left > 0; left--) custody.handOut(reader.number(), reader.text());
-    for (let left = reader.number(); left > 0; left--) custody.giveBack(reader.number(), reader.signed());
+    for (let left = reader.varint(); left > 0; left--) custody.handOut(reader.varint(), reader.sizedText());
+    for (let left = reader.varint(); left > 0; left--) custody.giveBack(reader.varint(), reader.signed());
     return custody;
   }
 }

@@ -1,6 +1,6 @@
 /** Encodes and decodes the checkpoint page with the state that all consumers of a stream share. */
+import { ByteReader, ByteWriter } from '../../base/bytes/byte-cursors.ts';
 import { invariant } from '../../base/errors.ts';
-import { CompactReader, CompactWriter } from './compact-bytes.ts';
 
 const VERSION = 1;
 
@@ -16,18 +16,18 @@ export interface Globals {
 }
 
 export function encodeGlobals({ lastId, clockMs, digest, sweep, writtenUs }: Globals): Buffer {
-  const writer = new CompactWriter();
-  writer.byte(VERSION);
-  for (const value of [lastId, clockMs, digest, sweep.next, sweep.through]) writer.number(value);
-  if (writtenUs !== undefined) writer.number(writtenUs);
+  const writer = new ByteWriter();
+  writer.u8(VERSION);
+  for (const value of [lastId, clockMs, digest, sweep.next, sweep.through]) writer.varint(value);
+  if (writtenUs !== undefined) writer.varint(writtenUs);
   return writer.copy();
 }
 
 export function decodeGlobals(page: Buffer): Globals {
-  const reader = new CompactReader(page);
-  const version = reader.byte();
+  const reader = ByteReader.strict(page);
+  const version = reader.u8();
   invariant(version === VERSION, `unknown version ${version} of the consumers' page`);
-  const [lastId, clockMs, digest] = [reader.number(), reader.number(), reader.number()];
-  const sweep = { next: reader.number(), through: reader.number() };
-  return { lastId, clockMs, digest, sweep, writtenUs: reader.atEnd ? undefined : reader.number() };
+  const [lastId, clockMs, digest] = [reader.varint(), reader.varint(), reader.varint()];
+  const sweep = { next: reader.varint(), through: reader.varint() };
+  return { lastId, clockMs, digest, sweep, writtenUs: reader.isAtEnd ? undefined : reader.varint() };
 }

@@ -3,9 +3,9 @@
  * and its encoding in a checkpoint. A consumer gets this state with the first step that needs it, and keeps it when its
  * settings are removed.
  */
+import type { ByteReader, ByteWriter } from '../../base/bytes/byte-cursors.ts';
 import type { AckPending } from '../acks/ack-pending.ts';
 import { AscendingSet } from './ascending-set.ts';
-import type { CompactReader, CompactWriter } from './compact-bytes.ts';
 import { DEAD_REASONS, DeadMessages } from './dead-messages.ts';
 
 export class JobState {
@@ -102,53 +102,53 @@ export class JobState {
     return copy;
   }
 
-  encode(writer: CompactWriter): void {
-    writer.number(this.highestDelivered);
+  encode(writer: ByteWriter): void {
+    writer.varint(this.highestDelivered);
     encodeAscending(writer, this.deferred);
     encodeAscending(writer, this.firstDeliveries);
     for (const seqs of [this.cleared, this.delayed]) {
-      writer.number(seqs.size);
-      for (const seq of seqs) writer.number(seq);
+      writer.varint(seqs.size);
+      for (const seq of seqs) writer.varint(seq);
     }
-    writer.number(this.workers.size);
+    writer.varint(this.workers.size);
     for (const [seq, worker] of this.workers) {
-      writer.number(seq);
-      writer.text(worker);
+      writer.varint(seq);
+      writer.sizedText(worker);
     }
-    writer.number(this.dead.size);
+    writer.varint(this.dead.size);
     for (const { seq, deliveries, reason } of this.dead) {
-      writer.number(seq);
-      writer.number(deliveries);
-      writer.byte(DEAD_REASONS.indexOf(reason));
+      writer.varint(seq);
+      writer.varint(deliveries);
+      writer.u8(DEAD_REASONS.indexOf(reason));
     }
   }
 
-  static decode(reader: CompactReader): JobState {
+  static decode(reader: ByteReader): JobState {
     const jobs = new JobState();
-    jobs.highestDelivered = reader.number();
+    jobs.highestDelivered = reader.varint();
     decodeAscending(reader, jobs.deferred);
     decodeAscending(reader, jobs.firstDeliveries);
     for (const seqs of [jobs.cleared, jobs.delayed]) {
-      for (let left = reader.number(); left > 0; left--) seqs.add(reader.number());
+      for (let left = reader.varint(); left > 0; left--) seqs.add(reader.varint());
     }
-    for (let left = reader.number(); left > 0; left--) jobs.workers.set(reader.number(), reader.text());
-    for (let left = reader.number(); left > 0; left--) {
-      jobs.dead.add({ seq: reader.number(), deliveries: reader.number(), reason: DEAD_REASONS[reader.byte()]! });
+    for (let left = reader.varint(); left > 0; left--) jobs.workers.set(reader.varint(), reader.sizedText());
+    for (let left = reader.varint(); left > 0; left--) {
+      jobs.dead.add({ seq: reader.varint(), deliveries: reader.varint(), reason: DEAD_REASONS[reader.u8()]! });
     }
     return jobs;
   }
 }
 
-function encodeAscending(writer: CompactWriter, set: AscendingSet): void {
-  writer.number(set.size);
+function encodeAscending(writer: ByteWriter, set: AscendingSet): void {
+  writer.varint(set.size);
   let last = 0;
   for (const value of set.toArray()) {
-    writer.number(value - last);
+    writer.varint(value - last);
     last = value;
   }
 }
 
-function decodeAscending(reader: CompactReader, set: AscendingSet): void {
+function decodeAscending(reader: ByteReader, set: AscendingSet): void {
   let value = 0;
-  for (let left = reader.number(); left > 0; left--) set.add((value += reader.number()));
+  for (let left = reader.varint(); left > 0; left--) set.add((value += reader.varint()));
 }

@@ -8,11 +8,13 @@
  * A step is `u8 kind`, followed by its arguments. Sequences and times are written as signed differences from the
  * previous step.
  */
-import { CompactWriter, type CompactReader } from './compact-bytes.ts';
+import { ByteWriter, type ByteReader } from '../../base/bytes/byte-cursors.ts';
 import { NO_COURIERS } from '../../base/delivery/delivery-stamp.ts';
 import { invariant } from '../../base/errors.ts';
 import type { DeadReason, ReplaySchedule } from '../types.ts';
 import { DEAD_REASONS } from './dead-messages.ts';
+
+const NO_BYTES = Buffer.alloc(0);
 
 export const PROGRESS_VERSION = 1;
 /** Stands in place of a consumer's id for one step of the interest sweep. */
@@ -86,7 +88,7 @@ type RangeKind = typeof STEP.deliver | typeof STEP.redeliver | typeof STEP.finis
 
 /** The steps of one consumer since its last progress entry. */
 export class ProgressLog {
-  readonly #writer = new CompactWriter({ isKept: true });
+  readonly #writer = new ByteWriter(NO_BYTES);
   #lastSeq = 0;
   #lastMs = 0;
   /** Kind of the range that still grows; 0 for none. */
@@ -136,7 +138,7 @@ export class ProgressLog {
 
   finishThrough(consumerSeq: number, seq: number): void {
     this.#step(STEP.finishThrough);
-    this.#writer.number(consumerSeq);
+    this.#writer.varint(consumerSeq);
     this.#seq(seq);
   }
 
@@ -153,24 +155,24 @@ export class ProgressLog {
 
   wait(inbox: string): void {
     this.#step(STEP.wait);
-    this.#writer.text(inbox);
+    this.#writer.sizedText(inbox);
   }
 
   unwait(inbox: string): void {
     this.#step(STEP.unwait);
-    this.#writer.text(inbox);
+    this.#writer.sizedText(inbox);
   }
 
   pin(id: string, sinceUs: number): void {
     this.#step(STEP.pin);
-    this.#writer.text(id);
-    this.#writer.number(sinceUs);
+    this.#writer.sizedText(id);
+    this.#writer.varint(sinceUs);
   }
 
   markDead(seq: number, reason: DeadReason): void {
     this.#step(STEP.markDead);
     this.#seq(seq);
-    this.#writer.byte(DEAD_REASONS.indexOf(reason));
+    this.#writer.u8(DEAD_REASONS.indexOf(reason));
   }
 
   endDead(seq: number): void {
@@ -195,19 +197,19 @@ export class ProgressLog {
   assign(seq: number, worker: string): void {
     this.#step(STEP.assign);
     this.#seq(seq);
-    this.#writer.text(worker);
+    this.#writer.sizedText(worker);
   }
 
   skipReserved(count: number, lastSeq: number): void {
     this.#step(STEP.skipReserved);
-    this.#writer.number(count);
+    this.#writer.varint(count);
     this.#seq(lastSeq);
   }
 
   handOut(seq: number, worker: string): void {
     this.#step(STEP.handOut);
     this.#seq(seq);
-    this.#writer.text(worker);
+    this.#writer.sizedText(worker);
   }
 
   giveBack(seq: number, retryMs: number): void {
@@ -219,7 +221,7 @@ export class ProgressLog {
   explain(seq: number, detail: string): void {
     this.#step(STEP.explain);
     this.#seq(seq);
-    this.#writer.text(detail);
+    this.#writer.sizedText(detail);
   }
 
   /** Call it before each `deliver`, `redeliver`, `resend` and `redirect`. */
@@ -227,7 +229,7 @@ export class ProgressLog {
     if (list === this.#couriers) return;
     this.#couriers = list;
     this.#step(STEP.couriers);
-    this.#writer.text(list);
+    this.#writer.sizedText(list);
   }
 
   resend(seq: number, atMs: number): void {
@@ -243,19 +245,19 @@ export class ProgressLog {
 
   takeBack(consumerSeq: number, seq: number): void {
     this.#step(STEP.takeBack);
-    this.#writer.number(consumerSeq);
+    this.#writer.varint(consumerSeq);
     this.#seq(seq);
   }
 
   scheduleReplay(replay: ReplaySchedule): void {
     this.#step(STEP.scheduleReplay);
-    this.#writer.text(JSON.stringify(replay));
+    this.#writer.sizedText(JSON.stringify(replay));
   }
 
   /** Moves all steps into `entry`, with their length first, and empties the log. */
-  takeInto(entry: CompactWriter): void {
+  takeInto(entry: ByteWriter): void {
     this.#closeRange();
-    entry.bytes(this.#writer.view());
+    entry.sizedBytes(this.#writer.finish());
     this.clear();
   }
 
@@ -284,16 +286,16 @@ export class ProgressLog {
     if (this.#openKind === 0) return;
     const kind = this.#openKind;
     this.#openKind = 0;
-    this.#writer.byte(kind);
+    this.#writer.u8(kind);
     this.#seq(this.#openSeq);
-    this.#writer.number(this.#openCount);
+    this.#writer.varint(this.#openCount);
     this.#lastSeq = this.#openSeq + this.#openCount;
     if (kind === STEP.deliver || kind === STEP.redeliver) this.#ms(this.#openMs);
   }
 
   #step(kind: number): void {
     this.#closeRange();
-    this.#writer.byte(kind);
+    this.#writer.u8(kind);
   }
 
   #seq(seq: number): void {
@@ -308,18 +310,18 @@ export class ProgressLog {
 }
 
 /** Passes the steps written by one `takeInto` to `steps`, in order. */
-export function replaySteps(reader: CompactReader, steps: ProgressSteps): void {
+export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
   let lastSeq = 0;
   let lastMs = 0;
-  while (!reader.atEnd) {
-    const kind = reader.byte();
+  while (!reader.isAtEnd) {
+    const kind = reader.u8();
     switch (kind) {
       case STEP.deliver:
       case STEP.redeliver:
       case STEP.finish:
       case STEP.defer: {
         const seq = lastSeq + reader.signed();
-        const count = reader.number();
+        const count = reader.varint();
         lastSeq = seq + count;
         if (kind === STEP.finish) steps.finish(seq, count);
         else if (kind === STEP.defer) steps.defer(seq, count);
@@ -328,7 +330,7 @@ export function replaySteps(reader: CompactReader, steps: ProgressSteps): void {
         break;
       }
       case STEP.finishThrough: {
-        const consumerSeq = reader.number();
+        const consumerSeq = reader.varint();
         lastSeq += reader.signed();
         steps.finishThrough(consumerSeq, lastSeq);
         break;
@@ -343,16 +345,16 @@ export function replaySteps(reader: CompactReader, steps: ProgressSteps): void {
         steps.touch(lastSeq, lastMs);
         break;
       case STEP.wait:
-        steps.wait(reader.text());
+        steps.wait(reader.sizedText());
         break;
       case STEP.unwait:
-        steps.unwait(reader.text());
+        steps.unwait(reader.sizedText());
         break;
       case STEP.pin:
-        steps.pin(reader.text(), reader.number());
+        steps.pin(reader.sizedText(), reader.varint());
         break;
       case STEP.markDead:
-        steps.markDead((lastSeq += reader.signed()), DEAD_REASONS[reader.byte()]!);
+        steps.markDead((lastSeq += reader.signed()), DEAD_REASONS[reader.u8()]!);
         break;
       case STEP.endDead:
         steps.endDead((lastSeq += reader.signed()));
@@ -364,7 +366,7 @@ export function replaySteps(reader: CompactReader, steps: ProgressSteps): void {
         steps.skip((lastSeq += reader.signed()));
         break;
       case STEP.assign:
-        steps.assign((lastSeq += reader.signed()), reader.text());
+        steps.assign((lastSeq += reader.signed()), reader.sizedText());
         break;
       case STEP.clearMessage:
         steps.clearMessage((lastSeq += reader.signed()));
@@ -376,19 +378,19 @@ export function replaySteps(reader: CompactReader, steps: ProgressSteps): void {
         steps.reserve((lastSeq += reader.signed()));
         break;
       case STEP.skipReserved:
-        steps.skipReserved(reader.number(), (lastSeq += reader.signed()));
+        steps.skipReserved(reader.varint(), (lastSeq += reader.signed()));
         break;
       case STEP.handOut:
-        steps.handOut((lastSeq += reader.signed()), reader.text());
+        steps.handOut((lastSeq += reader.signed()), reader.sizedText());
         break;
       case STEP.giveBack:
         steps.giveBack((lastSeq += reader.signed()), (lastMs += reader.signed()));
         break;
       case STEP.explain:
-        steps.explain((lastSeq += reader.signed()), reader.text());
+        steps.explain((lastSeq += reader.signed()), reader.sizedText());
         break;
       case STEP.couriers:
-        steps.couriers(reader.text());
+        steps.couriers(reader.sizedText());
         break;
       case STEP.resend:
         steps.resend((lastSeq += reader.signed()), (lastMs += reader.signed()));
@@ -397,10 +399,10 @@ export function replaySteps(reader: CompactReader, steps: ProgressSteps): void {
         steps.redirect((lastSeq += reader.signed()));
         break;
       case STEP.takeBack:
-        steps.takeBack(reader.number(), (lastSeq += reader.signed()));
+        steps.takeBack(reader.varint(), (lastSeq += reader.signed()));
         break;
       case STEP.scheduleReplay:
-        steps.scheduleReplay(JSON.parse(reader.text()) as ReplaySchedule);
+        steps.scheduleReplay(JSON.parse(reader.sizedText()) as ReplaySchedule);
         break;
       default:
         invariant(false, `unknown progress step ${kind}`);

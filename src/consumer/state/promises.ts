@@ -2,9 +2,9 @@
  * Tells which log entries of consumers have promised something to a client. A history that has only other entries, such
  * as deliveries, can be given up without a loss (raft/group/repair/fork-status.ts).
  */
+import { ByteReader } from '../../base/bytes/byte-cursors.ts';
 import { consumerConfigsEqual, withPause } from '../config/index.ts';
 import type { ConsumerConfig } from '../types.ts';
-import { CompactReader } from './compact-bytes.ts';
 import type { ConsumerOperation } from './operations.ts';
 import { type ProgressSteps, replaySteps, SWEEP_ID } from './progress-log.ts';
 
@@ -12,11 +12,11 @@ import { type ProgressSteps, replaySteps, SWEEP_ID } from './progress-log.ts';
 export function hasAcks(body: Buffer): boolean {
   const taken = new Set<keyof ProgressSteps>();
   const steps = new Proxy({} as ProgressSteps, { get: (_, step: keyof ProgressSteps) => () => taken.add(step) });
-  const reader = new CompactReader(body);
+  const reader = ByteReader.strict(body);
   // The version, and the clock.
-  reader.byte();
-  reader.number();
-  while (!reader.atEnd) if (reader.number() !== SWEEP_ID) replaySteps(new CompactReader(reader.bytes()), steps);
+  reader.u8();
+  reader.varint();
+  while (!reader.isAtEnd) if (reader.varint() !== SWEEP_ID) replaySteps(ByteReader.strict(reader.sizedBytes()), steps);
   return taken.has('finish') || taken.has('finishThrough');
 }
 

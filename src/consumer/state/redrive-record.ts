@@ -3,7 +3,7 @@
  * ids, and each is marked in the same entry that stores its job. So no crash can leave it unknown whether a job was
  * stored, even if a worker has finished it since, and the duplicate window has passed.
  */
-import { CompactReader, CompactWriter } from './compact-bytes.ts';
+import { ByteReader, ByteWriter } from '../../base/bytes/byte-cursors.ts';
 
 /** An interrupted redrive leaves at most one page of 256 dead letters whose jobs are stored. */
 const MAX_IDS = 4096;
@@ -40,10 +40,10 @@ export class RedriveRecord {
   }
 
   encode(): Buffer {
-    const writer = new CompactWriter();
+    const writer = new ByteWriter();
     for (const [id, state] of this.#states) {
-      writer.text(id);
-      writer.byte(STATES.indexOf(state));
+      writer.sizedText(id);
+      writer.u8(STATES.indexOf(state));
     }
     return writer.copy();
   }
@@ -51,7 +51,7 @@ export class RedriveRecord {
   /** Replaces the record by that in `page`, which may be empty. */
   restore(page: Buffer): void {
     this.#states.clear();
-    for (const reader = new CompactReader(page); !reader.atEnd;)
-      this.#states.set(reader.text(), STATES[reader.byte()]!);
+    for (const reader = ByteReader.strict(page); !reader.isAtEnd;)
+      this.#states.set(reader.sizedText(), STATES[reader.u8()]!);
   }
 }

@@ -2,8 +2,8 @@
  * Keeps a model of every consumer of a stream. It replays the committed log into them, and removes messages from the
  * model of the stream according to its retention policy.
  */
+import { ByteReader } from '../../../src/base/bytes/byte-cursors.ts';
 import type { ConsumerConfig } from '../../../src/consumer/index.ts';
-import { CompactReader } from '../../../src/consumer/state/compact-bytes.ts';
 import { decodeOperation } from '../../../src/consumer/state/operations.ts';
 import { SWEEP_ID, replaySteps } from '../../../src/consumer/state/progress-log.ts';
 import { consumerConfigsEqual, withPause } from '../../../src/consumer/index.ts';
@@ -92,18 +92,18 @@ export class ReferenceConsumers {
   }
 
   applyProgress(body: Buffer): void {
-    const reader = new CompactReader(body);
-    reader.byte();
-    reader.number();
-    while (!reader.atEnd) {
-      const id = reader.number();
+    const reader = ByteReader.strict(body);
+    reader.u8();
+    reader.varint();
+    while (!reader.isAtEnd) {
+      const id = reader.varint();
       if (id === SWEEP_ID) {
         this.#carrySweepOut();
         continue;
       }
-      const steps = reader.bytes();
+      const steps = reader.sizedBytes();
       const consumer = this.#all.find((each) => each.id === id);
-      if (consumer !== undefined) this.#replay(consumer, new CompactReader(steps));
+      if (consumer !== undefined) this.#replay(consumer, ByteReader.strict(steps));
     }
   }
 
@@ -111,7 +111,7 @@ export class ReferenceConsumers {
     return [...this.#consumers.values()];
   }
 
-  #replay(consumer: ReferenceConsumer, reader: CompactReader): void {
+  #replay(consumer: ReferenceConsumer, reader: ByteReader): void {
     const { name } = consumer.config;
     const floor = { ...consumer.floor };
     const ignored = (): void => undefined;
