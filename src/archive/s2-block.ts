@@ -2,11 +2,13 @@
  * Decompresses one S2 block. S2 is Snappy's format, with the addition that a copy may use the previous distance again.
  * Blocks come from clients, so everything in them is checked.
  */
+import { ByteReader } from '../base/bytes/byte-cursors.ts';
 import { ArchiveError } from './archive-error.ts';
 
 const LITERAL = 0;
 const COPY_NEAR = 1;
 const COPY_FAR = 2;
+const MAX_LENGTH_BYTES = 5;
 
 /** Decompresses `block` if the result has at most `maxBytes`. @throws {ArchiveError} */
 export function decodeBlock(block: Buffer, maxBytes: number): Buffer {
@@ -26,8 +28,10 @@ class BlockDecoder {
   }
 
   decode(maxBytes: number): Buffer {
-    const length = this.#readLength();
-    if (length > maxBytes) throw corrupt();
+    const header = new ByteReader(this.#block);
+    const length = header.varint(MAX_LENGTH_BYTES);
+    if (header.isCut || length > maxBytes) throw corrupt();
+    this.#at = header.at;
     this.#output = Buffer.allocUnsafe(length);
     while (this.#at < this.#block.length) {
       const tag = this.#block[this.#at++]!;
@@ -44,16 +48,6 @@ class BlockDecoder {
     }
     if (this.#written !== length) throw corrupt();
     return this.#output;
-  }
-
-  #readLength(): number {
-    let value = 0;
-    for (let scale = 1; scale <= 2 ** 28; scale *= 128) {
-      const byte = this.#number(1);
-      value += (byte & 0x7f) * scale;
-      if (byte < 0x80) return value;
-    }
-    throw corrupt();
   }
 
   /** Reads a little-endian number of this length. */

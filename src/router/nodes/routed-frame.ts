@@ -22,6 +22,7 @@
  *
  * Frames of two further versions hold a subject filter instead of records (slow-readers.ts).
  */
+import { ByteReader } from '../../base/bytes/byte-cursors.ts';
 import { copyBytes, enlarged, writeVarint } from '../../base/bytes/byte-writing.ts';
 import { type DeliveryStamp, emptyStamp } from '../../base/delivery/delivery-stamp.ts';
 import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
@@ -179,40 +180,40 @@ export class RoutedFrameReader {
   #frame: Buffer = NO_BYTES;
   /** Where the first message begins. */
   #start = 0;
-  #at = 0;
-  #broken = true;
+  #fields = new ByteReader(NO_BYTES);
 
   /** Begins reading a frame. Returns false if its version is not supported. */
   open(frame: Buffer): boolean {
     this.#frame = frame;
-    this.#at = 1;
-    this.#broken = false;
-    const end = this.#end(this.#length());
+    const fields = (this.#fields = new ByteReader(frame, 1));
+    const account = fields.text(this.#length());
     this.onlyTraces = frame[0] === TRACES_VERSION;
     this.hasCaughtUp = frame[0] === CAUGHT_UP_VERSION;
     const isNotice = frame[0] === SLOW_READER_VERSION || this.hasCaughtUp;
-    if (end < 0 || (frame[0] !== VERSION && !this.onlyTraces && !isNotice)) {
-      this.#broken = true;
+    if (fields.isCut || (frame[0] !== VERSION && !this.onlyTraces && !isNotice)) {
+      fields.rest();
       return false;
     }
-    this.account = frame.toString('utf8', this.#at, end);
-    this.slowFilter = isNotice ? frame.toString('latin1', end) : undefined;
-    this.#start = this.#at = isNotice ? frame.length : end;
+    this.account = account;
+    this.slowFilter = isNotice ? fields.rest().toString('latin1') : undefined;
+    this.#start = fields.at;
     return true;
   }
 
   /** Returns a frame with the messages that were not read yet, or undefined if there are none. */
   rest(): Buffer | undefined {
     const frame = this.#frame;
-    if (this.#broken || this.#at >= frame.length) return undefined;
-    return this.#at === this.#start ? frame : Buffer.concat([frame.subarray(0, this.#start), frame.subarray(this.#at)]);
+    const { at } = this.#fields;
+    if (at >= frame.length) return undefined;
+    return at === this.#start ? frame : Buffer.concat([frame.subarray(0, this.#start), frame.subarray(at)]);
   }
 
   /** Reads the next message, whose parts point into the frame. Returns false at the end, or if the frame is damaged. */
   next(message: Message): boolean {
     const frame = this.#frame;
-    if (this.#broken || this.#at >= frame.length) return false;
-    const flags = frame[this.#at++]!;
+    const fields = this.#fields;
+    if (fields.at >= frame.length) return false;
+    const flags = fields.u8();
     const subjectBytes = this.#length();
     const wireBytes = (flags & WIRE_SUBJECT) === 0 ? 0 : this.#length();
     const replyBytes = (flags & REPLY) === 0 ? 0 : this.#length();
@@ -224,17 +225,17 @@ export class RoutedFrameReader {
     this.traced = (flags & TRACED) !== 0;
     this.wantsReceipt = (flags & RECEIPT) !== 0;
 
-    this.subjectStart = this.#at;
+    this.subjectStart = fields.at;
     this.subjectEnd = this.#take(subjectBytes);
-    const wireStart = this.#at;
+    const wireStart = fields.at;
     const wireEnd = this.#take(wireBytes);
-    const replyStart = this.#at;
+    const replyStart = fields.at;
     const replyEnd = this.#take(replyBytes);
     this.#placeGroups();
-    const headersStart = this.#at;
+    const headersStart = fields.at;
     const payloadStart = this.#take(headerBytes);
     const end = this.#take(payloadBytes);
-    if (end < 0) return false;
+    if (fields.isCut) return false;
     if (wireBytes > 0) message.setSubject(frame, wireStart, wireEnd);
     else message.setSubject(frame, this.subjectStart, this.subjectEnd);
     message.setRoute(frame, this.subjectStart, wireBytes > 0 ? this.subjectEnd : this.subjectStart);
@@ -283,53 +284,33 @@ export class RoutedFrameReader {
   #readGroupLengths(count: number): void {
     this.groupCount = 0;
     // Each group needs at least one byte, so a count beyond the frame's end must be wrong.
-    if (this.#end(count) < 0) return;
-    for (let i = 0; i < count && !this.#broken; i++) this.groupEnds[this.groupCount++] = this.#length();
+    if (count > this.#frame.length - this.#fields.at) this.#fields.skip(count);
+    while (this.groupCount < count && !this.#fields.isCut) this.groupEnds[this.groupCount++] = this.#length();
   }
 
   #readStamp(): DeliveryStamp {
     const stamp = this.#stamp;
-    stamp.group = this.#length(MAX_STAMP_NUMBER_BYTES);
-    stamp.term = this.#length(MAX_STAMP_NUMBER_BYTES);
-    stamp.consumerId = this.#length(MAX_STAMP_NUMBER_BYTES);
-    stamp.consumerSeq = this.#length(MAX_STAMP_NUMBER_BYTES);
+    stamp.group = this.#fields.varint(MAX_STAMP_NUMBER_BYTES);
+    stamp.term = this.#fields.varint(MAX_STAMP_NUMBER_BYTES);
+    stamp.consumerId = this.#fields.varint(MAX_STAMP_NUMBER_BYTES);
+    stamp.consumerSeq = this.#fields.varint(MAX_STAMP_NUMBER_BYTES);
     return stamp;
   }
 
   #placeGroups(): void {
     for (let i = 0; i < this.groupCount; i++) {
-      this.groupStarts[i] = this.#at;
+      this.groupStarts[i] = this.#fields.at;
       this.groupEnds[i] = this.#take(this.groupEnds[i]!);
     }
   }
 
-  /**
-   * Returns the end of a part with `length` bytes that begins here. If that is outside the frame, the frame is marked
-   * as damaged.
-   */
-  #end(length: number): number {
-    const end = this.#at + length;
-    if (end > this.#frame.length) this.#broken = true;
-    return this.#broken ? -1 : end;
-  }
-
+  /** Skips a part, and returns where it ends. */
   #take(length: number): number {
-    const end = this.#end(length);
-    if (end >= 0) this.#at = end;
-    return end;
+    this.#fields.skip(length);
+    return this.#fields.at;
   }
 
-  #length(maxBytes = MAX_VARINT_BYTES): number {
-    let value = 0;
-    let factor = 1;
-    for (let i = 0; i < maxBytes; i++) {
-      const byte = this.#frame[this.#at++];
-      if (byte === undefined) break;
-      value += (byte & 0x7f) * factor;
-      if (byte < 0x80) return value;
-      factor *= 0x80;
-    }
-    this.#broken = true;
-    return 0;
+  #length(): number {
+    return this.#fields.varint(MAX_VARINT_BYTES);
   }
 }

@@ -2,6 +2,7 @@
  * The broker's duties under Sparkplug B: it retains birth messages as certificates, and sets the time in death
  * messages.
  */
+import { ByteReader } from '../../../base/bytes/byte-cursors.ts';
 import { writeVarint } from '../../../base/bytes/byte-writing.ts';
 
 const NAMESPACE = 'spBv1//0.';
@@ -40,29 +41,19 @@ export function withDeathTime(subject: string, payload: Buffer, nowMs: number): 
 
 /** Undefined: the bytes are no protobuf message. */
 function protobufFields(payload: Buffer): Buffer[] | undefined {
-  let at = 0;
-  const varint = (): number => {
-    let value = 0;
-    for (let index = 0; index < MAX_VARINT_BYTES && at < payload.length; index++) {
-      const byte = payload[at++]!;
-      value += (byte & 0x7f) * 2 ** (7 * index);
-      if (byte < 0x80) return value;
-    }
-    return NaN;
-  };
+  const reader = new ByteReader(payload);
   const fields: Buffer[] = [];
-  while (at < payload.length) {
-    const start = at;
-    const tag = varint();
+  while (!reader.isAtEnd) {
+    const start = reader.at;
+    const tag = reader.varint();
     const wire = tag % 8;
-    let bytes = NaN;
-    if (wire === WIRE.varint) bytes = varint() * 0;
-    else if (wire === WIRE.sized) bytes = varint();
-    else if (wire === WIRE.fixed64) bytes = 8;
-    else if (wire === WIRE.fixed32) bytes = 4;
-    at += bytes;
-    if (tag < 8 || Number.isNaN(at) || at > payload.length) return undefined;
-    fields.push(payload.subarray(start, at));
+    if (wire === WIRE.varint) reader.varint();
+    else if (wire === WIRE.sized) reader.skip(reader.varint());
+    else if (wire === WIRE.fixed64) reader.skip(8);
+    else if (wire === WIRE.fixed32) reader.skip(4);
+    else return undefined;
+    if (tag < 8 || reader.isCut) return undefined;
+    fields.push(payload.subarray(start, reader.at));
   }
   return fields;
 }
