@@ -1,17 +1,13 @@
 /** Formats times and durations for monitoring documents. */
+import { formatRfc3339 } from '../base/time/rfc3339.ts';
+
 export { formatRtt, formatUptime } from '../base/text/quantity-text.ts';
+export { ZERO_TIME } from '../base/time/rfc3339.ts';
 
-/** The reference server's text for "no time". */
-export const ZERO_TIME = '0001-01-01T00:00:00Z';
-
-/** RFC 3339 in UTC, without trailing zeros. */
+/** Like `formatRfc3339`, but it takes fractions, and 0 is the start of 1970. */
 export function formatTime(microseconds: number): string {
-  const milliseconds = Math.floor(microseconds / 1000);
-  const [seconds = ''] = new Date(milliseconds).toISOString().split('.');
-  const fraction = String(Math.floor(microseconds) % 1_000_000)
-    .padStart(6, '0')
-    .replace(/0+$/, '');
-  return fraction === '' ? `${seconds}Z` : `${seconds}.${fraction}Z`;
+  const whole = Math.floor(microseconds);
+  return whole === 0 ? '1970-01-01T00:00:00Z' : formatRfc3339(whole);
 }
 
 /** An object with the field `key`, or an empty one if `field` is zero, empty or false, like Go's `omitempty`. */

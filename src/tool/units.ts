@@ -1,5 +1,7 @@
 /** Parses and formats quantities: bytes, durations, counts and times. */
 import { LONG_UNITS_MS } from '../base/text/quantity-text.ts';
+import { sumOfUnits } from '../base/time/go-duration.ts';
+import { ZERO_TIME } from '../base/time/rfc3339.ts';
 import { DAY_MS } from '../base/time/units.ts';
 import { UsageError } from './failure.ts';
 
@@ -44,11 +46,9 @@ const DURATION_UNITS_MS: Readonly<Record<string, number>> = {
 
 /** Reads `5m`, `1h30m`, `250ms`, `2d` or `0`. Returns milliseconds. @throws {UsageError} */
 export function parseDuration(text: string): number {
-  if (text === '0') return 0;
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ns|us|\u00b5s|ms|s|m|h|d|w|y)/g)];
-  const read = parts.map(([part]) => part).join('');
-  if (text === '' || read !== text) throw new UsageError(`"${text}" is not a duration such as 5m, 1h30m or 250ms`);
-  return parts.reduce((sum, [, amount, unit]) => sum + Number(amount) * DURATION_UNITS_MS[unit!]!, 0);
+  const milliseconds = sumOfUnits(text, DURATION_UNITS_MS);
+  if (milliseconds === undefined) throw new UsageError(`"${text}" is not a duration such as 5m, 1h30m or 250ms`);
+  return milliseconds;
 }
 
 /** Reads a date, a date with time, or a duration before `now`. Returns RFC 3339. @throws {UsageError} */
@@ -86,8 +86,6 @@ export function formatCount(count: number): string {
 export function formatGoDuration(milliseconds: number): string {
   return milliseconds % 1000 === 0 ? `${milliseconds / 1000}s` : `${milliseconds}ms`;
 }
-
-const ZERO_TIME = '0001-01-01T00:00:00Z';
 
 /** Formats local date and time. The API's zero time becomes "never". */
 export function formatTime(time: string | Date | undefined): string {

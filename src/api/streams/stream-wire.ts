@@ -6,7 +6,7 @@ import { fieldsOf, readFields, writeFields } from '../../base/config/field.ts';
 import { STREAM_FIELDS, STREAM_REQUEST_FIELDS } from '../../base/config/stream-fields.ts';
 import type { StreamConfig, StreamConfigRequest, StreamState } from '../../stream/index.ts';
 import type { LongJson } from '../long-json.ts';
-import { formatRfc3339 } from '../../base/time/rfc3339.ts';
+import { formatRfc3339, ZERO_TIME } from '../../base/time/rfc3339.ts';
 import { withActive, type HeldSettings } from '../../base/api/setting-keys.ts';
 
 const STREAM_CONFIG_FIELDS = { ...fieldsOf(STREAM_REQUEST_FIELDS), pedantic: flag };
@@ -61,14 +61,13 @@ export function streamStateJson(state: StreamState, details: StateDetails): obje
   };
 }
 
-const NO_TIME = '0001-01-01T00:00:00Z';
 /** Stands for the state of a stream that did not answer. */
 export const UNKNOWN_STATE_JSON = {
   messages: 0,
   bytes: 0,
   first_seq: 0,
-  first_ts: NO_TIME,
+  first_ts: ZERO_TIME,
   last_seq: 0,
-  last_ts: NO_TIME,
+  last_ts: ZERO_TIME,
   consumer_count: 0,
 } as const;

@@ -2,10 +2,10 @@
  * Parses and formats durations in Go's notation, such as `1.5s`, `2m30s` or `500ms`, which clients and configuration
  * files use.
  */
-import { inWholeUnits } from '../text/quantity-text.ts';
+import { inWholeUnits, type Units } from '../text/quantity-text.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS, NS_PER_MS } from './units.ts';
 
-const UNIT_NS: Readonly<Record<string, number>> = {
+const UNIT_NS: Units = {
   ns: 1,
   us: 1e3,
   µs: 1e3,
@@ -36,18 +36,21 @@ export function parseLongDurationMs(text: string): number | undefined {
 }
 
 function parseDuration(text: string, resultUnitNs: number): number | undefined {
-  if (text.length === 0 || text.length > MAX_DURATION_TEXT) return undefined;
-  let rest = text.startsWith('-') || text.startsWith('+') ? text.slice(1) : text;
-  if (rest === '0') return 0;
-  if (rest === '') return undefined;
-  let total = 0;
-  while (rest !== '') {
-    const part = /^(\d+\.?\d*|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/.exec(rest);
-    if (part === null) return undefined;
-    total += Number(part[1]) * (UNIT_NS[part[2]!]! / resultUnitNs);
-    rest = rest.slice(part[0].length);
+  if (text.length > MAX_DURATION_TEXT) return undefined;
+  const total = sumOfUnits(text.replace(/^[-+]/, ''), UNIT_NS, resultUnitNs);
+  return total !== undefined && total > 0 && text.startsWith('-') ? -total : total;
+}
+
+/** Reads `0`, or amounts with units such as `1h30m`, and divides by `resultUnit`. Undefined for any other text. */
+export function sumOfUnits(text: string, units: Units, resultUnit = 1): number | undefined {
+  if (text === '0') return 0;
+  let [total, read] = [0, 0];
+  for (const [part, amount, unit] of text.matchAll(/(\d+(?:\.\d*)?|\.\d+)([^\d.]+)/gy)) {
+    if (!Object.hasOwn(units, unit!)) return undefined;
+    total += Number(amount) * (units[unit!]! / resultUnit);
+    read += part.length;
   }
-  return text.startsWith('-') ? -total : total;
+  return read > 0 && read === text.length ? total : undefined;
 }
 
 /** Formats a duration, such as `1h0m0s`, `1.5s`, `250ms` or `1µs`. */

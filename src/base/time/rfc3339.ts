@@ -2,7 +2,8 @@
 import type { TimestampUs } from '../brand.ts';
 import { writePaddedDecimal } from '../bytes/byte-writing.ts';
 
-const ZERO_TIME = '0001-01-01T00:00:00Z';
+/** Go's text for "no time". */
+export const ZERO_TIME = '0001-01-01T00:00:00Z';
 /** The zero time of Go, in microseconds relative to 1970. */
 const ZERO_TIME_US = -62_135_596_800_000_000 as TimestampUs;
 const RFC3339 = /^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:[.,](\d{1,9}))?([Zz]|[+-]\d\d:\d\d)$/;
