@@ -7,10 +7,11 @@
 import { fork } from 'node:child_process';
 import { silentLogger } from '../src/base/logger.ts';
 import { SystemRuntime } from '../src/base/runtime.ts';
-import { createFrontEnd, type FrontEnd } from '../src/server/front-end.ts';
+import type { FrontEnd } from '../src/server/front-end.ts';
 import type { Publication } from '../src/router/types.ts';
 import { RawClient } from '../test/rig/raw-client.ts';
 import { expectBytes, sendRepeatedly } from './byte-flow.ts';
+import { createFrontEnd } from '../test/server/lone-front-end.ts';
 
 interface Case {
   readonly title: string;

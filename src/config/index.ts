@@ -50,5 +50,5 @@ export { CLUSTER_AUTH_TIMEOUT_MS } from './time-limits.ts';
 export { parseSyslogAddress, type SyslogAddress, syslogAddressProblem } from './syslog-address.ts';
 export { type DefaultDomains, withDefaultDomain } from './accounts/default-domains.ts';
 export { Offers } from './sharing/offers.ts';
-export { configuredListeners, type ListenerName, LISTENERS, type ListenerSettings } from './listeners/listeners.ts';
+export { configuredListeners, type ListenerName, LISTENERS } from './listeners/listeners.ts';
 export { hasOperator, isOpenToAll } from './accounts/rescue-rights.ts';

@@ -204,12 +204,10 @@ const ORDERED: readonly ReloadRule[] = [
 ];
 
 /** Rows of the tables that are not in `ORDERED` come last. */
-const RULES = new Set([...ORDERED, ...[OF_SERVER, OF_JETSTREAM, OF_CLUSTER].flatMap((rules) => Object.values(rules))]);
-
-/** The options that a reload may change, by their names in the log. */
-export function reloadableOptions(): string[] {
-  return [...RULES].filter(({ reloadable }) => reloadable).map(({ name }) => name);
-}
+export const RULES = new Set([
+  ...ORDERED,
+  ...[OF_SERVER, OF_JETSTREAM, OF_CLUSTER].flatMap((rules) => Object.values(rules)),
+]);
 
 /**
  * Returns `loaded` with the running value of each port that is only written differently: as -1, or as the port that -1

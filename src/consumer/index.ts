@@ -29,7 +29,7 @@ export { RedriveIntake } from './dead/redrive-intake.ts';
 export { ackKind, nextRequest, repeatedNak, termDetail } from './acks/ack-payload.ts';
 export { ACK_PREFIX, isForeignAck, isMark, loweredMark, markPosition, raisedMark } from './acks/foreign-mark.ts';
 export { replySubjects } from './acks/reply-subjects.ts';
-export { parsePullRequest, type PullRequestBody } from './pull/pull-request.ts';
+export { parsePullRequest } from './pull/pull-request.ts';
 export { essentialHeaders } from './pull/pull-admission.ts';
 export { OpenPull, PullCounts } from './pull/pull-counts.ts';
 export {

@@ -26,5 +26,5 @@ export { type StreamSummary, sumByStorage, summaryOf } from './stream-summary.ts
 export type { LeaderBalancer } from './upkeep/leader-balancer.ts';
 export { unsettledStreams } from './upkeep/unsettled-streams.ts';
 export type { DamagedStreams } from './upkeep/damaged-streams.ts';
-export type { SetAside, SetAsideItem } from './upkeep/set-aside.ts';
+export type { SetAside } from './upkeep/set-aside.ts';
 export type { ConfigKeeper } from './upkeep/config-keeper.ts';

@@ -4,5 +4,4 @@
  * expires sessions, and store/ makes the requests to JetStream.
  */
 export { Broker, type BrokerParts } from './broker.ts';
-export type { MqttCounters } from './counters.ts';
 export { MqttListener, type MqttListenerParts } from './mqtt-listener.ts';

@@ -28,7 +28,7 @@
  */
 export { type CheckpointPolicy, DEFAULT_CHECKPOINT_POLICY } from './group/checkpoints/checkpointer.ts';
 export { GRADES } from './fitness/fitness.ts';
-export { type Ailment, AILMENTS } from './fitness/vitals.ts';
+export { AILMENTS } from './fitness/vitals.ts';
 export type * from './frames.ts';
 export { createRaftHost } from './host/host.ts';
 export type { HostMetrics } from './host-metrics.ts';

@@ -5,12 +5,13 @@
 import assert from 'node:assert/strict';
 import { Duplex } from 'node:stream';
 import { silentLogger } from '../../src/base/logger.ts';
-import { createFrontEnd, type FrontEnd } from '../../src/server/front-end.ts';
+import type { FrontEnd } from '../../src/server/front-end.ts';
 import { collectGarbage } from '../harness/collect-garbage.ts';
 import { SERVER_INFO } from '../server/harness.ts';
 import { clientInput, randomNumbers } from './client-inputs.ts';
 import { SteppedRuntime } from './stepped-runtime.ts';
 import { fuzzWebSocket } from './websocket-fuzzer.ts';
+import { createFrontEnd } from '../server/lone-front-end.ts';
 
 /** One of this many inputs is also sent byte by byte. */
 const BYTEWISE_SHARE = 8;

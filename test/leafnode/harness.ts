@@ -5,7 +5,7 @@ import { parseObject } from '../../src/base/text/json-fields.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { ClusterNode, NodeInfo } from '../../src/cluster/index.ts';
 import { AccountRegistry } from '../../src/auth/accounts/index.ts';
-import { createFrontEnd, type FrontEnd, type LoneFrontEndOptions } from '../../src/server/front-end.ts';
+import type { FrontEnd } from '../../src/server/front-end.ts';
 import { reviewLogins } from '../../src/server/login-review.ts';
 import type { LeafUrl, ServerOptions } from '../../src/config/index.ts';
 import { readInfo } from '../../src/leafnode/far-server.ts';
@@ -14,6 +14,7 @@ import { Doors } from '../../src/auth/login/index.ts';
 import { load } from '../config/fixture.ts';
 import { SERVER_INFO, TestClient, until } from '../server/harness.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
+import { createFrontEnd, type LoneFrontEndOptions } from '../server/lone-front-end.ts';
 
 /** A cluster whose nodes exchange interest and frames without losses, at once or as late as a test wants. */
 export class TestCluster {

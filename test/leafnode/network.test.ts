@@ -9,7 +9,6 @@ import { SystemRuntime } from '../../src/base/runtime.ts';
 import { AccountRegistry } from '../../src/auth/accounts/index.ts';
 import { Listeners } from '../../src/node/assembly/listeners.ts';
 import { ServerState } from '../../src/node/assembly/server-state.ts';
-import { createFrontEnd } from '../../src/server/front-end.ts';
 import { listenForWebSockets } from '../../src/server/websocket/index.ts';
 import { emptyOverrides, loadOptions, type ServerOptions } from '../../src/config/index.ts';
 import { startLeafNodes } from '../../src/leafnode/index.ts';
@@ -19,6 +18,7 @@ import { Doors } from '../../src/auth/login/index.ts';
 import { Authority, needsOpenssl } from '../harness/certificates.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { SERVER_INFO } from '../server/harness.ts';
+import { createFrontEnd } from '../server/lone-front-end.ts';
 
 const authority = needsOpenssl === false ? new Authority() : undefined;
 after(() => authority?.remove());

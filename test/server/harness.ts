@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { type Duplex, duplexPair } from 'node:stream';
 import { silentLogger } from '../../src/base/logger.ts';
-import { createFrontEnd, type FrontEnd, type LoneFrontEndOptions } from '../../src/server/front-end.ts';
+import type { FrontEnd } from '../../src/server/front-end.ts';
 import type { ServerInfo } from '../../src/protocol/index.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 import { connectLine } from '../rig/raw-client.ts';
+import { createFrontEnd, type LoneFrontEndOptions } from './lone-front-end.ts';
 
 /**
  * How many turns of the event loop a condition may take. That is far more than any needs, and does not depend on time.

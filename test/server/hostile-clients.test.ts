@@ -4,10 +4,10 @@ import { test } from 'node:test';
 import fc from '../harness/properties.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import { createFrontEnd } from '../../src/server/front-end.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { CONNECT, SERVER_INFO, startServer, TestClient, until } from './harness.ts';
+import { createFrontEnd } from './lone-front-end.ts';
 
 const operation = fc.constantFrom(
   'PING\r\n',

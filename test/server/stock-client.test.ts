@@ -3,10 +3,11 @@ import { after, before, test } from 'node:test';
 import { connect, headers, type NatsConnection } from 'nats';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import { createFrontEnd, type FrontEnd } from '../../src/server/front-end.ts';
+import type { FrontEnd } from '../../src/server/front-end.ts';
 import { HAS_IPV6 } from '../harness/has-ipv6.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { SERVER_INFO } from './harness.ts';
+import { createFrontEnd } from './lone-front-end.ts';
 
 let frontEnd: FrontEnd;
 let client: NatsConnection;

@@ -1,4 +1,4 @@
 /** Public interface of login/, which authenticates clients. All listeners use the same code for that. */
-export { type DoorName, Doors } from './doors.ts';
+export { Doors } from './doors.ts';
 export type { CalloutAnswer, CalloutSettings } from './proofs.ts';
 export type { CalloutService, SignedAccounts } from './door.ts';

@@ -4,7 +4,7 @@
  */
 import { type ArchivedMessage, ArchiveReader } from '../../../src/archive/index.ts';
 import type { RescueReport } from '../../../src/cluster/index.ts';
-import type { SetAsideItem } from '../../../src/jetstream/index.ts';
+import type { SetAsideItem } from '../../../src/base/api/set-aside-item.ts';
 import type { Client } from '../clients/client.ts';
 import { ATTEMPT_MS } from '../clients/jetstream.ts';
 import type { Volume } from '../machine/volume.ts';

@@ -1,7 +1,7 @@
 /** Tests that clients at work notice nothing of a reload that changes every option but takes nothing from them. */
 import assert from 'node:assert/strict';
 import type { IPublishPacket } from 'mqtt-packet';
-import { reloadableOptions } from '../../../src/config/reload.ts';
+import { RULES } from '../../../src/config/reload.ts';
 import { fetch } from '../clients/jetstream.ts';
 import type { Message } from '../clients/message-reader.ts';
 import { MqttWire } from '../clients/mqtt-wire.ts';
@@ -130,8 +130,9 @@ scenario('a reload of all options leaves the work in progress alone', { nodes: 3
   );
   assert.ok(device.isOpen);
   assert.deepEqual([...events].sort(), ['config.changed', 'config.reloaded']);
+  const reloadable = [...RULES].filter((rule) => rule.reloadable).map(({ name }) => name);
   assert.deepEqual(
-    reloadableOptions().filter((option) => !changed.has(option) && !UNCHANGED.includes(option)),
+    reloadable.filter((option) => !changed.has(option) && !UNCHANGED.includes(option)),
     [],
   );
 });

@@ -1,6 +1,7 @@
 /** The `server set-aside` commands, which list, back up and delete the messages that rescues have set aside. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { SetAsideItem } from '../../../base/api/set-aside-item.ts';
 import { command, group } from '../../command.ts';
 import type { Context } from '../../context.ts';
 import { ToolError } from '../../failure.ts';
@@ -12,21 +13,7 @@ import { DELETE_SET_ASIDE_MS } from '../../time-limits.ts';
 import { formatBytes, formatCount, formatCountOf, formatTime } from '../../units.ts';
 import { type AnsweringServer, documentOf, serversToAsk } from '../all-servers.ts';
 
-interface Listed {
-  readonly id: number;
-  readonly account: string;
-  readonly stream: string;
-  readonly messages: number;
-  readonly firstSeq: number;
-  readonly lastSeq: number;
-  readonly lastTimestampUs: number;
-  readonly setAsideUs: number;
-  readonly bytes: number;
-  readonly chunks: number;
-  readonly unreadEntries?: number;
-}
-
-interface Item extends Listed {
+interface Item extends SetAsideItem {
   readonly server: AnsweringServer;
 }
 
@@ -47,7 +34,7 @@ const COLUMNS: readonly Column<Item>[] = [
   { title: 'Set aside', cell: ({ setAsideUs }) => formatMicroseconds(setAsideUs) },
 ];
 
-function contentText({ messages, unreadEntries }: Listed): string {
+function contentText({ messages, unreadEntries }: SetAsideItem): string {
   const unread = unreadEntries === undefined ? '' : `, and ${formatCountOf(unreadEntries, 'unreadable record')}`;
   return formatCount(messages) + unread;
 }
@@ -127,7 +114,7 @@ async function chosenItems(context: Context, id: string | undefined): Promise<It
   for (const server of await serversToAsk(context)) {
     if (server.jetstream === false || (id !== undefined && !id.startsWith(`${server.name}:`))) continue;
     for (let offset = 0, total = 1; offset < total;) {
-      const page = await documentOf<{ total: number; items: Listed[] }>(context, server, 'MILLRACE.SETASIDE', {
+      const page = await documentOf<{ total: number; items: SetAsideItem[] }>(context, server, 'MILLRACE.SETASIDE', {
         offset,
       });
       items.push(...page.items.map((item) => ({ ...item, server })));
