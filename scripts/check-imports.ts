@@ -1,7 +1,7 @@
 /**
- * Fails if a file of src/ imports against the order of the modules, or if files import each other in a circle. Imports
- * of types count, because each file of a circle can only be understood together with the others. `npm run lint` runs
- * it.
+ * Fails if a file of src/ imports against the order of the modules, if files import each other in a circle, or if a file
+ * in a folder former/ has several importers outside it. Imports of types count, because each file of a circle can only
+ * be understood together with the others. `npm run lint` runs it.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -64,6 +64,15 @@ for (const [importer, files] of allImports) {
     console.error(`src/${importer} must not import src/${imported}: ${problem}`);
     process.exitCode = 1;
   }
+}
+
+// Code that converts the data of old releases has one way in, so that readers can skip it, and a release can drop it.
+const isFormer = (file: string): boolean => file.split('/').includes('former');
+for (const former of [...allImports.keys()].filter(isFormer)) {
+  const importers = [...allImports].filter(([file, to]) => !isFormer(file) && to.includes(former));
+  if (importers.length <= 1) continue;
+  console.error(`src/${former} may have only one importer: ${importers.map(([file]) => `src/${file}`).join(', ')}`);
+  process.exitCode = 1;
 }
 
 const imports = withoutLeaves(allImports);

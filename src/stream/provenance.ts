@@ -8,8 +8,6 @@ import type { Provenance } from './source-positions.ts';
 
 /** The longest sequence that entries below `LEVEL_OF.longSourceSeqs` can name. */
 const FORMER_MAX_DIGITS = 15;
-/** A source's name consists of its origin, its filters and its destinations. */
-const INDEX_WORDS = 3;
 /** A space that is not inside a function of a destination, such as `{{partition(3, 1)}}`. */
 const SPACE_BETWEEN_WORDS = /(?<!\{\{[^{}.]{0,64}) | (?![^{}.]{0,64}\}\})/;
 
@@ -26,18 +24,4 @@ export function parseProvenance(value: string, level: number = APPLY_LEVEL): Pro
   const index = `${origin!} ${filters!} ${destinations}`;
   // Counters have stored their shares under the fifth word, and would count them again under another one.
   return { index, seq, identity, origin: origin!, subject: words[4] ?? '' };
-}
-
-/**
- * The name under which entries below `LEVEL_OF.spacesInDestinations` have stored the position of a source whose
- * destination has several spaces. With a single space they took each message's subject for its origin's identity, so that
- * position held back no repeats, and doesn't tell which origin it belongs to.
- */
-export function formerIndex(index: string): string | undefined {
-  return index.split(' ').length > INDEX_WORDS + 1 ? cutIndex(index) : undefined;
-}
-
-/** A source's name as entries below `LEVEL_OF.spacesInDestinations` read it: up to the first space in its destination. */
-export function cutIndex(index: string): string {
-  return index.split(' ', INDEX_WORDS).join(' ');
 }

@@ -8,8 +8,7 @@
 import type { TimestampUs } from '../base/brand.ts';
 import { headerValue } from '../base/headers/header-block.ts';
 import type { Lineage } from './lineage.ts';
-import { cutIndex, parseProvenance } from './provenance.ts';
-import { indexName } from './source-names.ts';
+import { parseProvenance } from './provenance.ts';
 import { MAX_POSITIONS } from './source-positions.ts';
 import { ORIGIN_CLOCK_SKEW_US } from './time-limits.ts';
 import type { StreamIndex, StreamInstance } from './types.ts';
@@ -41,24 +40,6 @@ export class RestoredPositions {
   get #isOverfull(): boolean {
     return this.#rows.size > MAX_POSITIONS / 2;
   }
-}
-
-/**
- * Completes the lineage of a backup from before version 0.9, once its messages are restored. It has the position of a
- * source with spaces in its destination under a cut name. The messages give a position under the whole name, but a lower
- * one if the latest were removed, as a queue's finished jobs are. Their identity stays, so a recreated origin is noticed.
- */
-export function withWholeNames(lineage: Lineage, stream: StreamInstance): Lineage {
-  const saved = new Map(lineage.sources.map(([index, seq]) => [index, seq]));
-  const indexes = stream.config.sources.map(indexName);
-  const added = indexes.flatMap((index): Lineage['sources'] => {
-    const [cut, restored] = [cutIndex(index), stream.sourcePosition(index)];
-    const seq = saved.get(cut) ?? 0;
-    if (saved.has(index) || restored === undefined || restored.seq >= seq) return [];
-    // Sources with the same cut name have shared a position, which may be ahead of one of them.
-    return indexes.some((other) => other !== index && cutIndex(other) === cut) ? [] : [[index, seq, restored.identity]];
-  });
-  return { ...lineage, sources: [...lineage.sources, ...added] };
 }
 
 /** Returns when the stream last copied a source before its backup. Undefined once it has copied another identity. */

@@ -4,14 +4,14 @@ import { ERASURE_PAGES } from '../../src/stream/removal/erasures.ts';
 import { Block, Slot } from '../../src/stream/store/block.ts';
 import { BlockCache } from '../../src/stream/store/block-cache.ts';
 import { setBit } from '../../src/stream/store/block-subjects.ts';
+import { type FormerPages, ROW_BYTES } from '../../src/stream/former/index-row.ts';
 import {
+  BLOCK_PAGES,
   FORMER_REMOVAL_PAGES,
   FORMER_ROW_PAGES,
   FORMER_SIDE_PAGES,
-  type FormerPages,
-  ROW_BYTES,
-} from '../../src/stream/store/former-row.ts';
-import { BLOCK_PAGES, REMOVAL_PAGES } from '../../src/stream/store/page-prefixes.ts';
+  REMOVAL_PAGES,
+} from '../../src/stream/store/page-prefixes.ts';
 import { pageKey, pageNumber } from '../../src/stream/store/page-tracker.ts';
 
 const ROWS_PER_PAGE = 256;

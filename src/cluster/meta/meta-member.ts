@@ -11,7 +11,7 @@ import { CatalogueMachine } from '../catalogue/catalogue-machine.ts';
 import { salvageCatalogue } from '../catalogue/catalogue-salvage.ts';
 import { CatalogueState } from '../catalogue/catalogue-state.ts';
 import { CatalogueWriter, type CatalogueWriterOptions } from '../catalogue/catalogue-writer.ts';
-import { labelOldStreams } from '../catalogue/stream-label.ts';
+import { labelOldStreams } from '../former/unlabelled-streams.ts';
 
 export const META_GROUP_NAME = '_meta_';
 
@@ -23,7 +23,7 @@ interface Members {
 export class MetaMember {
   readonly catalogue = new CatalogueState();
   readonly writer: CatalogueWriter;
-  /** The groups that a version before 0.4 has written last, until they are current (rescue/inherited-replicas.ts). */
+  /** The groups that a version before 0.4 has written last, until they are current (former/inherited-replicas.ts). */
   readonly inherited = new Set<GroupId>();
   readonly #host: RaftHost;
   #handle: GroupHandle | undefined;

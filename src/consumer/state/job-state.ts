@@ -17,7 +17,7 @@ export class JobState {
   readonly workers = new Map<number, string>();
   /** Messages below the consumer's position that were never delivered, mostly because their key was busy. */
   deferred = new AscendingSet();
-  /** Deferred messages that a leader of version 0.1 may have sent without a record (sent-ahead.ts). */
+  /** Deferred messages that a leader of version 0.1 may have sent without a record (former/sent-ahead.ts). */
   readonly cleared = new Set<number>();
   /**
    * Consumer sequences of the first deliveries of pending messages. The ack floor needs the lowest one, which belongs to

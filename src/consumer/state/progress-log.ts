@@ -37,7 +37,7 @@ const STEP = {
   defer: 13,
   skip: 14,
   assign: 15,
-  // Only leaders of version 0.1 take the next three steps (sent-ahead.ts).
+  // Only leaders of version 0.1 take the next three steps (former/sent-ahead.ts).
   clearMessage: 16,
   revokeCleared: 17,
   reserve: 18,

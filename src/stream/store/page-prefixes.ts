@@ -7,3 +7,9 @@ export const DERIVED_HEAD_PAGE = LOCAL_PAGES.last;
 export const SUBJECT_PAGES = 0x30;
 export const REMOVAL_PAGES = BULK_PAGES;
 export const BLOCK_PAGES = BULK_PAGES + 1;
+
+/** Only checkpoints from before store format 4 have these (former/index-row.ts). */
+export const FORMER_ROW_PAGES = 0x31;
+export const FORMER_SIDE_PAGES = 0x32;
+export const FORMER_REMOVAL_PAGES = 0x33;
+export const RETIRED_PAGES = { first: FORMER_ROW_PAGES, last: FORMER_REMOVAL_PAGES };

@@ -6,7 +6,7 @@
 import type { Sliced } from '../../base/concurrency/slices.ts';
 import { isLocalPage, type LogIndex } from '../../raft/index.ts';
 import { Slot, type Block } from './block.ts';
-import { FormerBlocks } from './former-blocks.ts';
+import { FormerBlocks } from '../former/index-blocks.ts';
 import type { MessageStore } from './message-store.ts';
 import { BLOCK_PAGES, REMOVAL_PAGES, SUBJECT_PAGES } from './page-prefixes.ts';
 import { SubjectTally } from './subject-tally.ts';

@@ -21,7 +21,7 @@ import {
   type ManifestEntry,
 } from './run-manifest.ts';
 import { streamInfo } from '../streams/configure.ts';
-import { leftFolders, leftFolderText } from '../restore/old-merge-folders.ts';
+import { noteLeftFolders } from '../restore/stream-steps.ts';
 import { noteUnfinished } from '../streams/unfinished-work.ts';
 import { saveInOrder } from './saving-order.ts';
 import { Report } from './stream-outcomes.ts';
@@ -73,7 +73,7 @@ async function backUpAccount(input: AccountBackup, context: Context): Promise<vo
     );
     const streams = infos.filter((info) => info !== undefined);
     noteUnfinished(streams, context);
-    for (const folder of await leftFolders(directory)) context.note(leftFolderText(folder));
+    await noteLeftFolders(directory, context);
     const deletes = keep !== undefined && streams.length > 0;
     if (keep !== undefined && !deletes) context.note('The account has no streams, so --keep deletes nothing.');
     const doubted = deletes ? await makeRoomForAll(directory, await limitBefore(last, keep), report, context) : [];

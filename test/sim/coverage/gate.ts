@@ -12,7 +12,7 @@ const WANTED_PERCENT: Readonly<Record<string, number | undefined>> = { raft: 97,
 const OUT_OF_REACH: readonly (readonly [files: RegExp, reason: string])[] = [
   [/^cluster\/transport\/(grpc-|peer-credentials)/, 'gRPC and its TLS lie beyond the border'],
   [/^storage\/(log\/(level-disk|table-checksums)|denied-access|system-devices)/, "so do LevelDB and the files' owners"],
-  [/^stream\/store\/former-|^consumer\/state\/sent-ahead/, 'only the stores of old releases have these formats'],
+  [/^(stream|consumer)\/former\//, 'only the stores of old releases have these formats'],
 ];
 
 const { values } = parseArgs({

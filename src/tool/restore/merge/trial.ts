@@ -63,7 +63,7 @@ export async function tryMerge(
   const config = trialConfig(newcomer, merged.config, extra);
   await sendArchive(api, config.name!, { config, state: content.state, trial: true }, archive).catch(
     (error: unknown) => {
-      // A server before 0.6 knows no trials, and the name is in use if another run has come further.
+      // nats-server knows no trials, and the name is in use if another run has come further.
       if (apiCode(error) === INVALID_JSON || apiCode(error) === NAME_IN_USE) return;
       // An empty stream needs no holding stream, so only its consumers count.
       if (hasMessages || apiCode(error) === RESTORE_FAILED) throw error;

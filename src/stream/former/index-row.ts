@@ -9,13 +9,9 @@
  *   positions in the record of messages that have no sequence.
  * - Removals page, by entry: one bit per sequence.
  */
-import type { Slot } from './block.ts';
-import { hasBit } from './block-subjects.ts';
+import type { Slot } from '../store/block.ts';
+import { hasBit } from '../store/block-subjects.ts';
 
-export const FORMER_ROW_PAGES = 0x31;
-export const FORMER_SIDE_PAGES = 0x32;
-export const FORMER_REMOVAL_PAGES = 0x33;
-export const RETIRED_PAGES = { first: FORMER_ROW_PAGES, last: FORMER_REMOVAL_PAGES };
 export const ROW_BYTES = 44;
 
 const [AT_FIRST_SEQ, AT_TIME, AT_COUNT, AT_SUBJECT, AT_SIZE, AT_TTL, AT_HAS_SIDE] = [8, 16, 24, 28, 32, 36, 40];

@@ -1,5 +1,6 @@
-/** Reads a stream's message index from a checkpoint in the old layout, before store format 4 (former-row.ts). */
-import { FORMER_REMOVAL_PAGES, FORMER_ROW_PAGES, FORMER_SIDE_PAGES, FormerRow, ROW_BYTES } from './former-row.ts';
+/** Reads a stream's message index from a checkpoint in the old layout, before store format 4 (index-row.ts). */
+import { FORMER_REMOVAL_PAGES, FORMER_ROW_PAGES, FORMER_SIDE_PAGES } from '../store/page-prefixes.ts';
+import { FormerRow, ROW_BYTES } from './index-row.ts';
 
 const QUEUE_BUFFER_BYTES = 256 * 1024;
 const QUEUED_HEADER_BYTES = 10;

@@ -9,10 +9,10 @@ import { reportIfBug } from '../../base/caught-bugs.ts';
 import { type GroupId, type LogEnd, META_GROUP } from '../../raft/index.ts';
 import type { MetaMember } from '../meta/meta-member.ts';
 import { SET_ASIDE_RETRY_MS } from '../time-limits.ts';
-import type { ForkedReplicasOptions } from './forked-replicas.ts';
-import { RescueObstacle, setAsideRival } from './losses.ts';
-import type { LogMatch } from './step-messages.ts';
-import { standingOf, type Surveys } from './survey.ts';
+import type { ForkedReplicasOptions } from '../rescue/forked-replicas.ts';
+import { RescueObstacle, setAsideRival } from '../rescue/losses.ts';
+import type { LogMatch } from '../rescue/step-messages.ts';
+import { standingOf, type Surveys } from '../rescue/survey.ts';
 
 export interface InheritedReplicasOptions extends ForkedReplicasOptions {
   readonly meta: Pick<MetaMember, 'inherited' | 'status'>;

@@ -6,7 +6,7 @@
 import type { Seq } from '../../base/brand.ts';
 import type { SubjectFilter } from '../../stream/index.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
-import type { Ledger } from './ledger.ts';
+import type { Ledger } from '../state/ledger.ts';
 
 /** Counts the reserved and the cleared messages as delivered, because it is unknown which of them were sent. */
 export function assumeSent(
