@@ -12,7 +12,7 @@ export class OlderNodes {
   readonly #cluster: Cluster;
   /** Until then, the catalogue may lack nodes that joined while this one was down. */
   #isCatalogueCurrent = false;
-  /** The nodes that have all been up with the newest level at one moment. Empty if an older one was met since. */
+  /** All nodes, once they have been up with the newest level at the same moment. Empty if an older one was met since. */
   #upgraded: ReadonlySet<NodeId> = new Set();
 
   constructor(cluster: Cluster) {
@@ -40,8 +40,9 @@ export class OlderNodes {
    */
   #review(): void {
     const nodes = this.#cluster.nodes();
-    if (nodes.some(({ applyLevel }) => applyLevel < APPLY_LEVEL)) this.#upgraded = new Set();
-    else if (this.#isCatalogueCurrent && nodes.every(({ up, jetstream }) => up || !jetstream))
-      this.#upgraded = new Set(nodes.map(({ node }) => node));
+    const isComplete =
+      nodes.every(({ applyLevel }) => applyLevel >= APPLY_LEVEL) &&
+      (this.#upgraded.size > 0 || (this.#isCatalogueCurrent && nodes.every(({ up, jetstream }) => up || !jetstream)));
+    this.#upgraded = new Set(isComplete ? nodes.map(({ node }) => node) : []);
   }
 }

@@ -49,6 +49,14 @@ test('after the upgrade an outage holds nothing back, but an older node does unt
   assert.deepEqual(await answers(changes), [false, false, true, true, false]);
 });
 
+test('a node that joins during an outage after the upgrade holds nothing back', async () => {
+  const changes = [
+    [NEW, NEW],
+    [NEW, DOWN, NEW],
+  ];
+  assert.deepEqual(await answers(changes, ['n0', 'n2']), [true, false]);
+});
+
 test('a node without JetStream counts while it is known to be older, but need not be up', async () => {
   const changes = [OLD, DOWN].map((last) => [NEW, { ...last, jetstream: false }]);
   assert.deepEqual(await answers(changes), [true, false]);
