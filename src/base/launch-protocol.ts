@@ -88,10 +88,9 @@ export interface TimeReport {
   readonly awaited: string | undefined;
   /** True if no consumer has delivered anything since the last report. */
   readonly isQuiet: boolean;
-  /** Undefined, like the next, from a server before 0.6.0. */
-  readonly workers?: WorkerReport;
+  readonly workers: WorkerReport;
   /** By how much the present hold has set the node's time back. */
-  readonly heldMs?: number;
+  readonly heldMs: number;
 }
 
 /** The question and the answer of each call. */

@@ -1,6 +1,6 @@
 /**
  * Types of the JSON that the server sends to the console's page. Both are compiled against this file, so it imports
- * only types. Rows may come from a server of an earlier version, which lacks the fields that are marked so.
+ * only types.
  */
 import type { MqttSessionInfo, MqttSessionPage } from '../base/api/mqtt-session-api.ts';
 
@@ -28,7 +28,7 @@ export type RowState = 'stopped' | 'trouble' | 'healthy';
 export interface View<Row> {
   readonly rows: readonly Row[];
   readonly total: number;
-  /** Rows in each state, before the filter by state. Servers of an earlier version are not counted. */
+  /** Rows in each state, before the filter by state. */
   readonly counts: Readonly<Record<RowState, number>>;
   /** Servers that did not answer. */
   readonly silent: readonly string[];
@@ -142,8 +142,7 @@ export interface StreamRow extends Ranked {
     readonly api?: string;
     readonly lag: number;
   }[];
-  /** Missing from earlier versions. */
-  readonly conditions?: readonly Condition[];
+  readonly conditions: readonly Condition[];
   readonly messages?: number;
   readonly bytes?: number;
   readonly firstSeq?: number;
@@ -167,9 +166,8 @@ export interface ConsumerRow extends Ranked {
   readonly deliveredSeq: number;
   readonly ackFloorSeq: number;
   readonly stuckSeconds: number;
-  /** Both are missing from earlier versions. */
-  readonly deliveries?: number;
-  readonly condition?: Condition;
+  readonly deliveries: number;
+  readonly condition: Condition;
 }
 
 export interface ConnectionRow extends Ranked {
@@ -189,8 +187,7 @@ export interface ConnectionRow extends Ranked {
   readonly outMessages: number;
   readonly inBytes: number;
   readonly outBytes: number;
-  /** Missing from earlier versions. */
-  readonly isSlow?: boolean;
+  readonly isSlow: boolean;
 }
 
 export interface ConnectionDetails {
@@ -252,8 +249,7 @@ export type Termination = 'deadLetter' | 'workqueue' | 'interest' | 'limits';
 
 export interface ConsumerDetails {
   readonly info: ConsumerInfoJson;
-  /** Missing from earlier versions. */
-  readonly termination?: Termination;
+  readonly termination: Termination;
   readonly outstanding: readonly OutstandingMessage[];
   readonly pulls: readonly { readonly inbox: string; readonly wanted: number }[];
 }
@@ -277,7 +273,7 @@ export interface HistoryRow {
   readonly intervalMs: number;
   /** Lines of equal length, which end with the latest sample. Empty: the server's console is off, so it records none. */
   readonly lines: readonly (readonly (number | null)[])[];
-  /** With the lines of a whole server: how many servers it saw up at each sample. 0.3.0 doesn't say. */
+  /** With the lines of a whole server: how many servers it saw up at each sample. */
   readonly serversUp?: readonly (number | null)[];
 }
 

@@ -120,7 +120,7 @@ export class Clock {
       if (this.#generation - first >= SURE_GENERATIONS) spend(patience, (this.#heldMs ?? 0) - heldBeforeMs);
       quiet = reports.every(({ isQuiet }) => isQuiet) ? quiet + 1 : 0;
       if (quiet === QUIET_ROUNDS) return reports;
-      const states = reports.map((report) => report.workers ?? 'idle');
+      const states = reports.map((report) => report.workers);
       const isBusy = states.some((state) => state !== 'idle');
       withoutBacklog = states.includes('backlog') && patience.spareMs > 0 ? 0 : withoutBacklog + 1;
       if (withoutBacklog === QUIET_ROUNDS) {
@@ -151,7 +151,7 @@ export class Clock {
         return node.call('setTime', { ...time, peers: peers.map(({ name }) => name), ...step });
       });
       const answers = (await Promise.all(questions)).flatMap((answer) => answer ?? []);
-      if (time.isHeld) this.#heldMs = Math.max(this.#heldMs!, ...answers.map(({ heldMs = 0 }) => heldMs));
+      if (time.isHeld) this.#heldMs = Math.max(this.#heldMs!, ...answers.map(({ heldMs }) => heldMs));
       awaited = answers.find((answer) => answer.awaited !== undefined)?.awaited;
       return awaited === undefined ? answers : undefined;
     });

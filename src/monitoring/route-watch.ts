@@ -1,26 +1,24 @@
 /**
- * Observes the link to each other node for `/routez`: its number, its start, the other server's id, and the time of a
- * round trip. A request for the id measures that time, when a link comes up and at intervals. A second request asks
- * which nodes the other one reaches, to tell a node that is down from a broken link.
+ * Observes the link to each other node for `/routez`: its number, its start, and the time of a round trip. A request
+ * measures that time, when a link comes up and at intervals. It asks which nodes the other one reaches, to tell a node
+ * that is down from a broken link.
  */
 import type { NodeId } from '../base/brand.ts';
-import { UnavailableError } from '../base/errors.ts';
+import { reportIfBug } from '../base/caught-bugs.ts';
 import { type Runtime, type Timer, wallUsAt } from '../base/runtime.ts';
-import type { Answer, ClusterNode, Question } from '../cluster/index.ts';
+import type { ClusterNode } from '../cluster/index.ts';
 import { FIRST_ROUND_TRIP_DELAY_MS, ROUND_TRIP_DELAY_MS, ROUND_TRIP_TIMEOUT_MS } from './time-limits.ts';
 
 export interface RouteObservation {
   readonly id: number;
   readonly sinceUs: number;
-  /** Undefined until the node has answered. */
-  readonly serverId: string | undefined;
+  /** Undefined until the first measurement. */
   readonly rttUs: number | undefined;
 }
 
 interface Route {
   readonly id: number;
   readonly sinceMs: number;
-  serverId?: string;
   rttUs?: number;
   /** Nodes that the other one reached when it was last asked. */
   reached?: readonly string[];
@@ -41,6 +39,7 @@ export class RouteWatch {
   constructor(cluster: Cluster, { runtime, serverId }: { readonly runtime: Runtime; readonly serverId: string }) {
     this.#cluster = cluster;
     this.#runtime = runtime;
+    // Only nodes of 0.10 make this call.
     cluster.calls.serve('serverId', () => ({ serverId }));
     cluster.calls.serve('reachedNodes', () => ({ nodes: [...this.#routes.keys()] }));
     cluster.onNodesChange(() => {
@@ -52,8 +51,8 @@ export class RouteWatch {
   of(node: NodeId): RouteObservation | undefined {
     const route = this.#routes.get(node);
     if (route === undefined) return undefined;
-    const { id, sinceMs, serverId, rttUs } = route;
-    return { id, sinceUs: wallUsAt(this.#runtime, sinceMs), serverId, rttUs };
+    const { id, sinceMs, rttUs } = route;
+    return { id, sinceUs: wallUsAt(this.#runtime, sinceMs), rttUs };
   }
 
   /** True if a connected node reached `node` when it was last asked, or has not been asked yet. */
@@ -83,21 +82,10 @@ export class RouteWatch {
 
   async #measure(node: NodeId, route: Route, nextDelayMs: number): Promise<void> {
     const sentMs = this.#runtime.monotonicMs();
-    const answer = await this.#ask(node, 'serverId');
-    if (answer !== undefined) route.serverId = answer.serverId;
+    const answer = await this.#cluster.calls.call(node, 'reachedNodes', {}, ROUND_TRIP_TIMEOUT_MS).catch(reportIfBug);
     route.rttUs = Math.round((this.#runtime.monotonicMs() - sentMs) * 1000);
-    route.reached = (await this.#ask(node, 'reachedNodes'))?.nodes ?? [];
+    route.reached = answer?.nodes ?? [];
     if (this.#routes.get(node) !== route) return;
     route.timer = this.#runtime.after(nextDelayMs, () => void this.#measure(node, route, ROUND_TRIP_DELAY_MS));
-  }
-
-  /** Undefined: there was no answer. */
-  async #ask<C extends 'serverId' | 'reachedNodes'>(node: NodeId, call: C): Promise<Answer<C> | undefined> {
-    try {
-      return await this.#cluster.calls.call(node, call, {} as Question<C>, ROUND_TRIP_TIMEOUT_MS);
-    } catch (error) {
-      if (!(error instanceof UnavailableError)) throw error;
-      return undefined;
-    }
   }
 }

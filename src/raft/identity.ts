@@ -8,7 +8,7 @@ export function identityOfGroup(name: string): number {
   return crc32c(Buffer.from(name));
 }
 
-/** True if a frame is for another group than the one with the identity `own`. Nodes of version 0.3 name none. */
+/** True if a frame is for another group than the one with the identity `own`. */
 export function isOtherGroup(named: number | undefined, own: number): boolean {
   return named !== undefined && named !== own;
 }

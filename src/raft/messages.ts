@@ -32,7 +32,7 @@ export interface RequestVoteReply extends Addressed {
   readonly voteGranted: boolean;
   /** True if the sender is sure to have every entry that it has acknowledged. */
   readonly hasWholeLog: boolean;
-  /** True if the sender has lost its whole log, and has no entry that the candidate lacks. Absent before 0.8.0. */
+  /** True if the sender has lost its whole log, and has no entry that the candidate lacks. */
   readonly isEmptied?: boolean;
   /** Counter of the sender's last durable batch when the message is sent. Set by the host. */
   journal: number;

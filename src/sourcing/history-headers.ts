@@ -28,7 +28,7 @@ export interface Copied {
 export interface OriginFacts {
   /** Empty if the origin names none. */
   readonly identity: string;
-  /** Undefined if the origin has not checked the mirror's end: it is nats-server, or Millrace before 0.3. */
+  /** Undefined if the origin has not checked the mirror's end, which nats-server doesn't do. */
   readonly storage: StreamConfig['storage'] | undefined;
 }
 

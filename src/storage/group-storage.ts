@@ -38,6 +38,7 @@ export interface Staged {
 
 interface StoredStaged extends Partial<Omit<Staged, 'entries'>> {
   readonly entries: readonly [number, number][];
+  /** Versions 0.6 to 0.10 have stored `entries` here if packs had arrived. */
   readonly packedEntries?: readonly [number, number][];
 }
 
@@ -345,12 +346,7 @@ export class GroupStorage {
   stage(batch: DiskBatch, staged: Staged): void {
     const key = installKey(this.group);
     this.staged = staged;
-    // Version 0.5 discards the packs at its start, so it must find no entries.
-    const entries = {
-      entries: [],
-      [staged.packs === undefined ? 'entries' : 'packedEntries']: staged.entries.ranges(),
-    };
-    this.dataBatch(batch).put(key, sealJson(key, { ...staged, ...entries }));
+    this.dataBatch(batch).put(key, sealJson(key, { ...staged, entries: staged.entries.ranges() }));
   }
 
   /** The snapshot's packs up to `keptThrough` stay. The log will continue after that, and has no packs. */

@@ -11,13 +11,13 @@ import { Random } from '../sim/random.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
 
 const MIB = 2 ** 20;
-const ASSIGNMENT = { account: '$G', name: 'S', group: 7, members: ['n1'] };
+const ASSIGNMENT = { account: '$G', name: 'S', group: 7, groupName: 'S-R1F', members: ['n1'] };
 const MESSAGE = { buffer: Buffer.alloc(MIB, 'm'), headersStart: 1, payloadStart: 1, end: MIB, seq: 1 };
 
 /** A question with one get. */
 function question(subject: string, body: string): Question<'directGets'> {
   const columns = { requests: Buffer.from(subject + body), subjectBytes: [subject.length], bodyBytes: [body.length] };
-  return { group: ASSIGNMENT.group as GroupId, index: 0 as LogIndex, ...columns };
+  return { group: ASSIGNMENT.group as GroupId, groupName: ASSIGNMENT.groupName, index: 0 as LogIndex, ...columns };
 }
 
 /** Returns the function with which a replica of large messages, whose links are idle, answers questions. */

@@ -206,7 +206,7 @@ test('stopped streams come before those that lack a replica, and lists have page
       (await (await get(`/console/data/streams?${query}`)).json()) as View<StreamRow>;
     const { rows, counts } = await list('limit=2');
     assert.deepEqual(
-      rows.map(({ name, conditions }) => `${name} ${conditions![0]!.severity}`),
+      rows.map(({ name, conditions }) => `${name} ${conditions[0]!.severity}`),
       ['STOPPED bad', 'A10 warn'],
     );
     assert.deepEqual(counts, { stopped: 1, trouble: 60, healthy: 1 });
@@ -254,7 +254,7 @@ test('the consumers of a stream without a leader stay in the list', async () => 
   await withConsole({ from }, async ({ get }) => {
     const { rows } = (await (await get('/console/data/consumers')).json()) as View<ConsumerRow>;
     assert.deepEqual(
-      rows.map(({ name, condition }) => [name, condition?.label]),
+      rows.map(({ name, condition }) => [name, condition.label]),
       [['stuck', 'no leader']],
     );
   });

@@ -58,6 +58,7 @@ describe('replicas are compared', () => {
   const replica = (server: string, digests: Held['digests'], more: Partial<Held> = {}): Held => ({
     server,
     group: 7,
+    identity: 'S-R2F',
     account: 'A',
     stream: 'ORDERS',
     members: ['n1', 'n2'],

@@ -1,6 +1,6 @@
 /**
  * The headers that make an API call about a stream conditional on the state that its sender saw. With them, the second
- * of two overlapping commands can't undo the first. Other servers, and versions before 0.6, ignore them.
+ * of two overlapping commands can't undo the first. Other servers ignore them.
  */
 
 /** The stream's creation time. A stream of that name with another one counts as not found. */

@@ -5,7 +5,7 @@ import { MINUTE_MS, SECOND_MS } from '../time/units.ts';
 export interface CopyProgress {
   /** Bytes that this attempt has copied. */
   readonly bytes: number;
-  /** An estimate of what is left. Undefined before the first chunk, and if the leader has version 0.5. */
+  /** An estimate of what is left. Undefined before the first chunk. */
   readonly rest: { readonly bytes: number; readonly ms: number } | undefined;
 }
 

@@ -10,7 +10,7 @@ export const MQTT_GATE_STREAM = '$MQTT_out';
 
 /**
  * With this header, STREAM.MSG.GET takes `multi_last`, and answers with all those `messages` if they are few and small.
- * Otherwise the answer has none. The reference server, and ours before 0.5, refuse such a request as bad.
+ * Otherwise the answer has none. The reference server refuses such a request as bad.
  */
 export const FEW_MESSAGES_HEADER = 'Millrace-Few-Messages';
 

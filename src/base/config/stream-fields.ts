@@ -49,10 +49,7 @@ export const SOURCE = {
 
 /** Origin of a mirror's or source's messages. A field that the client left out has its zero value. */
 export interface StreamSource extends ConfigOf<typeof SOURCE> {
-  /**
-   * The start time as the client wrote it, but only if microseconds in UTC can't represent it: older nodes in the
-   * cluster may not know this field.
-   */
+  /** The start time as the client wrote it, but only if microseconds in UTC can't represent it. */
   readonly sentTimes?: readonly string[];
 }
 

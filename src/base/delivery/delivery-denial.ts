@@ -1,6 +1,6 @@
 /**
  * The notice that tells a consumer that permissions have kept a delivery from its reader. The reader's server sends it
- * to the message's ack subject. Earlier versions and the reference server ignore it.
+ * to the message's ack subject. The reference server ignores it.
  */
 
 /** Says whether a delivery found a receiver on the consumer's own node, or a permission kept it from its reader. */

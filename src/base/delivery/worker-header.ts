@@ -1,6 +1,6 @@
 /**
  * Writes and reads the header in which a client's node names the connection that sent a pull request. The consumer's
- * leader counts the jobs of each connection by it. Earlier versions ignore the header.
+ * leader counts the jobs of each connection by it.
  */
 
 export const WORKER_HEADER = 'Millrace-Worker';

@@ -36,14 +36,14 @@ export function assess(asReported: Surveys, catalogue: CatalogueSurvey): Situati
   const byGroup = new Map(catalogue.streams.map((stream) => [stream.group, stream]));
   const all = new Map(Array.from(asReported, ([node, survey]) => [node, storedGroups(survey)]));
   const isForeign = (node: NodeId, group: GroupId): boolean => {
-    const [listed = '', stored = listed] = [byGroup.get(group)?.groupName, asReported.get(node)!.names[group]];
-    return listed !== '' && stored !== listed;
+    const [listed, stored = listed] = [byGroup.get(group)?.groupName, asReported.get(node)!.names[group]];
+    return listed !== undefined && stored !== listed;
   };
   const own = without(asReported, isForeign);
   const { canElect, losers } = diagnose(META_GROUP, [...own.keys()], own);
   const isOrphan = (node: NodeId, group: GroupId): boolean => {
     const holders = byGroup.get(group)?.holders;
-    if (holders === undefined) return group >= (catalogue.nextGroup || Infinity) || losers.includes(node);
+    if (holders === undefined) return group >= catalogue.nextGroup || losers.includes(node);
     return isForeign(node, group) || (losers.includes(node) && hasMovedOn(group, node, holders, own));
   };
   // With a meta leader, each node sets such streams aside by itself (held-groups.ts).

@@ -79,7 +79,7 @@ export interface Weight {
   readonly stream: string;
   readonly messages: number;
   readonly lastTimestampUs: number;
-  /** The time of its last message, ack or new durable consumer. Nodes of version 0.4 report none. */
+  /** The time of its last message, ack or new durable consumer. */
   readonly promisedUs?: number | undefined;
   /** See `Weighing.untilUs`. */
   readonly newest?: MessageMark | undefined;
@@ -114,7 +114,7 @@ export interface NodeSurvey {
   readonly closed: Readonly<Partial<Record<GroupId, true>>>;
   /** The standing of closed file groups, if it was asked for. */
   readonly stored: Readonly<Partial<Record<GroupId, Standing>>>;
-  /** The name of each group, open or closed. Nodes of version 0.3 report none. */
+  /** The name of each group, open or closed. */
   readonly names: Readonly<Partial<Record<GroupId, string>>>;
 }
 
@@ -123,7 +123,6 @@ export interface ListedStream {
   readonly account: string;
   readonly name: string;
   readonly group: GroupId;
-  /** Empty from a node of version 0.3. */
   readonly groupName: string;
   readonly storage: 'file' | 'memory';
   readonly members: readonly NodeId[];
@@ -134,7 +133,7 @@ export interface ListedStream {
 export interface CatalogueSurvey {
   readonly nodes: readonly NodeId[];
   readonly removed: readonly NodeId[];
-  /** No stream of this catalogue has had this number, or a higher one. 0 from a node of version 0.3. */
+  /** No stream of this catalogue has had this number, or a higher one. */
   readonly nextGroup: number;
   readonly streams: readonly ListedStream[];
 }

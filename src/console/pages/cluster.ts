@@ -19,7 +19,7 @@ import { bytes, count, countOf, duration, exact, Rates } from '../parts/format.t
 import { act, may, request, view } from '../parts/server.ts';
 import { Table, type SortableColumn } from '../parts/table.ts';
 import { ConsumerTable } from './consumers.ts';
-import { conditionsOf, streamColumns, streamKey } from './streams.ts';
+import { streamColumns, streamKey } from './streams.ts';
 
 const SHOWN_STREAMS = 25;
 const SHOWN_CONSUMERS = 5;
@@ -91,13 +91,13 @@ function summary(
 ): HTMLElement[] {
   const { stopped, trouble } = streams.counts;
   const isBad = streams.rows.some(
-    (row) => row.leader !== undefined && conditionsOf(row).some(({ severity }) => severity === 'bad'),
+    (row) => row.leader !== undefined && row.conditions.some(({ severity }) => severity === 'bad'),
   );
   const chips = [
     stopped > 0 ? chip(`${countOf(stopped, 'stream')} stopped`, 'bad') : undefined,
     troubleChip('server', servers, (server) => ('atMs' in server && isHealthy(server) ? [] : ['bad'])),
     trouble > 0 ? chip(`${countOf(trouble, 'stream')} in trouble`, isBad ? 'bad' : 'warn') : undefined,
-    troubleChip('consumer', consumers, ({ condition }) => [condition?.severity ?? 'good']),
+    troubleChip('consumer', consumers, ({ condition }) => [condition.severity]),
   ].filter((each) => each !== undefined);
   return chips.length > 0 ? chips : [chip('healthy', 'good')];
 }

@@ -142,5 +142,5 @@ function userOf({ user, account }: ConnectionRow): string {
 }
 
 function stateChip({ isSlow }: ConnectionRow): HTMLElement {
-  return isSlow === true ? chip('reads slowly', 'warn') : chip('connected', 'good');
+  return isSlow ? chip('reads slowly', 'warn') : chip('connected', 'good');
 }

@@ -12,8 +12,6 @@ const OUTCOMES: Readonly<Record<Termination, string>> = {
   interest: 'No dead letter is made, and the stream deletes it unless another consumer still needs it.',
   limits: 'No dead letter is made. It stays in the stream, within its limits.',
 };
-const UNKNOWN_OUTCOME =
-  "Unless the consumer's dead letters include the reason term, the stream may delete it for ever.";
 
 export function jobButtons(job: Job, { info, termination }: ConsumerDetails): Child {
   const { ack_policy: policy, max_deliver: maxDeliver = -1 } = info.config;
@@ -40,11 +38,11 @@ function retry(job: Job): Promise<void> {
   });
 }
 
-function terminate(job: Job, termination: Termination | undefined): Promise<void> {
+function terminate(job: Job, termination: Termination): Promise<void> {
   const reason = input({ placeholder: 'terminated in the console' });
   return askAndAct({
     title: `Terminate message ${job.seq} of ${job.stream}`,
-    text: `${job.consumer} never delivers it again. ${termination === undefined ? UNKNOWN_OUTCOME : OUTCOMES[termination]}`,
+    text: `${job.consumer} never delivers it again. ${OUTCOMES[termination]}`,
     fields: [labelled('Reason', reason)],
     confirm: 'Terminate',
     isDangerous: true,

@@ -28,7 +28,7 @@ import { Table } from '../parts/table.ts';
 import { SUBJECTS_REFRESH_MS } from '../time-limits.ts';
 import { ConsumerTable } from './consumers.ts';
 import { publish } from './publishing.ts';
-import { conditionsOf, findStream } from './streams.ts';
+import { findStream } from './streams.ts';
 
 export function streamPage(name: StreamName): Page {
   const [state, buttons, advice] = [element('span'), element('div', { class: 'tools' }), element('div')];
@@ -72,9 +72,9 @@ export function streamPage(name: StreamName): Page {
         update(advice, element('p', {}, 'There is no such stream.'));
         return;
       }
-      update(state, conditionChips(conditionsOf(row)));
+      update(state, conditionChips(row.conditions));
       update(buttons, ...buttonsOf(name, row, info && edit));
-      update(advice, ...adviceBoxes(conditionsOf(row)));
+      update(advice, ...adviceBoxes(row.conditions));
       update(facts, ...factItems(factsOf(row, info)));
       update(config, ...(info === undefined ? ['The leader does not report it.'] : configItems(info.config)));
       consumers.show(listed);

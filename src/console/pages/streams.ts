@@ -1,5 +1,5 @@
 /** The console's list of streams, and the columns that other lists of streams share with it. */
-import type { Condition, StreamRow } from '../shapes.ts';
+import type { StreamRow } from '../shapes.ts';
 import { streamAddress, type StreamName } from '../parts/addresses.ts';
 import { editConfig } from '../parts/configuration.ts';
 import { button, conditionChips, link, type Page } from '../parts/elements.ts';
@@ -33,15 +33,6 @@ export function streamKey({ account, name }: StreamRow): string {
   return `${account} ${name}`;
 }
 
-/** A server of an earlier version reports only the leader. */
-export function conditionsOf({ conditions, leader }: StreamRow): readonly Condition[] {
-  return (
-    conditions ?? [
-      leader === undefined ? { severity: 'bad', label: 'no leader' } : { severity: 'good', label: `led by ${leader}` },
-    ]
-  );
-}
-
 export function streamColumns(rates: Rates) {
   return {
     name: {
@@ -51,7 +42,7 @@ export function streamColumns(rates: Rates) {
       cell: ({ account, name }) => link(streamAddress({ account, stream: name }), name),
     },
     account: { title: 'Account', sort: 'account', cell: ({ account }) => account },
-    state: { title: 'State', kind: 'state', cell: (row) => conditionChips(conditionsOf(row)) },
+    state: { title: 'State', kind: 'state', cell: (row) => conditionChips(row.conditions) },
     stored: { title: 'Stored', kind: 'number', cell: (row) => rates.of(streamKey(row), row.lastSeq, row.atMs) },
     messages: { title: 'Messages', kind: 'number', sort: 'messages', cell: ({ messages }) => count(messages) },
     size: { title: 'Size', kind: 'number', sort: 'bytes', cell: (row) => bytes(row.bytes) },

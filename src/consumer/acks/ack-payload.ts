@@ -20,7 +20,7 @@ export type AckKind =
   | 'ignored';
 
 const MINUS_NAK = Buffer.from('-NAK');
-/** As long as `-NAK`, so that the delay is read in the same way. Earlier versions ignore it. */
+/** As long as `-NAK`, so that the delay is read in the same way. */
 const REPEATED_NAK = Buffer.from('=NAK');
 const PLUS_ACK = Buffer.from('+ACK');
 const PLUS_OK = Buffer.from('+OK');

@@ -8,7 +8,7 @@
  * A message without a subject is a note about the next one, with the payload `u8 flags | f64 term`, and perhaps
  * `f64 seq | f64 consumerSeq | f64 timeUs`. One with an empty payload gives the `AckOrigin` of all messages up to the
  * next of its kind, in place of headers: `u8 flags | f64 group | f64 term | f64 consumerId | f64 consumerSeq`, or nothing if
- * they have none. Version 0.9 skips it.
+ * they have none.
  */
 import { copyBytes, enlarged, unpooledCopy } from '../../base/bytes/byte-writing.ts';
 import type { ReceivedPosition, SentAfter } from '../../consumer/index.ts';
@@ -24,7 +24,6 @@ const REPEAT = 2;
 /** The flags of a note. */
 const KEPT = 1;
 const REPLACES = 2;
-/** Version 0.7 ignores these two. */
 const FROM_SERVER = 4;
 const FROM_OUTSIDER = 8;
 /** The writer reuses a buffer up to this size. */
@@ -118,7 +117,7 @@ export interface ConsumerMessage {
   /** True if a former leader forwarded the message. Only the leader of a later term may get it from here. */
   readonly relayed: boolean;
   readonly note?: MessageNote | undefined;
-  /** Undefined on a single server, and for an ack that has passed a node of version 0.9. */
+  /** Undefined on a single server. */
   readonly origin?: AckOrigin | undefined;
 }
 

@@ -83,7 +83,7 @@ export class ConfigKeeper {
     this.#offering.add(group);
     await cluster.calls.call(leader, 'adoptConfig', offer, ADOPTION_TIMEOUT_MS).catch((error: unknown) => {
       reportIfBug(error);
-      // The meta group has no leader, or one of version 0.4.
+      // The meta group has no leader.
       logger.debug({ group, error: String(error) }, 'stream.configNotAdopted');
     });
     await pause(runtime, CONFIG_RETRY_MS);

@@ -47,7 +47,7 @@ export interface ViewPart {
   readonly rows: readonly Row[];
   /** Number of all rows that match. */
   readonly total: number;
-  /** Missing from earlier versions. */
+  /** Missing if the server doesn't know the view. */
   readonly counts?: Readonly<Record<RowState, number>>;
 }
 

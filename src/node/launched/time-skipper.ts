@@ -42,7 +42,8 @@ export class TimeSkipper {
     const isAhead = skippedMs > runtime.skippedMs || (runtime.isHeld && !isHeld);
     runtime.isHeld = isHeld;
     runtime.skippedMs = skippedMs;
-    if (node === undefined) return { dueInMs: undefined, awaited: undefined, isQuiet: true };
+    if (node === undefined)
+      return { dueInMs: undefined, awaited: undefined, isQuiet: true, workers: 'idle', heldMs: 0 };
     this.#keepClientsTime(node);
     for (const { instance, consumers } of isAhead ? [...node.service.streams.all()] : []) {
       instance.timeSkipped();
@@ -77,7 +78,10 @@ export class TimeSkipper {
     });
   }
 
-  async #finishDueWork(node: RunningNode, step: { peers: readonly NodeId[]; isFirst: boolean }): Promise<TimeReport> {
+  async #finishDueWork(
+    node: RunningNode,
+    step: { peers: readonly NodeId[]; isFirst: boolean },
+  ): Promise<Omit<TimeReport, 'workers' | 'heldMs'>> {
     const runtime = this.#runtime;
     const untilMs = runtime.monotonicMs() + NODE_ANSWER_MS;
     // Lets the node read what its clients sent before the launcher asked.

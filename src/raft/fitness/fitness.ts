@@ -72,7 +72,6 @@ export class Fitness implements NodeFitness {
   readonly #options: FitnessOptions;
   readonly #machine: MachineMeter;
   readonly #leave: SickLeave;
-  /** Nodes of version 0.6 send no vitals. They count as fit, but are no better peers. */
   readonly #peers = new Map<NodeId, Peer>();
   /** The vitals of the peers that were alive at the latest beat. */
   readonly #heard = new Map<NodeId, Vitals>();

@@ -8,17 +8,16 @@
  * Lengths and counts are LEB128 varints. Parts in brackets are there if their flag is set. The message is
  * routed by `subject`; its receivers see `wireSubject`, where that differs. A group is `filter name`; the sender has
  * picked the receiving node to serve one member with that name, and PLAIN says that its plain subscribers are to be
- * served as well. Only older versions look at the filter.
+ * served as well. No receiver looks at the filter.
  * A group that begins with a blank is not a queue group: it names the cluster of the server beyond a leaf link that the
  * message came from. Receivers deliver to their own subscribers only, and to servers beyond their leaf links: a message
  * only goes on to another node if no member of the queue group that it names takes it. If members have refused it, a
  * group `!` says so, and `!name` names each earlier node that has refused. A group `?` marks the headers as a client's
  * own.
  *
- * TRACED says that the message's sender has requested a trace of the message's path; nodes that don't know the flag
- * deliver the message like any other. Trace-only messages, which must not be delivered, travel in frames with a
- * separate version, which such nodes ignore. RECEIPT asks the node to tell the message's consumer which connection got
- * it (workers.ts). A stamp is four varints (base/delivery/delivery-stamp.ts), and is sent only to nodes that know it.
+ * TRACED says that the message's sender has requested a trace of the message's path. Trace-only messages, which must
+ * not be delivered, travel in frames with a separate version. RECEIPT asks the node to tell the message's consumer which
+ * connection got it (workers.ts). A stamp is four varints (base/delivery/delivery-stamp.ts).
  *
  * Frames of two further versions hold a subject filter instead of records (slow-readers.ts).
  */

@@ -62,7 +62,7 @@ interface Statistics {
     readonly connections: number;
     readonly subscriptions: number;
     readonly slow_consumers: number;
-    /** Missing from nats-server, and from Millrace 0.1.0. */
+    /** Missing from nats-server. */
     readonly millrace_version?: string;
   } & Membership;
 }

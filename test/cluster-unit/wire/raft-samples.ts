@@ -190,7 +190,7 @@ export const NOTICES_WITH_RECORDS: readonly NodeFrame[] = [
     lacking: [[2, 3]],
     isEmptied: true,
   },
-  { kind: 'chunk', group, transfer: 2 ** 33, number: 0, last: false, items: [] },
+  { kind: 'chunk', group, transfer: 2 ** 33, number: 0, last: false, items: [], remainingBytes: 0 },
   {
     kind: 'chunk',
     group,

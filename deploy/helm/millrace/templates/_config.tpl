@@ -80,7 +80,6 @@ port: {{ $config.nats.port }}
 pid_file: /var/run/nats/nats.pid
 lame_duck_grace_period: 10s
 lame_duck_duration: 30s
-{{- /* Left out by default, so that the image of an earlier version can read the file. */}}
 {{- if ne (default "text" $config.logFormat) "text" }}
 log_format: {{ $config.logFormat }}
 {{- end }}

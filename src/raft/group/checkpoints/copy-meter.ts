@@ -14,7 +14,7 @@ export class CopyMeter {
   }
 
   /** A chunk has passed. `remainingBytes` is the sender's estimate of what follows it. */
-  add(bytes: number, remainingBytes: number | undefined): void {
+  add(bytes: number, remainingBytes: number): void {
     this.bytes += bytes;
     this.#remainingBytes = remainingBytes;
   }

@@ -45,7 +45,7 @@ export async function findDamagedStreams(context: Context): Promise<Damaged[]> {
       const { streams } = await documentOf<{ streams: Damaged[] }>(context, server, 'MILLRACE.DAMAGED');
       return streams.map((stream) => ({ ...stream, server }));
     } catch (error) {
-      // Versions before 0.5 don't have the request.
+      // nats-server doesn't have the request.
       if (error instanceof ToolError && isNoResponders(error.cause)) return [];
       throw error;
     }

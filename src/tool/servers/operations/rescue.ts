@@ -40,16 +40,15 @@ interface Loss extends Side {
   readonly isCutOff?: boolean;
 }
 
-/** Older servers send fewer of the optional members. */
 interface Report {
-  readonly founds?: boolean;
+  readonly founds: boolean;
   readonly survivors: readonly string[];
   readonly lost: readonly string[];
-  readonly empty?: readonly string[];
+  readonly empty: readonly string[];
   readonly clusterHasMajority: boolean;
   readonly streams: readonly Affected[];
-  readonly losses?: readonly Loss[];
-  readonly unknownGroups?: readonly { readonly node: string; readonly groups: readonly number[] }[];
+  readonly losses: readonly Loss[];
+  readonly unknownGroups: readonly { readonly node: string; readonly groups: readonly number[] }[];
 }
 
 const COLUMNS: readonly Column<Affected>[] = [
@@ -129,7 +128,7 @@ function sideText({ node, messages, lastTimestampUs }: Side): string {
 }
 
 /** The plan and the result both end with what is set aside, and with what stays although no stream has it. */
-function lossesText({ losses = [], unknownGroups = [] }: Report, { output }: Context): string {
+function lossesText({ losses, unknownGroups }: Report, { output }: Context): string {
   const advice = 'What is set aside stays on its server until you delete it: see "millrace server set-aside".\n';
   return [
     losses.length === 0 ? '' : `\n${output.table(LOSS_COLUMNS, losses, '')}${advice}`,
@@ -139,7 +138,7 @@ function lossesText({ losses = [], unknownGroups = [] }: Report, { output }: Con
   ].join('');
 }
 
-function questionOf({ founds = false, lost }: Report): string {
+function questionOf({ founds, lost }: Report): string {
   if (founds) return `Found a new, empty cluster without ${lost.join(', ')}?`;
   return lost.length > 0
     ? `Continue without ${lost.join(', ')} permanently?`
@@ -147,7 +146,7 @@ function questionOf({ founds = false, lost }: Report): string {
 }
 
 function planText(report: Report, context: Context): string {
-  const { founds = false, survivors, lost, empty = [], clusterHasMajority, streams } = report;
+  const { founds, survivors, lost, empty, clusterHasMajority, streams } = report;
   const servers = [
     `Answer:        ${survivors.join(', ')}\n`,
     lost.length === 0 ? '' : `Do not answer: ${lost.join(', ')}\n`,
@@ -168,7 +167,7 @@ function planText(report: Report, context: Context): string {
 }
 
 function resultText(report: Report, context: Context): string {
-  const { founds = false, survivors, lost, streams } = report;
+  const { founds, survivors, lost, streams } = report;
   if (founds) return `The cluster was founded by ${survivors.join(', ')}. Other servers join it with empty stores.\n`;
   return [
     `The cluster continues with ${survivors.join(', ')}.\n`,

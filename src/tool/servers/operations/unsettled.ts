@@ -32,7 +32,7 @@ export interface Unsettled {
   readonly dispensable?: number;
 }
 
-/** Returns the answer from the most recent catalogue. Undefined: no server knows the request, as none of 0.1.0 does. */
+/** Returns the answer from the most recent catalogue. Undefined: no server knows the request, as nats-server doesn't. */
 export async function askUnsettled(
   context: Context,
   servers: readonly AnsweringServer[],

@@ -21,14 +21,14 @@ type Digest = readonly [index: number, state: number, log: number | null];
 
 interface Replica {
   readonly group: number;
-  /** The random name of the data. Missing before version 0.4. */
-  readonly identity?: string;
+  /** The random name of the data. */
+  readonly identity: string;
   readonly account: string;
   readonly stream: string;
   readonly members: readonly string[];
   readonly current: boolean;
   readonly repairing: boolean;
-  /** True if the replica has another configuration than the catalogue. Missing before version 0.5. */
+  /** True if the replica has another configuration than the catalogue. */
   readonly configDiffers?: boolean;
   readonly digests: readonly Digest[];
 }
@@ -36,8 +36,7 @@ interface Replica {
 interface Page {
   readonly total: number;
   readonly groups: readonly Replica[];
-  /** Missing in version 0.2. */
-  readonly foreignRoutes?: readonly string[];
+  readonly foreignRoutes: readonly string[];
 }
 
 export interface Held extends Replica {
@@ -128,7 +127,7 @@ async function heldBy(servers: readonly AnsweringServer[], filter: object, conte
       const held: Held[] = [];
       for (;;) {
         const page = await documentOf<Page>(context, server, 'MILLRACE.DIGESTS', { ...filter, offset: held.length });
-        const [foreign] = page.foreignRoutes ?? [];
+        const [foreign] = page.foreignRoutes;
         if (foreign !== undefined)
           throw new ToolError(`a route of ${server.name} leads to another cluster, at ${foreign}`);
         held.push(...page.groups.map((replica) => ({ ...replica, server: server.name })));
@@ -151,7 +150,7 @@ export function judge(held: readonly Held[]): readonly Verdict[] {
     const counted = replicas.filter(({ server }) => members.includes(server));
     const missing = members.filter((name) => !counted.some(({ server }) => server === name));
     if (missing.length > 0) return { ...about, verdict: 'incomplete', detail: `${missing.join(', ')} did not answer` };
-    if (new Set(counted.flatMap(({ identity }) => identity ?? [])).size > 1) {
+    if (new Set(counted.map(({ identity }) => identity)).size > 1) {
       return { ...about, verdict: 'different', detail: 'the servers hold different streams under one number' };
     }
     const behind = counted.filter(({ current, repairing }) => !current || repairing).map(({ server }) => server);
