@@ -6,7 +6,7 @@ x-node: &node
   command: ['-c', '/etc/millrace/millrace.conf']
   restart: unless-stopped
   # Time to hand over what the node leads, and to answer its clients.
-  stop_grace_period: 90s
+  stop_grace_period: 60s
   read_only: true
   tmpfs: ['/tmp']
   cap_drop: [ALL]

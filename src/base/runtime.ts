@@ -75,18 +75,6 @@ export function waitAtMost(runtime: Runtime, limitMs: number, work: Promise<void
   });
 }
 
-/** Waits for `work` as long as `isWorthwhile` holds, which it asks every `intervalMs`. */
-export async function waitWhile(
-  runtime: Runtime,
-  { intervalMs, isWorthwhile }: { readonly intervalMs: number; readonly isWorthwhile: () => boolean },
-  work: Promise<unknown>,
-): Promise<void> {
-  const state = { isDone: false };
-  const done = work.then(() => void (state.isDone = true));
-  do await waitAtMost(runtime, intervalMs, done);
-  while (!state.isDone && isWorthwhile());
-}
-
 /** A change of the system clock by less than this is not applied to moments in the past. */
 const CLOCK_STEP_US = 1e6;
 /** The time of day at which each runtime's monotonic clock showed zero. */

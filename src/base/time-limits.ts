@@ -43,13 +43,8 @@ export const UPKEEP_ROUND_MS = 5 * SECOND_MS;
 
 // Stopping
 
-/** How long a stop waits for the backlog of leaf links, and then again for that of other nodes. */
-export const STOP_BACKLOG_MS = 20 * SECOND_MS;
-/**
- * Whatever kills a stopping node must allow this time, after the drain if there is one. Besides the backlogs, a stop has
- * about ten steps that wait for a few seconds at most.
- */
-export const LONGEST_STOP_MS = 2 * STOP_BACKLOG_MS + 40 * SECOND_MS;
+/** Whatever kills a stopping node must allow this time, after the drain if there is one. Charts often allow 60 s. */
+export const LONGEST_STOP_MS = 50 * SECOND_MS;
 
 // Polling and logging
 

@@ -76,12 +76,15 @@ export class Outbox {
     while (this.#head < this.#bodies.length && this.#writingBytes < WRITE_AHEAD_BYTES) this.#writeNext();
   }
 
-  close(): void {
+  /** Returns the number of frames that were never written. */
+  close(): number {
+    const unsent = this.#bodies.length - this.#head;
     this.#closed = true;
     this.#kinds.length = 0;
     this.#bodies.length = 0;
     this.#head = 0;
     this.#queuedBytes = 0;
+    return unsent;
   }
 
   #mayWrite(): boolean {

@@ -3,8 +3,8 @@
  * requests (request-side.ts), and runs the repairs of the cluster, which need both. The server starts and stops all of
  * that through this class.
  */
+import { waitUntil } from '../base/concurrency/wait-until.ts';
 import { reportIfBug } from '../base/caught-bugs.ts';
-import { pause } from '../base/runtime.ts';
 import { SHORT_POLL_MS } from '../base/time-limits.ts';
 import { META_GROUP } from '../raft/index.ts';
 import { peersJson, replaceMember } from '../api/index.ts';
@@ -99,11 +99,11 @@ export class JetStreamService {
   }
 
   /** Resolves once no republished copy waits for the sockets. After a time limit, the rest is published at once. */
-  async copiesRepublished(): Promise<void> {
+  async copiesRepublished(deadlineMs: number): Promise<void> {
     const { runtime, memoryBudget } = this.#options;
-    const untilMs = runtime.monotonicMs() + LAST_COPIES_MS;
-    while (memoryBudget.shares.republishes.heldBytes > 0 && runtime.monotonicMs() < untilMs)
-      await pause(runtime, SHORT_POLL_MS);
+    const { republishes } = memoryBudget.shares;
+    const untilMs = Math.min(deadlineMs, runtime.monotonicMs() + LAST_COPIES_MS);
+    await waitUntil(runtime, () => republishes.heldBytes === 0, { pollMs: SHORT_POLL_MS, untilMs });
     for (const { instance } of this.streams.all()) instance.flushWatcher();
   }
 

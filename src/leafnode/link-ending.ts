@@ -2,7 +2,7 @@
  * Tracks a leaf link of a server that stops. It sends a PING and keeps reading: the PONG proves that each side
  * has handled all that the other had accepted before. Every server answers, so the other side needs no extension.
  */
-import { LINK_END_MS, LINK_END_ROUND_MS, LINK_END_SILENCE_MS, LINK_TICK_MS } from './time-limits.ts';
+import { LINK_END_ROUND_MS } from './time-limits.ts';
 
 export class LinkEnding {
   readonly reason: string;
@@ -10,15 +10,9 @@ export class LinkEnding {
   awaitedPong = 0;
   #pingedMs = 0;
   #rounds = 0;
-  readonly #untilMs: number;
-  #progressMs: number;
-  /** Ticks are counted, not time, so that a stall of this process doesn't look like silence. */
-  #silentTicks = 0;
 
-  constructor(reason: string, nowMs: number) {
+  constructor(reason: string) {
     this.reason = reason;
-    this.#untilMs = nowMs + LINK_END_MS;
-    this.#progressMs = nowMs;
   }
 
   pinged(awaitedPong: number, nowMs: number): void {
@@ -33,12 +27,5 @@ export class LinkEnding {
    */
   needsAnotherRound(nowMs: number): boolean {
     return this.#rounds === 1 && nowMs - this.#pingedMs > LINK_END_ROUND_MS;
-  }
-
-  /** Call this at each tick. `progressMs`: when either side was last seen to read. */
-  isOverdue(nowMs: number, progressMs: number): boolean {
-    this.#silentTicks = progressMs > this.#progressMs ? 0 : this.#silentTicks + 1;
-    this.#progressMs = Math.max(this.#progressMs, progressMs);
-    return nowMs >= this.#untilMs || this.#silentTicks * LINK_TICK_MS >= LINK_END_SILENCE_MS;
   }
 }

@@ -1,5 +1,5 @@
 /** Timeouts and intervals of leaf links. */
-import { assertAscending, FAILOVER_MS, SLOW_NODE_ANSWER_MS, STOP_BACKLOG_MS } from '../base/time-limits.ts';
+import { assertAscending, FAILOVER_MS, SLOW_NODE_ANSWER_MS } from '../base/time-limits.ts';
 import { MINUTE_MS } from '../base/time/units.ts';
 
 // Opening a link
@@ -30,8 +30,8 @@ export const LINK_TEST_MS = 500;
 export const LINK_END_ROUND_MS = 1_000;
 /** A link that ends in order is closed if neither side has read for this long. */
 export const LINK_END_SILENCE_MS = 2_500;
-/** Longest time in which a link that ends in order delivers its messages. */
-export const LINK_END_MS = STOP_BACKLOG_MS;
+/** How long a server that has ended a link in order can still read this side's last output. */
+export const LINK_END_LINGER_MS = 20_000;
 
 // A cluster of spokes
 
@@ -44,4 +44,4 @@ export const IDLE_SUBJECT_MS = MINUTE_MS;
 /** Interval in which held pull requests look whether the link is back. */
 export const RELINK_CHECK_MS = 50;
 
-assertAscending({ FAST_WRITE_MS, LINK_TEST_MS, LINK_END_ROUND_MS, LINK_END_SILENCE_MS, LINK_END_MS });
+assertAscending({ FAST_WRITE_MS, LINK_TEST_MS, LINK_END_ROUND_MS, LINK_END_SILENCE_MS });

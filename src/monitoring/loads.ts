@@ -86,6 +86,8 @@ export interface NodeLoad {
   readonly name: string;
   readonly version: string;
   readonly isUp: boolean;
+  /** Messages for the node that the router has dropped, and frames of any traffic that its link has. */
+  readonly dropped: { readonly messages: number; readonly frames: number };
   readonly jetStream: boolean;
 }
 

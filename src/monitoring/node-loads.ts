@@ -84,10 +84,12 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       if (cluster?.clustered !== true) return [];
       // A removed node is expected to be gone, and must not keep an alert firing.
       const expected = cluster.nodes().filter(({ node, up }) => up || !cluster.catalogue.wasRemoved(node));
-      return expected.map(({ node, version, up, jetstream }) => ({
+      const peers = new Map(Array.from(parts.frontEnd.router.peers(), (peer) => [peer.node, peer]));
+      return expected.map(({ node, version, up, jetstream, droppedFrames = 0 }) => ({
         name: node,
         version,
         isUp: up,
+        dropped: { messages: peers.get(node)?.statistics.dropped ?? 0, frames: droppedFrames },
         jetStream: jetstream,
       }));
     },

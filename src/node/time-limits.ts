@@ -1,10 +1,29 @@
 /** Timeouts and intervals of the server's process, such as those for health checks and for watching memory. */
-import { CLIENT_TIMEOUT_MS } from '../base/time-limits.ts';
+import { assertAscending, CLIENT_TIMEOUT_MS, LONGEST_STOP_MS } from '../base/time-limits.ts';
 
 /** Time limit for the answer to `--health`. A server that needs longer has stalled. */
 export const HEALTH_ANSWER_MS = CLIENT_TIMEOUT_MS;
 /** V8 refuses compiled code that was kept under other options, so they stay as they are until the launcher has kept it. */
 export const V8_OPTIONS_AFTER_MS = 5000;
+
+// Stopping
+
+/**
+ * The time since the start of a stop at which each of its steps ends at the latest (assembly/planned-stop.ts). A step can
+ * use the time that the earlier ones have left, and always has its own share. The rest is for closing the store.
+ */
+export const STOP_STEPS_END_MS = {
+  leaderships: 4_000,
+  publishes: 8_000,
+  pausedInput: 16_000,
+  clients: 21_000,
+  workOfClients: 25_000,
+  leafLinks: 33_000,
+  workOfLeafLinks: 36_000,
+  lastLeaderships: 38_000,
+  nodeLinks: 46_000,
+};
+assertAscending({ ...STOP_STEPS_END_MS, LONGEST_STOP_MS });
 
 // Memory
 

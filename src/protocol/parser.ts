@@ -14,6 +14,8 @@ import { Message } from './message.ts';
 
 /** Grants the memory for a large operation, one at a time. */
 export interface InputMemory {
+  /** An operation of `bytes` is incomplete. Called when it begins, and before each further chunk. May pause the parser. */
+  awaitsRest(bytes: number): void;
   /** Returns false if there is no room for `bytes` now. No further input must then be fed until there is. */
   reserve(bytes: number): boolean;
   /** The operation is complete, or will never be. */
@@ -28,8 +30,10 @@ export const FAILED = -2;
 export const MESSAGE = -3;
 
 const INITIAL_CARRY_BYTES = 512;
-/** If the carry buffer is larger than this, it is released after use. */
-const KEPT_CARRY_BYTES = 16 * 1024;
+/** If the carry buffer is larger than this, it is released after use. Thousands of idle connections each keep theirs. */
+const KEPT_CARRY_BYTES = 2 * 1024;
+/** A larger carry buffer needs room from `InputMemory`. */
+const LARGE_CARRY_BYTES = 16 * 1024;
 /**
  * The carry buffer has room for at most this many times the bytes that arrived. So one full read reserves a message of
  * the usual `max_payload`, whose bytes are then copied only once.
@@ -39,6 +43,9 @@ const CARRY_GROWTH = 32;
 const REMEMBERED_LINE_BYTES = 512;
 /** Most control lines end within this length. A loop finds that end faster than a call of native code. */
 const LOOKED_AT_BYTES = 96;
+
+/** The last released carry buffer of medium size. All parsers share it, so that such messages leave little garbage. */
+let spareCarry: Buffer = NO_BYTES;
 
 export abstract class ProtocolParser {
   /** The sizes in the last message's control line, and the offsets of its parts from the start of the line. */
@@ -96,6 +103,7 @@ export abstract class ProtocolParser {
   /** Parses `chunk`. The caller may reuse its memory afterwards: a paused parser copies the input that it keeps. */
   feed(chunk: Buffer): void {
     if (this.#stopped) return;
+    if (this.#needed > 0 && !this.#paused) this.#memory?.awaitsRest(this.#needed);
     if (this.#paused || this.#backlog.length > 0) {
       this.#backlog.push(Buffer.from(chunk));
       this.#backlogBytes += chunk.length;
@@ -159,7 +167,10 @@ export abstract class ProtocolParser {
     let at = this.#carried > 0 ? this.#continueCarried(chunk) : this.#skipped;
     while (at >= 0 && at < end && !this.isHalted) {
       const next = this.#operation(chunk, at, end);
-      if (next === INCOMPLETE) this.#append(chunk, at, end);
+      if (next === INCOMPLETE) {
+        this.#memory?.awaitsRest(this.#needed);
+        this.#append(chunk, at, end);
+      }
       at = next === INCOMPLETE ? end : next;
     }
     this.#skipped = Math.max(0, at - end);
@@ -192,7 +203,7 @@ export abstract class ProtocolParser {
     const taken = Math.min(this.#needed - this.#carried, chunk.length - at);
     this.#append(chunk, at, at + taken);
     if (this.#carried < this.#needed) return chunk.length;
-    if (this.#carry.length > KEPT_CARRY_BYTES) this.#message.immutableBuffer = this.#carry;
+    if (this.#carry.length > LARGE_CARRY_BYTES) this.#message.immutableBuffer = this.#carry;
     if (this.#operation(this.#carry, 0, this.#carried) === FAILED) return FAILED;
     this.#releaseCarry();
     return at + taken;
@@ -201,7 +212,7 @@ export abstract class ProtocolParser {
   #append(chunk: Buffer, start: number, end: number): void {
     const size = this.#carried + end - start;
     if (size > this.#carry.length) {
-      const larger = Buffer.allocUnsafeSlow(Math.max(this.#carryBytesFor(size), size, INITIAL_CARRY_BYTES));
+      const larger = newCarry(Math.max(this.#carryBytesFor(size), size, INITIAL_CARRY_BYTES));
       this.#carry.copy(larger, 0, 0, this.#carried);
       this.#carry = larger;
     }
@@ -211,15 +222,19 @@ export abstract class ProtocolParser {
 
   #carryBytesFor(size: number): number {
     if (this.#needed === 0) return size * 2;
+    // Thousands of parsers may be paused at once, and for long.
+    if (this.#paused) return size;
     const wanted = Math.min(size * CARRY_GROWTH, this.#needed);
-    return wanted <= KEPT_CARRY_BYTES || (this.#memory?.reserve(this.#needed) ?? true) ? wanted : size;
+    return wanted <= LARGE_CARRY_BYTES || (this.#memory?.reserve(this.#needed) ?? true) ? wanted : size;
   }
 
   #releaseCarry(): void {
-    if (this.#needed > KEPT_CARRY_BYTES) this.#memory?.release();
+    if (this.#needed > LARGE_CARRY_BYTES) this.#memory?.release();
     this.#carried = 0;
     this.#needed = 0;
-    if (this.#carry.length > KEPT_CARRY_BYTES) this.#carry = NO_BYTES;
+    if (this.#carry.length <= KEPT_CARRY_BYTES) return;
+    if (this.#carry.length <= LARGE_CARRY_BYTES) spareCarry = this.#carry;
+    this.#carry = NO_BYTES;
   }
 
   /** Handles the operation at `at` in `buffer[0, end)`. Returns the offset of its end, or INCOMPLETE or FAILED. */
@@ -291,4 +306,11 @@ function findLineFeed(buffer: Buffer, start: number, end: number): number {
   for (let at = start; at < near; at++) if (buffer[at] === LF) return at;
   const found = near === end ? -1 : buffer.indexOf(LF, near);
   return found < end ? found : -1;
+}
+
+function newCarry(bytes: number): Buffer {
+  if (bytes <= KEPT_CARRY_BYTES || bytes > spareCarry.length) return Buffer.allocUnsafeSlow(bytes);
+  const carry = spareCarry;
+  spareCarry = NO_BYTES;
+  return carry;
 }

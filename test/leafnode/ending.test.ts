@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OpenLink } from '../../src/leafnode/open-link.ts';
 import {
-  LINK_END_MS,
   LINK_END_ROUND_MS,
   LINK_END_SILENCE_MS,
   LINK_TICK_MS,
@@ -14,6 +13,7 @@ import { until } from '../server/harness.ts';
 import { client, linked, type LinkedServer, startLinked, TestCluster, wanted } from './harness.ts';
 import { Peer, withServer } from './peer.ts';
 
+const DEADLINE_MS = 20_000;
 const HUB = 'leafnodes { port: -1 }';
 const SPOKE = 'leafnodes { remotes: [{ url: "leaf://hub" }] }';
 
@@ -67,7 +67,7 @@ for (const [sender, receiver] of [
         const [link] = linksOf(sides[receiver]);
         link!.pause();
         publish(sides[sender], 'x.1', 'x.2');
-        const closed = sides[stopping].leafNodes.close().then(() => [...received]);
+        const closed = sides[stopping].leafNodes.close(Infinity).then(() => [...received]);
         await letWork(sides.hub);
         link!.resume();
         assert.deepEqual(await closed, ['x.1', 'x.2']);
@@ -167,10 +167,11 @@ async function linkToHub(login = ''): Promise<Peer> {
 /** Stops the hub, and returns after how long its link was closed. */
 async function timeOfStop(hub: LinkedServer, eachTick: () => Promise<void>): Promise<number> {
   const startMs = hub.runtime.monotonicMs();
-  void hub.leafNodes.close();
+  void hub.leafNodes.close(startMs + DEADLINE_MS);
   while (linksOf(hub).length > 0) {
     await eachTick();
     hub.runtime.advance(LINK_TICK_MS);
+    await new Promise(setImmediate);
   }
   return hub.runtime.monotonicMs() - startMs;
 }
@@ -184,7 +185,7 @@ test('a stop waits only briefly for a frozen server', () =>
 test('a stop waits longer for a server that shows signs of life, but not without a limit', () =>
   withServer(HUB, async (hub) => {
     const peer = await linkToHub();
-    assert.equal(await timeOfStop(hub, () => peer.roundTrip()), LINK_END_MS);
+    assert.equal(await timeOfStop(hub, () => peer.roundTrip()), DEADLINE_MS);
   }));
 
 test('the answer to an earlier PING does not end a link', () =>
@@ -192,7 +193,7 @@ test('the answer to an earlier PING does not end a link', () =>
     const peer = await linkToHub();
     const [link] = linksOf(hub);
     link!.connection.closeUnlessAlive('Tested');
-    void hub.leafNodes.close();
+    void hub.leafNodes.close(Infinity);
     await peer.roundTrip('PONG\r\n');
     peer.send('PONG\r\n');
     await linked(hub, 0);
@@ -202,7 +203,7 @@ test('a stopping server keeps using its link for one more round if its PING has 
   withServer(HUB, async (hub) => {
     const peer = await linkToHub();
     const [link] = linksOf(hub);
-    void hub.leafNodes.close();
+    void hub.leafNodes.close(Infinity);
     hub.runtime.advance(LINK_END_ROUND_MS + 1);
     peer.send('PONG\r\n');
     await letWork(hub);
@@ -243,7 +244,7 @@ test('an ending link whose user is removed is closed at once, and its input is d
     link!.connection.transport.gate.pause({ listening: true });
     peer.send('LMSG x 0\r\n\r\n');
     await until('the input', () => link!.connection.parser.hasBacklog);
-    const closed = hub.leafNodes.close();
+    const closed = hub.leafNodes.close(Infinity);
     hub.reloadLogins(config('other'));
     await closed;
     assert.equal(link!.traffic.inMessages, 0);

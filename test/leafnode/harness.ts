@@ -164,7 +164,7 @@ export function startLinked(
     stop: async () => {
       servers.delete(name);
       cluster?.remove(node);
-      void leafNodes.close();
+      void leafNodes.close(Infinity);
       await frontEnd.close();
     },
   };

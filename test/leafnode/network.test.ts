@@ -66,7 +66,7 @@ async function startServer(name: string, config: string) {
     port: webSocket?.port ?? leafNodes.port,
     close: async () => {
       webSocket?.close();
-      await leafNodes.close();
+      await leafNodes.close(Infinity);
       await frontEnd.close();
     },
   };
@@ -197,7 +197,7 @@ for (const [way, hubConfig, remote] of [
           for (let count = 0; count < 100; count++) frontEnd.router.publish('$G', { subject: 'x', payload });
           frontEnd.router.flushSoon();
         });
-        await stopping.leafNodes.close();
+        await stopping.leafNodes.close(Infinity);
         assert.equal(received, 100);
       } finally {
         await Promise.all([hub.close(), leaf.close()]);

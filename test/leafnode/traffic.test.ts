@@ -47,7 +47,7 @@ test('messages, replies and headers pass a link in both directions, once per sub
     }
     const { traffic } = [...hub!.leafNodes.links()][0]!;
     assert.deepEqual([traffic.inMessages, traffic.outMessages], [2, 2]);
-    void leaf!.leafNodes.close();
+    void leaf!.leafNodes.close(Infinity);
     await linked(hub!, 0);
     assert.equal(hub!.leafNodes.traffic.total().inMessages, 2, 'the totals include closed links');
   }));

@@ -280,9 +280,9 @@ export function loads({ streams: given, ...more }: Partial<LoadSources> = {}): L
     certificateSecondsLeft: () => ({ client: 86_400 }),
     accountQuotas: () => [],
     nodes: () => [
-      { name: 'n1', version: '0.1.0', isUp: true, jetStream: true },
-      { name: 'n2', version: '0.1.0', isUp: true, jetStream: true },
-      { name: 'n3', version: '0.1.0', isUp: false, jetStream: true },
+      { name: 'n1', version: '0.1.0', isUp: true, jetStream: true, dropped: { messages: 0, frames: 0 } },
+      { name: 'n2', version: '0.1.0', isUp: true, jetStream: true, dropped: { messages: 0, frames: 0 } },
+      { name: 'n3', version: '0.1.0', isUp: false, jetStream: true, dropped: { messages: 0, frames: 0 } },
     ],
     metaLeader: () => ({ name: 'n1' }),
     metaRole: () => 'leader',

@@ -1,9 +1,8 @@
 /**
- * A run in which a burst from one node fans out on another, while bystanders keep calling across the same link. Each call
- * may wait for a few send windows, but not for the burst. Every reader must get the whole burst, in order.
- *
- * Computing takes no virtual time, so a thin link stands in for the work of the readers' node.
+ * A run in which one client or a crowd sends a burst to readers on another node, through a thin link. Every reader must get
+ * the whole burst, in order, and the link's queue must stay bounded. Bystanders that don't need that link must not wait.
  */
+import type { RoutePeer } from '../../src/router/index.ts';
 import type { Client } from './clients/client.ts';
 import { fetch, outcomeOf } from './clients/jetstream.ts';
 import { withSmallLimits } from './probed.ts';
@@ -13,74 +12,72 @@ import { tagNodes } from './sick/sick-run.ts';
 import { Stage } from './stage.ts';
 import { World } from './world.ts';
 
-const WINDOW_LIMIT = 'router/nodes/send-window.ts WINDOW_BYTES';
-const WINDOW_BYTES = 1024 * 1024;
-/** The link needs this long for the messages of one window. */
-const WINDOW_MS = 40;
-const WINDOWS_PER_BURST = 24;
-/** Many senders together may fill three windows, and the link also carries each message's subject and framing. */
-const LONGEST_WAIT_MS = 5 * WINDOW_MS;
-const SUBSCRIPTIONS_PER_CLIENT = 8;
+const CONGESTION_LIMIT = 'router/nodes/link-congestion.ts CONGESTED_BYTES';
+/** Its small value is twice `CONGESTED_BYTES`, as on a node with little memory. */
+const RESUMING_LIMIT = 'server/transport/link-waits.ts MAX_RESUMED_BYTES';
+export const CONGESTED_BYTES = 64 * 1024;
+const BURST_BYTES = 24 * CONGESTED_BYTES;
+const LINK_BYTES_PER_MS = 1500;
+const CALL_INTERVAL_MS = 40;
+/** A call takes a few turns and syncs. The burst takes ten times as long. */
+const LONGEST_WAIT_MS = 100;
 const SETTLING_MS = 300;
 const SUBJECT = 'wide';
 
 interface Scene {
   readonly stage: Stage;
-  /** The nodes of the senders, and of the readers. */
+  /** The nodes of the senders, of the readers, and the remaining one. */
   readonly from: ServerNode;
   readonly to: ServerNode;
+  readonly third: ServerNode;
 }
 
-type Send = (payload: string) => void;
-
-/** Each prepares one of the senders of a kind. A stream gets the burst on the senders' node, and passes it on. */
-const SENDERS = {
-  client: ({ stage, from }) => publisher(stage, from, SUBJECT),
-  consumer: async ({ stage, from }, at) => {
-    await stage.addStream(`IN${at}`, onlyOn(from));
-    await stage.addConsumer(`IN${at}.C`, { ack_policy: 'none', deliver_subject: SUBJECT });
-    return publisher(stage, from, `IN${at}`);
-  },
-} satisfies Record<string, (scene: Scene, at: number) => Promise<Send>>;
-
-/** Each prepares a call that crosses the link, and that resolves with true if it succeeds. */
+/** Each prepares a call that involves the senders' node, and that resolves with true if it succeeds. */
 const BYSTANDERS: Record<string, (scene: Scene) => Promise<() => Promise<boolean>>> = {
-  requests: (scene) => requester(scene, 'app'),
-  'requests in another account': (scene) => requester(scene, 'other'),
-  publishes: async ({ stage, from, to }) => {
-    await stage.addStream('ORDERS', {});
-    const client = await connected(stage, stage.random.pick([from, to]));
-    return async () => outcomeOf(await client.request('ORDERS', 'order')).kind === 'done';
+  requests: async ({ stage, from, third }) => {
+    const [service, client] = [await connected(stage, from), await connected(stage, third)];
+    service.subscribe('service', ({ reply }) => {
+      service.publish(reply, 'answer');
+    });
+    return async () => (await client.request('service'))?.payload === 'answer';
   },
-  'fetches without acks': async ({ stage, from, to }) => {
-    await stage.addStream('JOBS', onlyOn(from));
-    await stage.addConsumer('JOBS.W', { ack_policy: 'none' });
-    const [addJob, worker] = [await publisher(stage, from, 'JOBS'), await connected(stage, to)];
+  jobs: async ({ stage, from, third }) => {
+    await stage.addStream('JOBS', { num_replicas: 1, placement: { tags: [third.name] } });
+    await stage.addConsumer('JOBS.W', {});
+    const worker = await connected(stage, from);
     return async () => {
-      addJob('job');
-      return (await fetch(stage.world, worker, { consumer: 'JOBS.W', batch: 1, expiresMs: 1000 })).length === 1;
+      if (outcomeOf(await worker.request('JOBS', 'job')).kind !== 'done') return false;
+      const [job] = await fetch(stage.world, worker, { consumer: 'JOBS.W', batch: 1, expiresMs: 1000 });
+      return job !== undefined && (await worker.request(job.reply))?.status === 0;
     };
   },
 };
 
+/** Runs `run` while links are congested at `CONGESTED_BYTES`. */
+export function withSmallLink(run: () => Promise<void>): Promise<void> {
+  return withSmallLimits([CONGESTION_LIMIT, RESUMING_LIMIT], run, { [CONGESTION_LIMIT]: CONGESTED_BYTES });
+}
+
+export function linkTo(from: ServerNode, to: ServerNode): RoutePeer {
+  return [...from.server!.controlled.frontEnd.router.peers()].find(({ node }) => node === to.name)!;
+}
+
 function planOf(seed: number) {
   const random = new Random(seed).fork();
-  const kinds = Object.keys(SENDERS) as (keyof typeof SENDERS)[];
   return {
-    senders: Array.from({ length: random.pick([1, 1, 3, 12]) }, () => random.pick(kinds)),
-    readers: SUBSCRIPTIONS_PER_CLIENT * random.pick([1, 4, 12]),
-    messageBytes: random.pick([600, 2000]),
+    senders: random.pick([1, 12, 80, 80]),
+    readers: random.pick([1, 4]),
+    messageBytes: random.pick([1500, 9000, 9000, 40_000]),
+    readBytes: random.pick([2048, 4096]),
     turnMs: random.pick([0, 1, 3]),
   };
 }
 
 export async function playBurst(seed: number, prepare?: (world: World, plan: object) => void): Promise<World> {
   const plan = planOf(seed);
-  const accounts = 'OTHER { users: [{ user: other, password: secret }] }';
-  const world = new World({ seed, nodes: 3, accounts });
+  const world = new World({ seed, nodes: 3 });
   prepare?.(world, plan);
-  const limits = { [WINDOW_LIMIT]: WINDOW_BYTES };
-  await withSmallLimits([WINDOW_LIMIT], () => world.run(() => play(new Stage(world), plan)), limits);
+  await withSmallLink(() => world.run(() => play(new Stage(world), plan)));
   return world;
 }
 
@@ -92,19 +89,19 @@ async function play(stage: Stage, plan: ReturnType<typeof planOf>): Promise<void
     node.start();
   }
   await stage.healthy();
-  const [from, to] = random.shuffled(world.nodes) as [ServerNode, ServerNode];
-  const scene = { stage, from, to };
+  const [from, to, third] = random.shuffled(world.nodes) as [ServerNode, ServerNode, ServerNode];
+  const scene = { stage, from, to, third };
   const counts = await subscribeReaders(scene, plan.readers);
-  const senders = await Promise.all(plan.senders.map((kind, at) => SENDERS[kind](scene, at)));
+  const senders = await Promise.all(Array.from({ length: plan.senders }, () => connected(stage, from)));
   const calls = await Promise.all(
     Object.entries(BYSTANDERS).map(async ([name, setUp]) => ({ name, call: await setUp(scene) })),
   );
   await world.sleep(SETTLING_MS);
 
-  const linkBytesPerWindow = WINDOW_BYTES / plan.readers;
-  world.network.path(from.host, to.host).bytesPerMs = linkBytesPerWindow / WINDOW_MS;
+  world.network.path(from.host, to.host).bytesPerMs = LINK_BYTES_PER_MS;
+  world.network.path(world.clients.host, from.host).maxReadBytes = plan.readBytes;
   const endings = calls.map(({ name, call }) =>
-    stage.repeat(name, WINDOW_MS, async () => {
+    stage.repeat(name, CALL_INTERVAL_MS, async () => {
       const beganMs = world.nowMs;
       history.check(await call(), () => `one of a bystander's ${name} has failed`);
       const waitMs = world.nowMs - beganMs;
@@ -114,14 +111,20 @@ async function play(stage: Stage, plan: ReturnType<typeof planOf>): Promise<void
     }),
   );
   history.note('BURST', `from ${from.name} to ${to.name}`);
-  const each = Math.ceil((WINDOWS_PER_BURST * linkBytesPerWindow) / plan.messageBytes / senders.length);
-  for (const [at, send] of senders.entries())
-    for (let number = 0; number < each; number++) send(`${at} ${number} `.padEnd(plan.messageBytes, 'x'));
+  const each = Math.ceil(BURST_BYTES / plan.messageBytes / senders.length);
+  for (const [at, sender] of senders.entries())
+    for (let number = 0; number < each; number++)
+      sender.publish(SUBJECT, `${at} ${number} `.padEnd(plan.messageBytes, 'x'));
   const total = each * senders.length;
-  await stage.eventually(
-    () => `a reader has ${Math.min(...counts)} of ${total} messages`,
-    () => counts.every((count) => count === total),
-  );
+  // A message that arrives in one read can't be left in its socket, so each sender may add one of those.
+  const maxBytes = 4 * CONGESTED_BYTES + plan.messageBytes * (plan.messageBytes < plan.readBytes ? plan.senders : 2);
+  const hasArrived = (): boolean => {
+    const { pendingBytes } = linkTo(from, to);
+    history.check(pendingBytes <= maxBytes, () => `${pendingBytes} bytes wait in the link`);
+    if (pendingBytes > 2 * CONGESTED_BYTES) history.count('crowded links');
+    return counts.every((count) => count === total);
+  };
+  await world.within(20_000, () => `a reader has ${Math.min(...counts)} of ${total} messages`, hasArrived, 2);
   stage.endFaults();
   await Promise.all(endings.map((ended) => ended()));
 }
@@ -130,44 +133,21 @@ async function play(stage: Stage, plan: ReturnType<typeof planOf>): Promise<void
 async function subscribeReaders({ stage, to }: Scene, readers: number): Promise<readonly number[]> {
   const counts: number[] = [];
   while (counts.length < readers) {
-    const client = await connected(stage, to);
-    for (let made = 0; made < SUBSCRIPTIONS_PER_CLIENT; made++) {
-      const at = counts.push(0) - 1;
-      const next = new Map<string, number>();
-      client.subscribe(SUBJECT, ({ payload }) => {
-        const [sender = '', number] = payload.split(' ', 2);
-        const expected = next.get(sender) ?? 0;
-        stage.history.check(
-          Number(number) === expected,
-          () => `a reader got message ${number} in place of ${expected}`,
-        );
-        next.set(sender, expected + 1);
-        counts[at]!++;
-      });
-    }
+    const at = counts.push(0) - 1;
+    const next = new Map<string, number>();
+    (await connected(stage, to)).subscribe(SUBJECT, ({ payload }) => {
+      const [sender = '', number] = payload.split(' ', 2);
+      const expected = next.get(sender) ?? 0;
+      stage.history.check(Number(number) === expected, () => `a reader got message ${number} in place of ${expected}`);
+      next.set(sender, expected + 1);
+      counts[at]!++;
+    });
   }
   return counts;
 }
 
-async function connected(stage: Stage, node: ServerNode, user = 'app'): Promise<Client> {
-  const client = stage.client(user, { node, user, stays: true });
+async function connected(stage: Stage, node: ServerNode): Promise<Client> {
+  const client = stage.client('app', { node, stays: true });
   await client.connected();
   return client;
-}
-
-async function publisher(stage: Stage, node: ServerNode, subject: string): Promise<Send> {
-  const client = await connected(stage, node);
-  return client.publish.bind(client, subject);
-}
-
-async function requester({ stage, from, to }: Scene, user: string): Promise<() => Promise<boolean>> {
-  const [service, client] = [await connected(stage, from, user), await connected(stage, to, user)];
-  service.subscribe('service', ({ reply }) => {
-    service.publish(reply, 'answer');
-  });
-  return async () => (await client.request('service'))?.payload === 'answer';
-}
-
-function onlyOn({ name }: ServerNode): object {
-  return { num_replicas: 1, placement: { tags: [name] } };
 }

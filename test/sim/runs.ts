@@ -37,7 +37,7 @@ const PROMISES: Readonly<Record<Kind, readonly [promise: string, ...counts: stri
   disasters: ['data that still exists comes back, or is set aside', STRICT_ROUNDS],
   answers: ['each option and each mistake gets its exact answer', 'conformance scenarios', 'programs compared'],
   disks: ['a faulty disk costs no message that has an intact copy', 'disk faults played'],
-  bursts: ['a burst between two nodes holds up no bystander', 'calls beside a burst'],
+  bursts: ['a burst between two nodes arrives whole, through a bounded link', 'calls beside a burst', 'crowded links'],
   scenarios: ['the written scenarios hold with other timings', 'scenarios played'],
 };
 

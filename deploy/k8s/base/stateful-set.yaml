@@ -17,8 +17,8 @@ spec:
         prometheus.io/port: '8222'
         prometheus.io/path: /metrics
     spec:
-      # More than preStop, the configuration's lame duck periods and the longest stop (80 s) take together.
-      terminationGracePeriodSeconds: 130
+      # More than preStop, the configuration's lame duck periods and the longest stop (50 s) take together.
+      terminationGracePeriodSeconds: 100
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:

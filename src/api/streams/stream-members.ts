@@ -2,7 +2,7 @@
  * Changes which nodes hold a stream: chooses the nodes, and makes the change to the catalogue that starts the move. All
  * calls that scale or move streams use it.
  */
-import { pause } from '../../base/runtime.ts';
+import { waitUntil } from '../../base/concurrency/wait-until.ts';
 import {
   JETSTREAM_UNAVAILABLE,
   noSuitablePeers,
@@ -53,10 +53,8 @@ export async function lastingReconfiguration(
 ): Promise<ReturnType<typeof reconfigurationOf>> {
   const untilMs = runtime.monotonicMs() + SCALE_DOWN_WAIT_MS;
   let latest = assignment;
-  while (isScalingDown(latest) && runtime.monotonicMs() < untilMs) {
-    await pause(runtime, SCALE_DOWN_CHECK_MS);
-    latest = catalogue.streamOfGroup(assignment.group) ?? latest;
-  }
+  const hasEnded = (): boolean => !isScalingDown((latest = catalogue.streamOfGroup(assignment.group) ?? latest));
+  if (isScalingDown(assignment)) await waitUntil(runtime, hasEnded, { pollMs: SCALE_DOWN_CHECK_MS, untilMs });
   return reconfigurationOf(latest);
 }
 

@@ -4,6 +4,14 @@ import { type Family, perRow, perServer, type Scrape } from './family.ts';
 export const CLUSTER_FAMILIES: readonly Family[] = [
   ...perRow(['node'], ({ sources }) => sources.nodes().map((node) => [{ node: node.name }, node]), {
     millrace_node_up: ['1 if this server is connected to the node; only in clusters.', ({ isUp }) => isUp],
+    millrace_node_dropped_messages_total: [
+      'Messages for subscribers on the node that did not enter its link, because that was full or down.',
+      ({ dropped }) => dropped.messages,
+    ],
+    millrace_node_dropped_frames_total: [
+      'Batches of messages, acks or calls that the link to the node refused when full, or lost when it broke.',
+      ({ dropped }) => dropped.frames,
+    ],
   }),
   ...perServer({
     millrace_routes: ['Nodes to which this server is connected.', ({ sources }) => sources.routes().length],

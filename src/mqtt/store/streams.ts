@@ -1,4 +1,5 @@
 /** Names and creates the MQTT broker's five streams in one account, and reads single messages from them. */
+import { waitUntil } from '../../base/concurrency/wait-until.ts';
 import { messageUnreadable } from '../../base/api/api-errors.ts';
 import { fromByteString } from '../../base/text/byte-string.ts';
 import {
@@ -8,7 +9,6 @@ import {
   MQTT_SESSIONS_STREAM,
 } from '../../base/api/mqtt-session-api.ts';
 import { randomToken } from '../../base/text/random-token.ts';
-import { pause } from '../../base/runtime.ts';
 import { NS_PER_MS } from '../../base/time/units.ts';
 import { parseDelivery } from '../core/index.ts';
 import type { MessageInPlace } from '../../router/index.ts';
@@ -294,8 +294,8 @@ export class Streams {
   async #retainedInReach(): Promise<void> {
     const { runtime } = this.#context;
     const untilMs = runtime.monotonicMs() + NEW_STREAM_MS;
-    while (!this.link.reaches(`${RETAINED_PREFIX}any`) && !this.link.isClosed && runtime.monotonicMs() < untilMs)
-      await pause(runtime, READ_POLL_MS);
+    const isOver = (): boolean => this.link.reaches(`${RETAINED_PREFIX}any`) || this.link.isClosed;
+    await waitUntil(runtime, isOver, { pollMs: READ_POLL_MS, untilMs });
   }
 
   async #ensureStream(name: string, prefix: string, settings: object): Promise<StreamInfo> {

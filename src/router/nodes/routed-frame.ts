@@ -79,10 +79,10 @@ export class FrameBuilder {
     return this.#used;
   }
 
-  /** Begins a frame. `onlyTraces`: its messages must not be delivered. */
-  begin(account: string, { onlyTraces = false } = {}): void {
+  /** Begins a frame. `onlyTraces`: its messages must not be delivered. It grows beyond `expectedBytes` if it must. */
+  begin(account: string, { onlyTraces = false, expectedBytes = INITIAL_FRAME_BYTES } = {}): void {
     const name = Buffer.from(account);
-    this.#frame = Buffer.allocUnsafeSlow(INITIAL_FRAME_BYTES + name.length);
+    this.#frame = Buffer.allocUnsafeSlow(expectedBytes + name.length);
     this.#frame[0] = onlyTraces ? TRACES_VERSION : VERSION;
     this.#used = copyBytes(this.#frame, writeVarint(this.#frame, 1, name.length), name, 0, name.length);
   }

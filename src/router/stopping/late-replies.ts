@@ -2,7 +2,8 @@
  * Keeps answers for clients whose connections were closed because this node is stopping. A client reconnects to another
  * node and subscribes again, and then gets its answers there.
  */
-import { pause, type Runtime, type Timer } from '../../base/runtime.ts';
+import { waitUntil } from '../../base/concurrency/wait-until.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { Message } from '../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
 import { LATE_REPLY_MS, LATE_REPLY_POLL_MS } from '../time-limits.ts';
@@ -83,11 +84,12 @@ export class LateReplies {
 
   /** Resolves once each expected answer was delivered, or its time is over. */
   async settled(): Promise<void> {
-    for (;;) {
-      this.#expire();
-      if (this.#kept.length === 0 && ![...this.#standIns.keys()].some(({ isAwaiting }) => isAwaiting)) return;
-      await pause(this.#runtime, LATE_REPLY_POLL_MS);
-    }
+    await waitUntil(this.#runtime, () => this.#isSettled(), { pollMs: LATE_REPLY_POLL_MS });
+  }
+
+  #isSettled(): boolean {
+    this.#expire();
+    return this.#kept.length === 0 && ![...this.#standIns.keys()].some(({ isAwaiting }) => isAwaiting);
   }
 
   #retry(): void {

@@ -656,7 +656,7 @@ spec:
           type: RuntimeDefault
       serviceAccountName: millrace-nats
       shareProcessNamespace: true
-      terminationGracePeriodSeconds: 130
+      terminationGracePeriodSeconds: 100
       tolerations:
       - effect: NoSchedule
         key: pool

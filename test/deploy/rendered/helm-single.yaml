@@ -256,7 +256,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: queue
-      terminationGracePeriodSeconds: 130
+      terminationGracePeriodSeconds: 100
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:

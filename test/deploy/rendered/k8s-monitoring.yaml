@@ -282,7 +282,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       shareProcessNamespace: true
-      terminationGracePeriodSeconds: 130
+      terminationGracePeriodSeconds: 100
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:

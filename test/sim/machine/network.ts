@@ -26,6 +26,8 @@ export class Path {
   cuts = 0;
   extraDelayMs = 0;
   bytesPerMs = Infinity;
+  /** A larger write arrives in several reads. */
+  maxReadBytes = Infinity;
   /** Share of the packets that TCP has to send again, below 1. The data behind such a packet waits for it. */
   lossChance = 0;
   /** Time between two reads of a busy receiver, which gets its data in bursts. 0: it reads at once. */
@@ -93,7 +95,10 @@ export class Socket {
     path.packets++;
     path.sentBytes += bytes.length;
     this.#queuedBytes += bytes.length;
-    this.#send(bytes);
+    let rest = bytes;
+    for (; rest.length > path.maxReadBytes; rest = rest.subarray(path.maxReadBytes))
+      this.#send(rest.subarray(0, path.maxReadBytes));
+    this.#send(rest);
     if (written === undefined) return;
     if (this.#queuedBytes <= WINDOW_BYTES) this.process!.defer(written);
     else this.#whenRoom.push(written);

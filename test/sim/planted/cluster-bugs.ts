@@ -11,7 +11,7 @@ import { Amnesia } from '../../../src/raft/host/amnesia.ts';
 import { GroupMaintainer } from '../../../src/raft/host/group-maintainer.ts';
 import type { Term } from '../../../src/raft/index.ts';
 import { Lane } from '../../../src/jetstream/leader-route.ts';
-import { SendWindow } from '../../../src/router/nodes/send-window.ts';
+import { LinkWaits } from '../../../src/server/transport/link-waits.ts';
 import { GroupStorage } from '../../../src/storage/group-storage.ts';
 import { BLOCK_BYTES } from '../../../src/storage/log/batch-record.ts';
 import { ProtocolWriter } from '../../../src/protocol/index.ts';
@@ -252,10 +252,10 @@ export const CLUSTER_BUGS = {
     symptom: /former bytes of a buffer/,
     kind: 'clients',
   },
-  boundlessWindow: {
-    what: 'a burst for another node enters the link at once',
-    changes: [faulty(SendWindow, { add: () => undefined })],
-    symptom: /one of a bystander's/,
+  boundlessOvershoot: {
+    what: 'each sender of a crowd completes its large message, however full the link to another node is',
+    changes: [faulty(LinkWaits, { pauseIfFull: () => undefined })],
+    symptom: /bytes wait in the link/,
     kind: 'bursts',
   },
 } satisfies Record<string, PlantedBug>;

@@ -22,8 +22,8 @@ metadata:
     prometheus.io/port: {{ $config.monitor.port | toString | quote }}
     {{- end }}
 spec:
-  # More than preStop, the configuration's lame duck periods and the longest stop (80 s) take together.
-  terminationGracePeriodSeconds: 130
+  # More than preStop, the configuration's lame duck periods and the longest stop (50 s) take together.
+  terminationGracePeriodSeconds: 100
   automountServiceAccountToken: false
   {{- include "millrace.podBasics" . | nindent 2 }}
   {{- if .Values.serviceAccount.enabled }}

@@ -51,6 +51,7 @@ export class PacketReader {
   /** `chunk` needs to be valid only during the call. */
   feed(chunk: Buffer): void {
     if (this.#state === 'stopped') return;
+    if (this.#state === 'reading' && this.#neededBytes > 0) this.#memory?.awaitsRest(this.#neededBytes);
     if (this.#state === 'paused' || this.#heldBytes + chunk.length < this.#neededBytes) this.#hold(chunk);
     else this.#read(this.#heldBytes === 0 ? chunk : Buffer.concat([...this.#held, chunk]));
   }
@@ -87,6 +88,7 @@ export class PacketReader {
       this.#releaseRoom();
       if (end === input.length) return;
       this.#hold(input.subarray(end));
+      this.#memory?.awaitsRest(this.#neededBytes);
       if (this.#neededBytes <= LARGE_PACKET_BYTES) return;
       this.#hasRoom = true;
       this.#memory?.reserve(this.#neededBytes);
