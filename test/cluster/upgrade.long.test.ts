@@ -440,8 +440,13 @@ describe('a cluster of the last release', { skip }, () => {
         await Promise.all([first.ready(), second.ready()]);
         // It gets the number of LOST, and its limit would leave one of those messages.
         await fill(first, 'OTHER', { num_replicas: 2, max_msgs: 1 }, 200);
-        await Promise.all([first.kill('SIGTERM'), second.kill('SIGTERM')]);
-        await Promise.all([replace(first, MILLRACE), replace(second, MILLRACE)]);
+        const restartBoth = async (executable: string): Promise<void> => {
+          await Promise.all([first.kill('SIGTERM'), second.kill('SIGTERM')]);
+          await Promise.all([replace(first, executable), replace(second, executable)]);
+        };
+        // The history with the later term continues, and a busy machine may have given the third node many elections.
+        while ((await lastMetaTermOf(first)) <= (await lastMetaTermOf(third))) await restartBoth(first.binary);
+        await restartBoth(MILLRACE);
         await replace(third, MILLRACE);
         for (const name of ['SHARED', 'LOST'])
           await waitFor(name, async () => (await third.log()).includes(`5 messages of ${name} are set aside`));
@@ -468,6 +473,11 @@ async function addStreamOnEach(connection: NatsConnection, nodes: readonly Serve
   const kept = nodes.map((node) => on(node)!.config.name);
   for (const { config } of added) if (!kept.includes(config.name)) await streams.delete(config.name);
   return kept;
+}
+
+async function lastMetaTermOf(node: ServerProcess): Promise<number> {
+  const terms = [...(await node.log()).matchAll(/group\.leader .*name=_meta_ .*term=(\d+)/g)];
+  return Number(terms.at(-1)![1]);
 }
 
 async function messagesOn({ monitorPort }: ServerProcess): Promise<number> {
