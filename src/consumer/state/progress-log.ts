@@ -14,6 +14,7 @@ import { invariant } from '../../base/errors.ts';
 import type { DeadReason, ReplaySchedule } from '../types.ts';
 import { DEAD_REASONS } from './dead-messages.ts';
 
+/** A log lives long, so its writer starts with no memory from Node's pool. */
 const NO_BYTES = Buffer.alloc(0);
 
 export const PROGRESS_VERSION = 1;
