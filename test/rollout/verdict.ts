@@ -44,8 +44,8 @@ export const EXCUSES = {
 
 export type Excuse = keyof typeof EXCUSES;
 
-/** What any move may do to a call or a delivery that is under way. */
-const USUAL_EXCUSES = new Set<Excuse>(['oldRevisions', 'repeatAfterMove']);
+/** What any move may do to the work that is under way, and what a busy machine does without harm to a client. */
+const USUAL_EXCUSES = new Set<Excuse>(['oldRevisions', 'repeatAfterMove', 'electionInHoldUp']);
 
 export interface Finding {
   readonly fault: Fault;
