@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHook } from 'node:async_hooks';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { FRAME, type LinkName } from '../../src/cluster/links.ts';
@@ -184,6 +185,9 @@ for (const host of ['127.0.0.1', 'localhost']) {
     const [a, b] = await Promise.all([startLinks('n1'), startLinks('n2')]);
     const greet = (): Promise<unknown> => a.links.greet(b.address.replace('127.0.0.1', host));
     const openFiles = (): number => readdirSync('/dev/fd').length;
+    // Only from some version of Node.js on does a DNS client hold a file.
+    const created = new Set<string>();
+    const hook = createHook({ init: (_, type) => created.add(type) }).enable();
     try {
       await greet();
       const before = openFiles();
@@ -192,7 +196,9 @@ for (const host of ['127.0.0.1', 'localhost']) {
         await greet();
         assert.ok(openFiles() < before + 10, `${openFiles() - before} more files after ${i + 1} greetings`);
       }
+      assert.ok(!created.has('DNSCHANNEL'), 'a greeting has created a DNS client');
     } finally {
+      hook.disable();
       await Promise.all([a.links.stop(), b.links.stop()]);
     }
   });
