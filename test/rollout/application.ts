@@ -2,6 +2,7 @@
 import { jetstream, type ConsumerMessages, type JetStreamClient } from '@nats-io/jetstream';
 import { connect, TimeoutError, type NatsConnection } from '@nats-io/transport-node';
 import type { ServerProcess } from '../harness/server-process.ts';
+import type { Outages } from './outages.ts';
 import { meet, since, type Period } from './period.ts';
 import { stops, type Operation } from './plan.ts';
 import type { Verdict } from './verdict.ts';
@@ -15,6 +16,7 @@ export class Application {
   node: string;
   readonly #connection: NatsConnection;
   readonly #verdict: Verdict;
+  readonly #outages: Outages;
   #operation: Operation | undefined;
   /** The last move: from the signal to its node until that is ready again, and the application is connected. */
   #move: Period | undefined;
@@ -22,10 +24,11 @@ export class Application {
   /** How often the connection has come back during a move. */
   #moves = 0;
 
-  private constructor(connection: NatsConnection, node: string, verdict: Verdict) {
+  private constructor(connection: NatsConnection, node: string, verdict: Verdict, outages: Outages) {
     this.#connection = connection;
     this.node = node;
     this.#verdict = verdict;
+    this.#outages = outages;
     void this.#countMoves();
   }
 
@@ -37,8 +40,8 @@ export class Application {
   }
 
   /** The library learns the other nodes' addresses from this one. */
-  static async start({ url, name }: ServerProcess, verdict: Verdict): Promise<Application> {
-    return new Application(await connect({ servers: url }), name, verdict);
+  static async start({ url, name }: ServerProcess, verdict: Verdict, outages: Outages): Promise<Application> {
+    return new Application(await connect({ servers: url }), name, verdict, outages);
   }
 
   /** True if the current step stops the application's node. */
@@ -114,14 +117,21 @@ export class Application {
     return messages;
   }
 
-  /** Makes a call of the library that sends requests. One that has timed out in a move is repeated once. */
+  /** Makes a call of the library that sends requests. One that has timed out in a move or hold-up is repeated once. */
   async call<T>(reader: string, call: () => Promise<T>): Promise<T> {
     const calledMs = Date.now();
     try {
       return await call();
     } catch (error) {
-      if (!(error instanceof TimeoutError) || !this.hasMovedIn(since(calledMs))) throw error;
-      this.#verdict.findUnless('timeout', 'failed call', `${reader} at ${this.node} has timed out`);
+      if (!(error instanceof TimeoutError)) throw error;
+      const period = since(calledMs);
+      const hasMoved = this.hasMovedIn(period);
+      if (!hasMoved && !(await this.#outages.haveDelayed(period))) throw error;
+      this.#verdict.findUnless(
+        hasMoved ? 'timeout' : 'timeoutInHoldUp',
+        'failed call',
+        `${reader} at ${this.node} has timed out`,
+      );
       await this.#verdict.waitFor(`the move from ${this.node}`, () => !this.isMoving);
       return call();
     }

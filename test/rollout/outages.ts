@@ -3,7 +3,7 @@
  * pre-vote. The test does nothing that calls for either, so both are faults, unless the test has itself measured that
  * the machine held up a node that was needed just then. A server's log can prove a fault, but never earns an excuse.
  */
-import { ELECTION_TIMEOUT_MS, FAILOVER_MS, HEARTBEAT_MS } from '../../src/base/time-limits.ts';
+import { ELECTION_TIMEOUT_MS, FAILOVER_MS, HEARTBEAT_MS, LEADERLESS_MS } from '../../src/base/time-limits.ts';
 import type { LeaderChange, NodeHistory } from './node-history.ts';
 import { meet, overlapMs, type Period } from './period.ts';
 import type { Verdict } from './verdict.ts';
@@ -103,13 +103,20 @@ export class Outages {
     return holdUps.some((holdUp) => holdUp.untilMs - holdUp.fromMs >= FAILOVER_MS && meet(holdUp, period));
   }
 
-  /** Each one's period is the silence before it. */
+  /** True if a node was held up for half of a call. Any node may be the one that has to answer it. */
+  async haveDelayed(call: Period): Promise<boolean> {
+    const halfMs = (call.untilMs - call.fromMs) / 2;
+    const histories = await this.#histories();
+    return histories.some((history) => holdUpsMs([history], call).reduce((sum, ms) => sum + ms, 0) >= halfMs);
+  }
+
+  /** The period of each is the silence before it. Followers wait longer for a leader that has been late before. */
   #preVotes(histories: readonly NodeHistory[]): (Outage & { readonly follower: string })[] {
     return histories.flatMap(({ node: follower, changes }) =>
       changes.flatMap(({ group, role, atMs }, at) => {
         if (role !== 'preCandidate' || atMs < this.#stepBeganMs) return [];
         const leader = changes.slice(0, at).findLast((earlier) => earlier.group === group)?.leader;
-        return { group, leader, follower, period: { fromMs: atMs - FAILOVER_MS, untilMs: atMs } };
+        return { group, leader, follower, period: { fromMs: atMs - LEADERLESS_MS, untilMs: atMs } };
       }),
     );
   }

@@ -13,7 +13,7 @@ import type { NodeName, QueuePlan, RenewedQueuePlan, SteadyQueuePlan } from './p
 import type { Excuse, Verdict } from './verdict.ts';
 
 /** Longer than any step, so that only a lost ack or delivery makes a job come again. */
-const ACK_WAIT_MS = 30_000;
+const ACK_WAIT_MS = 90_000;
 /** A delivery or an ack may be lost with its worker's connection, and the step has to wait for the next delivery. */
 const ACK_WAIT_AFTER_MOVE_MS = 1000;
 

@@ -2,6 +2,7 @@
  * Plays one seed of a rollout: leaders step down and three real nodes restart in turn, while applications on the
  * official JavaScript client read and work. It judges what the library returns, not what goes over the wire.
  */
+import { askMonitor } from '../../src/launcher/monitor.ts';
 import { exceptionsInLog } from '../harness/logged-exceptions.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { Random } from '../sim/random.ts';
@@ -140,7 +141,7 @@ class Rollout {
     const vacant = this.#servers.nodes.filter(({ name }) => !this.#applications.some(({ node }) => node === name));
     const followers: Reader[] = [];
     for (const node of vacant) {
-      const application = await Application.start(node, this.#verdict);
+      const application = await Application.start(node, this.#verdict, this.#outages);
       this.#applications.push(application);
       application.beginStep(operation);
       for (const kind of ['watcher', 'follower'] as const) {
@@ -152,12 +153,12 @@ class Rollout {
   }
 }
 
-/** A hold-up is recorded when it ends, so the hold-ups are read last, after each node has answered. */
+/** A hold-up is recorded when it ends, so the hold-ups are read last, after each running node has answered. */
 async function historiesOf({ nodes }: Servers): Promise<NodeHistory[]> {
   const read = (): Promise<NodeHistory[]> =>
     Promise.all(nodes.map(async (node) => historyOf(node.name, await node.log())));
   const before = await read();
-  await Promise.all(nodes.map((node) => node.document('/varz')));
+  await Promise.all(nodes.map((node) => askMonitor(node.monitorPort, '/varz')));
   return (await read()).map((history, at) => ({ ...history, changes: before[at]!.changes }));
 }
 

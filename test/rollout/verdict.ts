@@ -39,6 +39,7 @@ export const EXCUSES = {
   timeout: 'a request timed out that was open while its own node stopped',
   // The machine's doing: no promise of an orderly handover holds for a node that doesn't run.
   stopInHoldUp: 'a node stopped as a leader while a node was held up',
+  timeoutInHoldUp: 'a request timed out while a node was held up for half of its time',
   electionInHoldUp: 'a follower held a pre-vote after it or its leader was held up',
 } as const;
 
