@@ -112,6 +112,10 @@ export class StandaloneNode implements ClusterNode {
     return [];
   }
 
+  loneUpgrade(): undefined {
+    return undefined;
+  }
+
   awaitsFounders(): boolean {
     return false;
   }

@@ -84,7 +84,12 @@ function findErrors(sources: MonitoringSources, query: Query): readonly HealthEr
   const readiness = sources.readiness();
   const unreachable = checkListeners(readiness);
   if (unreachable !== undefined) return [unreachable];
-  if (serverOnly || readiness.jetStream === 'off') return [];
+  if (serverOnly) return [];
+  if (readiness.jetStream === 'off') {
+    // Without a meta group, nothing else shows that its clients are cut off from those of the other nodes.
+    const { loneUpgrade: error } = readiness;
+    return error === undefined || enabledOnly ? [] : [{ type: 'CONNECTION', code: 503, error }];
+  }
   if (readiness.jetStream === 'down') return [jetStreamError('JetStream not enabled')];
   if (enabledOnly) return [];
   const asksReady = query.boolean('ready');
@@ -107,7 +112,7 @@ function findErrors(sources: MonitoringSources, query: Query): readonly HealthEr
 export function healthOfNode(readiness: Readiness): string | undefined {
   const unreachable = checkListeners(readiness);
   if (unreachable !== undefined) return unreachable.error;
-  if (readiness.jetStream === 'off') return undefined;
+  if (readiness.jetStream === 'off') return readiness.loneUpgrade;
   if (readiness.jetStream === 'down') return 'JetStream not enabled';
   return (checkFitness(readiness) ?? checkRoutes(readiness) ?? checkMeta(readiness))?.error;
 }
