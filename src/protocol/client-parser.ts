@@ -21,6 +21,8 @@ export interface OperationHandler {
    * message, so earlier look-ups are still valid.
    */
   onPublish(message: Message, sameSubject: boolean): void;
+  /** See `ProtocolParser.announce`. */
+  onLargeMessage?(subject: Buffer, bytes: number): void;
   /** Arguments are byte strings. */
   onSubscribe(subject: string, queue: string | undefined, sid: string): void;
   /** `max` 0: remove the subscription immediately. */
@@ -103,6 +105,10 @@ export class ClientParser extends ProtocolParser {
 
   protected override deliver(message: Message, sameSubject: boolean): void {
     this.#handler.onPublish(message, sameSubject);
+  }
+
+  protected override announce(subject: Buffer, bytes: number): void {
+    this.#handler.onLargeMessage?.(subject, bytes);
   }
 
   protected override failAfterPayload(): typeof FAILED {

@@ -8,7 +8,7 @@ export { type ConnectOptions, type Credentials, DEFAULT_OPTIONS, parseConnectOpt
 export { isBlank, lineArguments } from './control-line.ts';
 export { formatInfo, type ServerInfo } from './info.ts';
 export { Message } from './message.ts';
-export { FAILED, INCOMPLETE, type InputMemory, MESSAGE, ProtocolParser } from './parser.ts';
+export { ANNOUNCED_BYTES, FAILED, INCOMPLETE, type InputMemory, MESSAGE, ProtocolParser } from './parser.ts';
 export type { Publication } from './publication.ts';
 export {
   type CloseReason,

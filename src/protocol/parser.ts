@@ -14,8 +14,6 @@ import { Message } from './message.ts';
 
 /** Grants the memory for a large operation, one at a time. */
 export interface InputMemory {
-  /** An operation of `bytes` is incomplete. Called when it begins, and before each further chunk. May pause the parser. */
-  awaitsRest(bytes: number): void;
   /** Returns false if there is no room for `bytes` now. No further input must then be fed until there is. */
   reserve(bytes: number): boolean;
   /** The operation is complete, or will never be. */
@@ -28,6 +26,9 @@ export const INCOMPLETE = -1;
 export const FAILED = -2;
 /** The line announces a message, and `messageLine` describes it. */
 export const MESSAGE = -3;
+
+/** Larger messages are announced. One of this size from every connection takes less memory than the connections do. */
+export const ANNOUNCED_BYTES = 2 * 1024;
 
 const INITIAL_CARRY_BYTES = 512;
 /** If the carry buffer is larger than this, it is released after use. Thousands of idle connections each keep theirs. */
@@ -63,6 +64,8 @@ export abstract class ProtocolParser {
   #carried = 0;
   /** Length of the operation in the carry buffer. 0 until its control line is complete. */
   #needed = 0;
+  /** True once the carry buffer has room from `#memory`. The message must then arrive without a further pause. */
+  #hasRoom = false;
   /** Bytes of a skipped operation that are still to come. */
   #skipped = 0;
 
@@ -87,6 +90,12 @@ export abstract class ProtocolParser {
   /** Handles a message, which is valid only during the call. `sameSubject`: the previous one had the same subject. */
   protected abstract deliver(message: Message, sameSubject: boolean): void;
 
+  /**
+   * A message of `bytes` has begun, and the parser is about to take memory for its rest. If the call pauses the parser,
+   * it is repeated after the pause. `subject` is valid only during the call.
+   */
+  protected abstract announce(subject: Buffer, bytes: number): void;
+
   /** Fails because no line end follows a payload. */
   protected abstract failAfterPayload(): typeof FAILED;
 
@@ -103,7 +112,6 @@ export abstract class ProtocolParser {
   /** Parses `chunk`. The caller may reuse its memory afterwards: a paused parser copies the input that it keeps. */
   feed(chunk: Buffer): void {
     if (this.#stopped) return;
-    if (this.#needed > 0 && !this.#paused) this.#memory?.awaitsRest(this.#needed);
     if (this.#paused || this.#backlog.length > 0) {
       this.#backlog.push(Buffer.from(chunk));
       this.#backlogBytes += chunk.length;
@@ -167,10 +175,7 @@ export abstract class ProtocolParser {
     let at = this.#carried > 0 ? this.#continueCarried(chunk) : this.#skipped;
     while (at >= 0 && at < end && !this.isHalted) {
       const next = this.#operation(chunk, at, end);
-      if (next === INCOMPLETE) {
-        this.#memory?.awaitsRest(this.#needed);
-        this.#append(chunk, at, end);
-      }
+      if (next === INCOMPLETE) this.#append(chunk, at, end);
       at = next === INCOMPLETE ? end : next;
     }
     this.#skipped = Math.max(0, at - end);
@@ -212,6 +217,7 @@ export abstract class ProtocolParser {
   #append(chunk: Buffer, start: number, end: number): void {
     const size = this.#carried + end - start;
     if (size > this.#carry.length) {
+      if (this.#needed > Math.max(size, ANNOUNCED_BYTES) && !this.#hasRoom) this.#announce(chunk, start);
       const larger = newCarry(Math.max(this.#carryBytesFor(size), size, INITIAL_CARRY_BYTES));
       this.#carry.copy(larger, 0, 0, this.#carried);
       this.#carry = larger;
@@ -220,18 +226,29 @@ export abstract class ProtocolParser {
     this.#carried = size;
   }
 
+  #announce(chunk: Buffer, start: number): void {
+    const { subjectStart, subjectEnd } = this.messageLine;
+    const [line, at] = this.#carried > 0 ? [this.#carry, 0] : [chunk, start];
+    this.announce(line.subarray(at + subjectStart, at + subjectEnd), this.#needed);
+    // Room may have been granted after a wait. Other connections need it meanwhile.
+    if (this.#paused) this.#memory?.release();
+  }
+
   #carryBytesFor(size: number): number {
     if (this.#needed === 0) return size * 2;
     // Thousands of parsers may be paused at once, and for long.
     if (this.#paused) return size;
     const wanted = Math.min(size * CARRY_GROWTH, this.#needed);
-    return wanted <= LARGE_CARRY_BYTES || (this.#memory?.reserve(this.#needed) ?? true) ? wanted : size;
+    if (wanted <= LARGE_CARRY_BYTES) return wanted;
+    this.#hasRoom = this.#memory?.reserve(this.#needed) ?? true;
+    return this.#hasRoom ? wanted : size;
   }
 
   #releaseCarry(): void {
     if (this.#needed > LARGE_CARRY_BYTES) this.#memory?.release();
     this.#carried = 0;
     this.#needed = 0;
+    this.#hasRoom = false;
     if (this.#carry.length <= KEPT_CARRY_BYTES) return;
     if (this.#carry.length <= LARGE_CARRY_BYTES) spareCarry = this.#carry;
     this.#carry = NO_BYTES;

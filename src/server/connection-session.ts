@@ -214,6 +214,10 @@ export class ClientSession implements OperationHandler {
       this.#sendNoResponders(message);
   }
 
+  onLargeMessage(subject: Buffer, bytes: number): void {
+    this.#context.router.pauseForFullLink(this.#connection, subject, bytes);
+  }
+
   onSubscribe(subject: string, queue: string | undefined, sid: string): void {
     this.operations++;
     const { permissions } = this.#identity;

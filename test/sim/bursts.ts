@@ -1,6 +1,7 @@
 /**
  * A run in which one client or a crowd sends a burst to readers on another node, through a thin link. Every reader must get
- * the whole burst, in order, and the link's queue must stay bounded. Bystanders that don't need that link must not wait.
+ * the whole burst, in order, and the link's queue must stay bounded. Bystanders that don't need that link must not
+ * wait, however large their messages are.
  */
 import type { RoutePeer } from '../../src/router/index.ts';
 import type { Client } from './clients/client.ts';
@@ -13,8 +14,6 @@ import { Stage } from './stage.ts';
 import { World } from './world.ts';
 
 const CONGESTION_LIMIT = 'router/nodes/link-congestion.ts CONGESTED_BYTES';
-/** Its small value is twice `CONGESTED_BYTES`, as on a node with little memory. */
-const RESUMING_LIMIT = 'server/transport/link-waits.ts MAX_RESUMED_BYTES';
 export const CONGESTED_BYTES = 64 * 1024;
 const BURST_BYTES = 24 * CONGESTED_BYTES;
 const LINK_BYTES_PER_MS = 1500;
@@ -22,6 +21,8 @@ const CALL_INTERVAL_MS = 40;
 /** A call takes a few turns and syncs. The burst takes ten times as long. */
 const LONGEST_WAIT_MS = 100;
 const SETTLING_MS = 300;
+/** It arrives in several reads, like the messages of the burst. */
+const LARGE_ANSWER = 'answer'.padEnd(10_000, '.');
 const SUBJECT = 'wide';
 
 interface Scene {
@@ -37,9 +38,9 @@ const BYSTANDERS: Record<string, (scene: Scene) => Promise<() => Promise<boolean
   requests: async ({ stage, from, third }) => {
     const [service, client] = [await connected(stage, from), await connected(stage, third)];
     service.subscribe('service', ({ reply }) => {
-      service.publish(reply, 'answer');
+      service.publish(reply, LARGE_ANSWER);
     });
-    return async () => (await client.request('service'))?.payload === 'answer';
+    return async () => (await client.request('service'))?.payload === LARGE_ANSWER;
   },
   jobs: async ({ stage, from, third }) => {
     await stage.addStream('JOBS', { num_replicas: 1, placement: { tags: [third.name] } });
@@ -55,7 +56,7 @@ const BYSTANDERS: Record<string, (scene: Scene) => Promise<() => Promise<boolean
 
 /** Runs `run` while links are congested at `CONGESTED_BYTES`. */
 export function withSmallLink(run: () => Promise<void>): Promise<void> {
-  return withSmallLimits([CONGESTION_LIMIT, RESUMING_LIMIT], run, { [CONGESTION_LIMIT]: CONGESTED_BYTES });
+  return withSmallLimits([CONGESTION_LIMIT], run, { [CONGESTION_LIMIT]: CONGESTED_BYTES });
 }
 
 export function linkTo(from: ServerNode, to: ServerNode): RoutePeer {
@@ -70,6 +71,7 @@ function planOf(seed: number) {
     messageBytes: random.pick([1500, 9000, 9000, 40_000]),
     readBytes: random.pick([2048, 4096]),
     turnMs: random.pick([0, 1, 3]),
+    takesTurns: random.chance(0.7),
   };
 }
 
@@ -112,12 +114,18 @@ async function play(stage: Stage, plan: ReturnType<typeof planOf>): Promise<void
   );
   history.note('BURST', `from ${from.name} to ${to.name}`);
   const each = Math.ceil(BURST_BYTES / plan.messageBytes / senders.length);
-  for (const [at, sender] of senders.entries())
-    for (let number = 0; number < each; number++)
-      sender.publish(SUBJECT, `${at} ${number} `.padEnd(plan.messageBytes, 'x'));
+  const sending = (async () => {
+    for (const [at, sender] of senders.entries()) {
+      for (let number = 0; number < each; number++)
+        sender.publish(SUBJECT, `${at} ${number} `.padEnd(plan.messageBytes, 'x'));
+      if (plan.takesTurns) await world.sleep(1);
+    }
+  })();
   const total = each * senders.length;
-  // A message that arrives in one read can't be left in its socket, so each sender may add one of those.
-  const maxBytes = 4 * CONGESTED_BYTES + plan.messageBytes * (plan.messageBytes < plan.readBytes ? plan.senders : 2);
+  // A message that arrives in one read, or has begun before the link was full, can't be left in its socket. So each
+  // sender may add one of those, unless they take turns.
+  const mayOvershoot = plan.messageBytes < plan.readBytes || !plan.takesTurns;
+  const maxBytes = 4 * CONGESTED_BYTES + (plan.messageBytes + 64) * (mayOvershoot ? plan.senders : 2);
   const hasArrived = (): boolean => {
     const { pendingBytes } = linkTo(from, to);
     history.check(pendingBytes <= maxBytes, () => `${pendingBytes} bytes wait in the link`);
@@ -125,6 +133,7 @@ async function play(stage: Stage, plan: ReturnType<typeof planOf>): Promise<void
     return counts.every((count) => count === total);
   };
   await world.within(20_000, () => `a reader has ${Math.min(...counts)} of ${total} messages`, hasArrived, 2);
+  await sending;
   stage.endFaults();
   await Promise.all(endings.map((ended) => ended()));
 }

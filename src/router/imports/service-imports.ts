@@ -330,6 +330,11 @@ class WayBack implements Subscriber {
     return taken;
   }
 
+  destinationOf(subject: string): { account: string; subject: string } | undefined {
+    const opened = this.replies.find(subject.slice(this.replies.prefix.length));
+    return opened && { account: this.accounts.importer.name, subject: opened.reply.toString() };
+  }
+
   #takeNote(token: string, note: Message): boolean {
     const measurement = this.replies.find(token)?.measurement;
     if (measurement !== undefined) measurement.remoteResponder ??= readNote(note);

@@ -2,51 +2,38 @@
  * Bounds the messages that wait in the link to one node. While the link is congested, each publisher that adds to it is
  * paused, and they are resumed in their order as it drains.
  *
- * The router learns where a message goes only once it has all of it, so each publisher adds one message before it is
- * paused. This *overshoot* is negligible for a few publishers, but hundreds can add more than the node has memory. So it
- * has a limit too, at which connections leave their next large message in the socket (server/transport/link-waits.ts).
- *
- * That also delays messages for other receivers, so it ends when the link is *stuck*. Messages are then dropped instead.
+ * A publisher is paused only after its message. This *overshoot* is negligible for a few publishers, but hundreds can add
+ * more than the node has memory. So once the link is *full*, a publisher is paused as soon as a large message for it
+ * begins to arrive, and the rest of that message stays in the socket (links-ahead.ts).
  */
-import type { CongestedLink, MemoryBudget } from '../../base/memory/memory-budget.ts';
+import type { MemoryBudget } from '../../base/memory/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { SHORT_POLL_MS } from '../../base/time-limits.ts';
-import { RESUMED_SENDER_MS, SILENT_NODE_MS, STUCK_LINK_MS } from '../time-limits.ts';
+import { RESUMED_SENDER_MS } from '../time-limits.ts';
 import type { Publisher } from '../types.ts';
 
-/** If more is pending, the link is congested until only half is left. The overshoots are multiples of this limit. */
+/** If more is pending, the link is congested until only half is left. */
 const CONGESTED_BYTES = 16 * 1024 * 1024;
 /** A node with little memory has a lower limit. */
 const LOWER_LIMIT = { minBytes: 4 * 1024 * 1024, shareOfMemory: 1 / 32 };
-/**
- * The overshoot at which connections begin to wait, and the one that they may keep up from then on. The first is high, so
- * that only a crowd makes others wait. The second is low, because other traffic is refused behind a long queue.
- */
-const OVERSHOOT = { first: 2, later: 1 / 2 };
-/** Beyond this multiple, messages are dropped if their sender can't be paused, or if the link is stuck. */
+/** At this multiple of the limit the link is full. Only a crowd gets there, so other messages enter it at once. */
+const FULL = 3;
+/** Beyond this multiple, besides the overshoot, messages are dropped if their sender can't be paused. */
 const MAX_PENDING = 4;
 
 interface Link {
   readonly pendingBytes: number;
-  /** True if the node was heard a moment ago. */
-  readonly isResponsive: boolean;
 }
 
-export class LinkCongestion implements CongestedLink {
+export class LinkCongestion {
   readonly #link: Link;
   readonly #runtime: Runtime;
   readonly #budget: MemoryBudget;
-  /** The paused publishers, oldest first, with the size of the message that each sent last. */
+  /** The paused publishers, oldest first, with the expected size of their next message. */
   readonly #paused = new Map<Publisher, number>();
   #resumedMs = -Infinity;
-  /** Bytes that publishers have added to the congested link, less those that it has written since. */
+  /** Bytes that publishers have added to the congested link, as far as they may still be pending. */
   #overshootBytes = 0;
-  #isCrowded = false;
-  /** What would be pending if the link had written nothing since the last poll. */
-  #unwrittenBytes = 0;
-  /** Time without progress, and the part of it since the node was last heard. A stall of this process counts as one poll. */
-  #idleMs = 0;
-  #silentMs = 0;
 
   constructor(link: Link, runtime: Runtime, budget: MemoryBudget) {
     this.#link = link;
@@ -54,48 +41,44 @@ export class LinkCongestion implements CongestedLink {
     this.#budget = budget;
   }
 
-  get roomBytes(): number {
-    if (this.#isStuck) return Infinity;
-    return this.#congestedBytes * (this.#isCrowded ? OVERSHOOT.later : OVERSHOOT.first) - this.#overshootBytes;
+  get isFull(): boolean {
+    return this.#link.pendingBytes > this.#congestedBytes * FULL;
   }
 
-  get isOverdrawn(): boolean {
-    return !this.#isStuck && this.#overshootBytes > this.#congestedBytes * (MAX_PENDING - 1);
-  }
-
-  /** True while publishers have input that waits for this link, and can expect to get rid of it. */
+  /** True while publishers may have input that waits for this link. */
   get holdsInputBack(): boolean {
-    if (this.#paused.size > 0) return !this.#isStuck;
-    return this.#runtime.monotonicMs() - this.#resumedMs < RESUMED_SENDER_MS;
+    return this.#paused.size > 0 || this.#runtime.monotonicMs() - this.#resumedMs < RESUMED_SENDER_MS;
   }
 
   /** False if the next message of `publisher` must be dropped. */
   hasRoomFor(publisher: Publisher | undefined): boolean {
-    const maxBytes = this.#congestedBytes * MAX_PENDING;
-    const { pendingBytes } = this.#link;
-    if (pendingBytes <= maxBytes) return true;
-    if (this.#isStuck) return false;
-    if (!isPausable(publisher)) return pendingBytes - this.#overshootBytes <= maxBytes;
-    // A connection that is being closed ignores its pause. All others together stay far below this.
-    return this.#overshootBytes <= maxBytes + this.#budget.shares.unparsed.fullBytes;
+    const excessBytes = this.#link.pendingBytes - this.#congestedBytes * MAX_PENDING;
+    if (excessBytes <= 0) return true;
+    if (!isPausable(publisher)) return excessBytes <= this.#overshootBytes;
+    // Messages that had begun to arrive before the link was full fit into these shares. Only connections that are being
+    // closed can add more, because they ignore their pause.
+    const { input, unparsed } = this.#budget.shares;
+    return excessBytes <= input.fullBytes + unparsed.fullBytes;
   }
 
   /** Call this for each message, with the bytes that it has added to the link. Returns true if its publisher is paused. */
   pauseIfCongested(publisher: Publisher | undefined, addedBytes: number): boolean {
-    this.#unwrittenBytes += addedBytes;
     if (!isPausable(publisher) || this.#link.pendingBytes <= this.#congestedBytes) return false;
-    if (this.#paused.size === 0) this.#begin();
-    if (!this.#paused.has(publisher)) publisher.pause();
-    this.#paused.set(publisher, addedBytes);
     this.#overshootBytes += addedBytes;
-    this.#isCrowded ||= this.roomBytes <= 0;
+    this.pause(publisher, addedBytes);
     return true;
+  }
+
+  /** Pauses the publisher until the link has drained, and has room for `bytes`. */
+  pause(publisher: Publisher, bytes: number): void {
+    if (this.#paused.size === 0) this.#runtime.after(SHORT_POLL_MS, this.#poll);
+    if (!this.#paused.has(publisher)) publisher.pause();
+    this.#paused.set(publisher, bytes);
   }
 
   /** The link has broken, and all publishers continue. */
   close(): void {
     this.#resume(Infinity);
-    this.#end();
   }
 
   get #congestedBytes(): number {
@@ -103,33 +86,11 @@ export class LinkCongestion implements CongestedLink {
     return Math.min(CONGESTED_BYTES, Math.max(minBytes, this.#budget.limitBytes * shareOfMemory));
   }
 
-  get #isStuck(): boolean {
-    return this.#silentMs >= SILENT_NODE_MS || this.#idleMs >= STUCK_LINK_MS;
-  }
-
-  #begin(): void {
-    this.#unwrittenBytes = this.#link.pendingBytes;
-    this.#budget.congestedLinks.add(this);
-    this.#runtime.after(SHORT_POLL_MS, this.#poll);
-  }
-
-  #end(): void {
-    this.#budget.congestedLinks.delete(this);
-    this.#overshootBytes = this.#idleMs = this.#silentMs = 0;
-    this.#isCrowded = false;
-  }
-
   readonly #poll = (): void => {
-    const { pendingBytes, isResponsive } = this.#link;
-    // Other frames share the link, so this is a lower bound.
-    const writtenBytes = Math.max(0, this.#unwrittenBytes - pendingBytes);
-    this.#unwrittenBytes = pendingBytes;
-    this.#overshootBytes = Math.max(0, this.#overshootBytes - writtenBytes);
-    this.#idleMs = writtenBytes > 0 ? 0 : this.#idleMs + SHORT_POLL_MS;
-    this.#silentMs = writtenBytes > 0 || isResponsive ? 0 : this.#silentMs + SHORT_POLL_MS;
-    if (pendingBytes <= this.#congestedBytes / 2) this.#resume(this.#congestedBytes - pendingBytes);
+    const roomBytes = this.#congestedBytes - this.#link.pendingBytes;
+    this.#overshootBytes = Math.max(0, Math.min(this.#overshootBytes, -roomBytes));
+    if (roomBytes >= this.#congestedBytes / 2) this.#resume(roomBytes);
     if (this.#paused.size > 0) this.#runtime.after(SHORT_POLL_MS, this.#poll);
-    else this.#end();
   };
 
   /** Resumes only as many publishers as have room, because each sends a message before it can be paused again. */

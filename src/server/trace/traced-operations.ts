@@ -28,6 +28,10 @@ export class TracedOperations implements OperationHandler {
     this.#handler.onPublish(message, sameSubject);
   }
 
+  onLargeMessage(subject: Buffer, bytes: number): void {
+    this.#handler.onLargeMessage?.(subject, bytes);
+  }
+
   onSubscribe(subject: string, queue: string | undefined, sid: string): void {
     this.#trace.received('SUB', subject, ...(queue === undefined ? [] : [queue]), sid);
     this.#handler.onSubscribe(subject, queue, sid);

@@ -54,12 +54,7 @@ export class ConnectionMemory implements InputMemory, LargeSender, MemoryHolder 
     return this.#transport.kind.closesSlowReaders ? this.#transport.writer : undefined;
   }
 
-  awaitsRest(bytes: number): void {
-    if (!this.#isReleased()) this.#clients.linkWaits.pauseIfFull(this.#transport, bytes);
-  }
-
   reserve(bytes: number): boolean {
-    if (this.#transport.kind.servesManyClients) return true;
     return !this.#isReleased() && this.#clients.largeMessages.reserve(this, bytes);
   }
 
@@ -97,7 +92,6 @@ export class ConnectionMemory implements InputMemory, LargeSender, MemoryHolder 
     this.#keptBytes = 0;
     this.unparsedBytes = 0;
     this.release();
-    this.#clients.linkWaits.remove(this.#transport);
     this.#clients.remove(this);
   }
 

@@ -11,7 +11,7 @@ import { Amnesia } from '../../../src/raft/host/amnesia.ts';
 import { GroupMaintainer } from '../../../src/raft/host/group-maintainer.ts';
 import type { Term } from '../../../src/raft/index.ts';
 import { Lane } from '../../../src/jetstream/leader-route.ts';
-import { LinkWaits } from '../../../src/server/transport/link-waits.ts';
+import { SubjectRouter } from '../../../src/router/router.ts';
 import { GroupStorage } from '../../../src/storage/group-storage.ts';
 import { BLOCK_BYTES } from '../../../src/storage/log/batch-record.ts';
 import { ProtocolWriter } from '../../../src/protocol/index.ts';
@@ -254,7 +254,7 @@ export const CLUSTER_BUGS = {
   },
   boundlessOvershoot: {
     what: 'each sender of a crowd completes its large message, however full the link to another node is',
-    changes: [faulty(LinkWaits, { pauseIfFull: () => undefined })],
+    changes: [faulty(SubjectRouter, { pauseForFullLink: () => undefined })],
     symptom: /bytes wait in the link/,
     kind: 'bursts',
   },

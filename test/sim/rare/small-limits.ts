@@ -85,7 +85,6 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'raft/host/turn-loop.ts': { MAX_PASSES: 1 },
   'raft/time-limits.ts': { APPLY_BUDGET_MS: 0 },
   'router/nodes/link-congestion.ts': { CONGESTED_BYTES: 4096 * KIB },
-  'server/transport/link-waits.ts': { MAX_RESUMED_BYTES: 128 * KIB },
   'sourcing/sourced-batch.ts': { MAX_BATCH_BYTES: 256, FIRST_BYTES: 16 },
   'storage/checkpoint-store.ts': { GARBAGE_PER_BATCH: 2 },
   'storage/cold-records.ts': { LOOSE_PER_LISTING: 8, PACKS_PER_LISTING: 2 },

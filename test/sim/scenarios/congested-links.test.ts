@@ -115,7 +115,6 @@ function linkToSecond({ world }: Stage) {
 
 async function expectNothingHeld(stage: Stage): Promise<void> {
   await stage.eventually('the memory is free', () => stage.world.node('n1').bytesInTransit().length === 0);
-  assert.equal(firstFrontEnd(stage).memoryBudget.congestedLinks.size, 0);
 }
 
 linkScenario('bursts in all directions between three nodes arrive', {}, async (stage) => {
@@ -239,18 +238,27 @@ const CROWDS: [name: string, options: Partial<ScenarioOptions>, (stage: Stage, a
     },
   ],
   [
+    'clients whose subject is mapped',
+    { app: 'mappings: { "old": "wide" }', ...SECOND_TIER },
+    (stage) => Promise.resolve(sendBurst.bind(undefined, clientOf(stage, 'n1'), 'old', 1)),
+  ],
+  [
     'devices',
     MQTT,
     async (stage, at) => tell.bind(undefined, await deviceOf(stage, `device${at}`), payloadOf(`device${at}`, 0)),
   ],
 ];
 
-async function crowdOf(stage: Stage, connect = CROWDS[0]![2]): Promise<() => void> {
+async function crowdOf(stage: Stage, connect = CROWDS[0]![2]): Promise<() => Promise<void>> {
   const senders = await Promise.all(Array.from({ length: CROWD }, (_, at) => connect(stage, at)));
   await stage.world.sleep(QUIET_MS);
   readInPieces(stage);
-  return () => {
-    for (const send of senders) send();
+  // A real server reads one socket after another, whereas the simulated network would interleave the pieces.
+  return async () => {
+    for (const send of senders) {
+      send();
+      await stage.world.sleep(0.5);
+    }
   };
 }
 
@@ -262,7 +270,7 @@ for (const [name, options, connect] of CROWDS) {
       const audience = new Audience(stage, 'n2');
       const send = await crowdOf(stage, connect);
       thinLink(stage);
-      send();
+      await send();
       let mostBytes = 0;
       const hasArrived = (): boolean => {
         mostBytes = Math.max(mostBytes, linkToSecond(stage).pendingBytes);
@@ -278,29 +286,42 @@ for (const [name, options, connect] of CROWDS) {
   );
 }
 
-linkScenario('a frozen node delays large messages for others once, and its drops are counted', {}, async (stage) => {
-  const { world } = stage;
-  const [near, bystander] = [new Audience(stage, 'n1', 'near'), clientOf(stage, 'n1')];
-  clientOf(stage, 'n2').subscribe('wide', () => undefined);
-  const send = await crowdOf(stage);
-  world.node('n2').freeze(6000);
-  send();
-  await world.sleep(100);
-  sendBurst(bystander, 'near', 1);
-  await world.sleep(1000);
-  assert.equal(near.count, 0);
-  await near.gets(1, 2500);
-  await world.sleep(100);
-  const { statistics, pendingBytes } = linkToSecond(stage);
-  assert.ok(statistics.dropped > 0 && pendingBytes < 5 * CONGESTED_BYTES);
-  assert.ok(world.node('n1').logged.has('peer.messagesDropped'));
-  const arrived = linkTo(world.node('n2'), world.node('n1')).statistics;
-  await stage.eventually(
-    'the other messages arrive',
-    () => arrived.inBytes >= (CROWD - statistics.dropped) * MESSAGE_BYTES,
-  );
-  await expectNothingHeld(stage);
-});
+linkScenario(
+  "a frozen node loses none of a crowd's messages, and delays no message for other receivers",
+  {},
+  async (stage) => {
+    const { world } = stage;
+    const [near, bystander] = [new Audience(stage, 'n1', 'near'), clientOf(stage, 'n1')];
+    clientOf(stage, 'n2').subscribe('wide', () => undefined);
+    const send = await crowdOf(stage);
+    world.node('n2').freeze(4000);
+    await send();
+    assert.ok(linkToSecond(stage).congestion.isFull);
+    sendBurst(bystander, 'near', 5);
+    await near.gets(5, 50);
+    const arrived = linkTo(world.node('n2'), world.node('n1')).statistics;
+    await stage.eventually('all messages arrive', () => arrived.inBytes >= CROWD * MESSAGE_BYTES);
+    await expectNothingHeld(stage);
+  },
+);
+
+linkScenario(
+  "messages that a full link drops for a sender that can't wait are logged and counted",
+  {},
+  async (stage) => {
+    const { world } = stage;
+    await streamOn(stage, 'n1', 'S', { subjects: ['S'], republish: { src: 'S', dest: 'wide' } });
+    const sender = clientOf(stage, 'n1');
+    let copies = 0;
+    clientOf(stage, 'n2').subscribe('wide', () => copies++);
+    await world.sleep(QUIET_MS);
+    thinLink(stage);
+    sendBurst(sender, 'S');
+    const { statistics } = linkToSecond(stage);
+    await stage.eventually('each copy arrives or is counted', () => copies + statistics.dropped >= BURST);
+    assert.ok(statistics.dropped > 0 && world.node('n1').logged.has('peer.messagesDropped'));
+  },
+);
 
 linkScenario('frames that a broken link still held are logged and counted', {}, async (stage) => {
   const { world } = stage;
@@ -355,7 +376,7 @@ linkScenario('a node that stops delivers the messages of a crowd that waits for 
   const audience = new Audience(stage, 'n2');
   const send = await crowdOf(stage);
   thinLink(stage, THIN_BYTES_PER_MS / 8);
-  send();
+  await send();
   await stage.world.sleep(50);
   stage.world.node('n1').beginStop('stop');
   await audience.gets(CROWD);

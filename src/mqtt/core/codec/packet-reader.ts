@@ -2,10 +2,10 @@
  * Splits the bytes from an MQTT client into packets. Packets that lie within one chunk are decoded in place. A packet's
  * size is checked before any of its body is kept, and a large one is only read once there is memory for it.
  */
-import { type InputMemory, NO_BYTES } from '../../../protocol/index.ts';
+import { ANNOUNCED_BYTES, type InputMemory, NO_BYTES } from '../../../protocol/index.ts';
 import { PacketDecoder } from './decoder.ts';
 import { malformed, MAX_VARINT_BYTES } from './field-reader.ts';
-import { PacketError, type PacketHandler, REASON, type Version } from './packets.ts';
+import { PacketError, type PacketHandler, REASON, type Version, PUBLISH } from './packets.ts';
 
 /** Room for a will, a JWT and the other fields of CONNECT, each of which has at most 64 KiB. */
 const MAX_CONNECT_BYTES = 256 * 1024;
@@ -26,6 +26,8 @@ export class PacketReader {
   /** Size of the first held packet, or a lower bound of it. */
   #neededBytes = 0;
   #hasRoom = false;
+  /** True once the incomplete packet may arrive without a further pause. */
+  #isAdmitted = false;
   #state: 'reading' | 'paused' | 'stopped' = 'reading';
 
   /** `memory` undefined: there is always room. */
@@ -51,9 +53,14 @@ export class PacketReader {
   /** `chunk` needs to be valid only during the call. */
   feed(chunk: Buffer): void {
     if (this.#state === 'stopped') return;
-    if (this.#state === 'reading' && this.#neededBytes > 0) this.#memory?.awaitsRest(this.#neededBytes);
-    if (this.#state === 'paused' || this.#heldBytes + chunk.length < this.#neededBytes) this.#hold(chunk);
-    else this.#read(this.#heldBytes === 0 ? chunk : Buffer.concat([...this.#held, chunk]));
+    if (this.#state === 'paused') {
+      this.#hold(chunk);
+    } else if (this.#heldBytes + chunk.length < this.#neededBytes) {
+      this.#hold(chunk);
+      this.#admit();
+    } else {
+      this.#read(this.#heldBytes === 0 ? chunk : Buffer.concat([...this.#held, chunk]));
+    }
   }
 
   /** Takes effect after the current packet. */
@@ -88,10 +95,7 @@ export class PacketReader {
       this.#releaseRoom();
       if (end === input.length) return;
       this.#hold(input.subarray(end));
-      this.#memory?.awaitsRest(this.#neededBytes);
-      if (this.#neededBytes <= LARGE_PACKET_BYTES) return;
-      this.#hasRoom = true;
-      this.#memory?.reserve(this.#neededBytes);
+      this.#admit();
     } catch (error) {
       if (!(error instanceof PacketError)) throw error;
       this.stop();
@@ -99,6 +103,19 @@ export class PacketReader {
     } finally {
       this.#decoder.release();
     }
+  }
+
+  /** Announces an incomplete PUBLISH, as `ProtocolParser` does a message, and then reserves the room for any packet. */
+  #admit(): void {
+    if (this.#isAdmitted || this.#neededBytes <= ANNOUNCED_BYTES) return;
+    const topic = topicOfPublish(this.#held[0]!);
+    if (topic !== undefined) this.#handler.onLargePublish?.(topic, this.#neededBytes);
+    if (this.#state !== 'reading') {
+      this.#releaseRoom();
+      return;
+    }
+    this.#hasRoom = this.#neededBytes > LARGE_PACKET_BYTES;
+    this.#isAdmitted = !this.#hasRoom || (this.#memory?.reserve(this.#neededBytes) ?? true);
   }
 
   /** Returns the start of the first packet that was not read. */
@@ -144,6 +161,7 @@ export class PacketReader {
   #forget(): void {
     if (this.#heldBytes > 0) this.#held = [];
     this.#heldBytes = this.#neededBytes = 0;
+    this.#isAdmitted = false;
   }
 
   #releaseRoom(): void {
@@ -151,4 +169,13 @@ export class PacketReader {
     this.#hasRoom = false;
     this.#memory?.release();
   }
+}
+
+/** `start`: the beginning of a packet, with its whole fixed header. Undefined: no PUBLISH, or its topic is incomplete. */
+function topicOfPublish(start: Buffer): Buffer | undefined {
+  if (start[0]! >> 4 !== PUBLISH) return undefined;
+  let at = 1;
+  while (start[at++]! >= 0x80);
+  const end = at + 2 <= start.length ? at + 2 + start.readUInt16BE(at) : Infinity;
+  return end <= start.length ? start.subarray(at + 2, end) : undefined;
 }
