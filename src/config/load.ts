@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import type { LaunchSettings } from '../base/launch-protocol.ts';
 import { decodeText } from '../base/text/text-encoding.ts';
 import { assemble } from './assemble.ts';
@@ -43,7 +44,7 @@ export function loadOptions(inputs: LoadInputs): LoadedOptions {
   const draft = emptyDraft();
   let digest = '';
   if (inputs.file !== undefined) {
-    const readFile = inputs.readFile ?? ((path: string) => decodeText(readFileSync(path)));
+    const readFile = inputs.readFile ?? ((path: string) => configText(readFileSync(path)));
     const text = readMain(inputs.file, readFile);
     digest = `sha256:${createHash('sha256').update(text).digest('hex')}`;
     const root = parseConfig(text, inputs.file, { env: inputs.env, readFile }, problems);
@@ -60,6 +61,16 @@ export function loadOptions(inputs: LoadInputs): LoadedOptions {
   const options = assemble(draft, { file: inputs.file, digest }, problems);
   problems.throwIfAny();
   return { options, warnings: problems.warnings, advice: problems.advice };
+}
+
+/**
+ * Text that a shell has appended to a file in UTF-16 would pass for a part of its last comment, and be ignored.
+ * @throws if such a file has half a character
+ */
+export function configText(bytes: Buffer): string {
+  const isUtf16 = getBOMEncoding(bytes)?.startsWith('utf-16') === true;
+  if (isUtf16 && bytes.length % 2 === 1) throw new Error('its last character is cut off: save the text as UTF-8');
+  return decodeText(bytes);
 }
 
 function readMain(file: string, readFile: (path: string) => string): string {

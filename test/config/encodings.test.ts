@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { configText } from '../../src/config/load.ts';
 import { load, problemsOf } from './fixture.ts';
 
 const TEXT = '# Zürich 水\r\nport: 4555\r\nserver_name: "Zürich"\r\nserver_tags: [\r\n  a\r\n  b\r\n]\r\n';
@@ -50,6 +51,11 @@ for (const [title, bytes, place] of REFUSED) {
 test('U+FFFD can be written as an escape, and comes unchanged from the environment', () => {
   assert.equal(load('server_name: "a\\uFFFD"').options.serverName, 'a\uFFFD');
   assert.equal(load('server_name: $NAME', { env: { NAME: 'a\uFFFD' } }).options.serverName, 'a\uFFFD');
+});
+
+test('UTF-16 with half a character is refused, also if that would hide appended text in a comment', () => {
+  const appended = latin1('\r\nauthorization { token: secret }\r\n');
+  assert.throws(() => configText(Buffer.concat([utf16('\uFEFF# end', 'little'), appended])), /cut off/);
 });
 
 test('invalid UTF-8 in a comment is ignored', () => {

@@ -47,19 +47,22 @@ export class SavedContexts {
 
   /** @throws {ToolError} if it does not exist or can't be read */
   read(name: string): SavedContext {
-    let bytes: Buffer;
-    try {
-      bytes = readFileSync(this.#path(name));
-    } catch (error) {
-      throw new ToolError(`no context is called ${name}; "millrace context ls" lists them`, { cause: error });
-    }
-    const text = wholeText(bytes, this.#path(name));
+    const text = wholeText(this.#bytesOf(name), this.#path(name));
     try {
       // The `nats` tool writes empty fields for settings that were not given.
       const fields = JSON.parse(text) as Readonly<Record<string, unknown>>;
       return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
     } catch (error) {
       throw new ToolError(`${this.#path(name)} is not JSON`, { cause: error });
+    }
+  }
+
+  /** For a listing, in which an unreadable character does no harm, and one broken file must not hide the others. */
+  readForDisplay(name: string): SavedContext {
+    try {
+      return JSON.parse(decodeText(this.#bytesOf(name))) as SavedContext;
+    } catch {
+      return { description: '(unreadable)' };
     }
   }
 
@@ -96,14 +99,23 @@ export class SavedContexts {
 
   /** Path of the file with its settings, for an editor. */
   pathOf(name: string): string {
-    this.read(name);
+    this.#bytesOf(name);
     return this.#path(name);
   }
 
   remove(name: string): void {
-    this.read(name);
+    this.#bytesOf(name);
     rmSync(this.#path(name));
     if (this.selected() === name) this.select(undefined);
+  }
+
+  /** @throws {ToolError} if it does not exist */
+  #bytesOf(name: string): Buffer {
+    try {
+      return readFileSync(this.#path(name));
+    } catch (error) {
+      throw new ToolError(`no context is called ${name}; "millrace context ls" lists them`, { cause: error });
+    }
   }
 
   #path(name: string): string {

@@ -1,4 +1,5 @@
 /** The `context` commands, which manage saved connection settings. */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { command, group } from '../command.ts';
 import { SavedContexts, type SavedContext } from '../connection/index.ts';
@@ -108,7 +109,7 @@ const LS = command({
       return;
     }
     const rows = contexts.names().map((name): Row => {
-      const { description = '', url = '' } = contexts.read(name);
+      const { description = '', url = '' } = contexts.readForDisplay(name);
       return { name, selected: name === selected, description, url };
     });
     await context.output.document(rows, () => context.output.table(COLUMNS, rows, 'No contexts.'));
@@ -132,16 +133,17 @@ const EDIT = command({
   examples: ['context edit prod --server tls://n3.example.org', 'context edit prod'],
   run: async ({ name, description }, context) => {
     const contexts = contextsOf(context);
-    const before = contexts.read(name);
     const changes = settingsOf(context, description);
-    if (Object.keys(changes).length > 0) contexts.write(name, { ...before, ...changes });
+    if (Object.keys(changes).length > 0) contexts.write(name, { ...contexts.read(name), ...changes });
     else {
-      await editFile(contexts.pathOf(name), context);
+      const path = contexts.pathOf(name);
+      const before = readFileSync(path);
+      await editFile(path, context);
       // Check the edited file now: otherwise all later commands would fail.
       try {
         contexts.read(name);
       } catch (error) {
-        contexts.write(name, before);
+        writeFileSync(path, before);
         throw error;
       }
     }
