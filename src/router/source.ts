@@ -3,6 +3,7 @@
  * sender's last subject, since the next message often has the same.
  */
 import type { DeliveryStamp } from '../base/delivery/delivery-stamp.ts';
+import type { SeriesPlace } from '../base/delivery/series-place.ts';
 import type { Message } from '../protocol/index.ts';
 import type { AccountSubjects } from './account-subjects.ts';
 import type { MatchedGroup, MatchResult } from './match/match-result.ts';
@@ -40,6 +41,8 @@ export class Source implements Sender {
   receipts: Receipts | undefined;
   /** Goes to other nodes with the current message, if a consumer delivers that. */
   stamp: DeliveryStamp | undefined;
+  /** Defined if subscriptions that have had the current message must not get it again. It goes to other nodes too. */
+  place: SeriesPlace | undefined;
   /** Mapping for the subject of the current message. Undefined: there is none. */
   mapping: CompiledMapping | undefined;
   /** Whether `mapping` has chosen to lose the current message. */

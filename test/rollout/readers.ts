@@ -5,10 +5,9 @@ import { Kvm, type KV, type KvEntry } from '@nats-io/kv';
 import { Objm } from '@nats-io/obj';
 import type { Application } from './application.ts';
 import { revisionText, type BucketModel, type Model } from './model.ts';
-import { CATALOG, EVENTS, OBJECT } from './operator.ts';
-import type { Outages } from './outages.ts';
+import { EVENTS, OBJECT } from './operator.ts';
 import type { Call } from './plan.ts';
-import { differenceOf, type Excuse, type Verdict } from './verdict.ts';
+import { differenceOf, type Verdict } from './verdict.ts';
 
 interface Context {
   readonly js: JetStreamClient;
@@ -99,7 +98,7 @@ export class Reader {
   }
 
   /** Waits until the reader has ended or has the last write, and compares its items with the model. */
-  async judge(outages: Outages): Promise<void> {
+  async judge(): Promise<void> {
     const { end, isListing } = READINGS[this.#kind];
     const expected = this.#expected();
     const name = `${this.#kind} at ${this.application.node}`;
@@ -113,16 +112,10 @@ export class Reader {
       this.#verdict.find('failed call', `${name}: ${this.#error.message}`);
     } else if (difference !== undefined) {
       const hasOnlySurplus = isListing === true && difference.missing === 0 && difference.surplus > 0;
-      const excuse = hasOnlySurplus ? await this.#excuseForOldRevisions(outages) : undefined;
+      const excuse = hasOnlySurplus && this.application.hasMovedIn(this.#period) ? 'oldRevisions' : undefined;
       const fault = this.#kind === 'keys' ? 'wrong key list' : 'wrong result';
       this.#verdict.findUnless(excuse, fault, `${name}: ${difference.text}`);
     }
-  }
-
-  async #excuseForOldRevisions(outages: Outages): Promise<Excuse | undefined> {
-    if (this.application.hasMovedIn(this.#period)) return 'oldRevisions';
-    const isHit = await outages.haveHit({ stream: CATALOG, node: this.application.node }, this.#period);
-    return isHit ? 'oldRevisionsAfterOutage' : undefined;
   }
 
   async #read(context: Context, begin: () => void): Promise<void> {

@@ -115,7 +115,7 @@ class Rollout {
     await Promise.all([...readers, ...queues, ...this.#followers].map((each) => each.judge(this.#outages)));
     // A reader can have all earlier writes, and yet have stalled since.
     await operator.write(1);
-    await Promise.all(this.#followers.map((reader) => reader.judge(this.#outages)));
+    await Promise.all(this.#followers.map((reader) => reader.judge()));
     await this.#outages.judgeElections();
   }
 
@@ -149,7 +149,7 @@ class Rollout {
       }
     }
     this.#followers.push(...followers);
-    await Promise.all(followers.map((reader) => reader.judge(this.#outages)));
+    await Promise.all(followers.map((reader) => reader.judge()));
   }
 }
 

@@ -31,8 +31,6 @@ export const EXCUSES = {
   noPull: 'a reader did not pull again after its own node had stopped, and missed heartbeats',
   // rare-cases.md, "Deliveries"
   repeatAfterMove: "a job came again after its worker's node had stopped",
-  // clients.md
-  oldRevisionsAfterOutage: 'a listing had old revisions after an outage of its stream or its node',
   // guarantees.md, "Delivery to consumers"
   repeatAfterOutage: 'a job came again after an outage of its stream or its node',
   // operations.md, "Restart a node"

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Message } from '../../src/protocol/index.ts';
-import { FrameBuilder, RoutedFrameReader } from '../../src/router/nodes/routed-frame.ts';
+import { FrameBuilder, RoutedFrameReader, spokeKey } from '../../src/router/nodes/routed-frame.ts';
 
 /** All that the first version looks at before it takes a frame, and the flags that it knows. */
 const FIRST_VERSION = 1;
@@ -38,5 +38,31 @@ test('nodes of the first version deliver traced messages, and drop those that on
       ['A', isTraced, onlyTraces, true],
     );
     assert.equal(message.buffer.toString('latin1', message.subjectStart, message.payloadEnd), 'subjectpayload');
+  }
+});
+
+test("a delivery's place travels as a group that means nothing else, whatever its bytes", () => {
+  // The last two numbers are the bytes of ` q`, with which the key of a queue group ends.
+  const place = { series: 2 ** 48 - 1, timeUs: 1798301234567891, consumerSeq: 2 ** 53 - 1, seq: 0x20, afterSeq: 0x71 };
+  const message = new Message();
+  message.setSubject(Buffer.from('s'), 0, 1);
+  const builder = new FrameBuilder();
+  const route = { subject: undefined, plain: true, groups: [], traced: false, wantsReceipt: false };
+  builder.begin('A');
+  builder.add(message, { ...route, place });
+  builder.add(message, { ...route, place, groups: [Buffer.from('s q'), spokeKey('west')] });
+  builder.add(message, { ...route, groups: [Buffer.from('#.a.filter.that.begins.with.the.mark q')] });
+  builder.add(message, route);
+  const reader = new RoutedFrameReader();
+  assert.ok(reader.open(builder.take()));
+  for (const expected of [
+    [place, false, ''],
+    [place, true, 'west'],
+    [undefined, true, ''],
+    [undefined, false, ''],
+  ]) {
+    assert.ok(reader.next(message));
+    assert.deepEqual([reader.place, reader.names({ nameBytes: Buffer.from('q') }), reader.spokeCluster], expected);
+    assert.deepEqual([reader.refusedBy, message.isFromClient], [[], false]);
   }
 });

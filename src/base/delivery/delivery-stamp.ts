@@ -2,6 +2,7 @@
  * The numbers that identify one delivery of a consumer (its *stamp*), and travel with the message to the client's node.
  * That node is the *courier* of the delivery: it can tell a later leader that the message never arrived.
  */
+import type { SeriesPlace } from './series-place.ts';
 
 export interface DeliveryStamp {
   /** The stream's Raft group, and the term of the leader that sent the message. */
@@ -43,4 +44,6 @@ export interface DeliveryTracking {
   /** True if an ack that names the worker must follow (worker-receipt.ts). */
   wantsReceipt: boolean;
   stamp: DeliveryStamp | undefined;
+  /** Defined if a subscription that has had the message must not get it again. It follows the message of a run. */
+  place?: SeriesPlace | undefined;
 }

@@ -1,6 +1,7 @@
 /** The run of messages that a consumer sends now, with their ack subjects. Each consumer reuses one object. */
 import { NO_ITEMS } from '../../base/collections/collections.ts';
 import type { MessageRun } from '../../base/delivery/message-run.ts';
+import { emptyPlace, type SeriesPlace } from '../../base/delivery/series-place.ts';
 import { emptyStoredMessage, type StoredMessage } from '../../stream/index.ts';
 import type { AckReplyWriter } from '../acks/ack-subject.ts';
 import type { DeliveryTarget } from '../types.ts';
@@ -11,6 +12,8 @@ export class Delivery implements MessageRun<StoredMessage> {
   target: DeliveryTarget | undefined;
   /** True if the log names the nodes that pass the messages on, which then need their stamps. */
   hasCouriers = false;
+  /** The place of `message`. Undefined unless the consumer repeats unconfirmed deliveries. */
+  place: SeriesPlace | undefined;
   /** The messages as they must be sent. */
   messages: readonly StoredMessage[] = NO_ITEMS;
   /** Number of messages that the sender has reached, `message` included. */
@@ -39,6 +42,20 @@ export class Delivery implements MessageRun<StoredMessage> {
     this.replyBytes = replyBytes;
   }
 
+  /** Call it after `begin`. `afterSeq`: the stream sequence that the consumer had reached before. */
+  placeIn(series: number, afterSeq: number): void {
+    const place = (this.place ??= emptyPlace());
+    place.series = series;
+    this.#moveTo(place, afterSeq);
+  }
+
+  #moveTo(place: SeriesPlace, afterSeq: number): void {
+    place.afterSeq = afterSeq;
+    place.seq = this.message.seq;
+    place.timeUs = this.message.timestampUs;
+    place.consumerSeq = this.consumerSeq + this.reached - 1;
+  }
+
   /** Only first attempts follow each other. */
   advance(): boolean {
     const at = this.reached;
@@ -46,6 +63,7 @@ export class Delivery implements MessageRun<StoredMessage> {
     const { seq, timestampUs } = (this.message = this.messages[at]!);
     this.replyBytes = this.replies.write(1, seq, this.consumerSeq + at, timestampUs, this.#left - at);
     this.reached = at + 1;
+    if (this.place !== undefined) this.#moveTo(this.place, this.place.seq);
     return true;
   }
 

@@ -13,7 +13,8 @@
  * message came from. Receivers deliver to their own subscribers only, and to servers beyond their leaf links: a message
  * only goes on to another node if no member of the queue group that it names takes it. If members have refused it, a
  * group `!` says so, and `!name` names each earlier node that has refused. A group `?` marks the headers as a client's
- * own.
+ * own. The first group may be a delivery's place (base/delivery/series-place.ts): `# | f64 series | f64 timeUs |
+ * consumerSeq | seq | afterSeq | blank`. Since no queue's name is empty, a node that doesn't know places ignores it.
  *
  * TRACED says that the message's sender has requested a trace of the message's path. Trace-only messages, which must
  * not be delivered, travel in frames with a separate version. RECEIPT asks the node to tell the message's consumer which
@@ -22,8 +23,9 @@
  * Frames of two further versions hold a subject filter instead of records (slow-readers.ts).
  */
 import { ByteReader } from '../../base/bytes/byte-cursors.ts';
-import { copyBytes, enlarged, writeVarint } from '../../base/bytes/byte-writing.ts';
+import { copyBytes, enlarged, varintBytes, writeVarint } from '../../base/bytes/byte-writing.ts';
 import { type DeliveryStamp, emptyStamp } from '../../base/delivery/delivery-stamp.ts';
+import { emptyPlace, type SeriesPlace } from '../../base/delivery/series-place.ts';
 import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
 
 const VERSION = 1;
@@ -48,6 +50,11 @@ const RECORD_FRAMING_BYTES = 1 + 6 * MAX_VARINT_BYTES + 4 * MAX_STAMP_NUMBER_BYT
 
 const BLANK = 0x20;
 const REFUSAL = 0x21;
+const PLACE_MARK = 0x23;
+/** The mark and the two doubles of a place. */
+const PLACE_HEAD_BYTES = 17;
+/** With its length, its three varints and its blank. */
+const MAX_PLACE_BYTES = 2 + PLACE_HEAD_BYTES + 3 * MAX_STAMP_NUMBER_BYTES;
 /** The entry in a record's groups that stands for `Message.isFromClient`. */
 export const CLIENT_KEY = Buffer.from('?');
 
@@ -97,13 +104,16 @@ export class FrameBuilder {
       readonly traced: boolean;
       readonly wantsReceipt: boolean;
       readonly stamp?: DeliveryStamp | undefined;
+      readonly place?: SeriesPlace | undefined;
     },
   ): void {
     const wireBytes = message.subjectEnd - message.subjectStart;
     const replyBytes = message.replyEnd - message.replyStart;
     const headerBytes = message.headersEnd - message.headersStart;
     const payloadBytes = message.payloadEnd - message.payloadStart;
-    let groupBytes = 0;
+    const { place } = route;
+    const groupCount = route.groups.length + (place === undefined ? 0 : 1);
+    let groupBytes = place === undefined ? 0 : MAX_PLACE_BYTES;
     for (const group of route.groups) groupBytes += group.length + MAX_VARINT_BYTES;
     const routeBytes = route.subject?.length ?? 0;
     this.#reserve(RECORD_FRAMING_BYTES + routeBytes + wireBytes + replyBytes + groupBytes + headerBytes + payloadBytes);
@@ -115,7 +125,7 @@ export class FrameBuilder {
       (route.subject === undefined ? 0 : WIRE_SUBJECT) |
       (replyBytes > 0 ? REPLY : 0) |
       (headerBytes > 0 ? HEADERS : 0) |
-      (route.groups.length > 0 ? GROUPS : 0) |
+      (groupCount > 0 ? GROUPS : 0) |
       (route.traced ? TRACED : 0) |
       (route.wantsReceipt ? RECEIPT : 0) |
       (route.stamp === undefined ? 0 : STAMP);
@@ -124,13 +134,15 @@ export class FrameBuilder {
     if (replyBytes > 0) at = writeVarint(frame, at, replyBytes);
     if (headerBytes > 0) at = writeVarint(frame, at, headerBytes);
     at = writeVarint(frame, at, payloadBytes);
-    if (route.groups.length > 0) at = writeVarint(frame, at, route.groups.length);
+    if (groupCount > 0) at = writeVarint(frame, at, groupCount);
+    if (place !== undefined) at = writeVarint(frame, at, placeBytes(place));
     for (const group of route.groups) at = writeVarint(frame, at, group.length);
     if (route.stamp !== undefined) at = writeStamp(frame, at, route.stamp);
 
     if (route.subject !== undefined) at = copyBytes(frame, at, route.subject, 0, routeBytes);
     at = copyBytes(frame, at, message.subjectBuffer, message.subjectStart, message.subjectEnd);
     at = copyBytes(frame, at, message.replyBuffer, message.replyStart, message.replyEnd);
+    if (place !== undefined) at = writePlace(frame, at, place);
     for (const group of route.groups) at = copyBytes(frame, at, group, 0, group.length);
     at = copyBytes(frame, at, message.buffer, message.headersStart, message.headersEnd);
     this.#used = copyBytes(frame, at, message.buffer, message.payloadStart, message.payloadEnd);
@@ -155,6 +167,18 @@ function writeStamp(frame: Buffer, start: number, { group, term, consumerId, con
   return writeVarint(frame, writeVarint(frame, at, consumerId), consumerSeq);
 }
 
+function placeBytes({ consumerSeq, seq, afterSeq }: SeriesPlace): number {
+  return PLACE_HEAD_BYTES + varintBytes(consumerSeq) + varintBytes(seq) + varintBytes(afterSeq) + 1;
+}
+
+function writePlace(frame: Buffer, start: number, { series, timeUs, consumerSeq, seq, afterSeq }: SeriesPlace): number {
+  frame[start] = PLACE_MARK;
+  let at = frame.writeDoubleBE(timeUs, frame.writeDoubleBE(series, start + 1));
+  at = writeVarint(frame, writeVarint(frame, writeVarint(frame, at, consumerSeq), seq), afterSeq);
+  frame[at] = BLANK;
+  return at + 1;
+}
+
 /** Reads the messages in a frame. It comes from another server, so every length is checked against the frame's end. */
 export class RoutedFrameReader {
   /** The current frame and message, as the receiver sees them. */
@@ -166,6 +190,7 @@ export class RoutedFrameReader {
   traced = false;
   wantsReceipt = false;
   stamp: DeliveryStamp | undefined;
+  place: SeriesPlace | undefined;
   /** Whether the messages of this frame must not be delivered. */
   onlyTraces = false;
   /** Defined if the frame is a notice of a slow reader, and has no messages. */
@@ -176,6 +201,7 @@ export class RoutedFrameReader {
   groupStarts: number[] = [];
   groupEnds: number[] = [];
   readonly #stamp = emptyStamp();
+  readonly #place = emptyPlace();
   #frame: Buffer = NO_BYTES;
   /** Where the first message begins. */
   #start = 0;
@@ -241,6 +267,7 @@ export class RoutedFrameReader {
     message.setReply(frame, replyStart, replyEnd);
     message.setBody(frame, headersStart, payloadStart, end);
     message.isFromClient = this.groupCount > 0 && this.#hasClientKey();
+    this.place = this.groupCount > 0 ? this.#readPlace() : undefined;
     return true;
   }
 
@@ -278,6 +305,25 @@ export class RoutedFrameReader {
       if (this.groupEnds[i] === start + 1 && this.#frame[start] === CLIENT_KEY[0]) return true;
     }
     return false;
+  }
+
+  #readPlace(): SeriesPlace | undefined {
+    const frame = this.#frame;
+    const start = this.groupStarts[0]!;
+    const blank = this.groupEnds[0]! - 1;
+    if (frame[start] !== PLACE_MARK || frame[blank] !== BLANK) return undefined;
+    const place = this.#place;
+    const fields = this.#fields;
+    const next = fields.at;
+    fields.at = start + 1;
+    place.series = fields.f64();
+    place.timeUs = fields.f64();
+    place.consumerSeq = fields.varint(MAX_STAMP_NUMBER_BYTES);
+    place.seq = fields.varint(MAX_STAMP_NUMBER_BYTES);
+    place.afterSeq = fields.varint(MAX_STAMP_NUMBER_BYTES);
+    const isWhole = fields.at === blank;
+    fields.at = next;
+    return isWhole ? place : undefined;
   }
 
   #readGroupLengths(count: number): void {

@@ -16,6 +16,8 @@ const INACTIVE_MS = 5000;
 export class OrderedConsumer {
   /** Stream sequence of the last message. */
   lastSeq = 0;
+  /** Called for a message that comes again on the same subscription. */
+  onRepeat: ((delivery: Delivery) => void) | undefined;
   readonly #world: World;
   readonly #client: Client;
   readonly #stream: string;
@@ -64,6 +66,7 @@ export class OrderedConsumer {
       return;
     }
     const delivery = deliveryOf(message);
+    if (this.#consumerSeq > 0 && delivery.seq <= this.lastSeq) this.onRepeat?.(delivery);
     if (delivery.consumerSeq !== ++this.#consumerSeq) {
       this.#begin();
       return;

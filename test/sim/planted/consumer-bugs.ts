@@ -19,6 +19,7 @@ import { PullCarrier } from '../../../src/jetstream/consume/pull-carrier.ts';
 import { Dispatch } from '../../../src/mqtt/publish/dispatch.ts';
 import { Consumers } from '../../../src/mqtt/store/consumers.ts';
 import { HeldMessages } from '../../../src/mqtt/store/held-messages.ts';
+import { ReceivedSeries } from '../../../src/router/received-series.ts';
 import { faulty, type Faulty, sound } from '../faulty.ts';
 import type { Plan } from '../plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
@@ -89,6 +90,13 @@ export const CONSUMER_BUGS = {
     symptom: NEVER_COMES_AGAIN,
     kind: 'clients',
     plan: { workloads: ['lives'], drills: undefined, faults: ['crash', 'brokenLinks'], durationMs: 10_000 },
+  },
+  passedRepeat: {
+    what: "a reader's node passes on what a new leader repeats",
+    changes: [faulty(ReceivedSeries, { includes: () => false })],
+    symptom: /the watcher's subscription got \d+ again/,
+    kind: 'clients',
+    plan: { workloads: ['streams'], drills: undefined, faults: ['crash', 'frozenLeader'], durationMs: 10_000 },
   },
   rashAck: {
     what: 'a double ack is answered before it is on record',

@@ -68,6 +68,9 @@ function watch(stage: Stage, publishes: PublishHistory): OrderedConsumer {
       history.check(publishes.bySeq.get(seq)?.deletion !== undefined, () => `the watcher missed ${seq}`);
     }
   });
+  watcher.onRepeat = ({ seq }) => {
+    history.check(false, () => `the watcher's subscription got ${seq} again`);
+  };
   return watcher;
 }
 
