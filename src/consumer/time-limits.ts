@@ -77,6 +77,11 @@ export const MAX_RATE_SLACK_MS = 50;
  */
 export const CONFIRM_AFTER_MS = 5000;
 /**
+ * How long an ordered consumer waits before it repeats deliveries for a second subscriber. That is either its reader,
+ * which has reconnected, or a tool that only looks in for a moment.
+ */
+export const SECOND_SUBSCRIBER_MS = FAILOVER_MS / 2;
+/**
  * A mirror or source that acks by flow control is asked for its ack this long after a delivery at the latest. A restore
  * of the origin, or a crash that loses its last writes, repeats the deliveries without an ack.
  */
@@ -137,4 +142,5 @@ export const REDRIVE_CALL_MS = 500;
 assertAscending({ RIDE_ALONG_MS, RECORD_MS, RECORD_UNACKED_MS, RECORD_MOMENT_MS, RECORD_LAZILY_MS });
 assertAscending({ STALE_CONFIRMATION_MS, ELECTION_TIMEOUT_MS });
 assertAscending({ COURIER_RETRY_MS, COURIER_HOLD_MS, COURIER_WAIT_MS });
+assertAscending({ SECOND_SUBSCRIBER_MS, CONFIRM_AFTER_MS });
 assertAscending({ REDRIVE_CALL_MS, CLIENT_TIMEOUT_MS });

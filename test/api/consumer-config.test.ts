@@ -9,6 +9,7 @@ import {
   normaliseConsumerConfig,
 } from '../../src/consumer/index.ts';
 import type { ConsumerConfig, ConsumerContext } from '../../src/consumer/index.ts';
+import { orderedKind } from '../../src/consumer/config/ordered-consumer.ts';
 import { toConsumerConfigRequest } from '../../src/api/consumers/consumer-wire.ts';
 import type { ConsumerConfigJson } from '../../src/api/consumers/consumer-wire.ts';
 import { toStreamConfigRequest } from '../../src/api/streams/stream-wire.ts';
@@ -124,4 +125,48 @@ test('configurations are equal after being stored and read, and no matter whethe
   const one = config({ durable_name: 'd', metadata: { a: '1' } });
   assert.ok(consumerConfigsEqual(one, JSON.parse(JSON.stringify({ ...one, generatedName: true })) as ConsumerConfig));
   assert.equal(consumerConfigsEqual(one, config({ durable_name: 'd' })), false);
+});
+
+const SECOND_NS = 1e9;
+const HOUR_NS = 3600 * SECOND_NS;
+const ONE_REPLICA = { ack_policy: 'none', num_replicas: 1 } as const;
+const IN_MEMORY = { ...ONE_REPLICA, mem_storage: true };
+const ONCE = { max_deliver: 1 };
+const PUSHED = { deliver_subject: '_INBOX.a', flow_control: true, idle_heartbeat: 5 * SECOND_NS };
+const idleFor = (seconds: number) => ({ inactive_threshold: seconds * SECOND_NS });
+
+/** What each library's source sets for an ordered consumer, apart from its name, its filter and its start. */
+// oxfmt-ignore
+const LIBRARIES: readonly (readonly [string, 'pull' | 'push', ConsumerConfigJson])[] = [
+  ['nats.js 3.4',    'push', { ...ONE_REPLICA, ...PUSHED, ...ONCE, ...idleFor(300), idle_heartbeat: 30 * SECOND_NS }],
+  ['nats.js 3.4',    'pull', { ...IN_MEMORY, ...ONCE, ...idleFor(300) }],
+  ['nats.go 1.53',   'push', { ...IN_MEMORY, ...PUSHED, ...ONCE, ack_wait: 22 * HOUR_NS }],
+  ['nats.go 1.53',   'pull', { ...IN_MEMORY, ...idleFor(300) }],
+  ['nats.py 2.15',   'push', { ...IN_MEMORY, ...PUSHED, ...ONCE, ack_wait: 22 * HOUR_NS }],
+  ['nats.py 2.15',   'pull', { ...IN_MEMORY, ...idleFor(300) }],
+  ['nats.c 3.14',    'push', { ...IN_MEMORY, ...PUSHED, ...ONCE, ack_wait: 24 * HOUR_NS }],
+  ['nats.java 2.26', 'push', { ...IN_MEMORY, ...PUSHED, ...ONCE, ack_wait: 22 * HOUR_NS }],
+  ['nats.java 2.26', 'pull', { ...IN_MEMORY, ...ONCE, ack_wait: 22 * HOUR_NS }],
+  ['nats.rs 0.49',   'push', { ...IN_MEMORY, ...PUSHED, ...ONCE, ...idleFor(30) }],
+  ['nats.rs 0.49',   'pull', { ...IN_MEMORY, ...ONCE, ...idleFor(30) }],
+  ['nats.net 3.1',   'push', { ...IN_MEMORY, ...PUSHED, ...ONCE, ack_wait: 22 * HOUR_NS }],
+  ['nats.net 3.1',   'pull', { ...IN_MEMORY, ...idleFor(300) }],
+];
+
+test("every official library's ordered consumer is recognised", () => {
+  for (const [library, kind, json] of LIBRARIES) assert.equal(orderedKind(config(json)), kind, `${library}, ${kind}`);
+});
+
+test('a consumer is not taken for an ordered one if it differs in a setting that all libraries send', () => {
+  const pushed = { ...IN_MEMORY, ...PUSHED, ...ONCE };
+  const changes: ConsumerConfigJson[] = [{ ack_policy: 'all' }, { durable_name: 'c' }, { num_replicas: 0 }];
+  const own: ConsumerConfigJson[] = [
+    ...changes.flatMap((change) => [IN_MEMORY, pushed].map((json) => ({ ...json, ...change }))),
+    ONE_REPLICA,
+    { ...IN_MEMORY, ...PUSHED },
+    { ...pushed, flow_control: false },
+    { ...pushed, deliver_group: 'q' },
+    { ...pushed, direct: true },
+  ];
+  for (const json of own) assert.equal(orderedKind(config(json)), undefined, JSON.stringify(json));
 });

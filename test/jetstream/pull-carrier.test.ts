@@ -312,7 +312,32 @@ test('the next leader learns which message the client has received last', async 
   await bench.pull(5);
   bench.deliver(1, { ack: '$JS.ACK.S.C.1.345.12.1798301234567891000.7' });
   await bench.failOver();
-  assert.deepEqual(bench.received, { seq: 345, consumerSeq: 12, timeUs: 1798301234567891 });
+  assert.deepEqual(bench.received, { seq: 345, consumerSeq: 12, timeUs: 1798301234567891, lacksNone: false });
+});
+
+test('the next leader learns that an inbox lacks nothing if no message can be lost, or if others share its consumer', async () => {
+  const lacksNone = async (consumerSeqs: number[], change: (bench: Bench) => Promise<unknown>) => {
+    const bench = new Bench();
+    await bench.pull(5);
+    for (const seq of consumerSeqs) bench.deliver(1, { ack: `$JS.ACK.S.C.1.${seq}.${seq}.1000.0` });
+    await change(bench);
+    return bench.received?.lacksNone;
+  };
+  const handOver = async (bench: Bench): Promise<void> => {
+    await bench.elect(NEW);
+    for (const echo of bench.echoes) echo();
+    await bench.pass(0);
+  };
+  const handOverAfterBreak = (bench: Bench): Promise<void> => {
+    bench.breakLink();
+    return handOver(bench);
+  };
+  const crash = (bench: Bench) => bench.failOver();
+  assert.equal(await lacksNone([4, 5], handOver), true);
+  assert.equal(await lacksNone([4, 5], handOverAfterBreak), false);
+  assert.equal(await lacksNone([4, 5], crash), false);
+  assert.equal(await lacksNone([4, 6], crash), true);
+  assert.equal(await lacksNone([4, 6, 1], crash), false, 'the consumer has begun again');
 });
 
 test('the node withholds what a replaced silent leader delivers, except for another consumer', async () => {

@@ -8,7 +8,7 @@
  */
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
-import type { ReceivedPosition, SentAfter } from '../types.ts';
+import type { SentAfter } from '../types.ts';
 import type { AckTokens } from './ack-subject.ts';
 
 /** True if no earlier life can have delivered message `seq`, not even in a deleted stream of the same name. */
@@ -37,14 +37,4 @@ export function mayBeOfEarlierLife(tokens: AckTokens, state: ReplicatedConsumer,
   // this leader, it counts as it would have for the previous one.
   const knewNoLife = sentAfter.consumerId === 0 && state.resets.length === 0;
   return !(knewThisLife || knewNoLife) || sentAfter.isRepeat === true || firstDelivery > inheritedSeq;
-}
-
-/**
- * True if the last message of a reader without acks may have come from an earlier life, so that this one must not
- * skip ahead to it (../delivery/received-position.ts). Going back to it skips nothing.
- */
-export function mayBeEarlierPosition({ seq }: ReceivedPosition, state: ReplicatedConsumer): boolean {
-  if (seq > state.earlierLivesThrough || seq <= state.deliveredStreamSeq) return false;
-  // Client libraries give these settings to their ordered consumers, and a new name to each.
-  return state.resets.length > 0 || !state.config.memStorage || state.config.numReplicas !== 1;
 }

@@ -1,8 +1,8 @@
 /**
- * Counts the deliveries of an ordered consumer that its client has not confirmed yet, by answering a later flow-control
+ * Counts the deliveries of a push consumer that its client has not confirmed yet, by answering a later flow-control
  * request. Until then they may be in a socket of a node that is about to fail. So only confirmed deliveries are
- * recorded, and the next leader repeats the others. The client notices the old consumer sequence, and continues where
- * it really was. An orderly handover avoids that repeat (leader/unconfirmed-handover.ts).
+ * recorded, and the next leader repeats the others. The client's node drops those that the subscription has had
+ * (router/received-series.ts), and an orderly handover avoids the repeat (leader/unconfirmed-handover.ts).
  *
  * Only the number of deliveries and the last sequence are kept: without acks, replicas need nothing else.
  */
@@ -23,11 +23,6 @@ const NONE: Deliveries = { count: 0, lastSeq: 0, atMs: 0 };
  */
 export function isConfirmedByFlow(config: ConsumerConfig): boolean {
   return config.ackPolicy === 'none' && config.flowControl && config.durableName === '' && !config.direct;
-}
-
-/** True if such a consumer is a library's, with a single subscriber. Libraries ask for one replica, and users rarely do. */
-export function hasOneSubscriber({ numReplicas, deliverGroup }: ConsumerConfig): boolean {
-  return numReplicas === 1 && deliverGroup === '';
 }
 
 export class UnconfirmedDeliveries {

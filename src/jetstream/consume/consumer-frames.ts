@@ -26,6 +26,7 @@ const KEPT = 1;
 const REPLACES = 2;
 const FROM_SERVER = 4;
 const FROM_OUTSIDER = 8;
+const LACKS_NONE = 16;
 /** The writer reuses a buffer up to this size. */
 const MAX_KEPT_BYTES = 64 * 1024;
 
@@ -161,7 +162,8 @@ export class ConsumerFrameWriter {
     const at = this.#bytes + PREFIX_BYTES;
     this.#buffer.fill(0, this.#buffer.writeUInt32BE(length, this.#bytes), at);
     const from = (sender === 'server' ? FROM_SERVER : 0) | (sender === 'outsider' ? FROM_OUTSIDER : 0);
-    this.#buffer[at] = (isKept ? KEPT : 0) | (replaces ? REPLACES : 0) | from;
+    const lacksNone = received?.lacksNone === true ? LACKS_NONE : 0;
+    this.#buffer[at] = (isKept ? KEPT : 0) | (replaces ? REPLACES : 0) | from | lacksNone;
     this.#bytes = this.#buffer.writeDoubleBE(term, at + 1);
     if (received === undefined) return;
     for (const number of [received.seq, received.consumerSeq, received.timeUs]) {
@@ -251,6 +253,7 @@ function noteIn({ buffer, payloadStart, payloadEnd }: ForwardedParts): MessageNo
             seq: buffer.readDoubleBE(at),
             consumerSeq: buffer.readDoubleBE(at + 8),
             timeUs: buffer.readDoubleBE(at + 16),
+            lacksNone: (flags & LACKS_NONE) !== 0,
           },
   };
 }
