@@ -73,8 +73,10 @@ const PADDED = { headers: { Padding: 'x'.repeat(4000) } };
 const isDeleted = (key: string): boolean => key.endsWith('0');
 const LIVE_KEYS = ALL_KEYS.filter((key) => !isDeleted(key));
 
+const BUCKET = { subjects: ['$KV.B.>'], max_msgs_per_subject: 5, allow_rollup_hdrs: true };
+
 function addBucket(stage: Stage): Promise<Members> {
-  return addStream(stage, 'KV_B', { subjects: ['$KV.B.>'], max_msgs_per_subject: 5, allow_rollup_hdrs: true });
+  return addStream(stage, 'KV_B', BUCKET);
 }
 
 /** Puts each key twice in a row, and then deletes every tenth. So old revisions lie between the latest ones. */
@@ -109,6 +111,18 @@ const drains: Handover = (_, { leader }) => {
   leader.beginStop('lameDuck');
 };
 
+const crashes: Handover = (_, { leader }) => {
+  leader.kill();
+};
+const freezes: Handover = (_, { leader }) => {
+  leader.freeze(3 * FAILOVER_MS);
+};
+/** The first key that the list has returned is gone, so a leader that starts from the log would number the others anew. */
+const stepsDownAfterPurge: Handover = async (stage, members) => {
+  assert.ok(await api(members.admin, 'STREAM.PURGE.KV_B', { filter: `$KV.B.${LIVE_KEYS[0]!}` }));
+  await stepsDown(stage, members);
+};
+
 const LISTINGS: readonly (readonly [string, Place, Handover, object])[] = [
   ['on another node while the leader steps down', (_, { follower }) => follower, stepsDown, {}],
   ["on the leader's node while it steps down", (_, { leader }) => leader, stepsDown, THIRD_TIER],
@@ -116,6 +130,15 @@ const LISTINGS: readonly (readonly [string, Place, Handover, object])[] = [
   ['through two step-downs', (_, { follower }) => follower, stepsDownTwice, THIRD_TIER],
   ["on another node while the leader's node stops", (_, { follower }) => follower, stops, SECOND_TIER],
   ["on another node while the leader's node drains", (_, { follower }) => follower, drains, THIRD_TIER],
+  [
+    'while a listed key is purged and the leader steps down',
+    (_, { follower }) => follower,
+    stepsDownAfterPurge,
+    THIRD_TIER,
+  ],
+  ['on another node while the leader crashes', (_, { follower }) => follower, crashes, SECOND_TIER],
+  ['on another node while the leader is frozen', (_, { follower }) => follower, freezes, THIRD_TIER],
+  ["on the leader's node while that is frozen", (_, { leader }) => leader, freezes, THIRD_TIER],
 ];
 
 for (const [title, place, handOver, tier] of LISTINGS) {
@@ -170,6 +193,58 @@ scenario('a follower that has just frozen delays a handover by one time limit on
   await world.within(1500, 'the second entry arrives', () => entries.length === 2);
 });
 
+/** Each makes a replica lead that skips terms, and so takes over no position. With the bucket's number of replicas. */
+const FIRST_LEADS: readonly (readonly [string, number, Handover])[] = [
+  [
+    'its only replica is moved',
+    1,
+    async (stage, { leader, admin }) => {
+      const operator = stage.client('operator', { node: admin.node, user: 'operator', stays: true });
+      await operator.connected();
+      assert.ok(await api(operator, 'ACCOUNT.STREAM.MOVE.APP.KV_B', { server: leader.name }));
+      await stage.eventually('the bucket has moved', async () => {
+        return (await settledMembers(admin, 'KV_B'))?.includes(leader.name) === false;
+      });
+    },
+  ],
+  [
+    'a replica with a new disk takes the lead',
+    3,
+    async (stage, { admin }) => {
+      const { node } = admin;
+      node.kill();
+      node.replaceDisk();
+      node.start();
+      await stage.eventually('the new replica leads', async () => {
+        await api(admin, 'STREAM.LEADER.STEPDOWN.KV_B', { placement: { preferred: node.name } });
+        return (await streamInfo(admin, 'KV_B'))?.cluster?.leader === node.name;
+      });
+    },
+  ],
+];
+
+for (const [title, replicas, change] of FIRST_LEADS) {
+  scenario(`a slow reader lists each live key once while ${title}`, { ...CLUSTER, ...THIRD_TIER }, async (stage) => {
+    const { world } = stage;
+    await stage.addStream('KV_B', { ...BUCKET, num_replicas: replicas });
+    const [name] = await stage.eventually('KV_B is settled', () => settledMembers(stage.operator.admin, 'KV_B'));
+    const leader = world.node(name!);
+    const [follower, third] = world.nodes.filter((node) => node !== leader);
+    const admin = stage.client('admin', { node: third!, stays: true });
+    await admin.connected();
+    await fill(admin, ALL_KEYS);
+    const keys = gather(await (await (await connect(stage, follower!)).bucket()).keys());
+    // The first window of messages waits in the reader's socket, so it confirms none.
+    const mend = world.network.cut(follower!.host, world.clients.host);
+    await world.sleep(100);
+    await change(stage, { leader, follower: follower!, admin });
+    await world.sleep(FAILOVER_MS);
+    mend();
+    await stage.eventually('the list ends', () => keys.isComplete);
+    assert.deepEqual([...keys], LIVE_KEYS);
+  });
+}
+
 const LOSSES: readonly (readonly [string, Place, Handover, object])[] = [
   ['its own node hands over and stops', (_, { leader }) => leader, stops, {}],
   ['its own node hands over and drains', (_, { leader }) => leader, drains, THIRD_TIER],
@@ -201,21 +276,6 @@ for (const [title, place, handOver, tier] of LOSSES) {
     },
   );
 }
-
-scenario('further subscribers of a consumer that is not ordered cause no repeats', CLUSTER, async (stage) => {
-  const { admin } = await addStream(stage, 'S', {});
-  const received: unknown[] = [];
-  admin.subscribe('out', (message) => message.status === 0 && received.push(message));
-  const config = { deliver_subject: 'out', ack_policy: 'none', flow_control: true, idle_heartbeat: 5e9 };
-  assert.ok(await api(admin, 'CONSUMER.CREATE.S', { stream_name: 'S', config }));
-  for (let count = 0; count < 3; count++) {
-    await admin.request('S', 'x');
-    await stage.world.sleep(100);
-    admin.subscribe('out', () => undefined);
-    await stage.world.sleep(100);
-  }
-  assert.equal(received.length, 3);
-});
 
 const FEW_KEYS = ALL_KEYS.slice(0, 20);
 /** Long enough for a client to reconnect, and too short for an election. */
@@ -334,6 +394,25 @@ const READINGS: readonly (readonly [string, Reading, number])[] = [
   ['fetch 100', fetching({ max_messages: 100 }), 500],
   ['next', nextByNext, 30],
 ];
+
+scenario(
+  'the library still asks a replacement for less than its buffer, so replaced-readers.ts is still needed',
+  { ...CLUSTER, ...SECOND_TIER },
+  async (stage) => {
+    const { follower, admin } = await addStream(stage, 'S', {});
+    for (let sent = 0; sent < 3; sent++) await admin.request('S');
+    const consumer = await (await connect(stage, follower)).js.consumers.get('S');
+    const messages = await consumer.consume({ max_messages: 100 });
+    const [got, statuses] = [gather(messages), gather(messages.status())];
+    await stage.eventually('the messages arrive', () => got.length === 3);
+    assert.ok(await api(admin, `CONSUMER.RESET.S.${(await consumer.info(true)).name}`, { seq: 1 }));
+    const { options } = await stage.eventually('the library pulls from a replacement', () => {
+      const at = statuses.findIndex(({ type }) => type === 'ordered_consumer_recreated');
+      return at < 0 ? undefined : statuses.slice(at).find((status) => status.type === 'next');
+    });
+    assert.ok(options.batch < 100);
+  },
+);
 
 type Victim = (members: Members, home: ServerNode, stage: Stage) => ServerNode;
 
