@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -92,6 +93,17 @@ test('options win over a saved context; the selected context is used only withou
   assert.throws(() => settings(['--context', 'nope'], env), ToolError);
   contexts.remove('prod');
   assert.deepEqual([contexts.names(), contexts.selected()], [[], undefined]);
+});
+
+test('a context in another encoding is refused, but can be listed and removed', async () => {
+  const env = { XDG_CONFIG_HOME: temporaryDirectory('contexts') };
+  const contexts = new SavedContexts(env);
+  for (const name of ['office', 'prod']) contexts.write(name, { url: 'p:1' });
+  writeFileSync(contexts.pathOf('office'), Buffer.from('{"description":"Büro"}', 'latin1'));
+  assert.throws(() => contexts.read('office'), /unreadable character/);
+  assert.match((await new CommandLine('').run(['context', 'ls'], { env })).stdout, /office[^]*prod/);
+  contexts.remove('office');
+  assert.deepEqual(contexts.names(), ['prod']);
 });
 
 test('copy, edit, select, previous and unselect work on contexts', async () => {
