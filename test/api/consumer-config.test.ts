@@ -163,7 +163,6 @@ test('a consumer is not taken for an ordered one if it differs in a setting that
   const own: ConsumerConfigJson[] = [
     ...changes.flatMap((change) => [IN_MEMORY, pushed].map((json) => ({ ...json, ...change }))),
     ONE_REPLICA,
-    { ...IN_MEMORY, ...PUSHED },
     { ...pushed, flow_control: false },
     { ...pushed, deliver_group: 'q' },
     { ...pushed, direct: true },

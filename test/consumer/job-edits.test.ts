@@ -54,14 +54,19 @@ for (const jobs of [JOBS, undefined]) {
 }
 
 test('an ack wait with a fraction of a millisecond can be edited while a job is delayed', async () => {
-  const config = (ackWaitMs: number): ConsumerConfig => consumerConfig({ ackWaitMs, jobs: { ...JOBS, nakDelaysMs: [] } });
+  const config = (ackWaitMs: number): ConsumerConfig =>
+    consumerConfig({ ackWaitMs, jobs: { ...JOBS, nakDelaysMs: [] } });
   const group = await groupWith(config(30_000.75), 1, { replicas: 3 });
   group.pull();
   const [delayed] = await group.run(10);
   // As version 0.1 did, this records the delay as a shifted ack wait.
-  const giveBack = mock.method(ProgressLog.prototype, 'giveBack', function (this: ProgressLog, seq: number, retryMs: number) {
-    this.touch(seq, retryMs - 30_000);
-  });
+  const giveBack = mock.method(
+    ProgressLog.prototype,
+    'giveBack',
+    function (this: ProgressLog, seq: number, retryMs: number) {
+      this.touch(seq, retryMs - 30_000);
+    },
+  );
   group.ack(delayed!.reply, `-NAK {"delay":${5000 * MS_NS}}`);
   await group.run(1000);
   giveBack.mock.restore();
@@ -69,7 +74,10 @@ test('an ack wait with a fraction of a millisecond can be edited while a job is 
   const recorded = mock.method(ProgressLog.prototype, 'giveBack');
   await group.create(config(60_000));
   recorded.mock.restore();
-  assert.deepEqual(recorded.mock.calls.map(({ arguments: [, retryMs] }) => retryMs % 1), [0]);
+  assert.deepEqual(
+    recorded.mock.calls.map(({ arguments: [, retryMs] }) => retryMs % 1),
+    [0],
+  );
   group.pull();
   assert.deepEqual(attempts(await group.run(5000)), ['1#2']);
 });

@@ -9,7 +9,8 @@ import type { ConsumerConfig } from '../types.ts';
 export function orderedKind(config: ConsumerConfig): 'pull' | 'push' | undefined {
   const { ackPolicy, durableName, direct, numReplicas, deliverSubject } = config;
   if (ackPolicy !== 'none' || durableName !== '' || direct || numReplicas !== 1) return undefined;
-  // Go, Python and .NET set no `max_deliver` for pulls, and JavaScript no `mem_storage` for pushes.
   if (deliverSubject === '') return config.memStorage ? 'pull' : undefined;
-  return config.flowControl && config.maxDeliver === 1 && config.deliverGroup === '' ? 'push' : undefined;
+  // JavaScript sets no `mem_storage` here. All set `max_deliver`, but a user's reader without it would lose the repeat
+  // that fills its gap after a reconnect.
+  return config.flowControl && config.deliverGroup === '' ? 'push' : undefined;
 }

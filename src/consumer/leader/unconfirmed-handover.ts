@@ -1,7 +1,7 @@
 /**
- * Passes the unconfirmed deliveries of push consumers (state/unconfirmed-deliveries.ts) to the next leader in an orderly
- * handover, so that it doesn't repeat them. After a repeat, a client library replaces its consumer with one that starts
- * at a sequence, and a list of a bucket's keys then contains old revisions.
+ * Passes the unconfirmed deliveries of ordered push consumers (state/unconfirmed-deliveries.ts) to the next leader in an
+ * orderly handover, so that it doesn't repeat them. After a repeat, a client library replaces its consumer with one that
+ * starts at a sequence, and a list of a bucket's keys then contains old revisions.
  *
  * It is not enough that the reader's node drops repeats (router/received-series.ts). That node can't vouch for a reader
  * beyond a leaf link. And if a delivered message has left the stream, a leader that starts from the log gives the later
@@ -15,6 +15,7 @@ import { nextSlice } from '../../base/concurrency/slices.ts';
 import { COURIER_SEPARATOR } from '../../base/delivery/delivery-stamp.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { byteString } from '../../base/text/byte-string.ts';
+import { orderedKind } from '../config/ordered-consumer.ts';
 import { NEXT_TERM_MS } from '../time-limits.ts';
 import type { CourierPort, DeliveryTarget, Outlet, SentPosition } from '../types.ts';
 import type { Consumer } from './consumer.ts';
@@ -55,7 +56,7 @@ export async function passOnUnconfirmed(
 
 function hasUnconfirmed(consumer: Consumer): boolean {
   const { core, config } = consumer;
-  return core.ledger.unconfirmed && isBeingRead(consumer) && config.deliverGroup === '';
+  return core.ledger.unconfirmed && isBeingRead(consumer) && orderedKind(config) === 'push';
 }
 
 /** False also if the subscriber has been away, so that the deliveries must be repeated. */

@@ -131,13 +131,33 @@ for (const nodes of [1, 3]) {
 scenario("further subscribers of a user's consumer get only the later messages", CLUSTER, async (stage) => {
   const site = await setUp(stage);
   const first = listen(site.admin);
-  await create(site, PUSHED);
+  await create(site, { ...PUSHED, num_replicas: 0 });
   const second = listen(site.admin);
   await stage.world.sleep(2 * SECOND_SUBSCRIBER_MS);
   await publish(site.admin, 'a4');
   await stage.world.sleep(100);
   assert.deepEqual([first, second], [['a1', 'b2', 'a3', 'a4'], ['a4']]);
 });
+
+scenario(
+  'a subscriber that joins a consumer with one replica gets its gap, and the first no repeat',
+  CLUSTER,
+  async (stage) => {
+    const site = await setUp(stage);
+    const first = listen(await clientAt(stage, site.follower));
+    await create(site, PUSHED);
+    // It may be the first one, whose old connection is dead without the server knowing.
+    const second = listen(site.admin);
+    await stage.world.sleep(FAILOVER_MS);
+    assert.deepEqual(
+      [first, second],
+      [
+        ['a1', 'b2', 'a3'],
+        ['a1', 'b2', 'a3'],
+      ],
+    );
+  },
+);
 
 scenario("workers that share a user's pull consumer get no message again at a step-down", CLUSTER, async (stage) => {
   const site = await setUp(stage);
