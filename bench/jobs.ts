@@ -166,8 +166,8 @@ async function openBucket(
 }
 
 async function compareGets(cluster: Cluster): Promise<void> {
-  const plain = await openBucket(cluster, 'plain', {});
-  const linearizable = await openBucket(cluster, 'linearizable', { 'millrace.reads': 'linearizable' });
+  const plain = await openBucket(cluster, 'plain', { 'millrace.reads': 'plain' });
+  const linearizable = await openBucket(cluster, 'linearizable', {});
   const cases = (['follower', 'leader'] as const).flatMap((role): Case[] => {
     const base = { name: `plain at the ${role}`, measure: () => get(plain[role]) };
     return [base, { name: `linearizable at the ${role}`, base, measure: () => get(linearizable[role]) }];

@@ -12,15 +12,7 @@ const connection = await connect({ servers: process.env['NATS_URL'] ?? (await st
 // A node of a cluster tells its clients the addresses of all nodes.
 const nodes = connection.info?.connect_urls ?? [connection.getServer()];
 
-const stock = await retry(() =>
-  new Kvm(connection).create('stock', {
-    replicas: Math.min(nodes.length, 3),
-    metadata: { 'millrace.reads': 'linearizable' },
-  }),
-);
-// Other servers store the setting and ignore it.
-const { streamInfo } = await retry(() => stock.status());
-console.log(`features in force: ${streamInfo.config.metadata?.['_millrace.active']}`);
+const stock = await retry(() => new Kvm(connection).create('stock', { replicas: Math.min(nodes.length, 3) }));
 
 let bread = 10;
 for (const node of nodes) {

@@ -1672,6 +1672,7 @@ export namespace millrace {
         $unknowns?: Uint8Array[];
         replies: Uint8Array;
         replyBytes: number[];
+        isLinearizable: boolean;
         static encode(message: millrace.DirectGetAnswers.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.DirectGetAnswers & millrace.DirectGetAnswers.$Shape;
     }
@@ -1679,6 +1680,7 @@ export namespace millrace {
         interface $Properties {
             replies?: (Uint8Array|null);
             replyBytes?: (number[]|null);
+            isLinearizable?: (boolean|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.DirectGetAnswers.$Properties;

@@ -8070,6 +8070,7 @@ export const millrace = $root.millrace = (() => {
         };
         DirectGetAnswers.prototype.replies = $util.newBuffer([]);
         DirectGetAnswers.prototype.replyBytes = $util.emptyArray;
+        DirectGetAnswers.prototype.isLinearizable = false;
         DirectGetAnswers.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
@@ -8081,6 +8082,8 @@ export const millrace = $root.millrace = (() => {
                 writer.uint32(/* id 1, wireType 2 =*/10).bytes(message.replies);
             if (message.replyBytes != null && message.replyBytes.length)
                 writer.uint32(/* id 2, wireType 2 =*/18).uint32s(message.replyBytes);
+            if (message.isLinearizable != null && $Object.hasOwnProperty.call(message, "isLinearizable") && message.isLinearizable !== false)
+                writer.uint32(/* id 3, wireType 0 =*/24).bool(message.isLinearizable);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -8134,6 +8137,15 @@ export const millrace = $root.millrace = (() => {
                         if (!(message.replyBytes && message.replyBytes.length))
                             message.replyBytes = [];
                         message.replyBytes.push(reader.uint32());
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.isLinearizable = value;
+                        else
+                            delete message.isLinearizable;
                         continue;
                     }
                 }

@@ -20,8 +20,8 @@
  *
  *     simple-gets.ts          answers these two forms from memory, without parsing JSON.
  *     direct-get.ts           answers all others: from the disk, in batches, or for many keys as of one revision.
- *     seen-indexes.ts         keeps a replica from answering with less than the clients of its node have seen.
- *     read-confirmations.ts   lets a get wait until the replica has every acknowledged write, if the bucket asks for that.
+ *     seen-indexes.ts         keeps a plain get from answering with less than the clients of its node have seen.
+ *     read-confirmations.ts   lets a get wait until the replica has every acknowledged write, unless gets are plain.
  *
  * jetstream/requests/ chooses the replica, which may be on another node.
  */

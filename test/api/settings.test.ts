@@ -120,7 +120,8 @@ test("a stream's settings are checked against the rest of its configuration", ()
   };
   assert.equal(outcome({ reads: 'linearizable', accept_dead_letters: 'true' }), 'accept_dead_letters,reads');
   assert.equal(outcome({ accept_dead_letters: 'false', closed: '{}' }), '');
-  assert.equal(outcome({ reads: 'fast' }), 'millrace.reads must be linearizable, not "fast"');
+  assert.equal(outcome({ reads: 'fast' }), 'millrace.reads must be linearizable or plain, not "fast"');
+  assert.equal(outcome({ reads: 'plain' }), 'reads');
   assert.match(
     outcome({ order_by: 'subject' }),
     /allowed are millrace\.accept_dead_letters, millrace\.follow_new_origin, millrace\.reads$/,

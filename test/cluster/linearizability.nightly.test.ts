@@ -27,19 +27,16 @@ test('the linearizability check detects lost, duplicated and reordered writes, a
   const write = (n: number, begin: number, end: number, more: Partial<Operation> = {}): Operation => {
     return { kind: 'write', key: 'a', node: 0, begin, end, revision: n, value: `v${n}`, ...more };
   };
-  const read = (revision: number, begin: number, end: number, more: Partial<Operation> = {}): Operation => {
-    return { kind: 'read', key: 'a', node: 1, begin, end, revision, ...more };
+  const read = (revision: number, begin: number, end: number): Operation => {
+    return { kind: 'read', key: 'a', node: 1, begin, end, revision };
   };
   const both = [write(1, 0, 1), write(2, 2, 5, { expected: 1 })];
-  const direct = { kind: 'directRead' } as const;
   assert.deepEqual(violations([...both, read(1, 3, 4), read(2, 4, 5), read(2, 6, 7)], stored), []);
-  assert.deepEqual(violations([...both, read(1, 6, 7, direct)], stored), [], 'another node may be behind');
   assert.deepEqual(violations([write(1, 0, 1), write(2, 2, Infinity, { revision: undefined })], stored), []);
   const isSeen = (operations: Operation[], what: Stored = stored): void => {
     assert.notDeepEqual(violations(operations, what), []);
   };
   isSeen([...both, read(1, 6, 7)]);
-  isSeen([...both, read(1, 6, 7, { ...direct, node: 0 })]);
   isSeen([...both, read(2, 0, 1)]);
   isSeen([...both, read(3, 6, 7)]);
   isSeen([...both, read(2, 3, 3.5), read(1, 4, 5)]);
@@ -85,8 +82,8 @@ class Worker {
       const choice = this.#random.below(10);
       if (choice < 3) await this.#write(key, undefined);
       else if (choice < 6) await this.#write(key, this.#known.get(key) ?? 0);
-      else if (choice < 9) await this.#read('directRead', key);
-      else await this.#read('read', key);
+      else if (choice < 9) await this.#read(this.#kv, key);
+      else await this.#read(this.#leaderKv, key);
     }
   }
 
@@ -113,12 +110,12 @@ class Worker {
     return this.#kv.put(key, value, { previousSeq: expected });
   }
 
-  async #read(kind: 'read' | 'directRead', key: string): Promise<void> {
-    const kv = kind === 'read' ? this.#leaderKv : this.#kv;
+  async #read(kv: KV, key: string): Promise<void> {
     const begin = performance.now();
     const entry = await kv.get(key).catch(() => undefined);
     // A read that times out says nothing about the key.
-    if (entry !== undefined) this.#note({ kind, key, begin, end: performance.now(), revision: entry?.revision ?? 0 });
+    if (entry !== undefined)
+      this.#note({ kind: 'read', key, begin, end: performance.now(), revision: entry?.revision ?? 0 });
   }
 
   #note(operation: Omit<Operation, 'node'>): void {
@@ -136,7 +133,7 @@ describe('a bucket whose leader is killed', () => {
 
   after(() => cluster.stop());
 
-  test('is linearizable, and direct gets on a node are never older than what that node has already shown', async (t) => {
+  test('is linearizable, with direct gets through every node', async (t) => {
     t.after(() => cluster.recover());
     const operations: Operation[] = [];
     const workers: Worker[] = [];

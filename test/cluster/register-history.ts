@@ -9,12 +9,8 @@
 
 /** An operation that wrote or read a revision of a key. `end` is Infinity for a write without an answer. */
 export interface Operation {
-  readonly kind:
-    | 'write'
-    /** A read answered by the leader, or a refused write whose error names the current revision. */
-    | 'read'
-    /** A read answered by the replica of the client's own node. */
-    | 'directRead';
+  /** `read`: a get, or a refused write whose error names the current revision. */
+  readonly kind: 'write' | 'read';
   readonly key: string;
   /** The node to which the client is connected. */
   readonly node: number;
@@ -31,10 +27,7 @@ export interface Operation {
 /** The final content of the bucket: every revision of every key, in order. */
 export type Stored = readonly { readonly key: string; readonly revision: number; readonly value: string }[];
 
-/**
- * Describes all results that no order explains. An empty list means that the history is linearizable as far as is
- * promised.
- */
+/** Describes all results that no order explains. An empty list means that the history is linearizable. */
 export function violations(operations: readonly Operation[], stored: Stored): string[] {
   const writes = new Map(operations.flatMap((each) => (each.value === undefined ? [] : [[each.value, each] as const])));
   const found = [...wrongWrites(operations, stored, writes)];
@@ -51,11 +44,7 @@ export function violations(operations: readonly Operation[], stored: Stored): st
   }
   for (const key of new Set(complete.map((each) => each.key))) {
     const ofKey = complete.filter((each) => each.key === key && each.revision !== undefined);
-    found.push(...outOfOrder(ofKey.filter(({ kind }) => kind !== 'directRead')));
-    // A direct read is not older than anything that a client of the same node has already seen.
-    for (const node of new Set(ofKey.map((each) => each.node))) {
-      found.push(...outOfOrder(ofKey.filter((each) => each.node === node)));
-    }
+    found.push(...outOfOrder(ofKey));
   }
   return [...new Set(found)];
 }

@@ -408,7 +408,13 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Reading',
-    what: 'Mirrors with `mirror_direct` answer direct gets of their origin only on servers without a replica of it, and, while the origin is up, only if they have all its messages.',
+    what: 'Direct gets are [linearizable](guarantees.md#reads), so they fail without a majority, unless the stream asks for plain ones.',
+    why: 'In `nats-server` any replica answers, and can return a value that was replaced or deleted.',
+    isNoticeable: true,
+  },
+  {
+    topic: 'Reading',
+    what: 'Mirrors with `mirror_direct` answer only for an origin with [plain gets](guarantees.md#plain-gets) or none, only on servers without a replica of it, and, while the origin is up, only if they have all its messages.',
     why: 'A mirror may lag behind its origin.',
   },
   {

@@ -35,7 +35,7 @@ const SHOWN: Readonly<Record<string, readonly (string | RegExp)[]>> = {
     'mail.nobody: "wrong address", term at attempt 1',
   ],
   'retries.ts': ['a worker dies in attempt 1', /^attempt 2 comes after \d+ ms$/, /^attempt 3 comes after \d+ ms$/],
-  'linearizable-reads.ts': ['features in force: reads', /^wrote 9, and read 9 through /],
+  'linearizable-reads.ts': [/^wrote 9, and read 9 through /],
 };
 
 let servers: Servers;

@@ -36,7 +36,11 @@ function replica(time: VirtualTime): (question: Question<'directGets'>, from: No
       },
       pendingTraffic: () => 0,
     },
-    replicas: { caughtUp: () => true, currentReplica: () => ({ config: ASSIGNMENT, hasApplied: () => true, read }) },
+    replicas: {
+      caughtUp: () => true,
+      linearizableReplica: () => undefined,
+      currentReplica: () => ({ config: ASSIGNMENT, hasApplied: () => true, read }),
+    },
     runtime: new SimulatedRuntime(time, new Random(1)),
     memoryBudget: new MemoryBudget(256 * MIB),
   };

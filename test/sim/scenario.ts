@@ -1,10 +1,12 @@
 /** Declares tests that play one written sequence of events on simulated servers, and has the steps that they share. */
 import assert from 'node:assert/strict';
+import type { RunningNode } from '../../src/node/assembly/planned-stop.ts';
 import type { CheckpointPolicy } from '../../src/raft/index.ts';
 import { test } from '../harness/computing-test.ts';
 import { isInSample } from '../harness/seeds.ts';
 import { addStream, readStream, streamInfo } from './clients/jetstream.ts';
 import type { History } from './history.ts';
+import { privateOf } from './probed.ts';
 import type { ServerNode } from './server-node.ts';
 import { Stage } from './stage.ts';
 import type { PublishHistory } from './workloads/publish-history.ts';
@@ -103,6 +105,17 @@ export async function restartLeader(stage: Stage, stream: string): Promise<void>
     return (await streamInfo(stage.operator.admin, stream))?.cluster?.leader;
   });
   await restart(stage, [stage.world.node(leader)]);
+}
+
+/** Returns a list to which the name of each call is added that the node's process makes from now on. */
+export function watchCalls(node: ServerNode): string[] {
+  const { calls } = (privateOf(node.server!, '#node') as RunningNode).cluster;
+  const [made, call] = [[] as string[], calls.call.bind(calls)];
+  calls.call = (to, name, ...rest) => {
+    made.push(name);
+    return call(to, name, ...rest);
+  };
+  return made;
 }
 
 export interface PublishRun {

@@ -64,8 +64,8 @@ test('options set and remove the settings, info shows them, and a configuration 
   assert.equal(edited.config.metadata['_millrace.active'], 'max_delayed,nak_delay');
   const plain = await info('stream edit SET --reads plain --no-accept-dead-letters --force');
   assert.deepEqual(
-    Object.keys(plain.config.metadata).filter((key) => key.includes('millrace')),
-    [],
+    Object.entries(plain.config.metadata).filter(([key]) => key.startsWith('millrace')),
+    [['millrace.reads', 'plain']],
   );
 });
 

@@ -4,10 +4,10 @@
  *
  * Only a mirror's leader knows how much it lags. So while the origin itself can answer, no other replica of a mirror
  * answers for it. If the origin is unavailable, any replica's data is better than none. No mirror answers for an
- * origin with linearizable reads.
+ * origin whose own gets are linearizable, as they are by default.
  */
 import type { Catalogue, ClusterNode, StreamAssignment } from '../../cluster/index.ts';
-import type { StreamConfig, StreamInstance, StreamSource } from '../../stream/index.ts';
+import { readsLinearizably, type StreamConfig, type StreamInstance, type StreamSource } from '../../stream/index.ts';
 import { assignedConfig } from '../../api/index.ts';
 import type { LocalStream, LocalStreams } from '../local-streams.ts';
 
@@ -46,7 +46,7 @@ export class DirectMirrors {
   of(account: string, origin: string): readonly StreamAssignment[] {
     const mirrors = this.#all(account, origin);
     const assignment = mirrors.length === 0 ? undefined : this.#catalogue.stream(account, origin);
-    return assignment !== undefined && assignedConfig(assignment).linearizableReads === true ? NO_MIRRORS : mirrors;
+    return assignment !== undefined && forbidsStaleGets(assignedConfig(assignment)) ? NO_MIRRORS : mirrors;
   }
 
   #all(account: string, origin: string): readonly StreamAssignment[] {
@@ -96,6 +96,11 @@ export class DirectMirrors {
     else origins.delete(origin);
     if (origins.size === 0) this.#byOrigin.delete(assignment.account);
   }
+}
+
+/** An origin without direct gets leaves them to its mirrors, unless it expressly asks for linearizable ones. */
+function forbidsStaleGets(origin: StreamConfig): boolean {
+  return origin.allowDirect ? readsLinearizably(origin) : origin.linearizableReads === true;
 }
 
 /** Returns the stream for which a mirror answers direct gets. Undefined: for none. */

@@ -5,7 +5,7 @@ import { given } from '../config-file.ts';
 import { UsageError } from '../failure.ts';
 import { bytes, choice, count, duration, flag, list, pairs, text, toggle, type Input } from '../parameters/index.ts';
 import { PLACEMENT_OPTIONS, UNASKED } from '../streams/config-options.ts';
-import { changedMetadata, READS, readsSetting } from '../streams/settings.ts';
+import { changedMetadata, READS } from '../streams/settings.ts';
 import { placementOf } from '../streams/stream-config.ts';
 import { toNanos } from '../units.ts';
 
@@ -66,7 +66,7 @@ export function bucketOptions(input: Input<typeof NEW_BUCKET_OPTIONS>): Partial<
     sources: input.source?.map((name) => ({ name })),
     republish: republishOf(input),
     placement: placementOf(input, {}),
-    metadata: changedMetadata(undefined, input.metadata, readsSetting(input.reads)),
+    metadata: changedMetadata(undefined, input.metadata, { reads: input.reads }),
   });
 }
 
@@ -86,7 +86,7 @@ export function changedFields(input: BucketInput, before: StreamConfig): Partial
     allow_direct: input.direct,
     republish: republishOf(input),
     placement: placementOf(input, {}),
-    metadata: changedMetadata(before.metadata, input.metadata, readsSetting(input.reads)),
+    metadata: changedMetadata(before.metadata, input.metadata, { reads: input.reads }),
   });
 }
 

@@ -179,7 +179,8 @@ export class NatsServerConversion {
   }
 
   #noteFeatures(path: string, metadata: StreamDocument['metadata']): readonly string[] {
-    const features = activeIn(metadata);
+    // Plain gets are all that `nats-server` has.
+    const features = activeIn(metadata).filter((name) => name !== 'reads' || metadata?.['millrace.reads'] !== 'plain');
     for (const feature of features)
       this.notes.push(`${path}: this server has no millrace.${feature}: ${WITHOUT[feature] ?? 'it has no effect'}.`);
     return features;

@@ -5,7 +5,7 @@ import { UsageError } from '../failure.ts';
 import type { Input } from '../parameters/index.ts';
 import { toNanos } from '../units.ts';
 import type { PLACEMENT_OPTIONS, StreamConfigInput } from './config-options.ts';
-import { changedMetadata, OFF, readsSetting, type SettingChanges } from './settings.ts';
+import { changedMetadata, OFF, type SettingChanges } from './settings.ts';
 
 /** Configuration in the API's form. Fields that this program does not know are kept. */
 export type StreamDocument = Partial<StreamConfig>;
@@ -124,7 +124,7 @@ function parts(config: StreamDocument, input: StreamConfigInput): StreamDocument
 function settingsOf({ reads, acceptDeadLetters, followNewOrigin }: StreamConfigInput): SettingChanges {
   const switched = (isOn: boolean | undefined): SettingChanges[string] => (isOn === false ? OFF : isOn?.toString());
   return {
-    ...readsSetting(reads),
+    reads,
     accept_dead_letters: switched(acceptDeadLetters),
     follow_new_origin: switched(followNewOrigin),
   };

@@ -100,7 +100,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
       subjectBytes: [5, 6],
       bodyBytes: [2, 0],
     },
-    { replies: bytes('reply'), replyBytes: [0, 5] },
+    { replies: bytes('reply'), replyBytes: [0, 5], isLinearizable: true },
   ],
   readIndex: [{ group }, { index }],
   restore: [{ group, kind: 'consumer', name: 'c', body: bytes('{}') }, { problem: 'no room' }],

@@ -25,10 +25,10 @@ export interface BucketPlan {
   readonly readsPerTick: number;
 }
 
-/** The load of the trial of linearizable reads. With `plain`, the bucket doesn't ask for them. */
+/** The load of the trial of linearizable reads. With `plain`, the bucket switches them off. */
 export function bucketReaders({ plain }: { readonly plain: boolean }) {
   return async (cluster: LocalCluster, rig: Rig) => {
-    const config = { metadata: plain ? {} : { 'millrace.reads': 'linearizable' } };
+    const config = { metadata: plain ? { 'millrace.reads': 'plain' } : {} };
     const connections = await connectToEach(cluster, rig);
     const bucket = await BucketLoad.start({ connections, config, tickMs: 10, readsPerTick: 5 }, rig);
     return { bucket, finish: () => bucket.finish() };

@@ -83,7 +83,8 @@ export class Flood {
     rig.atEnd(() => client.stop());
     const stream = await StreamLoad.open(client, {
       stream: STREAM,
-      config: { num_replicas: connections.size, allow_direct: true },
+      // At the end, each replica is read while its node is alone.
+      config: { num_replicas: connections.size, allow_direct: true, metadata: { 'millrace.reads': 'plain' } },
       publishers: [...connections.values()],
       workers: [],
       pauseMs: TICK_MS,

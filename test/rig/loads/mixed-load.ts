@@ -27,7 +27,6 @@ const STREAMS: Readonly<Record<string, object>> = {
     allow_direct: true,
     allow_msg_ttl: true,
     allow_rollup_hdrs: true,
-    metadata: { 'millrace.reads': 'linearizable' },
   },
   // Jobs whose key waits may come faster than they go, so the oldest ones are removed.
   KEYED: { retention: 'workqueue', max_msgs: 500 },

@@ -13,6 +13,7 @@ import { NS_PER_MS, settledMembers } from '../clients/jetstream.ts';
 const ONE = { nodes: 1 };
 const TWO = { nodes: 2 };
 const THREE = { nodes: 3 };
+const PLAIN_GETS = { allow_direct: true, metadata: { 'millrace.reads': 'plain' } };
 const LEADERLESS = { kind: 'leaderless' };
 const SMALL_SERVERS = 'max_file_store: 1000, max_memory_store: 0';
 
@@ -226,8 +227,8 @@ apiScenario('a list of streams names those whose leaders do not answer', THREE, 
   );
 });
 
-apiScenario('a node whose replica is not up to date forwards direct gets to another node', THREE, async (cluster) => {
-  await replicated(cluster, 'S', { subjects: ['s'], allow_direct: true });
+apiScenario('a node whose replica is not up to date forwards plain gets to another node', THREE, async (cluster) => {
+  await replicated(cluster, 'S', { subjects: ['s'], ...PLAIN_GETS });
   await replicated(cluster, 'T', { subjects: ['t'] });
   const catchUp = (node: string) => mock.method(cluster.backend(node).replicas, 'localStream', () => undefined);
   const target = () => cluster.backend('n1').api.nodeFor(callTo('DIRECT.GET.S'));
@@ -302,10 +303,10 @@ apiScenario('changes of streams are announced, but not refused or repeated ones'
 });
 
 apiScenario(
-  'a replica answers a direct get only when it has applied what the asking node knows',
+  'a replica answers a plain get only when it has applied what the asking node knows',
   ONE,
   async (cluster) => {
-    await cluster.call('n1', 'STREAM.CREATE.S', { name: 'S', subjects: ['s'], allow_direct: true });
+    await cluster.call('n1', 'STREAM.CREATE.S', { name: 'S', subjects: ['s'], ...PLAIN_GETS });
     await cluster.client('n1').request('s', 'seen');
     await cluster.call('n1', 'STREAM.INFO.S');
     const { api, catalogue, replicas } = cluster.backend('n1');

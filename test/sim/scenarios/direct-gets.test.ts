@@ -1,14 +1,16 @@
-/** Tests direct gets through every node: linearizable ones, and those that a mirror answers for its origin. */
+/**
+ * Tests direct gets through every node: linearizable ones, plain ones, and those that a mirror answers for its origin.
+ */
 import assert from 'node:assert/strict';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, outcomeOf, type PubAck, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import { headerOf, type Message } from '../clients/message-reader.ts';
-import { contentOf, createStream, restart, scenario } from '../scenario.ts';
+import { contentOf, createStream, restart, scenario, watchCalls } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
 
-const LINEARIZABLE = { metadata: { 'millrace.reads': 'linearizable' } };
+const PLAIN = { metadata: { 'millrace.reads': 'plain' } };
 
 type Get = (client: Client, stream: string, seq: number) => Promise<Message | undefined>;
 
@@ -61,9 +63,9 @@ function comesToAnswer(stage: Stage, client: Client, stream: string): Promise<bo
 }
 
 for (const replicas of [3, 1]) {
-  const title = `linearizable gets of every form see a write through any other node, with ${replicas} replicas`;
+  const title = `by default, gets of every form see a write through any other node, with ${replicas} replicas`;
   scenario(title, { nodes: 3 }, async (stage) => {
-    await addStream(stage, 'S', { ...LINEARIZABLE, num_replicas: replicas });
+    await addStream(stage, 'S', { num_replicas: replicas });
     const clients = clientOnEachNode(stage);
     for (const writer of clients) {
       const seq = await write(writer, 'S', writer.name);
@@ -78,11 +80,11 @@ scenario(
   { nodes: 3 },
   async (stage) => {
     const { world } = stage;
-    await addStream(stage, 'PLAIN', { num_replicas: 3 });
-    await addStream(stage, 'EDITED', { num_replicas: 3 });
-    const originNode = await addStream(stage, 'ORIGIN', LINEARIZABLE);
+    await addStream(stage, 'PLAIN', { ...PLAIN, num_replicas: 3 });
+    await addStream(stage, 'EDITED', { ...PLAIN, num_replicas: 3 });
+    const originNode = await addStream(stage, 'ORIGIN', {});
     const client = clientOnEachNode(stage).find(({ node }) => node !== originNode)!;
-    const edited = { ...(await streamInfo(client, 'EDITED'))?.config, ...LINEARIZABLE };
+    const edited = { ...(await streamInfo(client, 'EDITED'))?.config, metadata: {} };
     assert.ok(await api(client, 'STREAM.UPDATE.EDITED', edited));
     const direct = { allow_direct: true, mirror_direct: true };
     await createStream(stage, 'MIRROR', { mirror: { name: 'ORIGIN' }, num_replicas: 3, ...direct });
@@ -100,10 +102,10 @@ scenario(
 );
 
 scenario(
-  'if the only node of a stream is killed, its mirror answers direct gets on every remaining node',
+  'if the only node of a stream with plain gets is killed, its mirror answers direct gets on every remaining node',
   { nodes: 3 },
   async (stage) => {
-    const originNode = await addStream(stage, 'ORIGIN', {});
+    const originNode = await addStream(stage, 'ORIGIN', PLAIN);
     await createStream(stage, 'MIRROR', { mirror: { name: 'ORIGIN' }, num_replicas: 3 });
     await contentOf(stage, 'MIRROR', 1);
     const clients = clientOnEachNode(stage);
@@ -117,10 +119,10 @@ scenario(
 );
 
 scenario(
-  'a mirror answers direct gets on its own node while its origin is up, and on every node once that is deleted',
+  'a mirror answers plain gets on its own node while its origin is up, and on every node once that is deleted',
   { nodes: 3 },
   async (stage) => {
-    const originNode = await addStream(stage, 'ORIGIN', {});
+    const originNode = await addStream(stage, 'ORIGIN', PLAIN);
     await createStream(stage, 'MIRROR', { mirror: { name: 'ORIGIN' } });
     await contentOf(stage, 'MIRROR', 1);
     const mirrorNode = await leaderOf(stage, 'MIRROR');
@@ -133,15 +135,62 @@ scenario(
   },
 );
 
-for (const [replicas, allowsAtFirst] of [
-  [3, true],
-  [2, true],
-  [3, false],
+scenario(
+  'a mirror answers for an origin that has no direct gets, until that allows them',
+  { nodes: 3 },
+  async (stage) => {
+    await addStream(stage, 'ORIGIN', {});
+    await createStream(stage, 'MIRROR', { mirror: { name: 'ORIGIN' }, num_replicas: 3 });
+    await contentOf(stage, 'MIRROR', 1);
+    const { admin } = stage.operator;
+    const { config } = (await streamInfo(admin, 'ORIGIN'))!;
+    const clients = clientOnEachNode(stage);
+    for (const allowsGets of [true, false, true]) {
+      assert.ok(await api(admin, 'STREAM.UPDATE.ORIGIN', { ...config, allow_direct: allowsGets }));
+      for (const client of clients) await comesToAnswer(stage, client, allowsGets ? 'ORIGIN' : 'MIRROR');
+    }
+  },
+);
+
+scenario('gets through every node wait for the next leader, and see the last write', { nodes: 4 }, async (stage) => {
+  const leader = await addStream(stage, 'S', { num_replicas: 3 });
+  const clients = clientOnEachNode(stage).filter(({ node }) => node !== leader);
+  const seq = await write(clients[0]!, 'S', 'last');
+  leader.kill();
+  const answers = clients.flatMap((reader) => GETS.map((get) => get(reader, 'S', seq)));
+  for (const answer of await Promise.all(answers)) assert.equal(answer?.payload, 'last');
+});
+
+scenario(
+  'a node without a replica passes on the gets of one turn in one call',
+  { nodes: 3, isTestOnly: true },
+  async (stage) => {
+    const leader = await addStream(stage, 'S', {});
+    const client = clientOnEachNode(stage).find(({ node }) => node !== leader)!;
+    await getLast(client, 'S', 1);
+    const made = watchCalls(client.node);
+    const answers = await Promise.all(Array.from({ length: 50 }, () => getLast(client, 'S', 1)));
+    for (const answer of answers) assert.equal(answer?.payload, 'first');
+    assert.deepEqual(new Set(made), new Set(['directGets']));
+    assert.ok(made.length < answers.length);
+  },
+);
+
+for (const [replicas, allowsAtFirst, settings] of [
+  [3, true, {}],
+  [3, true, PLAIN],
+  [2, true, PLAIN],
+  [3, false, PLAIN],
 ] as const) {
-  const gets = allowsAtFirst ? 'direct gets' : 'direct gets that are allowed later';
+  const gets = `${settings === PLAIN ? 'plain' : 'linearizable'} gets${allowsAtFirst ? '' : ' that are allowed later'}`;
   const title = `every node answers ${gets} after a memory stream with ${replicas} replicas has started again`;
   scenario(title, { nodes: replicas + 2, skip: replicas === 2 && THIRD_TIER.skip }, async (stage) => {
-    await addStream(stage, 'S', { storage: 'memory', num_replicas: replicas, allow_direct: allowsAtFirst });
+    await addStream(stage, 'S', {
+      ...settings,
+      storage: 'memory',
+      num_replicas: replicas,
+      allow_direct: allowsAtFirst,
+    });
     const clients = clientOnEachNode(stage);
     for (let round = 0; round < 5; round++) for (const client of clients) await write(client, 'S', 'gone');
     const members = await stage.eventually('S is settled', () => settledMembers(stage.operator.admin, 'S'));

@@ -23,7 +23,11 @@ const payloadOf = (seq: number): string => `payload ${seq} `.padEnd(seq % 10 ===
 /** Resolves with the stream's nodes, its leader first, when they are idle. */
 async function fill(stage: Stage, payload = payloadOf): Promise<ServerNode[]> {
   const { world, operator } = stage;
-  await createStream(stage, 'S', { num_replicas: world.nodes.length, allow_direct: true });
+  await createStream(stage, 'S', {
+    num_replicas: world.nodes.length,
+    allow_direct: true,
+    metadata: { 'millrace.reads': 'plain' },
+  });
   for (let seq = 1; seq <= MESSAGES; seq++) await operator.admin.request('S', payload(seq));
   await world.sleep(5000);
   if (world.nodes.length === 1) return [...world.nodes];

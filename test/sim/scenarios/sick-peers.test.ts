@@ -57,7 +57,7 @@ for (const reads of ['plain', 'linearizable']) {
     `${reads} gets avoid a replica whose disk stalls, even on its own node`,
     { ...THREE, nodes: 4 },
     async (stage) => {
-      const metadata = reads === 'plain' ? {} : { 'millrace.reads': reads };
+      const metadata = reads === 'plain' ? { 'millrace.reads': reads } : {};
       await stage.addStream('KV', { allow_direct: true, metadata, placement: { tags: ['!n4'] } });
       const [sick] = await membersOf(stage, 'KV');
       const clients = [clientOn(stage, sick!.name), clientOn(stage, 'n4')];

@@ -9,8 +9,8 @@ import type { Errand, Visit } from './visit.ts';
 
 const CONFIGS = {
   ORDERS: { subjects: ['orders.*'] },
-  PRICES: { allow_direct: true },
-  LOCKS: { allow_direct: true, metadata: { 'millrace.reads': 'linearizable' } },
+  PRICES: { allow_direct: true, metadata: { 'millrace.reads': 'plain' } },
+  LOCKS: { allow_direct: true },
   ORIGIN: {},
   REPLICA: { mirror: { name: 'ORIGIN' }, duplicate_window: 0 },
   /** It hibernates until its only errand. */

@@ -1,6 +1,7 @@
 /**
  * A workload with a key-value bucket whose writers update by revision. No two updates of one revision succeed. A
- * linearizable get sees every write that any client knew of, and another get sees those of its own connection.
+ * get sees every write that any client knew of, unless the bucket asks for plain gets: then those of its own
+ * connection.
  */
 import type { Client } from '../clients/client.ts';
 import { ATTEMPT_MS, outcomeOf, type PubAck, tryApi } from '../clients/jetstream.ts';
@@ -23,7 +24,7 @@ type Read = (client: Client, key: string) => Promise<{ revision: number; value: 
 
 export const bucket: Workload = async (stage) => {
   const { random } = stage;
-  const reads = random.pick(['linearizable', 'direct', 'leader'] as const);
+  const reads = random.pick(['direct', 'direct', 'plain', 'leader'] as const);
   await stage.addStream(STREAM, {
     subjects: ['$KV.store.>'],
     max_msgs_per_subject: random.pick([1, 5]),
@@ -31,9 +32,9 @@ export const bucket: Workload = async (stage) => {
     allow_direct: reads !== 'leader',
     allow_rollup_hdrs: true,
     deny_delete: true,
-    metadata: reads === 'linearizable' ? { 'millrace.reads': reads } : {},
+    metadata: reads === 'plain' ? { 'millrace.reads': reads } : {},
   });
-  const register = new Register(stage, reads === 'leader' ? leaderGet : directGet, reads !== 'direct');
+  const register = new Register(stage, reads === 'leader' ? leaderGet : directGet, reads !== 'plain');
   const users = Array.from({ length: 3 }, () => register.user(stage.client('user')));
   const running = users.map((update) => stage.repeat('a user of the bucket', 400, () => update(random.pick(KEYS))));
 

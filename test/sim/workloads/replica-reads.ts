@@ -14,7 +14,7 @@ const GET = `$JS.API.DIRECT.GET.${STREAM}.${STREAM}`;
 export const replicaReads: Workload = async (stage) => {
   const { world, history, random } = stage;
   const reads = new ReadChecker(history.complainAbout('linearizable gets'));
-  const settings = { allow_direct: true, max_msgs: 1, metadata: { 'millrace.reads': 'linearizable' } };
+  const settings = { allow_direct: true, max_msgs: 1 };
   await stage.addStream(STREAM, { ...settings, num_replicas: world.nodes.length });
   const readers = world.nodes.map((node) => new Reader(stage, stage.client('reader', { node, stays: true }), reads));
   const write = async ({ client }: Reader): Promise<boolean> => {

@@ -38,7 +38,12 @@ const STREAM_SETTINGS: Choices = {
     [{ name: 'NONE', external: { api: '$JS.API' } }],
   ],
   mirror: [{ name: 'NONE' }, { name: 'NONE', filter_subject: 'a', subject_transforms: [{ src: 'a', dest: 'b' }] }],
-  metadata: [{ own: 'text' }, { 'millrace.reads': 'linearizable' }, { 'millrace.unknown': '1' }],
+  metadata: [
+    { own: 'text' },
+    { 'millrace.reads': 'linearizable' },
+    { 'millrace.reads': 'plain' },
+    { 'millrace.unknown': '1' },
+  ],
 };
 const CONSUMER_SETTINGS: Choices = {
   ...{ ack_policy: ['none', 'all', 'explicit', 'flow_control'], ack_wait: [-1, SECOND / 5], max_deliver: [1, 2] },
