@@ -135,12 +135,15 @@ export function describe(error: unknown): string {
 const OF_STREAM = /\.(?:DIRECT\.GET|CONSUMER\.MSG\.NEXT)\.([^.]+)/;
 const OF_BUCKET = /(?:^|\.)\$(?:KV|O)\.([^.]+)/;
 
+const GET_NEEDS_MAJORITY = 'a get needs a majority of the replicas, because one alone may have an old value';
+
 /** Without a leader, a stream reports no responders, which the client library takes for a server without JetStream. */
 function silentStream(error: Error): string | undefined {
   const subject = unansweredSubject(error) ?? '';
   const [bucket, stream] = [OF_BUCKET.exec(subject)?.[1], OF_STREAM.exec(subject)?.[1]];
-  if (bucket !== undefined) return `bucket ${bucket} has no leader, or does not exist`;
-  return stream && `stream ${stream} has no leader, or does not exist`;
+  const silent = bucket === undefined ? stream && `stream ${stream}` : `bucket ${bucket}`;
+  const why = subject.includes('.DIRECT.GET.') ? `: ${GET_NEEDS_MAJORITY}` : '';
+  return silent && `${silent} has no leader, or does not exist${why}`;
 }
 
 function systemFailure(error: Error): string | undefined {

@@ -425,6 +425,15 @@ test('messages come newest first in pages, with few requests however wide the ga
   });
 });
 
+test('a read of a stream without a majority says why it fails', () => {
+  const router = apiRouter(() => ({ error: { code: 503, err_code: 10008, description: 'temporarily unavailable' } }));
+  return withConsole({ options: { messages: true }, router }, async ({ act }) => {
+    const answer = await act('keys', { bucket: 'stock' });
+    assert.equal(answer.status, 503);
+    assert.match(await answer.text(), /KV_stock has no leader\. A read needs a majority of the replicas/);
+  });
+});
+
 test('a publish is refused before it is sent if its subject, headers or data are wrong', () => {
   const asked: string[] = [];
   const router = apiRouter((subject) => {

@@ -15,11 +15,13 @@ function notEnabled(subject: string): Error {
 
 test('a get, put or pull without responders names its bucket or stream, and a missing leader as a cause', () => {
   const ofBucket = 'bucket stock has no leader, or does not exist';
-  assert.equal(describe(unanswered('$JS.API.DIRECT.GET.KV_stock.$KV.stock.kettles')), ofBucket);
+  const ofStream = 'stream ORDERS has no leader, or does not exist';
+  const ofGet = ': a get needs a majority of the replicas, because one alone may have an old value';
+  assert.equal(describe(unanswered('$JS.API.DIRECT.GET.KV_stock.$KV.stock.kettles')), ofBucket + ofGet);
   assert.equal(describe(notEnabled('$KV.stock.kettles')), ofBucket);
   assert.equal(describe(notEnabled('$O.stock.M.a2V0dGxl')), ofBucket);
-  for (const subject of ['$JS.hub.API.DIRECT.GET.ORDERS', '$JS.API.CONSUMER.MSG.NEXT.ORDERS.worker'])
-    assert.equal(describe(unanswered(subject)), 'stream ORDERS has no leader, or does not exist');
+  assert.equal(describe(unanswered('$JS.hub.API.DIRECT.GET.ORDERS')), ofStream + ofGet);
+  assert.equal(describe(unanswered('$JS.API.CONSUMER.MSG.NEXT.ORDERS.worker')), ofStream);
 });
 
 test('other requests without responders do not speak of a leader', () => {

@@ -2,7 +2,7 @@
  * Reads a stream's messages for a user of the console, forwards or backwards. It uses only `STREAM.MSG.GET`, so it
  * needs no consumer, takes nothing from a work queue, and one permission covers it.
  */
-import { MESSAGE_NOT_FOUND } from '../../../base/api/api-errors.ts';
+import { JETSTREAM_UNAVAILABLE, MESSAGE_NOT_FOUND } from '../../../base/api/api-errors.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { MessagePage, ShownMessage } from '../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';
@@ -11,6 +11,7 @@ import type { UserSession } from '../user-session.ts';
 const MAX_SHOWN_BYTES = 16_386;
 /** So many sequences are searched first, because in most streams they fill a page. */
 const NEAR_SEQUENCES = 32;
+const READ_NEEDS_MAJORITY = 'A read needs a majority of the replicas, because one alone may have an old value.';
 
 /** A message as the API returns it, with headers and payload in base64. */
 export interface ApiMessage {
@@ -36,8 +37,10 @@ export class StoredMessages {
       return (await this.#session.ask<{ readonly message: ApiMessage }>(`STREAM.MSG.GET.${this.#stream}`, query))
         .message;
     } catch (error) {
-      if (error instanceof ConsoleError && error.apiCode === MESSAGE_NOT_FOUND.errCode) return undefined;
-      throw error;
+      if (!(error instanceof ConsoleError)) throw error;
+      if (error.apiCode === MESSAGE_NOT_FOUND.errCode) return undefined;
+      if (error.apiCode !== JETSTREAM_UNAVAILABLE.errCode) throw error;
+      throw new ConsoleError(503, `${this.#stream} has no leader. ${READ_NEEDS_MAJORITY}`, error.apiCode);
     }
   }
 
