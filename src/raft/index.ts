@@ -36,4 +36,4 @@ export { identityOfGroup, isOtherGroup } from './identity.ts';
 export * from './kept-records.ts';
 export type * from './messages.ts';
 export * from './types.ts';
-export { HOPELESS_READS_MS } from './time-limits.ts';
+export { HOPELESS_READS_MS, LEASE_GRANT_MS } from './time-limits.ts';

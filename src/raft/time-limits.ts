@@ -2,6 +2,7 @@
 import {
   assertAscending,
   DISK_PAUSE_MS,
+  ELECTION_TIMEOUT_MS,
   FAILOVER_MS,
   HEARTBEAT_MS,
   LEADERLESS_MS,
@@ -11,6 +12,20 @@ import { MINUTE_MS } from '../base/time/units.ts';
 
 /** Longest time that an election allows for slow disks. One write that hung must not put off the next campaign for long. */
 export const MAX_ELECTION_DISK_MS = 5 * FAILOVER_MS;
+
+// Read leases
+
+/**
+ * How long a read lease binds its leader. A holder that fails delays commits for this long, and until the next tick.
+ */
+export const LEASE_GRANT_MS = 180;
+/** A holder may delay each commit by this much, however fast the majority is. */
+export const FREE_COMMIT_DELAY_MS = 1;
+/** A holder whose further delays exceed its share of the time by this much gets no lease for a while. */
+export const MAX_DELAY_DEBT_MS = 40;
+/** That time doubles with each relapse. */
+export const FIRST_LEASE_BAR_MS = 2_000;
+export const LONGEST_LEASE_BAR_MS = 30_000;
 
 // Catching up
 
@@ -122,6 +137,9 @@ export const ERASE_GATHERING_MS = 100;
 export const FIRST_ERASE_PAUSE_MS = NODE_ANSWER_MS;
 export const MAX_ERASE_PAUSE_MS = 10 * MINUTE_MS;
 
+assertAscending({ FREE_COMMIT_DELAY_MS, MAX_DELAY_DEBT_MS, LEASE_GRANT_MS, FIRST_LEASE_BAR_MS, LONGEST_LEASE_BAR_MS });
+// A member that restarts has forgotten its grants, and refuses votes for an election timeout.
+assertAscending({ HEARTBEAT_MS, LEASE_GRANT_MS, ELECTION_TIMEOUT_MS });
 assertAscending({ PIECE_QUEUE_MS, CATCH_UP_IDLE_MS, MAX_ASSUMED_DELAY_MS });
 assertAscending({ COMMIT_MARK_MS, CLOSE_BEHIND_MS, LEADERLESS_MS, FAR_BEHIND_MS, CONTACT_BREAK_MS });
 assertAscending({ HEARTBEAT_MS, LOSS_REPORT_MS, LEADERLESS_MS, MAJORITY_LOST_AFTER_MS });

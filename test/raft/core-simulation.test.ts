@@ -12,6 +12,8 @@ const QUICK_SEEDS = 200;
 const STARVED_SEEDS = 100;
 /** Runs in which leaders hold entries back from spare members. */
 const HOLDING_SEEDS = 100;
+/** Runs in which followers hold read leases. */
+const LEASING_SEEDS = 60;
 /** Runs for each even number of voters. */
 const EVEN_SEEDS = 50;
 /** The rarest planted bugs show in about one run of a thousand. */
@@ -34,6 +36,14 @@ test('runs stay safe while leaders hold entries back from spare members', async 
     if (holds <= 10 * length) holds += run({ seed: length + more, holding: true }).holds;
     return holds > 10 * length;
   });
+});
+
+test('no entry is committed without a follower that holds a read lease', async () => {
+  for (const seed of seedsUpTo(LEASING_SEEDS)) {
+    const variant = [{}, { holding: true }, { starved: true }, { evenVoters: 2 }, { evenVoters: 4 }] as const;
+    run({ seed, leasing: true, ...variant[seed % variant.length] });
+  }
+  await searchSeeds(LEASING_SEEDS, (seed) => run({ seed, leasing: true }).leases!.held > 100);
 });
 
 for (const evenVoters of [2, 4] as const) {

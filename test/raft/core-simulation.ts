@@ -12,6 +12,7 @@ import { decodeRaft, encodeRaft } from '../../src/cluster/wire/raft-frames.ts';
 import type { GroupMessage, PeerMessage } from '../../src/raft/messages.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../../src/storage/format/record.ts';
 import { CoreChecks } from './core-checks.ts';
+import { CoreLeases } from './core-leases.ts';
 import { CoreStalls } from './core-stalls.ts';
 import { CoreNode, ELECTION_TIMEOUT_MIN_MS, GROUP, NO_HARD_STATE } from './core-node.ts';
 import { Random } from '../sim/random.ts';
@@ -44,6 +45,8 @@ export interface SimulationOptions {
   readonly starved?: boolean;
   /** Not a bug: leaders hold most entries back from spare members. */
   readonly holding?: boolean;
+  /** Not a bug: followers ask for read leases. */
+  readonly leasing?: boolean;
   /** Not a bug: the group begins with this many voters, and often has the disks of half of them emptied. */
   readonly evenVoters?: 2 | 4;
 }
@@ -95,6 +98,7 @@ export class CoreSimulation {
   readonly #firstMembers: Membership;
   /** Every message that left a node, in order; used to compare runs. */
   readonly trace: string[] = [];
+  readonly leases: CoreLeases | undefined;
   /** How often a leader was found holding entries back. */
   holds = 0;
   /** The terms whose leader was elected by only half of the voters. */
@@ -139,6 +143,16 @@ export class CoreSimulation {
     this.#firstMembers = makeMembership({ voters });
     const first = { membership: this.#firstMembers, firstLeader: random.chance(0.5) ? voters[0] : undefined };
     for (const id of ids) this.#addMember(id, first);
+    this.leases = options.leasing === true ? this.#makeLeases() : undefined;
+  }
+
+  #makeLeases(): CoreLeases {
+    return new CoreLeases(this.#options.seed, {
+      nodes: Array.from(this.#members.values(), ({ node }) => node),
+      clockOf: ({ id }) => this.#clock(this.#members.get(id)!),
+      isRunning: ({ id, isUp }) => isUp && this.#members.get(id)!.stalledUntil <= this.#time,
+      connected: (from, to) => this.#connected(from, to),
+    });
   }
 
   /** With fewer than three voters, a disk that loses only a part of its log stops the group until a rescue. */
@@ -485,6 +499,7 @@ export class CoreSimulation {
     // Requests may reach a process after a pause before the messages that it missed.
     if (this.#faulty && this.#random.chance(0.5)) this.#makeRequests();
     if (this.#faulty && this.#stalls !== undefined) this.#readFromTheWoken();
+    if (this.#faulty) this.leases?.tick(this.#time);
     this.#deliver();
     this.#transferCheckpoints();
     for (const member of this.#running) {
@@ -493,6 +508,7 @@ export class CoreSimulation {
     }
     if (this.#faulty && this.#random.chance(0.5)) this.#makeRequests();
     for (const { node } of this.#running) node.drain();
+    this.leases?.check(this.#checks.highestCommit);
   }
 
   /**

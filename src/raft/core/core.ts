@@ -8,7 +8,7 @@
  *   between roles below.
  * - Log replication (§5.3, §5.4.2), pipelined (thesis §10.2.1): leader.ts, replicator.ts, progress.ts, follower.ts,
  *   log-window.ts.
- * - Reads without writing, by ReadIndex and lease (thesis §6.4): rounds.ts.
+ * - Reads without writing, by ReadIndex and lease (thesis §6.4): rounds.ts. Read leases for followers: lease-grants.ts.
  * - Membership changes by joint consensus with learners (§6, thesis §4.2.1): membership.ts, membership-driver.ts.
  * - Leadership transfer (thesis §3.10): leader.ts. Installing checkpoints (§7): only the decision; the host transfers
  *   the data.
@@ -53,7 +53,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
 import type { AppendEntries, PeerMessage, RequestVote, RequestVoteReply, TimeoutNow } from '../messages.ts';
-import type { LogIndex, Role, Term } from '../types.ts';
+import type { LogIndex, ReadLease, Role, Term } from '../types.ts';
 import type { Effects } from './effects.ts';
 import { answerVote, refuseVote, requestVotes, Tally } from './election.ts';
 import { acknowledgeSnapshot, refuseAppend, takeAppend } from './follower.ts';
@@ -83,6 +83,8 @@ export class RaftCore {
   /** The core keeps only these facts of its first state for `start`, so that it doesn't hold on to the entries. */
   readonly #origin: { readonly isRecovered: boolean; readonly firstLeader: NodeId | undefined };
   #role: RoleState = { kind: 'follower', leader: undefined, hibernating: false };
+  /** The read lease that this member holds as a follower, or has held. */
+  #readLease: (ReadLease & { readonly until: number }) | undefined;
 
   constructor(options: CoreOptions) {
     const { state } = options;
@@ -131,7 +133,7 @@ export class RaftCore {
         this.#asLeader()?.propose(input.records, input.mayHold === true, effects);
         return;
       case 'holdTimeout':
-        this.#asLeader()?.replicator.holdTimeout(effects);
+        this.#asLeader()?.holdTimeout(effects);
         return;
       case 'persisted':
         this.#persisted(input.index, input.term, input.hardState, effects);
@@ -152,6 +154,12 @@ export class RaftCore {
       case 'readIndex':
         if (this.#role.kind === 'leader') this.#role.readIndex(input.context, effects);
         else effects.abortedReads.push(input.context);
+        return;
+      case 'followerReads':
+        this.#asLeader()?.followerReads(input.node, input.wantsLease, effects);
+        return;
+      case 'leaseGranted':
+        this.#leaseGranted(input.lease, input.askedAt);
         return;
       case 'changeMembership':
         // Replaces the outcome of an earlier change.
@@ -338,6 +346,29 @@ export class RaftCore {
     return this.#asLeader()?.hasLease(now) ?? false;
   }
 
+  /** When the last read lease that this member has granted ends. */
+  get grantedUntil(): number {
+    return this.#member.grantedUntil;
+  }
+
+  /** See `Leader.leaseOf`. */
+  leaseOf(node: NodeId, now: number): ReadLease | undefined {
+    return this.#asLeader()?.leaseOf(node, now);
+  }
+
+  /** True if this node leads, and reads may wait at `node` for its messages. */
+  isReadAt(node: NodeId): boolean {
+    return this.#member.now < (this.peers.get(node)?.readsUntil ?? Number.NEGATIVE_INFINITY);
+  }
+
+  /** While this follower holds a read lease: an index after which no entry is committed. */
+  leasedIndex(now: number): LogIndex | undefined {
+    const lease = this.#readLease;
+    if (lease?.term !== this.currentTerm || now >= lease.until || this.repairing) return undefined;
+    // The leader may count on acknowledgements of an earlier process, whose entries this log has lost.
+    return Math.max(lease.index, this.lastIndex) as LogIndex;
+  }
+
   /** Undefined after the end of the log, and before the snapshot. */
   termAt(index: LogIndex): Term | undefined {
     return this.#member.log.termAt(index);
@@ -430,7 +461,7 @@ export class RaftCore {
   #electionTimeout(effects: Effects): void {
     if (this.#role.kind === 'leader' || this.hibernating) return;
     effects.restartElectionTimer = true;
-    if (this.#member.heardFromLeaderLately) return;
+    if (this.#member.protectsLease) return;
     // The requests for votes still wait for the disk. On a slow one, each new campaign would make them outdated.
     if (this.#role.kind === 'candidate' && !this.#member.termIsDurable) return;
     if (this.#member.mayCampaign) this.#preCampaign(effects);
@@ -468,6 +499,13 @@ export class RaftCore {
     if (this.#role.kind === 'leader') return;
     this.#member.install(snapshot, effects);
     acknowledgeSnapshot(this.#member, from, effects);
+  }
+
+  #leaseGranted(lease: ReadLease, askedAt: number): void {
+    invariant(askedAt <= this.#member.now, 'a lease must count from before its grant');
+    const until = askedAt + lease.durationMs;
+    const isLonger = this.#readLease?.term !== lease.term || this.#readLease.until < until;
+    if (lease.term === this.currentTerm && isLonger) this.#readLease = { ...lease, until };
   }
 
   #wake(effects: Effects): void {
@@ -557,7 +595,7 @@ export class RaftCore {
 
   /** True if the current leader itself asked for this election, and has not withdrawn the request. */
   #honoursTransfer({ leadershipTransfer, transferTerm, transferRound }: RequestVote): boolean {
-    if (!leadershipTransfer) return false;
+    if (!leadershipTransfer || this.#member.hasGrants) return false;
     const leader = this.#asLeader();
     if (leader !== undefined && transferTerm === this.#member.currentTerm) return !leader.canPropose;
     return this.#member.honoursTransfer({ term: transferTerm, round: transferRound });
@@ -569,12 +607,12 @@ export class RaftCore {
    */
   #endangersLease(message: RequestVote): boolean {
     if (message.preVote || this.#member.votedFor === message.from) return false;
-    return this.#member.heardFromLeaderLately && !this.#honoursTransfer(message);
+    return this.#member.protectsLease && !this.#honoursTransfer(message);
   }
 
-  /** True if this node leads, or heard from a leader within the shortest election timeout. */
+  /** True if this node leads, heard from a leader within the shortest election timeout, or has granted read leases. */
   #leaderIsKnown(): boolean {
-    return this.#role.kind === 'leader' || this.#member.heardFromLeaderLately;
+    return this.#role.kind === 'leader' || this.#member.protectsLease;
   }
 
   /** True if this follower still waits for its leader, and so refuses pre-votes for another one. */

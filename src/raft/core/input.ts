@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { AppendEntries, PeerMessage } from '../messages.ts';
 import type { HardState, Membership, RecoveredState, SnapshotPoint } from '../../storage/format/index.ts';
-import type { Entry, GroupId, LogIndex, Term } from '../types.ts';
+import type { Entry, GroupId, LogIndex, ReadLease, Term } from '../types.ts';
 import type { MembershipChange } from './membership.ts';
 
 /** When a node was last heard from, in milliseconds on the core's clock; undefined if never. */
@@ -26,7 +26,7 @@ export type RaftInput =
    * reach spare members later (see replicator.ts).
    */
   | { readonly kind: 'propose'; readonly records: readonly Buffer[]; readonly mayHold?: boolean }
-  /** A commit is outstanding between two heartbeats, and may need the spare members. */
+  /** A commit is outstanding between two heartbeats, and may need the spare members, or the end of a read lease. */
   | { readonly kind: 'holdTimeout' }
   /**
    * A batch is durable. `index` and `term`: the last entry written, or else the snapshot installed; 0 for neither.
@@ -48,8 +48,12 @@ export type RaftInput =
   | { readonly kind: 'evict'; readonly index: LogIndex }
   /** Asks when reads at the current commit index are linearizable. Leader only; answered by a `read`. */
   | { readonly kind: 'readIndex'; readonly context: number }
+  /** Leader: a follower has reads to answer. It needs entries and commits at once, and may get a read lease. */
+  | { readonly kind: 'followerReads'; readonly node: NodeId; readonly wantsLease: boolean }
+  /** Follower: the leader has granted this lease, for a question that was asked no earlier than `askedAt`. */
+  | { readonly kind: 'leaseGranted'; readonly lease: ReadLease; readonly askedAt: number }
   | { readonly kind: 'changeMembership'; readonly change: MembershipChange }
-  /** `to` undefined: the voter with the longest log. */
+  /** `to` undefined: the voter with the longest log. Ignored until `grantedUntil`. */
   | { readonly kind: 'transferLeadership'; readonly to: NodeId | undefined }
   /** The leader steps down at once, and asks a voter to campaign, if possible `to`. It writes nothing. */
   | { readonly kind: 'resign'; readonly to?: NodeId | undefined }

@@ -1,7 +1,7 @@
 /**
  * The leader role of Raft: commits entries by counting replicas, confirms that it still leads, and transfers
  * leadership. replicator.ts sends to followers, membership-driver.ts changes the membership, rounds.ts keeps rounds and
- * the lease.
+ * the lease, and lease-grants.ts the read leases of followers.
  */
 import type { NodeContact } from './input.ts';
 import type { NodeId } from '../../base/brand.ts';
@@ -9,13 +9,14 @@ import { invariant } from '../../base/errors.ts';
 import { overlapsEveryMajority } from '../../base/majority.ts';
 import type { AppendEntriesReply } from '../messages.ts';
 import { allocateRecord } from '../../storage/format/index.ts';
-import type { LogIndex, Term } from '../types.ts';
+import type { LogIndex, ReadLease, Term } from '../types.ts';
 import type { Effects } from './effects.ts';
+import { LeaseGrants } from './lease-grants.ts';
 import { isJoint, isVoter, members, type MembershipChange, voterSets } from './membership.ts';
 import { MembershipDriver } from './membership-driver.ts';
 import { Progress } from './progress.ts';
 import { reachedByQuorum } from './quorum.ts';
-import type { MemberState } from './member-state.ts';
+import { LEASE_PART, type MemberState } from './member-state.ts';
 import { Replicator } from './replicator.ts';
 import { MAX_WAITING_READS, Rounds } from './rounds.ts';
 
@@ -41,6 +42,7 @@ export class Leader {
   readonly #rounds: Rounds;
   readonly #replicator: Replicator;
   readonly #membership: MembershipDriver;
+  readonly #grants: LeaseGrants;
   /** Index of the entry that opens the term. Until it is committed, the leader doesn't know which entries are (§8). */
   readonly #firstIndex: LogIndex;
   /** Reads that arrived before the first entry was committed. */
@@ -53,6 +55,7 @@ export class Leader {
     this.#rounds = new Rounds(member.leaseMs);
     this.#replicator = new Replicator(member, this.#peers, this.#rounds);
     this.#membership = new MembershipDriver(member, this.#peers);
+    this.#grants = new LeaseGrants(this.#durableIndexOf);
     this.#firstIndex = (member.log.lastIndex + 1) as LogIndex;
     this.#syncPeers();
   }
@@ -111,6 +114,7 @@ export class Leader {
     if (!this.canPropose) return;
     this.wake(effects);
     for (const record of records) this.#member.appendOwn(record, 'normal', effects);
+    this.#grants.proposed(this.#member.log.lastIndex, this.#member.now);
     if (mayHold) this.#replicator.replicateOrHold(records, effects);
     else this.#replicator.replicateAll(effects);
   }
@@ -128,6 +132,12 @@ export class Leader {
 
   // --- Time ---
 
+  /** A commit is outstanding between two heartbeats. */
+  holdTimeout(effects: Effects): void {
+    this.#replicator.holdTimeout(effects);
+    this.#advanceCommit(effects);
+  }
+
   /**
    * Returns false if no quorum was heard from for an election timeout. Another leader may exist then, so this one must
    * step down (§6.2). It must also do so if its successor's campaign is overdue.
@@ -135,6 +145,8 @@ export class Leader {
   heartbeat(nodeContact: NodeContact | undefined, effects: Effects): boolean {
     this.#member.handOut(effects);
     if (this.#replicator.hibernating) return true;
+    // A read lease may have ended.
+    this.#advanceCommit(effects);
     const { now, electionTimeoutMinMs } = this.#member;
     // A stall of this process is no silence of its peers: `nodeContact` leaves it out.
     if (!this.awaitsMajority && now - this.#lastQuorumContact(nodeContact) >= electionTimeoutMinMs) return false;
@@ -269,9 +281,11 @@ export class Leader {
     voter === this.#member.node ? this.#rounds.latest : (this.#counted(voter)?.ackedRound ?? 0);
 
   #advanceCommit(effects: Effects): void {
-    const { log, membership, commitIndex, currentTerm, commitRule } = this.#member;
+    const { log, membership, commitIndex, currentTerm, commitRule, now } = this.#member;
     invariant(log.lastTerm === currentTerm, "a leader's log must end in its own term");
-    const index = reachedByQuorum(membership, this.#durableIndexOf) as LogIndex;
+    const stored = reachedByQuorum(membership, this.#durableIndexOf) as LogIndex;
+    const index = this.#grants.limit(stored, now);
+    invariant(index <= stored, 'a read lease may only delay a commit');
     if (index <= commitIndex || !commitRule(log.termAt(index) ?? (0 as Term), currentTerm)) return;
     this.#member.commitTo(index, effects);
     if (commitIndex < this.#firstIndex && index >= this.#firstIndex) this.#becameReady(effects);
@@ -323,6 +337,37 @@ export class Leader {
     this.#settleRounds(effects);
   }
 
+  /** See the input `followerReads`. */
+  followerReads(node: NodeId, wantsLease: boolean, effects: Effects): void {
+    const progress = this.#peers.get(node);
+    if (progress === undefined) return;
+    if (wantsLease && this.#mayGrant(node)) {
+      this.#grants.grant(node, this.#member.now);
+      this.#member.grantedUntil = Math.max(this.#member.grantedUntil, this.#grants.endOf(node));
+      // Heartbeats renew the leader's own lease, within which the next grant must lie.
+      this.wake(effects);
+    }
+    this.#replicator.readsAt(progress, effects);
+  }
+
+  #mayGrant(node: NodeId): boolean {
+    const { membership, memberships, commitIndex, now } = this.#member;
+    // A change of members waits for the last grant to end.
+    const isChanging = this.#membership.pending || isJoint(membership) || memberships.currentIndex > commitIndex;
+    // Commits would have to wait until a follower that is behind has caught up.
+    const keepsUp = this.#durableIndexOf(node) >= commitIndex;
+    return this.hasLease(now) && !isChanging && isVoter(membership, node) && keepsUp;
+  }
+
+  /** The read lease that `node` may hold by its grant, counted from any time up to `now`. */
+  leaseOf(node: NodeId, now: number): ReadLease | undefined {
+    const grantedMs = (this.#grants.endOf(node) - now) * LEASE_PART;
+    const durationMs = Math.floor(Math.min(grantedMs, this.#rounds.leaseLeftMs(now)));
+    if (durationMs <= 0) return undefined;
+    invariant(this.ready && this.canPropose, 'only a leader that has its own lease may grant one');
+    return { term: this.#member.currentTerm, index: this.#member.log.lastIndex, durationMs };
+  }
+
   /** Leadership is lost: aborts all waiting reads. */
   stop(effects: Effects): void {
     for (const context of this.#earlyReads) effects.abortedReads.push(context);
@@ -338,7 +383,7 @@ export class Leader {
   }
 
   #advanceMembership(effects: Effects): void {
-    if (!this.ready || !this.canPropose) return;
+    if (!this.ready || !this.canPropose || this.#member.hasGrants) return;
     if (!this.#membership.advance(effects)) return;
     // A new member may have been one before. Its late replies would describe a log that it has deleted since.
     for (const progress of this.#syncPeers()) this.#ignoreEarlierReplies(progress);
@@ -377,7 +422,7 @@ export class Leader {
   transfer(to: NodeId | undefined, effects: Effects): void {
     const target = to ?? this.#mostAdvancedVoter();
     const progress = target === undefined ? undefined : this.#peers.get(target);
-    if (target === undefined || progress === undefined) return;
+    if (target === undefined || progress === undefined || this.#member.hasGrants) return;
     if (!isVoter(this.#member.membership, target) || progress.repair !== undefined) return;
     this.wake(effects);
     this.#rounds.voidLease();
@@ -429,7 +474,8 @@ export class Leader {
 
   /** Starts a new round for the request, later than any round up to which followers consider transfers over. */
   #sendTimeoutNow(to: NodeId, effects: Effects): void {
-    const { node, currentTerm, now } = this.#member;
+    const { node, currentTerm, now, hasGrants } = this.#member;
+    invariant(!hasGrants, 'the read leases of followers must end before their leader hands over');
     this.#rounds.begin(now);
     effects.send.push({ kind: 'timeoutNow', from: node, to, term: currentTerm, round: this.#rounds.latest });
   }
@@ -439,6 +485,8 @@ export class Leader {
    * election timeout. `preferred` counts as that voter if all entries are on their way to it, ahead of this request.
    */
   abdicate(effects: Effects, preferred?: NodeId): void {
+    // A successor would commit without the holders of read leases. The group waits for an election timeout instead.
+    if (this.#member.hasGrants) return;
     const nextIndex = preferred === undefined ? 0 : (this.#counted(preferred)?.nextIndex ?? 0);
     const to = nextIndex > this.#member.log.lastIndex ? preferred : this.#mostAdvancedVoter();
     if (to !== undefined) this.#sendTimeoutNow(to, effects);
@@ -455,7 +503,7 @@ export class Leader {
   get canHibernate(): boolean {
     const { log, commitIndex, applyIndex, membership } = this.#member;
     if (!this.ready || commitIndex !== log.lastIndex || applyIndex !== commitIndex) return false;
-    if (log.durableIndex !== log.lastIndex || this.#transfer !== undefined) return false;
+    if (log.durableIndex !== log.lastIndex || this.#transfer !== undefined || this.#member.hasGrants) return false;
     if (isJoint(membership) || this.#membership.pending || this.#rounds.waitingReads > 0) return false;
     for (const progress of this.#peers.values()) if (!this.#isUpToDate(progress)) return false;
     return true;

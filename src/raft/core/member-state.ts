@@ -18,8 +18,10 @@ import { type CommitRule, type CoreLimits, type CoreOptions, DEFAULT_LIMITS } fr
 import { LogWindow } from './log-window.ts';
 import { isPair, MembershipHistory, membershipRecord } from './membership.ts';
 
-/** Lease as a part of the shortest election timeout. The rest allows for clocks that run at different rates. */
-const LEASE_PART = 0.8;
+/**
+ * A lease as a part of the time for which others protect it. The rest allows for clocks that run at different rates.
+ */
+export const LEASE_PART = 0.8;
 
 /**
  * A replica that lost its vote doesn't know in which terms it voted, but they are close to those that the quorum has
@@ -75,6 +77,8 @@ export class MemberState {
   now = 0;
   /** When this member last heard from a leader. Votes are refused for a while after that, which protects leases. */
   lastLeaderContact = Number.NEGATIVE_INFINITY;
+  /** When the last read lease that this member has granted ends. It outlasts the member's term as the leader. */
+  grantedUntil = Number.NEGATIVE_INFINITY;
   /** How long a leader may be silent before this follower supports another one, if longer than the election timeout. */
   failureTimeoutMs = 0;
   /** When this process started after an earlier one, whose last messages from leaders it doesn't know. */
@@ -193,8 +197,14 @@ export class MemberState {
     return !this.repairing && this.memberships.hasVoteSince(this.#commitIndex, this.node);
   }
 
-  get heardFromLeaderLately(): boolean {
-    return this.now - this.lastLeaderContact < this.electionTimeoutMinMs;
+  /** True while a follower may hold a read lease from this member (lease-grants.ts). */
+  get hasGrants(): boolean {
+    return this.now < this.grantedUntil;
+  }
+
+  /** True while a lease may depend on this member's refusal to vote, and to campaign. */
+  get protectsLease(): boolean {
+    return this.now - this.lastLeaderContact < this.electionTimeoutMinMs || this.hasGrants;
   }
 
   get awaitsLeader(): boolean {

@@ -64,6 +64,8 @@ export class Progress {
   ignoreRoundsBefore = 0;
   /** True if the latest commit was made without this member. */
   isSpare = false;
+  /** Until then, reads may wait at the member for its entries and their commit. */
+  readsUntil = Number.NEGATIVE_INFINITY;
   /** Bytes of new entries that the leader holds back, to send them together. */
   heldBytes = 0;
   /** True if the entries of a probe count as in flight, and no later message has tested whether they were lost. */

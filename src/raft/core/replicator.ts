@@ -5,10 +5,12 @@
  * A commit needs only a majority, and a small entry costs a member as much as a large one: a message, a sync and a
  * reply. So a member without which the latest commit was made is *spare*, and gets its entries with the next heartbeat.
  * If a needed member stalls or fails, `holdTimeout` lets the spare one make the commit, and the two change places.
+ * Nothing is held back from a member that answers reads.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
 import type { AppendEntries } from '../messages.ts';
+import { LEASE_GRANT_MS } from '../time-limits.ts';
 import type { Entry, LogIndex } from '../types.ts';
 import type { Effects } from './effects.ts';
 import type { Progress } from './progress.ts';
@@ -49,13 +51,14 @@ export class Replicator {
 
   /** Sends the entries that were just appended for `records`, or holds them back from spare members. */
   replicateOrHold(records: readonly Buffer[], effects: Effects): void {
-    const { log, limits } = this.#member;
+    const { log, limits, now } = this.#member;
     let bytes = 0;
     for (const record of records) bytes += record.length;
     for (const progress of this.#peers.values()) {
       const lacksNoOthers = progress.heldBytes > 0 || progress.nextIndex + records.length > log.lastIndex;
       const isWorthHolding = progress.heldBytes + bytes <= limits.maxHeldBytes;
-      if (progress.isSpare && progress.state.kind === 'replicate' && lacksNoOthers && isWorthHolding) {
+      const mayLag = progress.isSpare && now >= progress.readsUntil;
+      if (mayLag && progress.state.kind === 'replicate' && lacksNoOthers && isWorthHolding) {
         progress.heldBytes += bytes;
       } else {
         this.replicate(progress, effects);
@@ -66,6 +69,14 @@ export class Replicator {
   /** Sends all entries that are held back. */
   holdTimeout(effects: Effects): void {
     for (const progress of this.#peers.values()) if (progress.heldBytes > 0) this.replicate(progress, effects);
+  }
+
+  /** A member has begun to answer reads, or still does. Sends what may have been held back from it. */
+  readsAt(progress: Progress, effects: Effects): void {
+    const { now, commitIndex } = this.#member;
+    const mayLackNews = now >= progress.readsUntil && (progress.heldBytes > 0 || progress.commitIndex < commitIndex);
+    progress.readsUntil = now + LEASE_GRANT_MS;
+    if (mayLackNews) this.#sendHeartbeat(progress, effects);
   }
 
   /** The commit index has advanced. */

@@ -77,6 +77,10 @@ export class Rounds {
     return !this.#leaseVoid && now < this.#leaseUntil;
   }
 
+  leaseLeftMs(now: number): number {
+    return this.hasLease(now) ? this.#leaseUntil - now : 0;
+  }
+
   /** A leadership transfer lets voters elect another leader at once, so no lease is valid during it. */
   voidLease(): void {
     this.#leaseVoid = true;

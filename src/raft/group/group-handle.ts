@@ -12,6 +12,7 @@ import type { FollowerFeed } from './catch-up/follower-feed.ts';
 import type { Effects } from '../core/effects.ts';
 import type { RaftInput } from '../core/input.ts';
 import type { MembershipChange } from '../core/membership.ts';
+import { GroupLeases } from './group-leases.ts';
 import type { GroupView } from './group-view.ts';
 import type { NodeView } from './node-view.ts';
 import { OpenRequests } from './open-requests.ts';
@@ -57,6 +58,7 @@ export interface HandledGroup extends GroupView {
 
 export class Handle implements GroupHandle {
   readonly id: GroupId;
+  readonly leases: GroupLeases;
   readonly #node: NodeView;
   readonly #group: HandledGroup;
   readonly #requests: OpenRequests;
@@ -71,6 +73,7 @@ export class Handle implements GroupHandle {
     this.id = group.id;
     this.#node = node;
     this.#group = group;
+    this.leases = new GroupLeases(node.runtime, group);
     this.#requests = new OpenRequests(group.id);
     this.#proposals = new ProposalMeter(node.metrics);
   }
@@ -231,7 +234,12 @@ export class Handle implements GroupHandle {
 
   // --- Leadership and membership ---
 
+  /** Proposals and deliveries continue until the read leases have ended, and wait only for the transfer itself. */
   async transferLeadership(to?: NodeId): Promise<boolean> {
+    return this.#group.isLeader && this.leases.suspendFor(() => this.#handOver(to));
+  }
+
+  async #handOver(to: NodeId | undefined): Promise<boolean> {
     const { machine, members, isLeader } = this.#group;
     if (!isLeader) return false;
     this.#handovers++;

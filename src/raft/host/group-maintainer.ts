@@ -4,6 +4,8 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { StorageError, UnavailableError } from '../../base/errors.ts';
+import { pause } from '../../base/runtime.ts';
+import { LEASE_GRANT_MS } from '../time-limits.ts';
 import { nextSlice } from '../../base/concurrency/slices.ts';
 import { VOTE_LEAP } from '../core/member-state.ts';
 import { voterSets } from '../core/membership.ts';
@@ -115,12 +117,14 @@ export class GroupMaintainer implements GroupCare {
     return { ...check, next: undefined };
   }
 
-  fence(): Promise<void> {
+  async fence(): Promise<void> {
     // The rescue compares the logs before it appoints a leader.
     this.#group.forkStatus.trust('anyLeader');
-    return new Promise((resolve) => {
+    await new Promise<void>((resolve) => {
       this.#group.leaveQuorum('fence', resolve);
     });
+    // An appointed leader needs no election, which would have waited for the read leases of members that are cut off.
+    await pause(this.#host.runtime, LEASE_GRANT_MS);
   }
 
   async discard(): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import type { RaftCore } from '../../../src/raft/core/core.ts';
 import type { Effects } from '../../../src/raft/core/effects.ts';
+import { LEASE_GRANT_MS } from '../../../src/raft/index.ts';
 import type { Membership } from '../../../src/storage/format/index.ts';
 import type { NodeId } from '../../../src/base/brand.ts';
 import type { Complain } from '../models/checkers.ts';
@@ -18,6 +19,25 @@ interface Step {
   readonly input: Input;
   /** The effects of this step, and of the earlier ones that the host has yet to carry out. */
   readonly effects: Effects;
+  readonly leases: AskedLeases;
+}
+
+/** Knows from the inputs alone which followers a leader may have to wait for. */
+class AskedLeases {
+  readonly #askedAt = new Map<NodeId, number>();
+  /** The latest tick, or reply that the leader has accepted. Only then does it see that a grant has ended. */
+  #reviewedAt = Number.NEGATIVE_INFINITY;
+
+  note(core: RaftCore, input: Input, now: number): void {
+    if (input.kind === 'followerReads' && input.wantsLease) this.#askedAt.set(input.node, now);
+    const isReply = input.kind === 'peer' && input.message.kind === 'appendEntriesReply';
+    const isAccepted = isReply && core.peers.get(input.message.from)?.lastContact === now;
+    if (isAccepted || input.kind === 'holdTimeout' || input.kind === 'heartbeatTimeout') this.#reviewedAt = now;
+  }
+
+  mayBeHeldBy(node: NodeId): boolean {
+    return this.#reviewedAt < (this.#askedAt.get(node) ?? Number.NEGATIVE_INFINITY) + LEASE_GRANT_MS;
+  }
 }
 
 function statusOf({
@@ -35,10 +55,12 @@ function statusOf({
 
 export function watchCore(core: RaftCore, node: NodeId, complain: Complain): void {
   const step = core.step.bind(core);
+  const leases = new AskedLeases();
   core.step = (input, now, effects) => {
     const before = statusOf(core);
     step(input, now, effects);
-    const taken = { node, core, before, input, effects };
+    leases.note(core, input, now);
+    const taken = { node, core, before, input, effects, leases };
     const flaw = flawOfMember(taken) ?? (core.isLeader ? flawOfLeader(taken) : flawOfOther(taken));
     if (flaw !== undefined) complain(`${flaw}, after ${input.kind === 'peer' ? input.message.kind : input.kind}`);
   };
@@ -98,13 +120,17 @@ function flawOfLeader(step: Step): string | undefined {
     : undefined;
 }
 
-function isCommittable({ node, core }: Step): boolean {
+function isCommittable({ node, core, leases }: Step): boolean {
   if (!core.ready || core.commitIndex === core.lastIndex) return false;
-  return isQuorum(core.membership, (voter) => {
+  const hasNext = (voter: NodeId): boolean => {
     const progress = core.peers.get(voter);
     const heldThrough = voter === node ? core.durableIndex : progress?.repair ? 0 : (progress?.matchIndex ?? 0);
     return heldThrough > core.commitIndex;
-  });
+  };
+  return (
+    isQuorum(core.membership, hasNext) &&
+    [...core.peers.keys()].every((peer) => hasNext(peer) || !leases.mayBeHeldBy(peer))
+  );
 }
 
 /** A new voter has caught up as a learner, and no majority of the new voters can decide without one of the old. */

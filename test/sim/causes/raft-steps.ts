@@ -279,6 +279,9 @@ export class RaftSteps {
       isElected && seen.membership.voters.length > 0,
       () => `leads in term ${core.currentTerm} without the votes of a majority`,
     );
+    for (const { node: holder, term } of this.#readLeasesIn(group)) {
+      this.#check(group, term >= core.currentTerm, () => `is elected while ${holder} holds a read lease`);
+    }
     if (!this.#isLasting(group)) return;
     const hasAll = committed.index <= core.snapshotIndex || core.termAt(committed.index) === committed.term;
     // The votes of an old term may arrive after another leader has committed more.
@@ -315,6 +318,22 @@ export class RaftSteps {
     this.#check(group, isHeld, () => `commits ${index}, which no majority has synced`);
     if (index > facts.committed.index) facts.committed = { index, term };
     this.#history.count('commits checked');
+    for (const lease of this.#readLeasesIn(group)) {
+      this.#history.count('commits beside a read lease');
+      this.#check(
+        group,
+        lease.index >= index,
+        () => `commits ${index}, which ${lease.node} lacks during its read lease`,
+      );
+    }
+  }
+
+  /** The replicas that would answer a read alone now, and the last entry that they would wait for. */
+  *#readLeasesIn(group: Group): Iterable<{ readonly node: NodeId; readonly term: Term; readonly index: LogIndex }> {
+    for (const [node, { group: replica, member }] of this.#factsOf(group).replicas) {
+      const index = member.process.isAlive && replica.isInUse ? replica.handle.leases.index : undefined;
+      if (index !== undefined) yield { node, term: replica.core.currentTerm, index };
+    }
   }
 
   /** A read that the leader calls linearizable sees every entry that was committed before it began. */
