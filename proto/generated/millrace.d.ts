@@ -1691,12 +1691,14 @@ export namespace millrace {
         constructor(properties?: millrace.ReadIndexQuestion.$Properties);
         $unknowns?: Uint8Array[];
         group: number;
+        wantsLease: boolean;
         static encode(message: millrace.ReadIndexQuestion.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ReadIndexQuestion & millrace.ReadIndexQuestion.$Shape;
     }
     namespace ReadIndexQuestion {
         interface $Properties {
             group?: (number|null);
+            wantsLease?: (boolean|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.ReadIndexQuestion.$Properties;
@@ -1707,15 +1709,37 @@ export namespace millrace {
         constructor(properties?: millrace.ReadIndex.$Properties);
         $unknowns?: Uint8Array[];
         index: number;
+        lease?: (millrace.ReadLease.$Properties|null);
         static encode(message: millrace.ReadIndex.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ReadIndex & millrace.ReadIndex.$Shape;
     }
     namespace ReadIndex {
         interface $Properties {
             index?: (number|null);
+            lease?: (millrace.ReadLease.$Properties|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.ReadIndex.$Properties;
+    }
+    interface IReadLease extends millrace.ReadLease.$Properties {
+    }
+    class ReadLease {
+        constructor(properties?: millrace.ReadLease.$Properties);
+        $unknowns?: Uint8Array[];
+        term: number;
+        index: number;
+        durationMs: number;
+        static encode(message: millrace.ReadLease.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ReadLease & millrace.ReadLease.$Shape;
+    }
+    namespace ReadLease {
+        interface $Properties {
+            term?: (number|null);
+            index?: (number|null);
+            durationMs?: (number|null);
+            $unknowns?: Uint8Array[];
+        }
+        type $Shape = millrace.ReadLease.$Properties;
     }
     interface IArchivePart extends millrace.ArchivePart.$Properties {
     }

@@ -8174,6 +8174,7 @@ export const millrace = $root.millrace = (() => {
                         this[keys[i]] = properties[keys[i]];
         };
         ReadIndexQuestion.prototype.group = 0;
+        ReadIndexQuestion.prototype.wantsLease = false;
         ReadIndexQuestion.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
@@ -8183,6 +8184,8 @@ export const millrace = $root.millrace = (() => {
                 throw $Error("max depth exceeded");
             if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== 0)
                 writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.group);
+            if (message.wantsLease != null && $Object.hasOwnProperty.call(message, "wantsLease") && message.wantsLease !== false)
+                writer.uint32(/* id 2, wireType 0 =*/16).bool(message.wantsLease);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -8224,6 +8227,15 @@ export const millrace = $root.millrace = (() => {
                             delete message.group;
                         continue;
                     }
+                case 2: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.wantsLease = value;
+                        else
+                            delete message.wantsLease;
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -8250,6 +8262,14 @@ export const millrace = $root.millrace = (() => {
                         this[keys[i]] = properties[keys[i]];
         };
         ReadIndex.prototype.index = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        ReadIndex.prototype.lease = null;
+        // OneOf field names bound to virtual getters and setters
+        let $oneOfFields;
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(ReadIndex.prototype, "_lease", {
+            get: $util.oneOfGetter($oneOfFields = ["lease"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
         ReadIndex.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
@@ -8259,6 +8279,8 @@ export const millrace = $root.millrace = (() => {
                 throw $Error("max depth exceeded");
             if (message.index != null && $Object.hasOwnProperty.call(message, "index") && (typeof message.index === "object" ? message.index.low || message.index.high : message.index !== 0))
                 writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.index);
+            if (message.lease != null && $Object.hasOwnProperty.call(message, "lease"))
+                $root.millrace.ReadLease.encode(message.lease, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -8300,6 +8322,13 @@ export const millrace = $root.millrace = (() => {
                             delete message.index;
                         continue;
                     }
+                case 2: {
+                        if (wireType !== 2)
+                            break;
+                        message.lease = $root.millrace.ReadLease.decode(reader, reader.size(), $undefined, _depth + 1, message.lease);
+                        message._lease = "lease";
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -8317,6 +8346,106 @@ export const millrace = $root.millrace = (() => {
             return message;
         };
         return ReadIndex;
+    })();
+    millrace.ReadLease = (function() {
+        const ReadLease = function (properties) {
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        ReadLease.prototype.term = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        ReadLease.prototype.index = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        ReadLease.prototype.durationMs = 0;
+        ReadLease.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.term != null && $Object.hasOwnProperty.call(message, "term") && (typeof message.term === "object" ? message.term.low || message.term.high : message.term !== 0))
+                writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.term);
+            if (message.index != null && $Object.hasOwnProperty.call(message, "index") && (typeof message.index === "object" ? message.index.low || message.index.high : message.index !== 0))
+                writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.index);
+            if (message.durationMs != null && $Object.hasOwnProperty.call(message, "durationMs") && message.durationMs !== 0)
+                writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.durationMs);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        ReadLease.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.ReadLease();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.term = value;
+                        else
+                            delete message.term;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.index = value;
+                        else
+                            delete message.index;
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.uint32())
+                            message.durationMs = value;
+                        else
+                            delete message.durationMs;
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        return ReadLease;
     })();
     millrace.ArchivePart = (function() {
         const ArchivePart = function (properties) {

@@ -22,6 +22,7 @@
  *     direct-get.ts           answers all others: from the disk, in batches, or for many keys as of one revision.
  *     seen-indexes.ts         keeps a plain get from answering with less than the clients of its node have seen.
  *     read-confirmations.ts   lets a get wait until the replica has every acknowledged write, unless gets are plain.
+ *                             With a read lease, it seldom has to.
  *
  * jetstream/requests/ chooses the replica, which may be on another node.
  */

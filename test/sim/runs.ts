@@ -24,7 +24,7 @@ const PROMISES: Readonly<Record<Kind, readonly [promise: string, ...counts: stri
   timing: ['jobs run after clocks were corrected, even if they became due without a leader', 'modelled publishes'],
   blackouts: ['memory streams restart with their durable consumers, and serve them', 'memory streams begun again'],
   survivors: ['memory streams begin again after most of their nodes restarted', 'memory streams begun again'],
-  reading: ['no replica answers a linearizable read with an old state', 'gets at followers'],
+  reading: ['no replica answers a linearizable read with an old state', 'gets at followers', 'gets under a read lease'],
   jobs: ['job queues keep the order of their keys and the times of their retries', 'modelled deliveries'],
   replays: ['a busy consumer without acks delivers no message twice', 'modelled deliveries'],
   sick: ['a sick minority holds up no client of the healthy nodes', 'timed orders', 'timed new streams'],

@@ -18,7 +18,7 @@ export const RUNTIME_FAMILIES: readonly Family[] = [
       ({ sources }) => sources.apiCalls().errors,
     ],
     millrace_linearizable_gets_total: [
-      "Direct gets that waited at a replica on this server for the leader's confirmation; refused ones got 503.",
+      "Direct gets that waited at a replica on this server for the leader's confirmation or for an entry; refused ones got 503.",
       'outcome',
       linearizableGets,
     ],

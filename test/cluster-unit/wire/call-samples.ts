@@ -102,7 +102,10 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
     },
     { replies: bytes('reply'), replyBytes: [0, 5], isLinearizable: true },
   ],
-  readIndex: [{ group }, { index }],
+  readIndex: [
+    { group, wantsLease: true },
+    { index, lease: { term: 3, index, durationMs: 144 } },
+  ],
   restore: [{ group, kind: 'consumer', name: 'c', body: bytes('{}') }, { problem: 'no room' }],
   storeDeadLetters: [
     { group, idPrefix: 'S.x.c', sinceUs: timestampUs, letters: [{ seq: 4, message: bytes('copy') }] },

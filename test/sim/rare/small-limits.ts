@@ -107,6 +107,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'storage/set-aside-store.ts': { CHUNK_BYTES: 256 },
   'stream/counters/counter-sink.ts': { MAX_ROUND_MESSAGES: 2 },
   'stream/counters/last-counters.ts': { MAX_REMEMBERED: 1 },
+  'stream/entries/entry-reach.ts': { MAX_SEARCHED_ENTRIES: 1, MAX_SEARCHED_MESSAGES: 1 },
   'stream/entries/sequenced-batch.ts': { MAX_BATCH_MESSAGES: 2, MAX_GAP: 2, FIRST_BYTES: 16 },
   'stream/expiry/expired-messages.ts': { MAX_BELOW: 4, MAX_SINGLE: 3 },
   'stream/expiry/expiry-index.ts': { MAX_BLOCKS: 1 },

@@ -1,6 +1,7 @@
 /**
- * A workload of linearizable direct gets through every node, while a busy client writes. A get sees every write that
- * any client knew of when it was sent, and has one answer. After the faults, each node answers them.
+ * A workload of linearizable direct gets through every node, while a busy client writes a few keys. A get sees every
+ * write that any client knew of when it was sent, with or without a read lease, and has one answer. After the faults,
+ * each node answers them.
  */
 import type { Client } from '../clients/client.ts';
 import { ATTEMPT_MS, outcomeOf, type PubAck } from '../clients/jetstream.ts';
@@ -9,27 +10,38 @@ import { ReadChecker } from '../models/checkers.ts';
 import type { Stage, Workload } from '../stage.ts';
 
 const STREAM = 'COUNTER';
-const GET = `$JS.API.DIRECT.GET.${STREAM}.${STREAM}`;
+const GET = `$JS.API.DIRECT.GET.${STREAM}`;
+
+/** A subject, and the latest sequence that any client knows of it. */
+interface Key {
+  readonly subject: string;
+  readonly reads: ReadChecker;
+}
 
 export const replicaReads: Workload = async (stage) => {
   const { world, history, random } = stage;
-  const reads = new ReadChecker(history.complainAbout('linearizable gets'));
-  const settings = { allow_direct: true, max_msgs: 1 };
+  const complain = history.complainAbout('linearizable gets');
+  const keys = ['a', 'b', 'ab'].map((name): Key => ({
+    subject: `${STREAM}.${name}`,
+    reads: new ReadChecker(complain),
+  }));
+  const settings = { subjects: [`${STREAM}.*`], allow_direct: true, max_msgs_per_subject: 1 };
   await stage.addStream(STREAM, { ...settings, num_replicas: world.nodes.length });
-  const readers = world.nodes.map((node) => new Reader(stage, stage.client('reader', { node, stays: true }), reads));
-  const write = async ({ client }: Reader): Promise<boolean> => {
-    const outcome = outcomeOf<PubAck>(await client.request(STREAM, '', { timeoutMs: ATTEMPT_MS }));
+  const readers = world.nodes.map((node) => new Reader(stage, stage.client('reader', { node, stays: true })));
+  const write = async ({ client }: Reader, { subject, reads }: Key): Promise<boolean> => {
+    const outcome = outcomeOf<PubAck>(await client.request(subject, '', { timeoutMs: ATTEMPT_MS }));
     if (outcome.kind === 'done') reads.knows(outcome.value.seq);
     return outcome.kind === 'done';
   };
-  await stage.eventually(`${STREAM} has a message`, () => write(random.pick(readers)));
-  const read = (): void => {
-    random.pick(readers).read();
-  };
+  for (const key of keys)
+    await stage.eventually(`${key.subject} has a message`, () => write(random.pick(readers), key));
   const running = stage.repeat('reading', 15, () => {
-    const writer = random.pick(readers);
+    const [writer, key] = [random.pick(readers), random.pick(keys)];
+    const read = (): void => {
+      random.pick(readers).read(key);
+    };
     // The followers are furthest behind just after an acknowledgement.
-    if (random.chance(0.5) && writer.client.isConnected) void write(writer).then(read);
+    if (random.chance(0.5) && writer.client.isConnected) void write(writer, key).then(read);
     else read();
     return Promise.resolve();
   });
@@ -40,7 +52,7 @@ export const replicaReads: Workload = async (stage) => {
       const { name } = reader.client.node;
       const { confirmed } = reader;
       await stage.eventually(`${name} answers a linearizable get`, () => {
-        reader.read();
+        reader.read(random.pick(keys));
         return reader.confirmed > confirmed;
       });
       await stage.eventually(`every get through ${name} has an answer`, () => reader.isServed);
@@ -53,17 +65,15 @@ class Reader {
   /** The number of gets that were answered with a message. */
   confirmed = 0;
   readonly #stage: Stage;
-  readonly #reads: ReadChecker;
   /** The gets of the present connection that have no answer yet, by their reply subject. */
   readonly #open = new Map<string, { readonly finish: (seq: number) => void; readonly isLocal: boolean }>();
   readonly #answered = new Set<string>();
   #sent = 0;
 
-  constructor(stage: Stage, client: Client, reads: ReadChecker) {
+  constructor(stage: Stage, client: Client) {
     const { history } = stage;
     this.client = client;
     this.#stage = stage;
-    this.#reads = reads;
     client.onReconnect(() => {
       this.#open.clear();
     });
@@ -84,11 +94,14 @@ class Reader {
     return ![...this.#open.values()].some(({ isLocal }) => isLocal);
   }
 
-  read(): void {
+  read({ subject, reads }: Key): void {
     if (!this.client.isConnected) return;
     const reply = `${this.client.name}.${++this.#sent}`;
-    this.#open.set(reply, { finish: this.#reads.begin(), isLocal: this.#replica?.instance.status.current === true });
-    this.client.publish(GET, '', { reply });
+    this.#open.set(reply, { finish: reads.begin(), isLocal: this.#replica?.instance.status.current === true });
+    if (this.#replica?.handle.leases?.index !== undefined) this.#stage.history.count('gets under a read lease');
+    // A get with a body takes the path of all API calls.
+    if (this.#stage.random.chance(0.2)) this.client.publish(GET, JSON.stringify({ last_by_subj: subject }), { reply });
+    else this.client.publish(`${GET}.${subject}`, '', { reply });
   }
 
   get #replica() {
