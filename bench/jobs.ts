@@ -1,14 +1,13 @@
 /**
- * `npm run bench -- jobs [order|gets]`: the cost of order by key and of linearizable reads, on three nodes with the official
- * JavaScript client. Cases run in alternation, and the median counts.
+ * `npm run bench -- jobs`: the cost of order by key, on three nodes with the official JavaScript client. Cases run in
+ * alternation, and the median counts.
  *
- * RUN_SECONDS (default 5): length of a run. RUNS (default 3). KEYS (default 1000). WORKERS (default 20). IN_FLIGHT (default
- * 64): gets. PEER: executable of the reference server, which keeps the order with `max_ack_pending: 1`.
+ * RUN_SECONDS (default 5): length of a run. RUNS (default 3). KEYS (default 1000). WORKERS (default 20). PEER:
+ * executable of the reference server, which keeps the order with `max_ack_pending: 1`.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { AckPolicy, jetstream, jetstreamManager } from '@nats-io/jetstream';
 import type { ConsumerConfig, ConsumerMessages, JetStreamManager } from '@nats-io/jetstream';
-import { Kvm, type KV } from '@nats-io/kv';
 import { connect, nanos, type NatsConnection } from '@nats-io/transport-node';
 import { startServers, type Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
@@ -19,7 +18,6 @@ const SECONDS = Number(process.env['RUN_SECONDS'] ?? 5);
 const RUNS = Number(process.env['RUNS'] ?? 3);
 const KEYS = Number(process.env['KEYS'] ?? 1000);
 const WORKERS = Number(process.env['WORKERS'] ?? 20);
-const IN_FLIGHT = Number(process.env['IN_FLIGHT'] ?? 64);
 const PEER = process.env['PEER'];
 const WORK_MS = 5;
 const WARM_UP_MS = 1000;
@@ -133,51 +131,6 @@ async function compareOrder(ours: Cluster, peer: Cluster | undefined): Promise<v
   await report('jobs', cases);
 }
 
-/** Returns the gets per second. */
-async function get(bucket: KV): Promise<number> {
-  let done = 0;
-  let isRunning = true;
-  const reader = async (): Promise<void> => {
-    while (isRunning) {
-      if ((await bucket.get(`${done % KEYS}`)) === null) throw new Error('a key is missing');
-      done++;
-    }
-  };
-  const [rate] = await Promise.all([
-    rateOf(() => done).finally(() => (isRunning = false)),
-    ...Array.from({ length: IN_FLIGHT }, reader),
-  ]);
-  return rate;
-}
-
-/** Fills a new bucket, and opens it through its leader's node and through a follower's. */
-async function openBucket(
-  cluster: Cluster,
-  name: string,
-  metadata: Record<string, string>,
-): Promise<Record<'leader' | 'follower', KV>> {
-  const { servers, manager, connections } = cluster;
-  const open = (node: number): Promise<KV> => new Kvm(connections[node]!).create(name, { replicas: 3, metadata });
-  const bucket = await waitFor('the bucket', () => open(0));
-  await Promise.all(Array.from({ length: KEYS }, (_, key) => bucket.put(`${key}`, PAYLOAD)));
-  const leaderName = await waitFor('a leader', async () => (await manager.streams.info(`KV_${name}`)).cluster?.leader);
-  const leader = servers.nodes.indexOf(servers.byName(leaderName));
-  return { leader: await open(leader), follower: await open((leader + 1) % servers.nodes.length) };
-}
-
-async function compareGets(cluster: Cluster): Promise<void> {
-  const plain = await openBucket(cluster, 'plain', { 'millrace.reads': 'plain' });
-  const linearizable = await openBucket(cluster, 'linearizable', {});
-  const cases = (['follower', 'leader'] as const).flatMap((role): Case[] => {
-    const base = { name: `plain at the ${role}`, measure: () => get(plain[role]) };
-    return [base, { name: `linearizable at the ${role}`, base, measure: () => get(linearizable[role]) }];
-  });
-  await report('gets', cases);
-}
-
-const only = process.argv[2];
 await withCluster(undefined, async (ours) => {
-  if (only !== 'order') await compareGets(ours);
-  if (only === 'gets') return;
   await (PEER === undefined ? compareOrder(ours, undefined) : withCluster(PEER, (peer) => compareOrder(ours, peer)));
 });
