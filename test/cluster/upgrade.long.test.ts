@@ -3,7 +3,7 @@
  * last one are replaced one by one while clients are active, and go back. An earlier release is refused.
  */
 import assert from 'node:assert/strict';
-import { cp, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { cp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { connect as connectLater } from '@nats-io/transport-node';
@@ -386,6 +386,28 @@ describe('a cluster of the last release', { skip }, () => {
       await servers.stop('SIGKILL');
     }
   });
+
+  for (const hasJetStream of [true, false]) {
+    const title = `a seed node ${hasJetStream ? 'with' : 'without'} JetStream learns from their calls that its peers are too old`;
+    test(title, THIRD_TIER, async () => {
+      const binary = await executableOf(RELEASES.at(-2)!);
+      const servers = await startServers({ nodes: 3, binary, withoutJetStream: hasJetStream ? 0 : 1 });
+      const seed = servers.nodes[2]!;
+      try {
+        await seed.kill('SIGTERM');
+        const path = join(seed.directory, `${seed.name}.conf`);
+        await writeFile(path, (await readFile(path, 'utf8')).replace(/routes: \[.*\]/, ''));
+        Object.assign(seed, { binary: MILLRACE }).start();
+        const health = await waitFor('the reason', async () => {
+          const { error = '' } = await seed.document<{ error?: string }>('/healthz?ready=1');
+          return error.includes('too old for this cluster') && error;
+        });
+        assert.doesNotMatch(health, /rescue/);
+      } finally {
+        await servers.stop('SIGKILL');
+      }
+    });
+  }
 
   test(
     'a cluster whose disks were rolled back rescues itself, although a node has the last release',
