@@ -5,8 +5,11 @@
 import { copyBytes } from '../../base/bytes/byte-writing.ts';
 import type { ReadOutcome, WaitingRead } from '../../kv/index.ts';
 import type { Publication, Publisher } from '../../router/index.ts';
+import type { StreamInstance } from '../../stream/index.ts';
 
-export type GetSettler = (get: WaitingGet, outcome: ReadOutcome) => void;
+/** `answered`: another node's answer has been published. */
+type Outcome = ReadOutcome | 'answered';
+export type GetSettler = (get: WaitingGet, outcome: Outcome) => void;
 
 /** A request without headers. */
 export class WaitingGet implements Publication, WaitingRead {
@@ -20,6 +23,8 @@ export class WaitingGet implements Publication, WaitingRead {
   readonly headersEnd: number;
   readonly payloadStart: number;
   readonly payloadEnd: number;
+  /** The replica that may answer it. Undefined: none, or not yet. */
+  confirmedAt: StreamInstance | undefined;
   readonly #settler: GetSettler;
 
   constructor(request: Publication, publisher: Publisher, settler: GetSettler) {
@@ -37,7 +42,7 @@ export class WaitingGet implements Publication, WaitingRead {
     return this.buffer.length;
   }
 
-  settle(outcome: ReadOutcome): void {
+  settle(outcome: Outcome): void {
     this.#settler(this, outcome);
   }
 }

@@ -2,7 +2,7 @@
  * Tests direct gets through every node: linearizable ones, plain ones, and those that a mirror answers for its origin.
  */
 import assert from 'node:assert/strict';
-import { THIRD_TIER } from '../../harness/seeds.ts';
+import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, outcomeOf, type PubAck, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import { headerOf, type Message } from '../clients/message-reader.ts';
@@ -208,5 +208,36 @@ for (const [replicas, allowsAtFirst, settings] of [
       if (!allowsAtFirst) await getLast(client, 'S', 1);
       assert.equal((await getLast(client, 'S', 1))?.payload, 'first', client.node.name);
     }
+  });
+}
+
+for (const [where, replicas] of [
+  ['a follower', 3],
+  ['a node without a replica', 1],
+] as const) {
+  const title = `a burst of gets at ${where} pauses its client while the leader pauses, and is answered whole`;
+  scenario(title, { nodes: 3, isTestOnly: true, ...SECOND_TIER }, async (stage) => {
+    const { world } = stage;
+    const gets = 6000;
+    const leader = await addStream(stage, 'S', { num_replicas: replicas });
+    const node = world.nodes.find((each) => each !== leader)!;
+    const client = stage.client('reader', { node, stays: true });
+    let values = 0;
+    client.subscribe('answers', ({ payload }) => (values += payload === 'first' ? 1 : 0));
+    await world.sleep(100);
+    const { frontEnd } = node.server!.controlled;
+    const before = frontEnd.traffic.total().inMessages;
+    leader.freeze(200);
+    for (let sent = 0; sent < gets; sent++) client.publish('$JS.API.DIRECT.GET.S.S.key', '', { reply: 'answers' });
+    await world.sleep(100);
+    assert.ok(values === 0 && frontEnd.traffic.total().inMessages - before < gets);
+    // The confirmed gets must wait for room, and not overfill the normal path.
+    const { output } = frontEnd.memoryBudget.shares;
+    const takenBytes = output.fullBytes + 1;
+    output.reserve(takenBytes);
+    await world.sleep(500);
+    output.release(takenBytes);
+    await stage.eventually('all gets are answered', () => values === gets);
+    await stage.eventually('the memory is free', () => node.bytesInTransit().length === 0);
   });
 }
