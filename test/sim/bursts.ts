@@ -125,7 +125,7 @@ async function play(stage: Stage, plan: ReturnType<typeof planOf>): Promise<void
   // A message that arrives in one read, or has begun before the link was full, can't be left in its socket. So each
   // sender may add one of those, unless they take turns.
   const mayOvershoot = plan.messageBytes < plan.readBytes || !plan.takesTurns;
-  const maxBytes = 4 * CONGESTED_BYTES + (plan.messageBytes + 64) * (mayOvershoot ? plan.senders : 2);
+  const maxBytes = 5 * CONGESTED_BYTES + (plan.messageBytes + 64) * (mayOvershoot ? plan.senders : 2);
   const hasArrived = (): boolean => {
     const { pendingBytes } = linkTo(from, to);
     history.check(pendingBytes <= maxBytes, () => `${pendingBytes} bytes wait in the link`);

@@ -16,10 +16,11 @@ import type { Publisher } from '../types.ts';
 const CONGESTED_BYTES = 16 * 1024 * 1024;
 /** A node with little memory has a lower limit. */
 const LOWER_LIMIT = { minBytes: 4 * 1024 * 1024, shareOfMemory: 1 / 32 };
-/** At this multiple of the limit the link is full. Only a crowd gets there, so other messages enter it at once. */
-const FULL = 3;
-/** Beyond this multiple, besides the overshoot, messages are dropped if their sender can't be paused. */
-const MAX_PENDING = 4;
+/**
+ * Beyond this multiple of the limit the link is full. Only a crowd gets there, or a sender that can't be paused, whose
+ * messages are then dropped.
+ */
+const FULL = 4;
 
 interface Link {
   readonly pendingBytes: number;
@@ -45,18 +46,22 @@ export class LinkCongestion {
     return this.#link.pendingBytes > this.#congestedBytes * FULL;
   }
 
+  get hasPaused(): boolean {
+    return this.#paused.size > 0;
+  }
+
   /** True while publishers may have input that waits for this link. */
   get holdsInputBack(): boolean {
-    return this.#paused.size > 0 || this.#runtime.monotonicMs() - this.#resumedMs < RESUMED_SENDER_MS;
+    return this.hasPaused || this.#runtime.monotonicMs() - this.#resumedMs < RESUMED_SENDER_MS;
   }
 
   /** False if the next message of `publisher` must be dropped. */
   hasRoomFor(publisher: Publisher | undefined): boolean {
-    const excessBytes = this.#link.pendingBytes - this.#congestedBytes * MAX_PENDING;
+    const excessBytes = this.#link.pendingBytes - this.#congestedBytes * FULL;
     if (excessBytes <= 0) return true;
     if (!isPausable(publisher)) return excessBytes <= this.#overshootBytes;
-    // Messages that had begun to arrive before the link was full fit into these shares. Only connections that are being
-    // closed can add more, because they ignore their pause.
+    // Messages that had begun to arrive before the link was full fit into these shares. More comes only from connections
+    // that are being closed, which ignore their pause, and from messages whose way couldn't be foreseen.
     const { input, unparsed } = this.#budget.shares;
     return excessBytes <= input.fullBytes + unparsed.fullBytes;
   }

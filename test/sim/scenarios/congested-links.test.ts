@@ -278,7 +278,7 @@ for (const [name, options, connect] of CROWDS) {
       };
       await stage.world.within(10_000, 'all messages arrive', hasArrived, 1);
       assert.ok(
-        mostBytes > 2 * CONGESTED_BYTES && mostBytes < 4 * CONGESTED_BYTES,
+        mostBytes > 3 * CONGESTED_BYTES && mostBytes < 5 * CONGESTED_BYTES,
         `the link has held ${mostBytes} bytes`,
       );
       await expectNothingHeld(stage);
@@ -368,9 +368,26 @@ for (const how of ['stop', 'lameDuck'] as const) {
     thinLink(stage, THIN_BYTES_PER_MS / 4);
     stage.world.node('n1').beginStop(how);
     await audience.gets(BURST);
-    await stage.world.within(1000, 'the node ends', () => !stage.world.node('n1').isRunning);
+    await stage.world.within(3000, 'the node ends', () => !stage.world.node('n1').isRunning);
   });
 }
+
+linkScenario(
+  'a node that stops lets a resumed publisher continue, although it no longer fills the link',
+  {},
+  async (stage) => {
+    const { world } = stage;
+    const { audience, sender } = await midBurst(stage);
+    world.node('n1').beginStop('stop');
+    thinLink(stage, Infinity);
+    for (let at = BURST; at < 3 * BURST; at++) {
+      sender.publish('wide', payloadOf(sender.name, at));
+      await world.sleep(6);
+    }
+    assert.ok(sender.hasStayed);
+    await audience.gets(3 * BURST);
+  },
+);
 
 linkScenario('a node that stops delivers the messages of a crowd that waits for a link', {}, async (stage) => {
   const audience = new Audience(stage, 'n2');

@@ -1,0 +1,28 @@
+/**
+ * Lets a node that stops work off the input that congested links have held back. A connection that is being closed can't be
+ * paused any more, so little of that input would get through afterwards.
+ */
+import { waitUntil } from '../../base/concurrency/wait-until.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import type { RoutePeer } from '../nodes/route-peer.ts';
+import { PAUSED_INPUT_POLL_MS, PAUSED_INPUT_QUIET_MS } from '../time-limits.ts';
+
+/** The sockets don't tell how much is left. A sender with a backlog fills at least a read between two polls. */
+const BACKLOG_BYTES_PER_POLL = 64 * 1024;
+
+/** Resolves once the publishers have caught up, or wait only for silent nodes, and at the latest at `untilMs`. */
+export async function pausedInputSent(runtime: Runtime, peers: readonly RoutePeer[], untilMs: number): Promise<void> {
+  if (!peers.some(({ congestion }) => congestion.holdsInputBack)) return;
+  const countBytes = (): number => peers.reduce((sum, { statistics }) => sum + statistics.outBytes, 0);
+  let sentBytes = countBytes();
+  const seesProgress = (): boolean => {
+    const before = sentBytes;
+    sentBytes = countBytes();
+    return (
+      sentBytes - before >= BACKLOG_BYTES_PER_POLL ||
+      peers.some((peer) => peer.congestion.hasPaused && peer.isResponsive)
+    );
+  };
+  const patience = { seesProgress, ms: PAUSED_INPUT_QUIET_MS };
+  await waitUntil(runtime, () => false, { pollMs: PAUSED_INPUT_POLL_MS, untilMs, patience });
+}
