@@ -7,8 +7,6 @@ import type { Publisher } from '../router/index.ts';
 
 interface Holding {
   bytes: number;
-  /** Charges that were not released yet. */
-  count: number;
   /** Undefined while the connection is read. */
   paused: Publisher | undefined;
   resumeAtBytes: number;
@@ -16,14 +14,11 @@ interface Holding {
 
 export class SenderQuota {
   readonly #share: MemoryShare;
-  readonly #maxCount: number;
   /** By connection: a request through an import has a publisher of its own. */
   #holdings = new Map<number, Holding>();
 
-  /** `maxCount`: a connection with this many charges is paused, however large the share is. */
-  constructor(share: MemoryShare, maxCount = Infinity) {
+  constructor(share: MemoryShare) {
     this.#share = share;
-    this.#maxCount = maxCount;
   }
 
   /** True if pausing was not enough, because senders are very many or can't be paused. New messages must be refused. */
@@ -35,28 +30,23 @@ export class SenderQuota {
     const share = this.#share;
     let holding = this.#holdings.get(publisher.connectionId);
     if (holding === undefined) {
-      holding = { bytes: 0, count: 0, paused: undefined, resumeAtBytes: 0 };
+      holding = { bytes: 0, paused: undefined, resumeAtBytes: 0 };
       this.#holdings.set(publisher.connectionId, holding);
     }
     holding.bytes += bytes;
-    holding.count++;
     share.charge(bytes);
-    if (holding.paused !== undefined || (holding.count < this.#maxCount && !this.#holdsTooMuch(holding))) return;
+    if (holding.paused !== undefined || !share.isLow) return;
+    const holdsMost = holding.bytes * this.#holdings.size * 2 > share.limitBytes;
+    if (!holdsMost && !share.isUsedUp) return;
     holding.paused = publisher;
     holding.resumeAtBytes = holding.bytes / 2;
     publisher.pause();
-  }
-
-  #holdsTooMuch({ bytes }: Holding): boolean {
-    const share = this.#share;
-    return share.isLow && (bytes * this.#holdings.size * 2 > share.limitBytes || share.isUsedUp);
   }
 
   /** A paused connection is read again at the latest when all its bytes are released. */
   release({ connectionId }: Publisher, bytes: number): void {
     const holding = this.#holdings.get(connectionId)!;
     holding.bytes -= bytes;
-    holding.count--;
     this.#share.release(bytes);
     if (holding.bytes === 0) this.#forget(connectionId);
     const { paused } = holding;

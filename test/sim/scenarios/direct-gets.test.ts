@@ -215,7 +215,7 @@ for (const [where, replicas] of [
   ['a follower', 3],
   ['a node without a replica', 1],
 ] as const) {
-  const title = `a burst of gets at ${where} pauses its client while the leader pauses, and is answered whole`;
+  const title = `a burst of gets at ${where} waits for a leader that pauses, and is answered whole`;
   scenario(title, { nodes: 3, isTestOnly: true, ...SECOND_TIER }, async (stage) => {
     const { world } = stage;
     const gets = 6000;
@@ -226,11 +226,10 @@ for (const [where, replicas] of [
     client.subscribe('answers', ({ payload }) => (values += payload === 'first' ? 1 : 0));
     await world.sleep(100);
     const { frontEnd } = node.server!.controlled;
-    const before = frontEnd.traffic.total().inMessages;
     leader.freeze(200);
     for (let sent = 0; sent < gets; sent++) client.publish('$JS.API.DIRECT.GET.S.S.key', '', { reply: 'answers' });
     await world.sleep(100);
-    assert.ok(values === 0 && frontEnd.traffic.total().inMessages - before < gets);
+    assert.ok(values === 0 && frontEnd.memoryBudget.shares.requests.heldBytes > 0);
     // The confirmed gets must wait for room, and not overfill the normal path.
     const { output } = frontEnd.memoryBudget.shares;
     const takenBytes = output.fullBytes + 1;
@@ -241,3 +240,27 @@ for (const [where, replicas] of [
     await stage.eventually('the memory is free', () => node.bytesInTransit().length === 0);
   });
 }
+
+scenario(
+  'once a stream has been down for a while, a crowd of gets is refused at once',
+  { nodes: 3, isTestOnly: true },
+  async (stage) => {
+    const { world } = stage;
+    const leader = await addStream(stage, 'S', { num_replicas: 3 });
+    const [node, other] = world.nodes.filter((each) => each !== leader);
+    const client = stage.client('reader', { node: node!, stays: true });
+    let refusals = 0;
+    client.subscribe('answers', ({ status }) => (refusals += status === 503 ? 1 : 0));
+    await world.sleep(100);
+    for (const each of [leader, other!]) each.kill();
+    const ask = async (gets: number, thenMs: number): Promise<void> => {
+      for (let sent = 0; sent < gets; sent++) client.publish('$JS.API.DIRECT.GET.S.S.key', '', { reply: 'answers' });
+      await world.sleep(thenMs);
+    };
+    await ask(1, 2000);
+    await ask(300, 2200);
+    assert.equal(refusals, 1);
+    await ask(100, 10);
+    assert.equal(refusals, 101);
+  },
+);
