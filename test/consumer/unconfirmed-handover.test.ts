@@ -7,8 +7,10 @@ import type { Consumer } from '../../src/consumer/leader/consumer.ts';
 import { passOnUnconfirmed } from '../../src/consumer/leader/unconfirmed-handover.ts';
 import { consumerConfig } from './configs.ts';
 
+const ORDERED = { ackPolicy: 'none', durableName: '', numReplicas: 1, flowControl: true } as const;
+
 function reader(id: number) {
-  const config = consumerConfig({ deliverSubject: `inbox.${id}`, numReplicas: 1 });
+  const config = consumerConfig({ ...ORDERED, deliverSubject: `inbox.${id}` });
   const ledger = { unconfirmed: true, state: { id, config, deliveredConsumerSeq: 5, deliveredStreamSeq: 9 } };
   return { config, core: { ledger, pushCouriers: 'n2', pushActive: true, draining: false } };
 }

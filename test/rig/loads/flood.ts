@@ -2,6 +2,7 @@
  * The load of the durability run: a publisher at each node, on a stream with a replica on each, and a final read of every
  * replica alone, and of the cluster. Three scenarios add clients of their own.
  */
+import { SETTING_PREFIX } from '../../../src/base/api/setting-keys.ts';
 import { setTimeout as delay } from 'node:timers/promises';
 import { jetstream, type ConsumerMessages } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
@@ -16,6 +17,8 @@ import { ClientRead, ReplicaRead } from './final-reads.ts';
 import { StreamLoad } from './stream-load.ts';
 
 export const PAYLOAD_BYTES = 100;
+/** At the end, each replica is read while its node is alone. Every server gets this, and others answer so anyway. */
+const PLAIN_GETS = { [`${SETTING_PREFIX}reads`]: 'plain' };
 const STREAM = 'FLOOD';
 const TICK_MS = 100;
 /** This process also carries the relays between the nodes, so its retries during an outage must stay few. */
@@ -83,8 +86,7 @@ export class Flood {
     rig.atEnd(() => client.stop());
     const stream = await StreamLoad.open(client, {
       stream: STREAM,
-      // At the end, each replica is read while its node is alone.
-      config: { num_replicas: connections.size, allow_direct: true, metadata: { 'millrace.reads': 'plain' } },
+      config: { num_replicas: connections.size, allow_direct: true, metadata: PLAIN_GETS },
       publishers: [...connections.values()],
       workers: [],
       pauseMs: TICK_MS,
