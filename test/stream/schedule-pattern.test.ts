@@ -104,14 +104,66 @@ test('a day must match both day of month and day of week, or either if both are 
   assert.deepEqual(firings('59 59 23 31 12 *', 'UTC', '2026-01-01T00:00:00Z', 1), ['2026-12-31T23:59:59Z']);
 });
 
-test('a schedule skips an hour that daylight saving time leaves out, and fires twice in a repeated hour', () => {
+test('a fixed time that daylight saving time leaves out fires once, when the clocks change', () => {
   const zone = 'America/New_York';
-  assert.deepEqual(firings('0 30 2 * * *', zone, '2026-03-07T12:00:00Z', 1), ['2026-03-09T06:30:00Z']);
-  assert.deepEqual(firings('0 30 1 * * *', zone, '2026-11-01T00:00:00Z', 3), [
+  const change = '2026-03-08T07:00:00Z';
+  for (const since of ['2026-03-07T12:00:00Z', '2026-03-08T06:59:59.9Z']) {
+    assert.deepEqual(firings('0 30 2 * * *', zone, since, 2), [change, '2026-03-09T06:30:00Z']);
+    assert.deepEqual(firings('0 0,30 2,3 * * *', zone, since, 2), [change, '2026-03-08T07:30:00Z']);
+    assert.deepEqual(firings('0 30 3 * * *', zone, since, 1), ['2026-03-08T07:30:00Z']);
+    assert.deepEqual(firings('0 30 2 * * mon', zone, since, 1), ['2026-03-09T06:30:00Z']);
+  }
+  assert.deepEqual(firings('0 30 2 8 3 *', zone, '2025-06-01T00:00:00Z', 1), [change]);
+  assert.deepEqual(firings('@daily', 'America/Sao_Paulo', '2018-11-03T12:00:00Z', 2), [
+    '2018-11-04T03:00:00Z',
+    '2018-11-05T02:00:00Z',
+  ]);
+});
+
+test('a fixed time in a repeated hour fires only in the first pass', () => {
+  const zone = 'America/New_York';
+  assert.deepEqual(firings('0 30 1 * * *', zone, '2026-11-01T00:00:00Z', 2), [
     '2026-11-01T05:30:00Z',
-    '2026-11-01T06:30:00Z',
     '2026-11-02T06:30:00Z',
   ]);
+  assert.deepEqual(firings('0 30 1 * * *', zone, '2026-11-01T06:10:00Z', 1), ['2026-11-02T06:30:00Z']);
+  assert.deepEqual(firings('0 0 1,2 * * *', zone, '2026-11-01T00:00:00Z', 2), [
+    '2026-11-01T05:00:00Z',
+    '2026-11-01T07:00:00Z',
+  ]);
+  // These clocks are set back by half an hour.
+  assert.deepEqual(firings('0 45 1 * * *', 'Australia/Lord_Howe', '2026-04-04T00:00:00Z', 2), [
+    '2026-04-04T14:45:00Z',
+    '2026-04-05T15:15:00Z',
+  ]);
+});
+
+test('a pattern without fixed times follows the clock through its changes', () => {
+  const zone = 'America/New_York';
+  for (const pattern of ['0 30 * * * *', '0 30 0-23 * * *', '0 30 0/1 * * *']) {
+    assert.deepEqual(firings(pattern, zone, '2026-03-08T06:30:00Z', 1), ['2026-03-08T07:30:00Z'], pattern);
+    assert.deepEqual(firings(pattern, zone, '2026-11-01T05:30:00Z', 1), ['2026-11-01T06:30:00Z'], pattern);
+  }
+  for (const pattern of ['0 */20 1 * * *', '0 0/20 1 * * *']) {
+    assert.deepEqual(firings(pattern, zone, '2026-11-01T05:40:00Z', 1), ['2026-11-01T06:00:00Z'], pattern);
+  }
+});
+
+test('a schedule that is late while the clocks change fires for the last time that has passed', () => {
+  const last = (pattern: string, now: string): number | undefined =>
+    nextFiring(parseSchedule(pattern)!, 'Europe/Berlin', {
+      sinceUs: us('2027-01-01T00:00:00Z'),
+      hasFired: true,
+      nowUs: us(now),
+    });
+  assert.equal(last('0 30 2 * * *', '2027-03-28T01:00:00Z'), us('2027-03-28T01:00:00Z'));
+  assert.equal(last('0 30 2 * * *', '2027-03-28T12:00:00Z'), us('2027-03-28T01:00:00Z'));
+  assert.equal(last('0 30 2 * * *', '2027-10-31T01:45:00Z'), us('2027-10-31T00:30:00Z'));
+  assert.equal(last('0 0 12 * * mon', '2027-03-28T00:59:59.5Z'), us('2027-03-22T11:00:00Z'));
+});
+
+test('a schedule uses the offset that its zone has when it fires', () => {
+  const zone = 'America/New_York';
   assert.deepEqual(firings('0 0 0 1 7 *', zone, '2026-01-15T00:00:00Z', 2), [
     '2026-07-01T04:00:00Z',
     '2027-07-01T04:00:00Z',

@@ -1,7 +1,10 @@
 /**
  * Parses cron patterns with six fields (seconds, minutes, hours, day of month, month, day of week), and finds the times
- * that they match in a time zone. When clocks are set forward, the times in between are skipped; times in an hour that
- * occurs twice match twice. The reference server does that, and the cron libraries for Node.js do neither.
+ * that they match in a time zone.
+ *
+ * When clocks change, the rule is that of cron(8). A pattern with fixed times of day matches at the change if one of
+ * them is skipped, and only in the first pass of a repeated hour. Any other pattern follows the clock, so it keeps its
+ * rhythm. Differs from the reference server, where all patterns follow the clock.
  */
 import { DAY_MS, SECOND_MS } from '../../base/time/units.ts';
 import { isKnownZone, zoneOffsetMs } from './time-zones.ts';
@@ -10,6 +13,8 @@ import { isKnownZone, zoneOffsetMs } from './time-zones.ts';
 const HORIZON_MS = 5 * 366 * DAY_MS;
 /** No time zone changes its clocks twice within this time. */
 const STEP_MS = 14 * DAY_MS;
+/** No time zone sets its clocks back by more than this. */
+const MAX_SHIFT_MS = DAY_MS;
 
 interface Range {
   readonly min: number;
@@ -31,6 +36,8 @@ const DAYS_OF_WEEK: Range = { min: 0, max: 6, names: WEEKDAYS };
 interface Field {
   readonly allowed: readonly boolean[];
   readonly isAny: boolean;
+  /** True if it lists its values: it has no wildcard or step without an end, and leaves some value out. */
+  readonly isFixed: boolean;
 }
 
 export interface CronFields {
@@ -68,10 +75,18 @@ export function nextCronTime(
   untilUs = Infinity,
 ): number | undefined {
   if (!isKnownZone(zone)) return undefined;
-  let from = (Math.floor(afterUs / 1000 / SECOND_MS) + 1) * SECOND_MS;
-  const horizon = Math.min(from + HORIZON_MS, untilUs / 1000 + SECOND_MS);
+  const hasFixedTimes = fields.hours.isFixed && fields.minutes.isFixed && fields.seconds.isFixed;
+  let from = secondAfter(afterUs);
+  const horizon = Math.min(from + HORIZON_MS, secondAfter(untilUs));
   while (from < horizon) {
     const offset = zoneOffsetMs(zone, from);
+    const lastChange = hasFixedTimes ? firstChange(zone, from - MAX_SHIFT_MS, from) : undefined;
+    if (lastChange !== undefined) {
+      const formerOffset = zoneOffsetMs(zone, lastChange - SECOND_MS);
+      if (from === lastChange && matchesBetween(fields, from + formerOffset, from + offset)) return from * 1000;
+      // If the clocks were set back, the search begins where they show new times again.
+      from = Math.max(from, lastChange + formerOffset - offset);
+    }
     const local = nextLocal(fields, from + offset, horizon + offset);
     const time = local === undefined ? horizon : local - offset;
     const change = firstChange(zone, from, time);
@@ -96,9 +111,15 @@ export function lastCronTime(fields: CronFields, earlierUs: number, untilUs: num
   return lastUs;
 }
 
+/** The first whole second after `timeUs`, in milliseconds. */
+function secondAfter(timeUs: number): number {
+  return (Math.floor(timeUs / 1000 / SECOND_MS) + 1) * SECOND_MS;
+}
+
 function parseField(text: string, range: Range): Field | undefined {
   const allowed = new Array<boolean>(range.max + 1).fill(false);
   let isAny = false;
+  let isOpen = false;
   const items = text.split(',').filter((item) => item !== '');
   if (items.length === 0) return undefined;
   for (const item of items) {
@@ -107,26 +128,34 @@ function parseField(text: string, range: Range): Field | undefined {
     const { first, last, step } = parsed;
     for (let value = first; value <= last; value += step) allowed[value] = true;
     isAny ||= parsed.isAny;
+    isOpen ||= parsed.isOpen;
   }
-  return { allowed, isAny };
+  return { allowed, isAny, isFixed: !isOpen && allowed.includes(false, range.min) };
+}
+
+interface Item {
+  readonly first: number;
+  readonly last: number;
+  readonly step: number;
+  readonly isAny: boolean;
+  /** True if it names no last value. */
+  readonly isOpen: boolean;
 }
 
 /** Parses `*`, `?`, `n` or `n-m`, each with an optional `/step`; `n/step` continues to the end of the range. */
-function parseItem(
-  item: string,
-  range: Range,
-): { readonly first: number; readonly last: number; readonly step: number; readonly isAny: boolean } | undefined {
+function parseItem(item: string, range: Range): Item | undefined {
   const [span, stepText, ...more] = item.split('/');
   if (span === undefined || more.length > 0) return undefined;
   const step = stepText === undefined ? 1 : parseNumber(stepText);
   if (step === undefined || step === 0) return undefined;
   const [low, high, ...rest] = span.split('-');
   if (low === undefined || rest.length > 0) return undefined;
-  if (low === '*' || low === '?') return { first: range.min, last: range.max, step, isAny: step === 1 };
+  if (low === '*' || low === '?') return { first: range.min, last: range.max, step, isAny: step === 1, isOpen: true };
   const first = parseValue(low, range);
   const last = high !== undefined ? parseValue(high, range) : stepText === undefined ? first : range.max;
   if (first === undefined || last === undefined || first > last) return undefined;
-  return first < range.min || last > range.max ? undefined : { first, last, step, isAny: false };
+  const isOpen = high === undefined && stepText !== undefined;
+  return first < range.min || last > range.max ? undefined : { first, last, step, isAny: false, isOpen };
 }
 
 function parseValue(text: string, { min, names }: Range): number | undefined {
@@ -158,6 +187,11 @@ function nextLocal(fields: CronFields, from: number, until: number): number | un
   return undefined;
 }
 
+/** Whether a time in [from, until) matches, as shown by a clock. */
+function matchesBetween(fields: CronFields, from: number, until: number): boolean {
+  return (nextLocal(fields, from, until) ?? until) < until;
+}
+
 /** If both day of month and day of week are restricted, a match of either is enough. */
 function fitsDay({ days, weekdays }: CronFields, date: Date): boolean {
   const fitsDate = days.allowed[date.getUTCDate()]!;
@@ -180,7 +214,10 @@ function nextOfDay({ hours, minutes, seconds }: CronFields, from: number): numbe
   return undefined;
 }
 
-/** First time in (from, to] at which the zone's offset differs from that at `from`; undefined if it doesn't change. */
+/**
+ * First time in (from, to] at which the zone's offset differs from that at `from`; undefined if it doesn't change. Both
+ * must be whole seconds.
+ */
 function firstChange(zone: string, from: number, to: number): number | undefined {
   const offset = zoneOffsetMs(zone, from);
   for (let start = from; start < to; start += STEP_MS) {
