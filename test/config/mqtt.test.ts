@@ -16,6 +16,11 @@ test('0 and an empty domain stand for the defaults', () => {
   assert.deepEqual(optionsOf(`port: 1883, ${zeros}`).mqtt, optionsOf('port: 1883').mqtt);
 });
 
+test('queues have no limit in messages or in age by default', () => {
+  const { mqtt } = optionsOf('port: 1883');
+  assert.deepEqual([mqtt?.maxQueuedMessages, mqtt?.maxMessageAgeMs], [Infinity, Infinity]);
+});
+
 test('the aliases of the mqtt block are read', () => {
   const { mqtt } = optionsOf(
     'net: h, port: -1, ackwait: "2s", max_inflight: 7, api_timeout: "3s", authentication { token: t, timeout: 4 }',

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { IPublishPacket } from 'mqtt-packet';
 import { shortHash } from '../../src/base/text/short-hash.ts';
+import { DAY_MS } from '../../src/base/time/units.ts';
 import { THIRD_TIER } from '../harness/seeds.ts';
 import { addConsumer, api, streamInfo } from '../sim/clients/jetstream.ts';
 import { createStream, restart, restartLeader, scenario } from '../sim/scenario.ts';
@@ -398,6 +399,20 @@ scenario(
     assert.equal((await ask<{ error: { code: number } }>(stage, 'INFO', { client_id: 'd1000' })).error.code, 404);
   },
 );
+
+scenario('by default, a message waits for an absent session for longer than a week', ONE, async (stage) => {
+  const device = await connect(stage, 'device', KEPT);
+  await device.subscribe({ t: 1 });
+  await device.disconnect();
+  await publish(stage, 't', ['old']);
+  stage.world.nodes[0]!.setClock(8 * DAY_MS);
+  await stage.world.sleep(20_000);
+  const messages = await (await connect(stage, 'device', KEPT)).drain();
+  assert.deepEqual(
+    messages.map(({ payload }) => payload.toString()),
+    ['old'],
+  );
+});
 
 const LIMITS = 'max_queued_messages: 3, max_message_age: 60s, max_session_expiry: 100s, max_retained_messages: 1';
 

@@ -67,7 +67,7 @@ export const MQTT = {
   // The reference server has none of these limits. 0 means no limit, and becomes Infinity.
 
   /** Maximum number of messages that wait for an absent session or a shared subscription. The oldest are dropped. */
-  maxQueuedMessages: option('max_queued_messages', count, 100_000, LIMIT),
+  maxQueuedMessages: option('max_queued_messages', count, 0, LIMIT),
   /** Limits a session's queue in bytes, also while its client is connected. Undefined: follows the storage limit. */
   maxQueuedBytes: optional('max_queued_bytes', storageSize({ min: -1 }), {
     settle: (given) => (given === undefined ? given : orInfinity(given)),
@@ -76,7 +76,7 @@ export const MQTT = {
   /** For each session. */
   maxFilters: option('max_filters', count, 65_536, LIMIT),
   /** Longest time that a message waits for a session. */
-  maxMessageAgeMs: option('max_message_age', age, 7 * DAY_MS, TIME_LIMIT),
+  maxMessageAgeMs: option('max_message_age', age, 0, TIME_LIMIT),
   /** Longest time that a session outlives its connection. */
   maxSessionExpiryMs: option('max_session_expiry', age, 30 * DAY_MS, TIME_LIMIT),
   /** For each account. */

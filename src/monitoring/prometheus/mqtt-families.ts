@@ -16,7 +16,7 @@ export const MQTT_FAMILIES: readonly Family[] = [
     millrace_mqtt_in_messages_total: ['Messages from MQTT clients.', 'qos', (scrape) => counters(scrape)?.received],
     millrace_mqtt_out_messages_total: ['Messages to MQTT clients.', 'qos', (scrape) => counters(scrape)?.sent],
     millrace_mqtt_dropped_messages_total: [
-      'MQTT messages that were forbidden, expired, beyond max_queued_messages, or too large for their client.',
+      'MQTT messages that were forbidden, expired, beyond a limit of their queue, or too large for their client.',
       'reason',
       (scrape) => counters(scrape)?.dropped,
     ],

@@ -1,8 +1,8 @@
 /**
  * Limits the queues of MQTT sessions and shared subscriptions, by dropping the oldest messages. Each queue has a limit
- * in messages and one in bytes. A connected client never loses messages to the limit on their number, but is
- * disconnected if it falls behind by too many bytes. The queues of absent clients also have a limit together, at which
- * the longest are shortened first.
+ * in bytes, and may be given one in messages. A connected client never loses messages to the limit on their number, but
+ * is disconnected if it falls behind by too many bytes. The queues of absent clients also have a limit together, at
+ * which the longest are shortened first.
  */
 import { REASON } from '../core/index.ts';
 import type { BrokerContext } from '../context.ts';
