@@ -12,17 +12,18 @@ const BACKLOG_BYTES_PER_POLL = 64 * 1024;
 
 /** Resolves once the publishers have caught up, or wait only for silent nodes, and at the latest at `untilMs`. */
 export async function pausedInputSent(runtime: Runtime, peers: readonly RoutePeer[], untilMs: number): Promise<void> {
-  if (!peers.some(({ congestion }) => congestion.holdsInputBack)) return;
-  const countBytes = (): number => peers.reduce((sum, { statistics }) => sum + statistics.outBytes, 0);
-  let sentBytes = countBytes();
-  const seesProgress = (): boolean => {
-    const before = sentBytes;
-    sentBytes = countBytes();
-    return (
-      sentBytes - before >= BACKLOG_BYTES_PER_POLL ||
-      peers.some((peer) => peer.congestion.hasPaused && peer.isResponsive)
-    );
+  /** The links that have held input back, with the bytes that each had taken at the last poll. */
+  const watched = new Map<RoutePeer, number>();
+  const hasBacklog = (peer: RoutePeer): boolean => {
+    const { congestion, statistics } = peer;
+    if (!watched.has(peer) && !congestion.holdsInputBack) return false;
+    const takenBytes = statistics.outBytes - (watched.get(peer) ?? statistics.outBytes);
+    watched.set(peer, statistics.outBytes);
+    return peer.isResponsive && (congestion.hasPaused || takenBytes >= BACKLOG_BYTES_PER_POLL);
   };
+  const seesProgress = (): boolean => peers.filter(hasBacklog).length > 0;
+  if (!peers.some(({ congestion }) => congestion.holdsInputBack)) return;
+  seesProgress();
   const patience = { seesProgress, ms: PAUSED_INPUT_QUIET_MS };
   await waitUntil(runtime, () => false, { pollMs: PAUSED_INPUT_POLL_MS, untilMs, patience });
 }
