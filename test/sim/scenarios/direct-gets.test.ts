@@ -262,5 +262,8 @@ scenario(
     assert.equal(refusals, 1);
     await ask(100, 10);
     assert.equal(refusals, 101);
+    // The outage is not forgotten when all waiting gets expire at once.
+    for (let round = 0; round < 30; round++) await ask(100, 100);
+    assert.ok(refusals >= 401 + 3000 - 256, `only ${refusals} gets were refused`);
   },
 );
