@@ -267,3 +267,22 @@ scenario(
     assert.ok(refusals >= 401 + 3000 - 256, `only ${refusals} gets were refused`);
   },
 );
+
+scenario(
+  'an outage is remembered after all waiting gets were refused together',
+  { nodes: 3, isTestOnly: true },
+  async (stage) => {
+    const { world } = stage;
+    const leader = await addStream(stage, 'S', { num_replicas: 3 });
+    const [node, other] = world.nodes.filter((each) => each !== leader);
+    const client = stage.client('reader', { node: node!, stays: true });
+    await world.sleep(100);
+    for (const each of [leader, other!]) each.kill();
+    assert.equal((await getLast(client, 'S', 1))?.status, 503);
+    let refusals = 0;
+    client.subscribe('answers', () => refusals++);
+    for (let sent = 0; sent < 300; sent++) client.publish('$JS.API.DIRECT.GET.S.S.key', '', { reply: 'answers' });
+    await world.sleep(10);
+    assert.equal(refusals, 300 - 256);
+  },
+);
