@@ -1038,4 +1038,10 @@ export const DIFFERENCES: readonly Difference[] = [
     what: 'With a `ping_interval` below 2 s, a client gets no PING until it has had its first PONG, or 2 s have passed.',
     why: 'Client libraries take a PING during their handshake for an error.',
   },
+  {
+    topic: 'Publishing',
+    what: 'A schedule at a fixed time of day [runs once](job-queues.md#a-delayed-job) in a night when the clocks change.',
+    why: '`nats-server` leaves it out in spring, and runs it twice in autumn.',
+    isNoticeable: true,
+  },
 ];
