@@ -264,7 +264,7 @@ scenario(
     assert.equal(refusals, 101);
     // The outage is not forgotten when all waiting gets expire at once.
     for (let round = 0; round < 30; round++) await ask(100, 100);
-    assert.ok(refusals >= 401 + 3000 - 256, `only ${refusals} gets were refused`);
+    assert.ok(refusals >= 401 + 3000 - 256, 'later gets are refused at once too');
   },
 );
 
