@@ -135,7 +135,7 @@ const ONCE = { max_deliver: 1 };
 const PUSHED = { deliver_subject: '_INBOX.a', flow_control: true, idle_heartbeat: 5 * SECOND_NS };
 const idleFor = (seconds: number) => ({ inactive_threshold: seconds * SECOND_NS });
 
-/** What each library's source sets for an ordered consumer, apart from its name, its filter and its start. */
+/** The settings that each library gives an ordered consumer, apart from its name, its filter and its start. */
 // oxfmt-ignore
 const LIBRARIES: readonly (readonly [string, 'pull' | 'push', ConsumerConfigJson])[] = [
   ['nats.js 3.4',    'push', { ...ONE_REPLICA, ...PUSHED, ...ONCE, ...idleFor(300), idle_heartbeat: 30 * SECOND_NS }],

@@ -8,7 +8,7 @@ const ASK_CHANCE = 0.3;
 const LATE_CHANCE = 0.1;
 const LONGEST_DELAY_MS = 400;
 
-/** What the simulation knows of its members now. */
+/** The present state of the simulation's members. */
 export interface LeaseWorld {
   readonly nodes: readonly CoreNode[];
   clockOf(node: CoreNode): number;

@@ -43,7 +43,7 @@ export const EXCUSES = {
 
 export type Excuse = keyof typeof EXCUSES;
 
-/** What any move may do to the work that is under way, and what a busy machine does without harm to a client. */
+/** The usual excuses: a move disturbs work that is under way, or a busy machine causes a harmless pre-vote. */
 const USUAL_EXCUSES = new Set<Excuse>(['oldRevisions', 'repeatAfterMove', 'electionInHoldUp']);
 
 export interface Finding {

@@ -9,6 +9,6 @@ export function decodeText(bytes: Uint8Array): string {
   return legacyHookDecode(bytes);
 }
 
-/** What another encoding leaves in a decoded text: U+FFFD, or the zero bytes of UTF-32 and of UTF-16 without a mark. */
+/** Matches the traces of another encoding: U+FFFD, or the zero bytes of UTF-32 and of UTF-16 without a mark. */
 export const UNREADABLE = /[\0\uFFFD]/;
 export const UNREADABLE_PROBLEM = 'unreadable character: save the text as UTF-8';

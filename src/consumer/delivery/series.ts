@@ -6,7 +6,7 @@ import type { ConsumerConfig } from '../types.ts';
 
 export class Series {
   #id = 0;
-  /** What `#id` was computed from. A consumer with another id gets another `Series`. */
+  /** The inputs of `#id`. A consumer with another id gets another `Series`. */
   #config: ConsumerConfig | undefined;
   #life = '';
 
