@@ -474,7 +474,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
-    what: 'After a crash, an ack for a delivery that was not recorded yet is accepted, unless the message is older than the consumer or its last reset, or belongs to a mirror.',
+    what: 'After a crash, an ack for a delivery that was not recorded yet is normally accepted.',
     why: 'Otherwise a finished job runs again, and its confirmed ack never gets an answer.',
   },
   {
