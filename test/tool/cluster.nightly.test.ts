@@ -170,10 +170,13 @@ describe('a cluster', { skip: process.env['TARGET'] !== undefined && 'needs its 
     });
     assert.match(plan, /ORDERS +1 of 3 +continues on/);
     assert.match(plan, /LOCAL +0 of 1 +LOST/);
+    assert.match(plan, /purged or deleted messages may come back/);
     const unasked = await alone.run(['server', 'rescue', ...ADMIN]);
     assert.match(unasked.stderr, /not done without --force/);
 
-    assert.match(await alone.output(['server', 'rescue', '--force', ...ADMIN]), /^The cluster continues with n\d\.\n/);
+    const result = await alone.output(['server', 'rescue', '--force', ...ADMIN]);
+    assert.match(result, /^The cluster continues with n\d\.\n/);
+    assert.match(result, /purged or deleted messages may come back/);
     await waitFor(
       'a message to be stored',
       async () => (await alone.run(['pub', 'orders.new', 'after', '-J'])).code === 0,

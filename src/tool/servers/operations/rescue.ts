@@ -127,10 +127,12 @@ function sideText({ node, messages, lastTimestampUs }: Side): string {
   return `${node}: ${formatCountOf(messages, 'message')}${last}`;
 }
 
-/** The plan and the result both end with what is set aside, and with what stays although no stream has it. */
-function lossesText({ losses, unknownGroups }: Report, { output }: Context): string {
+/** The plan and the result both end with what may come back, what is set aside, and data that no stream has. */
+function lossesText({ streams, losses, unknownGroups }: Report, { output }: Context): string {
+  const undone = 'In streams that continue, purged or deleted messages may come back: check, and remove them again.\n';
   const advice = 'What is set aside stays on its server until you delete it: see "millrace server set-aside".\n';
   return [
+    streams.some(({ fate }) => fate === 'doubtful') ? undone : '',
     losses.length === 0 ? '' : `\n${output.table(LOSS_COLUMNS, losses, '')}${advice}`,
     ...unknownGroups.map(
       ({ node, groups }) => `${node} keeps data of no known stream, in groups ${groups.join(', ')}.\n`,
