@@ -82,6 +82,15 @@ test('an entry that must not wait takes the held ones along', () => {
   assert.deepEqual(inFlight(cluster), ['n2: c', 'n3: b c']);
 });
 
+test('a leader sends the held entries before it cuts them from its log', () => {
+  const cluster = busyGroup();
+  commit(cluster, 'b', 'c');
+  cluster.step('n1', { kind: 'compact', index: cluster.core('n1').commitIndex });
+  assert.deepEqual(inFlight(cluster), ['n3: b c']);
+  cluster.run();
+  assert.deepEqual(cluster.applied('n3'), ['a', 'b', 'c']);
+});
+
 test('a leader holds back a limited number of bytes', () => {
   const cluster = busyGroup();
   commit(cluster, 'b');

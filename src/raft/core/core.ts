@@ -146,6 +146,8 @@ export class RaftCore {
         this.#member.handOut(effects);
         return;
       case 'compact':
+        // A spare member would need a checkpoint for the entries that were held back from it.
+        this.#asLeader()?.replicator.sendHeld(effects);
         this.#member.compactTo(input.index);
         return;
       case 'evict':

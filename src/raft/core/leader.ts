@@ -134,7 +134,7 @@ export class Leader {
 
   /** A commit is outstanding between two heartbeats. */
   holdTimeout(effects: Effects): void {
-    this.#replicator.holdTimeout(effects);
+    this.#replicator.sendHeld(effects);
     this.#advanceCommit(effects);
   }
 

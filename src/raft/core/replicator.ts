@@ -67,7 +67,7 @@ export class Replicator {
   }
 
   /** Sends all entries that are held back. */
-  holdTimeout(effects: Effects): void {
+  sendHeld(effects: Effects): void {
     for (const progress of this.#peers.values()) if (progress.heldBytes > 0) this.replicate(progress, effects);
   }
 
