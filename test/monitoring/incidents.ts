@@ -7,6 +7,7 @@ import { StorageError } from '../../src/base/errors.ts';
 import { ColdRecords } from '../../src/storage/index.ts';
 import { StreamDigest } from '../../src/stream/stream-digest.ts';
 import { Authority } from '../harness/certificates.ts';
+import { withSmallLink } from '../sim/bursts.ts';
 import { faulty, withFaulty } from '../sim/faulty.ts';
 import type { Client } from '../sim/clients/client.ts';
 import { Device } from '../sim/clients/device.ts';
@@ -367,6 +368,29 @@ const OF_NODES: readonly Incident[] = [
         await scene.minutes(0.5, load);
       }
     },
+  },
+  {
+    title: 'a stream republishes more than a slow link carries, and the node at its end crashes and returns',
+    fires: [],
+    world: CLUSTER,
+    play: (scene) =>
+      withSmallLink(async () => {
+        const { stage, world } = scene;
+        await scene.stream('S', { num_replicas: 3, republish: { src: 'S', dest: 'copies' } });
+        const [leader, far] = (await scene.members('S')) as [ServerNode, ServerNode];
+        const sender = stage.client('sender', { node: leader, stays: true });
+        stage.client('reader', { node: far, stays: true }).subscribe('copies', () => undefined);
+        await scene.minutes(0.5);
+        const path = world.network.path(leader.host, far.host);
+        const { bytesPerMs } = path;
+        path.bytesPerMs = 100;
+        for (let count = 0; count < 200; count++) await sender.request('S', 'x'.repeat(6000));
+        far.kill();
+        await world.sleep(5000);
+        path.bytesPerMs = bytesPerMs;
+        far.start();
+        await scene.minutes(6);
+      }),
   },
   {
     title: 'service discovery loses one node, and then all',
