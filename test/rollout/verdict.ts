@@ -25,9 +25,9 @@ export type Fault =
 export const EXCUSES = {
   // clients.md
   oldRevisions: 'a listing had old revisions after its own node had stopped',
-  // rare-cases.md, "Deliveries"
+  // clients.md, "Libraries that need help"
   stall: 'an ordered consumer asked for too little after its own node had stopped, and missed heartbeats',
-  // rare-cases.md, "Deliveries"
+  // clients.md, "Libraries that need help"
   noPull: 'a reader did not pull again after its own node had stopped, and missed heartbeats',
   // rare-cases.md, "Deliveries"
   repeatAfterMove: "a job came again after its worker's node had stopped",

@@ -15,7 +15,7 @@ const PAUSE_MS = 100;
 const PATIENCE_MS = 300_000;
 /**
  * A client that loses its first connection tries the same server again, but only after its pause between two attempts,
- * which is at most this long. It drops what it is given during that pause (docs/rare-cases.md).
+ * which is at most this long. It drops what it is given during that pause (docs/clients.md).
  */
 const LONGEST_PAUSE_MS = RECONNECT_WAIT_MS + SECOND_MS;
 
