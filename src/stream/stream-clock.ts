@@ -19,6 +19,8 @@ import { FRESH_AFTER_MS, HISTORY_US } from './time-limits.ts';
 
 /** Speed of the stream's time while it is ahead of the clock: an hour is made up for in ten hours. */
 const PACE_AHEAD = 0.9;
+/** After a step, the log may stay quiet for this part of the time since then. That takes about 200 entries in a year. */
+const QUIET_PART = 1 / 16;
 
 /** The part of the replicated state on which ages depend. */
 interface AgedState {
@@ -80,6 +82,16 @@ export class StreamClock {
     const beforeUs = Math.max(this.#lastUs - this.#leadUs, this.#jumps.steadyUs() + this.#proposedAheadUs);
     if (this.#lastUs - beforeUs < MIN_CLOCK_JUMP_US) return undefined;
     return { beforeUs: Math.floor(beforeUs), afterUs: Math.floor(this.#lastUs) };
+  }
+
+  /**
+   * True if the leader should propose an entry only for the time of the last reading. A clock that has jumped may be
+   * behind again at the next start, and its correction then skips all time since the last entry.
+   */
+  get needsEntry(): boolean {
+    if (this.unloggedStep !== undefined) return true;
+    const step = this.#state().clockSteps.at(-1);
+    return step !== undefined && this.#lastUs - this.#entryUs > (this.#entryUs - step.afterUs) * QUIET_PART;
   }
 
   /** This node has proposed an entry with the time `timestampUs`. */

@@ -77,6 +77,30 @@ test('a step is proposed once in a term, and again if the term ends before it is
   assert.deepEqual(clock.unloggedStep, { beforeUs, afterUs });
 });
 
+test('after a step, a quiet stream logs most of its time in few entries', () => {
+  const runtime = new FakeRuntime();
+  const clockSteps: ClockStep[] = [];
+  const state = { clockSteps, config: {}, store: { lastTimestampUs: 0 } };
+  const clock = new StreamClock(runtime, new ClockJumps(runtime), () => state);
+  clock.applied(clock.nowUs());
+  runtime.advance(HOUR_MS);
+  const afterUs = clock.nowUs();
+  assert.deepEqual([clock.needsEntry], [false]);
+  clockSteps.push({ beforeUs: afterUs - 1, afterUs });
+  clock.applied(afterUs);
+  const entriesUs: number[] = [afterUs];
+  for (let check = 0; check < 8640; check++) {
+    runtime.advance(10_000);
+    const nowUs = clock.nowUs();
+    if (clock.needsEntry) {
+      clock.applied(nowUs);
+      entriesUs.push(nowUs);
+    }
+    assert.ok(entriesUs.at(-1)! - afterUs >= 0.9 * (nowUs - afterUs));
+  }
+  assert.ok(entriesUs.length < 130, `${entriesUs.length} entries in a day`);
+});
+
 test('a message whose time lies inside a step ages from its end', () => {
   assert.equal(timeAfterUs([{ beforeUs: 100, afterUs: 900 }], 101, 50), 950);
 });

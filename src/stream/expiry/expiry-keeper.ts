@@ -104,8 +104,8 @@ export class ExpiryKeeper {
     const { below, seqs, isPartial } = this.#finder.find(this.#guard());
     let isDone = false;
     try {
-      // Any entry brings a step of the clock into the log, where the other replicas find it.
-      if (below > 0 || this.#clock.unloggedStep !== undefined) await this.#execute({ op: 'expire', below });
+      // Any entry brings the time and its steps into the log, where other replicas and later processes find them.
+      if (below > 0 || this.#clock.needsEntry) await this.#execute({ op: 'expire', below });
       if (seqs.length > 0) await this.#gate.pass(() => this.#remove(seqs));
       isDone = true;
     } catch (error) {

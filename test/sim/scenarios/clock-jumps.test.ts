@@ -152,6 +152,21 @@ day('the time in which a server was down counts, also after a jump', { nodes: 1 
   assert.equal(await expiries.check(), 0);
 });
 
+day('quiet streams expire on a machine that starts with its clock behind each time', { nodes: 1 }, async (day) => {
+  const [node] = day.nodes;
+  const expiries = await Expiries.create(day);
+  for (let round = 1; round <= 2; round++) {
+    day.cutPower();
+    node.setClock(-30 * DAY_MS);
+    await day.stage.world.sleep(AGE_MS / 2);
+    day.start();
+    await day.healthy();
+    node.setClock(0);
+    await day.stage.world.sleep(0.75 * AGE_MS);
+  }
+  assert.equal(await expiries.check(), 0);
+});
+
 day('a follower takes the entries that it gets after an outage for no jump', {}, async (day) => {
   const { world } = day.stage;
   const [first, second, absent] = day.nodes;
