@@ -124,6 +124,30 @@ const NEW_LIVES = {
 };
 const FIRST_ATTEMPTS = ['1#1', '2#1', '3#1', '4#1', '5#1'];
 
+test('a salvaged consumer counts the acks of its open deliveries, and its successor does not', async () => {
+  const [damaged, salvaged] = [await ConsumerGroup.open(), await ConsumerGroup.open()];
+  for (const group of [damaged, salvaged]) await group.storeMany(MESSAGES);
+  await damaged.create(consumerConfig({}));
+  await NEW_LIVES['created again'](damaged);
+  const replies = await repliesOf(damaged);
+  await damaged.run(200);
+  const pages: [Buffer, Buffer][] = [];
+  const checkpoint = damaged.consumers.registry.pages;
+  checkpoint.begin();
+  checkpoint.write({ put: (key, value) => pages.push([key, value]), delete: () => undefined }, Infinity);
+  salvaged.consumers.salvage(pages);
+  await salvaged.restart(0);
+  salvaged.ack(replies[0]!);
+  await salvaged.run(200);
+  assert.equal(salvaged.info().numAckPending, MESSAGES - 1);
+
+  await NEW_LIVES['created again'](salvaged);
+  await repliesOf(salvaged);
+  for (const reply of replies) salvaged.ack(reply);
+  await salvaged.run(200);
+  assert.equal(salvaged.info().numAckPending, MESSAGES);
+});
+
 for (const [way, beginLife] of Object.entries(NEW_LIVES)) {
   for (const ackPolicy of ['explicit', 'all'] as const) {
     test(`after a consumer with ack_policy ${ackPolicy} was ${way}, only the acks of its new deliveries count`, async () => {

@@ -5,15 +5,24 @@ import { archiveConsumer } from './archived-state.ts';
 import { GLOBALS_KEY, parsePageKey } from './checkpoint-pages.ts';
 import { decodeConsumer } from './consumer-page.ts';
 import { decodeGlobals } from './globals-page.ts';
+import type { ReplicatedConsumer } from './replicated-state.ts';
+
+export interface SalvagedConsumers {
+  readonly archived: readonly ArchivedConsumer[];
+  /** The consumers as their pages have them, and `Globals.nextLife`. A backup has no numbers of lives. */
+  readonly states: readonly ReplicatedConsumer[];
+  readonly nextLife: number | undefined;
+}
 
 export function salvagedConsumers(
   pages: readonly (readonly [Buffer, Buffer])[],
   nowUs: TimestampUs,
-): ArchivedConsumer[] {
+): SalvagedConsumers {
   const [, globals] = pages.find(([key]) => key.equals(GLOBALS_KEY)) ?? [];
   // Without the consumers' clock, every delay counts as over.
-  const nowMs = globals === undefined ? Infinity : decodeGlobals(globals).clockMs;
-  return pages
+  const { clockMs: nowMs = Infinity, nextLife } = globals === undefined ? {} : decodeGlobals(globals);
+  const states = pages
     .filter(([key]) => parsePageKey(key).kind === 'consumer')
-    .map(([, page]) => archiveConsumer(decodeConsumer(page).state, { nowMs, nowUs }));
+    .map(([, page]) => decodeConsumer(page).state);
+  return { archived: states.map((state) => archiveConsumer(state, { nowMs, nowUs })), states, nextLife };
 }
