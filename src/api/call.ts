@@ -72,6 +72,8 @@ export type Endpoint =
        * what the previous one has left. Undefined: the call needs no turn.
        */
       changedConsumer?(args: readonly string[], body: Buffer): string | undefined;
+      /** True if equal calls can't share a turn, because the second one has another answer. */
+      readonly needsOwnTurn?: boolean;
       /** Checks that come before the stream is looked up. */
       precheck?(call: Call): ApiError | undefined;
       /** The error of a malformed body. As in the reference server, it replaces "stream not found" on a standalone one. */

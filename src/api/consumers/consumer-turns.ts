@@ -25,11 +25,12 @@ export class ConsumerTurns {
     this.#locks = locks;
   }
 
-  run(call: Call, consumer: string, task: Task): Promise<Answer | undefined> {
+  run(call: Call, consumer: string, task: Task, { needsOwnTurn = false }): Promise<Answer | undefined> {
     const { account, args, request } = call;
     const key = `${account} ${args[0]!} ${consumer}`;
     const last = this.#waiting.get(key);
-    const turn: Turn = last && hasSameAnswer(last.call.request, request) ? last : { call, task, holds: [] };
+    const turn: Turn =
+      last && !needsOwnTurn && isSameRequest(last.call.request, request) ? last : { call, task, holds: [] };
     turn.call = call;
     turn.task = task;
     turn.holds.push(request.hold);
@@ -41,8 +42,6 @@ export class ConsumerTurns {
   }
 }
 
-/** Of two equal deletions, only the first finds the consumer. */
-function hasSameAnswer(one: ApiRequest, other: ApiRequest): boolean {
-  if (one.subject !== other.subject || one.subject.startsWith('$JS.API.CONSUMER.DELETE.')) return false;
-  return one.body.equals(other.body) && one.headers.equals(other.headers);
+function isSameRequest(one: ApiRequest, other: ApiRequest): boolean {
+  return one.subject === other.subject && one.body.equals(other.body) && one.headers.equals(other.headers);
 }
