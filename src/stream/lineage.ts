@@ -14,7 +14,7 @@ import { formatRfc3339 } from '../base/time/rfc3339.ts';
 import { isHistory, type HistoryRow } from './source-history.ts';
 import { MAX_POSITIONS, type SourcePositions, type SourceStart } from './source-positions.ts';
 
-/** So many ancestors are kept in any case. A backup has any others in a second list, `earlier`. */
+/** Number of ancestors that are always kept. A backup has any others in a second list, `earlier`. */
 const LATEST_ANCESTORS = 16;
 const SEPARATOR = '.';
 

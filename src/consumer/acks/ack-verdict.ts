@@ -26,7 +26,7 @@ export const FIRST_PLAUSIBLE_US = 1e13;
  */
 export type AckVerdict = 'counts' | 'proves' | 'stale' | 'foreign';
 
-/** What the consumer knows about the message and the delivery that an ack names. */
+/** The consumer's knowledge of the message and the delivery that an ack names. */
 export interface AckFacts {
   readonly marks: AckMarks;
   /** When the message was stored; 0 if it was removed. */

@@ -60,7 +60,7 @@ export class DeadLetterSender {
   readonly #fresh = new Set<Unsent>();
   /** Dead messages whose last attempt failed, in the order of those attempts. */
   readonly #failed = new Set<Unsent>();
-  /** So many of `#failed` are tried again before the next pause. */
+  /** Number of messages in `#failed` that are tried again before the next pause. */
   #retries = 0;
   /** Cost of the failures in this round of retries. */
   #failedBytes = 0;

@@ -13,7 +13,7 @@ import { overlapWith, type StreamConfig, streamConfigsEqual, type StreamInstance
 import type { LocalStreams } from '../local-streams.ts';
 import { CONFIG_RETRY_MS, ADOPTION_TIMEOUT_MS } from '../time-limits.ts';
 
-/** So many changes fit into one entry of the catalogue, and no client's edit can come between them. */
+/** Number of changes that fit into one entry of the catalogue, so that no client's edit can come between them. */
 const REVISIONS_AT_ONCE = 256;
 
 type InForce = Pick<StreamInstance, 'config' | 'configRevision'>;

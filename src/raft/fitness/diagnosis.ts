@@ -33,7 +33,7 @@ const STARVED_TICK_SHARE = 0.5;
 const STARVED_TIME_SHARE = 0.35;
 /** A starved node reads its peers' vitals a pause late. They still count if it had half of its delays before them. */
 const OVERDUE_SHARE = 1 / 2;
-/** So many late beats for each peer show bad links. */
+/** Number of late beats for each peer from which the links count as bad. */
 const LATE_BEATS_PER_PEER = 2;
 /** If all links lose a few packets, each has good moments by chance. So the past of a better peer's link counts too. */
 const EARLIER_WEIGHT = 1 / 4;

@@ -81,10 +81,10 @@ function countFinished(batches: readonly LoggedBatch[], knownDurable: number): n
   return batches.length;
 }
 
-/** Which batches a log lacks: none, some within a segment, or some between two segments. */
+/** The batches that a log lacks: none, some within a segment, or some between two segments. */
 type Coverage = 'whole' | 'hasHoles' | 'lacksSegments';
 
-/** What `finishedBatches` has missed so far. */
+/** The gaps that `finishedBatches` has found so far. */
 export class Gaps {
   coverage: Coverage = 'whole';
   /** Number of the first missing batch; 0 if there is none. */
