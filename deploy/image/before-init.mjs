@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 const NO_BUCKET = 3;
 const TIMEOUT_MS = 60_000;
-/** A newer key may belong to an `init` that is still running, and is about to write its second file. */
+/** Longer than upload-after lets an `init` run, so the job that wrote the key can no longer write its second file. */
 const ABANDONED_AFTER_MS = 30_000;
 const { env } = process;
 

@@ -1,6 +1,9 @@
 /** Tests the chart's backup job when its upload is refused, cut off, or meets another job. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
+import { createServer, request } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { Relay } from '../../../src/base/platform/relay.ts';
@@ -149,4 +152,22 @@ test('a job spares the key of a creation that ends while it waits', { skip }, as
   renameSync(join(storage.folder, 'config'), join(begun.folder, 'config'));
   await pod.exit;
   assert.deepEqual(begun.objects('keys'), keys);
+});
+
+test('a job gives up a creation that the storage holds up, so that another one can take over', { skip }, async (t) => {
+  const { release } = await afterFirstUpload(t);
+  const empty = await ObjectStorage.start(t);
+  const proxy = createServer((asked, response) => {
+    const { method, url: path, headers } = asked;
+    if (method === 'PUT' && path!.endsWith('/config')) return;
+    const passed = request({ host: '127.0.0.1', port: empty.port, method, path, headers, agent: false }, (answer) => {
+      answer.pipe(response.writeHead(answer.statusCode!, answer.headers));
+    });
+    asked.pipe(passed.on('error', () => response.destroy()));
+  });
+  t.after(() => proxy.close());
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  const env = { RESTIC_REPOSITORY: repositoryAt((proxy.address() as AddressInfo).port) };
+  assert.match(await release.pod({ env }).ends(1), /restic could not create the repository/);
+  assert.equal(empty.objects('keys').length, 1);
 });
