@@ -13,6 +13,8 @@ export interface CutDocument<Config, State> {
   readonly state: State;
   /** For the state in the archive of a restore. */
   readonly lineage: object;
+  /** Differs between two cuts if a redrive has stored a job in between. Since version 0.11. */
+  readonly redrives?: string;
   /** False if messages of this state were removed before they were read. An increment always has them all. */
   readonly exact: boolean;
 }

@@ -1,13 +1,13 @@
 /** One account's part in a run: it lists the streams, saves them on demand, writes the manifest, and applies `--keep`. */
 import { rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { StreamInfo, StreamState } from '@nats-io/jetstream';
+import type { StreamInfo } from '@nats-io/jetstream';
 import type { Context } from '../context.ts';
 import { AdvisedError, apiCode, isVolumeFull, STREAM_NOT_FOUND } from '../failure.ts';
 import { mapConcurrently } from '../map-concurrently.ts';
 import { backUp, type BackupOptions } from './stream-backup.ts';
 import { finishRenames, retire, streamChainsIn, type Chains } from './chains.ts';
-import { discardUnfinished, holdsBackup, isDamage, isUnfinished, readListing } from './chain-files.ts';
+import { discardUnfinished, holdsBackup, isDamage, isUnfinished, readListing, type BackupPart } from './chain-files.ts';
 import { applyKeep, makeRoom } from './chain-expiry.ts';
 import { withChainLock } from './lock.ts';
 import {
@@ -30,8 +30,7 @@ export type AccountJob = Omit<BackupOptions, 'consumers' | 'rereads' | 'run'> & 
   readonly readAll: boolean;
 };
 
-const ADVICE_FOR_DOUBT =
-  'Run the backup again while nothing removes dead letters: no redrive, no reader of a queue of them, and no limit.';
+const ADVICE_FOR_DOUBT = 'Run the backup again while no dead letters are redriven.';
 
 /** The caller holds the lock of the directory. */
 export class AccountRun implements SavedAccount {
@@ -78,8 +77,8 @@ export class AccountRun implements SavedAccount {
     return this.streams.length + this.#report.failed.size > 0;
   }
 
-  /** Resolves with the stream's state at the cut. Undefined: the backup has failed. */
-  async save(info: StreamInfo, id: string, isRepeated: boolean): Promise<StreamState | undefined> {
+  /** Resolves with the last part of the stream's chain. Undefined: the backup has failed. */
+  async save(info: StreamInfo, id: string, isRepeated: boolean): Promise<BackupPart | undefined> {
     const stream = info.config.name;
     const options: BackupOptions = {
       ...this.job,
@@ -95,7 +94,7 @@ export class AccountRun implements SavedAccount {
     this.#saved.set(stream, entryOf(stream, result.backup));
     this.#report.succeed(stream, result.messages);
     if (result.problem !== undefined) this.#report.fail(stream, result.problem);
-    return result.backup.parts.at(-1)!.state;
+    return result.backup.parts.at(-1);
   }
 
   doubt(stream: string, doubt: string): void {

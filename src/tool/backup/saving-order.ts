@@ -4,9 +4,10 @@
  * and the message is then in one backup or both.
  *
  * Redrives go against the way of the dead letters, so no fixed order serves both. A receiver that was saved too early is
- * saved again, if the counts of both streams allow that a message has moved in between.
+ * saved again, if the counts of both streams allow that a message has moved in between. Those counts also change
+ * when a limit drops letters, so before a run fails, it asks the receiver whether a redrive has reached it.
  */
-import type { StreamInfo, StreamState } from '@nats-io/jetstream';
+import type { StreamInfo } from '@nats-io/jetstream';
 import { subjectsCollide } from '../../base/matching/subjects.ts';
 import type { Context } from '../context.ts';
 import { mapConcurrently } from '../map-concurrently.ts';
@@ -16,12 +17,16 @@ import { streamInfo } from '../streams/configure.ts';
 import { settingInForce } from '../streams/settings.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
 import { feedsOf, inOrder, isQueue, takesDeadLetters } from '../streams/stream-links.ts';
+import type { BackupPart } from './chain-files.ts';
+import { openSnapshot } from './snapshot.ts';
 
 /** Each round after the first adds a part to the chains that it saves again. */
 const MAX_ROUNDS = 4;
 
-/** Resolves with the stream's state at the cut. Undefined: the backup has failed. */
-type Save<A> = (account: A, info: StreamInfo, isRepeated: boolean) => Promise<StreamState | undefined>;
+type Cut = Pick<BackupPart, 'state' | 'redrives'>;
+
+/** Resolves with undefined if the backup has failed. */
+type Save<A> = (account: A, info: StreamInfo, isRepeated: boolean) => Promise<Cut | undefined>;
 
 export interface SavedAccount {
   readonly context: Context;
@@ -39,8 +44,8 @@ interface Member<A extends SavedAccount = SavedAccount> {
   readonly feeders: Member[];
   /** The streams whose messages may move here, each with the count of `departuresOf` that this stream's backup covers. */
   readonly givers: Map<Member, number>;
-  /** The state at the stream's last cut, and until then that at the start of the run. */
-  state: StreamState;
+  /** The stream's last cut, and until then its state at the start of the run. */
+  cut: Cut;
   saves: number;
 }
 
@@ -53,7 +58,7 @@ export async function saveInOrder<A extends SavedAccount>(accounts: readonly A[]
       after: [],
       feeders: [],
       givers: new Map(),
-      state: info.state,
+      cut: { state: info.state },
       saves: 0,
     })),
   );
@@ -69,17 +74,19 @@ export async function saveInOrder<A extends SavedAccount>(accounts: readonly A[]
       // Only Millrace makes increments.
       if (round > 0 && !(await member.account.context.api()).isOurs) continue;
       const isDue = round === 0 || (await mayLackMessages(member));
-      const state = isDue ? await save(member.account, member.info, round > 0) : member.state;
-      if (state === undefined) order.delete(member);
-      else member.state = state;
+      const cut = isDue ? await save(member.account, member.info, round > 0) : member.cut;
+      if (cut === undefined) order.delete(member);
+      else member.cut = cut;
       member.saves += Number(isDue);
       for (const giver of member.givers.keys()) member.givers.set(giver, departuresOf(giver, member));
     }
   }
   for (const member of order) {
     if (!(await mayLackMessages(member))) continue;
+    const suspects = suspectsOf(member);
+    if (!suspects.some((giver) => member.feeders.includes(giver)) && !(await mayLackRedrives(member))) continue;
     const { name } = member.info.config;
-    const givers = suspectsOf(member).map(({ info }) => info.config.name);
+    const givers = suspects.map(({ info }) => info.config.name);
     member.account.doubt(
       name,
       `${name} and ${givers.join(', ')} kept changing, so a message that moved between them may be missing`,
@@ -90,7 +97,7 @@ export async function saveInOrder<A extends SavedAccount>(accounts: readonly A[]
 /** Returns a count that grows whenever the giver's backup may have let go of a message for the receiver. */
 function departuresOf(giver: Member, receiver: Member): number {
   // A redrive removes its letter. Any other move may change nothing but a consumer's position.
-  return receiver.feeders.includes(giver) ? giver.saves : giver.state.last_seq - giver.state.messages;
+  return receiver.feeders.includes(giver) ? giver.saves : giver.cut.state.last_seq - giver.cut.state.messages;
 }
 
 function suspectsOf(member: Member): Member[] {
@@ -103,7 +110,21 @@ async function mayLackMessages(member: Member): Promise<boolean> {
   if (suspectsOf(member).length === 0) return false;
   // A stream that doesn't answer may have got messages.
   const now = await streamInfo(await member.account.context.api(), member.info.config.name).catch(() => undefined);
-  return now?.state.last_seq !== member.state.last_seq;
+  return now?.state.last_seq !== member.cut.state.last_seq;
+}
+
+/** False if no redrive has stored a job in the stream since its last cut. Servers of 0.10 don't tell. */
+async function mayLackRedrives({ account, info, cut }: Member): Promise<boolean> {
+  if (cut.redrives === undefined) return true;
+  try {
+    const request = { consumers: false, startSeq: cut.state.last_seq + 1, cut: { with_cut: true } } as const;
+    const transfer = await openSnapshot(await account.context.api(), info.config.name, request);
+    for await (const _ of transfer.chunks);
+    return transfer.cut()?.redrives !== cut.redrives;
+  } catch {
+    // A stream that doesn't answer may have got jobs.
+    return true;
+  }
 }
 
 function link(giver: Member, receiver: Member): void {
@@ -156,16 +177,12 @@ async function linkDeadLetters(members: readonly Member[], context: Context): Pr
   if (holders.length === 0) return;
   const filters = await mapConcurrently(members, ({ info }) => letterFiltersOf(info, context));
   for (const [at, member] of members.entries()) {
-    const { config } = member.info;
     for (const holder of holders.filter((each) => each !== member)) {
       const { subjects = [] } = holder.info.config as StreamDocument;
       const getsLetters = filters[at]!.some((filter) => subjects.some((subject) => subjectsCollide(filter, subject)));
       if (getsLetters) link(member, holder);
-      if (config.mirror !== undefined) continue;
-      // Letters can also return to a stream whose consumer no longer exists. No more go the other way, so order is enough.
-      const mayHaveHadConsumer = filters[at]!.length === 0 && !holders.includes(member);
-      if (mayHaveHadConsumer && !holder.after.includes(member)) member.after.push(holder);
-      if (getsLetters || mayHaveHadConsumer) member.givers.set(holder, 0);
+      // Letters can also return to a stream whose consumer no longer exists.
+      if (member.info.config.mirror === undefined) member.givers.set(holder, 0);
     }
   }
 }

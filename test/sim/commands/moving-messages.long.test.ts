@@ -12,6 +12,7 @@ const JOBS = 20;
 /** Within this time, a mirror or source confirms its messages, and their queue removes them. */
 const CONFIRMED_MS = 2500;
 const QUEUE = { retention: 'workqueue' };
+const HOLDER = { 'millrace.accept_dead_letters': 'true' };
 
 class Account {
   readonly crew: Crew;
@@ -31,10 +32,7 @@ class Account {
   /** Creates the stream JOBS with its jobs, and a stream for their dead letters. */
   async furnish(letters: string, config: object = QUEUE): Promise<void> {
     await createStream(this.#stage, 'JOBS', config);
-    await createStream(this.#stage, letters, {
-      subjects: ['dead.>'],
-      metadata: { 'millrace.accept_dead_letters': 'true' },
-    });
+    await createStream(this.#stage, letters, { subjects: ['dead.>'], metadata: HOLDER });
     assert.ok(await addConsumer(this.#client, 'JOBS.worker', { metadata: { 'millrace.dead_letter': 'dead' } }));
     await this.crew.fill(this.#client, 'JOBS', JOBS);
   }
@@ -137,17 +135,23 @@ for (const other of byTier({ merge: ['A'], all: ['A', 'Z'] })) {
   }
 }
 
-scenario('a backup has each letter that is redriven to a stream without its consumer', { nodes: 1 }, async (stage) => {
-  const account = new Account(stage);
-  const { admin } = stage.operator;
-  await account.furnish('Z', {});
-  await account.fail(JOBS);
-  await stage.world.sleep(1000);
-  for (const call of ['CONSUMER.DELETE.JOBS.worker', 'STREAM.PURGE.JOBS']) assert.ok(await api(admin, call));
-  await account.backUpDuring(() => api(admin, 'CONSUMER.REDRIVE.JOBS.worker', { count: 1, from: 'Z' }));
-  assert.notDeepEqual(await account.payloadsOf('JOBS'), []);
-  await account.assertHasAllJobs('Z');
-});
+for (const [kind, config] of Object.entries({ stream: {}, 'dead-letter stream': { metadata: HOLDER } })) {
+  scenario(
+    `a backup has each letter that is redriven to a ${kind} without its consumer`,
+    { nodes: 1 },
+    async (stage) => {
+      const account = new Account(stage);
+      const { admin } = stage.operator;
+      await account.furnish('Z', config);
+      await account.fail(JOBS);
+      await stage.world.sleep(1000);
+      for (const call of ['CONSUMER.DELETE.JOBS.worker', 'STREAM.PURGE.JOBS']) assert.ok(await api(admin, call));
+      await account.backUpDuring(() => api(admin, 'CONSUMER.REDRIVE.JOBS.worker', { count: 1, from: 'Z' }));
+      assert.notDeepEqual(await account.payloadsOf('JOBS'), []);
+      await account.assertHasAllJobs('Z');
+    },
+  );
+}
 
 scenario('a source has each message once after a merge into its origin', { nodes: 1 }, async (stage) => {
   const account = new Account(stage);
@@ -190,4 +194,17 @@ scenario('a backup fails if jobs keep moving both ways, and the next one has the
   assert.match(await account.backUpDuring(both, 1), /JOBS and A kept changing/);
   assert.doesNotMatch(await account.backUpDuring(() => Promise.resolve()), /kept changing/);
   await account.assertHasAllJobs('A');
+});
+
+scenario('a backup succeeds while a limit drops dead letters and none is redriven', { nodes: 1 }, async (stage) => {
+  const account = new Account(stage);
+  const { admin } = stage.operator;
+  // A queue that feeds JOBS must be saved before it, whatever its letters might do.
+  await createStream(stage, 'INBOX', QUEUE);
+  await account.furnish('Z', { ...QUEUE, subjects: ['JOBS'], sources: [{ name: 'INBOX' }] });
+  assert.ok(await api(admin, 'STREAM.UPDATE.Z', { name: 'Z', subjects: ['dead.>'], metadata: HOLDER, max_msgs: 2 }));
+  await account.fail(3);
+  await stage.world.sleep(1000);
+  await account.redrive();
+  await account.backUpDuring(() => account.crew.fill(admin, 'JOBS', 1).then(() => account.fail(1)));
 });

@@ -183,7 +183,7 @@ export class SnapshotSession {
   }
 
   #moment(index: StreamIndex, identity: string): Moment {
-    const { stream } = this.#options.local;
+    const { stream, consumers } = this.#options.local;
     const state = index.state();
     const lineage = lineageOfBackup(index.lineage(), [stream.originIdentity, identity], state.lastSeq);
     const document = {
@@ -191,6 +191,7 @@ export class SnapshotSession {
       config: archivedConfigJson(stream.config),
       state: streamStateJson(state, {}),
       lineage,
+      redrives: consumers.registry.redrives.digest(),
     };
     return { lastSeq: state.lastSeq, document };
   }
