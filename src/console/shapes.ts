@@ -262,8 +262,7 @@ export interface ConsumerInfoJson {
 }
 
 /**
- * What becomes of a terminated message: a dead letter, or else what the stream's retention does with an acknowledged
- * one.
+ * The outcome of terminating a message: it becomes a dead letter, or the stream's retention treats it as acknowledged.
  */
 export type Termination = 'deadLetter' | 'workqueue' | 'interest' | 'limits';
 

@@ -31,7 +31,7 @@ interface TimedNode extends Pick<ServerNode, 'name' | 'state'> {
   call(name: 'setTime', question: TimeQuestion): Promise<TimeReport | undefined>;
 }
 
-/** How workers are waited for during one call. */
+/** The limits for waiting for workers during one call. */
 interface Patience extends Omit<WorkerQuestion, 'generation'> {
   /** The remaining time for further generations. At 0, the traffic counts as steady. */
   spareMs: number;

@@ -151,7 +151,7 @@ export class Context {
   }
 
   /**
-   * Ignores the server's errors from now on, or those about `subject`. Call it after the command's own work, before requests that the user did
+   * Ignores the server's errors from now on, or those about `subject`. Call it before requests that the user did
    * not ask for and may have no permission for.
    */
   ignoreComplaints(subject = ''): void {

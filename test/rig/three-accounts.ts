@@ -32,7 +32,7 @@ export function otherAccounts(password: string): Readonly<Record<'STATS' | 'BILL
   };
 }
 
-/** What a restore must bring back. It is plain JSON. */
+/** The data that a restore must bring back, as plain JSON. */
 export interface Promised {
   /** The numbers below this were acknowledged in all accounts. */
   readonly count: number;

@@ -12,7 +12,7 @@ export interface MessageListSettings {
   readonly render: (message: ShownMessage) => HTMLDetailsElement;
   /** Shown in place of an empty list. */
   readonly none: string;
-  /** What a list that is sorted by name counts, such as "key". */
+  /** The word for an entry of a list that is sorted by name, such as "key". */
   readonly noun?: string;
 }
 

@@ -21,7 +21,7 @@ interface Login {
   readonly isSystemAccount: boolean;
 }
 
-/** What a login needs for an action: to be in this account, and to be allowed this request to the JetStream API. */
+/** The requirements of an action: a login to this account, with the permission for this request to the JetStream API. */
 export interface Needs {
   readonly account: string;
   readonly operation?: string;

@@ -12,7 +12,7 @@ import { Watch, type Track } from '../watch.ts';
 
 const MAX_STREAMS = 1_000;
 const MAX_CONSUMERS = 1_000;
-/** Of the leaderless streams, and of the unreplicated ones. */
+/** A scrape names at most this many leaderless streams, and as many unreplicated ones. */
 const MAX_NAMED = 100;
 /**
  * Limits for the text of the series. They leave room for everything else in a scrape of 1 MiB, however long the names

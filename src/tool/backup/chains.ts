@@ -36,7 +36,7 @@ export interface RetiredChain {
 
 /** The chains of one stream. */
 export interface Chains {
-  /** Of the current chain; it may not exist. */
+  /** The directory of the current chain. It may not exist. */
   readonly directory: string;
   /** Oldest first. */
   readonly retired: readonly RetiredChain[];

@@ -30,7 +30,7 @@ export interface Wish extends PlanOptions {
 
 export interface Candidate extends Member {
   readonly saved: SavedStream;
-  /** That of its account. */
+  /** The planner of the stream's account. */
   readonly planner: Planner;
   /** Undefined: the backup can't be read. */
   readonly restoration?: Restoration;

@@ -175,7 +175,7 @@ export function isAfter({ parts }: Backup, time: string): boolean {
   return Date.parse(time) > (lastMs > 0 ? lastMs : Date.parse(saved));
 }
 
-/** That of the backup's stream. One is made up for the backups of other servers, and of what was set aside. */
+/** Returns the identity of the backup's stream. It makes one up for backups of other servers and of set-aside copies. */
 export function identityOf({ parts }: Backup): string {
   const { identity, config, state } = parts.at(-1)!;
   return identity ?? shortHash([config.name, state.messages, state.last_seq, state.last_ts].join());

@@ -51,7 +51,7 @@ const FEATURES: ReadonlySet<string> = new Set([
 ]);
 
 export interface Configs {
-  /** That of the backup, and what the user has made of it with the command's options. */
+  /** The backup's configuration, before and after the command's options were applied. */
   readonly saved: StreamDocument;
   readonly wanted: StreamDocument;
 }
