@@ -4,6 +4,8 @@
 const VALUE_BYTES = 256;
 /** Limit for a whole description or log field. With its envelope, an error stays below 4 KiB. */
 export const SENTENCE_BYTES = 3 * 1024;
+/** Limit for the streams that one message or log line names. */
+export const MAX_NAMED_STREAMS = 20;
 const GAP = '...';
 /** The most that JSON needs for one UTF-16 unit, as in `\u0000`. */
 const MAX_UNIT_BYTES = 6;

@@ -2,6 +2,7 @@
 import type { NodeMemory } from '../../base/memory/memory-pressure.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { subjectsCollide } from '../../base/matching/subjects.ts';
+import { MAX_NAMED_STREAMS } from '../../base/text/excerpt.ts';
 import { type AccountRegistry, SharedSubjects } from '../../auth/index.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { COMPATIBLE_VERSION } from '../cli/index.ts';
@@ -28,7 +29,6 @@ const NO_LIMITS: JetStreamOptions['limits'] = {
   duplicateWindowMs: 0,
   batch: { maxOpenPerStream: 0, maxOpen: 0, maxMsgs: 0, timeoutMs: 0 },
 };
-const MAX_NAMED_STREAMS = 20;
 const NO_BUDGET: StorageBudget = { maxMemoryBytes: 0, maxFileBytes: 0 };
 
 export interface JetStreamParts {

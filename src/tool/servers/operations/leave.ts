@@ -4,6 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { NatsConnection } from '@nats-io/transport-node';
+import { MAX_NAMED_STREAMS } from '../../../base/text/excerpt.ts';
 import { command } from '../../command.ts';
 import type { Context } from '../../context.ts';
 import { ToolError } from '../../failure.ts';
@@ -16,7 +17,6 @@ import { PREFERENCE } from '../../streams/leader-preference.ts';
 import { stepDown } from '../cluster.ts';
 
 const SYSTEM_ACCOUNT = 'Needs a user of the system account.';
-const MAX_NAMED_STREAMS = 20;
 
 export const DRAIN = command({
   summary: 'Move the leaders and clients of a server to other servers, then stop it',

@@ -1,5 +1,6 @@
 /** The command `server peer-remove`, which removes a server and waits until the cluster no longer needs its disk. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { MAX_NAMED_STREAMS } from '../../../base/text/excerpt.ts';
 import { command } from '../../command.ts';
 import type { Context } from '../../context.ts';
 import { ToolError } from '../../failure.ts';
@@ -8,8 +9,6 @@ import { REMOVAL_POLL_MS, REMOVAL_REPORT_MS, REMOVAL_TIMEOUT_MS } from '../../ti
 import { formatAge, formatBytes, formatCountOf } from '../../units.ts';
 import { askLeader, documentOf, serverStatistics, type AnsweringServer } from '../all-servers.ts';
 import { askUnsettled, type Unsettled, type UnsettledStream } from './unsettled.ts';
-
-const MAX_NAMED = 5;
 
 export const PEER_REMOVE = command({
   summary: 'Remove a server from the cluster, and wait until its replicas have moved to other servers',
@@ -98,9 +97,9 @@ async function progress(node: string, { server, total, streams }: Look, context:
 
 function describe(streams: readonly UnsettledStream[]): string {
   const named = streams
-    .slice(0, MAX_NAMED)
+    .slice(0, MAX_NAMED_STREAMS)
     .map(({ stream, obstacle }) => (obstacle === undefined ? stream : `${stream} (${obstacle.reason})`));
-  return `${named.join(', ')}${streams.length > MAX_NAMED ? ' and more' : ''}`;
+  return `${named.join(', ')}${streams.length > named.length ? ' and more' : ''}`;
 }
 
 /** `end` undefined: the moves were not followed. */
