@@ -58,7 +58,10 @@ export interface IntakeEvents {
 export interface Endpoint {
   /** Starts to listen. Resolves with the port, which is chosen by the system if `port` is 0. */
   listen(host: string, port: number, handler: EndpointHandler): Promise<number>;
-  /** Asks the node at `address` for the nodes that it knows. Rejects `GREET_TIMEOUT_MS` after the lookup of its name, or later if it has been slower before. */
+  /**
+   * Asks the node at `address` for the nodes that it knows. Rejects `GREET_TIMEOUT_MS` after the lookup of its name, or
+   * later if that address has been slow before.
+   */
   greet(address: string, hello: Hello): Promise<readonly Description[]>;
   /** Opens one stream. */
   attach(address: string, hello: Hello, on: IntakeEvents): Intake;

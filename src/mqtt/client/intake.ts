@@ -106,7 +106,7 @@ export class Intake {
   #isBatchClosed = false;
   /** Packet ids between PUBLISH and PUBCOMP on this connection. */
   #heldIds: Set<number> | undefined;
-  /** Those of them whose messages go to the users' streams only at PUBREL. So must later ones, to keep the order. */
+  /** Packet ids of held messages that go to the users' streams only at PUBREL. Later ones must too, to keep the order. */
   #lateIds: Set<number> | undefined;
   #holdCount = 0;
   /** Packet ids of the PUBRELs that wait. The first ones are in progress. */
