@@ -1,10 +1,11 @@
 /** Tests the chart's backup job when its upload is refused, cut off, or meets another job. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
-import { createServer, request } from 'node:http';
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { createServer, request, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { Relay } from '../../../src/base/platform/relay.ts';
 import { freePorts } from '../../harness/free-ports.ts';
@@ -72,7 +73,7 @@ test('a repository that has lost its configuration is not created again', { skip
   assert.deepEqual(damaged.objects(), objects);
 });
 
-test('a job creates no bucket, and goes on after a creation that was killed', { skip }, async (t) => {
+test('a job creates no bucket, and names the key that a killed creation has left', { skip }, async (t) => {
   const { storage, release } = await afterFirstUpload(t);
   const begun = await ObjectStorage.start(t);
   mkdirSync(begun.folder);
@@ -84,7 +85,11 @@ test('a job creates no bucket, and goes on after a creation that was killed', { 
   };
   assert.match(await release.pod({ env: mistyped }).ends(1), /the bucket does not exist/);
   assert.ok(!existsSync(join(begun.folder, '..', '..', 'mistyped')));
-  await release.pod({ env: begun.env }).ends(0);
+  const log = await release.pod({ env: begun.env }).ends(1);
+  const [key] = begun.objects('keys');
+  assert.match(log, new RegExp(`backups/millrace/keys/${key!}\\n.*delete the key`));
+  rmSync(join(begun.folder, 'keys', key!));
+  await waitFor('an upload', async () => (await release.pod({ env: begun.env }).exit) === 0);
   assert.equal((await begun.ids()).length, 1);
 });
 
@@ -141,33 +146,32 @@ test('a second job begins its run only when the first has finished its upload', 
   assert.deepEqual(await Promise.all((await storage.ids()).map(runsIn)), [1, 2, 3]);
 });
 
-test('a job spares the key of a creation that ends while it waits', { skip }, async (t) => {
-  const { storage, release } = await afterFirstUpload(t);
-  const begun = await ObjectStorage.start(t);
-  mkdirSync(begun.folder);
-  renameSync(join(storage.folder, 'keys'), join(begun.folder, 'keys'));
-  const keys = begun.objects('keys');
-  const pod = release.pod({ env: begun.env });
-  await pod.logged('Waiting for another "restic init"');
-  renameSync(join(storage.folder, 'config'), join(begun.folder, 'config'));
-  await pod.exit;
-  assert.deepEqual(begun.objects('keys'), keys);
-});
-
-test('a job gives up a creation that the storage holds up, so that another one can take over', { skip }, async (t) => {
-  const { release } = await afterFirstUpload(t);
-  const empty = await ObjectStorage.start(t);
+test('a job leaves a repository alone whose configuration is still on its way', { skip }, async (t) => {
+  const storage = await ObjectStorage.start(t);
+  const release = await Installation.start(t, storage);
+  await release.fill('ORDERS');
+  let deliverConfig: (() => Promise<unknown>) | undefined;
+  // Like a gateway that buffers requests, it delivers the configuration even if its sender has gone.
   const proxy = createServer((asked, response) => {
     const { method, url: path, headers } = asked;
-    if (method === 'PUT' && path!.endsWith('/config')) return;
-    const passed = request({ host: '127.0.0.1', port: empty.port, method, path, headers, agent: false }, (answer) => {
-      answer.pipe(response.writeHead(answer.statusCode!, answer.headers));
+    void buffer(asked).then((body) => {
+      const deliver = async (): Promise<void> => {
+        const passed = request({ host: '127.0.0.1', port: storage.port, method, path, headers, agent: false });
+        const [answer] = (await once(passed.end(body), 'response')) as [IncomingMessage];
+        answer.pipe(response.writeHead(answer.statusCode!, answer.headers));
+      };
+      if (method === 'PUT' && path!.endsWith('/config')) deliverConfig = deliver;
+      else deliver().catch(() => response.destroy());
     });
-    asked.pipe(passed.on('error', () => response.destroy()));
   });
   t.after(() => proxy.close());
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
-  const env = { RESTIC_REPOSITORY: repositoryAt((proxy.address() as AddressInfo).port) };
-  assert.match(await release.pod({ env }).ends(1), /restic could not create the repository/);
-  assert.equal(empty.objects('keys').length, 1);
+  const first = release.pod({ env: { RESTIC_REPOSITORY: repositoryAt((proxy.address() as AddressInfo).port) } });
+  await waitFor('the configuration', () => deliverConfig !== undefined);
+  await first.kill();
+  const second = release.pod();
+  await second.exit;
+  await deliverConfig!();
+  await release.pod().ends(0);
+  assert.match(await second.ends(1), /has a key but no configuration/);
 });
