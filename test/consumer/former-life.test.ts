@@ -4,6 +4,7 @@ import { ByteWriter } from '../../src/base/bytes/byte-cursors.ts';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import type { ConsumerRegistry } from '../../src/consumer/consumer-registry.ts';
 import type { ConsumerConfig } from '../../src/consumer/index.ts';
+import { parsePageKey } from '../../src/consumer/state/checkpoint-pages.ts';
 import { decodeConsumer, encodeConsumer } from '../../src/consumer/state/consumer-page.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
 import { LEVEL_OF } from '../../src/stream/index.ts';
@@ -124,7 +125,8 @@ const NEW_LIVES = {
 };
 const FIRST_ATTEMPTS = ['1#1', '2#1', '3#1', '4#1', '5#1'];
 
-test('a salvaged consumer counts the acks of its open deliveries, and its successor does not', async () => {
+/** Salvages a consumer in its second life, with all messages delivered. `lost`: the kind of page that was damaged. */
+async function salvagedLife(lost?: string): Promise<{ readonly salvaged: ConsumerGroup; readonly replies: string[] }> {
   const [damaged, salvaged] = [await ConsumerGroup.open(), await ConsumerGroup.open()];
   for (const group of [damaged, salvaged]) await group.storeMany(MESSAGES);
   await damaged.create(consumerConfig({}));
@@ -135,17 +137,33 @@ test('a salvaged consumer counts the acks of its open deliveries, and its succes
   const checkpoint = damaged.consumers.registry.pages;
   checkpoint.begin();
   checkpoint.write({ put: (key, value) => pages.push([key, value]), delete: () => undefined }, Infinity);
-  salvaged.consumers.salvage(pages);
+  salvaged.consumers.salvage(pages.filter(([key]) => parsePageKey(key).kind !== lost));
   await salvaged.restart(0);
-  salvaged.ack(replies[0]!);
-  await salvaged.run(200);
-  assert.equal(salvaged.info().numAckPending, MESSAGES - 1);
+  return { salvaged, replies };
+}
 
-  await NEW_LIVES['created again'](salvaged);
-  await repliesOf(salvaged);
-  for (const reply of replies) salvaged.ack(reply);
-  await salvaged.run(200);
-  assert.equal(salvaged.info().numAckPending, MESSAGES);
+async function assertIgnored(group: ConsumerGroup, replies: readonly string[]): Promise<void> {
+  await repliesOf(group);
+  for (const reply of replies) group.ack(reply);
+  await group.run(200);
+  assert.equal(group.info().numAckPending, MESSAGES);
+}
+
+for (const lost of [undefined, 'globals']) {
+  test(`a salvaged consumer counts the acks of its open deliveries, and its successor does not (lost page: ${lost ?? 'none'})`, async () => {
+    const { salvaged, replies } = await salvagedLife(lost);
+    salvaged.ack(replies[0]!);
+    await salvaged.run(200);
+    assert.equal(salvaged.info().numAckPending, MESSAGES - 1);
+    await NEW_LIVES['created again'](salvaged);
+    await assertIgnored(salvaged, replies);
+  });
+}
+
+test('the acks for a consumer that a salvage has lost do not count for its successor', async () => {
+  const { salvaged, replies } = await salvagedLife('consumer');
+  await salvaged.create(consumerConfig({}));
+  await assertIgnored(salvaged, replies);
 });
 
 for (const [way, beginLife] of Object.entries(NEW_LIVES)) {
