@@ -36,8 +36,10 @@ export interface SourceHistory extends Pick<CopiedRange, 'firstUs' | 'mark' | 'g
   readonly earlier?: readonly CopiedRange[] | undefined;
   /** The ranges of the sources that had been removed when this one was added. It doesn't copy them again. */
   readonly leftOut?: readonly CopiedRange[] | undefined;
-  /** A new `opt_start_seq`, until the leader has moved the position there. */
+  /** Where the source continues after an edit of `opt_start_seq`, until the leader has moved the position there. */
   readonly restartSeq?: number | undefined;
+  /** The position before that move. It counts only until the source copies its next message. */
+  readonly movedFrom?: number | undefined;
   /**
    * Counts the edits that need a new consumer at the origin, because a durable one keeps the position that it has. Missing
    * if no edit has added the source or changed its start.
@@ -51,8 +53,10 @@ export type HistoryRow = readonly [index: string, history: SourceHistory];
 /** Checks a history from a backup. */
 export function isHistory(value: unknown): boolean {
   if (!isObject(value)) return false;
-  const { startSeq, startUs, firstSeq = 0, restartSeq = 0, generation = 0, earlier = [], leftOut = [] } = value;
-  const areNumbers = [startSeq, firstSeq, restartSeq, generation].every(isCount) && typeof startUs === 'number';
+  const { startSeq, startUs, firstSeq = 0, restartSeq = 0, movedFrom = 0, generation = 0 } = value;
+  const { earlier = [], leftOut = [] } = value;
+  const areNumbers =
+    [startSeq, firstSeq, restartSeq, movedFrom, generation].every(isCount) && typeof startUs === 'number';
   return areNumbers && hasSoundLimits(value) && isList(earlier, isRange) && isList(leftOut, isRange);
 }
 

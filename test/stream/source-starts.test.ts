@@ -127,6 +127,27 @@ test('a successor with the same start sequence leaves out what was copied, and o
   assert.deepEqual([leftOutBy(fixture, A_X), leftOutBy(fixture, A_Y)], [['A > > 2-2'], []]);
 });
 
+test('the removal of a start sequence moves a source back only if it has copied nothing from there', async () => {
+  const fixture = await openFixture({ sources: [A] });
+  const index = indexName(A);
+  const restartAfterRemoval = async (seq: number, obey: () => Promise<void>): Promise<number | undefined> => {
+    await edit(fixture, { sources: [{ ...A, optStartSeq: seq }] });
+    await obey();
+    await edit(fixture, { sources: [A] });
+    return fixture.stream.sourceHistory(index)?.restartSeq;
+  };
+  const move = (seq: number): Promise<void> => execute(fixture, { op: 'restartSource', index, seq });
+  const notYet = (): Promise<void> => Promise.resolve();
+  await storeSourced(fixture, 'A 5 > > a.x ID');
+  assert.equal(await restartAfterRemoval(50, notYet), undefined);
+  assert.equal(await restartAfterRemoval(3, notYet), 3);
+  assert.equal(await restartAfterRemoval(50, () => move(50)), 6);
+  assert.equal(
+    await restartAfterRemoval(60, () => move(60).then(() => storeSourced(fixture, 'A 60 > > a.x ID'))),
+    undefined,
+  );
+});
+
 test('a reopened source gains no predecessor, and does not obey its start again', async () => {
   const second = { ...A_X, optStartSeq: 1 };
   const fixture = await openFixture({ sources: [{ ...A, optStartSeq: 1 }, second] });

@@ -43,7 +43,8 @@ function noteGap(sources: SourcePositions, index: string, gap: Gap): void {
 function restartSource(sources: SourcePositions, index: string, seq: number): void {
   if (sources.historyOf(index)!.restartSeq !== seq) return;
   const earlier = sources.rangesOf(index, seq).slice(-MAX_HISTORY_ITEMS);
-  sources.note(index, { restartSeq: undefined, earlier, firstSeq: seq, firstUs: undefined });
+  const movedFrom = sources.unmovedSeqOf(index);
+  sources.note(index, { restartSeq: undefined, movedFrom, earlier, firstSeq: seq, firstUs: undefined });
   sources.moveTo(index, seq - 1);
 }
 

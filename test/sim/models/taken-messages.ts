@@ -36,6 +36,8 @@ interface Taker {
   restartSeq: number | undefined;
   /** The last sequence that it has copied, or from which it was told to continue. */
   position: number | undefined;
+  /** The lowest position that it had since its last message, if it was moved after that. */
+  movedFrom?: number | undefined;
   /** The sequences that it has copied itself. */
   readonly copied: Set<number>;
   /** What its predecessors had copied, which it must not copy again. */
@@ -91,6 +93,10 @@ export class TakenMessages {
           !each.isForgotten && each.source.name === source.name && [0, each.source.optStartSeq].includes(optStartSeq);
         for (const each of removed.filter(isPredecessor)) succeed(taker, each);
       }
+      if (hasHistories && optStartSeq === 0 && taker.source.optStartSeq > 0) {
+        const seq = Math.min((taker.movedFrom ?? Infinity) + 1, taker.restartSeq ?? Infinity);
+        taker.restartSeq = seq <= (taker.position ?? 0) ? seq : undefined;
+      }
       taker.source = source;
       taker.isPresent = true;
       taker.isForgotten = false;
@@ -102,7 +108,10 @@ export class TakenMessages {
     const taker = this.#takers.get(index);
     if (taker?.restartSeq !== seq) return;
     taker.restartSeq = undefined;
-    if (taker.position !== undefined) taker.position = seq - 1;
+    if (taker.position !== undefined) {
+      taker.movedFrom = Math.min(taker.movedFrom ?? taker.position, seq - 1);
+      taker.position = seq - 1;
+    }
     for (const each of taker.copied) if (each >= seq) taker.copied.delete(each);
     for (const each of taker.excused) if (each >= seq) taker.excused.delete(each);
   }
@@ -113,6 +122,7 @@ export class TakenMessages {
     if (seq <= (taker.position ?? 0)) return;
     this.#checkSkipped(taker, seq + 1);
     taker.position = seq;
+    taker.movedFrom = undefined;
   }
 
   /** The messages that follow are in the next entry of the log. */
@@ -185,6 +195,7 @@ export class TakenMessages {
       this.#complain(`it takes ${seq} of ${index} again, which a removed source has copied`);
     this.#checkSkipped(taker, seq);
     taker.position = seq;
+    taker.movedFrom = undefined;
     taker.copied.add(seq);
     return true;
   }

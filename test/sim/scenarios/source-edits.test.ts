@@ -120,6 +120,22 @@ scenario('a new start sequence is obeyed once, also by the next leader', { nodes
   await assertHolds(stage, 'A.1 A.2 A.3 A.2 A.3 A.4');
 });
 
+for (const retention of ['limits', 'workqueue']) {
+  scenario(`a start beyond the end of a ${retention} origin goes with its setting`, { nodes: 1 }, async (stage) => {
+    await createStream(stage, 'A', { ...ORIGIN, retention });
+    await createStream(stage, 'T', from());
+    await publish(stage, 'A.1');
+    await edit(stage, from({ opt_start_seq: 1000 }));
+    await publish(stage, 'A.2');
+    await edit(stage, from({ opt_start_seq: 2000 }));
+    await restart(stage, stage.world.nodes);
+    await publish(stage, 'A.3');
+    await edit(stage, from());
+    await publish(stage, 'A.4');
+    await assertHolds(stage, 'A.1 A.2 A.3 A.4');
+  });
+}
+
 scenario('leaf nodes with one configuration have a consumer each at a queue', { nodes: 1, ...HUB }, async (stage) => {
   await createStream(stage, 'A', { ...ORIGIN, retention: 'interest' });
   const edges = (['west', 'east'] as const).map((name) => startEdge(stage.world, name, '', undefined, 'edge'));
