@@ -1,7 +1,7 @@
 /** Tests the chart's backup job when its upload is refused, cut off, or meets another job. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
 import { createServer, request, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -73,25 +73,29 @@ test('a repository that has lost its configuration is not created again', { skip
   assert.deepEqual(damaged.objects(), objects);
 });
 
-test('a job creates no bucket, and names the key that a killed creation has left', { skip }, async (t) => {
-  const { storage, release } = await afterFirstUpload(t);
-  const begun = await ObjectStorage.start(t);
-  mkdirSync(begun.folder);
-  renameSync(join(storage.folder, 'keys'), join(begun.folder, 'keys'));
-  // Without a region, restic asks the bucket for it, and so notices by itself.
-  const mistyped = {
-    RESTIC_REPOSITORY: repositoryAt(begun.port).replace('/backups/', '/mistyped/'),
-    AWS_DEFAULT_REGION: 'us-east-1',
-  };
-  assert.match(await release.pod({ env: mistyped }).ends(1), /the bucket does not exist/);
-  assert.ok(!existsSync(join(begun.folder, '..', '..', 'mistyped')));
-  const log = await release.pod({ env: begun.env }).ends(1);
-  const [key] = begun.objects('keys');
-  assert.match(log, new RegExp(`backups/millrace/keys/${key!}\\n.*delete the key`));
-  rmSync(join(begun.folder, 'keys', key!));
-  await waitFor('an upload', async () => (await release.pod({ env: begun.env }).exit) === 0);
-  assert.equal((await begun.ids()).length, 1);
-});
+test(
+  'a job creates no bucket, and completes a creation that was killed if it can open its key',
+  { skip },
+  async (t) => {
+    const { storage, release } = await afterFirstUpload(t);
+    const begun = await ObjectStorage.start(t);
+    mkdirSync(begun.folder);
+    renameSync(join(storage.folder, 'keys'), join(begun.folder, 'keys'));
+    // Without a region, restic asks the bucket for it, and so notices by itself.
+    const mistyped = {
+      RESTIC_REPOSITORY: repositoryAt(begun.port).replace('/backups/', '/mistyped/'),
+      AWS_DEFAULT_REGION: 'us-east-1',
+    };
+    assert.match(await release.pod({ env: mistyped }).ends(1), /the bucket does not exist/);
+    assert.ok(!existsSync(join(begun.folder, '..', '..', 'mistyped')));
+    const log = await release.pod({ env: { ...begun.env, RESTIC_PASSWORD: 'another' } }).ends(1);
+    const [key] = begun.objects('keys');
+    assert.match(log, new RegExp(`backups/millrace/keys/${key!}\\n.*doesn't open the key\\n.*delete the key`));
+    await release.pod({ env: begun.env }).ends(0);
+    assert.deepEqual(begun.objects('keys'), [key]);
+    assert.equal((await begun.ids()).length, 1);
+  },
+);
 
 test('a killed upload leaves no snapshot, and its lock does not fail the next job', { skip }, async (t) => {
   const { storage, release } = await afterFirstUpload(t);
@@ -146,7 +150,7 @@ test('a second job begins its run only when the first has finished its upload', 
   assert.deepEqual(await Promise.all((await storage.ids()).map(runsIn)), [1, 2, 3]);
 });
 
-test('a job leaves a repository alone whose configuration is still on its way', { skip }, async (t) => {
+test('a snapshot stays readable if the configuration of a killed creation arrives after it', { skip }, async (t) => {
   const storage = await ObjectStorage.start(t);
   const release = await Installation.start(t, storage);
   await release.fill('ORDERS');
@@ -169,9 +173,9 @@ test('a job leaves a repository alone whose configuration is still on its way', 
   const first = release.pod({ env: { RESTIC_REPOSITORY: repositoryAt((proxy.address() as AddressInfo).port) } });
   await waitFor('the configuration', () => deliverConfig !== undefined);
   await first.kill();
-  const second = release.pod();
-  await second.exit;
+  assert.match(await release.pod().ends(0), /this one has completed it/);
   await deliverConfig!();
+  await storage.restic('check', '--read-data');
+  assert.equal((await storage.ids()).length, 1);
   await release.pod().ends(0);
-  assert.match(await second.ends(1), /has a key but no configuration/);
 });
